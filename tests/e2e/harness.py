@@ -396,9 +396,12 @@ def run_all(tests, jobs_at_a_time, keep, counts):
     pool.shutdown(wait=not pending, cancel_futures=True)
 
 
-def start(description):
-    """The last line of a `run`."""
-    code = main(description)
+def start(description, at_end=lambda: None):
+    """The last line of a `run`. @param at_end: ends what the tests share, such as a server"""
+    try:
+        code = main(description)
+    finally:
+        at_end()
     sys.stdout.flush()
     sys.stderr.flush()
     os._exit(code)  # without waiting for the threads of tests that hang

@@ -1,0 +1,184 @@
+#!/usr/bin/python3
+"""One node of Apache Kafka on loopback, started from its jars.
+
+    kafka = broker.shared()            for tests that leave it running; each makes its own topics
+    with broker.Broker() as kafka:     for a test that kills, stops or configures it
+
+Both are a client.Client, and raise Skip where Java or the jars can't be had. As a program, this
+file runs a broker until Ctrl-C, and prints its address.
+"""
+import concurrent.futures
+import contextlib
+import functools
+import os
+import pathlib
+import random
+import shutil
+import signal
+import socket
+import subprocess
+import sys
+import tempfile
+import threading
+import uuid
+
+HERE = pathlib.Path(__file__).resolve().parent
+sys.path.append(str(HERE.parent / "e2e"))
+sys.dont_write_bytecode = True
+
+from client import Client  # noqa: E402
+from harness import REPOSITORY, Skip, check, wait_until  # noqa: E402
+
+# A broker of the tests lives for seconds, so the optimizing compiler would only cost time.
+JAVA = ["java", "-Xmx768m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData",
+        "-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote"]
+
+PROPERTIES = {
+    "process.roles": "broker,controller",
+    "node.id": 1,
+    "controller.listener.names": "CONTROLLER",
+    "inter.broker.listener.name": "PLAINTEXT",
+    "offsets.topic.replication.factor": 1,
+    "offsets.topic.num.partitions": 1,
+    "transaction.state.log.replication.factor": 1,
+    "transaction.state.log.min.isr": 1,
+    "transaction.state.log.num.partitions": 1,
+    "group.initial.rebalance.delay.ms": 0,
+    # After a kill, the node can register again only when its old session has run out.
+    "broker.session.timeout.ms": 4000,
+    "broker.heartbeat.interval.ms": 500,
+    "log.retention.ms": -1,  # messages of tests have old timestamps
+    "log.cleaner.backoff.ms": 500,
+    "log.cleaner.dedupe.buffer.size": 8 << 20,
+    "auto.create.topics.enable": "false",
+}
+
+# The system kills a broker when the thread that started it ends. This one ends with the program.
+PARENT = concurrent.futures.ThreadPoolExecutor(1)
+LOCK = threading.RLock()
+SHARED = contextlib.ExitStack()
+# Below the ports that the system gives to connections: none takes that of a broker that is down.
+PORTS = iter(random.SystemRandom().sample(range(10000, 32000), 2000))
+
+
+def free_port():
+    for port in PORTS:
+        with socket.socket() as probe, contextlib.suppress(OSError):
+            probe.bind(("127.0.0.1", port))
+            return port
+    raise OSError("no port is free")
+
+
+@functools.cache
+def fetch_jars():
+    return subprocess.run([REPOSITORY / "tools/jars", HERE / "pom.xml"], capture_output=True,
+                          text=True)
+
+
+def java(*arguments):
+    """The command that runs a class of Kafka."""
+    with LOCK:
+        jars = fetch_jars()
+    if jars.returncode != 0:
+        raise Skip(jars.stderr.strip().rpartition("\n")[2])
+    return [*JAVA, "-cp", jars.stdout, *map(str, arguments)]
+
+
+def run_tool(*arguments):
+    """Run one of Kafka's own tools, given by its class. @return what it printed"""
+    ran = subprocess.run(java(*arguments), capture_output=True, text=True)
+    check(ran.returncode == 0, "{} failed:\n{}{}", arguments[0], ran.stdout, ran.stderr)
+    return ran.stdout
+
+
+class Broker(Client):
+    """@param properties: further lines of server.properties
+    @param listeners: further ones, as {name: security protocol}; each listens on `ports[name]`
+    @param advertised: {name of a listener: the port that its clients are sent to}, for a proxy
+    @param format_options: for Kafka's storage tool, such as --add-scram
+    @param java_options: further options of the JVM"""
+
+    def __init__(self, properties=None, listeners=None, advertised=None, format_options=(),
+                 java_options=()):
+        self.protocols = {"PLAINTEXT": "PLAINTEXT", "CONTROLLER": "PLAINTEXT", **(listeners or {})}
+        self.ports = {name: free_port() for name in self.protocols}
+        self.advertised = {**self.ports, **(advertised or {})}
+        self.properties = {**PROPERTIES, **(properties or {})}
+        self.format_options, self.java_options = format_options, java_options
+        self.folder = self.process = None
+        super().__init__(f"127.0.0.1:{self.ports['PLAINTEXT']}")
+
+    def __enter__(self):
+        self.folder = pathlib.Path(tempfile.mkdtemp(prefix="tidemill-kafka-"))
+        with contextlib.ExitStack() as on_failure:
+            on_failure.push(self)
+            self.format()
+            self.start()
+            on_failure.pop_all()
+        return self
+
+    def __exit__(self, *_):
+        self.kill()
+        shutil.rmtree(self.folder, ignore_errors=True)
+
+    def format(self):
+        def addresses(ports):
+            return ",".join(f"{name}://127.0.0.1:{port}" for name, port in ports.items())
+        properties = {
+            "controller.quorum.voters": f"1@127.0.0.1:{self.ports['CONTROLLER']}",
+            "listeners": addresses(self.ports),
+            "advertised.listeners": addresses(self.advertised),
+            "listener.security.protocol.map": ",".join(map(":".join, self.protocols.items())),
+            "log.dirs": self.folder / "data",
+            **self.properties}
+        file = self.folder / "server.properties"
+        file.write_text("".join(f"{name}={value}\n" for name, value in properties.items()))
+        run_tool("kafka.tools.StorageTool", "format", "--cluster-id", uuid.uuid4().hex[:21] + "A",
+                 "--config", file, *self.format_options)
+
+    def start(self):
+        """Also after kill(), with the data that it had. Returns when it answers."""
+        command = ["setpriv", "--pdeathsig", "KILL",
+                   *java(*self.java_options, "-Dlog4j2.level=WARN", "kafka.Kafka",
+                         self.folder / "server.properties")]
+        with open(self.folder / "log", "ab") as log:
+            self.process = PARENT.submit(subprocess.Popen, command, stdin=subprocess.DEVNULL,
+                                         stdout=log, stderr=log).result()
+        wait_until(self.is_ready, "the broker answers", 300)
+
+    def is_ready(self):
+        check(self.process.poll() is None, "the broker ended:\n{}", self.log()[-3000:])
+        return self.answers()
+
+    def log(self):
+        return (self.folder / "log").read_text("utf-8", "replace")
+
+    def signal(self, number):
+        self.process.send_signal(number)
+
+    def kill(self):
+        if self.process:
+            self.process.kill()
+            self.process.wait()
+
+
+@functools.cache
+def open_shared():
+    address = os.environ.get("TIDEMILL_TEST_KAFKA")
+    return Client(address) if address else SHARED.enter_context(Broker())
+
+
+def shared():
+    with LOCK:
+        return open_shared()
+
+
+def close_shared():
+    SHARED.close()
+
+
+if __name__ == "__main__":
+    signal.signal(signal.SIGTERM, signal.default_int_handler)
+    with contextlib.suppress(KeyboardInterrupt), Broker() as running:
+        print(running.address, flush=True)
+        running.process.wait()
