@@ -142,6 +142,8 @@ set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
 set(CPACK_DEBIAN_PACKAGE_SECTION utils)
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
 set(CPACK_DEBIAN_PACKAGE_DEPENDS tzdata)
+# Jobs load these when they need them (engine/base/library.h).
+set(CPACK_DEBIAN_PACKAGE_RECOMMENDS "librdkafka1")
 include(CPack)
 
 if(TIDEMILL_TESTS)

@@ -6,7 +6,7 @@
 #include "data/time_zone.h"
 #include "flow/letters.h"
 
-#define SETTINGS_MAX 32 /* of one source, output or stage */
+#define SETTINGS_MAX 128 /* of one source, output or stage */
 
 /* The Lua half made the plan, so a field of the wrong type is a bug. */
 

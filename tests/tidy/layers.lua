@@ -4,8 +4,8 @@ local tree_of = require "tree"
 local RANK = {}
 for rank, folder in ipairs
 {
-    "base", "data", "state", "flow", "output", "source", "script", "receive", "stage", "start",
-        "epoch", "control", "run", "command",
+    "base", "data", "state", "flow", "client", "output", "source", "script", "receive", "stage",
+        "start", "epoch", "control", "run", "command",
 }
 do
    RANK[folder] = rank
@@ -30,6 +30,10 @@ local HOMES = {
       says = "only command/line_editor.c knows libedit" },
    { header = "^simdjson", home = "^engine/data/json_walk%.cc$",
       says = "only data/json_walk.cc knows simdjson, and C++" },
+   { header = "^librdkafka/", home = "^engine/client/kafka",
+      says = "librdkafka is used through client/kafka.h" },
+   { header = "^curl/", home = "^engine/client/http%.c$",
+      says = "only client/http.c knows libcurl" },
    { header = "^msgpack", home = "^engine/data/", also = { "^engine/script/" },
       says = "only data/ and script/ know msgpack" },
 }

@@ -148,6 +148,9 @@ function checks.roll(value)
    return { duration = ms, size = bytes }
 end
 
+--- The caller checks it.
+function checks.any(value) return value end
+
 function checks.table(value)
    if type(value) ~= "table" then return nil, "a table" end
    return value

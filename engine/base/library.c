@@ -1,0 +1,40 @@
+#include "base/library.h"
+
+#include <dlfcn.h>
+#include <string.h>
+
+#include "base/lock.h"
+
+static pthread_mutex_t loading = PTHREAD_MUTEX_INITIALIZER;
+
+static int find_functions(const struct library *library, void *handle, struct error *e)
+{
+    for (size_t i = 0; library->names[i] != NULL; i++) {
+        void *function = dlsym(handle, library->names[i]);
+        if (function == NULL) {
+            return error_set(e, MILL_EFAILED, "%s is too old: it has no %s; upgrade the package %s",
+                             library->file, library->names[i], library->package);
+        }
+        memcpy((char *)library->functions + i * sizeof function, &function, sizeof function);
+    }
+    return 0;
+}
+
+int library_load(struct library *library, struct error *e)
+{
+    LOCKED(&loading);
+    if (library->is_loaded) {
+        return 0;
+    }
+    void *handle = dlopen(library->file, RTLD_NOW | RTLD_LOCAL);
+    if (handle == NULL) {
+        return error_set(e, MILL_EFAILED, "%s; install the library (on Debian: apt install %s)",
+                         dlerror(), library->package);
+    }
+    int rc = find_functions(library, handle, e);
+    if (rc == 0 && library->set_up != NULL) {
+        library->set_up();
+    }
+    library->is_loaded = rc == 0;
+    return rc;
+}

@@ -1,0 +1,195 @@
+#include "client/kafka.h"
+
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/lock.h"
+#include "base/log.h"
+#include "base/text.h"
+
+#define OPTION_PREFIX    "kafka."
+#define REASON_BYTES_MAX 512
+#define WARNING_PAUSE_US (30 * 1000000LL)
+
+struct kafka_functions kafka;
+
+static const char *const names[] = {KAFKA_FUNCTIONS(LIBRARY_NAME, rd_kafka_) NULL};
+static struct library library = {
+    .file = "librdkafka.so.1", .package = "librdkafka1", .names = names, .functions = &kafka};
+
+struct kafka_client {
+    rd_kafka_t *handle;
+    char *label;
+    void (*on_delivery)(void *context, const rd_kafka_message_t *message);
+    void *context;
+    pthread_mutex_t lock; /**< for the fields below, which the library's threads write */
+    struct error refusal;
+    int64_t quiet_until_us;
+};
+
+static void on_log(const rd_kafka_t *handle, int level, const char *facility, const char *line)
+{
+    (void)level;
+    struct kafka_client *c = kafka.opaque(handle);
+    LOCKED(&c->lock);
+    if (strstr(line, "SASL authentication error") || strstr(line, "certificate verify failed")) {
+        error_set(&c->refusal, MILL_EFAILED, "%s", line);
+    } else if (strcmp(facility, "FAIL") == 0 && clock_elapsed_us() >= c->quiet_until_us) {
+        c->quiet_until_us = clock_elapsed_us() + WARNING_PAUSE_US;
+        log_warn("%s: %s; trying again", c->label, line);
+    } else {
+        log_debug("%s: %s", c->label, line);
+    }
+}
+
+static void on_delivery(rd_kafka_t *handle, const rd_kafka_message_t *message, void *client)
+{
+    (void)handle;
+    const struct kafka_client *c = client;
+    c->on_delivery(c->context, message);
+}
+
+static int set_option(rd_kafka_conf_t *conf, const char *name, const char *value, struct error *e)
+{
+    char reason[REASON_BYTES_MAX];
+    if (kafka.conf_set(conf, name, value, reason, sizeof reason) != RD_KAFKA_CONF_OK) {
+        return error_set(e, MILL_EINVAL, "options: %s", reason);
+    }
+    return 0;
+}
+
+static int set_options(rd_kafka_conf_t *conf, const struct kafka_option *list, struct error *e)
+{
+    int rc = 0;
+    for (; rc == 0 && list != NULL && list->name != NULL; list++) {
+        rc = set_option(conf, list->name, list->value, e);
+    }
+    return rc;
+}
+
+static int set_script_options(rd_kafka_conf_t *conf, const struct settings *s, struct error *e)
+{
+    int rc = set_option(conf, "bootstrap.servers", settings_text(s, "brokers"), e);
+    for (uint32_t i = 0; rc == 0 && i < s->count; i++) {
+        if (text_starts_with(s->items[i].name, OPTION_PREFIX)) {
+            rc = set_option(conf, s->items[i].name + strlen(OPTION_PREFIX), s->items[i].text, e);
+        }
+    }
+    return rc;
+}
+
+static int configure(rd_kafka_conf_t *conf, const struct kafka_client_spec *spec, struct error *e)
+{
+    static const struct kafka_option common[] = {
+        {"client.id", "tidemill"},
+        {"log.thread.name", "false"},
+        {"reconnect.backoff.max.ms", "2000"},
+        {"socket.keepalive.enable", "true"},
+        {"socket.nagle.disable", "true"},
+        {NULL, NULL},
+    };
+    kafka.conf_set_log_cb(conf, on_log);
+    if (spec->on_delivery != NULL) {
+        kafka.conf_set_dr_msg_cb(conf, on_delivery);
+    }
+    int rc = set_options(conf, common, e);
+    rc = rc != 0 ? rc : set_options(conf, spec->defaults, e);
+    rc = rc != 0 ? rc : set_script_options(conf, spec->settings, e);
+    return rc != 0 ? rc : set_options(conf, spec->fixed, e);
+}
+
+static int make_handle(struct kafka_client *c, const struct kafka_client_spec *spec,
+                       struct error *e)
+{
+    rd_kafka_conf_t *conf = kafka.conf_new();
+    kafka.conf_set_opaque(conf, c);
+    int rc = configure(conf, spec, e);
+    if (rc == 0) {
+        char reason[REASON_BYTES_MAX];
+        c->handle = kafka.new(spec->type, conf, reason, sizeof reason);
+        rc = c->handle != NULL ? 0 : error_set(e, MILL_EINVAL, "options: %s", reason);
+    }
+    if (rc != 0) {
+        kafka.conf_destroy(conf); /* otherwise the handle owns it */
+    }
+    return rc;
+}
+
+int kafka_client_open(struct kafka_client **client, const struct kafka_client_spec *spec,
+                      struct error *e)
+{
+    struct kafka_client *c = memory_zero(1, sizeof *c);
+    c->label = memory_text(spec->label);
+    c->on_delivery = spec->on_delivery;
+    c->context = spec->context;
+    pthread_mutex_init(&c->lock, NULL);
+    int rc = library_load(&library, e);
+    rc = rc != 0 ? rc : make_handle(c, spec, e);
+    if (rc != 0) {
+        error_prefix(e, "%s: ", spec->label);
+        kafka_client_close(c);
+    }
+    *client = rc == 0 ? c : NULL;
+    return rc;
+}
+
+void kafka_client_close(struct kafka_client *c)
+{
+    if (c == NULL) {
+        return;
+    }
+    if (c->handle != NULL) {
+        kafka.destroy_flags(c->handle, RD_KAFKA_DESTROY_F_NO_CONSUMER_CLOSE);
+    }
+    pthread_mutex_destroy(&c->lock);
+    memory_free(c->label);
+    memory_free(c);
+}
+
+rd_kafka_t *kafka_client_handle(const struct kafka_client *c)
+{
+    return c->handle;
+}
+
+int kafka_client_check(struct kafka_client *c, struct error *e)
+{
+    LOCKED(&c->lock);
+    if (c->refusal.code == 0) {
+        return 0;
+    }
+    return error_set(e, c->refusal.code, "%s: %s", c->label, c->refusal.message);
+}
+
+bool kafka_error_is_temporary(rd_kafka_resp_err_t code)
+{
+    static const rd_kafka_resp_err_t temporary[] = {
+        RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN,
+        RD_KAFKA_RESP_ERR__MSG_TIMED_OUT,
+        RD_KAFKA_RESP_ERR__RESOLVE,
+        RD_KAFKA_RESP_ERR__TIMED_OUT,
+        RD_KAFKA_RESP_ERR__TIMED_OUT_QUEUE,
+        RD_KAFKA_RESP_ERR__TRANSPORT,
+        RD_KAFKA_RESP_ERR__WAIT_COORD,
+        RD_KAFKA_RESP_ERR_BROKER_NOT_AVAILABLE,
+        RD_KAFKA_RESP_ERR_CONCURRENT_TRANSACTIONS,
+        RD_KAFKA_RESP_ERR_COORDINATOR_LOAD_IN_PROGRESS,
+        RD_KAFKA_RESP_ERR_COORDINATOR_NOT_AVAILABLE,
+        RD_KAFKA_RESP_ERR_KAFKA_STORAGE_ERROR,
+        RD_KAFKA_RESP_ERR_LEADER_NOT_AVAILABLE,
+        RD_KAFKA_RESP_ERR_NETWORK_EXCEPTION,
+        RD_KAFKA_RESP_ERR_NOT_COORDINATOR,
+        RD_KAFKA_RESP_ERR_NOT_ENOUGH_REPLICAS,
+        RD_KAFKA_RESP_ERR_NOT_ENOUGH_REPLICAS_AFTER_APPEND,
+        RD_KAFKA_RESP_ERR_NOT_LEADER_FOR_PARTITION,
+        RD_KAFKA_RESP_ERR_OFFSET_NOT_AVAILABLE,
+        RD_KAFKA_RESP_ERR_REPLICA_NOT_AVAILABLE,
+        RD_KAFKA_RESP_ERR_REQUEST_TIMED_OUT,
+        RD_KAFKA_RESP_ERR_UNSTABLE_OFFSET_COMMIT,
+    };
+    for (size_t i = 0; i < sizeof temporary / sizeof *temporary; i++) {
+        if (code == temporary[i]) {
+            return true;
+        }
+    }
+    return false;
+}

@@ -1,0 +1,157 @@
+/*
+ * A client of Kafka, for sources and outputs: librdkafka, set up from the plan's settings.
+ *
+ * librdkafka connects, and connects again, in threads of its own, and never gives up. This module
+ * listens to what those threads report. It warns about brokers that are down, without a flood, and
+ * it remembers failures that waiting does not cure, such as a wrong password. So a caller waits in
+ * short steps, and calls kafka_client_check between them.
+ *
+ * Owner: the caller of kafka_client_open.  @thread any
+ */
+#pragma once
+
+#include <librdkafka/rdkafka.h>
+
+#include "base/library.h"
+#include "flow/settings.h"
+
+#define KAFKA_FUNCTIONS(X, p)                                                                      \
+    X(p, AdminOptions_destroy)                                                                     \
+    X(p, AdminOptions_new)                                                                         \
+    X(p, AdminOptions_set_request_timeout)                                                         \
+    X(p, CreateTopics)                                                                             \
+    X(p, CreateTopics_result_topics)                                                               \
+    X(p, NewTopic_destroy)                                                                         \
+    X(p, NewTopic_new)                                                                             \
+    X(p, NewTopic_set_config)                                                                      \
+    X(p, abort_transaction)                                                                        \
+    X(p, assign)                                                                                   \
+    X(p, begin_transaction)                                                                        \
+    X(p, clusterid)                                                                                \
+    X(p, commit)                                                                                   \
+    X(p, commit_queue)                                                                             \
+    X(p, commit_transaction)                                                                       \
+    X(p, committed)                                                                                \
+    X(p, conf_destroy)                                                                             \
+    X(p, conf_get)                                                                                 \
+    X(p, conf_new)                                                                                 \
+    X(p, conf_set)                                                                                 \
+    X(p, conf_set_dr_msg_cb)                                                                       \
+    X(p, conf_set_events)                                                                          \
+    X(p, conf_set_log_cb)                                                                          \
+    X(p, conf_set_opaque)                                                                          \
+    X(p, consume_batch_queue)                                                                      \
+    X(p, consume_callback_queue)                                                                   \
+    X(p, consume_start_queue)                                                                      \
+    X(p, consume_stop)                                                                             \
+    X(p, consumer_close)                                                                           \
+    X(p, consumer_group_metadata_destroy)                                                          \
+    X(p, consumer_group_metadata_new)                                                              \
+    X(p, consumer_poll)                                                                            \
+    X(p, destroy)                                                                                  \
+    X(p, destroy_flags)                                                                            \
+    X(p, err2name)                                                                                 \
+    X(p, err2str)                                                                                  \
+    X(p, error_code)                                                                               \
+    X(p, error_destroy)                                                                            \
+    X(p, error_is_fatal)                                                                           \
+    X(p, error_is_retriable)                                                                       \
+    X(p, error_string)                                                                             \
+    X(p, error_txn_requires_abort)                                                                 \
+    X(p, event_CreateTopics_result)                                                                \
+    X(p, event_destroy)                                                                            \
+    X(p, event_error)                                                                              \
+    X(p, event_error_string)                                                                       \
+    X(p, event_type)                                                                               \
+    X(p, fatal_error)                                                                              \
+    X(p, flush)                                                                                    \
+    X(p, get_watermark_offsets)                                                                    \
+    X(p, header_add)                                                                               \
+    X(p, header_get_all)                                                                           \
+    X(p, headers_destroy)                                                                          \
+    X(p, headers_new)                                                                              \
+    X(p, incremental_assign)                                                                       \
+    X(p, incremental_unassign)                                                                     \
+    X(p, init_transactions)                                                                        \
+    X(p, last_error)                                                                               \
+    X(p, mem_free)                                                                                 \
+    X(p, message_destroy)                                                                          \
+    X(p, message_errstr)                                                                           \
+    X(p, message_headers)                                                                          \
+    X(p, message_timestamp)                                                                        \
+    X(p, metadata)                                                                                 \
+    X(p, metadata_destroy)                                                                         \
+    X(p, new)                                                                                      \
+    X(p, offsets_for_times)                                                                        \
+    X(p, opaque)                                                                                   \
+    X(p, outq_len)                                                                                 \
+    X(p, pause_partitions)                                                                         \
+    X(p, poll)                                                                                     \
+    X(p, poll_set_consumer)                                                                        \
+    X(p, position)                                                                                 \
+    X(p, produce)                                                                                  \
+    X(p, produce_batch)                                                                            \
+    X(p, producev)                                                                                 \
+    X(p, purge)                                                                                    \
+    X(p, query_watermark_offsets)                                                                  \
+    X(p, queue_destroy)                                                                            \
+    X(p, queue_forward)                                                                            \
+    X(p, queue_get_consumer)                                                                       \
+    X(p, queue_get_partition)                                                                      \
+    X(p, queue_length)                                                                             \
+    X(p, queue_new)                                                                                \
+    X(p, queue_poll)                                                                               \
+    X(p, queue_yield)                                                                              \
+    X(p, resume_partitions)                                                                        \
+    X(p, seek_partitions)                                                                          \
+    X(p, send_offsets_to_transaction)                                                              \
+    X(p, topic_destroy)                                                                            \
+    X(p, topic_name)                                                                               \
+    X(p, topic_new)                                                                                \
+    X(p, topic_partition_list_add)                                                                 \
+    X(p, topic_partition_list_destroy)                                                             \
+    X(p, topic_partition_list_new)                                                                 \
+    X(p, topic_result_error)                                                                       \
+    X(p, topic_result_error_string)
+
+/** kafka.poll is rd_kafka_poll, once kafka_client_open has succeeded. */
+extern struct kafka_functions {
+    KAFKA_FUNCTIONS(LIBRARY_POINTER, rd_kafka_)
+} kafka;
+
+/** One of librdkafka's options. A name of NULL ends a list. */
+struct kafka_option {
+    const char *name;
+    const char *value;
+};
+
+/** Borrowed until kafka_client_open returns. All after `settings` may be NULL. */
+struct kafka_client_spec {
+    rd_kafka_type_t type;
+    const char *label;                   /**< messages begin with it: `to_kafka "counts"` */
+    const struct settings *settings;     /**< from lua/tidemill/api/kafka.lua */
+    const struct kafka_option *defaults; /**< the script's options override them */
+    const struct kafka_option *fixed;    /**< they override the script's options */
+    /** A producer's message was delivered, or has failed. kafka.poll and kafka.flush call it. */
+    void (*on_delivery)(void *context, const rd_kafka_message_t *message);
+    void *context;
+};
+
+struct kafka_client;
+
+/** Load the library and make a client. It does not wait for a broker.
+ *  @return 0, MILL_EINVAL for a wrong option, or MILL_EFAILED */
+int kafka_client_open(struct kafka_client **client, const struct kafka_client_spec *spec,
+                      struct error *e);
+/** Destroy its messages, topics and queues first. A consumer commits nothing here.
+ *  @param c  may be NULL */
+void kafka_client_close(struct kafka_client *c);
+
+rd_kafka_t *kafka_client_handle(const struct kafka_client *c);
+
+/** Does waiting for the brokers still make sense? This call does not block.
+ *  @return 0, also while they are down; MILL_EFAILED if authentication or TLS has failed */
+int kafka_client_check(struct kafka_client *c, struct error *e);
+
+/** Whether a request that failed with this code may succeed later, without anybody's help. */
+bool kafka_error_is_temporary(rd_kafka_resp_err_t code);

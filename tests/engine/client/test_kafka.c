@@ -1,0 +1,60 @@
+/*
+ * A client gets its options in the right order. tests/kafka has the tests that need a broker.
+ */
+#include <string.h>
+
+#include "client/kafka.h"
+#include "testing.h"
+
+static int open_with(const char *name, const char *value, const struct kafka_option *fixed,
+                     struct error *e)
+{
+    const struct setting items[] = {{"brokers", SETTING_TEXT, 0, ""},
+                                    {name, SETTING_TEXT, 0, value}};
+    const struct kafka_option defaults[] = {{"enable.idempotence", "true"}, {"acks", "all"}, {0}};
+    const struct kafka_client_spec spec = {.type = RD_KAFKA_PRODUCER,
+                                           .label = "out",
+                                           .settings = &(struct settings){items, 2},
+                                           .defaults = defaults,
+                                           .fixed = fixed};
+    struct kafka_client *c;
+    int rc = kafka_client_open(&c, &spec, e);
+    rc = rc != 0 ? rc : kafka_client_check(c, e);
+    kafka_client_close(c);
+    return rc;
+}
+
+/* An idempotent producer cannot be made with acks=1. */
+static void the_script_overrides_defaults_but_not_what_is_fixed(void **state)
+{
+    (void)state;
+    struct error e;
+    assert_int_equal(open_with("kafka.acks", "1", NULL, &e), MILL_EINVAL);
+    const struct kafka_option fixed[] = {{"acks", "all"}, {0}};
+    assert_int_equal(open_with("kafka.acks", "1", fixed, &e), 0);
+}
+
+static void a_wrong_value_is_named(void **state)
+{
+    (void)state;
+    struct error e;
+    assert_int_equal(open_with("kafka.compression.type", "rar", NULL, &e), MILL_EINVAL);
+    assert_non_null(strstr(e.message, "out: options: Invalid value \"rar\""));
+}
+
+static void waiting_cures_only_some_errors(void **state)
+{
+    (void)state;
+    assert_true(kafka_error_is_temporary(RD_KAFKA_RESP_ERR__TRANSPORT));
+    assert_false(kafka_error_is_temporary(RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_script_overrides_defaults_but_not_what_is_fixed),
+        cmocka_unit_test(a_wrong_value_is_named),
+        cmocka_unit_test(waiting_cures_only_some_errors),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
