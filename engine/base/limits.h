@@ -66,6 +66,12 @@
 #define LIMIT_CONTROL_ANSWER_BYTES  (16 * MIB) /* larger: an error takes its place */
 #define LIMIT_CONTROL_WAIT_MS       10000 /* for a client that does not go on; then it is closed */
 
+/* Clients of other servers */
+#define LIMIT_SECRET_BYTES   MIB       /* the file of a mill.secret */
+#define LIMIT_RESPONSE_BYTES (4 * MIB) /* of a schema registry or a token endpoint */
+#define LIMIT_SCHEMAS_KEPT   1024      /* by a reader of Avro; then it asks the registry again */
+#define LIMIT_DECIMAL_DIGITS 150       /* of a decimal in Avro */
+
 /* mill.table */
 #define LIMIT_SIDE_TABLES_MAX 64          /* of a job */
 #define LIMIT_SIDE_BYTES      (256 * MIB) /* a table's file, and its rows in memory */

@@ -22,6 +22,7 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "base/secret.h"
 #include "receive/receive_stream.h"
 #include "receive/receiver.h"
 
@@ -39,8 +40,8 @@ struct receive_listen {
     uv_timer_t token_timer;
     const char *host;
     uint32_t port;
-    const char *path;  /* of a unix socket; else NULL */
-    const char *token; /* a client's first line must be this; NULL: none */
+    const char *path; /* of a unix socket; else NULL */
+    char *token;      /* a client's first line must be this; NULL: none */
     bool is_listening;
     bool has_path; /* a unix socket was made */
     dev_t device;  /* of that socket */
@@ -272,6 +273,16 @@ static uint32_t count_clients_max(const struct receivers *all, uint32_t wanted)
     return share < wanted ? (uint32_t)share : wanted;
 }
 
+static int read_token(struct receive_listen *l, struct error *e)
+{
+    int rc = secret_resolve(settings_text(&l->base.settings, "token"), &l->token, e);
+    if (l->token != NULL && (strlen(l->token) > TOKEN_BYTES_MAX || strpbrk(l->token, "\r\n"))) {
+        return error_set(e, MILL_EINVAL, "%s: token is 1 to %d bytes without a line end",
+                         l->base.name, TOKEN_BYTES_MAX);
+    }
+    return rc;
+}
+
 static int start(struct receiver *base, struct error *e)
 {
     struct receive_listen *l = of(base);
@@ -280,10 +291,13 @@ static int start(struct receiver *base, struct error *e)
     l->host = settings_text(s, "host");
     l->port = (uint32_t)settings_count(s, "port");
     l->path = settings_text(s, "path");
-    l->token = settings_text(s, "token");
+    int rc = read_token(l, e);
+    if (rc != 0) {
+        return rc;
+    }
     l->clients_max = count_clients_max(base->all, (uint32_t)settings_count(s, "clients"));
     l->set.admit = l->token != NULL ? admit : NULL;
-    int rc = l->path != NULL ? bind_unix(l, e) : bind_tcp(l, e);
+    rc = l->path != NULL ? bind_unix(l, e) : bind_tcp(l, e);
     if (rc != 0) {
         return rc;
     }
@@ -336,6 +350,7 @@ static void stop(struct receiver *base)
 static void deinit(struct receiver *base)
 {
     stream_set_deinit(&of(base)->set);
+    memory_free(of(base)->token);
 }
 
 const struct receiver_ops receive_listen = {

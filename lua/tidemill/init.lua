@@ -4,6 +4,7 @@ local aggregates = require "tidemill.api.aggregates"
 local job = require "tidemill.api.job"
 local options = require "tidemill.api.options"
 local records = require "tidemill.values.records"
+local secrets = require "tidemill.api.secrets"
 local stages = require "tidemill.api.stages"
 local streams = require "tidemill.api.stream"
 local strings = require "tidemill.api.strings"
@@ -70,6 +71,14 @@ function M.make(spec)
       local value = spec.args[name]
       if value == nil then return default end
       return value
+   end
+
+   --- A password or a token, for an option. The script gets only a reference to it.
+   function mill.secret(name, default)
+      if spec.is_running then options.fail("mill.secret: only options can use a secret") end
+      if default ~= nil then options.fail("mill.secret: takes only a name; it has no default") end
+      return secrets.new(name) or options.fail(
+         'mill.secret: needs the name of an environment variable, such as "KAFKA_PASSWORD"')
    end
 
    --- An empty table that is written as {} and not as [].

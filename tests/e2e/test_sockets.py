@@ -204,6 +204,19 @@ def a_token_is_asked_for(place):
 
 
 @test
+def a_token_can_be_a_secret(place):
+    job_of(place, "listen('tcp://127.0.0.1:0', {token = 'open ' .. mill.secret('WORD')})")
+    place.run("run", "job.lua").exits(2).says("set the environment variable WORD")
+    place.run("run", "job.lua", env={"WORD": "a\nb"}).exits(2).says("without a line end")
+    running = place.start("run", "job.lua", env={"WORD": "sesame"})
+    with connect(running) as wrong, connect(running) as right:
+        wrong.sendall(b"open ${secret:WORD}\nout\n")
+        check_equal(read_all(wrong), b"tidemill: the first line is not the token\n", "answer")
+        right.sendall(b"open sesame\nin\n")
+        wait_until(lambda: came(place) == b"in\n", "the client with the token is read")
+
+
+@test
 def listening_where_another_does_is_refused(place):
     with socket.create_server(("127.0.0.1", 0)) as other:
         port = other.getsockname()[1]

@@ -1,5 +1,6 @@
 --- Checks tables of options: each name must be known, each value must have the right type and
 --- range. The error names the option, the value, what is allowed, and the script's line.
+local secrets = require "tidemill.api.secrets"
 local units = require "tidemill.api.units"
 
 local M = {}
@@ -108,6 +109,25 @@ end
 
 function checks.string(value)
    if type(value) ~= "string" then return nil, "a string" end
+   return value
+end
+
+--- A string or a mill.secret. The C half must pass it through secret_resolve.
+function checks.secret(value)
+   value = secrets.text(value) or value
+   if type(value) ~= "string" then return nil, "a string or a mill.secret" end
+   return value
+end
+
+--- A URL for engine/client/http.h. Messages show it, so a password in it must be a secret.
+function checks.url(value)
+   value = checks.secret(value) or ""
+   if value:find("[%c ]") or not (value:find("^https?://[^/]") or value:find("^%${secret:")) then
+      return nil, 'a URL that begins with "http://" or "https://"'
+   end
+   if value:find("^%a+://[^/]*[^/}]@") then
+      return nil, "a URL whose password is a mill.secret"
+   end
    return value
 end
 

@@ -36,7 +36,7 @@ end
 local LISTEN_OPTIONS = formats.schema {
    max_bytes_per_batch = formats.BYTES_MAX, max_records_per_batch = formats.RECORDS_MAX,
    clients = { type = "integer", default = 1024, min = 1, max = 65536 },
-   token = { type = "string" },
+   token = { type = "secret" },
 }
 
 local PATH_BYTES_MAX = 107 -- a unix socket's address has no room for more

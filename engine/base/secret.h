@@ -1,0 +1,26 @@
+/*
+ * Secrets. A script never has the value of mill.secret("NAME"), only the reference ${secret:NAME}.
+ * So the plan, the store and the prompt cannot show the value. The code that connects to a server
+ * resolves the references in its settings, as late as it can.
+ *
+ * Resolve only settings. Text from a record or a server must never be able to name a secret.
+ * @thread any
+ */
+#pragma once
+
+#include <stdbool.h>
+
+#include "base/error.h"
+
+bool secret_is_in(const char *text);
+
+/** Replace each reference with the environment variable NAME, or else with the contents of the file
+ *  $NAME_FILE or $CREDENTIALS_DIRECTORY/NAME. Each call reads the file again.
+ *  @param text      NULL gives NULL
+ *  @param resolved  out; NULL after a failure. @owns the caller, until memory_free
+ *  @return 0, or MILL_EINVAL if a secret is missing, empty or cannot be read */
+int secret_resolve(const char *text, char **resolved, struct error *e);
+
+/** A copy of what a library or a server said, with *** for each secret that was resolved.
+ *  @owns the caller, until memory_free */
+char *secret_hide(const char *text);
