@@ -143,7 +143,7 @@ set(CPACK_DEBIAN_PACKAGE_SECTION utils)
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
 set(CPACK_DEBIAN_PACKAGE_DEPENDS tzdata)
 # Jobs load these when they need them (engine/base/library.h).
-set(CPACK_DEBIAN_PACKAGE_RECOMMENDS "librdkafka1")
+set(CPACK_DEBIAN_PACKAGE_RECOMMENDS "ca-certificates, libcurl4, librdkafka1")
 include(CPack)
 
 if(TIDEMILL_TESTS)

@@ -5,9 +5,14 @@
 #include "base/clock.h"
 #include "base/lock.h"
 #include "base/log.h"
+#include "base/secret.h"
 #include "base/text.h"
+#include "client/kafka_report.h"
+#include "client/kafka_token.h"
 
 #define OPTION_PREFIX    "kafka."
+#define SYSLOG_WARNING   4 /* the levels of the library's log */
+#define SYSLOG_DEBUG     7
 #define REASON_BYTES_MAX 512
 #define WARNING_PAUSE_US (30 * 1000000LL)
 
@@ -22,23 +27,83 @@ struct kafka_client {
     char *label;
     void (*on_delivery)(void *context, const rd_kafka_message_t *message);
     void *context;
-    pthread_mutex_t lock; /**< for the fields below, which the library's threads write */
+    struct arena arena;
+    struct settings settings; /**< a copy in the arena */
+    atomic_bool is_closing;
+    atomic_bool lacks_token; /**< the token endpoint is down, so our token may have expired */
+    pthread_mutex_t lock;    /**< for the fields below, which the library's threads write */
     struct error refusal;
     int64_t quiet_until_us;
 };
 
+/* --- what the library's threads report --- */
+
+static void refuse(struct kafka_client *c, const struct error *why)
+{
+    LOCKED(&c->lock);
+    if (c->refusal.code == 0) {
+        c->refusal = *why;
+    }
+}
+
+static void warn(struct kafka_client *c, const char *line)
+{
+    LOCKED(&c->lock);
+    if (c->refusal.code == 0 && !c->is_closing && clock_elapsed_us() >= c->quiet_until_us) {
+        c->quiet_until_us = clock_elapsed_us() + WARNING_PAUSE_US;
+        OWNED char *shown = secret_hide(line);
+        log_warn("%s: %.*s; trying again", c->label, kafka_report_size(shown), shown);
+    }
+}
+
 static void on_log(const rd_kafka_t *handle, int level, const char *facility, const char *line)
 {
-    (void)level;
     struct kafka_client *c = kafka.opaque(handle);
-    LOCKED(&c->lock);
-    if (strstr(line, "SASL authentication error") || strstr(line, "certificate verify failed")) {
-        error_set(&c->refusal, MILL_EFAILED, "%s", line);
-    } else if (strcmp(facility, "FAIL") == 0 && clock_elapsed_us() >= c->quiet_until_us) {
-        c->quiet_until_us = clock_elapsed_us() + WARNING_PAUSE_US;
-        log_warn("%s: %s; trying again", c->label, line);
+    OWNED char *shown = secret_hide(line);
+    bool is_failure = strcmp(facility, "FAIL") == 0;
+    const char *advice = is_failure && !c->lacks_token ? kafka_report_advice(line) : NULL;
+    if (level == SYSLOG_DEBUG) {
+        log_relay("%s: %s", c->label, shown); /* the option "debug" has asked for it */
+    } else if (advice != NULL) {
+        struct error why;
+        error_set(&why, MILL_EFAILED, "%.*s; %s", kafka_report_size(shown), shown, advice);
+        refuse(c, &why);
+    } else if (is_failure && (level <= SYSLOG_WARNING || strstr(line, "security.protocol"))) {
+        warn(c, line);
     } else {
-        log_debug("%s: %s", c->label, line);
+        log_debug("%s: %s", c->label, shown);
+    }
+}
+
+static int set_token(rd_kafka_t *handle, const struct kafka_token *token, struct error *e)
+{
+    char reason[REASON_BYTES_MAX];
+    int64_t end_ms = clock_now_ms(&clock_machine) + token->bearer.lifetime_ms;
+    void *extensions = token->extensions.items;
+    if (kafka.oauthbearer_set_token(handle, token->bearer.text, end_ms, "tidemill", extensions,
+                                    token->extensions.count, reason, sizeof reason) != 0) {
+        OWNED char *shown = secret_hide(reason);
+        return error_set(e, MILL_EFAILED, "cannot use the token: %s", shown);
+    }
+    return 0;
+}
+
+/* The library calls it at 80 % of a token's lifetime, and 10 s after a failure. */
+static void on_token_needed(rd_kafka_t *handle, const char *config, void *client)
+{
+    (void)config;
+    struct kafka_client *c = client;
+    struct kafka_token token;
+    struct error e;
+    int rc = kafka_token_get(&token, &c->settings, &c->is_closing, &e);
+    rc = rc != 0 ? rc : set_token(handle, &token, &e);
+    kafka_token_deinit(&token);
+    c->lacks_token = rc != 0;
+    if (rc == MILL_EIO) {
+        warn(c, e.message);
+        kafka.oauthbearer_set_token_failure(handle, e.message);
+    } else if (rc != 0) {
+        refuse(c, &e);
     }
 }
 
@@ -49,13 +114,21 @@ static void on_delivery(rd_kafka_t *handle, const rd_kafka_message_t *message, v
     c->on_delivery(c->context, message);
 }
 
+/* --- making a client --- */
+
 static int set_option(rd_kafka_conf_t *conf, const char *name, const char *value, struct error *e)
 {
     char reason[REASON_BYTES_MAX];
-    if (kafka.conf_set(conf, name, value, reason, sizeof reason) != RD_KAFKA_CONF_OK) {
-        return error_set(e, MILL_EINVAL, "options: %s", reason);
+    OWNED char *resolved = NULL;
+    int rc = secret_resolve(value, &resolved, e);
+    if (rc != 0 ||
+        kafka.conf_set(conf, name, resolved, reason, sizeof reason) == RD_KAFKA_CONF_OK) {
+        return rc;
     }
-    return 0;
+    /* The reason may quote a part of the value, which secret_hide would not find. */
+    return secret_is_in(value)
+               ? error_set(e, MILL_EINVAL, "options: %s is not a valid %s", value, name)
+               : error_set(e, MILL_EINVAL, "options: %s", reason);
 }
 
 static int set_options(rd_kafka_conf_t *conf, const struct kafka_option *list, struct error *e)
@@ -71,9 +144,14 @@ static int set_script_options(rd_kafka_conf_t *conf, const struct settings *s, s
 {
     int rc = set_option(conf, "bootstrap.servers", settings_text(s, "brokers"), e);
     for (uint32_t i = 0; rc == 0 && i < s->count; i++) {
-        if (text_starts_with(s->items[i].name, OPTION_PREFIX)) {
-            rc = set_option(conf, s->items[i].name + strlen(OPTION_PREFIX), s->items[i].text, e);
+        const char *name = s->items[i].name;
+        if (text_starts_with(name, OPTION_PREFIX) && !text_starts_with(name, KAFKA_TOKEN_PREFIX)) {
+            rc = set_option(conf, name + strlen(OPTION_PREFIX), s->items[i].text, e);
         }
+    }
+    if (kafka_token_is_used(s)) {
+        kafka.conf_set_oauthbearer_token_refresh_cb(conf, on_token_needed);
+        kafka.conf_enable_sasl_queue(conf, 1);
     }
     return rc;
 }
@@ -105,14 +183,29 @@ static int make_handle(struct kafka_client *c, const struct kafka_client_spec *s
     kafka.conf_set_opaque(conf, c);
     int rc = configure(conf, spec, e);
     if (rc == 0) {
-        char reason[REASON_BYTES_MAX];
+        char reason[REASON_BYTES_MAX] = "";
         c->handle = kafka.new(spec->type, conf, reason, sizeof reason);
-        rc = c->handle != NULL ? 0 : error_set(e, MILL_EINVAL, "options: %s", reason);
+        OWNED char *shown = secret_hide(reason);
+        rc = c->handle != NULL ? 0 : error_set(e, MILL_EINVAL, "options: %s", shown);
     }
     if (rc != 0) {
         kafka.conf_destroy(conf); /* otherwise the handle owns it */
     }
     return rc;
+}
+
+/* Let a thread of the library ask for tokens, so that the caller need not poll. */
+static int start_tokens(const struct kafka_client *c, struct error *e)
+{
+    rd_kafka_error_t *failure = kafka_token_is_used(&c->settings)
+                                    ? kafka.sasl_background_callbacks_enable(c->handle)
+                                    : NULL;
+    if (failure == NULL) {
+        return 0;
+    }
+    error_set(e, MILL_EFAILED, "%s", kafka.error_string(failure));
+    kafka.error_destroy(failure);
+    return MILL_EFAILED;
 }
 
 int kafka_client_open(struct kafka_client **client, const struct kafka_client_spec *spec,
@@ -122,9 +215,12 @@ int kafka_client_open(struct kafka_client **client, const struct kafka_client_sp
     c->label = memory_text(spec->label);
     c->on_delivery = spec->on_delivery;
     c->context = spec->context;
+    arena_init(&c->arena);
+    c->settings = settings_copy(spec->settings, &c->arena);
     pthread_mutex_init(&c->lock, NULL);
     int rc = library_load(&library, e);
     rc = rc != 0 ? rc : make_handle(c, spec, e);
+    rc = rc != 0 ? rc : start_tokens(c, e);
     if (rc != 0) {
         error_prefix(e, "%s: ", spec->label);
         kafka_client_close(c);
@@ -138,10 +234,12 @@ void kafka_client_close(struct kafka_client *c)
     if (c == NULL) {
         return;
     }
+    c->is_closing = true;
     if (c->handle != NULL) {
         kafka.destroy_flags(c->handle, RD_KAFKA_DESTROY_F_NO_CONSUMER_CLOSE);
     }
     pthread_mutex_destroy(&c->lock);
+    arena_deinit(&c->arena);
     memory_free(c->label);
     memory_free(c);
 }

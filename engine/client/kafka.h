@@ -33,12 +33,14 @@
     X(p, commit_transaction)                                                                       \
     X(p, committed)                                                                                \
     X(p, conf_destroy)                                                                             \
+    X(p, conf_enable_sasl_queue)                                                                   \
     X(p, conf_get)                                                                                 \
     X(p, conf_new)                                                                                 \
     X(p, conf_set)                                                                                 \
     X(p, conf_set_dr_msg_cb)                                                                       \
     X(p, conf_set_events)                                                                          \
     X(p, conf_set_log_cb)                                                                          \
+    X(p, conf_set_oauthbearer_token_refresh_cb)                                                    \
     X(p, conf_set_opaque)                                                                          \
     X(p, consume_batch_queue)                                                                      \
     X(p, consume_callback_queue)                                                                   \
@@ -82,6 +84,8 @@
     X(p, metadata)                                                                                 \
     X(p, metadata_destroy)                                                                         \
     X(p, new)                                                                                      \
+    X(p, oauthbearer_set_token)                                                                    \
+    X(p, oauthbearer_set_token_failure)                                                            \
     X(p, offsets_for_times)                                                                        \
     X(p, opaque)                                                                                   \
     X(p, outq_len)                                                                                 \
@@ -103,6 +107,7 @@
     X(p, queue_poll)                                                                               \
     X(p, queue_yield)                                                                              \
     X(p, resume_partitions)                                                                        \
+    X(p, sasl_background_callbacks_enable)                                                         \
     X(p, seek_partitions)                                                                          \
     X(p, send_offsets_to_transaction)                                                              \
     X(p, topic_destroy)                                                                            \
@@ -150,7 +155,7 @@ void kafka_client_close(struct kafka_client *c);
 rd_kafka_t *kafka_client_handle(const struct kafka_client *c);
 
 /** Does waiting for the brokers still make sense? This call does not block.
- *  @return 0, also while they are down; MILL_EFAILED if authentication or TLS has failed */
+ *  @return 0, also while they are down; otherwise authentication or TLS has failed */
 int kafka_client_check(struct kafka_client *c, struct error *e);
 
 /** Whether a request that failed with this code may succeed later, without anybody's help. */

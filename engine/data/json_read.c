@@ -252,6 +252,14 @@ bool mill_json_find(struct mill_cursor *c, const char *text, size_t size, const 
     return false;
 }
 
+struct mill_cell json_member(struct slice object, const char *name, struct buffer *scratch)
+{
+    struct mill_cursor c;
+    bool is_found = object.size > 0 &&
+                    mill_json_find(&c, object.data, object.size, name, strlen(name), scratch);
+    return is_found ? c.value : (struct mill_cell){.kind = MILL_EMPTY};
+}
+
 const char *mill_json_value(struct mill_cursor *c, const char *text, size_t size,
                             struct buffer *scratch)
 {

@@ -26,5 +26,9 @@ struct mill_cell json_cell(struct slice token, struct arena *arena);
 /** The same for a value that is known to have no backslash. */
 struct mill_cell json_plain_cell(struct slice token);
 
+/** A member of an object; EMPTY if it is null or missing, or if the text is not an object.
+ *  @param scratch  holds a string that had escapes, until the next call */
+struct mill_cell json_member(struct slice object, const char *name, struct buffer *scratch);
+
 /** Behind the last byte of the value at the beginning of a checked text. */
 const char *json_skip(const char *at, const char *end);

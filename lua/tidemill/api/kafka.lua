@@ -1,6 +1,7 @@
 --- What job:kafka and to_kafka share: the brokers, names of topics, and librdkafka's options.
 --- engine/client/kafka.c reads the settings that are made here.
 local options = require "tidemill.api.options"
+local security = require "tidemill.api.kafka.security"
 local similar = require "tidemill.api.similar"
 
 local M = {}
@@ -17,7 +18,7 @@ local COMMON = [[
    security.protocol sasl.mechanism sasl.mechanisms sasl.username sasl.password
    sasl.oauthbearer.method sasl.oauthbearer.client.id sasl.oauthbearer.client.secret
    sasl.oauthbearer.scope sasl.oauthbearer.extensions sasl.oauthbearer.token.endpoint.url
-   sasl.oauthbearer.config enable.sasl.oauthbearer.unsecure.jwt
+   sasl.oauthbearer.token.endpoint.ca.location sasl.oauthbearer.token
 
    ssl.ca.location ssl.ca.pem ssl.certificate.location ssl.certificate.pem ssl.key.location
    ssl.key.pem ssl.key.password ssl.keystore.location ssl.keystore.password ssl.crl.location
@@ -49,13 +50,14 @@ local function check_name(what, role, name)
    local meant = type(name) == "string" and similar.find(name, ALLOWED[role])
    options.fail("%s: options: %s is not allowed; %s", what, options.show(name),
       meant and ("did you mean [%q]?"):format(meant)
-      or "the reference lists the options of a " .. role .. " (kafka.md)")
+      or security.advice(name) or "the reference lists the options of a " .. role .. " (kafka.md)")
 end
 
 local function check_value(what, name, value)
    if type(value) == "number" or type(value) == "boolean" then return tostring(value) end
-   if type(value) ~= "string" or value:find("%z") then
-      options.fail("%s: options: %s must be a string, a number or a boolean", what, name)
+   value = options.check_value({ type = "secret" }, value)
+   if not value or value:find("%z") then
+      options.fail("%s: options: %s must be a string, a number, a boolean or a secret", what, name)
    end
    return value
 end
@@ -109,6 +111,7 @@ function M.settings(what, role, checked)
       check_name(what, role, name)
       settings["kafka." .. name] = check_value(what, name, value)
    end
+   security.check(what, settings)
    return settings
 end
 

@@ -1,0 +1,299 @@
+#include "client/http.h"
+
+#include <ctype.h>
+#include <curl/curl.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/clock.h"
+#include "base/library.h"
+#include "base/memory.h"
+#include "base/secret.h"
+#include "base/text.h"
+
+#define CONNECT_TIMEOUT_MS 10000L
+#define STOP_CHECK_MS      100
+#define EXCERPT_BYTES      300 /* of a body, in a message */
+
+#define CURL_FUNCTIONS(X, p)                                                                       \
+    X(p, easy_cleanup)                                                                             \
+    X(p, easy_getinfo)                                                                             \
+    X(p, easy_init) X(p, easy_reset) X(p, easy_setopt) X(p, easy_strerror) X(p, global_init)       \
+        X(p, multi_add_handle) X(p, multi_cleanup) X(p, multi_info_read) X(p, multi_init)          \
+            X(p, multi_perform) X(p, multi_poll) X(p, multi_remove_handle) X(p, slist_append)      \
+                X(p, slist_free_all)
+
+static struct {
+    CURL_FUNCTIONS(LIBRARY_POINTER, curl_)
+} curl;
+
+static void set_up(void)
+{
+    curl.global_init(CURL_GLOBAL_DEFAULT); /* if it fails, so does easy_init */
+}
+
+static const char *const names[] = {CURL_FUNCTIONS(LIBRARY_NAME, curl_) NULL};
+static struct library library = {.file = "libcurl.so.4",
+                                 .package = "libcurl4",
+                                 .names = names,
+                                 .functions = &curl,
+                                 .set_up = set_up};
+
+struct http_client {
+    struct http_server server;
+    CURL *easy;
+    CURLM *multi; /**< keeps the connection, and lets us wait in steps */
+};
+
+/* One request while it runs. */
+struct transfer {
+    CURL *easy;
+    const struct http_request *request;
+    struct http_response *response;
+    struct curl_slist *headers;
+    int64_t heard_us; /**< when the last bytes came */
+    bool is_stopped;
+    char reason[CURL_ERROR_SIZE];
+};
+
+int http_open(struct http_client **client, const struct http_server *server, struct error *e)
+{
+    *client = NULL;
+    int rc = library_load(&library, e);
+    if (rc != 0) {
+        return rc;
+    }
+    struct http_client *c = memory_alloc(sizeof *c);
+    *c = (struct http_client){*server, curl.easy_init(), curl.multi_init()};
+    if (c->easy == NULL || c->multi == NULL) {
+        http_close(c);
+        return error_set(e, MILL_EFAILED, "libcurl cannot make a client");
+    }
+    *client = c;
+    return 0;
+}
+
+void http_close(struct http_client *c)
+{
+    if (c != NULL) {
+        curl.easy_cleanup(c->easy);
+        curl.multi_cleanup(c->multi);
+        memory_free(c);
+    }
+}
+
+/* --- the response --- */
+
+static void read_head(const struct transfer *t)
+{
+    long status = 0;
+    curl_off_t seconds = 0;
+    curl.easy_getinfo(t->easy, CURLINFO_RESPONSE_CODE, &status);
+    curl.easy_getinfo(t->easy, CURLINFO_RETRY_AFTER, &seconds);
+    t->response->status = (int)status;
+    t->response->retry_after_ms = seconds > 0 && seconds < INT32_MAX ? seconds * 1000 : 0;
+}
+
+static bool is_success(const struct http_response *response)
+{
+    return response->status / 100 == 2;
+}
+
+static size_t on_bytes(char *bytes, size_t item_size, size_t count, void *transfer)
+{
+    struct transfer *t = transfer;
+    size_t size = item_size * count;
+    bool is_taken = true;
+    read_head(t);
+    if (t->request->on_body != NULL && is_success(t->response)) {
+        is_taken = t->request->on_body(t->request->context, (struct slice){bytes, size});
+        t->is_stopped = !is_taken;
+    } else if (t->response->body != NULL) {
+        is_taken = buffer_append(t->response->body, bytes, size) == 0;
+    }
+    t->heard_us = clock_elapsed_us();
+    return is_taken ? size : 0;
+}
+
+static int fail_by_status(const struct http_response *response, struct error *e)
+{
+    int status = response->status;
+    int code = status == 408 || status == 429 || status >= 500 ? MILL_EIO : MILL_EFAILED;
+    if (response->body == NULL || response->body->size == 0) {
+        return error_set(e, code, "HTTP status %d", status);
+    }
+    OWNED char *body = memory_copy(response->body->data, response->body->size);
+    OWNED char *shown = secret_hide(body);
+    for (char *at = shown; *at != '\0'; at++) {
+        if (iscntrl((unsigned char)*at)) {
+            *at = ' ';
+        }
+    }
+    return error_set(e, code, "HTTP status %d: %.*s", status, EXCERPT_BYTES, shown);
+}
+
+static bool is_permanent(CURLcode code)
+{
+    return code == CURLE_UNSUPPORTED_PROTOCOL || code == CURLE_URL_MALFORMAT ||
+           code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CERTPROBLEM ||
+           code == CURLE_SSL_CACERT_BADFILE || code == CURLE_BAD_FUNCTION_ARGUMENT;
+}
+
+static int judge(const struct transfer *t, CURLcode code, struct error *e)
+{
+    read_head(t);
+    if (t->is_stopped) {
+        return error_set(e, MILL_ESTOPPED, "stopped");
+    }
+    if (t->response->status >= 300) {
+        return fail_by_status(t->response, e);
+    }
+    if (t->response->body != NULL && t->response->body->failed) {
+        return error_set(e, MILL_ELIMIT, "the response has more than %zu bytes",
+                         t->response->body->max);
+    }
+    if (code != CURLE_OK) {
+        OWNED char *reason = secret_hide(*t->reason != '\0' ? t->reason : curl.easy_strerror(code));
+        return error_set(e, is_permanent(code) ? MILL_EFAILED : MILL_EIO, "%s", reason);
+    }
+    return is_success(t->response) ? 0 : fail_by_status(t->response, e);
+}
+
+/* --- the request --- */
+
+static int add_header(struct transfer *t, const char *header, struct error *e)
+{
+    if (strpbrk(header, "\r\n") != NULL) {
+        return error_set(e, MILL_EINVAL, "a header has a line end in it");
+    }
+    t->headers = curl.slist_append(t->headers, header);
+    if (t->headers == NULL) {
+        memory_end(strlen(header));
+    }
+    return 0;
+}
+
+static int set_headers(struct transfer *t, const struct http_server *server, struct error *e)
+{
+    int rc = add_header(t, "Expect:", e); /* send large bodies without asking first */
+    for (const char *const *h = server->headers; rc == 0 && h != NULL && *h != NULL; h++) {
+        OWNED char *header = NULL;
+        rc = secret_resolve(*h, &header, e);
+        rc = rc != 0 ? rc : add_header(t, header, e);
+    }
+    for (const char *const *h = t->request->headers; rc == 0 && h != NULL && *h != NULL; h++) {
+        rc = add_header(t, *h, e);
+    }
+    curl.easy_setopt(t->easy, CURLOPT_HTTPHEADER, t->headers);
+    return rc;
+}
+
+static int set_text(CURL *easy, CURLoption option, const char *text, struct error *e)
+{
+    OWNED char *resolved = NULL;
+    int rc = secret_resolve(text, &resolved, e);
+    if (resolved != NULL && curl.easy_setopt(easy, option, resolved) != CURLE_OK) {
+        return error_set(e, MILL_EFAILED,
+                         "libcurl refuses its option %d; version 7.85 or later is needed",
+                         (int)option);
+    }
+    return rc;
+}
+
+static int set_url(CURL *easy, const char *base, const char *path, struct error *e)
+{
+    OWNED char *resolved = NULL;
+    int rc = secret_resolve(base, &resolved, e);
+    if (rc != 0) {
+        return rc;
+    }
+    bool has_two_slashes = text_ends_with(resolved, "/") && *path == '/';
+    OWNED char *url = text_format("%s%s", resolved, path + has_two_slashes);
+    curl.easy_setopt(easy, CURLOPT_URL, url);
+    if (getenv("no_proxy") == NULL && getenv("NO_PROXY") == NULL) {
+        curl.easy_setopt(easy, CURLOPT_NOPROXY, "localhost,127.0.0.1,::1");
+    }
+    return set_text(easy, CURLOPT_PROTOCOLS_STR, "http,https", e);
+}
+
+static int set_credentials(CURL *easy, const struct http_server *server, struct error *e)
+{
+    if (server->ca_file != NULL) {
+        curl.easy_setopt(easy, CURLOPT_CAPATH, NULL);
+    }
+    int rc = set_text(easy, CURLOPT_USERNAME, server->user, e);
+    rc = rc != 0 ? rc : set_text(easy, CURLOPT_PASSWORD, server->password, e);
+    rc = rc != 0 ? rc : set_text(easy, CURLOPT_CAINFO, server->ca_file, e);
+    rc = rc != 0 ? rc : set_text(easy, CURLOPT_SSLCERT, server->certificate_file, e);
+    return rc != 0 ? rc : set_text(easy, CURLOPT_SSLKEY, server->key_file, e);
+}
+
+static int prepare(struct transfer *t, const struct http_server *server, struct error *e)
+{
+    const struct http_request *request = t->request;
+    curl.easy_setopt(t->easy, CURLOPT_NOSIGNAL, 1L);
+    curl.easy_setopt(t->easy, CURLOPT_TCP_KEEPALIVE, 1L);
+    curl.easy_setopt(t->easy, CURLOPT_USERAGENT, "tidemill/" TIDEMILL_VERSION);
+    curl.easy_setopt(t->easy, CURLOPT_ERRORBUFFER, t->reason);
+    curl.easy_setopt(t->easy, CURLOPT_WRITEFUNCTION, on_bytes);
+    curl.easy_setopt(t->easy, CURLOPT_WRITEDATA, t);
+    curl.easy_setopt(t->easy, CURLOPT_CONNECTTIMEOUT_MS, CONNECT_TIMEOUT_MS);
+    curl.easy_setopt(t->easy, CURLOPT_TIMEOUT_MS, (long)request->timeout_ms);
+    curl.easy_setopt(t->easy, CURLOPT_CUSTOMREQUEST, request->method);
+    if (request->body.data != NULL) {
+        curl.easy_setopt(t->easy, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)request->body.size);
+        curl.easy_setopt(t->easy, CURLOPT_POSTFIELDS, request->body.data);
+    }
+    int rc = set_url(t->easy, server->url, request->path != NULL ? request->path : "", e);
+    rc = rc != 0 ? rc : set_credentials(t->easy, server, e);
+    return rc != 0 ? rc : set_headers(t, server, e);
+}
+
+static CURLcode run(struct transfer *t, CURLM *multi)
+{
+    const struct http_request *request = t->request;
+    int count = 0;
+    while (curl.multi_perform(multi, &count) == CURLM_OK && count > 0) {
+        if (request->stop != NULL && atomic_load(request->stop)) {
+            t->is_stopped = true;
+            return CURLE_ABORTED_BY_CALLBACK;
+        }
+        if (request->idle_ms > 0 && (clock_elapsed_us() - t->heard_us) / 1000 > request->idle_ms) {
+            return CURLE_OPERATION_TIMEDOUT;
+        }
+        curl.multi_poll(multi, NULL, 0, STOP_CHECK_MS, NULL);
+    }
+    const CURLMsg *done = curl.multi_info_read(multi, &count);
+    return done != NULL ? done->data.result : CURLE_FAILED_INIT;
+}
+
+int http_send(struct http_client *c, const struct http_request *request,
+              struct http_response *response, struct error *e)
+{
+    *response = (struct http_response){.body = response->body};
+    if (response->body != NULL) {
+        buffer_clear(response->body);
+    }
+    struct transfer t = {
+        .easy = c->easy, .request = request, .response = response, .heard_us = clock_elapsed_us()};
+    int rc = prepare(&t, &c->server, e);
+    if (rc == 0) {
+        curl.multi_add_handle(c->multi, c->easy);
+        rc = judge(&t, run(&t, c->multi), e);
+        curl.multi_remove_handle(c->multi, c->easy);
+    }
+    curl.easy_reset(c->easy);
+    curl.slist_free_all(t.headers);
+    return rc;
+}
+
+char *http_escape(const char *text)
+{
+    char *escaped = memory_zero(strlen(text) + 1, 3);
+    for (char *to = escaped; *text != '\0'; text++) {
+        unsigned char c = (unsigned char)*text;
+        bool is_plain = isascii(c) && (isalnum(c) || strchr("-._~", c) != NULL);
+        to += snprintf(to, sizeof "%FF", is_plain ? "%c" : "%%%02X", c);
+    }
+    return escaped;
+}

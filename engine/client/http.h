@@ -1,0 +1,67 @@
+/*
+ * A client of one HTTP or HTTPS server, on libcurl. It keeps its connection between requests,
+ * verifies certificates, and follows no redirects. It does not try again: the caller decides that.
+ *
+ * The texts of the server come from the script. They may refer to secrets (base/secret.h), which
+ * each request resolves again. The texts of a request are sent as they are.
+ *
+ * Owner: the caller of http_open.  @thread any, one at a time
+ */
+#pragma once
+
+#include <stdatomic.h>
+
+#include "base/bytes.h"
+#include "base/error.h"
+
+/** The texts are borrowed until http_close. All but the URL may be NULL. */
+struct http_server {
+    const char *url;
+    const char *const *headers; /**< "Name: value"; NULL ends the list */
+    const char *user;           /**< for basic authentication */
+    const char *password;
+    const char *ca_file;          /**< PEM: the authorities to trust; NULL: the system's */
+    const char *certificate_file; /**< PEM: the client's own */
+    const char *key_file;
+};
+
+/** All zero is a GET of the server's URL that may take any time. */
+struct http_request {
+    const char *method;         /**< NULL: POST with a body, GET without */
+    const char *path;           /**< appended to the server's URL */
+    const char *const *headers; /**< in addition to the server's */
+    struct slice body;          /**< data NULL: there is no body */
+    int64_t timeout_ms;         /**< for the whole request */
+    int64_t idle_ms;            /**< for the next bytes of the response */
+    const atomic_bool *stop;    /**< any thread may set it to end the request */
+    /** Takes the body of a successful response piece by piece, instead of the response's buffer.
+     *  @return false to end the request, with MILL_ESTOPPED */
+    bool (*on_body)(void *context, struct slice piece);
+    void *context;
+};
+
+struct http_response {
+    int status;
+    int64_t retry_after_ms; /**< 0: the server did not say */
+    struct buffer *body;    /**< the caller's, which http_send clears first; NULL: not wanted */
+};
+
+struct http_client;
+
+/** Load the library and make a client. It does not connect. @return 0, or MILL_EFAILED */
+int http_open(struct http_client **client, const struct http_server *server, struct error *e);
+/** @param c  may be NULL */
+void http_close(struct http_client *c);
+
+/** Send a request and wait for the response. Messages have neither the URL nor a secret.
+ *  @return 0             the status is 2xx
+ *          MILL_EIO      trying again may help: no connection, a time-out, status 408, 429 or 5xx
+ *          MILL_EFAILED  it does not help: another status, a wrong certificate or URL
+ *          MILL_EINVAL   a secret is missing, or a header has a line end
+ *          MILL_ELIMIT   the body is larger than the buffer's maximum
+ *          MILL_ESTOPPED */
+int http_send(struct http_client *c, const struct http_request *request,
+              struct http_response *response, struct error *e);
+
+/** Percent-encode a text for a URL or a form. @owns the caller, until memory_free */
+char *http_escape(const char *text);
