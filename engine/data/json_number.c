@@ -9,6 +9,7 @@
 #include "data/cell.h"
 
 #define EXACT_INTEGER_MAX ((uint64_t)1 << 53)
+#define EXACT_DIGITS_MAX  15
 #define EXACT_POWER_MAX   22 /* 10^22 is the last power of ten that a double holds */
 #define COPY_BYTES        64
 
@@ -144,10 +145,31 @@ static bool exact_number(const struct decimal *d, double *v)
     return true;
 }
 
+/* Most numbers are ids, counts and times: digits only, and too few to overflow. */
+static bool plain_number(struct slice token, double *v)
+{
+    if (token.size == 0 || token.size > EXACT_DIGITS_MAX || token.data[0] == '0') {
+        return false;
+    }
+    int64_t number = 0;
+    for (size_t i = 0; i < token.size; i++) {
+        unsigned digit = (unsigned)(token.data[i] - '0');
+        if (digit > 9) {
+            return false;
+        }
+        number = number * 10 + digit;
+    }
+    *v = (double)number;
+    return true;
+}
+
 struct mill_cell json_number_cell(struct slice token)
 {
     struct decimal d;
     double v = 0;
+    if (plain_number(token, &v)) {
+        return cell_number(v);
+    }
     if (read_decimal(token, &d) != token.data + token.size) {
         return cell_bad("no JSON value");
     }
