@@ -2,6 +2,7 @@
 --- mill.msgpack. A record is a view or a table. The results have no views in them.
 local abi = require "tidemill.abi"
 local marks = require "tidemill.values.marks"
+local new_table = require "table.new"
 local values = require "tidemill.values.values"
 local views = require "tidemill.values.views"
 
@@ -46,14 +47,24 @@ function M.with(e, fields)
    return result
 end
 
---- A table of some fields of a record.
+local function pick_one(result, e, name) result[name] = copy(e[name], 1) end
+
+--- A table of some fields of a record. The first eight take no loop, since a loop would end the
+--- trace of the loop over the records.
 function M.pick(e, ...)
    check_record("pick", e)
-   local result = setmetatable({}, marks.OBJECT)
-   for i = 1, select("#", ...) do
-      local name = (select(i, ...))
-      result[name] = copy(e[name], 1)
-   end
+   local count = select("#", ...)
+   local result = setmetatable(new_table(0, count), marks.OBJECT)
+   local n1, n2, n3, n4, n5, n6, n7, n8 = ...
+   if count >= 1 then pick_one(result, e, n1) end
+   if count >= 2 then pick_one(result, e, n2) end
+   if count >= 3 then pick_one(result, e, n3) end
+   if count >= 4 then pick_one(result, e, n4) end
+   if count >= 5 then pick_one(result, e, n5) end
+   if count >= 6 then pick_one(result, e, n6) end
+   if count >= 7 then pick_one(result, e, n7) end
+   if count >= 8 then pick_one(result, e, n8) end
+   for i = 9, count do pick_one(result, e, (select(i, ...))) end
    return result
 end
 

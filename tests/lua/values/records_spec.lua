@@ -37,6 +37,15 @@ it("with sets fields and takes them away", function()
    assert.equal(1, t.a)
 end)
 
+it("pick takes any number of fields", function()
+   local record, names, wanted = {}, {}, {}
+   for i = 1, 12 do record["f" .. i] = i end
+   for i = 1, 11 do
+      names[i], wanted["f" .. i] = "f" .. i, i
+      assert.same(wanted, records.pick(record, unpack(names)))
+   end
+end)
+
 it("pick takes what is there", function()
    assert.same({ n = 1 }, records.pick(event(), "n", "null", "missing"))
    assert.same({ a = { 1 } }, records.pick({ a = { 1 }, b = 2 }, "a"))
