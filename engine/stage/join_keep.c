@@ -421,17 +421,9 @@ int join_keep_end(struct join_keep *k, struct error *e)
     return check_changes(k, e);
 }
 
-static void add_part_change(void *context, enum store_change change, enum store_family f,
-                            struct slice key, struct slice value)
-{
-    check(change == STORE_PUT);
-    store_batch_put(context, f, key, value);
-}
-
 int join_keep_finish(struct join_keep *k, struct error *e)
 {
     join_times_write(&k->times);
-    store_batch_each(k->parts, add_part_change, changes(k));
-    store_batch_clear(k->parts);
+    store_batch_move(changes(k), k->parts);
     return shard_check_changes(k->c->task, k->checked, e);
 }

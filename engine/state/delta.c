@@ -134,16 +134,6 @@ int delta_write_ahead(struct delta *d, struct store_batch *parts, struct error *
     return rc;
 }
 
-static void copy_change(void *context, enum store_change change, enum store_family f,
-                        struct slice key, struct slice value)
-{
-    if (change == STORE_PUT) {
-        store_batch_put(context, f, key, value);
-    } else {
-        store_batch_remove(context, f, key);
-    }
-}
-
 int delta_commit_into(struct delta *d, struct store_batch *batch, struct epoch_record *record,
                       struct error *e)
 {
@@ -156,7 +146,7 @@ int delta_commit_into(struct delta *d, struct store_batch *batch, struct epoch_r
         if (in_parts) {
             rc = write_part(d, d->batches[i], e);
         } else {
-            store_batch_each(d->batches[i], copy_change, batch);
+            store_batch_move(batch, d->batches[i]);
         }
         forget_batch(d, i); /* an epoch that fails from here on computes it again */
     }
@@ -178,7 +168,11 @@ static int decode_part(struct slice bytes, struct store_batch *batch, struct err
         if (in.failed || (change != STORE_PUT && change != STORE_REMOVE)) {
             return error_set(e, MILL_ECORRUPT, "a part of a state change is damaged");
         }
-        copy_change(batch, (enum store_change)change, family, key, value);
+        if (change == STORE_PUT) {
+            store_batch_put(batch, family, key, value);
+        } else {
+            store_batch_remove(batch, family, key);
+        }
     }
     return 0;
 }

@@ -20,7 +20,11 @@ struct change {
 };
 
 struct store_batch {
-    struct buffer changes;
+    struct buffer *earlier; /* changes that store_batch_move has put before... */
+    uint32_t earlier_count;
+    uint32_t earlier_capacity;
+    size_t earlier_bytes;
+    struct buffer changes; /* ...these, to which new ones are added */
 };
 
 struct store_batch *store_batch_create(void)
@@ -33,14 +37,42 @@ struct store_batch *store_batch_create(void)
 void store_batch_destroy(struct store_batch *b)
 {
     if (b != NULL) {
+        store_batch_clear(b);
         buffer_deinit(&b->changes);
+        memory_free(b->earlier);
         memory_free(b);
     }
 }
 
 void store_batch_clear(struct store_batch *b)
 {
+    while (b->earlier_count > 0) {
+        buffer_deinit(&b->earlier[--b->earlier_count]);
+    }
+    b->earlier_bytes = 0;
     buffer_clear(&b->changes);
+}
+
+static void take_changes(struct store_batch *b, struct buffer *changes)
+{
+    if (changes->size == 0) {
+        return;
+    }
+    b->earlier =
+        memory_room(b->earlier, b->earlier_count, &b->earlier_capacity, sizeof *b->earlier);
+    b->earlier[b->earlier_count++] = *changes;
+    b->earlier_bytes += changes->size;
+    buffer_init(changes, BATCH_BYTES_MAX);
+}
+
+void store_batch_move(struct store_batch *b, struct store_batch *from)
+{
+    take_changes(b, &b->changes);
+    for (uint32_t i = 0; i < from->earlier_count; i++) {
+        take_changes(b, &from->earlier[i]);
+    }
+    take_changes(b, &from->changes);
+    store_batch_clear(from);
 }
 
 static void append(struct store_batch *b, const struct change *change, struct slice key,
@@ -82,22 +114,30 @@ void store_batch_remove_range(struct store_batch *b, enum store_family f, struct
 
 size_t store_batch_bytes(const struct store_batch *b)
 {
-    return b->changes.size;
+    return b->earlier_bytes + b->changes.size;
+}
+
+static void each_change(const struct buffer *changes, store_batch_fn fn, void *context)
+{
+    size_t at = 0;
+    while (at < changes->size) {
+        struct change header;
+        memcpy(&header, changes->data + at, sizeof header);
+        at += sizeof header;
+        struct slice key = {changes->data + at, header.key_size};
+        struct slice value = {key.data + key.size, header.value_size};
+        at += key.size + value.size;
+        check(at <= changes->size);
+        fn(context, (enum store_change)header.change, (enum store_family)header.family, key, value);
+    }
 }
 
 void store_batch_each(const struct store_batch *b, store_batch_fn fn, void *context)
 {
-    size_t at = 0;
-    while (at < b->changes.size) {
-        struct change header;
-        memcpy(&header, b->changes.data + at, sizeof header);
-        at += sizeof header;
-        struct slice key = {b->changes.data + at, header.key_size};
-        struct slice value = {key.data + key.size, header.value_size};
-        at += key.size + value.size;
-        check(at <= b->changes.size);
-        fn(context, (enum store_change)header.change, (enum store_family)header.family, key, value);
+    for (uint32_t i = 0; i < b->earlier_count; i++) {
+        each_change(&b->earlier[i], fn, context);
     }
+    each_change(&b->changes, fn, context);
 }
 
 struct store *store_create_view(struct store *s)

@@ -157,6 +157,8 @@ static inline void store_batch_end(struct store_batch **b)
 }
 /** Forget its changes: for tests, which write one batch after the other. */
 void store_batch_clear(struct store_batch *b);
+/** Add the changes of another batch without copying them. That one is empty afterwards. */
+void store_batch_move(struct store_batch *b, struct store_batch *from);
 /** Key and value are copied. */
 void store_batch_put(struct store_batch *b, enum store_family f, struct slice key,
                      struct slice value);

@@ -19,6 +19,7 @@
 #define STATE_FILE_BYTES     (16 * MIB)
 #define STATE_LEVEL1_BYTES   (128 * MIB)
 #define STATE_BLOOM_BITS     10.0
+#define MEMTABLE_BLOOM_SHARE 0.03
 #define PARTS_FILE_BYTES     (64 * MIB)
 #define PARTS_LEVEL1_BYTES   (1 * GIB)
 #define SMALL_FILE_BYTES     (8 * MIB)
@@ -89,6 +90,9 @@ rocksdb_options_t *store_state_options(rocksdb_cache_t *cache)
     rocksdb_options_set_level0_slowdown_writes_trigger(o, LEVEL0_SLOW);
     rocksdb_options_set_level0_stop_writes_trigger(o, LEVEL0_STOP);
     configure_tables(o, cache, true);
+    /* A new key is in no memtable: a filter tells so without a search. */
+    rocksdb_options_set_memtable_prefix_bloom_size_ratio(o, MEMTABLE_BLOOM_SHARE);
+    o = with_option(o, "memtable_whole_key_filtering=true");
     return with_option(o, "memtable_insert_with_hint_prefix_extractor=" KEYS_THAT_ASCEND);
 }
 

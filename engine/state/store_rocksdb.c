@@ -11,6 +11,7 @@
 #include "state/store_log.h"
 #include "state/store_manifest.h"
 #include "state/store_options.h"
+#include "state/store_reserve.h"
 #include "state/store_status.h"
 
 /* A skiplist holds this much for a byte of short keys and values. */
@@ -387,14 +388,17 @@ static char *write_batch(struct rocksdb_store *s, const struct store_batch *b)
         pthread_mutex_unlock(&s->writing);
         return text;
     }
+    bool is_large = store_batch_bytes(b) > BATCH_BYTES_KEPT;
+    if (is_large) {
+        store_reserve(s->batch, store_batch_bytes(b) + KIB); /* with the note of the MANIFEST */
+    }
     store_batch_each(b, add_change, s);
     add_manifest(s);
     rocksdb_write(s->db, s->write, s->batch, &text);
     s->is_written = text == NULL;
     rocksdb_writebatch_clear(s->batch);
-    if (store_batch_bytes(b) > BATCH_BYTES_KEPT) {
-        rocksdb_writebatch_destroy(s->batch);
-        s->batch = rocksdb_writebatch_create();
+    if (is_large) {
+        store_reserve(s->batch, 0);
     }
     pthread_mutex_unlock(&s->writing);
     return text;

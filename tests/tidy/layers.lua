@@ -17,8 +17,9 @@ local HOMES = {
       also = { "^engine/receive/", "^engine/control/", "^engine/command/" },
       says = "only receive/, control/, run/ and command/ have an event loop" },
    { header = "^rocksdb/", home = "^engine/state/store_rocksdb%.c$",
-      also = { "^engine/state/store_options%.[ch]$", "^engine/state/store_logger%.%w+$" },
-      says = "only state/store_rocksdb.c, its options and its logger know the database" },
+      also = { "^engine/state/store_options%.[ch]$", "^engine/state/store_logger%.%w+$",
+         "^engine/state/store_reserve%.%w+$" },
+      says = "only state/store_rocksdb.c and its three helpers know the database" },
    -- command/ is the engine as the command line sees it; launch.c has the scripts that it loads.
    { header = "^lua", home = "^engine/script/",
       also = { "^engine/main%.c$", "^engine/command/", "^engine/run/launch%." },

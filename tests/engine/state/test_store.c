@@ -627,6 +627,27 @@ static void a_batch_gives_its_changes_in_order(void **state)
     store_batch_destroy(b);
 }
 
+static void moved_changes_keep_their_order(void **state)
+{
+    (void)state;
+    OWNED_BATCH *a = store_batch_create();
+    OWNED_BATCH *b = store_batch_create();
+    OWNED_BATCH *c = store_batch_create();
+    store_batch_put(a, STORE_STATE, text("k"), text("1"));
+    store_batch_put(b, STORE_STATE, text("k"), text("2"));
+    store_batch_put(c, STORE_STATE, text("k"), text("3"));
+    size_t bytes = store_batch_bytes(a);
+    store_batch_move(b, c);
+    store_batch_put(b, STORE_STATE, text("k"), text("4"));
+    store_batch_move(a, b);
+    store_batch_put(a, STORE_STATE, text("k"), text("5"));
+    OWNED_BUFFER seen = {.max = 1000};
+    store_batch_each(a, note_change, &seen);
+    assert_string_equal(seen.data, "p1 k=1;p1 k=2;p1 k=3;p1 k=4;p1 k=5;");
+    assert_int_equal(store_batch_bytes(a), 5 * bytes);
+    assert_int_equal(store_batch_bytes(b) + store_batch_bytes(c), 0);
+}
+
 static void a_cleared_batch_is_empty(void **state)
 {
     (void)state;
@@ -733,6 +754,7 @@ int main(void)
         ON_BOTH(a_hundred_thousand_keys_are_kept),
         ON_BOTH(a_reader_sees_a_batch_whole_or_not_at_all),
         cmocka_unit_test(a_batch_gives_its_changes_in_order),
+        cmocka_unit_test(moved_changes_keep_their_order),
         cmocka_unit_test(a_cleared_batch_is_empty),
         cmocka_unit_test(a_steady_load_of_batches_allocates_nothing),
         cmocka_unit_test(it_reads_and_forgets_writes),
