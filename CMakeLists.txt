@@ -96,6 +96,14 @@ target_link_libraries(tidemill PRIVATE
    -Wl,--whole-archive engine -Wl,--no-whole-archive)
 set_target_properties(tidemill PROPERTIES ENABLE_EXPORTS ON)
 
+# As a shared library, RocksDB looks up a thread's counters for each comparison of keys, and its
+# symbols at each start (docs/internals/store.md). Debian's archive needs only these two others.
+find_library(ROCKSDB_ARCHIVE librocksdb.a)
+if(ROCKSDB_ARCHIVE AND EXISTS /etc/debian_version AND CMAKE_BUILD_TYPE STREQUAL Release)
+   target_link_libraries(tidemill PRIVATE ${ROCKSDB_ARCHIVE} lz4 snappy)
+   target_link_options(tidemill PRIVATE LINKER:--as-needed,--exclude-libs=librocksdb.a)
+endif()
+
 # --- what is installed ------------------------------------------------------------------------
 include(GNUInstallDirs)
 install(TARGETS tidemill RUNTIME)

@@ -77,6 +77,8 @@ class Build:
     def commit(self):
         library = self.tidemill.parent / "libengine.a"
         flags = call(["pkg-config", "--cflags", "--libs", "rocksdb", "libxxhash"]).split()
+        if "librocksdb" not in call(["ldd", self.tidemill]):  # linked as the program is
+            flags = ["-l:librocksdb.a", "-llz4", "-lsnappy", "-lzstd", "-lbz2", "-lz", "-lxxhash"]
         flags = ["-I", ROOT / "engine", *flags, "-lstdc++", "-pthread", "-lm"]
         return self.compiled("commit", flags, uses=[library])
 
