@@ -29,6 +29,7 @@ class Sizes:
     commits: int = 60
     commit_keys: int = 100_000
     starts: int = 20
+    latency_ms: int = 5_000  # for which lines are sent
     quiet_s: float = 60  # most that a workload waits for a quiet machine
     with_peers: bool = True
     results: Path = BUILD / "results.jsonl"
@@ -37,4 +38,4 @@ class Sizes:
     def quick():
         return Sizes(runs=1, words=182_500, events=20_000, auction_events=2_000, copies=1,
                      commits=4, commit_keys=2_000, starts=2, quiet_s=0, with_peers=False,
-                     results=BUILD / "quick.jsonl")
+                     latency_ms=100, results=BUILD / "quick.jsonl")

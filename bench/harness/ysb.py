@@ -155,7 +155,10 @@ ENGINES = {
     "flink": (["flink", "ysb", "hashmap"], {"PEERS_JVM": JVM}),
     "spark": (["spark", "ysb", "default:all"], {}),
     "duckdb": (["duckdb", "ysb"], {}),
+    "timely": (["timely", "ysb"], {}),
+    "dbsp": (["dbsp", "ysb"], {}),
 }
+ON_REQUEST = ["timely", "dbsp"]  # their setup.sh builds these only when they are named
 NEEDED = ["data/ysb", "data/ads.csv", "data/ysb.records", "oracle/ysb.csv",
           "build/flink/peers-flink.jar", "venv/bin/spark-submit"]
 
@@ -172,6 +175,11 @@ class YsbPeers(Workload):
         if left_out:
             return left_out
         self.measure = self.build.measure()
+        for name in ON_REQUEST:
+            left_out = prepared(self.sizes, [f"build/{name}/target"])
+            if left_out:
+                say(f"{name} is left out: {left_out}")
+                self.variants = [variant for variant in self.variants if variant != name]
         count = int((PEERS_HOME / "data" / "ysb.records").read_text(encoding="ascii"))
         expected = DATA / "ysb-peers.expected"
         ads = DATA / "ysb-peers-ads.csv"
