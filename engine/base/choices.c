@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "base/log.h"
 #include "base/text.h"
 
 struct choice_text {
@@ -24,6 +25,11 @@ const char *choice_idle(enum choice_kind kind)
 {
     check(kind < CHOICE_COUNT);
     return texts[kind].idle;
+}
+
+void choice_report_idle(enum choice_kind kind, const char *name)
+{
+    log_warn("%s %s has nothing to do: %s", choice_option(kind), name, choice_idle(kind));
 }
 
 enum choice_kind choice_of_option(const char *option)

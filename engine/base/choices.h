@@ -44,8 +44,10 @@ struct choices {
 
 /** "--adopt" */
 const char *choice_option(enum choice_kind kind);
-/** Why there was nothing to decide. */
+/** Why there was nothing to decide. Open to tests. */
 const char *choice_idle(enum choice_kind kind);
+/** Warn that there was nothing to decide. */
+void choice_report_idle(enum choice_kind kind, const char *name);
 /** @return CHOICE_COUNT when there is no such option */
 enum choice_kind choice_of_option(const char *option);
 

@@ -10,6 +10,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/bytes.h"
 #include "base/memory.h"
 
 enum setting_type { SETTING_NUMBER, SETTING_TEXT, SETTING_FLAG };
@@ -38,3 +39,8 @@ bool settings_flag(const struct settings *s, const char *name);
 bool settings_are_equal(const struct settings *a, const struct settings *b);
 /** A copy that lives as long as the arena. */
 struct settings settings_copy(const struct settings *s, struct arena *arena);
+
+/** Append them as the store keeps them. @return 0, MILL_ELIMIT */
+int settings_encode(const struct settings *s, struct buffer *into);
+/** @param s  out: lives as long as the arena. @return false: the bytes are damaged */
+bool settings_decode(struct slice bytes, struct arena *arena, struct settings *s);

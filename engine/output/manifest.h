@@ -4,6 +4,9 @@
  * out when the script that made them is gone or has changed. What is done with it depends on its
  * kind (struct manifest_ops in output/output.h).
  *
+ * For a remote target (output/remote.h), `folder` is the target, `name` holds the output's
+ * settings, and `part` its format.
+ *
  * In OUTBOX until a commit notes that it was published.
  */
 #pragma once

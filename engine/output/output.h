@@ -29,6 +29,7 @@
 #include "state/store.h"
 
 struct output;
+struct remote_ops;
 
 /** Where rows go that leave by the engine's own ways. */
 struct output_sinks {
@@ -43,6 +44,7 @@ struct output_sinks {
 /** What all outputs of a job share. It outlives them. */
 struct output_place {
     const struct disk *disk;
+    const char *job_name;
     const char *data_folder;
     const char *outbox; /**< folder in it for rows that are not inline */
     uint64_t store_id;
@@ -97,6 +99,7 @@ struct output_ops {
     enum rows_framing framing; /**< of the rows that workers make */
     bool owns_folder;          /**< its target is a folder, and all parts in it are its own */
     const struct manifest_ops *manifests[2]; /**< that it makes; NULL: one */
+    const struct remote_ops *remote;         /**< its target is a server: output/remote.h */
 
     /** Set up what its struct has besides the output. After a failure, close is called. */
     int (*open)(struct output *o, struct error *e);

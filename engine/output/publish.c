@@ -46,6 +46,7 @@ static int load(struct publisher *p, struct error *e)
     int rc = 0;
     while (rc == 0 && (rc = store_next(i, &key, &value, e)) == 1) {
         rc = manifest_read(value, &m, e);
+        rc = rc == 0 ? remotes_provide(&p->remotes, p->place, &m, e) : rc;
         if (rc == 0) {
             append(p, value)->is_old = true;
         }
@@ -90,6 +91,7 @@ int publisher_open(struct publisher *p, const struct output_place *place,
 {
     *p = (struct publisher){.place = place, .outputs = outputs, .output_count = output_count};
     pthread_mutex_init(&p->lock, NULL);
+    remotes_open(&p->remotes, outputs, output_count, &p->is_stopped);
     struct floor_store store = {place->store_id, place->epoch};
     int rc = floor_open(&p->floor, place->disk, place->data_folder, store, e);
     rc = rc == 0 ? check_floor(&p->floor, place->data_folder, place->epoch, e) : rc;
@@ -111,6 +113,7 @@ void publisher_close(struct publisher *p)
 {
     free_items(p->head);
     free_items(p->done);
+    remotes_close(&p->remotes);
     floor_close(&p->floor);
     pthread_mutex_destroy(&p->lock);
     *p = (struct publisher){0};
@@ -123,12 +126,12 @@ static struct output *find_output(const struct publisher *p, const struct manife
     const struct manifest_ops *ops = manifest_ops_of(m);
     for (uint32_t i = 0; i < p->output_count; i++) {
         struct output *o = p->outputs[i];
-        if (o->number == m->output &&
+        if (o->number == m->output && o->ops->remote == NULL &&
             (o->ops->manifests[0] == ops || o->ops->manifests[1] == ops)) {
             return o;
         }
     }
-    return NULL;
+    return remotes_find(&p->remotes, m);
 }
 
 static int publish_one(const struct publisher *p, const struct publisher_item *item,
@@ -229,6 +232,7 @@ void publisher_commit_into(struct publisher *p, struct store_batch *batch)
         store_batch_remove(batch, STORE_OUTBOX, store_key_slice(&key));
         i->is_in_batch = true;
     }
+    remotes_commit_into(&p->remotes, batch);
 }
 
 /* A commit says that they were published. */
@@ -243,6 +247,7 @@ static void remove_rows(const struct publisher *p, const struct manifest *m)
 
 void publisher_committed(struct publisher *p)
 {
+    remotes_committed(&p->remotes);
     /* The batch has the oldest items. Those after them were published since. */
     pthread_mutex_lock(&p->lock);
     struct publisher_item *covered = p->done;

@@ -21,6 +21,7 @@
 #include "output/floor.h"
 #include "output/manifest.h"
 #include "output/output.h"
+#include "output/remotes.h"
 #include "state/store.h"
 
 struct publisher_item; /* a manifest that waits */
@@ -29,6 +30,7 @@ struct publisher {
     const struct output_place *place;
     struct output *const *outputs; /**< of the job, all open; borrowed */
     uint32_t output_count;
+    struct remotes remotes;
     struct floor_file floor;
     pthread_mutex_t lock;        /**< over what follows */
     struct publisher_item *head; /**< oldest that waits */

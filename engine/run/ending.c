@@ -12,6 +12,10 @@ void ending_init(struct ending *x)
 
 static void finish(struct ending *x, enum runner_end end)
 {
+    struct job *job = &(*x->now)->job;
+    if (job->publisher.remotes.count > 0 && publisher_waiting(&job->publisher) == 0) {
+        publisher_stop(&job->publisher); /* it may be connecting, which nobody needs now */
+    }
     x->end = end;
     x->publishing->is_over = true;
     uv_stop(x->loop);

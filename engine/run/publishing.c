@@ -3,21 +3,26 @@
 #include <inttypes.h>
 
 #include "base/check.h"
+#include "base/clock.h"
 #include "base/failpoint.h"
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/text.h"
 #include "run/standard_output.h"
 
-#define ATTEMPTS_MAX  4 /* one, and three again */
-#define FIRST_WAIT_MS 200
-#define SPACE_WAIT_MS 1000
-#define LONG_WAIT_MS  60000
+#define ATTEMPTS_MAX     4 /* one, and three again */
+#define FIRST_WAIT_MS    200
+#define SPACE_WAIT_MS    1000
+#define LONG_WAIT_MS     60000
+#define DOWN_WAIT_MS_MIN 50
+#define DOWN_WAIT_MS_MAX 3200
 
 void publishing_init(struct publishing *p)
 {
     uv_timer_init(p->loop, &p->timer);
+    uv_timer_init(p->loop, &p->renewal);
     p->timer.data = p;
+    p->renewal.data = p;
     p->work.data = p;
 }
 
@@ -28,16 +33,25 @@ static int publish_next(struct publishing *p)
     return rc;
 }
 
-static void publish_all(uv_work_t *work)
+static int publish_all(struct publishing *p)
 {
-    struct publishing *p = work->data;
     int rc = 0;
-    error_clear(&p->error);
     do {
         rc = publish_next(p);
         p->failures = rc == 1 ? 0 : p->failures;
+        p->down_wait_ms = rc == 1 ? 0 : p->down_wait_ms;
     } while (rc == 1 && !atomic_load(&p->must_pause));
+    return rc == 0 ? remotes_rest(&p->job->publisher.remotes, &p->error) : rc;
+}
+
+static void run(uv_work_t *work)
+{
+    struct publishing *p = work->data;
+    struct remotes *remotes = &p->job->publisher.remotes;
+    error_clear(&p->error);
+    int rc = p->is_reaching ? remotes_reach(remotes, !p->is_held, &p->error) : publish_all(p);
     if (rc >= 0) {
+        p->down_wait_ms = 0;
         error_clear(&p->error);
     }
 }
@@ -51,7 +65,9 @@ static void on_retry(uv_timer_t *timer)
 static void advise(struct publishing *p)
 {
     struct error *e = &p->error;
-    if (e->code != MILL_EFAILED && e->code != MILL_ECORRUPT && e->code != MILL_ENOENT) {
+    bool is_about_rows = e->code == MILL_EFAILED || e->code == MILL_ECORRUPT ||
+                         e->code == MILL_ENOENT || e->code == MILL_EREJECTED;
+    if (!is_about_rows || publishing_is_reaching(p) || publisher_waiting(&p->job->publisher) == 0) {
         return;
     }
     uint64_t epoch = publisher_oldest(&p->job->publisher);
@@ -76,16 +92,31 @@ static void wait_for_script(struct publishing *p)
     uv_timer_start(&p->timer, on_retry, LONG_WAIT_MS, 0);
 }
 
+/* The output has said that its target is down. */
+static void wait_for_target(struct publishing *p)
+{
+    uint64_t wait_ms = p->down_wait_ms == 0 ? DOWN_WAIT_MS_MIN : 2 * p->down_wait_ms;
+    p->down_wait_ms = wait_ms < DOWN_WAIT_MS_MAX ? wait_ms : DOWN_WAIT_MS_MAX;
+    uv_timer_start(&p->timer, on_retry, p->down_wait_ms, 0);
+}
+
 /* @return whether it will be tried again */
 static bool try_again(struct publishing *p)
 {
     const struct error *e = &p->error;
+    if (p->is_held || remotes_are_refused(&p->job->publisher.remotes)) {
+        return false;
+    }
+    if (e->code == MILL_EDOWN) {
+        wait_for_target(p);
+        return true;
+    }
     if (e->code == MILL_ENOSPC) {
         log_warn("%s; waiting for space", e->message);
         uv_timer_start(&p->timer, on_retry, SPACE_WAIT_MS, 0);
         return true;
     }
-    if (e->code == MILL_EFAILED && ++p->failures < ATTEMPTS_MAX) {
+    if (e->code == MILL_EFAILED && !publishing_is_reaching(p) && ++p->failures < ATTEMPTS_MAX) {
         uint64_t wait_ms = (uint64_t)FIRST_WAIT_MS << (2 * (p->failures - 1));
         log_warn("epoch %" PRIu64 ": %s; trying again", publisher_oldest(&p->job->publisher),
                  e->message);
@@ -104,7 +135,7 @@ static void on_published(uv_work_t *work, int status)
 {
     struct publishing *p = work->data;
     check(status == 0);
-    p->is_running = false;
+    p->is_running = p->is_reaching = false;
     if (p->is_over && !error_is_fatal(p->error.code)) {
         return;
     }
@@ -117,15 +148,44 @@ static void on_published(uv_work_t *work, int status)
     }
 }
 
+bool publishing_is_reaching(const struct publishing *p)
+{
+    return p->is_reaching ||
+           (p->job->publisher_open && !remotes_are_reached(&p->job->publisher.remotes));
+}
+
+/* @return 0: there is work now; UINT64_MAX: none is in sight */
+static uint64_t ms_until_work(struct publishing *p)
+{
+    struct publisher *publisher = &p->job->publisher;
+    if (publishing_is_reaching(p) || (!p->is_held && publisher_waiting(publisher) > 0)) {
+        return 0;
+    }
+    int64_t due_us = remotes_due_us(&publisher->remotes);
+    if (p->is_held || due_us == INT64_MAX) {
+        return UINT64_MAX;
+    }
+    int64_t wait_us = due_us - clock_elapsed_us();
+    return wait_us <= 0 ? 0 : (uint64_t)wait_us / 1000 + 1;
+}
+
 void publishing_start(struct publishing *p)
 {
-    if (p->is_over || p->is_held || p->is_running || !p->job->publisher_open ||
-        publisher_waiting(&p->job->publisher) == 0 || uv_is_active((uv_handle_t *)&p->timer)) {
+    if (p->is_over || p->is_running || !p->job->publisher_open ||
+        uv_is_active((uv_handle_t *)&p->timer)) {
+        return;
+    }
+    uint64_t wait_ms = ms_until_work(p);
+    if (wait_ms > 0) {
+        if (wait_ms != UINT64_MAX) {
+            uv_timer_start(&p->renewal, on_retry, wait_ms, 0);
+        }
         return;
     }
     p->is_running = true;
+    p->is_reaching = publishing_is_reaching(p);
     atomic_store(&p->must_pause, false);
-    int rc = uv_queue_work(p->loop, &p->work, publish_all, on_published);
+    int rc = uv_queue_work(p->loop, &p->work, run, on_published);
     check(rc == 0);
 }
 
@@ -136,7 +196,10 @@ void publishing_follow(struct publishing *p, struct job *job, bool is_held)
     p->is_patient = true;
     p->failures = 0;
     uv_timer_stop(&p->timer);
-    publishing_start(p);
+    uv_timer_stop(&p->renewal);
+    if (!is_held) { /* a script that is taking over may still be closed at once */
+        publishing_start(p);
+    }
 }
 
 uint64_t publishing_behind(struct publishing *p, uint64_t last_epoch)

@@ -2,7 +2,8 @@
  * Publishing beside the epochs: one manifest after the other on a thread of libuv's pool.
  *
  * A function of for_each_batch that fails is called again, three times, with growing waits; then
- * the job fails, and the batch stays in the outbox. A full disk is waited for.
+ * the job fails, and the batch stays in the outbox. A full disk is waited for, and so is a remote
+ * target that is down. The same thread connects to remote targets, and renews their marks.
  *
  * Once another script has taken over, the job does not fail: its rows wait for the next script, and
  * the function is called again once a minute.
@@ -27,12 +28,15 @@ struct publishing {
     uv_loop_t *loop;
     uv_work_t work;
     uv_timer_t timer;       /**< a failure: try again */
+    uv_timer_t renewal;     /**< the mark of a remote target is due */
     bool is_running;        /**< on the other thread */
+    bool is_reaching;       /**< ...and it connects to remote targets */
     atomic_bool must_pause; /**< set: it calls `published` after one manifest, and then goes on */
     bool is_over;           /**< set: nothing is begun any more; what runs ends by itself */
-    bool is_held;           /**< nothing is begun: the script is on probation */
+    bool is_held;           /**< no rows go out: the script is on probation */
     bool is_patient;        /**< failures do not end the job */
     uint32_t failures;      /**< in a row, of the oldest manifest */
+    uint64_t down_wait_ms;  /**< the last pause for a target that is down; 0: none is */
     struct error error;     /**< of the work */
 };
 
@@ -40,6 +44,9 @@ struct publishing {
 void publishing_init(struct publishing *p);
 /** Begin to publish when something waits and nothing runs. */
 void publishing_start(struct publishing *p);
+/** A remote target has not accepted the script yet, so no epoch may begin. publishing_start
+ * connects. */
+bool publishing_is_reaching(const struct publishing *p);
 /** Publish what another script has from now on. Nothing is being published.
  *  @param is_held  begin when this is called again */
 void publishing_follow(struct publishing *p, struct job *job, bool is_held);

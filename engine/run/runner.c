@@ -51,13 +51,16 @@ static bool is_behind(struct runner *r)
 
 static bool must_wait(struct runner *r)
 {
-    return is_behind(r) || (r->is_paused && !r->ending.stop_wanted);
+    bool is_held = is_behind(r) || (r->is_paused && !r->ending.stop_wanted);
+    return publishing_is_reaching(&r->publishing) ||
+           (is_held && !hand_over_is_on_probation(&r->hand_over));
 }
 
 static void wait_to_begin(struct runner *r)
 {
     r->waits_to_begin = true;
     r->now->drive.was_held = true;
+    publishing_start(&r->publishing);
     if (is_behind(r) && !r->said_behind) {
         r->said_behind = true;
         log_warn("%" PRIu64 " epochs are not published yet; no input is taken until one is",
@@ -103,11 +106,12 @@ static bool hand_over(struct runner *r)
 static void begin_next(struct runner *r)
 {
     struct error e;
+    r->waits_to_begin = false;
     left_out_print_due(&r->now->drive.commit.left_out, r->begun_us);
     if (r->hand_over.next != NULL && !r->ending.stop_wanted && !hand_over(r)) {
         return;
     }
-    if (must_wait(r) && !hand_over_is_on_probation(&r->hand_over)) {
+    if (must_wait(r)) {
         wait_to_begin(r);
         return;
     }
@@ -128,7 +132,6 @@ static void go_on(struct runner *r)
 {
     bool takes_over = r->hand_over.next != NULL && !r->ending.stop_wanted;
     if (r->waits_to_begin && (takes_over || !must_wait(r))) {
-        r->waits_to_begin = false;
         ending_put_off(&r->ending); /* a signal's, for the last epoch that is made now */
         begin_next(r);
     }

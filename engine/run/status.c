@@ -96,7 +96,8 @@ const char *status_held_by(const struct runner *r)
         return "it was told to pause; `tidemill resume` ends that";
     }
     if (r->waits_to_begin) {
-        return "outputs are behind";
+        return publishing_is_reaching(&r->publishing) ? "an output's target has not answered yet"
+                                                      : "outputs are behind";
     }
     if (r->now->drive.rerun.waits_for_space) {
         return "the disk is full";

@@ -7,6 +7,7 @@
 #include "flow/identity_match.h"
 #include "flow/state_versions.h"
 #include "output/output.h"
+#include "output/remote_notes.h"
 #include "stage/sweep.h"
 #include "start/gone.h"
 #include "start/versions.h"
@@ -22,7 +23,7 @@ static bool is_script(const struct job *job, const char *path)
     return strcmp(path, s->path) == 0 || strcmp(path, s->canonical) == 0;
 }
 
-/* --adopt names the script, or a folder of an output (output/files/target.h asks for that). */
+/* --adopt names the script, or an output's folder or remote target. */
 static int check_adopted(const struct job *job, const struct choice *c, struct error *e)
 {
     OWNED_BUFFER names = {.max = CHOICE_NAMES_BYTES_MAX};
@@ -31,11 +32,14 @@ static int check_adopted(const struct job *job, const struct choice *c, struct e
     choice_add_name(&names, job->options.source->path);
     for (uint32_t i = 0; i < job->graph->output_count; i++) {
         const struct graph_output *o = &job->graph->outputs[i];
-        if (o->operator_id != 0 && output_ops_of(o)->owns_folder) {
+        const struct output_ops *ops = output_ops_of(o);
+        if (o->operator_id != 0 && (ops->owns_folder || ops->remote != NULL)) {
             is_known = is_known || text_same_path(o->target, c->name);
             choice_add_name(&names, o->target);
         }
     }
+    OWNED_BUFFER former = {.max = CHOICE_NAMES_BYTES_MAX}; /* rows may still wait for one */
+    is_known = is_known || remote_notes_have(job->data->store, c->name, &former);
     return is_known ? 0 : choice_refuse(c, "script or folder of an output", &names, e);
 }
 

@@ -11,6 +11,7 @@
  *     given_up/       rows that a person gave up (output/give_up.h)
  *     spill/          what does not fit into memory; emptied at every start
  *     FRESH           only while --fresh is at work
+ *     FORMER          stores that --fresh has removed, for remote targets (output/remote_notes.h)
  *     waiting/        only of a backup: rows that waited elsewhere (output/files/waiting.h)
  *     backup/         only while a backup is made (backup.h); UNFINISHED: it is one, broken off
  *     control.sock    answers other programs while the job runs (control/server.h)

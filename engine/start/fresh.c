@@ -15,6 +15,7 @@
 #include "output/files/waiting.h"
 #include "output/floor.h"
 #include "output/output.h"
+#include "output/remote_notes.h"
 #include "source/received/receiver_source.h"
 #include "state/keys.h"
 
@@ -114,6 +115,7 @@ static int write_marker(struct data_folder *d, struct store *store, struct error
     int rc = buffer_printf(&text, "%016" PRIx64 "\n", id);
     struct marking marking = {&text, e};
     rc = rc == 0 ? target_each(store, add_target, &marking, e) : rc;
+    rc = rc == 0 ? remote_notes_retire(&d->disk, d->path, store, id, e) : rc;
     uint64_t rows = count_waiting_rows(store);
     if (rows > 0) {
         log_warn("--fresh drops %" PRIu64 " rows that were committed and not yet published", rows);

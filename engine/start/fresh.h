@@ -8,6 +8,8 @@
  *     3. a new store is made
  *     4. remove FRESH
  *
+ * Rows in remote targets stay; the new store takes their marks over (output/remote_notes.h).
+ *
  * A start that finds FRESH does 2 to 4 first, so a crash at any point is finished, not repeated.
  */
 #pragma once

@@ -5,13 +5,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/log.h"
 #include "base/memory.h"
 #include "base/text.h"
 #include "output/files/reclaim.h"
 #include "output/files/target.h"
 #include "output/give_up.h"
 #include "output/output.h"
+#include "output/remote_notes.h"
 
 /* --- files of sources --- */
 
@@ -72,14 +72,15 @@ static int look_at_folder(void *context, const char *folder)
     return 0;
 }
 
-/* @param folder  out: as META has it, owned by the caller */
+/* @param folder  out: as META has it, owned by the caller; NULL: the choice names a remote
+ * target, whose output takes it (output/remote.h) */
 static int find_folder(struct job *job, const struct choice *c, char **folder, struct error *e)
 {
     OWNED_BUFFER names = {.max = CHOICE_NAMES_BYTES_MAX};
     struct folder_search search = {c->name, &names, NULL};
     int rc = target_each(job->data->store, look_at_folder, &search, e);
     *folder = search.found;
-    return rc == 0 && search.found == NULL
+    return rc == 0 && search.found == NULL && !remote_notes_have(job->data->store, c->name, &names)
                ? choice_refuse(c, "folder that this job has written to", &names, e)
                : rc;
 }
@@ -95,7 +96,7 @@ static int mend_folder(struct job *job, struct choice *c, struct error *e)
     OWNED char *folder = NULL;
     bool again = c->kind == CHOICE_PUBLISH_AGAIN;
     int rc = find_folder(job, c, &folder, e);
-    rc = rc == 0 ? reclaim_folder(&job->place, folder, again, e) : rc;
+    rc = rc == 0 && folder != NULL ? reclaim_folder(&job->place, folder, again, e) : rc;
     c->is_taken = c->is_taken || rc == 1;
     return rc == 1 ? 0 : rc;
 }
@@ -273,8 +274,7 @@ void mend_report(const struct job *job)
     for (uint32_t i = 0; list != NULL && i < list->count; i++) {
         const struct choice *c = &list->items[i];
         if (!c->is_taken) {
-            log_warn("%s %s has nothing to do: %s", choice_option(c->kind), c->name,
-                     choice_idle(c->kind));
+            choice_report_idle(c->kind, c->name);
         }
     }
 }

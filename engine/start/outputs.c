@@ -9,6 +9,7 @@
 #include "base/tree.h"
 #include "output/files/waiting.h"
 #include "output/output.h"
+#include "output/remote.h"
 
 /* --- the sinks --- */
 
@@ -31,6 +32,7 @@ int outputs_find_place(struct job *job, struct error *e)
     struct data_folder *d = job->data;
     job->place = (struct output_place){
         .disk = &d->disk,
+        .job_name = job->graph->name,
         .data_folder = d->path,
         .outbox = d->outbox,
         .store_id = d->store_id,
@@ -167,8 +169,10 @@ static void warn_of_repeats(struct job *job)
     uint64_t oldest = publisher_oldest(&job->publisher);
     OWNED_BUFFER names = {.max = CHOICE_NAMES_BYTES_MAX};
     for (uint32_t i = 0; i < job->output_count; i++) {
-        if (job->outputs[i]->folder == NULL) {
-            choice_add_name(&names, job->outputs[i]->graph->label);
+        const struct output *o = job->outputs[i];
+        bool has_marks = o->ops->remote != NULL && ((const struct remote *)o)->has_marks;
+        if (o->folder == NULL && !has_marks) {
+            choice_add_name(&names, o->graph->label);
         }
     }
     if (names.size > 0) {

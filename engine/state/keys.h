@@ -17,6 +17,7 @@
  *     "w" u16, source u16, u64      what it knows of a partition
  *     "b" u16                       the script that brings a state back (start/way_back.h)
  *     "m" u16                       of earlier versions; nothing reads it
+ *     "o" target                    how far a remote target has come (output/remote_notes.h)
  *     "r" u16                       an output's open file (roll)
  *     "s" ...                       elements that ran past their deadline in the running epoch
  *     "a" path                      stores whose parts may stay in a folder (adoption.h)

@@ -98,6 +98,7 @@ int world_open(struct output_world *w)
 {
     w->place = (struct output_place){
         .disk = &w->disk,
+        .job_name = "job",
         .data_folder = "data",
         .outbox = "data/outbox",
         .store_id = WORLD_STORE_ID,

@@ -24,12 +24,12 @@ end
 --- Options that answer a refused start: name, argument, help text; in the order of the help.
 local CHOICES = {
    { "--adopt", "PATH", "Take over: the job's data directory goes over to the script PATH, or PATH "
-      .. "is an output folder that another store has written to." },
-   { "--assume-published", "FOLDER", "An output folder was emptied or is gone: go on, and take "
-      .. "what is missing there as published." },
-   { "--publish-again", "FOLDER", "An output folder was emptied or is gone: go on if nothing that "
-      .. "waits for it is missing. Or the data directory is a backup: remove newer results "
-      .. "from the folder, and make them again." },
+      .. "is an output's folder or target that another store has written to." },
+   { "--assume-published", "FOLDER", "An output's folder or target was emptied or is gone: go on, "
+      .. "and take what is missing there as published." },
+   { "--publish-again", "FOLDER", "An output's folder or target was emptied or is gone: go on if "
+      .. "nothing that waits for it is missing. Or the data directory is a backup: remove newer "
+      .. "results from the folder, and make them again." },
    { "--drop-output", "NAME", "Give up the rows that wait for an output that the script no longer "
       .. "has. They are kept in the data directory's given_up/." },
    { "--drop-state", "NAME", "Remove the state of an operator that the script no longer has." },

@@ -1,0 +1,52 @@
+/*
+ * Marks: a remote target keeps a note of which store writes to it, and how far that store has come.
+ * The note changes in the same transaction as the rows. So it answers the question that a crash or
+ * a lost reply leaves open: did these rows arrive?
+ *
+ * This file decides what a mark means. Pure.
+ */
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/choices.h"
+#include "base/error.h"
+
+#define MARK_ALL_ROWS UINT64_MAX
+
+struct mark {
+    uint64_t store_id; /**< 0: the target has no mark */
+    uint64_t epoch;    /**< the newest with rows in the target; 0: none yet */
+    uint64_t rows;     /**< how many rows of that epoch the target has, or MARK_ALL_ROWS */
+};
+
+/** What a store knows of a target without asking it. */
+struct mark_bounds {
+    uint64_t store_id;
+    uint64_t published; /**< the target has confirmed all rows up to this epoch */
+    uint64_t sent;      /**< no row of a later epoch was sent; at least `published` */
+    uint64_t prepared;  /**< the newest with rows at the start. A backup may not know it was sent */
+};
+
+enum mark_verdict {
+    MARK_GOOD,
+    MARK_UNUSED,  /**< there is none, and we have sent nothing */
+    MARK_FOREIGN, /**< it names another store */
+    MARK_AHEAD,   /**< the target has rows that we never sent: the store is a copy */
+    MARK_MISSING, /**< there is none, although we have sent rows */
+    MARK_BEHIND   /**< the target has lost rows that it had confirmed */
+};
+
+enum mark_verdict mark_judge(const struct mark *found, const struct mark_bounds *ours);
+
+/** Whether an option of the command line lets a job go on despite a verdict. */
+bool mark_is_settled_by(enum mark_verdict verdict, enum choice_kind choice);
+
+/** Explain a mark that is neither good nor unused, and name the options that settle it.
+ *  @return MILL_EREFUSED */
+int mark_refuse(const struct mark *found, const struct mark_bounds *ours, const char *target,
+                struct error *e);
+
+/** How many of an epoch's rows a target with a good mark has. */
+uint64_t mark_rows_of(const struct mark *m, uint64_t epoch, uint64_t row_count);

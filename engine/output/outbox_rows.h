@@ -1,0 +1,23 @@
+/*
+ * Reads the rows of a manifest one by one, for outputs whose framing is ROWS_FRAMED.
+ *
+ * Owner: the function that publishes the manifest.
+ */
+#pragma once
+
+#include "output/output.h"
+
+struct outbox_rows {
+    const struct disk *disk;
+    struct disk_file file; /**< not open if the rows are inline */
+    uint64_t offset;       /**< of the next read */
+    struct buffer window;
+    struct slice rest; /**< bytes that were read, but not returned yet */
+};
+
+/** Call outbox_rows_close in any case. @param p  borrowed until then */
+int outbox_rows_open(struct outbox_rows *r, const struct publication *p, struct error *e);
+void outbox_rows_close(struct outbox_rows *r);
+/** @param row  out: borrowed until the next call
+ *  @return 1; 0 at the end; MILL_ECORRUPT, or what the disk says */
+int outbox_rows_next(struct outbox_rows *r, struct slice *row, struct error *e);

@@ -1,0 +1,273 @@
+#include "output/remote.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/log.h"
+#include "base/memory.h"
+#include "base/text.h"
+#include "output/floor.h"
+
+/* A manifest has room for inline rows, these, and some names. */
+#define SETTINGS_BYTES_MAX (MANIFEST_BYTES_MAX - LIMIT_INLINE_ROWS_BYTES - 8 * KIB)
+
+/* --- opening, and preparing rows --- */
+
+/* A choice is used once. An output that is opened again, after a reload has failed, must not take
+ * its target back from a store that has adopted it since. */
+static void take_choice(struct remote *r, enum choice_kind kind)
+{
+    struct choice *c = choices_find_path(r->base.place->choices, kind, r->base.graph->target);
+    if (c != NULL && !c->is_taken) {
+        c->is_taken = r->choices[kind] = true;
+    }
+}
+
+static int read_notes(struct remote *r, struct error *e)
+{
+    const struct output_place *place = r->base.place;
+    int rc = remote_notes_open(place->store, r->base.graph->target, &r->stored, e);
+    uint64_t floor = floor_look(place->disk, place->data_folder);
+    r->in_batch = r->stored;
+    r->published = r->stored.published;
+    r->prepared = r->stored.prepared < place->epoch ? r->stored.prepared : place->epoch;
+    r->sent = r->prepared < floor ? r->prepared : floor;
+    r->sent = r->sent < r->stored.published ? r->stored.published : r->sent;
+    return rc;
+}
+
+int remote_open(struct output *o, struct error *e)
+{
+    struct remote *r = (struct remote *)o;
+    r->name = text_format("%s/%s", o->place->job_name, o->graph->target);
+    r->has_marks = o->ops->remote->put_mark != NULL;
+    r->renew_us = INT64_MAX;
+    take_choice(r, CHOICE_ADOPT);
+    take_choice(r, CHOICE_ASSUME_PUBLISHED);
+    take_choice(r, CHOICE_PUBLISH_AGAIN);
+    buffer_init(&r->settings, SETTINGS_BYTES_MAX);
+    if (settings_encode(&o->graph->settings, &r->settings) != 0) {
+        return error_set(e, MILL_ESCRIPT, "%s: its options are larger than %zu bytes",
+                         o->graph->label, r->settings.max);
+    }
+    return read_notes(r, e);
+}
+
+void remote_leave(struct remote *r)
+{
+    if (r->is_connected) {
+        r->is_connected = false;
+        r->base.ops->remote->disconnect(r);
+    }
+}
+
+void remote_close(struct output *o)
+{
+    struct remote *r = (struct remote *)o;
+    remote_leave(r);
+    buffer_deinit(&r->settings);
+    memory_free(r->name);
+}
+
+int remote_prepare(struct output *o, const struct output_epoch *epoch, struct rows_reader *rows,
+                   struct buffer *manifest, struct error *e)
+{
+    struct remote *r = (struct remote *)o;
+    struct manifest m = output_manifest(o, epoch, o->ops->manifests[0]);
+    m.folder = (struct slice){o->graph->target, strlen(o->graph->target)};
+    m.name = buffer_slice(&r->settings);
+    m.part = (struct slice){o->graph->format, strlen(o->graph->format)};
+    r->preparing = rows->row_count > 0 && r->has_marks ? epoch->number : 0;
+    return rows->row_count == 0 ? 0 : outbox_prepare(o, &m, rows, manifest, e);
+}
+
+bool remote_rests(const struct output *o, int64_t clock_ms)
+{
+    (void)o;
+    (void)clock_ms;
+    return true;
+}
+
+/* --- the mark --- */
+
+static struct mark_bounds bounds_of(const struct remote *r)
+{
+    return (struct mark_bounds){r->base.place->store_id, r->published, r->sent, r->prepared};
+}
+
+static enum mark_verdict verdict_of(const struct remote *r)
+{
+    struct mark_bounds ours = bounds_of(r);
+    return mark_judge(&r->mark, &ours);
+}
+
+/* The choice that settles the mark; CHOICE_COUNT: none does. */
+static enum choice_kind find_choice(const struct remote *r)
+{
+    enum choice_kind kind = 0;
+    while (kind < CHOICE_COUNT && !(r->choices[kind] && mark_is_settled_by(verdict_of(r), kind))) {
+        kind++;
+    }
+    return kind;
+}
+
+/* The mark is that of a store which --fresh has replaced with ours. */
+static bool is_inherited(const struct remote *r)
+{
+    const struct output_place *place = r->base.place;
+    return verdict_of(r) == MARK_FOREIGN && !r->was_reached && r->sent == 0 &&
+           remote_notes_is_former(place->disk, place->data_folder, r->mark.store_id);
+}
+
+static int check_mark(struct remote *r, struct error *e)
+{
+    enum mark_verdict verdict = verdict_of(r);
+    struct mark_bounds ours = bounds_of(r);
+    r->is_refused = verdict != MARK_GOOD && verdict != MARK_UNUSED &&
+                    find_choice(r) == CHOICE_COUNT && !is_inherited(r);
+    return r->is_refused ? mark_refuse(&r->mark, &ours, r->base.graph->target, e) : 0;
+}
+
+static void report_replacement(const struct remote *r, enum choice_kind choice, uint64_t epoch)
+{
+    const struct graph_output *g = r->base.graph;
+    if (choice != CHOICE_COUNT) {
+        log_warn("%s: %s %s: it keeps the rows that it has, and gets those after epoch %" PRIu64,
+                 g->label, choice_option(choice), g->target, epoch);
+    } else if (r->mark.epoch > 0) {
+        log_warn("%s: %s keeps the rows that it got before --fresh", g->label, g->target);
+    }
+}
+
+static int replace_mark(struct remote *r, struct error *e)
+{
+    enum choice_kind choice = find_choice(r);
+    uint64_t epoch = choice == CHOICE_ASSUME_PUBLISHED ? r->sent : r->published;
+    struct mark ours = {r->base.place->store_id, epoch, MARK_ALL_ROWS};
+    int rc = r->base.ops->remote->put_mark(r, &ours, e);
+    if (rc != 0) {
+        return rc;
+    }
+    report_replacement(r, choice, epoch);
+    r->mark = ours;
+    if (choice != CHOICE_COUNT) {
+        r->choices[choice] = false;
+    }
+    return 0;
+}
+
+/* The mark is judged before the fence too, because a fence would stop the rightful owner. */
+static int claim(struct remote *r, struct error *e)
+{
+    const struct remote_ops *ops = r->base.ops->remote;
+    int rc = check_mark(r, e);
+    if (rc == 0 && ops->fence != NULL) {
+        r->mark = (struct mark){0};
+        rc = ops->fence(r, &r->mark, e);
+        rc = rc == 0 ? check_mark(r, e) : rc;
+    }
+    return rc == 0 && verdict_of(r) != MARK_GOOD ? replace_mark(r, e) : rc;
+}
+
+/* --- talking to the target --- */
+
+static void drop_choices(struct remote *r)
+{
+    for (enum choice_kind kind = 0; kind < CHOICE_COUNT; kind++) {
+        if (r->choices[kind]) {
+            choice_report_idle(kind, r->base.graph->target);
+        }
+        r->choices[kind] = false;
+    }
+}
+
+static int ensure_connected(struct remote *r, struct error *e)
+{
+    if (r->is_connected) {
+        return 0;
+    }
+    r->is_connected = true;
+    r->mark = (struct mark){0};
+    int rc = r->base.ops->remote->connect(r, &r->mark, e);
+    rc = rc == 0 && r->has_marks ? claim(r, e) : rc;
+    if (rc == 0) {
+        r->was_reached = true;
+        drop_choices(r);
+    }
+    return rc;
+}
+
+static int note_failure(struct remote *r, bool will_wait, struct error *e)
+{
+    remote_leave(r);
+    if (remote_is_stopped(r)) {
+        return error_set(e, MILL_ESTOPPED, "stopped");
+    }
+    if (!text_starts_with(e->message, r->base.graph->label)) {
+        error_prefix(e, "%s: ", r->base.graph->label);
+    }
+    if (e->code == MILL_EDOWN && will_wait && r->down_since_us == 0) {
+        r->down_since_us = clock_elapsed_us();
+        log_warn("%s; the job waits, and keeps trying", e->message);
+    }
+    return e->code;
+}
+
+/* Every exchange with the target ends here. */
+static int conclude(struct remote *r, int rc, bool will_wait, struct error *e)
+{
+    int64_t renew_ms = r->has_marks ? r->base.ops->remote->renew_ms : 0;
+    r->renew_us = renew_ms == 0 ? INT64_MAX : clock_elapsed_us() + renew_ms * 1000;
+    if (rc != 0) {
+        return note_failure(r, will_wait, e);
+    }
+    if (r->down_since_us != 0) {
+        log_warn("%s: %s works again after %.1f s", r->base.graph->label, r->base.graph->target,
+                 (double)(clock_elapsed_us() - r->down_since_us) / 1e6);
+        r->down_since_us = 0;
+    }
+    return 0;
+}
+
+int remote_reach(struct remote *r, bool will_wait, struct error *e)
+{
+    return conclude(r, ensure_connected(r, e), will_wait, e);
+}
+
+int remote_renew(struct remote *r, struct error *e)
+{
+    const struct remote_ops *ops = r->base.ops->remote;
+    if (r->is_connected && ops->put_mark(r, &r->mark, e) == 0) {
+        return conclude(r, 0, true, e);
+    }
+    remote_leave(r); /* a new connection finds out what is wrong */
+    int rc = remote_reach(r, true, e);
+    return rc == MILL_EDOWN ? 0 : rc;
+}
+
+static int send_rest(struct remote *r, const struct publication *p, struct error *e)
+{
+    const struct manifest *m = p->manifest;
+    uint64_t skipped = mark_rows_of(&r->mark, m->epoch, m->row_count);
+    r->sent = m->epoch > r->sent ? m->epoch : r->sent;
+    if (skipped == m->row_count) {
+        return 0;
+    }
+    int rc = r->base.ops->remote->send(r, p, skipped, e);
+    if (rc == 0) {
+        r->mark = (struct mark){p->place->store_id, m->epoch, m->row_count};
+    }
+    return rc;
+}
+
+int remote_publish(const struct publication *p, struct error *e)
+{
+    struct remote *r = (struct remote *)p->output;
+    int rc = ensure_connected(r, e);
+    rc = rc == 0 ? send_rest(r, p, e) : rc;
+    if (rc == 0 && r->has_marks && p->manifest->epoch > r->published) {
+        r->published = p->manifest->epoch;
+    }
+    return conclude(r, rc, true, e);
+}

@@ -1,0 +1,103 @@
+/*
+ * Outputs with a remote target: a broker, a database, a web server. Such a target can be down, can
+ * lose a reply, and can be used by another store. This file handles all of that. A kind only says
+ * how to talk to its target, in a struct remote_ops:
+ *
+ *     connect ─► (judge the mark) ─► fence ─► (judge it again) ─► put_mark ─► send, send, ...
+ *        ▲                                                                      │ any failure
+ *        └───────────────────────────── disconnect ◄────────────────────────────┘
+ *
+ * So a kind never retries, and never needs to know whether a transaction that failed was applied.
+ *
+ * The output's `target` in the graph names the target in messages, in --adopt and the like, and in
+ * the store. It holds no secret. Rows that wait go to the script's output with the same target; if
+ * there is none, to one that is made from the settings in their manifest (output/remotes.h).
+ *
+ * @thread output_ops.open runs on the coordinator and must not touch the target. The functions of
+ * remote_ops run on the publishing thread, one at a time; disconnect also when the output closes
+ */
+#pragma once
+
+#include <stdatomic.h>
+
+#include "output/mark.h"
+#include "output/output.h"
+#include "output/remote_notes.h"
+
+struct remote;
+
+/**
+ * Each function may block, but gives up when the target has been silent for some seconds, and asks
+ * remote_is_stopped several times a second. Its message gets the output's label in front. It
+ * returns 0, or:
+ *
+ *     MILL_EDOWN      waiting may help. The job says so once, and tries again with growing pauses
+ *     MILL_EREJECTED  the target does not take these rows. The message will name --skip-epoch
+ *     others          end the job, or fail a reload, with their exit code
+ */
+struct remote_ops {
+    /** Connect, check that the target fits the script, and read its mark. Must not disturb another
+     *  store that uses the target. @param found  all zero; stays so if there is no mark */
+    int (*connect)(struct remote *r, struct mark *found, struct error *e);
+    /** End what earlier connections have begun, and read the mark again. NULL: `send` checks the
+     *  mark in its transaction, and returns MILL_EDOWN unless store and epoch are remote.mark's. */
+    int (*fence)(struct remote *r, struct mark *found, struct error *e);
+    /** Replace the mark, whatever it is. NULL: the target has no marks (at least once). */
+    int (*put_mark)(struct remote *r, const struct mark *mark, struct error *e);
+    /** Send a manifest's rows after the first `skipped`, and with them the mark {the store's id,
+     *  the manifest's epoch, rows so far}. A kind that sends an epoch in one transaction can use
+     *  MARK_ALL_ROWS in all its marks; then `skipped` is 0. */
+    int (*send)(struct remote *r, const struct publication *p, uint64_t skipped, struct error *e);
+    /** Called once after each connect, also after one that failed. */
+    void (*disconnect)(struct remote *r);
+    /** Marks expire: write the mark again after this long without rows. 0: they do not. */
+    int64_t renew_ms;
+};
+
+/** First member of such an output. Kinds read the first four fields. */
+struct remote {
+    struct output base;
+    char *name;       /**< of its mark: "JOB/TARGET" */
+    struct mark mark; /**< that the target has, while it is connected */
+    bool has_marks;   /**< a kind's open may clear it */
+
+    struct buffer settings; /**< encoded, for manifests */
+    const atomic_bool *is_stopped;
+    bool choices[CHOICE_COUNT]; /**< given for this target; they count for the first contact */
+    bool is_connected;
+    bool was_reached;
+    bool is_refused;            /**< because of its mark */
+    int64_t down_since_us;      /**< 0: nobody was told that it is down */
+    uint64_t sent;              /**< as in struct mark_bounds */
+    uint64_t prepared;          /**< likewise */
+    _Atomic uint64_t published; /**< likewise */
+    _Atomic int64_t renew_us;   /**< when the mark must be written again; INT64_MAX: never */
+    uint64_t preparing;         /**< the running epoch if it has rows; else 0 */
+    struct remote_notes stored;
+    struct remote_notes in_batch;
+};
+
+/* --- for the tables of a kind: output_ops.open, close, prepare, rests; manifest_ops.publish.
+ * A kind with its own open or close calls these first. --- */
+
+int remote_open(struct output *o, struct error *e);
+void remote_close(struct output *o);
+int remote_prepare(struct output *o, const struct output_epoch *epoch, struct rows_reader *rows,
+                   struct buffer *manifest, struct error *e);
+bool remote_rests(const struct output *o, int64_t clock_ms);
+int remote_publish(const struct publication *p, struct error *e);
+
+/** The job is ending: return from the function of remote_ops, with any error. */
+static inline bool remote_is_stopped(const struct remote *r)
+{
+    return atomic_load(r->is_stopped);
+}
+
+/* --- for output/remotes.h --- */
+
+/** Connect unless it is connected. @param will_wait  if the target is down, say so */
+int remote_reach(struct remote *r, bool will_wait, struct error *e);
+/** Write the mark again. A target that is down is no error here: no rows wait for it. */
+int remote_renew(struct remote *r, struct error *e);
+/** Disconnect if it is connected. */
+void remote_leave(struct remote *r);

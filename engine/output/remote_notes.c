@@ -1,0 +1,93 @@
+#include "output/remote_notes.h"
+
+#include <string.h>
+
+#include "base/choices.h"
+#include "base/memory.h"
+#include "base/text.h"
+
+#define NOTES_BYTES      16
+#define ID_BYTES         sizeof(uint64_t)
+#define FORMER_FILE      "FORMER"
+#define FORMER_BYTES_MAX (512 * ID_BYTES) /* the mark of an even older store needs --adopt */
+
+void remote_notes_put(struct store_batch *batch, const char *target,
+                      const struct remote_notes *notes)
+{
+    OWNED char *key = text_format("o%s", target);
+    char value[NOTES_BYTES];
+    bytes_put_u64(value, notes->published);
+    bytes_put_u64(value + 8, notes->prepared);
+    store_batch_put(batch, STORE_META, (struct slice){key, strlen(key)},
+                    (struct slice){value, sizeof value});
+}
+
+int remote_notes_open(struct store *store, const char *target, struct remote_notes *notes,
+                      struct error *e)
+{
+    OWNED char *key = text_format("o%s", target);
+    OWNED_BUFFER value = {.max = NOTES_BYTES};
+    *notes = (struct remote_notes){0};
+    int rc = store_get(store, STORE_META, (struct slice){key, strlen(key)}, &value, e);
+    if (rc == MILL_ENOENT) {
+        OWNED_BATCH *batch = store_batch_create();
+        remote_notes_put(batch, target, notes);
+        return store_write(store, batch, true, e);
+    }
+    if (rc == MILL_ELIMIT || (rc == 0 && value.size != NOTES_BYTES)) {
+        return error_set(e, MILL_ECORRUPT, "the store's notes of %s are damaged", target);
+    }
+    if (rc == 0) {
+        *notes = (struct remote_notes){bytes_get_u64(value.data), bytes_get_u64(value.data + 8)};
+    }
+    return rc;
+}
+
+bool remote_notes_have(struct store *store, const char *target, struct buffer *names)
+{
+    OWNED_ITERATOR *i =
+        store_iterate(store, STORE_META, (struct slice){"o", 1}, (struct slice){"p", 1});
+    struct slice key;
+    struct slice value;
+    bool is_found = false;
+    while (store_next(i, &key, &value, NULL) == 1) {
+        OWNED char *name = memory_copy(key.data + 1, key.size - 1);
+        choice_add_name(names, name);
+        is_found = is_found || text_same_path(name, target);
+    }
+    return is_found;
+}
+
+/* --- stores that were removed --- */
+
+int remote_notes_retire(const struct disk *disk, const char *data_folder, struct store *store,
+                        uint64_t store_id, struct error *e)
+{
+    int rc = store_has_any(store, STORE_META, (struct slice){"o", 1}, (struct slice){"p", 1}, e);
+    if (rc != 1) {
+        return rc;
+    }
+    OWNED char *path = text_path(data_folder, FORMER_FILE);
+    OWNED_BUFFER ids = {.max = FORMER_BYTES_MAX};
+    if (disk_read(disk, path, &ids, NULL) != 0 || ids.size % ID_BYTES != 0) {
+        buffer_clear(&ids);
+    }
+    if (ids.size == FORMER_BYTES_MAX) {
+        buffer_drop(&ids, ID_BYTES);
+    }
+    rc = bytes_add_u64(&ids, store_id);
+    return rc == 0 ? disk_replace(disk, path, ids.data, ids.size, e) : rc;
+}
+
+bool remote_notes_is_former(const struct disk *disk, const char *data_folder, uint64_t store_id)
+{
+    OWNED char *path = text_path(data_folder, FORMER_FILE);
+    OWNED_BUFFER ids = {.max = FORMER_BYTES_MAX};
+    int rc = disk_read(disk, path, &ids, NULL);
+    for (size_t at = 0; rc == 0 && at + ID_BYTES <= ids.size; at += ID_BYTES) {
+        if (bytes_get_u64(ids.data + at) == store_id) {
+            return true;
+        }
+    }
+    return false;
+}

@@ -1,0 +1,36 @@
+/*
+ * What a data directory remembers of remote targets:
+ *
+ *     META "o" target   u64, u64: the newest epoch that the target has confirmed, and the newest
+ *                       that has rows for it
+ *     FORMER            a file with the ids of stores that --fresh has removed, u64 each. Their
+ *                       marks are still in the targets, and the new store may replace them
+ *
+ * @thread the coordinator
+ */
+#pragma once
+
+#include <stdint.h>
+
+#include "base/disk.h"
+#include "state/store.h"
+
+struct remote_notes {
+    uint64_t published;
+    uint64_t prepared;
+};
+
+/** Read the notes. A target that is new is noted at once, with a sync. */
+int remote_notes_open(struct store *store, const char *target, struct remote_notes *notes,
+                      struct error *e);
+void remote_notes_put(struct store_batch *batch, const char *target,
+                      const struct remote_notes *notes);
+/** Whether the store has notes of a target that a choice names.
+ *  @param names  gets the names of all such targets, as choice_refuse takes them */
+bool remote_notes_have(struct store *store, const char *target, struct buffer *names);
+
+/** --fresh is about to remove a store. Does nothing unless the store has notes. */
+int remote_notes_retire(const struct disk *disk, const char *data_folder, struct store *store,
+                        uint64_t store_id, struct error *e);
+/** Whether --fresh has removed this store from the data directory. @thread any */
+bool remote_notes_is_former(const struct disk *disk, const char *data_folder, uint64_t store_id);

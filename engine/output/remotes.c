@@ -1,0 +1,171 @@
+#include "output/remotes.h"
+
+#include "base/clock.h"
+#include "base/log.h"
+#include "output/remote.h"
+
+static void add(struct remotes *all, struct output *o)
+{
+    struct remote *r = (struct remote *)o;
+    r->is_stopped = all->is_stopped;
+    all->items = memory_room(all->items, all->count, &all->capacity, sizeof(struct remote *));
+    all->items[all->count++] = r;
+}
+
+void remotes_open(struct remotes *all, struct output *const *outputs, uint32_t count,
+                  const atomic_bool *is_stopped)
+{
+    *all = (struct remotes){.is_stopped = is_stopped};
+    arena_init(&all->arena);
+    for (uint32_t i = 0; i < count; i++) {
+        if (outputs[i]->ops->remote != NULL) {
+            add(all, outputs[i]);
+        }
+    }
+    all->script_count = all->count;
+}
+
+void remotes_close(struct remotes *all)
+{
+    for (uint32_t i = all->script_count; i < all->count; i++) {
+        output_close(&all->items[i]->base);
+    }
+    memory_free(all->items);
+    arena_deinit(&all->arena);
+}
+
+/* --- which output publishes a manifest --- */
+
+struct output *remotes_find(const struct remotes *all, const struct manifest *m)
+{
+    for (uint32_t i = 0; i < all->count; i++) {
+        struct output *o = &all->items[i]->base;
+        if (o->ops->manifests[0]->number == m->kind && slice_is(m->folder, o->graph->target)) {
+            return o;
+        }
+    }
+    return NULL;
+}
+
+static const struct output_ops *find_kind(const struct manifest *m)
+{
+    const struct output_ops *const *kind = output_kinds;
+    while (*kind != NULL && ((*kind)->remote == NULL || (*kind)->manifests[0]->number != m->kind)) {
+        kind++;
+    }
+    return *kind;
+}
+
+static const char *copy_text(struct arena *arena, struct slice text)
+{
+    OWNED char *ended = memory_copy(text.data, text.size);
+    return arena_copy(arena, ended, text.size + 1);
+}
+
+/* The output as remote_prepare has described it; NULL: the manifest is damaged. */
+static struct graph_output *describe(struct arena *arena, const struct manifest *m)
+{
+    struct graph_output *g = arena_alloc(arena, sizeof *g);
+    *g = (struct graph_output){
+        .kind = find_kind(m)->name,
+        .label = copy_text(arena, m->label),
+        .format = copy_text(arena, m->part),
+        .target = copy_text(arena, m->folder),
+        .detail = "",
+        .is_keyed = m->is_keyed,
+    };
+    return settings_decode(m->name, arena, &g->settings) ? g : NULL;
+}
+
+int remotes_provide(struct remotes *all, const struct output_place *place, const struct manifest *m,
+                    struct error *e)
+{
+    if (find_kind(m) == NULL || remotes_find(all, m) != NULL) {
+        return 0;
+    }
+    const struct graph_output *g = describe(&all->arena, m);
+    if (g == NULL) {
+        return error_set(e, MILL_ECORRUPT, "a manifest in the store is damaged");
+    }
+    log_warn("the script no longer writes to %s, but rows still wait for it. They go there first, "
+             "unless you give them up with --drop-output or --skip-epoch",
+             g->target);
+    struct output *o = NULL;
+    int rc = output_open(place, g, m->output, &o, e);
+    if (rc == 0) {
+        add(all, o);
+    }
+    return rc;
+}
+
+/* --- work without rows --- */
+
+bool remotes_are_reached(const struct remotes *all)
+{
+    return all->reached_count == all->script_count;
+}
+
+int remotes_reach(struct remotes *all, bool will_wait, struct error *e)
+{
+    int rc = 0;
+    while (rc == 0 && !remotes_are_reached(all)) {
+        rc = remote_reach(all->items[all->reached_count], will_wait, e);
+        all->reached_count += rc == 0 ? 1 : 0;
+    }
+    return rc;
+}
+
+bool remotes_are_refused(const struct remotes *all)
+{
+    bool is_refused = false;
+    for (uint32_t i = 0; i < all->count; i++) {
+        is_refused = is_refused || all->items[i]->is_refused;
+    }
+    return is_refused;
+}
+
+int64_t remotes_due_us(const struct remotes *all)
+{
+    int64_t due_us = INT64_MAX;
+    for (uint32_t i = 0; i < all->script_count; i++) {
+        int64_t renew_us = all->items[i]->renew_us;
+        due_us = renew_us < due_us ? renew_us : due_us;
+    }
+    return due_us;
+}
+
+int remotes_rest(struct remotes *all, struct error *e)
+{
+    int rc = 0;
+    for (uint32_t i = 0; i < all->count && rc == 0; i++) {
+        struct remote *r = all->items[i];
+        if (i >= all->script_count) {
+            remote_leave(r);
+        } else if (r->renew_us <= clock_elapsed_us()) {
+            rc = remote_renew(r, e);
+        }
+    }
+    return rc;
+}
+
+/* --- notes --- */
+
+void remotes_commit_into(struct remotes *all, struct store_batch *batch)
+{
+    for (uint32_t i = 0; i < all->count; i++) {
+        struct remote *r = all->items[i];
+        struct remote_notes *now = &r->in_batch;
+        now->published = r->published;
+        now->prepared = r->preparing > 0 ? r->preparing : r->stored.prepared;
+        if (now->published != r->stored.published || now->prepared != r->stored.prepared) {
+            remote_notes_put(batch, r->base.graph->target, now);
+        }
+    }
+}
+
+void remotes_committed(struct remotes *all)
+{
+    for (uint32_t i = 0; i < all->count; i++) {
+        all->items[i]->stored = all->items[i]->in_batch;
+    }
+}

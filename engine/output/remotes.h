@@ -1,0 +1,54 @@
+/*
+ * The remote outputs of a job (output/remote.h): those of the script, and *stand-ins* for targets
+ * that the script no longer has while rows still wait for them. A stand-in is made from the
+ * settings in a manifest, so the rows go where they were meant to go.
+ *
+ * Owner: the publisher. Each function says on which thread it runs, unless that is the coordinator.
+ */
+#pragma once
+
+#include <stdatomic.h>
+
+#include "base/memory.h"
+#include "output/output.h"
+
+struct remote;
+
+struct remotes {
+    struct remote **items; /**< the script's, which are borrowed; then the stand-ins */
+    uint32_t count;
+    uint32_t capacity;
+    uint32_t script_count;
+    _Atomic uint32_t reached_count; /**< of the script's */
+    const atomic_bool *is_stopped;
+    struct arena arena; /**< the graphs of the stand-ins */
+};
+
+/** @param outputs  all of the script. @param is_stopped  borrowed: the job is ending */
+void remotes_open(struct remotes *all, struct output *const *outputs, uint32_t count,
+                  const atomic_bool *is_stopped);
+void remotes_close(struct remotes *all);
+
+/** Open a stand-in for a manifest of the store, if it needs one. */
+int remotes_provide(struct remotes *all, const struct output_place *place, const struct manifest *m,
+                    struct error *e);
+/** The output that publishes a manifest; NULL: it is not for a remote target. @thread any */
+struct output *remotes_find(const struct remotes *all, const struct manifest *m);
+
+/** Each target of the script has accepted the job. No epoch begins before that: so a mistake in an
+ *  address leaves no rows behind, and a mark is judged against the store as it was. @thread any */
+bool remotes_are_reached(const struct remotes *all);
+/** Connect to those that are left. @return as remote_reach. @thread publishing */
+int remotes_reach(struct remotes *all, bool will_wait, struct error *e);
+/** A target's mark does not let this store go on. Nothing is being published. */
+bool remotes_are_refused(const struct remotes *all);
+
+/** When a mark must be renewed next, by clock_elapsed_us; INT64_MAX: never. @thread any */
+int64_t remotes_due_us(const struct remotes *all);
+/** No rows wait: renew the marks that are due, and disconnect the stand-ins. @thread publishing */
+int remotes_rest(struct remotes *all, struct error *e);
+
+/** Add the notes that have changed to a batch. @thread the one that commits */
+void remotes_commit_into(struct remotes *all, struct store_batch *batch);
+/** The batch was written. */
+void remotes_committed(struct remotes *all);
