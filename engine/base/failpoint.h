@@ -35,6 +35,9 @@
     X(hand_over_after_marks)                                                                       \
     X(hand_over_after_open)                                                                        \
     X(hand_over_before_close)                                                                      \
+    X(kafka_after_commit)                                                                          \
+    X(kafka_after_messages)                                                                        \
+    X(kafka_before_commit)                                                                         \
     X(marker_after_sync)                                                                           \
     X(open_after_redo)                                                                             \
     X(open_after_sweep)                                                                            \

@@ -76,6 +76,9 @@
 #define LIMIT_SIDE_TABLES_MAX 64          /* of a job */
 #define LIMIT_SIDE_BYTES      (256 * MIB) /* a table's file, and its rows in memory */
 
+/* Outputs to Kafka */
+#define LIMIT_KAFKA_SILENCE_MS 10000 /* without an answer; then it warns, and connects again */
+
 /* Counts that are array sizes */
 #define KEY_GROUP_COUNT         4096 /* fixed for ever: state lives by key group */
 #define SHARD_COUNT             16   /* ranges of key groups; the partitions after a shuffle */

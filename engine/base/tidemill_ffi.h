@@ -418,11 +418,11 @@ int mill_sorter_next(struct mill_sorter *s, struct mill_sorted *row);
 /* Why a call failed. */
 const char *mill_sorter_error(const struct mill_sorter *s);
 
-/* --- rows of outputs --- */
-/* The buffer to which one row is written, between begin and end. */
+/* --- rows of outputs: each is written to the buffer that mill_row_begin returns --- */
 struct buffer *mill_row_begin(struct mill_rows *r);
-/* Keep the row; key is what it is sorted by, empty for none.
- * @return 0, or a negative error code (the row is dropped) */
+/* Add a text to a row of msgpack, as a string. @param is_json  make it valid UTF-8 first */
+void mill_row_add_text(struct mill_rows *r, struct buffer *text, bool is_json);
+/* Keep the row; it is sorted by key, if that is not empty. @return 0, or why it is dropped */
 int mill_row_end(struct mill_rows *r, const struct buffer *key);
 
 /* --- the n largest: @return whether a record of this score would be among them now --- */

@@ -34,6 +34,7 @@ struct kafka_client {
     pthread_mutex_t lock;    /**< for the fields below, which the library's threads write */
     struct error refusal;
     int64_t quiet_until_us;
+    char *trouble;
 };
 
 /* --- what the library's threads report --- */
@@ -48,11 +49,13 @@ static void refuse(struct kafka_client *c, const struct error *why)
 
 static void warn(struct kafka_client *c, const char *line)
 {
+    OWNED char *shown = secret_hide(line);
     LOCKED(&c->lock);
+    memory_free(c->trouble);
+    c->trouble = memory_copy(shown, (size_t)kafka_report_size(shown));
     if (c->refusal.code == 0 && !c->is_closing && clock_elapsed_us() >= c->quiet_until_us) {
         c->quiet_until_us = clock_elapsed_us() + WARNING_PAUSE_US;
-        OWNED char *shown = secret_hide(line);
-        log_warn("%s: %.*s; trying again", c->label, kafka_report_size(shown), shown);
+        log_warn("%s: %s; trying again", c->label, c->trouble);
     }
 }
 
@@ -170,6 +173,9 @@ static int configure(rd_kafka_conf_t *conf, const struct kafka_client_spec *spec
     if (spec->on_delivery != NULL) {
         kafka.conf_set_dr_msg_cb(conf, on_delivery);
     }
+    if (spec->configure != NULL) {
+        spec->configure(spec->context, conf);
+    }
     int rc = set_options(conf, common, e);
     rc = rc != 0 ? rc : set_options(conf, spec->defaults, e);
     rc = rc != 0 ? rc : set_script_options(conf, spec->settings, e);
@@ -217,6 +223,7 @@ int kafka_client_open(struct kafka_client **client, const struct kafka_client_sp
     c->context = spec->context;
     arena_init(&c->arena);
     c->settings = settings_copy(spec->settings, &c->arena);
+    c->quiet_until_us = spec->is_quiet ? INT64_MAX : 0;
     pthread_mutex_init(&c->lock, NULL);
     int rc = library_load(&library, e);
     rc = rc != 0 ? rc : make_handle(c, spec, e);
@@ -241,6 +248,7 @@ void kafka_client_close(struct kafka_client *c)
     pthread_mutex_destroy(&c->lock);
     arena_deinit(&c->arena);
     memory_free(c->label);
+    memory_free(c->trouble);
     memory_free(c);
 }
 
@@ -256,6 +264,12 @@ int kafka_client_check(struct kafka_client *c, struct error *e)
         return 0;
     }
     return error_set(e, c->refusal.code, "%s: %s", c->label, c->refusal.message);
+}
+
+char *kafka_client_trouble(struct kafka_client *c)
+{
+    LOCKED(&c->lock);
+    return memory_text(c->trouble);
 }
 
 bool kafka_error_is_temporary(rd_kafka_resp_err_t code)

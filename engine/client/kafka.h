@@ -35,6 +35,7 @@
     X(p, conf_destroy)                                                                             \
     X(p, conf_enable_sasl_queue)                                                                   \
     X(p, conf_get)                                                                                 \
+    X(p, conf_interceptor_add_on_new)                                                              \
     X(p, conf_new)                                                                                 \
     X(p, conf_set)                                                                                 \
     X(p, conf_set_dr_msg_cb)                                                                       \
@@ -75,6 +76,7 @@
     X(p, incremental_assign)                                                                       \
     X(p, incremental_unassign)                                                                     \
     X(p, init_transactions)                                                                        \
+    X(p, interceptor_add_on_response_received)                                                     \
     X(p, last_error)                                                                               \
     X(p, mem_free)                                                                                 \
     X(p, message_destroy)                                                                          \
@@ -139,7 +141,10 @@ struct kafka_client_spec {
     const struct kafka_option *fixed;    /**< they override the script's options */
     /** A producer's message was delivered, or has failed. kafka.poll and kafka.flush call it. */
     void (*on_delivery)(void *context, const rd_kafka_message_t *message);
+    /** Set what is not an option, before the client is made. */
+    void (*configure)(void *context, rd_kafka_conf_t *conf);
     void *context;
+    bool is_quiet; /**< the caller warns about brokers that are down: kafka_client_trouble */
 };
 
 struct kafka_client;
@@ -157,6 +162,9 @@ rd_kafka_t *kafka_client_handle(const struct kafka_client *c);
 /** Does waiting for the brokers still make sense? This call does not block.
  *  @return 0, also while they are down; otherwise authentication or TLS has failed */
 int kafka_client_check(struct kafka_client *c, struct error *e);
+
+/** Why a connection failed last; NULL: none has. @owns the caller */
+char *kafka_client_trouble(struct kafka_client *c);
 
 /** Whether a request that failed with this code may succeed later, without anybody's help. */
 bool kafka_error_is_temporary(rd_kafka_resp_err_t code);

@@ -68,6 +68,13 @@ struct buffer *mill_row_begin(struct mill_rows *r)
     return &r->data;
 }
 
+void mill_row_add_text(struct mill_rows *r, struct buffer *text, bool is_json)
+{
+    r->mended += is_json && json_make_utf8(text, 0);
+    r->data.failed = r->data.failed || text->failed;
+    mill_pack_string(&r->data, text->data, text->size);
+}
+
 static void extend_piece(struct mill_rows *r, size_t size)
 {
     struct rows_piece *last = r->piece_count > 0 ? &r->pieces[r->piece_count - 1] : NULL;

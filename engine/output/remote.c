@@ -124,9 +124,9 @@ static int check_mark(struct remote *r, struct error *e)
 {
     enum mark_verdict verdict = verdict_of(r);
     struct mark_bounds ours = bounds_of(r);
-    r->is_refused = verdict != MARK_GOOD && verdict != MARK_UNUSED &&
-                    find_choice(r) == CHOICE_COUNT && !is_inherited(r);
-    return r->is_refused ? mark_refuse(&r->mark, &ours, r->base.graph->target, e) : 0;
+    bool is_refused = verdict != MARK_GOOD && verdict != MARK_UNUSED &&
+                      find_choice(r) == CHOICE_COUNT && !is_inherited(r);
+    return is_refused ? mark_refuse(&r->mark, &ours, r->base.graph->target, e) : 0;
 }
 
 static void report_replacement(const struct remote *r, enum choice_kind choice, uint64_t epoch)
@@ -157,11 +157,13 @@ static int replace_mark(struct remote *r, struct error *e)
     return 0;
 }
 
-/* The mark is judged before the fence too, because a fence would stop the rightful owner. */
+/* The mark is judged before the fence too, because a fence would stop the rightful owner. But
+ * until then it may lag behind a transaction that is ending. */
 static int claim(struct remote *r, struct error *e)
 {
     const struct remote_ops *ops = r->base.ops->remote;
-    int rc = check_mark(r, e);
+    bool may_lag = verdict_of(r) == MARK_MISSING || verdict_of(r) == MARK_BEHIND;
+    int rc = may_lag && ops->fence != NULL ? 0 : check_mark(r, e);
     if (rc == 0 && ops->fence != NULL) {
         r->mark = (struct mark){0};
         rc = ops->fence(r, &r->mark, e);
@@ -207,6 +209,8 @@ static int note_failure(struct remote *r, bool will_wait, struct error *e)
     if (!text_starts_with(e->message, r->base.graph->label)) {
         error_prefix(e, "%s: ", r->base.graph->label);
     }
+    r->is_refused = e->code == MILL_EREFUSED;
+    e->code = e->code == MILL_EFAILED ? MILL_EIO : e->code; /* no function of the script failed */
     if (e->code == MILL_EDOWN && will_wait && r->down_since_us == 0) {
         r->down_since_us = clock_elapsed_us();
         log_warn("%s; the job waits, and keeps trying", e->message);

@@ -66,7 +66,7 @@ struct remote {
     bool choices[CHOICE_COUNT]; /**< given for this target; they count for the first contact */
     bool is_connected;
     bool was_reached;
-    bool is_refused;            /**< because of its mark */
+    bool is_refused;            /**< the last failure was MILL_EREFUSED */
     int64_t down_since_us;      /**< 0: nobody was told that it is down */
     uint64_t sent;              /**< as in struct mark_bounds */
     uint64_t prepared;          /**< likewise */

@@ -6,9 +6,11 @@
 ---     format     how rows are written (compile/row_writers.lua)
 ---     settings   what only its C half reads (engine/output), by name; numbers, texts and booleans
 ---     owns       a folder, or names in one, that no other output of the job may write to
+---     if_shared  what to say if one does, unless it is a folder; %s is the target
 ---     detail     what tells two outputs with one target apart; else its format does
 ---     any_order  two outputs with one target may change places in the script
 ---     fn         the script's function that gets the rows, and gets_batches
+---     make_writer  makes the function that writes a row, if its format is its own
 local files = require "tidemill.api.outputs.files"
 local stdout = require "tidemill.api.outputs.stdout"
 
@@ -19,11 +21,12 @@ local METHODS = {
    print = stdout.print,
    save_as_text_files = files.save_as_text_files,
    to_files = files.to_files,
+   to_kafka = require "tidemill.api.outputs.kafka",
    to_stdout = stdout.to_stdout,
 }
 
 --- Outputs that this version does not have yet: using one says so.
-M.LATER = { "to_kafka", "to_postgres", "to_redis", "to_sqlite" }
+M.LATER = { "to_postgres", "to_redis", "to_sqlite" }
 
 --- Give streams a method for each output.
 ---@param Stream table their class

@@ -185,7 +185,7 @@ local function is_read_only(segment, from)
       local node = segment.operators[i].node
       if node.kind ~= "filter" or not constructors.fields_only(node.fn) then return false end
    end
-   return segment.terminal.kind == "output"
+   return segment.terminal.kind == "output" and not segment.terminal.has_writer
 end
 
 --- What loops need of an object, by name: see M.link.

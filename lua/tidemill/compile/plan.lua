@@ -69,7 +69,10 @@ function Planner:terminal_of(from, reader)
    if node.stage then
       return { kind = "stage", to = self.plan.stage_of[node], input = reader.input, node = from }
    end
-   if node.output then return { kind = "output", to = self.plan.output_of[node], node = from } end
+   if node.output then
+      local to = self.plan.output_of[node]
+      return { kind = "output", to = to, node = from, has_writer = node.make_writer and true }
+   end
 end
 
 local function is_cut_before(segment, node)
@@ -187,8 +190,8 @@ local function check_targets(plan)
       local node = output.node
       local owner = node.owns and seen[node.owns]
       if owner then
-         error(("%s and %s write into one folder, %q; give each its own")
-            :format(graph.label(owner), graph.label(node), node.target), 0)
+         local what = node.if_shared or "write into one folder, %q; give each its own"
+         error(("%s and %s " .. what):format(graph.label(owner), graph.label(node), node.target), 0)
       end
       if node.owns then seen[node.owns] = node end
    end

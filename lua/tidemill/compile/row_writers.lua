@@ -74,14 +74,25 @@ function writers.rows_pair(b, v, k, first, last)
    end
 end
 
+--- Tests and the prompt have one format for all outputs.
+local function find_writer(linker, node, what, rows)
+   if node.make_writer and not linker.host.format then
+      return node.make_writer {
+         keyed = what.keyed, windowed = what.windowed, rows = rows, scratch = linker.value,
+         text = text, json = writers.json,
+      }
+   end
+   local format = linker.host.format or node.format
+   return writers[what.keyed and format .. "_pair" or format]
+end
+
 --- The function that writes one row of an output.
 ---@param linker table of segments.lua
 ---@param what table {output=, keyed=, windowed=}
 function M.make(linker, what)
    local node = linker.plan.outputs[what.output].node
-   local format = linker.host.format or node.format
    local rows = ffi.cast("struct mill_rows *", linker.host.rows[what.output])
-   local write = writers[what.keyed and format .. "_pair" or format]
+   local write = find_writer(linker, node, what, rows)
    local key_buffer, write_key = linker.key, values.key
    local sorted = node.sorted
    local function put(v, k, first, last)

@@ -16,7 +16,7 @@ it("an output has nothing behind it", function()
 end)
 
 it("an output of a later version says so", function()
-   for _, name in ipairs { "to_kafka", "to_postgres", "to_redis", "to_sqlite" } do
+   for _, name in ipairs { "to_postgres", "to_redis", "to_sqlite" } do
       assert.equal(("job.lua:1: %s is not in this version of tidemill"):format(name),
          half.plan_refusal(("values:%s {}"):format(name)))
    end

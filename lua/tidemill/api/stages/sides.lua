@@ -204,7 +204,7 @@ end
 
 --- What the stage or output does that gets whole pairs.
 local function uses_of_end(node)
-   if not node then return {} end
+   if not node or node.make_writer then return {} end
    if node.output then return PLACED end
    local keeps_bytes = node.window and node.built_in == "top" and node.fn
    return keeps_bytes and M.uses(node.fn, 0) or {}
@@ -216,7 +216,7 @@ local function uses_of_operator(operator, next_node)
    if not PAIR_IS[node.kind] then return {} end
    local uses = M.uses(node.fn, PAIR_IS[node.kind])
    local makes_row = (node.kind == "map" or node.kind == "map_values") and next_node
-      and next_node.output
+      and next_node.output and not next_node.make_writer
    if makes_row then return uses end
    return { left = uses.left == "read" and "read" or nil,
       right = uses.right == "read" and "read" or nil }

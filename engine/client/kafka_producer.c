@@ -1,0 +1,333 @@
+#include "client/kafka_producer.h"
+
+#include "base/clock.h"
+#include "base/failpoint.h"
+#include "base/text.h"
+#include "client/kafka_wait.h"
+
+#define ABORT_MS       1000
+#define OFFSETS_MS     5000 /* this call cannot be resumed after a time-out */
+#define QUEUE_FULL_MS  5
+#define UNREACHABLE_MS 1500 /* connections fail: say so early */
+#define NEW_TOPIC_MS   3000 /* until all brokers know a topic that was just created */
+
+/* The protocol's numbers of the requests that belong to a transaction. */
+#define API_ADD_PARTITIONS_TO_TXN 24
+#define API_TXN_OFFSET_COMMIT     28
+
+struct known_topic {
+    struct slice name; /* borrowed from the handle */
+    rd_kafka_topic_t *handle;
+};
+
+struct kafka_producer {
+    struct kafka_client *client;
+    rd_kafka_t *handle;
+    const atomic_bool *is_stopped;
+    struct known_topic *topics;
+    uint32_t topic_count;
+    uint32_t topic_capacity;
+    rd_kafka_resp_err_t failure; /* of the first message that was not delivered... */
+    char *failed_action;         /* ...with its topic */
+    bool may_abort;              /* a transaction is open, and nobody has asked to commit it */
+    atomic_bool has_lost_reply;  /* set by the library's threads */
+};
+
+/* --- what the library reports --- */
+
+static void note_failure(struct kafka_producer *p, rd_kafka_resp_err_t code,
+                         const rd_kafka_topic_t *topic)
+{
+    /* A failure purges the other messages, whose reports may come first. */
+    bool is_vague = p->failure == 0 || p->failure == RD_KAFKA_RESP_ERR__PURGE_QUEUE ||
+                    p->failure == RD_KAFKA_RESP_ERR__STATE;
+    if (is_vague && code != 0 && code != p->failure) {
+        p->failure = code;
+        memory_free(p->failed_action);
+        p->failed_action = text_format("write to the topic %s", kafka.topic_name(topic));
+    }
+}
+
+static void on_delivery(void *context, const rd_kafka_message_t *message)
+{
+    note_failure(context, message->err, message->rkt);
+}
+
+/* When a connection breaks, the library repeats the request and reports success. Only this hook
+ * learns that the first request may still arrive. */
+static rd_kafka_resp_err_t on_reply(rd_kafka_t *handle, int socket, const char *broker, int32_t id,
+                                    int16_t api, int16_t version, int32_t number, size_t size,
+                                    int64_t round_trip, rd_kafka_resp_err_t code, void *context)
+{
+    (void)handle, (void)socket, (void)broker, (void)id;
+    (void)version, (void)number, (void)size, (void)round_trip;
+    struct kafka_producer *p = context;
+    if (code != 0 && api >= API_ADD_PARTITIONS_TO_TXN && api <= API_TXN_OFFSET_COMMIT) {
+        atomic_store(&p->has_lost_reply, true);
+    }
+    return 0;
+}
+
+static rd_kafka_resp_err_t on_new(rd_kafka_t *handle, const rd_kafka_conf_t *conf, void *context,
+                                  char *reason, size_t reason_size)
+{
+    (void)conf, (void)reason_size;
+    *reason = '\0';
+    return kafka.interceptor_add_on_response_received(handle, "tidemill", on_reply, context);
+}
+
+static void watch_replies(void *context, rd_kafka_conf_t *conf)
+{
+    kafka.conf_interceptor_add_on_new(conf, "tidemill", on_new, context);
+}
+
+static rd_kafka_resp_err_t take_code(rd_kafka_error_t *error)
+{
+    rd_kafka_resp_err_t code = kafka.error_code(error);
+    kafka.error_destroy(error);
+    return code;
+}
+
+/* --- opening and closing --- */
+
+static const struct kafka_option defaults[] = {
+    {"partitioner", "murmur2_random"}, /* the Java client's */
+    {"linger.ms", "100"},              /* delays nothing: a flush follows the last message */
+    {"queue.buffering.max.kbytes", "32768"},
+    {"retry.backoff.ms", "20"},
+    {NULL, NULL},
+};
+
+int kafka_producer_open(struct kafka_producer **producer, const struct kafka_producer_spec *spec,
+                        struct error *e)
+{
+    struct kafka_producer *p = memory_zero(1, sizeof *p);
+    const struct kafka_option fixed[] = {
+        {"enable.idempotence", "true"},
+        {"delivery.report.only.error", "true"},
+        {spec->transactional_id == NULL ? NULL : "transactional.id", spec->transactional_id},
+        {NULL, NULL},
+    };
+    const struct kafka_client_spec client = {
+        .type = RD_KAFKA_PRODUCER,
+        .label = spec->label,
+        .settings = spec->settings,
+        .defaults = defaults,
+        .fixed = fixed,
+        .on_delivery = on_delivery,
+        .configure = watch_replies,
+        .context = p,
+        .is_quiet = true,
+    };
+    int rc = kafka_client_open(&p->client, &client, e);
+    if (rc != 0) {
+        memory_free(p);
+        return rc;
+    }
+    p->handle = kafka_client_handle(p->client);
+    p->is_stopped = spec->is_stopped;
+    *producer = p;
+    return 0;
+}
+
+void kafka_producer_close(struct kafka_producer *p)
+{
+    if (p == NULL) {
+        return;
+    }
+    if (p->may_abort) { /* otherwise readers wait for the next fence, or for its time-out */
+        take_code(kafka.abort_transaction(p->handle, ABORT_MS));
+    }
+    for (uint32_t i = 0; i < p->topic_count; i++) {
+        kafka.topic_destroy(p->topics[i].handle);
+    }
+    kafka_client_close(p->client);
+    memory_free(p->topics);
+    memory_free(p->failed_action);
+    memory_free(p);
+}
+
+/* --- topics --- */
+
+static rd_kafka_resp_err_t ask_for_topic(struct kafka_producer *p, rd_kafka_topic_t *topic, int ms)
+{
+    const struct rd_kafka_metadata *found = NULL;
+    rd_kafka_resp_err_t code = kafka.metadata(p->handle, 0, topic, &found, ms);
+    if (code == 0) {
+        code = found->topic_cnt == 1 ? found->topics[0].err : RD_KAFKA_RESP_ERR__BAD_MSG;
+        kafka.metadata_destroy(found);
+    }
+    return code;
+}
+
+static bool must_ask_again(const struct kafka_wait *w, rd_kafka_resp_err_t code)
+{
+    if (code == RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART) {
+        return kafka_wait_elapsed_ms(w) < NEW_TOPIC_MS &&
+               kafka_wait_again(w, RD_KAFKA_RESP_ERR_LEADER_NOT_AVAILABLE);
+    }
+    OWNED char *trouble = kafka_client_trouble(w->client);
+    bool is_unreachable = code == RD_KAFKA_RESP_ERR__TRANSPORT && trouble != NULL &&
+                          kafka_wait_elapsed_ms(w) >= UNREACHABLE_MS;
+    return !is_unreachable && kafka_wait_again(w, code);
+}
+
+static int check_topic(struct kafka_producer *p, rd_kafka_topic_t *topic, struct error *e)
+{
+    OWNED char *action = text_format("reach the topic %s", kafka.topic_name(topic));
+    struct kafka_wait w = kafka_wait_begin(p->client, p->is_stopped, action);
+    rd_kafka_resp_err_t code = 0;
+    rd_kafka_resp_err_t before = 0;
+    do {
+        code = ask_for_topic(p, topic, kafka_wait_request_ms(&w));
+        if (code == RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART && before != code) {
+            w.since_us = clock_elapsed_us();
+            before = code;
+        }
+    } while (must_ask_again(&w, code));
+    if (code == RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART) {
+        return error_set(e, MILL_EREJECTED, "the topic %s does not exist; create it first",
+                         kafka.topic_name(topic));
+    }
+    return kafka_wait_end(&w, code, e);
+}
+
+static int add_topic(struct kafka_producer *p, struct slice name, rd_kafka_topic_t **topic,
+                     struct error *e)
+{
+    OWNED char *text = memory_copy(name.data, name.size);
+    *topic = kafka.topic_new(p->handle, text, NULL);
+    if (*topic == NULL) {
+        return error_set(e, MILL_EINVAL, "cannot use the topic %s with these options: %s", text,
+                         kafka.err2str(kafka.last_error()));
+    }
+    p->topics = memory_room(p->topics, p->topic_count, &p->topic_capacity, sizeof *p->topics);
+    p->topics[p->topic_count++] =
+        (struct known_topic){{kafka.topic_name(*topic), strlen(text)}, *topic};
+    return check_topic(p, *topic, e);
+}
+
+int kafka_producer_topic(struct kafka_producer *p, struct slice name, rd_kafka_topic_t **topic,
+                         struct error *e)
+{
+    for (uint32_t i = 0; i < p->topic_count; i++) {
+        if (slice_equal(p->topics[i].name, name)) {
+            *topic = p->topics[i].handle;
+            return 0;
+        }
+    }
+    return add_topic(p, name, topic, e);
+}
+
+/* --- messages --- */
+
+/* The report of a message that failed says more than the code of a call. */
+static int end_sending(struct kafka_producer *p, struct kafka_wait *w, rd_kafka_resp_err_t code,
+                       struct error *e)
+{
+    if (code != 0 || p->failure != 0) {
+        kafka.flush(p->handle, KAFKA_STEP_MS);
+    }
+    w->action = p->failure != 0 ? p->failed_action : w->action;
+    return kafka_wait_end(w, p->failure != 0 ? p->failure : code, e);
+}
+
+static rd_kafka_resp_err_t enqueue(struct kafka_producer *p, const struct kafka_message *m)
+{
+    return kafka.producev(p->handle, RD_KAFKA_VTYPE_RKT, m->topic, RD_KAFKA_VTYPE_PARTITION,
+                          m->partition, RD_KAFKA_VTYPE_MSGFLAGS, RD_KAFKA_MSG_F_COPY,
+                          RD_KAFKA_VTYPE_KEY, m->key.data, m->key.size, RD_KAFKA_VTYPE_VALUE,
+                          m->value.data, m->value.size, RD_KAFKA_VTYPE_HEADERS, m->headers,
+                          RD_KAFKA_VTYPE_END);
+}
+
+int kafka_producer_send(struct kafka_producer *p, const struct kafka_message *m, struct error *e)
+{
+    rd_kafka_resp_err_t code = enqueue(p, m);
+    if (code == 0) {
+        return 0;
+    }
+    struct kafka_wait w = kafka_wait_begin(p->client, p->is_stopped, "send messages");
+    while (code == RD_KAFKA_RESP_ERR__QUEUE_FULL && p->failure == 0 &&
+           kafka_wait_again(&w, RD_KAFKA_RESP_ERR__TIMED_OUT)) {
+        kafka.flush(p->handle, QUEUE_FULL_MS);
+        code = enqueue(p, m);
+    }
+    if (code != 0 && m->headers != NULL) {
+        kafka.headers_destroy(m->headers);
+    }
+    return end_sending(
+        p, &w, code == RD_KAFKA_RESP_ERR__QUEUE_FULL ? RD_KAFKA_RESP_ERR__TIMED_OUT : code, e);
+}
+
+int kafka_producer_flush(struct kafka_producer *p, struct error *e)
+{
+    struct kafka_wait w = kafka_wait_begin(p->client, p->is_stopped, "send messages");
+    rd_kafka_resp_err_t code = 0;
+    do {
+        int waiting = kafka.outq_len(p->handle);
+        code = kafka.flush(p->handle, KAFKA_STEP_MS);
+        w.since_us = kafka.outq_len(p->handle) < waiting ? clock_elapsed_us() : w.since_us;
+    } while (p->failure == 0 && kafka_wait_again(&w, code));
+    return end_sending(p, &w, code, e);
+}
+
+/* --- transactions --- */
+
+/* Repeat a call that goes on where it timed out. */
+static int complete(struct kafka_producer *p, rd_kafka_error_t *(*call)(rd_kafka_t *, int),
+                    const char *action, struct error *e)
+{
+    struct kafka_wait w = kafka_wait_begin(p->client, p->is_stopped, action);
+    rd_kafka_resp_err_t code = 0;
+    bool is_resumable = false;
+    do {
+        rd_kafka_error_t *error = call(p->handle, KAFKA_STEP_MS);
+        is_resumable = kafka.error_is_retriable(error);
+        code = take_code(error);
+    } while (is_resumable && kafka_wait_again(&w, RD_KAFKA_RESP_ERR__TIMED_OUT));
+    return kafka_wait_end(&w, code, e);
+}
+
+int kafka_producer_fence(struct kafka_producer *p, struct error *e)
+{
+    return complete(p, kafka.init_transactions, "set up transactions", e);
+}
+
+int kafka_producer_begin(struct kafka_producer *p, struct error *e)
+{
+    struct kafka_wait w = kafka_wait_begin(p->client, p->is_stopped, "begin a transaction");
+    int rc = kafka_wait_end(&w, take_code(kafka.begin_transaction(p->handle)), e);
+    p->may_abort = rc == 0;
+    return rc;
+}
+
+static int add_offsets(struct kafka_producer *p, const rd_kafka_topic_partition_list_t *offsets,
+                       const rd_kafka_consumer_group_metadata_t *group, struct error *e)
+{
+    struct kafka_wait w = kafka_wait_begin(p->client, p->is_stopped, "complete a transaction");
+    rd_kafka_error_t *error =
+        kafka.send_offsets_to_transaction(p->handle, offsets, group, OFFSETS_MS);
+    return kafka_wait_end(&w, take_code(error), e);
+}
+
+enum kafka_outcome kafka_producer_commit(struct kafka_producer *p,
+                                         const rd_kafka_topic_partition_list_t *offsets,
+                                         const rd_kafka_consumer_group_metadata_t *group,
+                                         struct error *e)
+{
+    int rc = kafka_producer_flush(p, e);
+    rc = rc == 0 ? FAILPOINT_RESULT(kafka_after_messages, e) : rc;
+    rc = rc == 0 ? add_offsets(p, offsets, group, e) : rc;
+    rc = rc == 0 ? FAILPOINT_RESULT(kafka_before_commit, e) : rc;
+    if (rc != 0) {
+        return KAFKA_NOT_DONE;
+    }
+    p->may_abort = false;
+    rc = complete(p, kafka.commit_transaction, "commit a transaction", e);
+    rc = rc == 0 ? FAILPOINT_RESULT(kafka_after_commit, e) : rc;
+    if (rc == 0 && atomic_load(&p->has_lost_reply)) {
+        rc = error_set(e, MILL_EDOWN, "a connection broke during a transaction");
+    }
+    return rc == 0 ? KAFKA_DONE : KAFKA_UNKNOWN;
+}

@@ -1,0 +1,45 @@
+#include "output/kafka/message_row.h"
+
+#include "data/msgpack.h"
+
+enum tag { TAG_SHORT_STRING = 0xa0, TAG_NIL = 0xc0, TAG_STRING_8 = 0xd9, TAG_STRING_32 = 0xdb };
+
+/* Take a string or a nil from the start of `rest`. */
+static inline bool take_text(struct slice *rest, struct slice *text)
+{
+    const uint8_t *bytes = (const uint8_t *)rest->data;
+    uint8_t tag = rest->size > 0 ? bytes[0] : 0;
+    size_t head = 1;
+    size_t size = 0;
+    if (tag >= TAG_STRING_8 && tag <= TAG_STRING_32) {
+        head += (size_t)1 << (tag - TAG_STRING_8);
+        for (size_t i = 1; i < head && i < rest->size; i++) {
+            size = size << 8 | bytes[i];
+        }
+    } else if (tag >= TAG_SHORT_STRING && tag < TAG_NIL) {
+        size = (size_t)tag - TAG_SHORT_STRING;
+    } else if (tag != TAG_NIL) {
+        return false;
+    }
+    if (head + size > rest->size) {
+        return false;
+    }
+    *text = (struct slice){tag == TAG_NIL ? NULL : rest->data + head, size};
+    *rest = (struct slice){rest->data + head + size, rest->size - head - size};
+    return true;
+}
+
+bool message_row_read(struct slice bytes, struct message_row *row)
+{
+    uint32_t count = 0;
+    size_t head = msgpack_array_head(bytes.data, bytes.size, &count);
+    struct slice *rest = &row->headers;
+    *rest = (struct slice){bytes.data + head, bytes.size - head};
+    return head > 0 && take_text(rest, &row->topic) && take_text(rest, &row->key) &&
+           take_text(rest, &row->value);
+}
+
+bool message_row_header(struct message_row *row, struct slice *name, struct slice *value)
+{
+    return take_text(&row->headers, name) && name->data != NULL && take_text(&row->headers, value);
+}

@@ -1,0 +1,69 @@
+--- to_kafka: each row becomes a message (engine/output/kafka).
+local kafka = require "tidemill.api.kafka"
+local messages = require "tidemill.api.outputs.kafka.messages"
+local options = require "tidemill.api.options"
+
+local OPTIONS = kafka.schema {
+   topic = { type = "any" },
+   key = { type = "any" },
+   headers = { type = "any" },
+   format = { type = "choice", default = "json", "json", "text" },
+   exactly_once = { type = "boolean", default = true },
+   transaction_max = { type = "size", default = "64MiB" },
+   id = { type = "string" },
+   mark_topic = { type = "string" },
+}
+
+local MESSAGE_BYTES_DEFAULT = 1000000 -- librdkafka's message.max.bytes
+local ALWAYS_THERE = "__consumer_offsets" -- the one topic that every cluster has
+
+local function check_key(key)
+   if key ~= nil and key ~= "text" and key ~= "json" and type(key) ~= "function" then
+      options.fail('to_kafka: key is a function that returns the key, or how the keys of pairs are '
+         .. 'written, "text" or "json"; not %s', options.show(key))
+   end
+   return key
+end
+
+local function check_headers(headers)
+   if headers ~= nil and type(headers) ~= "function" then
+      local ok, why = pcall(messages.header_names, headers, {})
+      if not ok then options.fail("to_kafka: %s", why) end
+   end
+   return headers
+end
+
+--- The brokers are not part of it: their addresses change, and the mark shows a wrong cluster.
+local function target_of(topic, id)
+   if id and not options.is_name(id) then
+      options.fail("to_kafka: id = %q is not allowed; it is %s", id, options.NAME_RULE)
+   end
+   return "kafka" .. (topic and ":" .. topic or "") .. (id and "/" .. id or "")
+end
+
+local function make_settings(checked)
+   local settings = kafka.settings("to_kafka", "producer", checked)
+   if type(checked.topic) ~= "function" then
+      settings.topic = kafka.check_topic("to_kafka", checked.topic)
+   end
+   settings.mark_topic = kafka.check_topic("to_kafka",
+      checked.mark_topic or settings.topic or ALWAYS_THERE)
+   settings.exactly_once, settings.transaction_max = checked.exactly_once, checked.transaction_max
+   return settings
+end
+
+return function(given)
+   local checked = options.check("to_kafka", OPTIONS, given)
+   local settings = make_settings(checked)
+   local form = {
+      topic = not settings.topic and checked.topic or nil, key = check_key(checked.key),
+      headers = check_headers(checked.headers), is_json = checked.format ~= "text",
+      bytes_max = tonumber(settings["kafka.message.max.bytes"]) or MESSAGE_BYTES_DEFAULT,
+   }
+   local target = target_of(settings.topic, checked.id)
+   return {
+      target = target, format = "message", detail = checked.format, settings = settings,
+      owns = target, if_shared = "write to %s; give one of them an id",
+      make_writer = function(tools) return messages.writer(form, tools) end,
+   }
+end

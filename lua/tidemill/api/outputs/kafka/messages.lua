@@ -1,0 +1,124 @@
+--- Writes the rows of to_kafka, in the form that engine/output/kafka/message_row.h reads. This runs
+--- in the workers, before the commit: a row that cannot be a message becomes a dead letter.
+local abi = require "tidemill.abi"
+local kafka = require "tidemill.api.kafka"
+local values = require "tidemill.values.values"
+
+local C, null = abi.C, values.null
+local type, rawequal = type, rawequal
+
+local M = {}
+
+-- What a batch adds to one message at most, and what a header takes more there than in a row.
+local MESSAGE_OVERHEAD, HEADER_OVERHEAD = 100, 2
+local CHECKED_TOPICS_MAX = 1000
+
+local function is_nothing(v) return rawequal(v, nil) or rawequal(v, null) end
+
+--- Put the names of headers into a list, sorted. @return how many there are
+function M.header_names(headers, names)
+   if type(headers) ~= "table" then
+      error("headers are a table of names and values, not a " .. type(headers), 0)
+   end
+   local count = 0
+   for name in pairs(headers) do
+      if type(name) ~= "string" then
+         error("the name of a header is a string, not a " .. type(name), 0)
+      end
+      local at = count
+      while at > 0 and names[at] > name do names[at + 1], at = names[at], at - 1 end
+      names[at + 1], count = name, count + 1
+   end
+   return count
+end
+
+--- Makes the function that adds a key, a value or a header to a row.
+local function text_adder(tools, is_json)
+   local rows, scratch, write = tools.rows, tools.scratch, is_json and tools.json or tools.text
+   return function(b, v)
+      if type(v) == "string" and not is_json then
+         C.mill_pack_string(b, v, #v)
+      elseif is_nothing(v) then
+         C.mill_pack_nil(b)
+      else
+         C.mill_buffer_clear(scratch)
+         write(scratch, v)
+         C.mill_row_add_text(rows, scratch, is_json)
+      end
+   end
+end
+
+--- Wrap a function of the script, which gets what that of map() gets. nil for anything else.
+local function caller(f, tools)
+   if type(f) ~= "function" then return nil end
+   if tools.windowed then
+      return function(v, k, first, last) return (f(k, v, { start_ms = first, end_ms = last })) end
+   end
+   if tools.keyed then return function(v, k) return (f(k, v)) end end
+   return function(v) return (f(v)) end
+end
+
+local function topic_chooser(form, tools)
+   local choose, checked, count = caller(form.topic, tools), {}, 0
+   return choose and function(v, k, first, last)
+      local topic = choose(v, k, first, last)
+      if not checked[topic] then
+         if count == CHECKED_TOPICS_MAX then checked, count = {}, 0 end
+         checked[kafka.check_topic("topic", topic)], count = true, count + 1
+      end
+      return topic
+   end
+end
+
+--- Makes the function that returns a row's headers and their number, and fills `names`.
+local function header_chooser(form, tools, names)
+   local choose = caller(form.headers, tools)
+   if not choose then
+      local count = M.header_names(form.headers or {}, names)
+      return function() return form.headers, count end
+   end
+   return function(v, k, first, last)
+      local headers = choose(v, k, first, last)
+      if is_nothing(headers) then return nil, 0 end
+      return headers, M.header_names(headers, names)
+   end
+end
+
+local function refuse_size(size, form)
+   error(("the message takes %d bytes, but message.max.bytes is %d; raise it in `options`, and "
+      .. "max.message.bytes of the topic"):format(size, form.bytes_max), 0)
+end
+
+---@param form table {topic=, key=, headers=, is_json=, bytes_max=}, from the script's options
+---@param tools table see compile/row_writers.lua
+---@return function write(buffer, value, key, window's start, window's end)
+function M.writer(form, tools)
+   local names = {}
+   local topic_of, key_of = topic_chooser(form, tools), caller(form.key, tools)
+   local headers_of = header_chooser(form, tools, names)
+   local add_text, add_key = text_adder(tools, false), text_adder(tools, form.key == "json")
+   local add_value = text_adder(tools, form.is_json)
+   local function add_header(b, name, value)
+      add_text(b, name)
+      add_text(b, value)
+   end
+   return function(b, v, k, first, last)
+      local topic = topic_of and topic_of(v, k, first, last)
+      local headers, count = headers_of(v, k, first, last)
+      if key_of then k = key_of(v, k, first, last) end
+      C.mill_pack_array(b, 3 + 2 * count + (first and 4 or 0))
+      add_text(b, topic)
+      local start = C.mill_buffer_size(b)
+      add_key(b, k)
+      add_value(b, v)
+      if first then
+         add_header(b, "window_start_ms", first)
+         add_header(b, "window_end_ms", last)
+      end
+      for i = 1, count do add_header(b, names[i], headers[names[i]]) end
+      local size = C.mill_buffer_size(b) - start + MESSAGE_OVERHEAD + count * HEADER_OVERHEAD
+      if size > form.bytes_max then refuse_size(size, form) end
+   end
+end
+
+return M

@@ -1,0 +1,74 @@
+"""to_kafka: one fault at a time, at the worst moment. test_exactly_once.py mixes them."""
+import signal
+
+from copying import Copy
+from harness import DEBUG, check_equal, test, wait_until
+from proxy import END_TXN, TXN_OFFSET_COMMIT, Proxy
+
+IMPATIENT = {"program": DEBUG, "env": {"TIDEMILL_TEST_KAFKA_SILENCE_MS": "3000"}}
+
+
+@test
+def to_kafka_goes_on_in_the_middle_of_an_epoch_after_each_failpoint(place):
+    job = Copy(place).script('format = "text", transaction_max = "16KiB"').add(8000)
+    names = place.run("failpoints", program=DEBUG).exits(0).out.decode().split()
+    for name in names:
+        if name.startswith("kafka_"):
+            job.crash(f"{name}:kill@2")
+    check_equal(0 < len(job.kafka.read(job.topic)) < 8000, True, "a part of the epoch is out")
+    job.once().exits(0)
+    job.check()
+
+
+@test(each=["before", "after"])
+def to_kafka_finds_out_whether_a_commit_without_an_answer_was_applied(place, lost):
+    job = Copy(place).add()
+    with Proxy(job.kafka) as proxy:
+        running = job.script(via=proxy).start(**IMPATIENT)
+        job.wait_for_lines(running)
+        trap = proxy.trap(END_TXN, is_applied=lost == "after", hangs_up=False)
+        job.add()
+        trap.wait()
+        job.add().wait_for_lines(running)
+        running.signal(signal.SIGINT).wait().exits(0).says("the job waits", "works again")
+    job.check()
+
+
+@test
+def to_kafka_is_not_torn_by_a_commit_that_arrives_late(place):
+    """The late request would commit the next transaction's messages without their mark."""
+    job = Copy(place).add()
+    with Proxy(job.kafka) as proxy:
+        running = job.script(via=proxy).start()
+        job.wait_for_lines(running)
+        late = proxy.trap(END_TXN, is_applied=False, hangs_up=True)
+        job.add().wait_for_lines(running)
+        mark = proxy.trap(TXN_OFFSET_COMMIT, is_applied=False, hangs_up=False)
+        job.add()
+        mark.wait()
+        late.release()
+        running.kill()
+        job.once().exits(0)
+    job.check()
+
+
+@test
+def to_kafka_waits_for_a_broker_that_is_down_and_can_be_stopped(place):
+    job = Copy(place).add()
+    with Proxy(job.kafka) as proxy:
+        proxy.refuses = True
+        running = job.script(via=proxy).start()
+        running.wait_for_text("the job waits")
+        running.signal(signal.SIGINT).wait().exits(0).says(proxy.address)
+
+        running = job.start()
+        running.wait_for_text("the job waits")
+        proxy.refuses = False
+        job.wait_for_lines(running)
+        proxy.freeze()
+        job.add(8000)
+        wait_until(lambda: any((place / "data/outbox").iterdir()), "rows wait")
+        running.signal(signal.SIGINT).wait().exits(1).says("rows are not published yet")
+        proxy.thaw()
+        job.once().exits(0)
+    job.check()
