@@ -17,6 +17,7 @@
 
 /* name, option, said when there was nothing to decide */
 #define CHOICES(X)                                                                                 \
+    X(CHOICE_ACCEPT_LOSS, "--accept-loss", "the job has read no topic of that name")               \
     X(CHOICE_ADOPT, "--adopt", "it belongs to nobody else")                                        \
     X(CHOICE_ASSUME_PUBLISHED, "--assume-published", "nothing that was written there is missing")  \
     X(CHOICE_DROP_OUTPUT, "--drop-output", "the script has it, or no rows wait for it")            \

@@ -1,5 +1,5 @@
 /*
- * The FFI headers for C: tidemill_ffi.h, summary_ffi.h and members_ffi.h have no includes and no
+ * The FFI headers for C: tidemill_ffi.h and the others below have no includes and no
  * macros, because LuaJIT reads them too. Their functions are the program's only exported symbols.
  */
 #pragma once
@@ -12,6 +12,8 @@
 #include "base/members_ffi.h"
 #include "base/summary_ffi.h"
 #include "base/tidemill_ffi.h"
+/* It uses the structs of those above. */
+#include "base/message_ffi.h"
 #pragma GCC visibility pop
 
 /* Bits of mill_group.changed. */

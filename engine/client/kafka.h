@@ -32,6 +32,7 @@
     X(p, commit_queue)                                                                             \
     X(p, commit_transaction)                                                                       \
     X(p, committed)                                                                                \
+    X(p, conf)                                                                                     \
     X(p, conf_destroy)                                                                             \
     X(p, conf_enable_sasl_queue)                                                                   \
     X(p, conf_get)                                                                                 \
@@ -70,6 +71,7 @@
     X(p, flush)                                                                                    \
     X(p, get_watermark_offsets)                                                                    \
     X(p, header_add)                                                                               \
+    X(p, header_cnt)                                                                               \
     X(p, header_get_all)                                                                           \
     X(p, headers_destroy)                                                                          \
     X(p, headers_new)                                                                              \

@@ -92,6 +92,7 @@ struct decoder {
     const char *head_mark; /**< out of head(): a line that begins with it names the fields of all
                                 lines after it. Before a block, the last one of them is given to
                                 head(), too. NULL: there are none */
+    bool is_binary;        /**< its records are not text */
     bool is_file;          /**< in: the text is of a file, so the decoder may refuse it. Received
                                 input is kept: it would be refused at each start */
     bool is_stream;        /**< in, of JSON: line ends do not separate the records of this text */

@@ -220,6 +220,7 @@ struct decoder *msgpack_decoder_create(void)
                                            .destroy = destroy};
     struct msgpack_decoder *m = memory_zero(1, sizeof *m);
     m->base.ops = &ops;
+    m->base.is_binary = true;
     buffer_init(&m->json, 7 * LIMIT_RECORD_BYTES_MAX);
     return &m->base;
 }

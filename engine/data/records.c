@@ -126,6 +126,49 @@ size_t records_next(struct mill_records *r, struct slice text, uint64_t offset)
     return unread == NULL ? skipped + size : (size_t)(unread - text.data);
 }
 
+static void take_row(struct mill_records *r, struct mill_slice given)
+{
+    struct decoder *d = r->decoder;
+    struct slice row = {given.ptr, given.len};
+    for (uint32_t f = 0; f < r->field_count; f++) {
+        r->columns[f][r->count] = (struct mill_cell){.kind = MILL_EMPTY};
+    }
+    enum decoder_result result = given.reserved == ROW_IS_ABSENT
+                                     ? DECODER_RECORD
+                                     : d->ops->read(d, row, r->columns, r->count, &r->arena);
+    if (result == DECODER_RECORD) {
+        r->rows[r->count++] = given;
+        return;
+    }
+    d->reason = result == DECODER_BAD ? d->reason : "the message has no record";
+    note_fault(r, row);
+}
+
+/* Producers often end a message like a line. */
+static struct mill_slice without_line_end(struct mill_slice row)
+{
+    if (row.len > 0 && row.ptr[row.len - 1] == '\n') {
+        row.len -= row.len > 1 && row.ptr[row.len - 2] == '\r' ? 2 : 1;
+    }
+    return row;
+}
+
+uint32_t records_take(struct mill_records *r, struct slice text, const struct mill_slice *rows,
+                      uint32_t count)
+{
+    r->decoder->is_stream = r->decoder->is_whole = true;
+    records_begin(r, text, LIMIT_HEAD_BYTES, LIMIT_TEXT_PADDING); /* no row is a file's head */
+    arena_reset(&r->arena);
+    r->count = r->fault_count = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        take_row(r, r->decoder->is_binary ? rows[i] : without_line_end(rows[i]));
+    }
+    for (uint32_t f = 0; f < r->field_count; f++) {
+        number_strings(r, f);
+    }
+    return r->count;
+}
+
 /* --- fields --- */
 
 static struct mill_cell *find_field(const struct mill_records *r, struct slice name)
@@ -145,6 +188,9 @@ static void fill_column(struct mill_records *r, const struct slice *name, struct
     d->ops->want(d, name, 1);
     for (uint32_t i = 0; i < r->count; i++) {
         column[i] = (struct mill_cell){.kind = MILL_EMPTY};
+        if (r->rows[i].reserved == ROW_IS_ABSENT) {
+            continue;
+        }
         struct slice row = {r->rows[i].ptr, r->rows[i].len};
         enum decoder_result result = d->ops->read(d, row, &column, i, &r->arena);
         check(result == DECODER_RECORD);

@@ -12,7 +12,7 @@ int drive_prepare(struct drive *d, struct job *job, const struct clock *clock,
         .around = *around,
         .job = job,
         .clock = *clock,
-        .input = {.job = job},
+        .input = {.job = job, .bell = {around->notify, around->context}},
         .stages = {job, &d->pool, &d->commit.times, &d->commit.delta, {0}, {0}},
         .epoch = {.phase = EPOCH_DONE, .stage_count = 2 * job->graph->stage_count},
     };

@@ -94,6 +94,8 @@ struct graph_source {
     const char *detail;   /**< options that tell two sources of one target apart; or "" */
     bool is_received;     /**< peers cannot send its input again: it goes through a receiver log */
     bool gives_values;    /**< msgpack values; else text: lines, or records of a format */
+    bool has_messages;    /**< its records are messages (data/messages.h), not lines... */
+    bool gives_pairs;     /**< ...and each comes with its key */
     uint64_t bytes_max;   /**< that an epoch takes of it; 0: no limit */
     uint64_t records_max; /**< the same, lines or values */
     enum graph_record_format format;

@@ -238,7 +238,7 @@ static void pack_unread(struct source *source, const struct source_count *left, 
         mill_pack_map(b, 3);
         pack_text(b, "partition", name == NULL ? "" : name);
         pack_number(b, "offset", (double)p->offset);
-        pack_number(b, "bytes", (double)p->bytes);
+        pack_number(b, p->lag > 0 ? "lag" : "bytes", (double)(p->lag > 0 ? p->lag : p->bytes));
     }
 }
 
@@ -248,12 +248,17 @@ static void pack_source(struct source *source, const struct graph *g, uint32_t i
     struct source_unread unread[PARTITIONS_MAX];
     struct source_count left = {.unread = unread, .unread_max = PARTITIONS_MAX};
     source_count(source, &left);
-    mill_pack_map(b, 6);
+    mill_pack_map(b, left.has_messages ? 8 : 6);
     pack_text(b, "source", g->operators[g->sources[index].operator_id].label);
     pack_number(b, "files", (double)left.files);
     pack_number(b, "bytes", (double)left.bytes);
     pack_number(b, "received_bytes", (double)left.received_bytes);
     pack_number(b, "files_done", (double)left.files_done);
+    if (left.has_messages) {
+        pack_number(b, "lag", (double)left.lag);
+        pack_name(b, "connected");
+        mill_pack_boolean(b, !left.is_cut_off);
+    }
     pack_name(b, "unread");
     pack_unread(source, &left, b);
 }

@@ -210,7 +210,7 @@ void status_greet(struct status *s, const struct runner *r)
 static void say_nothing_new(const struct runner *r)
 {
     uint64_t files = count(r).files_done;
-    if (r->receivers.count > 0 && files == 0) {
+    if ((r->receivers.count > 0 || count(r).has_messages) && files == 0) {
         log_info("nothing new: all that was received is done at epoch %" PRIu64
                  "; --fresh starts over",
                  r->now->drive.last.number);
@@ -242,6 +242,8 @@ void status_describe_end(struct runner *r, struct error *e)
         if (rest.received_bytes > 0) {
             snprintf(received, sizeof received, " and %" PRIu64 " received bytes",
                      rest.received_bytes);
+        } else if (rest.has_messages) {
+            snprintf(received, sizeof received, " and %" PRIu64 " messages", rest.lag);
         }
         error_set(e, MILL_ESTOPPED,
                   "stopped at epoch %" PRIu64 "; %" PRIu64 " files with %" PRIu64

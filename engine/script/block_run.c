@@ -11,84 +11,10 @@
 #include "data/msgpack.h"
 #include "script/dead_letter.h"
 #include "script/host_epoch.h"
+#include "script/native_count.h"
 #include "script/segment.h"
 
 #define HEAD_BYTES_MIN ((size_t)4 * KIB)
-
-/* --- segments that C runs alone --- */
-
-static void count_slot(struct table *t, uint32_t slot, uint64_t by)
-{
-    struct mill_slot *s = &t->shared.slots[slot];
-    if (s->kind == MILL_EMPTY) {
-        *s = (struct mill_slot){.kind = MILL_NUMBER, .count = 1};
-        mill_table_touch(&t->shared, slot);
-        s = &t->shared.slots[slot];
-    }
-    s->num += (double)by;
-}
-
-static int count_text(struct host *h, uint32_t operator_id, struct table *t, struct slice text,
-                      uint64_t offset, struct error *e)
-{
-    uint32_t slot = mill_table_string(&t->shared, text.data, text.size);
-    if (slot == 0) {
-        return dead_letter_of_record(h, operator_id, offset, text, "the key is longer than 64 KiB",
-                                     e);
-    }
-    count_slot(t, slot, 1);
-    return 0;
-}
-
-/* Most words are in the dictionary. Their slots are known by word number, as in the Lua loops. */
-static int count_words(struct host *h, uint32_t segment, uint32_t count, struct error *e)
-{
-    const struct graph_segment *s = &h->graph->segments[segment];
-    struct table *t = &h->stages[s->to].table;
-    const struct mill_splitter *splitter = &h->splitters[s->splitter];
-    uint32_t operator_id = h->graph->stages[s->to].operator_id;
-    uint32_t *known = h->segments[segment].known_slots;
-    int rc = 0;
-    for (uint32_t i = 0; i < count && rc == 0; i++) {
-        uint32_t id = splitter->words[i].id;
-        if (id != 0 && known[id] != 0) {
-            struct mill_slot *slot = &t->shared.slots[known[id]];
-            if (slot->kind == MILL_NUMBER) {
-                slot->num += 1;
-                continue;
-            }
-        }
-        struct slice word = splitter_word(splitter, i);
-        uint64_t offset = h->position.text_offset + (uint64_t)(word.data - h->position.text);
-        rc = count_text(h, operator_id, t, word, offset, e);
-        if (id != 0 && rc == 0) {
-            known[id] = mill_table_string(&t->shared, word.data, word.size);
-        }
-    }
-    return rc;
-}
-
-/* Count the records of the chunk for a segment that calls no function of the script. */
-static int run_native(struct host *h, uint32_t segment, uint32_t count, struct error *e)
-{
-    const struct graph_segment *s = &h->graph->segments[segment];
-    const struct graph_stage *stage = &h->graph->stages[s->to];
-    struct table *t = &h->stages[s->to].table;
-    h->counts.operators[stage->operator_id].elements += count;
-    int rc = 0;
-    if (stage->is_global) {
-        count_slot(t, 1, count);
-    } else if (s->input == INPUT_WORDS) {
-        rc = count_words(h, segment, count, e);
-    } else {
-        for (uint32_t i = 0; i < count && rc == 0; i++) {
-            struct slice line = {h->chunk.lines[i].ptr, h->chunk.lines[i].len};
-            uint64_t offset = h->position.text_offset + (uint64_t)(line.data - h->position.text);
-            rc = count_text(h, stage->operator_id, t, line, offset, e);
-        }
-    }
-    return rc == 0 ? host_relieve_tables(h, false, e) : rc;
-}
 
 /* --- chunks --- */
 
@@ -101,7 +27,7 @@ static int run_chunk(struct host *h, uint32_t segment, uint32_t count, struct er
     if (h->graph->segments[segment].is_native) {
         struct host_loop *loop = &h->counts.loops[segment];
         int64_t begun_us = clock_elapsed_us();
-        rc = run_native(h, segment, count, e);
+        rc = native_count(h, segment, count, e);
         loop->us += clock_elapsed_us() - begun_us;
         loop->records += count;
     } else {
@@ -388,6 +314,65 @@ static int run_values(struct host *h, const struct source_piece *piece, struct e
     return rc;
 }
 
+/* --- messages --- */
+
+/* Make a row of each message that may be a record. @return how many, or an error */
+static int list_messages(struct host *h, const struct messages *m, struct error *e)
+{
+    const struct graph_source *source = &h->graph->sources[h->position.source];
+    const char *label = h->graph->operators[source->operator_id].label;
+    bool has_tombstones = false;
+    int count = 0;
+    int rc = 0;
+    for (uint32_t i = 0; i < m->count && rc == 0; i++) {
+        const struct message_entry *entry = &m->entries[i];
+        if (entry->has_fault) {
+            struct message bad = messages_get(m, i);
+            uint64_t at = h->position.text_offset + entry->at;
+            rc = dead_letter_of_record(h, 0, at, bad.value, bad.fault, e);
+            h->counts.records++;
+        } else if (entry->has_value || source->gives_pairs) {
+            h->chunk.lines[count++] = (struct mill_slice){m->text.data + entry->at, entry->size,
+                                                          entry->has_value ? 0 : ROW_IS_ABSENT};
+        } else {
+            has_tombstones = true;
+        }
+    }
+    if (has_tombstones) {
+        log_warn_once(label,
+                      "%s: %s has tombstones, which are skipped; with the option key, they "
+                      "are pairs whose value is nil",
+                      label, h->position.partition_name);
+    }
+    return rc == 0 ? count : rc;
+}
+
+static int run_messages(struct host *h, const struct source_piece *piece, struct error *e)
+{
+    struct mill_records *r = h->chunk.records[h->position.source];
+    struct slice text = buffer_slice(&piece->messages->text);
+    h->position.text = text.data;
+    h->position.text_offset = piece->offset;
+    h->position.input = r == NULL ? INPUT_LINES : INPUT_RECORDS;
+    h->input.lines = r == NULL ? h->chunk.lines : r->rows;
+    host_end_life(h, MILL_OF_CHUNK);
+    int rc = list_messages(h, piece->messages, e);
+    if (rc < 0) {
+        return rc;
+    }
+    uint32_t count = r == NULL ? (uint32_t)rc : records_take(r, text, h->chunk.lines, (uint32_t)rc);
+    rc = r == NULL ? 0 : refuse_faults(h, r, e);
+    rc = rc == 0 ? run_rows(h, text, count, e) : rc;
+    count_records(h, count);
+    if (r != NULL) {
+        print_notice(h, r->decoder);
+    }
+    if (h->options.latest != NULL) {
+        latest_note_messages(h->options.latest, h->position.source, piece->messages);
+    }
+    return rc;
+}
+
 /* --- blocks --- */
 
 /* A decoder that finds the names of fields at the beginning of a file needs it for every block. */
@@ -425,6 +410,10 @@ static int give_head(struct host *h, struct source_reader *reader, uint64_t star
 
 static int run_piece(struct host *h, struct source_piece *piece, struct error *e)
 {
+    h->position.messages = piece->messages;
+    if (piece->messages != NULL) {
+        return run_messages(h, piece, e);
+    }
     if (piece->fault != NULL) {
         return refuse(h, piece, e);
     }
@@ -494,6 +483,7 @@ int block_run(struct host *h, const struct source_block *block, struct source_do
     reader->ops->begin(reader, block);
     int rc = run_pieces(h, reader, block->start, e);
     *done = reader->ops->done(reader);
+    h->position.messages = NULL;
     end_times(h);
     h->counts.bytes += done->bytes;
     return rc;

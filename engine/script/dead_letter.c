@@ -349,6 +349,7 @@ int dead_letter_of_segment(struct host *h, uint32_t segment, const char *message
 int dead_letter_of_record(struct host *h, uint32_t operator_id, uint64_t offset,
                           struct slice record, const char *message, struct error *e)
 {
+    offset = record_place_offset(h, offset);
     int rc = decide(h, operator_id, message, e);
     count_reason(h, operator_id, message,
                  &(struct record_place){.offset = offset, .record = record});

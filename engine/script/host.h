@@ -170,6 +170,7 @@ struct host_position {
     struct source_reader *reader;         /**< of the block */
     const char *text;                     /**< of lines, records and words: the piece... */
     uint64_t text_offset;                 /**< ...and its offset in the partition */
+    const struct messages *messages;      /**< if the piece is their text; else NULL */
     const struct mill_splitter *splitter; /**< of words */
     uint32_t cells_before;                /**< of the block, before the chunk */
     int64_t inner_us;                     /**< that segments took within the one that runs */

@@ -58,6 +58,14 @@ void latest_note(struct latest *l, uint32_t source, struct slice lines)
     }
 }
 
+void latest_note_messages(struct latest *l, uint32_t source, const struct messages *m)
+{
+    if (pthread_mutex_trylock(&l->lock) == 0) {
+        messages_pack(m, &l->texts[source]);
+        pthread_mutex_unlock(&l->lock);
+    }
+}
+
 void latest_note_head(struct latest *l, uint32_t source, struct slice head)
 {
     if (pthread_mutex_trylock(&l->lock) == 0) {

@@ -13,6 +13,7 @@
 #include "base/buffer.h"
 #include "base/bytes.h"
 #include "base/limits.h"
+#include "data/messages.h"
 
 /** So much text is kept of each. */
 #define LATEST_BYTES ((size_t)32 * KIB)
@@ -31,6 +32,8 @@ void latest_clear(struct latest *l);
 
 /** Lines were read, after the file's head. */
 void latest_note(struct latest *l, uint32_t source, struct slice lines);
+/** The same for a source of messages. */
+void latest_note_messages(struct latest *l, uint32_t source, const struct messages *m);
 /** The head of the file that is read: it may be empty. */
 void latest_note_head(struct latest *l, uint32_t source, struct slice head);
 

@@ -283,6 +283,8 @@ static void read_source(lua_State *L, struct arena *arena, void *element)
     s->detail = get_text(L, "detail", arena);
     s->is_received = get_boolean(L, "received");
     s->gives_values = get_boolean(L, "values");
+    s->has_messages = get_boolean(L, "messages");
+    s->gives_pairs = get_boolean(L, "keyed");
     s->bytes_max = (uint64_t)get_number(L, "bytes_max");
     s->records_max = (uint64_t)get_number(L, "records_max");
     s->settings = read_settings(L, arena);

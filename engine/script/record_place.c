@@ -13,6 +13,13 @@
 #define LONG_US       100000
 #define KEY_BYTES_MAX ((size_t)8 * LIMIT_KEY_BYTES_MAX) /* as JSON */
 
+uint64_t record_place_offset(const struct host *h, uint64_t byte)
+{
+    const struct messages *m = h->position.messages;
+    return m == NULL ? byte
+                     : m->entries[messages_find(m, byte - h->position.text_offset, 0)].offset;
+}
+
 struct record_place record_place_find(const struct host *h, uint32_t index)
 {
     struct record_place p = {0};
@@ -21,7 +28,7 @@ struct record_place record_place_find(const struct host *h, uint32_t index)
     case INPUT_LINES:
     case INPUT_RECORDS:
         p.record = (struct slice){h->input.lines[index].ptr, h->input.lines[index].len};
-        p.offset = at->text_offset + (uint64_t)(p.record.data - at->text);
+        p.offset = record_place_offset(h, at->text_offset + (uint64_t)(p.record.data - at->text));
         break;
     case INPUT_WORDS:
         p.record = splitter_line(at->splitter, index, &p.ordinal);
@@ -106,6 +113,28 @@ uint32_t mill_origin(const struct mill_control *c, struct mill_place *place)
     place->batch = reader->counts_batches ? (double)at->text_offset + 1 : 0;
     place->offset -= reader->counts_batches ? (double)at->text_offset : 0;
     return found;
+}
+
+bool mill_message_get(const struct mill_control *c, struct mill_message *found)
+{
+    const struct host *h = c->host;
+    const struct messages *all = h->position.messages;
+    if (all == NULL) {
+        return false;
+    }
+    uint32_t row = record_place_root(h, h->position.segment);
+    size_t at = (size_t)(h->input.lines[row].ptr - h->position.text);
+    struct message m = messages_get(all, messages_find(all, at, row));
+    *found = (struct mill_message){
+        .topic = {.ptr = all->topic.data, .len = (uint32_t)all->topic.size},
+        .key = {.ptr = m.key.data, .len = (uint32_t)m.key.size},
+        .headers = {.ptr = m.headers.data, .len = (uint32_t)m.headers.size},
+        .time_ms = (double)m.time_ms,
+        .partition = all->partition,
+        .has_key = m.key.data != NULL,
+        .has_value = m.value.data != NULL,
+    };
+    return true;
 }
 
 /* The key as JSON. @owns the caller */

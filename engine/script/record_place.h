@@ -21,6 +21,9 @@ struct record_place {
     struct slice key;    /**< after a shuffle: encoded, and all other fields are 0 */
 };
 
+/** The offset of a record. It is the byte at which it begins, unless it is a message. */
+uint64_t record_place_offset(const struct host *h, uint64_t byte);
+
 /** @param index  in the chunk at the source or stage */
 struct record_place record_place_find(const struct host *h, uint32_t index);
 

@@ -9,6 +9,7 @@ static const struct {
     const struct source_ops *ops;
 } kinds[] = {
     {"files", &file_source},  /* text_file_stream, file_stream */
+    {"kafka", &kafka_source}, /* kafka */
     {"queue", &queue_source}, /* queue_stream */
     {"rate", &rate_source},   /* rate_stream */
 };

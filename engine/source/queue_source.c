@@ -1,7 +1,7 @@
 /*
  * A list of batches as a source: queue_stream. Each batch is one epoch's input, whatever its size.
  * Tests of jobs replace other sources by one. If such a source gives text, a batch is lines of
- * text, else a msgpack array.
+ * text or packed messages, else a msgpack array.
  *
  * One partition, 0, whose offsets count batches. The store keeps, in META, "q" u16 source -> u64:
  * the number of batches that committed epochs have read.
@@ -71,11 +71,49 @@ const struct source_reader_ops queue_reader = {
     .done = done,
 };
 
+/* --- the same for a batch of messages --- */
+
+struct message_reader {
+    struct queue_reader queue;
+    struct messages messages;
+};
+
+static void init_messages(struct source_reader *base)
+{
+    messages_init(&((struct message_reader *)base)->messages);
+}
+
+static void deinit_messages(struct source_reader *base)
+{
+    messages_deinit(&((struct message_reader *)base)->messages);
+}
+
+static int next_messages(struct source_reader *base, struct source_piece *piece, struct error *e)
+{
+    (void)e;
+    struct message_reader *r = (struct message_reader *)base;
+    size_t at = r->queue.done.bytes;
+    *piece = (struct source_piece){.messages = &r->messages, .offset = at};
+    bool has_more = messages_unpack(&r->messages, r->queue.batch->bytes, &at);
+    r->queue.done.bytes = at;
+    return has_more;
+}
+
+static const struct source_reader_ops message_reader = {
+    .size = sizeof(struct message_reader),
+    .init = init_messages,
+    .deinit = deinit_messages,
+    .begin = begin,
+    .next = next_messages,
+    .done = done,
+};
+
 /* --- the coordinator's half --- */
 
 struct queue_source {
     struct source base;
-    const char *name;            /* for messages */
+    const char *name; /* for messages */
+    const struct source_reader_ops *reader;
     struct queue_batch *batches; /* their bytes are in `arena` */
     struct arena arena;
     uint64_t count;
@@ -121,7 +159,7 @@ static int next_block(struct source *base, struct source_block *block, struct er
         .start = q->position,
         .end = q->position + 1,
         .bytes = batch->bytes.size,
-        .reader = &queue_reader,
+        .reader = q->reader,
         .input = batch,
     };
     return 1;
@@ -188,6 +226,7 @@ static int open_source(const struct source_options *o, struct source **result, s
     q->base = (struct source){&queue_source, o->index, o->store_id};
     arena_init(&q->arena);
     q->name = arena_copy(&q->arena, name, strlen(name) + 1);
+    q->reader = o->graph->has_messages ? &message_reader : &queue_reader;
     q->count = o->batch_count;
     q->batches = memory_zero(q->count + 1, sizeof *q->batches);
     for (uint64_t i = 0; i < q->count; i++) {

@@ -1,6 +1,6 @@
 /*
- * Readers: the worker's half of a source. A reader gives a block's records in *pieces*: text, or
- * msgpack values.
+ * Readers: the worker's half of a source. A reader gives a block's records in *pieces*: text,
+ * msgpack values, or messages.
  *
  *     begin(block) ─► next* ─► done
  *
@@ -14,6 +14,7 @@
 
 #include <stdatomic.h>
 
+#include "data/messages.h"
 #include "source/source.h"
 
 struct source_piece {
@@ -24,6 +25,8 @@ struct source_piece {
     uint64_t offset;      /**< of text in the partition */
     size_t padding;       /**< bytes after text that may be read, of any content */
     const char *fault;    /**< why text is not a record but a dead letter; else NULL */
+    /** Not NULL: the piece is these, and its offset only orders the pieces of a block. */
+    const struct messages *messages;
 
     bool is_stream;   /**< line ends do not separate its records */
     size_t own;       /**< of a stream: records that begin in these bytes belong to the block */

@@ -7,6 +7,13 @@
 #include "base/text.h"
 #include "state/keys.h"
 
+void source_set_bell(struct source *s, struct source_bell bell)
+{
+    if (s->ops->set_bell != NULL) {
+        s->ops->set_bell(s, bell);
+    }
+}
+
 int source_poll(struct source *s, int64_t now_ms, struct error *e)
 {
     return s->ops->poll == NULL ? 0 : s->ops->poll(s, now_ms, e);
@@ -74,7 +81,7 @@ struct source_count sources_count(struct source *const *sources, uint32_t count)
 
 void source_count_unread(struct source_count *c, const struct source_unread *partition)
 {
-    if (partition->bytes > 0 && c->unread_count < c->unread_max) {
+    if ((partition->bytes > 0 || partition->lag > 0) && c->unread_count < c->unread_max) {
         c->unread[c->unread_count++] = *partition;
     }
 }

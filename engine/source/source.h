@@ -73,6 +73,7 @@ struct source_done {
 struct source_options {
     const struct graph_source *graph;
     const char *label; /**< of its operator, for messages */
+    const char *job_name;
     uint32_t index;    /**< in the job, from 0 */
     uint16_t store_id; /**< its number in the store's keys */
 
@@ -98,6 +99,7 @@ struct source_unread {
     uint64_t partition;
     uint64_t offset; /**< committed epochs have read up to here */
     uint64_t bytes;  /**< that are left */
+    uint64_t lag;    /**< of messages: offsets that are left */
 };
 
 /** What a source has left, and what it has done; for messages. */
@@ -109,6 +111,15 @@ struct source_count {
     uint64_t bytes;          /**< of them */
     uint64_t received_bytes; /**< of receiver logs */
     uint64_t files_done;
+    bool has_messages; /**< a source reads topics... */
+    uint64_t lag;      /**< ...which have so many offsets left... */
+    bool is_cut_off;   /**< ...or more, since the brokers do not answer */
+};
+
+/** How a source's own thread tells the coordinator that next_block has news. */
+struct source_bell {
+    void (*ring)(void *context); /**< NULL: nobody listens. @thread any */
+    void *context;
 };
 
 struct source;
@@ -120,6 +131,7 @@ typedef void (*source_partition_fn)(void *context, uint64_t partition, enum wate
 struct source_ops {
     int (*open)(const struct source_options *o, struct source **result, struct error *e);
     int (*poll)(struct source *s, int64_t now_ms, struct error *e); /* NULL: nothing to look for */
+    void (*set_bell)(struct source *s, struct source_bell bell);    /* NULL: it has no thread */
 
     /**
      * Decide what of the input that the last poll saw belongs to this epoch.
@@ -180,6 +192,7 @@ struct source {
 };
 
 extern const struct source_ops file_source;
+extern const struct source_ops kafka_source;
 extern const struct source_ops queue_source;
 extern const struct source_ops rate_source;
 extern const struct source_ops receiver_source;
@@ -192,6 +205,9 @@ int source_open(const struct source_options *o, struct source **result, struct e
  *  the newest committed epoch. No worker holds a block.
  *  @return false: it must be opened anew */
 bool source_keep(struct source *s, const struct source_options *o);
+
+/** After this call, the source does not ring the bell that it had before. */
+void source_set_bell(struct source *s, struct source_bell bell);
 
 /** Look for new input. @param now_ms the machine's time. @return 0; MILL_ENOENT and the like when
  * the source cannot be reached (the message says what is wanted) */

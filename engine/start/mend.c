@@ -13,7 +13,7 @@
 #include "output/output.h"
 #include "output/remote_notes.h"
 
-/* --- files of sources --- */
+/* --- files and topics of sources --- */
 
 static int refuse_file(struct job *job, const struct choice *c, struct error *e)
 {
@@ -24,7 +24,7 @@ static int refuse_file(struct job *job, const struct choice *c, struct error *e)
     return choice_refuse(c, "file that became smaller", &names, e);
 }
 
-static int mend_file(struct job *job, struct choice *c, struct error *e)
+static int mend_input(struct job *job, struct choice *c, struct error *e)
 {
     bool is_known = false;
     for (uint32_t i = 0; i < job->graph->source_count; i++) {
@@ -33,17 +33,17 @@ static int mend_file(struct job *job, struct choice *c, struct error *e)
         c->is_taken = c->is_taken || rc == 1;
         job->changes.is_decided = job->changes.is_decided || rc == 1;
     }
-    return is_known ? 0 : refuse_file(job, c, e);
+    return is_known || c->kind == CHOICE_ACCEPT_LOSS ? 0 : refuse_file(job, c, e);
 }
 
-static int mend_files(struct job *job, struct error *e)
+static int mend_inputs(struct job *job, struct error *e)
 {
     const struct choices *list = job->options.choices;
     int rc = 0;
     for (uint32_t i = 0; i < list->count && rc == 0; i++) {
         struct choice *c = &list->items[i];
         bool is_file = c->kind == CHOICE_REREAD || c->kind == CHOICE_SKIP_FILE;
-        rc = is_file ? mend_file(job, c, e) : 0;
+        rc = is_file || c->kind == CHOICE_ACCEPT_LOSS ? mend_input(job, c, e) : 0;
     }
     return rc;
 }
@@ -264,7 +264,7 @@ int mend(struct job *job, struct error *e)
     if (list == NULL || list->count == 0) {
         return 0;
     }
-    int rc = mend_files(job, e);
+    int rc = mend_inputs(job, e);
     return rc == 0 && !job->options.capture ? mend_rows(job, e) : rc;
 }
 

@@ -15,6 +15,7 @@ static struct source_options source_options_of(struct job *job, uint32_t index)
     return (struct source_options){
         .graph = g,
         .label = job->graph->operators[g->operator_id].label,
+        .job_name = job->graph->name,
         .index = index,
         .store_id = identity_find(&job->identities, IDENTITY_SOURCE, index)->number,
         .store = job->data->store,

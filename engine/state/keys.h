@@ -12,7 +12,7 @@
  *     "l" u16                       how far a receiver log was read (receiver_source.h)
  *     "q" u16                       position in a queue (source/queue_source.c)
  *     "n" u16                       how far a rate_stream was made (source/rate_source.c)
- *     "p" u16                       how far another kind of source was read (source/position.h)
+ *     "p" u16                       how far another kind of source was read (kafka/positions.h)
  *     "w" u16                       a watermark (flow/watermark.h)
  *     "w" u16, source u16, u64      what it knows of a partition
  *     "b" u16                       the script that brings a state back (start/way_back.h)

@@ -30,6 +30,7 @@ local SIZES = {
    mill_table = 32,
    mill_rank = 32,
    mill_place = 64,
+   mill_message = 64,
    mill_sorted = 24,
 }
 

@@ -2,6 +2,7 @@
 local abi = require "tidemill.abi"
 local aggregates = require "tidemill.api.aggregates"
 local job = require "tidemill.api.job"
+local messages = require "tidemill.values.messages"
 local options = require "tidemill.api.options"
 local records = require "tidemill.values.records"
 local secrets = require "tidemill.api.secrets"
@@ -97,14 +98,14 @@ function M.make(spec)
    --- Where the current record came from.
    function mill.origin()
       check_source(C.mill_origin(spec.control, origin), "origin")
-      return {
+      return messages.add_origin(spec.control, {
          source = ffi.string(origin.source.ptr, origin.source.len),
          file = origin.file.len > 0 and ffi.string(origin.file.ptr, origin.file.len) or nil,
          offset = origin.offset,
          batch = origin.batch > 0 and origin.batch or nil,
          line = origin.line > 0 and origin.line or nil,
          client = origin.client > 0 and origin.client or nil,
-      }
+      })
    end
 
    return setmetatable(mill, {

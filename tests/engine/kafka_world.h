@@ -14,11 +14,14 @@
     X(p, cluster_bootstraps)                                                                       \
     X(p, cluster_destroy)                                                                          \
     X(p, cluster_new)                                                                              \
+    X(p, partition_set_leader)                                                                     \
     X(p, push_request_errors)                                                                      \
     X(p, topic_create)
 
 enum mock_request {
     PRODUCE = 0,
+    FETCH = 1,
+    LIST_OFFSETS = 2,
     OFFSET_FETCH = 9,
     INIT_PRODUCER_ID = 22,
     ADD_OFFSETS = 25,

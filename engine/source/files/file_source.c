@@ -432,7 +432,7 @@ static void count(const struct source *base, struct source_count *count)
         uint64_t left = known_file_left(f);
         count->bytes += left;
         count->files += left > 0;
-        source_count_unread(count, &(struct source_unread){f->serial, f->offset, left});
+        source_count_unread(count, &(struct source_unread){f->serial, f->offset, .bytes = left});
         count->files_done +=
             (f->flags & (FILE_NEVER | FILE_RETIRED)) == 0 && known_file_read(f) >= f->size;
     }
@@ -459,7 +459,7 @@ static char *name_partition(struct source *base, uint64_t partition)
 
 static int choose(struct source *base, const struct choice *c)
 {
-    return file_choose(&of(base)->watch, c);
+    return c->kind == CHOICE_ACCEPT_LOSS ? MILL_ENOENT : file_choose(&of(base)->watch, c);
 }
 
 static void add_choices(struct source *base, struct buffer *names)

@@ -308,7 +308,7 @@ static void count(const struct source *base, struct source_count *count)
     const struct receiver_source *s = of_const(base);
     uint64_t left = receiver_log_text_end(s->log) - s->committed.text;
     count->received_bytes += left;
-    source_count_unread(count, &(struct source_unread){0, s->committed.text, left});
+    source_count_unread(count, &(struct source_unread){0, s->committed.text, .bytes = left});
 }
 
 const struct source_ops receiver_source = {

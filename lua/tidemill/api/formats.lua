@@ -131,6 +131,7 @@ local function check_pattern(what, given)
 end
 
 local function check_msgpack(what, given, is_file)
+   if given.are_messages then return end
    if not is_file then
       options.fail('%s: format = "msgpack" is read from files only', what)
    elseif given.max_records_per_batch then
@@ -172,6 +173,12 @@ function M.check(what, given, is_file)
       options.fail('%s: pattern is an option of format = "pattern"', what)
    end
    return given
+end
+
+--- The same for a source of messages, which need no line ends between them.
+function M.check_messages(what, given)
+   given.are_messages = true
+   return M.check(what, given, false)
 end
 
 local function describe_types(types)

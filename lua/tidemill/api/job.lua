@@ -103,12 +103,10 @@ function M.call_handler(plan, index, info)
    return plan.job.handlers[index].fn(info) -- a tail call, so that tracebacks do not show `fn`
 end
 
---- Unknown methods raise an error, which says if a later version will have the source.
+--- Unknown methods raise an error.
 setmetatable(Job, {
    __index = function(_, name)
-      if sources.LATER[name] then
-         options.fail("%s is not in this version of tidemill", name)
-      elseif name ~= "is_planned" and type(name) == "string" then
+      if name ~= "is_planned" and type(name) == "string" then
          local instead = counterparts.find(name, Job)
          options.fail("a job has no source %q%s", name, instead and "; write " .. instead or "")
       end

@@ -11,6 +11,9 @@
 ---     detail        options that tell two sources of one target apart, as a text
 ---     is_received   peers cannot send its input again: it goes through a receiver log
 ---     gives_values  it gives values, not lines or records of a format
+---     messages      its records are messages, not lines: {key = the format of their keys, topic =
+---                   that of a test's messages}
+---     keyed         it gives pairs of a message's key and value
 ---     batches       the script's own input
 ---     no_input      if a test of the job cannot give it input: why
 local files = require "tidemill.api.sources.files"
@@ -21,6 +24,7 @@ local M = {}
 
 local METHODS = {
    file_stream = files.file_stream,
+   kafka = require "tidemill.api.sources.kafka",
    listen = sockets.listen,
    program = require "tidemill.api.sources.program",
    queue_stream = require "tidemill.api.sources.queue",
@@ -32,9 +36,6 @@ local METHODS = {
 
 --- What a job must allow for a kind of source, as it does for Lua's libraries.
 M.NEEDS = { program = "os" }
-
---- Sources that this version does not have yet: using one says so.
-M.LATER = { kafka = true }
 
 --- Give jobs a method for each source.
 function M.install(Job)

@@ -11,6 +11,7 @@
 ---
 --- The function returns nothing at the end of the chunk, and 1 when a tee or table is full. Then C
 --- empties it and calls again, for the elements that follow.
+local messages = require "tidemill.values.messages"
 local objects = require "tidemill.compile.objects"
 local operators = require "tidemill.api.operators"
 local stages = require "tidemill.api.stages"
@@ -58,6 +59,14 @@ function input.cells(w)
    w:add("local c = cells[i]")
    w:add("local r = c.num if c.kind ~= 1 then r = value_of(c) end")
    w.value = "r"
+end
+
+--- Make a pair of a message's key and its record. A tombstone's value is nil.
+local function add_message_key(w, format)
+   w:constant("message_key", messages.READ_KEY[format])
+   w:add("local k, has_value = message_key(ctl)")
+   w:add("local v if has_value then v = %s end", w.new_view or w.value)
+   w.keyed, w.key, w.value = true, "k", "v"
 end
 
 local function tee_part(w, index, part)
@@ -164,6 +173,8 @@ local function write_operators(w, segment)
    end
    if flat_left > 0 then w:begin_element() end
    input[segment.input.kind](w, segment)
+   local key_format = segment.input.messages and segment.input.messages.key
+   if key_format then add_message_key(w, key_format) end
    for i, operator in ipairs(segment.operators) do
       local node = operator.node
       w:follow(node.input)

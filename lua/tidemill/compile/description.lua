@@ -155,6 +155,7 @@ local function describe_sources(plan, spelled)
       list[i] = formats.describe(node.options, {
          kind = node.source, operator = node.id, target = node.target, detail = node.detail or "",
          received = node.is_received or false, values = node.gives_values or false,
+         messages = node.messages and true, keyed = node.keyed,
          bytes_max = node.options.max_bytes_per_batch or 0,
          records_max = node.options.max_records_per_batch or 0, settings = node.settings or {},
       }, names_of(plan, node, spelled))

@@ -114,9 +114,11 @@ function Planner:end_in_tee(segment, node, readers)
 end
 
 --- If a text source's lines are split first, C splits the whole chunk, and the segment begins with
---- the words.
+--- the words. Messages are split one by one, since they may contain line ends.
 local function take_splitter(self, segment, node)
-   if segment.input.kind ~= "lines" or not node.splitter then return false end
+   if segment.input.kind ~= "lines" or segment.input.messages or not node.splitter then
+      return false
+   end
    segment.input = {
       kind = "words", from = segment.input.from, keyed = false,
       splitter = self:new_splitter(node.splitter.separator, segment.input.from), node = node,
@@ -150,7 +152,8 @@ local function mark_native(plan)
    for _, segment in ipairs(plan.segments) do
       local stage = segment.terminal.kind == "stage" and plan.stages[segment.terminal.to].node
       local is_native = stage and #segment.operators == 0 and stages.of(stage).is_native
-      segment.native = is_native and is_native(stage, segment.input.kind) or false
+      segment.native = is_native and not segment.input.keyed
+         and is_native(stage, segment.input.kind) or false
    end
 end
 
@@ -253,7 +256,8 @@ function M.make(job)
    local plan, readers = number_nodes(job, needed), graph.find_readers(job, needed)
    local planner = setmetatable({ plan = plan, readers = readers }, Planner)
    for i, source in ipairs(plan.sources) do
-      local input = { kind = input_kind(source), from = i, keyed = false }
+      local input = { kind = input_kind(source), from = i, keyed = source.node.keyed or false,
+         messages = source.node.messages }
       planner:segments_from(input, source.node, readers[source.node])
    end
    for _, stage in ipairs(plan.stages) do planner:stage_segments(stage.node) end

@@ -142,6 +142,18 @@ local function check_sources(made, allowed)
    end
 end
 
+--- Headers are slow to unpack, and only mill.origin() shows them. So sources of messages leave them
+--- out if no code of the script can have that name.
+local function ask_for_headers(made, spec)
+   local may_read = spec.text:find("origin", 1, true) ~= nil or spec.allowed.require == true
+   for _, module in pairs(spec.modules) do
+      may_read = may_read or module.text:find("origin", 1, true) ~= nil
+   end
+   for _, source in ipairs(made.sources) do
+      if source.node.messages then source.node.settings.wants_headers = may_read end
+   end
+end
+
 --- Load a script and plan its job. The first state leaves the plan's fingerprint in the spec, and
 --- the others compare theirs with it.
 ---@return table plan, with .job
@@ -151,6 +163,7 @@ function M.plan(spec)
    local made = plan.make(job)
    made.job, made.tables, made.is_tested = job, spec.tables, spec.is_tested
    check_sources(made, spec.allowed)
+   ask_for_headers(made, spec)
    if spec.fingerprint then
       fingerprint.check(made, spec.fingerprint, spec.path)
    else

@@ -8,7 +8,8 @@ local M = {}
 
 local STREAM = "tidemill.Stream"
 local ORIGIN = "{ source: string, offset: integer, file?: string, line?: integer, "
-   .. "client?: integer, batch?: integer }"
+   .. "client?: integer, batch?: integer, topic?: string, partition?: integer, key?: string, "
+   .. "timestamp?: integer, headers?: table<string, string> }"
 
 -- Types of parameters by their names, and arguments with which a call comes to check its options.
 local FUNCTION = "function|tidemill.Native"

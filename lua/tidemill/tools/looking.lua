@@ -75,17 +75,30 @@ local function loop_rows(loops)
    return rows
 end
 
+local function print_lag(s)
+   printing.line(("%s: lag %s%s"):format(s.source, count(s.lag),
+      s.connected and "" or " or more; the brokers do not answer"))
+   for _, p in ipairs(s.unread) do
+      printing.line(("   %s: at offset %s, lag %s"):format(p.partition, count(p.offset),
+         count(p.lag)))
+   end
+end
+
+local function print_unread(s)
+   local left = s.bytes + s.received_bytes
+   printing.line(("%s: %s"):format(s.source,
+      left == 0 and "all is read" or size(left) .. " are not read yet"))
+   for _, p in ipairs(s.unread) do
+      if p.partition ~= "" then
+         printing.line(("   %s: read up to byte %s, %s left"):format(p.partition,
+            count(p.offset), size(p.bytes)))
+      end
+   end
+end
+
 local function print_sources(sources)
    for _, s in ipairs(sources) do
-      local left = s.bytes + s.received_bytes
-      printing.line(("%s: %s"):format(s.source,
-         left == 0 and "all is read" or size(left) .. " are not read yet"))
-      for _, p in ipairs(s.unread) do
-         if p.partition ~= "" then
-            printing.line(("   %s: read up to byte %s, %s left"):format(p.partition,
-               count(p.offset), size(p.bytes)))
-         end
-      end
+      if s.lag then print_lag(s) else print_unread(s) end
    end
 end
 

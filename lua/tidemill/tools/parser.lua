@@ -38,6 +38,8 @@ local CHOICES = {
    { "--reread", "FILE", "Read a file again that became smaller, or was taken for a known one." },
    { "--was", "NAME=OLD", "A source, operator or output goes on as what was OLD before." },
    { "--skip-file", "FILE", "Leave a file out that became smaller, or is refused." },
+   { "--accept-loss", "TOPIC", "Go on with the oldest message where a topic has lost unread "
+      .. "ones, or was created again." },
 }
 
 local function add_choices(command)

@@ -57,6 +57,7 @@ end
 local function records_of(rows, node, first, last)
    local format, list = node.options.format, {}
    if #rows == 0 then return {} end
+   if node.keyed then return nil end
    if format == "csv" then return csv_lines(rows, node.options, first, last) end
    if format == "json" then return { unpack(rows, first, math.min(last, #rows)) } end
    if not node.gives_values and format and format ~= "text" then return nil end

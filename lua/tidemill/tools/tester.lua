@@ -9,6 +9,7 @@ local checks = require "tidemill.tools.tester.checks"
 local cli = require "tidemill.tools.cli"
 local engine = require "tidemill.engine"
 local launch_module = require "tidemill.tools.launch"
+local messages = require "tidemill.values.messages"
 local plans = require "tidemill.compile.plan"
 local reports_module = require "tidemill.tools.tester.reports"
 local json = require("tidemill.values.records").json
@@ -23,22 +24,29 @@ local M = {}
 
 M.find_state, M.difference = steps_module.find_state, rows_module.difference
 
+--- @param before integer how many records the source's earlier batches have
+local function pack_batch(b, source, batch, before)
+   if source.node.messages then
+      messages.pack(b, batch, source.node.messages.topic, before)
+   elseif plans.is_text(source) then
+      for _, record in ipairs(batch) do
+         local line = plans.is_lines(source) and record .. "\n" or record
+         C.mill_json_raw(b, line, #line)
+      end
+   else
+      C.mill_pack_array(b, #batch)
+      for _, record in ipairs(batch) do values.pack(b, record, 1) end
+   end
+end
+
 --- Give the engine the batches of all steps.
 local function add_batches(launch, plan, steps)
-   local b = ffi.cast("struct buffer *", launch:value())
+   local b, counts = ffi.cast("struct buffer *", launch:value()), {}
    for _, step in ipairs(steps) do
       for source, batch in ipairs(step.batch or {}) do
          C.mill_buffer_clear(b)
-         local is_text = plans.is_text(plan.sources[source])
-         if not is_text then C.mill_pack_array(b, #batch) end
-         for _, record in ipairs(batch) do
-            if is_text then
-               local line = plans.is_lines(plan.sources[source]) and record .. "\n" or record
-               C.mill_json_raw(b, line, #line)
-            else
-               values.pack(b, record, 1)
-            end
-         end
+         pack_batch(b, plan.sources[source], batch, counts[source] or 0)
+         counts[source] = (counts[source] or 0) + #batch
          launch:add_batch(source)
       end
    end

@@ -122,7 +122,6 @@ it("on notes a handler with its line, and takes nothing else", function()
 end)
 
 it("a source that there is not, now or ever, is named", function()
-   assert.equal("kafka is not in this version of tidemill", refusal("job:kafka {}"))
    assert.equal('a job has no source "text_files"', refusal('job:text_files("in")'))
    assert.equal('a job has no source "textFileStream"; write text_file_stream',
       refusal('job:textFileStream("in")'))

@@ -28,7 +28,8 @@ end
 
 --- The name by which a test calls a source or an output.
 local function name_of(node)
-   return node.name or node.target ~= "" and node.target or node.kind
+   return node.name or node.target ~= "" and node.target or node.messages and node.detail
+      or node.kind
 end
 
 local function names_of(list)
@@ -71,14 +72,48 @@ local function line_of(node, record)
       or "write it as the source has it")
 end
 
+local MESSAGE = {
+   key = { type = "any" }, value = { type = "any" }, headers = { type = "table" },
+   timestamp = { type = "integer" }, topic = { type = "string" },
+   partition = { type = "integer", max = 2 ^ 31 - 1 },
+}
+local Message = {}
+
+--- A record for t:input with all that a message of Kafka has. Without a value, it is a tombstone.
+function Test.message(_, fields)
+   return setmetatable(options.check("t:message", MESSAGE, fields), Message)
+end
+
+--- A message with the bytes of its key and value. A source of pairs takes {key, value}.
+local function message_of(node, record)
+   local message = {}
+   if getmetatable(record) == Message then
+      for name, value in pairs(record) do message[name] = value end
+   elseif not node.keyed then
+      message.value = record
+   elseif type(record) == "table" and (record[1] ~= nil or record[2] ~= nil) then
+      message.key, message.value = record[1], record[2]
+   else
+      options.fail('t:input: the source gives pairs; write t:input({ "key", "value" })')
+   end
+   if message.key ~= nil and node.messages.key == "json" then
+      message.key = records.json.encode(message.key)
+   elseif message.key ~= nil and type(message.key) ~= "string" then
+      options.fail("t:input: the key is a string, not %s", options.show(message.key))
+   end
+   if message.value ~= nil then message.value = line_of(node, message.value) end
+   return message
+end
+
 --- Add records to the next batch of a source; input() is for jobs with one source.
 function Test:input_to(name, ...)
    local source = find_source(self.plan, name)
    local is_text = plans.is_text(self.plan.sources[source])
+   local node = self.plan.sources[source].node
    for i = 1, select("#", ...) do
       local record = (select(i, ...))
       if record == nil then options.fail("t:input: record %d is nil", i) end
-      if is_text then record = line_of(self.plan.sources[source].node, record) end
+      if is_text then record = (node.messages and message_of or line_of)(node, record) end
       table.insert(self.waiting[source], record)
    end
    self.unread_line = here()

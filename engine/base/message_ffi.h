@@ -1,0 +1,17 @@
+/*
+ * What C and Lua share for the messages of a broker. It belongs to tidemill_ffi.h, comes after it,
+ * and follows its rules.
+ */
+
+/* What a message has beside its value: data/messages.h. Borrowed until the next chunk. */
+struct mill_message {
+    struct mill_slice topic;
+    struct mill_slice key;
+    struct mill_slice headers;
+    double time_ms;
+    int32_t partition;
+    bool has_key;
+    bool has_value;
+};
+/* Of the running record, which has a source. @return false: it is not a message */
+bool mill_message_get(const struct mill_control *c, struct mill_message *found);

@@ -1,0 +1,463 @@
+#include "source/kafka/fetcher.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "base/check.h"
+#include "base/clock.h"
+#include "base/lock.h"
+#include "base/log.h"
+#include "source/kafka/client_thread.h"
+
+#define WAIT_MS    100
+#define ASK_MS     2000
+#define SPARES_MAX (4 * LIMIT_KAFKA_PARCELS_READY)
+/* After so long without a message, a topic may have been replaced unnoticed. */
+#define SILENCE_US (10 * 1000000LL)
+
+/* A track, and what librdkafka needs for it. */
+struct lane {
+    struct track track;
+    rd_kafka_topic_t *topic;
+    int32_t number;
+    bool is_fetched;
+    int64_t heard_us;
+};
+
+struct range_set {
+    struct kafka_range *items;
+    uint32_t count;
+};
+
+struct fetcher {
+    struct client_thread thread;
+    rd_kafka_queue_t *queue;
+    uint64_t queue_records_max; /* librdkafka stops fetching at either of these */
+    uint64_t queue_bytes_max;
+    bool wants_headers;
+
+    /* Under the lock. */
+    struct range_set assigned; /* items NULL: the thread has taken them */
+    struct parcel *ready;
+    struct parcel **ready_end;
+    uint32_t ready_count;
+    struct parcel *spares;
+    uint32_t spare_count;
+
+    /* The thread's own. */
+    struct range_set ranges;
+    uint32_t ranges_begun;
+    struct track_parcels parcels;
+    struct lane *lanes;
+    uint32_t lane_count;
+    uint32_t lane_capacity;
+    struct lane *current; /* of the last message, or NULL */
+    uint32_t found;       /* the index at which the search for a lane begins */
+    uint64_t served_bytes;
+    struct buffer headers;
+};
+
+/* --- parcels --- */
+
+struct parcel *fetcher_lend(struct fetcher *f)
+{
+    LOCKED(&f->thread.lock);
+    f->spare_count -= f->spare_count > 0;
+    return parcel_create(&f->spares);
+}
+
+void fetcher_give_back(struct fetcher *f, struct parcel *p)
+{
+    LOCKED(&f->thread.lock);
+    if (f->spare_count == SPARES_MAX) {
+        p->next = NULL;
+        parcels_destroy(p);
+        return;
+    }
+    p->next = f->spares;
+    f->spares = p;
+    f->spare_count++;
+}
+
+static struct parcel *get_parcel(void *context)
+{
+    return fetcher_lend(context);
+}
+
+static void put_parcel(void *context, struct parcel *p)
+{
+    struct fetcher *f = context;
+    LOCKED(&f->thread.lock);
+    if (f->assigned.items != NULL) {
+        parcels_destroy(p); /* it belongs to the ranges of before */
+        return;
+    }
+    *f->ready_end = p;
+    f->ready_end = &p->next;
+    if (f->ready_count++ == 0) {
+        client_thread_ring(&f->thread);
+    }
+}
+
+struct parcel *fetcher_take(struct fetcher *f)
+{
+    LOCKED(&f->thread.lock);
+    struct parcel *p = f->ready;
+    if (p == NULL) {
+        return NULL;
+    }
+    f->ready = p->next;
+    f->ready_end = f->ready == NULL ? &f->ready : f->ready_end;
+    p->next = NULL;
+    if (f->ready_count-- == LIMIT_KAFKA_PARCELS_READY) {
+        pthread_cond_signal(&f->thread.changed);
+    }
+    return p;
+}
+
+/* --- what librdkafka's queue brings --- */
+
+static struct slice pack_headers(struct buffer *b, const rd_kafka_message_t *m)
+{
+    rd_kafka_headers_t *headers = NULL;
+    if (kafka.message_headers(m, &headers) != 0) {
+        return (struct slice){NULL, 0};
+    }
+    const char *name = NULL;
+    const void *value = NULL;
+    size_t size = 0;
+    buffer_trim(b, LIMIT_CHUNK_BYTES);
+    mill_pack_map(b, (uint32_t)kafka.header_cnt(headers));
+    for (size_t i = 0; kafka.header_get_all(headers, i, &name, &value, &size) == 0; i++) {
+        mill_pack_string(b, name, strlen(name));
+        mill_pack_string(b, value == NULL ? "" : value, size);
+    }
+    return buffer_slice(b);
+}
+
+/* librdkafka would go on after messages that it cannot unpack. */
+static bool ends_the_job(rd_kafka_resp_err_t code)
+{
+    bool is_missing = code == RD_KAFKA_RESP_ERR__UNKNOWN_TOPIC ||
+                      code == RD_KAFKA_RESP_ERR__UNKNOWN_PARTITION ||
+                      code == RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART;
+    bool is_moving =
+        code == RD_KAFKA_RESP_ERR_UNKNOWN_LEADER_EPOCH || code == RD_KAFKA_RESP_ERR_UNKNOWN;
+    return !is_missing && !is_moving && !kafka_error_is_temporary(code);
+}
+
+static void take_error(struct fetcher *f, struct track *t, const rd_kafka_message_t *m)
+{
+    if (m->err == RD_KAFKA_RESP_ERR__PARTITION_EOF) {
+        track_end(t, (uint64_t)m->offset);
+    } else if (m->err == RD_KAFKA_RESP_ERR__AUTO_OFFSET_RESET) {
+        track_out_of_range(t);
+    } else if (!ends_the_job(m->err)) {
+        log_warn_once(kafka.err2name(m->err), "%s: %s-%d: %s; trying again", f->thread.label,
+                      t->range->topic, m->partition, kafka.err2str(m->err));
+        track_suspect(t);
+    } else if (t->state == TRACK_READING) {
+        struct error e;
+        error_set(&e, MILL_EFAILED, "%s: %s-%d cannot be read from offset %" PRIu64 ": %s",
+                  f->thread.label, t->range->topic, m->partition, t->at.next,
+                  kafka.message_errstr(m));
+        client_thread_fail(&f->thread, &e);
+        t->state = TRACK_STOPPED;
+    }
+}
+
+static bool is_of_lane(const rd_kafka_message_t *m, const struct lane *l)
+{
+    return l->number == m->partition && l->topic == m->rkt;
+}
+
+static void leave_lane(struct fetcher *f)
+{
+    if (f->current != NULL) {
+        track_flush(&f->current->track);
+        f->current = NULL;
+    }
+}
+
+/* Messages come in runs of one partition, and partitions mostly in turn. */
+static void enter_lane(struct fetcher *f, const rd_kafka_message_t *m)
+{
+    for (uint32_t tried = 0; tried < f->lane_count && f->current == NULL; tried++) {
+        f->found = (f->found + 1) % f->lane_count;
+        f->current = is_of_lane(m, &f->lanes[f->found]) ? &f->lanes[f->found] : NULL;
+    }
+    if (f->current != NULL) {
+        int64_t now_us = clock_elapsed_us();
+        if (now_us - f->current->heard_us > SILENCE_US) {
+            track_suspect(&f->current->track);
+        }
+        f->current->heard_us = now_us;
+    }
+}
+
+static void on_message(rd_kafka_message_t *m, void *context)
+{
+    struct fetcher *f = context;
+    f->served_bytes += m->len;
+    if (f->current == NULL || !is_of_lane(m, f->current)) {
+        leave_lane(f);
+        enter_lane(f, m);
+    }
+    if (f->current != NULL && m->err != 0) {
+        take_error(f, &f->current->track, m);
+    } else if (f->current != NULL) {
+        struct message message = {
+            .offset = (uint64_t)m->offset,
+            .time_ms = kafka.message_timestamp(m, NULL),
+            .value = {m->payload, m->len},
+            .key = {m->key, m->key_len},
+            .headers = f->wants_headers ? pack_headers(&f->headers, m) : (struct slice){NULL, 0},
+        };
+        track_message(&f->current->track, &message);
+    }
+}
+
+/* --- lanes --- */
+
+/* Ask where the partitions of some lanes begin. @return that of the first; below 0: no answer */
+static int64_t ask_beginning(struct fetcher *f, const struct lane *lanes, uint32_t count, int ms)
+{
+    rd_kafka_topic_partition_list_t *list = kafka.topic_partition_list_new((int)count);
+    for (uint32_t i = 0; i < count; i++) {
+        const struct kafka_range *r = lanes[i].track.range;
+        kafka.topic_partition_list_add(list, r->topic, r->number)->offset =
+            RD_KAFKA_OFFSET_BEGINNING;
+    }
+    bool is_known = kafka.offsets_for_times(f->thread.handle, list, ms) == 0;
+    int64_t offset = is_known && list->elems[0].err == 0 ? list->elems[0].offset : -1;
+    kafka.topic_partition_list_destroy(list);
+    return offset;
+}
+
+static void stop_lane(struct lane *l)
+{
+    if (l->is_fetched) {
+        (void)kafka.consume_stop(l->topic, l->number);
+        l->is_fetched = false;
+    }
+}
+
+static void start_lane(struct fetcher *f, struct lane *l)
+{
+    stop_lane(l);
+    int64_t offset = (int64_t)track_start(&l->track);
+    l->is_fetched = kafka.consume_start_queue(l->topic, l->number, offset, f->queue) == 0;
+    check(l->is_fetched);
+}
+
+/* Without an answer the lane stays as it is, and the next round asks again. */
+static void skip_loss(struct fetcher *f, struct lane *l)
+{
+    struct error e;
+    stop_lane(l);
+    int64_t first = ask_beginning(f, l, 1, ASK_MS);
+    if (first >= 0 && track_skip(&l->track, (uint64_t)first, &e) == 0) {
+        log_warn("%s: %s", f->thread.label, e.message);
+    } else if (first >= 0) {
+        error_prefix(&e, "%s: ", f->thread.label);
+        client_thread_fail(&f->thread, &e);
+    }
+}
+
+static void close_lanes(struct fetcher *f)
+{
+    for (uint32_t i = 0; i < f->lane_count; i++) {
+        stop_lane(&f->lanes[i]);
+        kafka.topic_destroy(f->lanes[i].topic);
+        track_deinit(&f->lanes[i].track);
+    }
+    f->lane_count = 0;
+}
+
+static void open_lanes(struct fetcher *f)
+{
+    while (f->ranges_begun < f->ranges.count) {
+        const struct kafka_range *r = &f->ranges.items[f->ranges_begun];
+        if (r->to != OFFSET_UNKNOWN && f->lane_count > 0) {
+            return;
+        }
+        f->lanes = memory_room(f->lanes, f->lane_count, &f->lane_capacity, sizeof *f->lanes);
+        struct lane *l = &f->lanes[f->lane_count++];
+        *l = (struct lane){.topic = kafka.topic_new(f->thread.handle, r->topic, NULL),
+                           .number = r->number};
+        check(l->topic != NULL);
+        f->ranges_begun += track_init(&l->track, r, f->ranges.count - f->ranges_begun, &f->parcels);
+    }
+}
+
+/* Do what the tracks ask for. */
+static void tend_lanes(struct fetcher *f)
+{
+    if (f->lane_count == 1 && f->lanes[0].track.state == TRACK_DONE) {
+        close_lanes(f);
+    }
+    open_lanes(f);
+    for (uint32_t i = 0; i < f->lane_count; i++) {
+        struct lane *l = &f->lanes[i];
+        bool is_lost = l->track.state == TRACK_LOST || l->track.state == TRACK_REPLACED;
+        if (is_lost && client_thread_goes_on(&f->thread)) {
+            skip_loss(f, l);
+        }
+        if (l->track.state == TRACK_STOPPED) {
+            start_lane(f, l);
+        }
+    }
+}
+
+/* --- the thread --- */
+
+static void take_assignment(struct fetcher *f)
+{
+    pthread_mutex_lock(&f->thread.lock);
+    struct range_set assigned = f->assigned;
+    f->assigned.items = NULL;
+    pthread_mutex_unlock(&f->thread.lock);
+    if (assigned.items != NULL) {
+        close_lanes(f);
+        memory_free(f->ranges.items);
+        f->ranges = assigned;
+        f->ranges_begun = 0;
+    }
+}
+
+/* Wait a while if there is nothing to read, or no room. @return whether it did */
+static bool rest(struct fetcher *f)
+{
+    LOCKED(&f->thread.lock);
+    bool must_rest = f->lane_count == 0 || f->ready_count >= LIMIT_KAFKA_PARCELS_READY;
+    if (must_rest && f->assigned.items == NULL) {
+        client_thread_wait(&f->thread, clock_elapsed_us() + 1000000);
+    }
+    return must_rest;
+}
+
+/* Empty librdkafka's queue. If that was full, its threads sleep for up to a second before they
+ * fetch again. Any request wakes them, so one is sent whose answer nobody waits for. */
+static void serve(struct fetcher *f)
+{
+    f->served_bytes = 0;
+    int count = kafka.consume_callback_queue(f->queue, WAIT_MS, on_message, f);
+    leave_lane(f);
+    if ((uint64_t)count >= f->queue_records_max || f->served_bytes >= f->queue_bytes_max) {
+        (void)ask_beginning(f, f->lanes, f->lane_count, 0);
+    }
+}
+
+static void *run(void *context)
+{
+    struct fetcher *f = context;
+    while (client_thread_goes_on(&f->thread)) {
+        take_assignment(f);
+        tend_lanes(f);
+        if (!rest(f)) {
+            serve(f);
+        }
+    }
+    close_lanes(f);
+    return NULL;
+}
+
+/* --- the coordinator's side --- */
+
+void fetcher_assign(struct fetcher *f, const struct kafka_range *ranges, uint32_t count)
+{
+    struct range_set copy = {memory_zero(count + 1, sizeof *ranges), count};
+    for (uint32_t i = 0; i < count; i++) {
+        copy.items[i] = ranges[i];
+    }
+    LOCKED(&f->thread.lock);
+    memory_free(f->assigned.items);
+    f->assigned = copy;
+    parcels_destroy(f->ready);
+    f->ready = NULL;
+    f->ready_end = &f->ready;
+    f->ready_count = 0;
+    pthread_cond_signal(&f->thread.changed);
+}
+
+int fetcher_check(struct fetcher *f, struct error *e)
+{
+    return client_thread_check(&f->thread, e);
+}
+
+void fetcher_set_bell(struct fetcher *f, struct source_bell bell)
+{
+    client_thread_set_bell(&f->thread, bell);
+}
+
+static uint64_t read_option(const struct fetcher *f, const char *name)
+{
+    char text[32] = "";
+    size_t size = sizeof text;
+    (void)kafka.conf_get(kafka.conf(f->thread.handle), name, text, &size);
+    return strtoull(text, NULL, 10);
+}
+
+static int open_client(struct fetcher *f, const struct source_options *o, struct error *e)
+{
+    const struct kafka_option defaults[] = {
+        {"check.crcs", "true"},
+        {"fetch.error.backoff.ms", "200"},
+        {"fetch.max.bytes", "4194304"},
+        {"fetch.wait.max.ms", o->once ? "10" : "100"}, /* a lane that starts waits so long */
+        {"queued.max.messages.kbytes", "8192"},
+        {"queued.min.messages", "20000"},
+        {NULL, NULL},
+    };
+    static const struct kafka_option fixed[] = {
+        {"auto.offset.reset", "error"},
+        {"enable.auto.commit", "false"},
+        {"enable.auto.offset.store", "false"},
+        {"enable.partition.eof", "true"},
+        {"group.id", ""},
+        {"isolation.level", "read_committed"},
+        {NULL, NULL},
+    };
+    struct kafka_client_spec spec = {RD_KAFKA_CONSUMER, o->label, &o->graph->settings,
+                                     .defaults = defaults, .fixed = fixed};
+    return client_thread_open(&f->thread, &spec, e);
+}
+
+int fetcher_open(const struct source_options *o, struct fetcher **result, struct error *e)
+{
+    struct fetcher *f = memory_zero(1, sizeof *f);
+    int rc = open_client(f, o, e);
+    if (rc != 0) {
+        fetcher_close(f);
+        return rc;
+    }
+    f->queue = kafka.queue_new(f->thread.handle);
+    f->queue_records_max = read_option(f, "queued.min.messages");
+    f->queue_bytes_max = read_option(f, "queued.max.messages.kbytes") * 1000;
+    f->wants_headers = settings_flag(&o->graph->settings, "wants_headers");
+    f->ready_end = &f->ready;
+    f->parcels = (struct track_parcels){get_parcel, put_parcel, f};
+    buffer_init(&f->headers, UINT32_MAX);
+    client_thread_start(&f->thread, run, f);
+    *result = f;
+    return 0;
+}
+
+void fetcher_close(struct fetcher *f)
+{
+    if (f == NULL) {
+        return;
+    }
+    client_thread_stop(&f->thread);
+    if (f->queue != NULL) {
+        kafka.queue_destroy(f->queue);
+    }
+    client_thread_close(&f->thread);
+    parcels_destroy(f->ready);
+    parcels_destroy(f->spares);
+    buffer_deinit(&f->headers);
+    memory_free(f->assigned.items);
+    memory_free(f->ranges.items);
+    memory_free(f->lanes);
+    memory_free(f);
+}

@@ -1,0 +1,365 @@
+/*
+ * Topics of Kafka as a source: job:kafka.
+ *
+ *     surveyor ── which partitions, from where ──► positions ◄── the store
+ *                                                      │
+ *     fetcher ─────────── parcels ─────────────────► feed ──► blocks
+ *
+ * The surveyor and the fetcher have threads of their own. This file joins the parts, on the
+ * coordinator's thread. Offsets are committed with the state, so each message counts once.
+ */
+#include <inttypes.h>
+
+#include "base/log.h"
+#include "base/memory.h"
+#include "source/kafka/feed.h"
+#include "source/kafka/surveyor.h"
+#include "state/keys.h"
+
+#define RECORD_BYTES_MAX ((size_t)LIMIT_KAFKA_PARTITIONS_MAX * 512)
+/* Stands for the partitions that are not known before the first survey. */
+#define UNKNOWN_PARTITIONS LIMIT_KAFKA_PARTITIONS_MAX
+
+struct kafka_source {
+    struct source base;
+    const struct graph_source *graph;
+    struct arena arena; /* the threads outlive a script that is reloaded: they get copies... */
+    struct graph_source kept; /* ...of its settings... */
+    const char *label;        /* ...and of this */
+    struct positions positions;
+    struct surveyor *surveyor;
+    struct feed feed;
+    bool reports;     /* offsets go to the consumer group */
+    bool has_begun;   /* the option `start` was used, in this run or an earlier one */
+    bool is_surveyed; /* a survey has succeeded in this run */
+    bool is_cut_off;  /* the last one has failed */
+    bool must_store;  /* the store does not know where some partitions start */
+};
+
+static struct kafka_source *of(struct source *s)
+{
+    return (struct kafka_source *)s;
+}
+
+static const struct kafka_source *seen(const struct source *s)
+{
+    return (const struct kafka_source *)s;
+}
+
+/* --- which partitions are read --- */
+
+static struct kafka_partition *add_partition(struct kafka_source *s,
+                                             const struct survey_entry *from)
+{
+    struct kafka_partition *p =
+        positions_add(&s->positions, (struct slice){from->topic, strlen(from->topic)}, from->number,
+                      (struct kafka_position){.next = from->start});
+    if (p == NULL) {
+        return NULL;
+    }
+    if (s->has_begun) {
+        log_info("%s: %s is new, and is read from its beginning", s->label, p->name);
+    }
+    p->may_skip = from->starts_at_oldest;
+    p->is_at_end = from->start == from->end;
+    s->must_store = true;
+    return p;
+}
+
+/* @param is_listed  out, by partition */
+static int note_entries(struct kafka_source *s, const struct survey *found, bool *is_listed,
+                        struct error *e)
+{
+    bool is_fixed = s->feed.once && s->is_surveyed; /* --once keeps to the first survey */
+    for (uint32_t i = 0; i < found->count; i++) {
+        const struct survey_entry *entry = &found->entries[i];
+        struct slice topic = {entry->topic, strlen(entry->topic)};
+        struct kafka_partition *p = positions_find(&s->positions, topic, entry->number);
+        if (is_fixed && (p == NULL || !p->is_assigned)) {
+            continue;
+        }
+        p = p != NULL ? p : add_partition(s, entry);
+        if (p == NULL) {
+            return error_set(e, MILL_ELIMIT, "%s: a source can know at most %d partitions",
+                             s->label, LIMIT_KAFKA_PARTITIONS_MAX);
+        }
+        p->end = is_fixed ? p->end : entry->end;
+        is_listed[p - s->positions.items] = true;
+    }
+    return 0;
+}
+
+/* Its position stays, so the job notices if another topic gets its name. */
+static int note_gone(const struct kafka_source *s, const struct kafka_partition *p, struct error *e)
+{
+    if ((s->feed.once || s->feed.is_rerun) && !p->is_at_end) {
+        return error_set(e, MILL_EFAILED, "%s: the topic %s was deleted while the job read it",
+                         s->label, p->topic);
+    }
+    log_warn("%s: %s was deleted; the job had read it up to offset %" PRIu64, s->label, p->name,
+             p->handed.next);
+    return 0;
+}
+
+static int follow_survey(struct kafka_source *s, const struct survey *found, struct error *e)
+{
+    OWNED bool *is_listed = memory_zero(s->positions.count + found->count + 1, sizeof *is_listed);
+    int rc = note_entries(s, found, is_listed, e);
+    for (uint32_t i = 0; i < s->positions.count && rc == 0; i++) {
+        struct kafka_partition *p = &s->positions.items[i];
+        if (p->is_assigned != is_listed[i]) {
+            rc = p->is_assigned ? note_gone(s, p, e) : 0;
+            p->is_assigned = is_listed[i];
+            s->feed.must_assign = true;
+        }
+    }
+    if (s->reports && s->has_begun && !s->is_surveyed) {
+        surveyor_report(s->surveyor, &s->positions); /* the last run may have been killed before */
+    }
+    s->must_store = s->must_store || !s->has_begun;
+    s->has_begun = s->is_surveyed = true;
+    return rc;
+}
+
+static int take_news(struct kafka_source *s, struct error *e)
+{
+    struct survey *found = NULL;
+    int rc = surveyor_take(s->surveyor, &found, e);
+    if (rc == 0 && found != NULL) {
+        s->is_cut_off = found->has_failed;
+        rc = found->has_failed ? 0 : follow_survey(s, found, e);
+    }
+    survey_destroy(found);
+    return rc == 0 ? fetcher_check(s->feed.fetcher, e) : rc;
+}
+
+/* --- epochs --- */
+
+static bool is_drained(const struct source *base)
+{
+    const struct kafka_source *s = seen(base);
+    return s->feed.once && s->is_surveyed && feed_is_drained(&s->feed);
+}
+
+static bool is_waiting(const struct source *base)
+{
+    const struct kafka_source *s = seen(base);
+    return (s->feed.once && !s->is_surveyed) || feed_is_waiting(&s->feed);
+}
+
+/* Offsets do not tell how many bytes there are, so the source claims all of its share. */
+static int plan(struct source *base, uint64_t bytes_max, uint64_t *bytes, struct error *e)
+{
+    (void)e;
+    struct kafka_source *s = of(base);
+    uint64_t records_max = s->graph->records_max > 0 ? s->graph->records_max : UINT64_MAX;
+    s->feed.budget = (struct parcel_budget){bytes_max, records_max};
+    *bytes = is_drained(base) ? 0 : bytes_max;
+    return 0;
+}
+
+static int next_block(struct source *base, struct source_block *block, struct error *e)
+{
+    int rc = take_news(of(base), e);
+    if (rc != 0 || !feed_next(&of(base)->feed, block)) {
+        return rc;
+    }
+    block->source = base->index;
+    block->order = SOURCE_ORDER(base->index, block->order);
+    block->graph = of(base)->graph;
+    return 1;
+}
+
+static void block_done(struct source *base, const struct source_block *block,
+                       const struct source_done *done)
+{
+    (void)done;
+    feed_done(&of(base)->feed, block);
+}
+
+static bool wants_commit(const struct source *base)
+{
+    return seen(base)->must_store;
+}
+
+static bool has_changed(const struct kafka_source *s)
+{
+    return s->must_store || positions_have_moved(&s->positions);
+}
+
+static int commit_into(struct source *base, struct store_batch *batch, struct error *e)
+{
+    OWNED_BUFFER value = {.max = RECORD_BYTES_MAX};
+    if (!has_changed(of(base))) {
+        return 0;
+    }
+    if (positions_encode(&of(base)->positions, &value) != 0) {
+        return error_set(e, MILL_ELIMIT, "%s: the names of topics are too long", of(base)->label);
+    }
+    meta_put(batch, store_key_position('p', base->store_id), buffer_slice(&value));
+    return 0;
+}
+
+static void committed(struct source *base)
+{
+    struct kafka_source *s = of(base);
+    bool must_report = s->reports && has_changed(s);
+    feed_committed(&s->feed);
+    s->must_store = false;
+    if (must_report) {
+        surveyor_report(s->surveyor, &s->positions);
+    }
+}
+
+static void abandon(struct source *base)
+{
+    feed_abandon(&of(base)->feed);
+}
+
+/* A partition that cannot be reached is not idle: it holds the watermark. */
+static void each_partition(const struct source *base, source_partition_fn fn, void *context)
+{
+    const struct kafka_source *s = seen(base);
+    bool may_have_grown = s->is_cut_off && !s->feed.once;
+    for (uint32_t i = 0; i < s->positions.count; i++) {
+        const struct kafka_partition *p = &s->positions.items[i];
+        bool has_ended = p->is_at_end && p->handed.next >= p->end && !may_have_grown;
+        if (p->is_assigned || !s->is_surveyed) {
+            fn(context, i, has_ended ? PARTITION_ENDED : PARTITION_IS_OPEN);
+        }
+    }
+    if (!s->is_surveyed) {
+        fn(context, UNKNOWN_PARTITIONS, PARTITION_WAITS);
+    }
+}
+
+/* --- for people --- */
+
+static void count(const struct source *base, struct source_count *count)
+{
+    const struct kafka_source *s = seen(base);
+    count->has_messages = true;
+    count->is_cut_off = count->is_cut_off || s->is_cut_off || !s->is_surveyed;
+    for (uint32_t i = 0; i < s->positions.count; i++) {
+        const struct kafka_partition *p = &s->positions.items[i];
+        uint64_t next = p->committed.next;
+        uint64_t end =
+            p->end != OFFSET_UNKNOWN && p->end > p->handed.next ? p->end : p->handed.next;
+        if (p->is_assigned && end > next) {
+            count->lag += end - next;
+            source_count_unread(count, &(struct source_unread){i, next, .lag = end - next});
+        }
+    }
+}
+
+static bool add_place(const struct source *base, const struct reason_place *at, struct buffer *b)
+{
+    (void)base;
+    (void)!buffer_printf(b, "%s, offset %" PRIu64, at->name, at->offset);
+    return true;
+}
+
+static char *name_partition(struct source *base, uint64_t partition)
+{
+    const struct positions *all = &of(base)->positions;
+    return partition < all->count ? memory_text(all->items[partition].name) : NULL;
+}
+
+static int choose(struct source *base, const struct choice *c)
+{
+    struct kafka_source *s = of(base);
+    int rc = MILL_ENOENT;
+    for (uint32_t i = 0; i < s->positions.count && c->kind == CHOICE_ACCEPT_LOSS; i++) {
+        if (strcmp(s->positions.items[i].topic, c->name) == 0) {
+            s->positions.items[i].may_skip = true;
+            rc = 1;
+        }
+    }
+    return rc;
+}
+
+/* --- opening and closing --- */
+
+static void set_bell(struct source *base, struct source_bell bell)
+{
+    surveyor_set_bell(of(base)->surveyor, bell);
+    fetcher_set_bell(of(base)->feed.fetcher, bell);
+}
+
+static bool keep(struct source *base, const struct source_options *o)
+{
+    struct kafka_source *s = of(base);
+    if (!settings_are_equal(&s->kept.settings, &o->graph->settings)) {
+        return false;
+    }
+    s->graph = o->graph;
+    feed_reset(&s->feed);
+    return true;
+}
+
+static void close_source(struct source *base)
+{
+    struct kafka_source *s = of(base);
+    surveyor_close(s->surveyor);
+    feed_deinit(&s->feed);
+    positions_deinit(&s->positions);
+    arena_deinit(&s->arena);
+    memory_free(s);
+}
+
+static int load_positions(struct kafka_source *s, struct store *store, struct error *e)
+{
+    OWNED_BUFFER value = {.max = RECORD_BYTES_MAX};
+    int rc = meta_find(store, store_key_position('p', s->base.store_id), &value, e);
+    s->has_begun = rc == 1;
+    return rc == 1 ? positions_decode(&s->positions, buffer_slice(&value), e) : rc;
+}
+
+static int start_threads(struct kafka_source *s, const struct source_options *o, struct error *e)
+{
+    struct source_options lasting = *o;
+    s->kept.settings = settings_copy(&o->graph->settings, &s->arena);
+    lasting.graph = &s->kept;
+    lasting.label = s->label = arena_copy(&s->arena, o->label, strlen(o->label) + 1);
+    int rc = surveyor_open(&lasting, !s->has_begun, &s->surveyor, e);
+    return rc == 0 ? fetcher_open(&lasting, &s->feed.fetcher, e) : rc;
+}
+
+static int open_source(const struct source_options *o, struct source **result, struct error *e)
+{
+    struct kafka_source *s = memory_zero(1, sizeof *s);
+    s->base = (struct source){&kafka_source, o->index, o->store_id};
+    s->graph = o->graph;
+    s->feed = (struct feed){.positions = &s->positions, .once = o->once};
+    s->reports = !o->capture;
+    arena_init(&s->arena);
+    int rc = load_positions(s, o->store, e);
+    rc = rc == 0 ? start_threads(s, o, e) : rc;
+    if (rc != 0) {
+        close_source(&s->base);
+        return rc;
+    }
+    *result = &s->base;
+    return 0;
+}
+
+const struct source_ops kafka_source = {
+    .open = open_source,
+    .set_bell = set_bell,
+    .plan = plan,
+    .is_drained = is_drained,
+    .is_waiting = is_waiting,
+    .next_block = next_block,
+    .block_done = block_done,
+    .commit_into = commit_into,
+    .committed = committed,
+    .abandon = abandon,
+    .wants_commit = wants_commit,
+    .each_partition = each_partition,
+    .count = count,
+    .add_place = add_place,
+    .name_partition = name_partition,
+    .choose = choose,
+    .keep = keep,
+    .close = close_source,
+};

@@ -1,0 +1,125 @@
+#include "source/kafka/positions.h"
+
+#include "base/hash.h"
+#include "base/limits.h"
+#include "base/memory.h"
+#include "base/text.h"
+
+/* The hash covers only what is kept of a message that is too large. */
+struct kafka_position position_after(const struct message *m)
+{
+    size_t size = m->value.size < MESSAGE_HEAD_BYTES ? m->value.size : MESSAGE_HEAD_BYTES;
+    uint64_t hash = hash_bytes_seeded(size > 0 ? m->value.data : "", size, (uint64_t)m->time_ms);
+    return (struct kafka_position){m->offset + 1, m->offset + 1, hash};
+}
+
+bool position_equals(const struct kafka_position *a, const struct kafka_position *b)
+{
+    return a->next == b->next && a->mark_end == b->mark_end && a->mark_hash == b->mark_hash;
+}
+
+void positions_deinit(struct positions *all)
+{
+    for (uint32_t i = 0; i < all->count; i++) {
+        memory_free(all->items[i].topic);
+        memory_free(all->items[i].name);
+    }
+    memory_free(all->items);
+}
+
+/* Callers mostly ask in the order of the list. */
+struct kafka_partition *positions_find(struct positions *all, struct slice topic, int32_t number)
+{
+    for (uint32_t tried = 0; tried < all->count; tried++) {
+        uint32_t i = (all->found + tried) % all->count;
+        if (all->items[i].number == number && slice_is(topic, all->items[i].topic)) {
+            all->found = i;
+            return &all->items[i];
+        }
+    }
+    return NULL;
+}
+
+struct kafka_partition *positions_add(struct positions *all, struct slice topic, int32_t number,
+                                      struct kafka_position at)
+{
+    if (all->count == LIMIT_KAFKA_PARTITIONS_MAX) {
+        return NULL;
+    }
+    all->items = memory_room(all->items, all->count, &all->capacity, sizeof *all->items);
+    all->items[all->count] = (struct kafka_partition){
+        .topic = memory_copy(topic.data, topic.size),
+        .number = number,
+        .name = text_format("%.*s-%d", (int)topic.size, topic.data, number),
+        .committed = at,
+        .handed = at,
+        .end = OFFSET_UNKNOWN,
+    };
+    return &all->items[all->count++];
+}
+
+static bool has_moved(const struct kafka_partition *p)
+{
+    return !position_equals(&p->handed, &p->committed);
+}
+
+bool positions_have_moved(const struct positions *all)
+{
+    for (uint32_t i = 0; i < all->count; i++) {
+        if (has_moved(&all->items[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void positions_commit(struct positions *all)
+{
+    for (uint32_t i = 0; i < all->count; i++) {
+        struct kafka_partition *p = &all->items[i];
+        p->may_skip = p->may_skip && !has_moved(p) && !p->is_at_end;
+        p->committed = p->handed;
+        p->block_count = 0;
+    }
+}
+
+void positions_rewind(struct positions *all)
+{
+    for (uint32_t i = 0; i < all->count; i++) {
+        struct kafka_partition *p = &all->items[i];
+        p->is_at_end = p->is_at_end && !has_moved(p);
+        p->handed = p->committed;
+        p->block_count = 0;
+    }
+}
+
+int positions_encode(const struct positions *all, struct buffer *into)
+{
+    for (uint32_t i = 0; i < all->count; i++) {
+        const struct kafka_partition *p = &all->items[i];
+        (void)!bytes_add_string(into, p->topic, strlen(p->topic));
+        (void)!bytes_add_u32(into, (uint32_t)p->number);
+        (void)!bytes_add_u64(into, p->handed.next);
+        (void)!bytes_add_u64(into, p->handed.mark_end);
+        (void)!bytes_add_u64(into, p->handed.mark_hash);
+    }
+    return into->failed ? MILL_ELIMIT : 0;
+}
+
+int positions_decode(struct positions *all, struct slice bytes, struct error *e)
+{
+    struct reader r;
+    reader_init(&r, bytes.size > 0 ? bytes.data : "", bytes.size);
+    while (reader_left(&r) > 0) {
+        struct slice topic = reader_string(&r);
+        int32_t number = (int32_t)reader_u32(&r);
+        struct kafka_position at = {.next = reader_u64(&r)};
+        at.mark_end = reader_u64(&r);
+        at.mark_hash = reader_u64(&r);
+        bool is_valid = !r.failed && number >= 0 && at.next <= INT64_MAX && at.mark_end <= at.next;
+        if (!is_valid || positions_add(all, topic, number, at) == NULL) {
+            return error_set(e, MILL_ECORRUPT, "the stored offsets of a Kafka source are damaged");
+        }
+    }
+    return 0;
+}

@@ -1,0 +1,70 @@
+--- What a message has beside its value: its key, headers, timestamp and place. The engine keeps
+--- these (engine/data/messages.h), and Lua asks for those of the running record.
+local abi = require "tidemill.abi"
+local marks = require "tidemill.values.marks"
+local records = require "tidemill.values.records"
+local values = require "tidemill.values.values"
+local views = require "tidemill.values.views"
+
+local ffi, C = abi.ffi, abi.C
+local str, error, rawequal = ffi.string, error, rawequal
+
+local M = {}
+
+local found = ffi.new("struct mill_message") -- it is read right after the call that fills it
+
+local function key_text()
+   return found.has_key and str(found.key.ptr, found.key.len) or nil
+end
+
+--- For loops, by the source's option `key`: the message's key, and whether it has a value.
+M.READ_KEY = {}
+
+function M.READ_KEY.text(control)
+   C.mill_message_get(control, found)
+   return key_text(), found.has_value
+end
+
+function M.READ_KEY.json(control)
+   local text, has_value = M.READ_KEY.text(control)
+   if not text then return nil, has_value end
+   local key, wrong = views.decode(text)
+   if wrong then error("the message's key is not JSON: " .. wrong, 0) end
+   if rawequal(key, marks.null) then key = nil end
+   return key, has_value
+end
+
+--- If the running record is a message, add its fields to what mill.origin() returns.
+function M.add_origin(control, origin)
+   if not C.mill_message_get(control, found) then return origin end
+   origin.topic, origin.partition = str(found.topic.ptr, found.topic.len), found.partition
+   origin.timestamp = found.time_ms >= 0 and found.time_ms or nil
+   origin.key = key_text()
+   origin.headers = found.headers.len == 0 and setmetatable({}, values.OBJECT)
+      or records.msgpack.decode(str(found.headers.ptr, found.headers.len))
+   return origin
+end
+
+local function pack_text(b, text)
+   if text then C.mill_pack_string(b, text, #text) else C.mill_pack_nil(b) end
+end
+
+--- Write a test's batch for the engine.
+---@param list table values, or {value=, key=, headers=, timestamp=, topic=, partition=}
+---@param topic string of those that name none
+---@param offset integer of the first one
+function M.pack(b, list, topic, offset)
+   C.mill_json_raw(b, "\xc1", 1) -- MESSAGES_PACKED
+   for i, message in ipairs(list) do
+      if type(message) == "string" then message = { value = message } end
+      pack_text(b, message.topic or topic)
+      C.mill_pack_number(b, message.partition or 0)
+      C.mill_pack_number(b, offset + i - 1)
+      C.mill_pack_number(b, message.timestamp or -1)
+      pack_text(b, message.value)
+      pack_text(b, message.key)
+      pack_text(b, next(message.headers or {}) and records.msgpack.encode(message.headers))
+   end
+end
+
+return M

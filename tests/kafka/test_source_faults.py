@@ -1,0 +1,138 @@
+"""job:kafka through kills, reruns, brokers that are away, and topics that lose messages."""
+import json
+import random
+import signal
+import socket
+import time
+
+import broker
+from client import Client
+from harness import DEBUG, SLOW, check, check_equal, processor_s, test
+from reading import Job, into, numbers
+
+
+def three_partitions(kafka, count):
+    topic = kafka.topic(3)
+    kafka.send(topic, [{"partition": i % 3, "value": str(i)} for i in range(count)])
+    return topic
+
+
+def check_each_once_in_order(job, wanted):
+    def partition(value):
+        return int(value) % 3
+    check_equal(sorted(job.rows(), key=partition), sorted(wanted, key=partition), "rows")
+
+
+@test
+def each_message_counts_once_after_kills(place):
+    kafka, kills = broker.shared(), 40 if SLOW else 3
+    count = (kills + 2) * 3000
+    job = Job(place, kafka, three_partitions(kafka, count), "max_records_per_batch = 700")
+    for point in ("commit_before_write", "commit_after_write"):
+        job.once(program=DEBUG, env={"TIDEMILL_FAILPOINT": f"{point}:kill@2"}).exits(-9)
+    for _ in range(kills):
+        goal = min(count, len(job.rows()) + 1)
+        job.start()
+        job.wait_until(lambda: len(job.rows()) >= goal, "more rows come")
+        time.sleep(random.uniform(0, 0.2))
+        job.running.kill()
+    job.once().exits(0)
+    check_each_once_in_order(job, numbers(count))
+
+
+@test(each=["once", "running"])
+def an_epoch_runs_again_without_the_message_that_hangs(place, mode):
+    kafka = broker.shared()
+    job = Job(place, kafka, three_partitions(kafka, 30_000), job='deadline = "1s"',
+              steps=':map(function(v) while v == "27001" do end return v end)')
+    wanted = [value for value in numbers(30_000) if value != "27001"]
+    if mode == "once":
+        job.once().exits(0)
+    else:
+        job.start()
+        job.wait_for_rows(wanted)
+        job.stop()
+    check_each_once_in_order(job, wanted)
+    check_equal([letter["offset"] for letter in job.letters()], [9000], "dead letters")
+
+
+@test
+def retention_that_passes_the_offset_stops_the_job(place):
+    kafka = broker.shared()
+    topic = kafka.topic(2)
+    kafka.send(topic, into(0, "ab") + into(1, "cd"))
+    job = Job(place, kafka, topic)
+    job.gives(list("abcd"))
+    kafka.send(topic, into(0, "e") + into(1, "xyf"))
+    cuts = [{"topic": topic, "partition": 0, "offset": 2},
+            {"topic": topic, "partition": 1, "offset": 4}]
+    broker.run_tool("org.apache.kafka.tools.DeleteRecordsCommand", "--bootstrap-server",
+                    kafka.address, "--offset-json-file",
+                    place.write("cuts.json", json.dumps({"version": 1, "partitions": cuts})))
+    job.once().exits(3).says(f"{topic}-1: offsets 2 to 3 were deleted", f"--accept-loss {topic}")
+    job.gives(list("abcdef"), "--accept-loss", topic).says("going on from offset 4")
+    job.gives(list("abcdef"))
+
+
+@test(each=["", "xy", "xyz", "vwxyz"])
+def a_topic_that_was_created_again_stops_the_job(place, values):
+    kafka = broker.shared()
+    topic = kafka.topic()
+    kafka.send(topic, "abc")
+    job = Job(place, kafka, topic)
+    job.gives(list("abc"))
+    kafka.delete_topic(topic)
+    job.once().exits(1).says(f'have no topic "{topic}"')
+    kafka.send(kafka.create_topic(topic), values)
+    job.once().exits(3).says("created again")
+    job.gives(list("abc" + values), "--accept-loss", topic)
+    job.gives(list("abc" + values))
+
+
+@test
+def a_running_job_notices_that_its_topic_was_created_again(place):
+    kafka = broker.shared()
+    topic = kafka.topic()
+    kafka.send(topic, "abc")
+    job = Job(place, kafka, topic)
+    job.start()
+    job.wait_for_rows(list("abc"))
+    kafka.delete_topic(topic)
+    job.running.wait_for_text("was deleted")
+    kafka.send(kafka.create_topic(topic), "vwxyz")
+    job.running.wait().exits(3).says("created again")
+    check_equal(job.rows(), list("abc"), "rows")
+
+
+@test
+def without_a_broker_a_job_answers_and_stops_and_once_gives_up(place):
+    with socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))
+        job = Job(place, Client("127.0.0.1:%d" % closed.getsockname()[1]), "t")
+        job.start().wait_for_text("Connection refused")
+        job.wait_for_stats("the brokers do not answer")
+        job.stop()
+        job.once(program=DEBUG, env={"TIDEMILL_TEST_KAFKA_WAIT_MS": "500"}).exits(1).says(
+            "have not told the offsets")
+
+
+@test(slow=True)
+def a_job_rests_while_its_broker_is_away(place):
+    with broker.Broker() as kafka:
+        topic = three_partitions(kafka, 300)
+        job = Job(place, kafka, topic)
+        job.start()
+        job.wait_for_rows(numbers(300))
+        frozen = (lambda: kafka.signal(signal.SIGSTOP), lambda: kafka.signal(signal.SIGCONT))
+        for count, (leave, come_back) in enumerate([(kafka.kill, kafka.start), frozen], 300):
+            leave()
+            job.wait_for_stats("the brokers do not answer")
+            before = processor_s(job.running.pid)
+            time.sleep(12)
+            used = processor_s(job.running.pid) - before
+            check(used < 0.6, "it used {} s of processor time in 12 s", used)
+            come_back()
+            kafka.send(topic, [str(count)])
+            job.wait_for_rows(numbers(count + 1))
+        kafka.signal(signal.SIGSTOP)
+        job.stop()
