@@ -80,7 +80,7 @@ local MESSAGE = {
 local Message = {}
 
 --- A record for t:input with all that a message of Kafka has. Without a value, it is a tombstone.
-function Test.message(_, fields)
+function Test:message(fields) -- luacheck: ignore self
    return setmetatable(options.check("t:message", MESSAGE, fields), Message)
 end
 
