@@ -195,6 +195,7 @@ bool join_keep_has_room(const struct join_keep *k, const struct join_record *r)
 void join_keep_add(struct join_keep *k, const struct join_record *r)
 {
     k->bytes += join_record_size(r);
+    k->is_changed = k->is_changed || r->until_ms > k->due_ms;
     add(k, r);
 }
 
