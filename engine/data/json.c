@@ -198,10 +198,33 @@ int json_add_key(struct buffer *b, const void *key, size_t size)
     return reader_left(&r) == 0 ? 0 : MILL_ECORRUPT;
 }
 
+static const char alphabet[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+
+size_t json_read_base64(const char *text, size_t size, uint8_t *into)
+{
+    if (size % 4 != 0) {
+        return SIZE_MAX;
+    }
+    for (int i = 0; i < 2 && size > 0 && text[size - 1] == '='; i++) {
+        size--;
+    }
+    size_t count = 0;
+    uint32_t bits = 0;
+    for (size_t i = 0; i < size; i++) {
+        const char *letter = memchr(alphabet, text[i], sizeof alphabet - 1);
+        if (letter == NULL) {
+            return SIZE_MAX;
+        }
+        bits = bits << 6 | (uint32_t)(letter - alphabet);
+        if (i % 4 > 0) {
+            into[count++] = (uint8_t)(bits >> (6 - i % 4 * 2));
+        }
+    }
+    return count;
+}
+
 void json_add_base64(struct buffer *b, const void *bytes, size_t size)
 {
-    static const char alphabet[] =
-        "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
     const uint8_t *in = bytes;
     add_byte(b, '"');
     for (size_t i = 0; i < size; i += 3) {

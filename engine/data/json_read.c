@@ -260,6 +260,50 @@ struct mill_cell json_member(struct slice object, const char *name, struct buffe
     return is_found ? c.value : (struct mill_cell){.kind = MILL_EMPTY};
 }
 
+bool json_next_item(struct mill_cursor *c, struct json_item *item)
+{
+    if (!advance(c)) {
+        return false;
+    }
+    item->name = c->key.reserved != 0 ? take_name(c) : (struct slice){"", 0};
+    item->value = take_token(c);
+    return true;
+}
+
+struct slice json_member_text(struct slice object, const char *name)
+{
+    struct mill_cursor c;
+    struct slice wanted = {name, strlen(name)};
+    bool is_open = object.size > 0 && mill_json_begin(&c, object.data, object.size);
+    for (struct json_item item; is_open && json_next_item(&c, &item);) {
+        if (is_named(item.name, wanted)) {
+            return item.value;
+        }
+    }
+    return (struct slice){"", 0};
+}
+
+uint32_t json_count(struct slice container)
+{
+    struct mill_cursor c;
+    uint32_t count = 0;
+    bool is_open = mill_json_begin(&c, container.data, container.size);
+    for (struct json_item item; is_open && json_next_item(&c, &item);) {
+        count++;
+    }
+    return count;
+}
+
+struct slice json_trim(struct slice text)
+{
+    const char *end = text.data + text.size;
+    const char *at = skip_blanks(text.data, end);
+    while (end > at && is_blank(end[-1])) {
+        end--;
+    }
+    return (struct slice){at, (size_t)(end - at)};
+}
+
 const char *mill_json_value(struct mill_cursor *c, const char *text, size_t size,
                             struct buffer *scratch)
 {

@@ -30,5 +30,23 @@ struct mill_cell json_plain_cell(struct slice token);
  *  @param scratch  holds a string that had escapes, until the next call */
 struct mill_cell json_member(struct slice object, const char *name, struct buffer *scratch);
 
+/** The same as its JSON text, which is empty if the member is missing. */
+struct slice json_member_text(struct slice object, const char *name);
+
+/** The JSON texts of a member, or of an element, whose name is empty. */
+struct json_item {
+    struct slice name;
+    struct slice value;
+};
+
+/** Like mill_json_next, but it decodes nothing. @return false: there are no more */
+bool json_next_item(struct mill_cursor *c, struct json_item *item);
+
+/** The members of an object, or the elements of an array. */
+uint32_t json_count(struct slice container);
+
+/** A value without the blanks around it. */
+struct slice json_trim(struct slice text);
+
 /** Behind the last byte of the value at the beginning of a checked text. */
 const char *json_skip(const char *at, const char *end);

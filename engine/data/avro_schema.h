@@ -1,0 +1,63 @@
+/*
+ * A schema of Avro (specification 1.12), parsed from its JSON into a graph of types. A record may
+ * contain itself. docs/internals/client.md says why this is not libavro.
+ *
+ * Pure. A schema does not change, so threads may share it.
+ */
+#pragma once
+
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/memory.h"
+
+enum avro_kind {
+    AVRO_NULL,
+    AVRO_BOOLEAN,
+    AVRO_INT,
+    AVRO_LONG,
+    AVRO_FLOAT,
+    AVRO_DOUBLE,
+    AVRO_BYTES,
+    AVRO_STRING, /**< the last of the primitive types */
+    AVRO_RECORD,
+    AVRO_ENUM,
+    AVRO_FIXED,
+    AVRO_ARRAY,
+    AVRO_MAP,
+    AVRO_UNION,
+};
+
+/** What a logical type makes of the value. Unknown ones make nothing of it. */
+enum avro_meaning { AVRO_PLAIN, AVRO_DECIMAL, AVRO_DATE, AVRO_TIME, AVRO_TIMESTAMP };
+
+/** A field of a record, a symbol of an enum, or a branch of a union. */
+struct avro_member {
+    struct slice name; /**< a NUL follows it */
+    const struct avro_type *type;
+    struct slice fallback; /**< the JSON of a field's default; empty if it has none */
+};
+
+struct avro_type {
+    enum avro_kind kind;
+    enum avro_meaning meaning;
+    const char *name;   /**< the full name if it has one, else that of its logical type or kind */
+    uint32_t size;      /**< bytes of a fixed */
+    uint32_t precision; /**< digits of a decimal */
+    uint32_t scale;     /**< digits after the point of a decimal, or of a time in milliseconds */
+    uint32_t count;
+    struct avro_member *members;
+    const struct avro_type *element; /**< of an array or a map */
+    const struct avro_type *named_before;
+};
+
+/** All zero is a schema without types. */
+struct avro_schema {
+    struct arena arena; /**< owns the types */
+    const struct avro_type *root;
+    const struct avro_type *last_named;
+};
+
+/** Parse a text and make its type the root. It may use the names of texts that were added before.
+ *  @return 0, or MILL_EINVAL; then only avro_schema_deinit may follow */
+int avro_schema_add(struct avro_schema *schema, struct slice json, struct error *e);
+void avro_schema_deinit(struct avro_schema *schema);
