@@ -76,7 +76,8 @@
 /* Clients of other servers */
 #define LIMIT_SECRET_BYTES   MIB       /* the file of a mill.secret */
 #define LIMIT_RESPONSE_BYTES (4 * MIB) /* of a schema registry or a token endpoint */
-#define LIMIT_SCHEMAS_KEPT   1024      /* by a reader of Avro; then it asks the registry again */
+#define LIMIT_SCHEMAS_KEPT   1024      /* by a client of a registry; then it asks again */
+#define LIMIT_SCHEMA_REFERENCES 256 /* schemas that one refers to, also through others */
 #define LIMIT_DECIMAL_DIGITS 150       /* of a decimal in Avro */
 
 /* mill.table */

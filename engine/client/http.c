@@ -118,7 +118,7 @@ static size_t on_bytes(char *bytes, size_t item_size, size_t count, void *transf
 static int fail_by_status(const struct http_response *response, struct error *e)
 {
     int status = response->status;
-    int code = status == 408 || status == 429 || status >= 500 ? MILL_EIO : MILL_EFAILED;
+    int code = status == 408 || status == 429 || status >= 500 ? MILL_EDOWN : MILL_EFAILED;
     if (response->body == NULL || response->body->size == 0) {
         return error_set(e, code, "HTTP status %d", status);
     }
@@ -154,7 +154,7 @@ static int judge(const struct transfer *t, CURLcode code, struct error *e)
     }
     if (code != CURLE_OK) {
         OWNED char *reason = secret_hide(*t->reason != '\0' ? t->reason : curl.easy_strerror(code));
-        return error_set(e, is_permanent(code) ? MILL_EFAILED : MILL_EIO, "%s", reason);
+        return error_set(e, is_permanent(code) ? MILL_EFAILED : MILL_EDOWN, "%s", reason);
     }
     return is_success(t->response) ? 0 : fail_by_status(t->response, e);
 }

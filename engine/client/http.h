@@ -55,7 +55,7 @@ void http_close(struct http_client *c);
 
 /** Send a request and wait for the response. Messages have neither the URL nor a secret.
  *  @return 0             the status is 2xx
- *          MILL_EIO      trying again may help: no connection, a time-out, status 408, 429 or 5xx
+ *          MILL_EDOWN    trying again may help: no connection, a time-out, status 408, 429 or 5xx
  *          MILL_EFAILED  it does not help: another status, a wrong certificate or URL
  *          MILL_EINVAL   a secret is missing, or a header has a line end
  *          MILL_ELIMIT   the body is larger than the buffer's maximum

@@ -102,7 +102,7 @@ static void on_token_needed(rd_kafka_t *handle, const char *config, void *client
     rc = rc != 0 ? rc : set_token(handle, &token, &e);
     kafka_token_deinit(&token);
     c->lacks_token = rc != 0;
-    if (rc == MILL_EIO) {
+    if (rc == MILL_EDOWN) {
         warn(c, e.message);
         kafka.oauthbearer_set_token_failure(handle, e.message);
     } else if (rc != 0) {
@@ -214,6 +214,20 @@ static int start_tokens(const struct kafka_client *c, struct error *e)
     return MILL_EFAILED;
 }
 
+static void warn_of_passwords(const struct kafka_client *c)
+{
+    static const char *const endings[] = {".password", ".secret", ".token", ".key.pem", ".authorization"};
+    for (uint32_t i = 0; i < c->settings.count; i++) {
+        const struct setting *s = &c->settings.items[i];
+        const char *name = s->name + (text_starts_with(s->name, OPTION_PREFIX) ? strlen(OPTION_PREFIX) : 0);
+        for (size_t k = 0; k < sizeof endings / sizeof *endings; k++) {
+            if (text_ends_with(name, endings[k]) && !secret_is_in(s->text)) {
+                log_warn_once(name, "%s: %s is given as text, which the data directory keeps; write mill.secret(\"NAME\") instead", c->label, name);
+            }
+        }
+    }
+}
+
 int kafka_client_open(struct kafka_client **client, const struct kafka_client_spec *spec,
                       struct error *e)
 {
@@ -225,6 +239,7 @@ int kafka_client_open(struct kafka_client **client, const struct kafka_client_sp
     c->settings = settings_copy(spec->settings, &c->arena);
     c->quiet_until_us = spec->is_quiet ? INT64_MAX : 0;
     pthread_mutex_init(&c->lock, NULL);
+    warn_of_passwords(c);
     int rc = library_load(&library, e);
     rc = rc != 0 ? rc : make_handle(c, spec, e);
     rc = rc != 0 ? rc : start_tokens(c, e);

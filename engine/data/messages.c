@@ -59,6 +59,7 @@ static void add_entry(struct messages *m, const struct message *message)
     m->entries[m->count++] = (struct message_entry){
         .offset = message->offset,
         .time_ms = message->time_ms,
+        .raw_hash = message->raw_hash,
         .at = (uint32_t)m->text.size,
         .size = (uint32_t)message->value.size,
         .extras_at = (uint32_t)m->extras.size,
@@ -76,6 +77,7 @@ static struct message too_large(const struct message *message)
     return (struct message){
         .offset = message->offset,
         .time_ms = message->time_ms,
+        .raw_hash = message->raw_hash,
         .value = {message->value.data, size < MESSAGE_HEAD_BYTES ? size : MESSAGE_HEAD_BYTES},
         .fault = "the message is larger than 16 MiB",
     };
@@ -106,6 +108,7 @@ struct message messages_get(const struct messages *m, uint32_t index)
     return (struct message){
         .offset = entry->offset,
         .time_ms = entry->time_ms,
+        .raw_hash = entry->raw_hash,
         .value = {entry->has_value ? m->text.data + entry->at : NULL, entry->size},
         .key = {entry->has_key ? key : NULL, entry->key_size},
         .headers = {headers, entry->headers_size},

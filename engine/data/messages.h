@@ -24,11 +24,13 @@ struct message {
     struct slice key;     /**< data NULL: it has no key */
     struct slice headers; /**< a msgpack map, or empty */
     const char *fault;    /**< why it is a dead letter; else NULL */
+    uint64_t raw_hash;    /**< if the value was converted, of what the broker has; else 0 */
 };
 
 struct message_entry {
     uint64_t offset;
     int64_t time_ms;
+    uint64_t raw_hash;
     uint32_t at; /**< in `text` */
     uint32_t size;
     uint32_t extras_at;

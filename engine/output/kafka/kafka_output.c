@@ -9,6 +9,7 @@
  */
 #include "base/log.h"
 #include "base/text.h"
+#include "client/confluent_writer.h"
 #include "output/kafka/marker.h"
 #include "output/kafka/message_row.h"
 #include "output/outbox_rows.h"
@@ -24,11 +25,24 @@ struct kafka_output {
     struct marker marker;
     struct kafka_producer *producer;
     rd_kafka_topic_t *topic; /* the producer's; NULL: each row names its own */
+    struct confluent_writer *keys; /* NULL: they have no schema */
+    struct confluent_writer *values;
     struct mark confirmed;   /* the last that we have read after a fence, or committed */
     struct mark in_doubt;    /* of the last commit whose outcome was unknown */
 };
 
 /* --- the connection, and the mark --- */
+
+static int open_writer(const struct remote *r, const char *part, struct confluent_writer **writer, struct error *e)
+{
+    const struct settings *settings = &r->base.graph->settings;
+    const char *topic = settings_text(settings, "topic");
+    int rc = confluent_writer_open(writer, settings, part, r->is_stopped, e);
+    if (rc == 0 && *writer != NULL && topic != NULL) {
+        rc = confluent_writer_choose(*writer, (struct slice){topic, strlen(topic)}, e);
+    }
+    return rc;
+}
 
 static int connect_to(struct remote *r, struct mark *found, struct error *e)
 {
@@ -43,6 +57,8 @@ static int connect_to(struct remote *r, struct mark *found, struct error *e)
     if (rc == 0 && topic != NULL) {
         rc = kafka_producer_topic(k->producer, (struct slice){topic, strlen(topic)}, &k->topic, e);
     }
+    rc = rc == 0 ? open_writer(r, "key", &k->keys, e) : rc;
+    rc = rc == 0 ? open_writer(r, "value", &k->values, e) : rc;
     return rc == 0 && r->has_marks ? marker_read(&k->marker, false, found, e) : rc;
 }
 
@@ -51,6 +67,9 @@ static void disconnect(struct remote *r)
     struct kafka_output *k = (struct kafka_output *)r;
     kafka_producer_close(k->producer);
     k->producer = NULL;
+    confluent_writer_close(k->keys);
+    confluent_writer_close(k->values);
+    k->keys = k->values = NULL;
 }
 
 static bool is_same(const struct mark *a, const struct mark *b)
@@ -112,6 +131,15 @@ static rd_kafka_headers_t *make_headers(struct message_row *row)
     return headers;
 }
 
+static int encode(struct confluent_writer *writer, struct slice topic, struct slice *bytes, struct error *e)
+{
+    if (writer == NULL) {
+        return 0;
+    }
+    int rc = topic.data == NULL ? 0 : confluent_writer_choose(writer, topic, e);
+    return rc == 0 ? confluent_write(writer, bytes, e) : rc;
+}
+
 /* Here a row becomes a message. */
 static int send_row(struct kafka_output *k, struct slice bytes, struct error *e)
 {
@@ -121,6 +149,8 @@ static int send_row(struct kafka_output *k, struct slice bytes, struct error *e)
     }
     struct kafka_message m = {k->topic, RD_KAFKA_PARTITION_UA, row.key, row.value, NULL};
     int rc = row.topic.data == NULL ? 0 : kafka_producer_topic(k->producer, row.topic, &m.topic, e);
+    rc = rc == 0 ? encode(k->keys, row.topic, &m.key, e) : rc;
+    rc = rc == 0 ? encode(k->values, row.topic, &m.value, e) : rc;
     if (rc != 0) {
         return rc;
     }

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <pthread.h>
+#include <stdatomic.h>
 
 #include "client/kafka.h"
 #include "source/source.h"
@@ -22,7 +23,7 @@ struct client_thread {
     pthread_cond_t changed; /**< the coordinator has something for the thread */
     struct source_bell bell;
     struct error failure;
-    bool must_stop;
+    atomic_bool must_stop; /**< may be read without the lock */
 };
 
 /** client_thread_close is needed even if this fails. @return as kafka_client_open */

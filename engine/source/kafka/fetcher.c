@@ -8,6 +8,7 @@
 #include "base/lock.h"
 #include "base/log.h"
 #include "source/kafka/client_thread.h"
+#include "source/kafka/converter.h"
 
 #define WAIT_MS    100
 #define ASK_MS     2000
@@ -55,6 +56,7 @@ struct fetcher {
     uint32_t found;       /* the index at which the search for a lane begins */
     uint64_t served_bytes;
     struct buffer headers;
+    struct converter converter;
 };
 
 /* --- parcels --- */
@@ -213,6 +215,9 @@ static void on_message(rd_kafka_message_t *m, void *context)
             .key = {m->key, m->key_len},
             .headers = f->wants_headers ? pack_headers(&f->headers, m) : (struct slice){NULL, 0},
         };
+        if (f->converter.reader != NULL && !converter_run(&f->converter, &message)) {
+            f->current->track.state = TRACK_STOPPED;
+        }
         track_message(&f->current->track, &message);
     }
 }
@@ -427,6 +432,7 @@ int fetcher_open(const struct source_options *o, struct fetcher **result, struct
 {
     struct fetcher *f = memory_zero(1, sizeof *f);
     int rc = open_client(f, o, e);
+    rc = rc != 0 ? rc : converter_open(&f->converter, &f->thread, &o->graph->settings, e);
     if (rc != 0) {
         fetcher_close(f);
         return rc;
@@ -452,6 +458,7 @@ void fetcher_close(struct fetcher *f)
     if (f->queue != NULL) {
         kafka.queue_destroy(f->queue);
     }
+    converter_close(&f->converter);
     client_thread_close(&f->thread);
     parcels_destroy(f->ready);
     parcels_destroy(f->spares);

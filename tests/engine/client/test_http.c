@@ -57,11 +57,11 @@ static void the_code_says_whether_to_try_again(void **state)
     const struct http_request get = {0};
     assert_int_equal(ask(get, "200 OK\n\nhello"), 0);
     assert_true(slice_is(buffer_slice(&body), "hello"));
-    assert_int_equal(ask(get, "429 Slow\nRetry-After: 7\n\n"), MILL_EIO);
+    assert_int_equal(ask(get, "429 Slow\nRetry-After: 7\n\n"), MILL_EDOWN);
     assert_int_equal(response.retry_after_ms, 7000);
-    assert_int_equal(ask(get, "503 Down\n\nmore than sixteen bytes"), MILL_EIO);
+    assert_int_equal(ask(get, "503 Down\n\nmore than sixteen bytes"), MILL_EDOWN);
     assert_int_equal(ask(get, "200 OK\n\nmore than sixteen bytes"), MILL_ELIMIT);
-    assert_int_equal(ask(get, "200 OK\nContent-Length: 9\n\ncut"), MILL_EIO);
+    assert_int_equal(ask(get, "200 OK\nContent-Length: 9\n\ncut"), MILL_EDOWN);
     assert_int_equal(ask(get, "302 Moved\nLocation: /other\n\n"), MILL_EFAILED);
     assert_int_equal(response.status, 302);
 }
@@ -70,8 +70,8 @@ static void a_silent_server_does_not_hold_a_request(void **state)
 {
     (void)state;
     atomic_bool stop = true;
-    assert_int_equal(ask((struct http_request){.timeout_ms = 20}, NULL), MILL_EIO);
-    assert_int_equal(ask((struct http_request){.idle_ms = 20}, NULL), MILL_EIO);
+    assert_int_equal(ask((struct http_request){.timeout_ms = 20}, NULL), MILL_EDOWN);
+    assert_int_equal(ask((struct http_request){.idle_ms = 20}, NULL), MILL_EDOWN);
     assert_int_equal(ask((struct http_request){.stop = &stop}, NULL), MILL_ESTOPPED);
 }
 
@@ -85,7 +85,7 @@ static void only_a_successful_body_is_streamed(void **state)
     (void)state;
     size_t count = 0;
     const struct http_request request = {.on_body = count_to_30, .context = &count};
-    assert_int_equal(ask(request, "500 Oh\n\nerror"), MILL_EIO);
+    assert_int_equal(ask(request, "500 Oh\n\nerror"), MILL_EDOWN);
     assert_int_equal(ask(request, "200 OK\n\nmore than sixteen bytes"), 0);
     assert_int_equal(count, 23);
     assert_int_equal(ask(request, "200 OK\n\nmore than sixteen bytes"), MILL_ESTOPPED);

@@ -34,7 +34,7 @@ static void other_responses_are_errors(void **state)
     struct oauth_token token;
     assert_int_equal(fetch("200 OK\n\n<html>", &token), MILL_EFAILED);
     assert_int_equal(fetch("200 OK\n\n", &token), MILL_EFAILED);
-    assert_int_equal(fetch("503 Down\n\n", &token), MILL_EIO);
+    assert_int_equal(fetch("503 Down\n\n", &token), MILL_EDOWN);
 }
 
 int main(void)

@@ -2,8 +2,9 @@
 local kafka = require "tidemill.api.kafka"
 local messages = require "tidemill.api.outputs.kafka.messages"
 local options = require "tidemill.api.options"
+local schemas = require "tidemill.api.schemas"
 
-local OPTIONS = kafka.schema {
+local OPTIONS = schemas.output_options(kafka.schema {
    topic = { type = "any" },
    key = { type = "any" },
    headers = { type = "any" },
@@ -12,7 +13,7 @@ local OPTIONS = kafka.schema {
    transaction_max = { type = "size", default = "64MiB" },
    id = { type = "string" },
    mark_topic = { type = "string" },
-}
+})
 
 local MESSAGE_BYTES_DEFAULT = 1000000 -- librdkafka's message.max.bytes
 local ALWAYS_THERE = "__consumer_offsets" -- the one topic that every cluster has
@@ -53,11 +54,13 @@ local function make_settings(checked)
 end
 
 return function(given)
+   schemas.refuse_missing("to_kafka", given)
    local checked = options.check("to_kafka", OPTIONS, given)
    local settings = make_settings(checked)
    local form = {
       topic = not settings.topic and checked.topic or nil, key = check_key(checked.key),
       headers = check_headers(checked.headers), is_json = checked.format ~= "text",
+      checkers = schemas.set_up_output("to_kafka", settings, checked),
       bytes_max = tonumber(settings["kafka.message.max.bytes"]) or MESSAGE_BYTES_DEFAULT,
    }
    local target = target_of(settings.topic, checked.id)

@@ -2,16 +2,17 @@
 local formats = require "tidemill.api.formats"
 local kafka = require "tidemill.api.kafka"
 local options = require "tidemill.api.options"
+local schemas = require "tidemill.api.schemas"
 local strings = require "tidemill.api.strings"
 local values = require "tidemill.values.values"
 
-local OPTIONS = kafka.schema(formats.schema {
+local OPTIONS = schemas.source_options(kafka.schema(formats.schema {
    max_bytes_per_batch = formats.BYTES_MAX, max_records_per_batch = formats.RECORDS_MAX,
    topics = { type = "any" },
    key = { type = "choice", "text", "json" },
    start = { type = "any", default = "earliest" },
    discover_every = { type = "duration", default = "5s", min = 500 },
-})
+}))
 
 --- @return string[] their names, sorted, each once
 local function check_topics(given)
@@ -92,8 +93,10 @@ end
 
 --- The source has no target: it keeps its offsets when its brokers or its topics change.
 return function(_, given)
+   schemas.refuse_missing("kafka", given)
    local checked = options.check("kafka", OPTIONS, given)
    local settings = kafka.settings("kafka", "consumer", checked)
+   schemas.set_up_source("kafka", settings, checked)
    add_topics(settings, checked)
    add_start(settings, checked.start)
    settings.discover_ms = checked.discover_every

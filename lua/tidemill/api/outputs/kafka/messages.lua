@@ -48,6 +48,16 @@ local function text_adder(tools, is_json)
    end
 end
 
+--- The same for a key or a value with a schema (api/schemas.lua). The row keeps its JSON, so the
+--- function returns by how many bytes the message will be larger.
+local function checked_adder(tools, check)
+   local add = text_adder(tools, true)
+   return check and function(b, v)
+      add(b, v)
+      return is_nothing(v) and 0 or check(tools.scratch)
+   end
+end
+
 --- Wrap a function of the script, which gets what that of map() gets. nil for anything else.
 local function caller(f, tools)
    if type(f) ~= "function" then return nil end
@@ -89,15 +99,16 @@ local function refuse_size(size, form)
       .. "max.message.bytes of the topic"):format(size, form.bytes_max), 0)
 end
 
----@param form table {topic=, key=, headers=, is_json=, bytes_max=}, from the script's options
+---@param form table {topic=, key=, headers=, is_json=, checkers=, bytes_max=}, from the options
 ---@param tools table see compile/row_writers.lua
 ---@return function write(buffer, value, key, window's start, window's end)
 function M.writer(form, tools)
    local names = {}
    local topic_of, key_of = topic_chooser(form, tools), caller(form.key, tools)
    local headers_of = header_chooser(form, tools, names)
-   local add_text, add_key = text_adder(tools, false), text_adder(tools, form.key == "json")
-   local add_value = text_adder(tools, form.is_json)
+   local add_text, checkers = text_adder(tools, false), form.checkers or {}
+   local add_key = checked_adder(tools, checkers.key) or text_adder(tools, form.key == "json")
+   local add_value = checked_adder(tools, checkers.value) or text_adder(tools, form.is_json)
    local function add_header(b, name, value)
       add_text(b, name)
       add_text(b, value)
@@ -109,14 +120,13 @@ function M.writer(form, tools)
       C.mill_pack_array(b, 3 + 2 * count + (first and 4 or 0))
       add_text(b, topic)
       local start = C.mill_buffer_size(b)
-      add_key(b, k)
-      add_value(b, v)
+      local overhead = MESSAGE_OVERHEAD + (add_key(b, k) or 0) + (add_value(b, v) or 0)
       if first then
          add_header(b, "window_start_ms", first)
          add_header(b, "window_end_ms", last)
       end
       for i = 1, count do add_header(b, names[i], headers[names[i]]) end
-      local size = C.mill_buffer_size(b) - start + MESSAGE_OVERHEAD + count * HEADER_OVERHEAD
+      local size = C.mill_buffer_size(b) - start + overhead + count * HEADER_OVERHEAD
       if size > form.bytes_max then refuse_size(size, form) end
    end
 end

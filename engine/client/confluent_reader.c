@@ -1,0 +1,217 @@
+#include "client/confluent_reader.h"
+
+#include "base/clock.h"
+#include "base/limits.h"
+#include "client/registry.h"
+#include "data/avro_read.h"
+#include "data/json.h"
+#include "data/json_check.h"
+
+/* A schema that is missing may be imported later, but not each message should ask for it. */
+#define ASK_AGAIN_US 1000000
+
+struct known_schema {
+    uint32_t id;
+    struct avro_schema schema;
+    char *fault; /**< why it cannot be used; else NULL */
+    int64_t asked_us;
+};
+
+/* The key, or the value. */
+struct part {
+    const char *name;
+    bool is_avro;
+    bool is_json;
+    struct buffer json;
+};
+
+struct confluent_reader {
+    struct arena arena;
+    struct registry registry;
+    struct part key;
+    struct part value;
+    struct error fault;
+    struct known_schema *schemas;
+    uint32_t schema_count;
+    uint32_t schema_capacity;
+};
+
+/* --- schemas --- */
+
+static void forget(struct confluent_reader *r, uint32_t index)
+{
+    avro_schema_deinit(&r->schemas[index].schema);
+    memory_free(r->schemas[index].fault);
+    r->schema_count--;
+    memmove(&r->schemas[index], &r->schemas[index + 1],
+            (r->schema_count - index) * sizeof *r->schemas);
+}
+
+static const struct known_schema *recall(struct confluent_reader *r, uint32_t id)
+{
+    for (uint32_t i = r->schema_count; i-- > 0;) {
+        const struct known_schema *known = &r->schemas[i];
+        if (known->id != id) {
+            continue;
+        }
+        if (known->fault == NULL || clock_elapsed_us() - known->asked_us < ASK_AGAIN_US) {
+            return known;
+        }
+        forget(r, i);
+    }
+    return NULL;
+}
+
+static int learn(struct confluent_reader *r, uint32_t id, const struct known_schema **known,
+                 struct error *e)
+{
+    struct avro_schema schema = {0};
+    int rc = registry_fetch(&r->registry, id, &schema, e);
+    if (rc != 0 && rc != MILL_ENOENT) {
+        avro_schema_deinit(&schema);
+        return rc;
+    }
+    if (r->schema_count == LIMIT_SCHEMAS_KEPT) {
+        forget(r, 0);
+    }
+    r->schemas = memory_room(r->schemas, r->schema_count, &r->schema_capacity, sizeof *r->schemas);
+    r->schemas[r->schema_count] = (struct known_schema){
+        id, schema, rc != 0 ? memory_text(e->message) : NULL, clock_elapsed_us()};
+    *known = &r->schemas[r->schema_count++];
+    return 0;
+}
+
+/* --- messages: MILL_ECORRUPT is the message's own fault --- */
+
+static bool has_header(struct slice bytes)
+{
+    return bytes.size >= CONFLUENT_HEADER_BYTES && bytes.data[0] == 0;
+}
+
+static struct slice without_header(struct slice bytes)
+{
+    return (struct slice){bytes.data + CONFLUENT_HEADER_BYTES, bytes.size - CONFLUENT_HEADER_BYTES};
+}
+
+/* Only an object can be a record, so another value becomes the field of one. */
+static const char *decode(struct confluent_reader *r, struct part *part,
+                          const struct avro_type *type, struct slice *bytes)
+{
+    static const char opening[] = "{\"value\":";
+    struct buffer *json = &part->json;
+    buffer_trim(json, LIMIT_CHUNK_BYTES);
+    json_add_text(json, opening);
+    size_t start = json->size;
+    const char *wrong = avro_read(type, without_header(*bytes), json);
+    if (wrong == NULL && part == &r->value && json->data[start] != '{') {
+        json_add_text(json, "}");
+        start = 0;
+    }
+    *bytes = (struct slice){json->data + start, json->size - start};
+    return wrong;
+}
+
+static int read_avro(struct confluent_reader *r, struct part *part, struct slice *bytes,
+                     struct error *e)
+{
+    if (!has_header(*bytes)) {
+        return error_set(
+            e, MILL_ECORRUPT,
+            "the %s does not begin with Confluent's header: a byte 0 and the id of a schema",
+            part->name);
+    }
+    uint32_t id = bytes_get_u32(bytes->data + 1);
+    const struct known_schema *known = recall(r, id);
+    int rc = known != NULL ? 0 : learn(r, id, &known, e);
+    if (rc != 0) {
+        return rc;
+    }
+    if (known->fault != NULL) {
+        return error_set(e, MILL_ECORRUPT, "the %s needs %s", part->name, known->fault);
+    }
+    const char *wrong = decode(r, part, known->schema.root, bytes);
+    return wrong == NULL ? 0
+                         : error_set(e, MILL_ECORRUPT, "the %s does not fit schema %u: %s",
+                                     part->name, id, wrong);
+}
+
+/* The workers check objects, so the usual case costs nothing here. */
+static int strip_header(const struct part *part, struct slice *bytes, struct error *e)
+{
+    size_t at = 0;
+    *bytes = without_header(*bytes);
+    if ((bytes->size > 0 && bytes->data[0] == '{') || json_check(*bytes, &at) == NULL) {
+        return 0;
+    }
+    return error_set(e, MILL_ECORRUPT,
+                     "the %s has Confluent's header, but is not JSON; for Avro, write \"avro\" "
+                     "instead of \"json\"",
+                     part->name);
+}
+
+static inline int read_part(struct confluent_reader *r, struct part *part, struct slice *bytes)
+{
+    if (part->is_avro && bytes->data != NULL) {
+        return read_avro(r, part, bytes, &r->fault);
+    }
+    return part->is_json && has_header(*bytes) ? strip_header(part, bytes, &r->fault) : 0;
+}
+
+int confluent_read(struct confluent_reader *r, struct message *message, struct error *e)
+{
+    struct slice key = message->key;
+    struct slice value = message->value;
+    int rc = read_part(r, &r->key, &key);
+    rc = rc != 0 ? rc : read_part(r, &r->value, &value);
+    if (rc == 0) {
+        message->key = key;
+        message->value = value;
+    } else if (rc == MILL_ECORRUPT) {
+        message->fault = r->fault.message;
+    } else {
+        return error_set(e, rc, "%s", r->fault.message);
+    }
+    return 0;
+}
+
+/* --- the reader --- */
+
+static struct part make_part(const char *name, const char *format)
+{
+    return (struct part){
+        .name = name,
+        .is_avro = format != NULL && strcmp(format, "avro") == 0,
+        .is_json = format != NULL && strcmp(format, "json") == 0,
+        .json = {.max = LIMIT_RECORD_BYTES_MAX},
+    };
+}
+
+int confluent_reader_open(struct confluent_reader **reader, const struct settings *s,
+                          const atomic_bool *stop, struct error *e)
+{
+    *reader = NULL;
+    if (settings_text(s, "key_format") == NULL && settings_text(s, "value_format") == NULL) {
+        return 0;
+    }
+    struct confluent_reader *r = *reader = memory_zero(1, sizeof *r);
+    r->key = make_part("key", settings_text(s, "key_format"));
+    r->value = make_part("value", settings_text(s, "value_format"));
+    struct settings copy = settings_copy(s, &r->arena); /* a source may outlive its graph */
+    return r->key.is_avro || r->value.is_avro ? registry_open(&r->registry, &copy, stop, e) : 0;
+}
+
+void confluent_reader_close(struct confluent_reader *r)
+{
+    if (r == NULL) {
+        return;
+    }
+    while (r->schema_count > 0) {
+        forget(r, r->schema_count - 1);
+    }
+    registry_close(&r->registry);
+    buffer_deinit(&r->key.json);
+    buffer_deinit(&r->value.json);
+    arena_deinit(&r->arena);
+    memory_free(r->schemas);
+    memory_free(r);
+}

@@ -1,0 +1,29 @@
+/*
+ * Turns keys and values with Confluent's header into JSON. Each is read with the schema that its
+ * header names, so a topic may have many versions. The settings `key_format` and `value_format` are
+ * "avro", "json" (which may have the header), or missing: then the bytes stay as they are.
+ *
+ * Owner: the caller of confluent_reader_open.  @thread any, one at a time
+ */
+#pragma once
+
+#include <stdatomic.h>
+
+#include "base/error.h"
+#include "data/messages.h"
+#include "flow/settings.h"
+
+struct confluent_reader;
+
+/** It does not connect.
+ *  @param reader  out; NULL if both formats are missing. Close it also after a failure
+ *  @param stop    borrowed; ends a request to the registry */
+int confluent_reader_open(struct confluent_reader **reader, const struct settings *s,
+                          const atomic_bool *stop, struct error *e);
+/** @param r  may be NULL */
+void confluent_reader_close(struct confluent_reader *r);
+
+/** Replace a message's key and value, or give it a fault. These are valid until the next call.
+ *  The call blocks while it asks the registry for a new schema.
+ *  @return 0, or as http_send; then the message has not changed */
+int confluent_read(struct confluent_reader *r, struct message *message, struct error *e);

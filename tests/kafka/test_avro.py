@@ -1,0 +1,209 @@
+"""Avro and Confluent's header, with a real broker and a mock registry."""
+import json
+import random
+import signal
+import ssl
+
+import broker
+import guarded
+import jobs
+import web
+from avro_samples import EPOCH, MS, Samples, as_json, decode, encode, record
+from harness import SLOW, check, check_equal, test, wait_until
+
+ORDER = record("Order", n="long")
+
+
+class Job:
+    """Its script has read{...} and write(stream, {...}), whose options are Avro's by default."""
+
+    def __init__(self, place, registry):
+        self.place, self.registry, self.kafka = place, registry, broker.shared()
+        self.source, self.target = self.kafka.topic(), self.kafka.topic()
+
+    def send(self, messages):
+        self.kafka.send(self.source, messages)
+
+    def send_orders(self, *numbers):
+        self.send([self.registry.add(ORDER) + encode(ORDER, {"n": n}) for n in numbers])
+
+    def start(self, body, *options, schema=ORDER, **more):
+        self.place.write("job.lua", f"""local mill = require "tidemill"
+            local job = mill.job("job", {{ max_error_ratio = 1 }})
+            local url, target = "{self.registry.url}", "{self.target}"
+            local both = {{ brokers = "{self.kafka.address}", format = "avro", registry = url }}
+            local function fill(given, defaults)
+               for name, value in pairs(mill.with(both, defaults)) do
+                  given[name] = given[name] == nil and value or given[name] or nil
+               end
+               return given
+            end
+            local function read(given)
+               return job:kafka(fill(given, {{ topics = "{self.source}" }}))
+            end
+            local function write(stream, given)
+               stream:to_kafka(fill(given, {{ topic = target, schema = [=[{json.dumps(schema)}]=] }}))
+            end
+            {body}
+            return job""")
+        return self.place.start("run", *options, "job.lua", **more)
+
+    def run(self, body, **more):
+        return self.start(body, "--once", **more).wait()
+
+    def rows(self, body, **more):
+        return [json.loads(line) for line in self.run(body, **more).exits(0).out.splitlines()]
+
+    def decode(self, data):
+        return data and decode(json.loads(self.registry.entry_of(data)["schema"]), data[5:])
+
+    def written(self):
+        return [self.decode(m.value()) for m in self.kafka.read(self.target)]
+
+    def check_reasons(self, *wanted):
+        reasons = [letter["reason"].decode() for letter in jobs.letters_of(self.place)]
+        check(len(reasons) == len(wanted) and all(map(str.__contains__, reasons, wanted)),
+              "dead letters: {}", reasons)
+
+
+@test(each=range(20 if SLOW else 1))
+def avro_is_read_and_written_as_by_Apaches_library(place, seed):
+    schema, make = Samples(random.Random(seed)).record_of_everything()
+    values = [make() for _ in range(100)]
+    with web.Registry() as registry:
+        job = Job(place, registry)
+        job.send([registry.add(schema) + encode(schema, value) for value in values])
+        rows = job.rows("local all = read {} all:to_stdout() write(all, {})", schema=schema)
+        for value, row, written in zip(values, rows, job.written(), strict=True):
+            for name in value:
+                check_equal(row[name], as_json(value[name]), "what the script saw")
+                check_equal(written[name], value[name], "what was written")
+
+
+@test
+def avro_is_read_with_the_schema_that_each_message_names(place):
+    item = record("shop.Item", name="string")
+    with web.Registry() as registry:
+        job = Job(place, registry)
+        registry.add(item, "shop/item")
+        newer = registry.add(record("shop.Order", item="Item", n="int"), references=[
+            {"name": "shop.Item", "subject": "shop/item", "version": 1}])
+        key = registry.add("string") + encode("string", "k")
+        job.send([{"key": key, "value": value} for value in [
+            registry.add(ORDER) + b"\2", newer + b"\6tea\4", None, key] * 2])
+        check_equal(job.rows("read { key = 'avro' }:to_stdout()"), [["k", value] for value in [
+            {"n": 1}, {"item": {"name": "tea"}, "n": 2}, None, {"value": "k"}] * 2], "rows")
+        check_equal(len(registry.paths), 4, "requests")
+
+
+@test
+def avro_times_are_event_times(place):
+    schema = record("Click", at={"type": "long", "logicalType": "timestamp-micros"})
+    with web.Registry() as registry:
+        job = Job(place, registry)
+        job.send([registry.add(schema) + encode(schema, {"at": EPOCH + 1715594400000.25 * MS})])
+        rows = job.rows("""read {}:event_time(function(e) return e.at end)
+            :map(function(e) return math.floor(mill.time(e.at)) end):to_stdout()""")
+        check_equal(rows, [1715594400000], "times")
+
+
+@test
+def avro_that_cannot_be_read_is_a_dead_letter(place):
+    with web.Registry() as registry:
+        job = Job(place, registry)
+        wrong = [b"{}", b"\0\0\0\1\0", registry.add(ORDER) + b"\x80",
+                 registry.add("", schemaType="PROTOBUF")]
+        job.send(wrong)
+        job.send_orders(1)
+        check_equal(job.rows("read {}:to_stdout()"), [{"n": 1}], "rows")
+        job.check_reasons("Confluent's header", "no such schema", "ends in the middle", "PROTOBUF")
+        check_equal([letter["record"] for letter in jobs.letters_of(place)], wrong, "their bytes")
+
+
+@test
+def avro_can_replace_another_format_in_a_job(place):
+    with web.Registry() as registry:
+        job = Job(place, registry)
+        job.send_orders(1)
+        job.rows("read { format = 'json', registry = false }:to_stdout()")
+        job.check_reasons('write "avro"')
+        for first in 2, 4:
+            job.send_orders(first, first + 1)
+            check_equal(job.rows("read { max_records_per_batch = 1 }:to_stdout()"),
+                        [{"n": first}, {"n": first + 1}], "rows")
+
+
+@test
+def avro_rows_that_do_not_fit_are_dead_letters(place):
+    with web.Registry() as registry:
+        job = Job(place, registry)
+        job.rows("""local values = { { n = 1 }, { n = "two" }, { m = 3 }, mill.null, { n = 5 } }
+            local all = job:queue_stream { { 1, 2, 3, 4, 5 } }
+               :map_to_pair(function(i) return i < 5 and i or "five", values[i] end)
+            write(all, { key_schema = "int", id = target, topic = function() return target end })
+            """)
+        check_equal(job.written(), [{"n": 1}, None], "values")
+        check_equal([job.decode(m.key()) for m in job.kafka.read(job.target)], [1, 4], "keys")
+        check_equal([*registry.subjects], [job.target + "-key", job.target + "-value"], "subjects")
+        job.check_reasons('n needs the type long, not "two"', 'no field "m"', "the key does not")
+
+
+@test
+def avro_waits_while_the_registry_is_down(place):
+    with web.Registry() as registry:
+        job = Job(place, registry)
+        job.send_orders(1, 2)
+        registry.is_down = True
+        for is_stopped in True, False:
+            running = job.start("write(read {}, {})")
+            running.wait_for_text("schema 1 in the registry .* 503")
+            running.wait_for_text("cannot register .* 503")
+            if not is_stopped:
+                registry.is_down = False
+                wait_until(lambda: len(job.written()) >= 2, "the records are copied")
+            running.signal(signal.SIGINT).wait().exits(0)
+        check_equal(job.written(), [{"n": 1}, {"n": 2}], "values")
+        job.check_reasons()
+
+
+@test
+def avro_schemas_that_the_registry_refuses_stop_the_job(place):
+    with web.Registry() as registry:
+        job = Job(place, registry)
+        job.send_orders(1)
+        body = "write(read {}, { subject = 'orders', register = %s })"
+        registry.frozen.add("orders")
+        job.run(body % "true").exits(1).says("cannot register the schema of orders.*incompatible")
+        job.run(body % "false").exits(1).says("cannot find the schema of orders")
+        registry.add(ORDER, "orders")
+        job.rows(body % "false")
+        check_equal(job.written(), [{"n": 1}], "values")
+
+
+@test
+def avro_registries_can_have_TLS_and_a_password(place):
+    guarded.make_certificates(place.folder)
+    tls = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH, cafile=place / "stranger.pem")
+    tls.load_cert_chain(place / "server.pem", place / "server.key")
+    tls.verify_mode = ssl.CERT_REQUIRED
+    body = """read { registry = { url = url, user = "ann", password = mill.secret("WORD"),
+        ca_file = %s, certificate_file = "stranger.pem", key_file = "stranger.key" } }:to_stdout()"""
+    with web.Registry(login="ann:sesame", tls=tls) as registry:
+        job = Job(place, registry)
+        job.send_orders(1, 2)
+        job.run(body % "nil", env={"WORD": "sesame"}).exits(1).says("certificate")
+        job.run(body % "'ca.pem'", env={"WORD": "barley"}).exits(1).says("HTTP status 401")
+        rows = job.rows(body % "'ca.pem'", env={"WORD": "sesame"})
+        check_equal(rows, [{"n": 1}, {"n": 2}], "rows")
+
+
+@test
+def JSON_can_have_Confluents_header(place):
+    with web.Registry() as registry:
+        job = Job(place, registry)
+        job.send([b'\0\0\0\0\n{"n":1}', b'{"n":2}'])
+        job.rows("write(read { format = 'json', registry = false }, { format = 'json' })",
+                 schema={"type": "object"})
+        header = registry.add({"type": "object"}, schemaType="JSON")
+        check_equal([m.value() for m in job.kafka.read(job.target)],
+                    [header + b'{"n":1}', header + b'{"n":2}'], "values")
