@@ -47,15 +47,27 @@ static void refuse(struct kafka_client *c, const struct error *why)
     }
 }
 
-static void warn(struct kafka_client *c, const char *line)
+static void warn(struct kafka_client *c, const char *trouble)
 {
-    OWNED char *shown = secret_hide(line);
     LOCKED(&c->lock);
     memory_free(c->trouble);
-    c->trouble = memory_copy(shown, (size_t)kafka_report_size(shown));
+    c->trouble = memory_text(trouble);
     if (c->refusal.code == 0 && !c->is_closing && clock_elapsed_us() >= c->quiet_until_us) {
         c->quiet_until_us = clock_elapsed_us() + WARNING_PAUSE_US;
         log_warn("%s: %s; trying again", c->label, c->trouble);
+    }
+}
+
+/* The library reports idle connections that a broker closes too, with a lower level. */
+static void take_failure(struct kafka_client *c, int level, const char *line, const char *shown)
+{
+    struct kafka_report report = kafka_report_read(line, kafka.version());
+    struct error why;
+    error_set(&why, MILL_EFAILED, "%.*s%s", kafka_report_size(shown), shown, report.advice);
+    if (report.is_refusal && !c->lacks_token) {
+        refuse(c, &why);
+    } else if (level <= SYSLOG_WARNING || strstr(why.message, "security.protocol") != NULL) {
+        warn(c, why.message);
     }
 }
 
@@ -63,18 +75,13 @@ static void on_log(const rd_kafka_t *handle, int level, const char *facility, co
 {
     struct kafka_client *c = kafka.opaque(handle);
     OWNED char *shown = secret_hide(line);
-    bool is_failure = strcmp(facility, "FAIL") == 0;
-    const char *advice = is_failure && !c->lacks_token ? kafka_report_advice(line) : NULL;
     if (level == SYSLOG_DEBUG) {
         log_relay("%s: %s", c->label, shown); /* the option "debug" has asked for it */
-    } else if (advice != NULL) {
-        struct error why;
-        error_set(&why, MILL_EFAILED, "%.*s; %s", kafka_report_size(shown), shown, advice);
-        refuse(c, &why);
-    } else if (is_failure && (level <= SYSLOG_WARNING || strstr(line, "security.protocol"))) {
-        warn(c, line);
-    } else {
-        log_debug("%s: %s", c->label, shown);
+        return;
+    }
+    log_debug("%s: %s", c->label, shown);
+    if (strcmp(facility, "FAIL") == 0) {
+        take_failure(c, level, line, shown);
     }
 }
 
@@ -182,22 +189,27 @@ static int configure(rd_kafka_conf_t *conf, const struct kafka_client_spec *spec
     return rc != 0 ? rc : set_options(conf, spec->fixed, e);
 }
 
-static int make_handle(struct kafka_client *c, const struct kafka_client_spec *spec,
-                       struct error *e)
+/* When kafka.new fails, it may have freed the interceptors of the configuration, and conf_destroy
+ * would free them again. So that one is abandoned; this tells a leak checker that we mean it. */
+static rd_kafka_conf_t *_Atomic abandoned __attribute__((used));
+
+static int make_handle(struct kafka_client *c, const struct kafka_client_spec *spec, struct error *e)
 {
     rd_kafka_conf_t *conf = kafka.conf_new();
     kafka.conf_set_opaque(conf, c);
     int rc = configure(conf, spec, e);
-    if (rc == 0) {
-        char reason[REASON_BYTES_MAX] = "";
-        c->handle = kafka.new(spec->type, conf, reason, sizeof reason);
-        OWNED char *shown = secret_hide(reason);
-        rc = c->handle != NULL ? 0 : error_set(e, MILL_EINVAL, "options: %s", shown);
-    }
     if (rc != 0) {
-        kafka.conf_destroy(conf); /* otherwise the handle owns it */
+        kafka.conf_destroy(conf);
+        return rc;
     }
-    return rc;
+    char reason[REASON_BYTES_MAX] = "";
+    c->handle = kafka.new(spec->type, conf, reason, sizeof reason);
+    if (c->handle != NULL) {
+        return 0;
+    }
+    abandoned = conf;
+    OWNED char *shown = secret_hide(reason);
+    return error_set(e, MILL_EINVAL, "options: %s%s", shown, text_starts_with(reason, "ssl.") ? "; check that the file exists, its format, and its password if it has one" : "");
 }
 
 /* Let a thread of the library ask for tokens, so that the caller need not poll. */

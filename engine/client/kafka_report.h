@@ -7,9 +7,15 @@
  */
 #pragma once
 
-/** @return what the user must check, if the line reports a failure that waiting does not cure;
- *          otherwise NULL */
-const char *kafka_report_advice(const char *line);
+#include <stdbool.h>
+
+struct kafka_report {
+    bool is_refusal; /**< waiting does not cure it */
+    const char *advice; /**< to append to the line: "; check ...", or empty */
+};
+
+/** @param version  the library's, from rd_kafka_version */
+struct kafka_report kafka_report_read(const char *line, int version);
 
 /** Bytes of the line without the state of the connection, which the library appends. */
 int kafka_report_size(const char *line);

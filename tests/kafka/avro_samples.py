@@ -68,7 +68,7 @@ class Samples:
         return decimal.Decimal(f"{self.integer(80) // 10 * 10 + 1}e-12")
 
     def simple_types(self):
-        def logical(kind, name, **more):
+        def logical(kind, name, /, **more):
             return {"type": kind, "logicalType": name, **more}
         chance, digits = self.chance, {"precision": 26, "scale": 12}
         return [

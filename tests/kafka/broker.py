@@ -70,23 +70,23 @@ def free_port():
 
 
 @functools.cache
-def fetch_jars():
-    return subprocess.run([REPOSITORY / "tools/jars", HERE / "pom.xml"], capture_output=True,
+def fetch_jars(pom):
+    return subprocess.run([REPOSITORY / "tools/jars", HERE / pom], capture_output=True,
                           text=True)
 
 
-def java(*arguments):
+def java(*arguments, pom="pom.xml"):
     """The command that runs a class of Kafka."""
     with LOCK:
-        jars = fetch_jars()
+        jars = fetch_jars(pom)
     if jars.returncode != 0:
         raise Skip(jars.stderr.strip().rpartition("\n")[2])
     return [*JAVA, "-cp", jars.stdout, *map(str, arguments)]
 
 
-def run_tool(*arguments):
+def run_tool(*arguments, pom="pom.xml"):
     """Run one of Kafka's own tools, given by its class. @return what it printed"""
-    ran = subprocess.run(java(*arguments), capture_output=True, text=True)
+    ran = subprocess.run(java(*arguments, pom=pom), capture_output=True, text=True)
     check(ran.returncode == 0, "{} failed:\n{}{}", arguments[0], ran.stdout, ran.stderr)
     return ran.stdout
 
@@ -96,15 +96,16 @@ class Broker(Client):
     @param listeners: further ones, as {name: security protocol}; each listens on `ports[name]`
     @param advertised: {name of a listener: the port that its clients are sent to}, for a proxy
     @param format_options: for Kafka's storage tool, such as --add-scram
-    @param java_options: further options of the JVM"""
+    @param java_options: further options of the JVM
+    @param pom: names the version of Kafka"""
 
     def __init__(self, properties=None, listeners=None, advertised=None, format_options=(),
-                 java_options=()):
+                 java_options=(), pom="pom.xml"):
         self.protocols = {"PLAINTEXT": "PLAINTEXT", "CONTROLLER": "PLAINTEXT", **(listeners or {})}
         self.ports = {name: free_port() for name in self.protocols}
         self.advertised = {**self.ports, **(advertised or {})}
         self.properties = {**PROPERTIES, **(properties or {})}
-        self.format_options, self.java_options = format_options, java_options
+        self.format_options, self.java_options, self.pom = format_options, java_options, pom
         self.folder = self.process = None
         super().__init__(f"127.0.0.1:{self.ports['PLAINTEXT']}")
 
@@ -134,13 +135,13 @@ class Broker(Client):
         file = self.folder / "server.properties"
         file.write_text("".join(f"{name}={value}\n" for name, value in properties.items()))
         run_tool("kafka.tools.StorageTool", "format", "--cluster-id", uuid.uuid4().hex[:21] + "A",
-                 "--config", file, *self.format_options)
+                 "--config", file, *self.format_options, pom=self.pom)
 
     def start(self):
         """Also after kill(), with the data that it had. Returns when it answers."""
         command = ["setpriv", "--pdeathsig", "KILL",
                    *java(*self.java_options, "-Dlog4j2.level=WARN", "kafka.Kafka",
-                         self.folder / "server.properties")]
+                         self.folder / "server.properties", pom=self.pom)]
         with open(self.folder / "log", "ab") as log:
             self.process = PARENT.submit(subprocess.Popen, command, stdin=subprocess.DEVNULL,
                                          stdout=log, stderr=log).result()

@@ -55,20 +55,20 @@ def properties(folder):
 
 
 @functools.cache
-def start():
+def start(pom):
     folder = pathlib.Path(broker.SHARED.enter_context(tempfile.TemporaryDirectory()))
     make_certificates(folder)
     listeners = {"SASL_SSL": "SASL_SSL", "SASL_PLAINTEXT": "SASL_PLAINTEXT", "MUTUAL": "SSL",
                  "ELSEWHERE": "SSL"}
     users = [f"--add-scram=SCRAM-SHA-{bits}=[name={USER},password={PASSWORD}]"
              for bits in (256, 512)]
-    kafka = broker.Broker(properties(folder), listeners, format_options=users)
+    kafka = broker.Broker(properties(folder), listeners, format_options=users, pom=pom)
     return broker.SHARED.enter_context(kafka), folder
 
 
-def shared(place):
+def shared(place, pom):
     """@return the broker. The folder "tls" of the place then has the certificates."""
     with LOCK:
-        kafka, folder = start()
+        kafka, folder = start(pom)
     (place / "tls").symlink_to(folder)
     return kafka

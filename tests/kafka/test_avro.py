@@ -42,7 +42,8 @@ class Job:
                return job:kafka(fill(given, {{ topics = "{self.source}" }}))
             end
             local function write(stream, given)
-               stream:to_kafka(fill(given, {{ topic = target, schema = [=[{json.dumps(schema)}]=] }}))
+               local schema = [=[{json.dumps(schema)}]=]
+               stream:to_kafka(fill(given, {{ topic = target, schema = schema }}))
             end
             {body}
             return job""")
@@ -148,16 +149,22 @@ def avro_rows_that_do_not_fit_are_dead_letters(place):
         job.check_reasons('n needs the type long, not "two"', 'no field "m"', "the key does not")
 
 
-@test
-def avro_waits_while_the_registry_is_down(place):
+WAITING = {
+    "a source": "read {}:to_kafka { brokers = both.brokers, topic = target }",
+    "an output": "write(read {}, {})",
+}
+
+
+@test(each=WAITING)
+def avro_waits_while_the_registry_is_down(place, name):
     with web.Registry() as registry:
         job = Job(place, registry)
+        job.decode = json.loads if name == "a source" else job.decode
         job.send_orders(1, 2)
         registry.is_down = True
         for is_stopped in True, False:
-            running = job.start("write(read {}, {})")
-            running.wait_for_text("schema 1 in the registry .* 503")
-            running.wait_for_text("cannot register .* 503")
+            running = job.start(WAITING[name]).wait_for_handler(signal.SIGINT)
+            running.wait_for_text("in the registry .* 503")
             if not is_stopped:
                 registry.is_down = False
                 wait_until(lambda: len(job.written()) >= 2, "the records are copied")
@@ -187,7 +194,8 @@ def avro_registries_can_have_TLS_and_a_password(place):
     tls.load_cert_chain(place / "server.pem", place / "server.key")
     tls.verify_mode = ssl.CERT_REQUIRED
     body = """read { registry = { url = url, user = "ann", password = mill.secret("WORD"),
-        ca_file = %s, certificate_file = "stranger.pem", key_file = "stranger.key" } }:to_stdout()"""
+        ca_file = %s, certificate_file = "stranger.pem", key_file = "stranger.key" } }
+        :to_stdout()"""
     with web.Registry(login="ann:sesame", tls=tls) as registry:
         job = Job(place, registry)
         job.send_orders(1, 2)

@@ -3,6 +3,8 @@ end the job with their cause, instead of making it wait. A secret is never shown
 import json
 import signal
 
+import confluent_kafka
+
 import guarded
 import web
 from guarded import PASSWORD, SCOPE, USER
@@ -33,9 +35,9 @@ def oidc(endpoint, secret="$RIGHT"):
 class Job:
     """In the options, "$NAME" stands for mill.secret("NAME")."""
 
-    def __init__(self, place, listener, options):
+    def __init__(self, place, listener, options, pom="pom.xml"):
         self.place, self.listener, self.options = place, listener, options
-        self.kafka = guarded.shared(place)
+        self.kafka = guarded.shared(place, pom)
         self.topics = ["unreached"] * 2
 
     def start(self, body, *command):
@@ -76,8 +78,6 @@ class Job:
 
 RIGHT = {
     "PLAIN without TLS": ("SASL_PLAINTEXT", login("PLAIN", has_tls=False)),
-    "SCRAM-SHA-256": ("SASL_SSL", login("SCRAM-SHA-256")),
-    "SCRAM-SHA-512": ("SASL_SSL", login("SCRAM-SHA-512")),
     "a token in a file": ("SASL_SSL", {**OAUTH, "sasl.oauthbearer.token": "$TOKEN"}),
     "a client certificate": ("MUTUAL", CLIENT),
 }
@@ -94,7 +94,6 @@ WRONG = {
     "host in the certificate": ("ELSEWHERE", TLS, 1, "is for this host"),
     "client certificate": ("MUTUAL", {**TLS, **STRANGER}, 1, "check ssl.certificate.location"),
     "password of the key": ("MUTUAL", {**CLIENT, "ssl.key.password": "$WRONG"}, 2, "ssl.key"),
-    "port, with TLS": ("MUTUAL", {}, 1, "this port needs TLS"),
     "port, without SASL": ("PLAINTEXT", login("PLAIN", has_tls=False), 1, "this port has no SASL"),
 }
 
@@ -105,17 +104,32 @@ def security_admits(place, name):
     job.check_copied(job.start_copying("--once")).says_not("given as text")
 
 
+@test(each=("SCRAM-SHA-256", "SCRAM-SHA-512"), slow=True)
+def security_admits_to_Kafka_3(place, mechanism):
+    job = Job(place, "SASL_SSL", login(mechanism), "pom_3.xml")
+    job.check_copied(job.start_copying("--once"))
+
+
+@test
+def security_admits_SCRAM_to_Kafka_4_or_asks_for_a_newer_library(place):
+    job = Job(place, "SASL_SSL", login("SCRAM-SHA-256"))
+    if confluent_kafka.libversion()[1] >= 0x02060100:
+        job.check_copied(job.start_copying("--once"))
+    else:
+        job.check_refused(1, "needs librdkafka 2.6.1")
+
+
 @test(each=WRONG)
 def security_names_what_is_wrong(place, name):
     Job(place, *WRONG[name][:2]).check_refused(*WRONG[name][2:])
 
 
-@test(each=("SASL_PLAINTEXT", "PLAINTEXT"))
+@test(each=("SASL_PLAINTEXT", "MUTUAL", "PLAINTEXT"))
 def security_hints_at_the_protocol_when_a_port_hangs_up(place, listener):
     job = Job(place, listener, TLS if listener == "PLAINTEXT" else {})
     running = job.start(READ + ":to_stdout()", "run")
     running.wait_for_text("security.protocol")
-    running.signal(signal.SIGTERM).wait().exits(0)
+    running.wait_for_handler().signal(signal.SIGTERM).wait().exits(0)
 
 
 @test

@@ -4,13 +4,18 @@
 #include "client/kafka_report.h"
 #include "testing.h"
 
+static bool is_refusal(const char *line)
+{
+return kafka_report_read(line, 0).is_refusal;
+}
+
 static void a_broken_connection_is_not_a_refusal(void **state)
 {
     (void)state;
-    assert_non_null(kafka_report_advice("SASL authentication error: Authentication failed"));
-    assert_null(kafka_report_advice("SASL authentication error: SaslAuthenticateRequest failed: "
-                                    "Local: Broker transport failure"));
-    assert_null(kafka_report_advice("SSL handshake failed: Disconnected"));
+    assert_true(is_refusal("SASL authentication error: Authentication failed"));
+    assert_false(is_refusal("SASL authentication error: SaslAuthenticateRequest failed: "
+        "Local: Broker transport failure"));
+    assert_false(is_refusal("SSL handshake failed: Disconnected"));
 }
 
 static void the_state_is_left_out(void **state)
