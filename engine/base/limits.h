@@ -74,11 +74,11 @@
 #define LIMIT_CONTROL_WAIT_MS       10000 /* for a client that does not go on; then it is closed */
 
 /* Clients of other servers */
-#define LIMIT_SECRET_BYTES   MIB       /* the file of a mill.secret */
-#define LIMIT_RESPONSE_BYTES (4 * MIB) /* of a schema registry or a token endpoint */
-#define LIMIT_SCHEMAS_KEPT   1024      /* by a client of a registry; then it asks again */
-#define LIMIT_SCHEMA_REFERENCES 256 /* schemas that one refers to, also through others */
-#define LIMIT_DECIMAL_DIGITS 150       /* of a decimal in Avro */
+#define LIMIT_SECRET_BYTES      MIB       /* the file of a mill.secret */
+#define LIMIT_RESPONSE_BYTES    (4 * MIB) /* of a schema registry or a token endpoint */
+#define LIMIT_SCHEMAS_KEPT      1024      /* by a client of a registry; then it asks again */
+#define LIMIT_SCHEMA_REFERENCES 256       /* schemas that one refers to, also through others */
+#define LIMIT_DECIMAL_DIGITS    150       /* of a decimal in Avro */
 
 /* mill.table */
 #define LIMIT_SIDE_TABLES_MAX 64          /* of a job */

@@ -15,3 +15,12 @@ struct mill_message {
 };
 /* Of the running record, which has a source. @return false: it is not a message */
 bool mill_message_get(const struct mill_control *c, struct mill_message *found);
+
+struct buffer;
+
+/* A schema of Avro; it is valid if its error is empty. @owns the caller, until mill_avro_destroy */
+struct mill_avro *mill_avro_create(const char *schema, size_t size);
+void mill_avro_destroy(struct mill_avro *a);
+/* @return the bytes of a value in Avro; below 0: it does not fit, and the error says why */
+int mill_avro_measure(struct mill_avro *a, const struct buffer *json);
+const char *mill_avro_error(const struct mill_avro *a);

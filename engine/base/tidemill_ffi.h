@@ -331,13 +331,6 @@ bool mill_text_latin1(const char *s, size_t size, struct buffer *into);
 /* Whether a text is a pattern (data/pattern.h). Else the message says why not. */
 bool mill_pattern_check(const char *text, size_t size, char *message, size_t message_size);
 
-/* A schema of Avro; it is valid if its error is empty. @owns the caller, until mill_avro_destroy */
-struct mill_avro *mill_avro_create(const char *schema, size_t size);
-void mill_avro_destroy(struct mill_avro *a);
-/* @return the bytes of a value in Avro; below 0: it does not fit, and the error says why */
-int mill_avro_measure(struct mill_avro *a, const struct buffer *json);
-const char *mill_avro_error(const struct mill_avro *a);
-
 /* The columns of a CSV file that have nothing but numbers in its first rows. @param text  its first
  * lines  @param names  out: slices of the text. @return how many there are */
 uint32_t mill_csv_numbers(const char *text, size_t size, struct mill_slice *names,

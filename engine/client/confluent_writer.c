@@ -23,7 +23,8 @@ static const char *setting_of(const struct settings *s, const char *part, const 
     return settings_text(s, full);
 }
 
-int confluent_writer_open(struct confluent_writer **writer, const struct settings *s, const char *part, const atomic_bool *stop, struct error *e)
+int confluent_writer_open(struct confluent_writer **writer, const struct settings *s,
+                          const char *part, const atomic_bool *stop, struct error *e)
 {
     *writer = NULL;
     const char *schema = setting_of(s, part, "schema");
@@ -39,7 +40,9 @@ int confluent_writer_open(struct confluent_writer **writer, const struct setting
         .may_register = settings_flag(s, "register"),
     };
     buffer_init(&w->message, CONFLUENT_HEADER_BYTES + LIMIT_RECORD_BYTES_MAX);
-    int rc = w->entry.is_avro ? avro_schema_add(&w->schema, (struct slice){schema, strlen(schema)}, e) : 0;
+    int rc = w->entry.is_avro
+                 ? avro_schema_add(&w->schema, (struct slice){schema, strlen(schema)}, e)
+                 : 0;
     return rc != 0 ? rc : registry_open(&w->registry, s, stop, e);
 }
 
@@ -96,7 +99,10 @@ int confluent_write(struct confluent_writer *w, struct slice *bytes, struct erro
     if (!w->entry.is_avro) {
         (void)!buffer_append(&w->message, bytes->data, bytes->size);
     } else if (avro_write(w->schema.root, *bytes, &w->message, &w->scratch, &why) != 0) {
-        return error_set(e, MILL_EREJECTED, "a %s from before the schema was changed does not fit it: %s; run the job with the old schema first", w->part, why.message);
+        return error_set(e, MILL_EREJECTED,
+                         "a %s from before the schema was changed does not fit it: %s; run the job "
+                         "with the old schema first",
+                         w->part, why.message);
     }
     *bytes = buffer_slice(&w->message);
     return 0;

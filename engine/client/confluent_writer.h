@@ -18,7 +18,8 @@ struct confluent_writer;
  *  @param writer  out; NULL if the part has no schema. Close it also after a failure
  *  @param part    "key" or "value"; its settings are PART_schema and PART_subject
  *  @param stop    ends a request to the registry */
-int confluent_writer_open(struct confluent_writer **writer, const struct settings *s, const char *part, const atomic_bool *stop, struct error *e);
+int confluent_writer_open(struct confluent_writer **writer, const struct settings *s,
+                          const char *part, const atomic_bool *stop, struct error *e);
 /** @param w  may be NULL */
 void confluent_writer_close(struct confluent_writer *w);
 

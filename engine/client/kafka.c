@@ -193,7 +193,8 @@ static int configure(rd_kafka_conf_t *conf, const struct kafka_client_spec *spec
  * would free them again. So that one is abandoned; this tells a leak checker that we mean it. */
 static rd_kafka_conf_t *_Atomic abandoned __attribute__((used));
 
-static int make_handle(struct kafka_client *c, const struct kafka_client_spec *spec, struct error *e)
+static int make_handle(struct kafka_client *c, const struct kafka_client_spec *spec,
+                       struct error *e)
 {
     rd_kafka_conf_t *conf = kafka.conf_new();
     kafka.conf_set_opaque(conf, c);
@@ -209,7 +210,11 @@ static int make_handle(struct kafka_client *c, const struct kafka_client_spec *s
     }
     abandoned = conf;
     OWNED char *shown = secret_hide(reason);
-    return error_set(e, MILL_EINVAL, "options: %s%s", shown, text_starts_with(reason, "ssl.") ? "; check that the file exists, its format, and its password if it has one" : "");
+    return error_set(
+        e, MILL_EINVAL, "options: %s%s", shown,
+        text_starts_with(reason, "ssl.")
+            ? "; check that the file exists, its format, and its password if it has one"
+            : "");
 }
 
 /* Let a thread of the library ask for tokens, so that the caller need not poll. */
@@ -228,13 +233,18 @@ static int start_tokens(const struct kafka_client *c, struct error *e)
 
 static void warn_of_passwords(const struct kafka_client *c)
 {
-    static const char *const endings[] = {".password", ".secret", ".token", ".key.pem", ".authorization"};
+    static const char *const endings[] = {".password", ".secret", ".token", ".key.pem",
+                                          ".authorization"};
     for (uint32_t i = 0; i < c->settings.count; i++) {
         const struct setting *s = &c->settings.items[i];
-        const char *name = s->name + (text_starts_with(s->name, OPTION_PREFIX) ? strlen(OPTION_PREFIX) : 0);
+        const char *name =
+            s->name + (text_starts_with(s->name, OPTION_PREFIX) ? strlen(OPTION_PREFIX) : 0);
         for (size_t k = 0; k < sizeof endings / sizeof *endings; k++) {
             if (text_ends_with(name, endings[k]) && !secret_is_in(s->text)) {
-                log_warn_once(name, "%s: %s is given as text, which the data directory keeps; write mill.secret(\"NAME\") instead", c->label, name);
+                log_warn_once(name,
+                              "%s: %s is given as text, which the data directory keeps; write "
+                              "mill.secret(\"NAME\") instead",
+                              c->label, name);
             }
         }
     }

@@ -121,8 +121,8 @@
     X(p, topic_partition_list_destroy)                                                             \
     X(p, topic_partition_list_new)                                                                 \
     X(p, topic_result_error)                                                                       \
-    X(p, topic_result_error_string) \
- X(p, version)
+    X(p, topic_result_error_string)                                                                \
+    X(p, version)
 
 /** kafka.poll is rd_kafka_poll, once kafka_client_open has succeeded. */
 extern struct kafka_functions {

@@ -16,7 +16,8 @@ static const struct {
     {"Unsupported SASL mechanism", {true, "; check sasl.mechanism"}},
     {"not valid in current SASL state", {true, "; this port has no SASL: check security.protocol"}},
     {"SASL authentication error", {true, "; check the name and the password, or the token"}},
-    {"certificate verify failed", {true, "; check ssl.ca.location, and that the broker's certificate is for this host"}},
+    {"certificate verify failed",
+     {true, "; check ssl.ca.location, and that the broker's certificate is for this host"}},
     {"alert bad certificate", {true, CHECK_CERTIFICATE}},
     {"alert certificate", {true, CHECK_CERTIFICATE}},
     {"alert unknown ca", {true, CHECK_CERTIFICATE}},
@@ -28,8 +29,11 @@ static const struct {
 
 struct kafka_report kafka_report_read(const char *line, int version)
 {
-    if (version < VERSION_WITH_RIGHT_SCRAM && strstr(line, "invalid credentials with SASL mechanism SCRAM") != NULL) {
-        return (struct kafka_report){true, "; check the name and the password. If they are right: SCRAM with Kafka 4 needs librdkafka 2.6.1 or later, and this one is older"};
+    if (version < VERSION_WITH_RIGHT_SCRAM &&
+        strstr(line, "invalid credentials with SASL mechanism SCRAM") != NULL) {
+        return (struct kafka_report){
+            true, "; check the name and the password. If they are right: SCRAM with Kafka 4 needs "
+                  "librdkafka 2.6.1 or later, and this one is older"};
     }
     for (size_t i = 0; i < sizeof reports / sizeof *reports; i++) {
         if (strstr(line, reports[i].words) != NULL) {

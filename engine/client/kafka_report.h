@@ -10,7 +10,7 @@
 #include <stdbool.h>
 
 struct kafka_report {
-    bool is_refusal; /**< waiting does not cure it */
+    bool is_refusal;    /**< waiting does not cure it */
     const char *advice; /**< to append to the line: "; check ...", or empty */
 };
 

@@ -5,14 +5,16 @@
 #include "data/json.h"
 #include "data/json_read.h"
 
-#define TIMEOUT_MS 30000
+#define TIMEOUT_MS       30000
 #define SCHEMA_NOT_FOUND "40403" /* a status of 404 alone may mean that the URL is wrong */
 
-int registry_open(struct registry *r, const struct settings *s, const atomic_bool *stop, struct error *e)
+int registry_open(struct registry *r, const struct settings *s, const atomic_bool *stop,
+                  struct error *e)
 {
     *r = (struct registry){
         .url = settings_text(s, "registry.url"),
-        .headers = {"Content-Type: application/vnd.schemaregistry.v1+json", settings_text(s, "registry.authorization")},
+        .headers = {"Content-Type: application/vnd.schemaregistry.v1+json",
+                    settings_text(s, "registry.authorization")},
         .stop = stop,
     };
     const struct http_server server = {
@@ -32,9 +34,11 @@ void registry_close(struct registry *r)
     http_close(r->http);
 }
 
-static int ask(struct registry *r, const char *path, struct slice body, struct buffer *answer, struct error *e)
+static int ask(struct registry *r, const char *path, struct slice body, struct buffer *answer,
+               struct error *e)
 {
-    const struct http_request request = {.path = path, .body = body, .timeout_ms = TIMEOUT_MS, .stop = r->stop};
+    const struct http_request request = {
+        .path = path, .body = body, .timeout_ms = TIMEOUT_MS, .stop = r->stop};
     return http_send(r->http, &request, &(struct http_response){.body = answer}, e);
 }
 
@@ -50,7 +54,8 @@ static char *text_member(struct slice object, const char *name)
 static int32_t number_member(struct slice object, const char *name)
 {
     struct mill_cell cell = json_plain_cell(json_member_text(object, name));
-    return cell.kind == MILL_NUMBER && cell.num >= 0 && cell.num <= INT32_MAX ? (int32_t)cell.num : -1;
+    return cell.kind == MILL_NUMBER && cell.num >= 0 && cell.num <= INT32_MAX ? (int32_t)cell.num
+                                                                              : -1;
 }
 
 static int refuse_answer(struct error *e)
@@ -75,14 +80,16 @@ static int fetch_reference(struct fetching *f, struct slice reference, struct er
         return refuse_answer(e);
     }
     OWNED char *escaped = http_escape(subject);
-    OWNED char *path = text_format("/subjects/%s/versions/%d?deleted=true", escaped, number_member(reference, "version"));
+    OWNED char *path = text_format("/subjects/%s/versions/%d?deleted=true", escaped,
+                                   number_member(reference, "version"));
     for (uint32_t i = 0; i < f->paths.count; i++) {
         if (strcmp(f->paths.items[i], path) == 0) {
             return 0;
         }
     }
     if (f->paths.count == LIMIT_SCHEMA_REFERENCES) {
-        return error_set(e, MILL_ENOENT, "it refers to more than %d others", LIMIT_SCHEMA_REFERENCES);
+        return error_set(e, MILL_ENOENT, "it refers to more than %d others",
+                         LIMIT_SCHEMA_REFERENCES);
     }
     texts_add(&f->paths, memory_text(path));
     return fetch(f, path, e);
@@ -107,7 +114,9 @@ static int add_answer(struct fetching *f, struct slice answer, struct error *e)
         return refuse_answer(e);
     }
     if (type != NULL && strcmp(type, "AVRO") != 0) {
-        return error_set(e, MILL_ENOENT, "its type is %s, %s", type, strcmp(type, "JSON") == 0 ? "so write \"json\" instead of \"avro\"" : "which is not supported");
+        return error_set(e, MILL_ENOENT, "its type is %s, %s", type,
+                         strcmp(type, "JSON") == 0 ? "so write \"json\" instead of \"avro\""
+                                                   : "which is not supported");
     }
     int rc = fetch_references(f, json_member_text(answer, "references"), e);
     struct error why;
@@ -132,7 +141,8 @@ int registry_fetch(struct registry *r, uint32_t id, struct avro_schema *schema, 
     struct fetching f = {.registry = r, .schema = schema};
     OWNED char *path = text_format("/schemas/ids/%u", id);
     /* A registry takes an id beyond Java's int for a wrong URL. */
-    int rc = id <= INT32_MAX ? fetch(&f, path, e) : error_set(e, MILL_ENOENT, "there is no such schema");
+    int rc =
+        id <= INT32_MAX ? fetch(&f, path, e) : error_set(e, MILL_ENOENT, "there is no such schema");
     texts_clear(&f.paths);
     if (rc != 0) {
         error_prefix(e, "schema %u in the registry %s: ", id, r->url);
@@ -142,7 +152,8 @@ int registry_fetch(struct registry *r, uint32_t id, struct avro_schema *schema, 
 
 /* --- from a schema to an id --- */
 
-int registry_find_id(struct registry *r, const struct registry_entry *entry, uint32_t *id, struct error *e)
+int registry_find_id(struct registry *r, const struct registry_entry *entry, uint32_t *id,
+                     struct error *e)
 {
     OWNED_BUFFER body = {.max = UINT32_MAX};
     json_add_text(&body, "{\"schema\":");
@@ -150,13 +161,15 @@ int registry_find_id(struct registry *r, const struct registry_entry *entry, uin
     json_add_text(&body, entry->is_avro ? "}" : ",\"schemaType\":\"JSON\"}");
 
     OWNED char *subject = http_escape(entry->subject);
-    OWNED char *path = text_format("/subjects/%s%s", subject, entry->may_register ? "/versions" : "");
+    OWNED char *path =
+        text_format("/subjects/%s%s", subject, entry->may_register ? "/versions" : "");
     OWNED_BUFFER answer = {.max = LIMIT_RESPONSE_BYTES};
     int rc = ask(r, path, buffer_slice(&body), &answer, e);
     int32_t number = number_member(buffer_slice(&answer), "id");
     rc = rc == 0 && number < 0 ? refuse_answer(e) : rc;
     if (rc != 0) {
-        error_prefix(e, "cannot %s the schema of %s in the registry %s: ", entry->may_register ? "register" : "find", entry->subject, r->url);
+        error_prefix(e, "cannot %s the schema of %s in the registry %s: ",
+                     entry->may_register ? "register" : "find", entry->subject, r->url);
     }
     *id = (uint32_t)number;
     return rc;

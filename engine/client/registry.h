@@ -23,7 +23,8 @@ struct registry {
 };
 
 /** It does not connect. The settings and `stop` are borrowed until registry_close. */
-int registry_open(struct registry *r, const struct settings *s, const atomic_bool *stop, struct error *e);
+int registry_open(struct registry *r, const struct settings *s, const atomic_bool *stop,
+                  struct error *e);
 /** Also for one that is all zero, or that could not be opened. */
 void registry_close(struct registry *r);
 
@@ -34,8 +35,9 @@ int registry_fetch(struct registry *r, uint32_t id, struct avro_schema *schema, 
 struct registry_entry {
     const char *subject;
     const char *schema;
-    bool is_avro; /**< else it is a JSON Schema */
+    bool is_avro;      /**< else it is a JSON Schema */
     bool may_register; /**< else the subject must have it already */
 };
 
-int registry_find_id(struct registry *r, const struct registry_entry *entry, uint32_t *id, struct error *e);
+int registry_find_id(struct registry *r, const struct registry_entry *entry, uint32_t *id,
+                     struct error *e);

@@ -24,16 +24,17 @@ struct kafka_output {
     char *id; /* of its transactions, and of the mark's group */
     struct marker marker;
     struct kafka_producer *producer;
-    rd_kafka_topic_t *topic; /* the producer's; NULL: each row names its own */
+    rd_kafka_topic_t *topic;       /* the producer's; NULL: each row names its own */
     struct confluent_writer *keys; /* NULL: they have no schema */
     struct confluent_writer *values;
-    struct mark confirmed;   /* the last that we have read after a fence, or committed */
-    struct mark in_doubt;    /* of the last commit whose outcome was unknown */
+    struct mark confirmed; /* the last that we have read after a fence, or committed */
+    struct mark in_doubt;  /* of the last commit whose outcome was unknown */
 };
 
 /* --- the connection, and the mark --- */
 
-static int open_writer(const struct remote *r, const char *part, struct confluent_writer **writer, struct error *e)
+static int open_writer(const struct remote *r, const char *part, struct confluent_writer **writer,
+                       struct error *e)
 {
     const struct settings *settings = &r->base.graph->settings;
     const char *topic = settings_text(settings, "topic");
@@ -131,7 +132,8 @@ static rd_kafka_headers_t *make_headers(struct message_row *row)
     return headers;
 }
 
-static int encode(struct confluent_writer *writer, struct slice topic, struct slice *bytes, struct error *e)
+static int encode(struct confluent_writer *writer, struct slice topic, struct slice *bytes,
+                  struct error *e)
 {
     if (writer == NULL) {
         return 0;

@@ -9,8 +9,11 @@ static void a_message_waits_for_its_schema(void **state)
 {
     (void)state;
     struct fake_http fake;
-    fake_http_start(&fake, (const char *[]){"503 Down\n\n", "200 OK\n\n{\"schema\":\"\\\"int\\\"\"}", NULL});
-    const struct setting items[] = {{"registry.url", SETTING_TEXT, 0, fake.url}, {"key_format", SETTING_TEXT, 0, "json"}, {"value_format", SETTING_TEXT, 0, "avro"}};
+    fake_http_start(
+        &fake, (const char *[]){"503 Down\n\n", "200 OK\n\n{\"schema\":\"\\\"int\\\"\"}", NULL});
+    const struct setting items[] = {{"registry.url", SETTING_TEXT, 0, fake.url},
+                                    {"key_format", SETTING_TEXT, 0, "json"},
+                                    {"value_format", SETTING_TEXT, 0, "avro"}};
     struct confluent_reader *r;
     assert_int_equal(confluent_reader_open(&r, &(struct settings){items, 3}, NULL, NULL), 0);
 

@@ -18,7 +18,9 @@ static void each_topic_has_its_id(void **state)
     (void)state;
     struct fake_http fake;
     fake_http_start(&fake, (const char *[]){"200 OK\n\n{\"id\":1}", "200 OK\n\n{\"id\":2}", NULL});
-    const struct setting items[] = {{"registry.url", SETTING_TEXT, 0, fake.url}, {"key_schema", SETTING_TEXT, 0, "\"int\""}, {"is_avro", SETTING_FLAG, 1, NULL}};
+    const struct setting items[] = {{"registry.url", SETTING_TEXT, 0, fake.url},
+                                    {"key_schema", SETTING_TEXT, 0, "\"int\""},
+                                    {"is_avro", SETTING_FLAG, 1, NULL}};
     const struct settings settings = {items, 3};
     struct confluent_writer *w;
     assert_int_equal(confluent_writer_open(&w, &settings, "value", NULL, NULL), 0);

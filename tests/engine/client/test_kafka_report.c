@@ -6,7 +6,7 @@
 
 static bool is_refusal(const char *line)
 {
-return kafka_report_read(line, 0).is_refusal;
+    return kafka_report_read(line, 0).is_refusal;
 }
 
 static void a_broken_connection_is_not_a_refusal(void **state)
@@ -14,7 +14,7 @@ static void a_broken_connection_is_not_a_refusal(void **state)
     (void)state;
     assert_true(is_refusal("SASL authentication error: Authentication failed"));
     assert_false(is_refusal("SASL authentication error: SaslAuthenticateRequest failed: "
-        "Local: Broker transport failure"));
+                            "Local: Broker transport failure"));
     assert_false(is_refusal("SSL handshake failed: Disconnected"));
 }
 

@@ -45,7 +45,7 @@ end
 
 local function find_wrong_token(given)
    local url = OAUTH .. "token.endpoint.url"
-   if not given[url] == not given[OAUTH .. "token"] then
+   if (given[url] == nil) == (given[OAUTH .. "token"] == nil) then
       return ("OAUTHBEARER needs either %s or %stoken"):format(url, OAUTH)
    end
    return given[url] and (find_invalid(given, url, { type = "url" })
