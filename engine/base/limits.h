@@ -52,6 +52,12 @@
 #define LIMIT_DEADLINE_MS_DEFAULT 5000        /* per record; option deadline */
 #define LIMIT_STRIKES_DEFAULT     3           /* deadlines in one epoch; then the job fails */
 
+/* The web, syslog and Flume */
+#define LIMIT_POST_BYTES_MAX (64 * MIB) /* to_http: the most max_bytes_per_request, and an answer  \
+                                         */
+#define LIMIT_REQUEST_BYTES_MAX (16 * MIB) /* of a webhook or of Flume; larger: refused */
+#define LIMIT_SYSLOG_BYTES_MAX  (64 * KIB) /* a message; longer: cut, and marked so */
+
 /* What is received: stdin, socket_text_stream, listen, program; each of a source */
 #define LIMIT_RECEIVED_BYTES         (10 * GIB)  /* log on disk (received_max); then peers wait */
 #define LIMIT_RECEIVED_SEGMENT_BYTES (64 * MIB)  /* a file of the log */

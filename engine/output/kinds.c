@@ -10,6 +10,7 @@
     X(print)                                                                                       \
     X(save_as_text_files)                                                                          \
     X(to_files)                                                                                    \
+    X(to_http)                                                                                     \
     X(to_kafka)                                                                                    \
     X(to_stdout)
 

@@ -21,6 +21,7 @@ local METHODS = {
    print = stdout.print,
    save_as_text_files = files.save_as_text_files,
    to_files = files.to_files,
+   to_http = require "tidemill.api.outputs.http",
    to_kafka = require "tidemill.api.outputs.kafka",
    to_stdout = stdout.to_stdout,
 }

@@ -79,7 +79,7 @@ local function find_writer(linker, node, what, rows)
    if node.make_writer and not linker.host.format then
       return node.make_writer {
          keyed = what.keyed, windowed = what.windowed, rows = rows, scratch = linker.value,
-         text = text, json = writers.json,
+         text = text, json = writers.json, json_pair = writers.json_pair,
       }
    end
    local format = linker.host.format or node.format

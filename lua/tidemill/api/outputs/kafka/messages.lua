@@ -1,6 +1,7 @@
 --- Writes the rows of to_kafka, in the form that engine/output/kafka/message_row.h reads. This runs
 --- in the workers, before the commit: a row that cannot be a message becomes a dead letter.
 local abi = require "tidemill.abi"
+local caller = require "tidemill.api.row_function"
 local kafka = require "tidemill.api.kafka"
 local values = require "tidemill.values.values"
 
@@ -56,16 +57,6 @@ local function checked_adder(tools, check)
       add(b, v)
       return is_nothing(v) and 0 or check(tools.scratch)
    end
-end
-
---- Wrap a function of the script, which gets what that of map() gets. nil for anything else.
-local function caller(f, tools)
-   if type(f) ~= "function" then return nil end
-   if tools.windowed then
-      return function(v, k, first, last) return (f(k, v, { start_ms = first, end_ms = last })) end
-   end
-   if tools.keyed then return function(v, k) return (f(k, v)) end end
-   return function(v) return (f(v)) end
 end
 
 local function topic_chooser(form, tools)

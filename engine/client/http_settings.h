@@ -1,0 +1,12 @@
+/*
+ * The web server that a source or an output names in its settings (lua/tidemill/api/http.lua).
+ */
+#pragma once
+
+#include "client/http.h"
+#include "flow/settings.h"
+
+/** As http_open, but a secret that is missing is an error now, not at the first request.
+ *  @param settings, arena  must outlive the client */
+int http_settings_open(struct http_client **client, const struct settings *settings,
+                       struct arena *arena, struct error *e);

@@ -1,0 +1,171 @@
+#include "output/http/body.h"
+
+#include <inttypes.h>
+
+#include "base/check.h"
+#include "base/limits.h"
+#include "data/json_lines.h"
+#include "data/json_read.h"
+
+#define NS_PER_MS 1000000
+/* The last row may pass the limit, and escapes may make it six times as long. */
+#define BYTES_MAX (LIMIT_POST_BYTES_MAX + 8 * LIMIT_RECORD_BYTES_MAX)
+
+struct row {
+    struct slice id, labels, time, value;
+    uint64_t number;
+};
+
+struct body_format {
+    const char *name;
+    const char *head;
+    void (*add)(struct body *b, const struct row *row);
+    const char *tail;
+};
+
+static void put(struct body *b, struct slice bytes)
+{
+    mill_json_raw(&b->bytes, bytes.data, bytes.size);
+}
+
+static void put_text(struct body *b, const char *text)
+{
+    mill_json_raw(&b->bytes, text, strlen(text));
+}
+
+static void add_element(struct body *b, const struct row *row)
+{
+    put_text(b, b->row_count > 0 ? "," : "");
+    put(b, row->value);
+}
+
+static void add_json_line(struct body *b, const struct row *row)
+{
+    json_lines_add(&b->bytes, row->value);
+}
+
+static void add_text_line(struct body *b, const struct row *row)
+{
+    struct mill_cursor c;
+    bool is_string = *row->value.data == '"' &&
+                     mill_json_value(&c, row->value.data, row->value.size, &b->scratch) == NULL;
+    put(b, is_string ? (struct slice){c.value.ptr, c.value.len} : row->value);
+    put_text(b, "\n");
+}
+
+/* Neighbours with the same labels share a stream. */
+static void choose_stream(struct body *b, struct slice labels)
+{
+    if (b->row_count > 0 && slice_equal(labels, buffer_slice(&b->last_labels))) {
+        put_text(b, ",");
+        return;
+    }
+    put_text(b, b->row_count > 0 ? "]},{\"stream\":" : "{\"stream\":");
+    put(b, labels.size > 0 ? labels : (struct slice){b->labels, strlen(b->labels)});
+    put_text(b, ",\"values\":[");
+    buffer_clear(&b->last_labels);
+    mill_json_raw(&b->last_labels, labels.data, labels.size);
+}
+
+/* Loki drops an entry if it has one with the same labels, time and line. With the row's number as
+ * nanoseconds it drops a row that is sent again, but keeps equal rows, and their order. */
+static void add_entry(struct body *b, const struct row *row)
+{
+    choose_stream(b, row->labels);
+    put_text(b, "[\"");
+    if (row->time.size > 0) {
+        put(b, row->time);
+    } else {
+        mill_json_int64(&b->bytes, b->time_ms);
+    }
+    (void)!buffer_printf(&b->bytes, "%06" PRIu64 "\",", row->number % NS_PER_MS);
+    if (*row->value.data == '"') {
+        put(b, row->value);
+    } else {
+        mill_json_string(&b->bytes, row->value.data, row->value.size);
+    }
+    put_text(b, "]");
+}
+
+/* Data streams take only "create". */
+static void add_document(struct body *b, const struct row *row)
+{
+    if (row->id.size > 0) {
+        put_text(b, "{\"index\":{\"_id\":");
+        put(b, row->id);
+    } else {
+        (void)!buffer_printf(&b->bytes, "{\"create\":{\"_id\":\"%s-%" PRIu64 "\"", b->epoch_id,
+                             row->number);
+    }
+    bool is_object = *row->value.data == '{';
+    put_text(b, is_object ? "}}\n" : "}}\n{\"value\":");
+    json_lines_add(&b->bytes, row->value);
+    if (!is_object) {
+        b->bytes.size--; /* the line end */
+        put_text(b, "}\n");
+    }
+}
+
+static const struct body_format formats[] = {
+    {"elastic", "", add_document, ""},
+    {"json", "[", add_element, "]"},
+    {"loki", "{\"streams\":[", add_entry, "]}]}"},
+    {"ndjson", "", add_json_line, ""},
+    {"single", "", add_element, ""},
+    {"text", "", add_text_line, ""},
+};
+
+const struct body_format *body_format_of(const char *name)
+{
+    size_t i = 0;
+    while (strcmp(formats[i].name, name) != 0) {
+        i++;
+        check(i < sizeof formats / sizeof *formats);
+    }
+    return &formats[i];
+}
+
+void body_begin(struct body *b, uint64_t first_row)
+{
+    b->bytes.max = b->last_labels.max = b->scratch.max = BYTES_MAX;
+    b->first_row = first_row;
+    b->row_count = 0;
+    buffer_clear(&b->bytes);
+    put_text(b, b->format->head);
+}
+
+static bool take_line(struct slice *rest, struct slice *line)
+{
+    const char *end = memchr(rest->data, '\n', rest->size);
+    if (end != NULL) {
+        *line = (struct slice){rest->data, (size_t)(end - rest->data)};
+        *rest = (struct slice){end + 1, rest->size - line->size - 1};
+    }
+    return end != NULL;
+}
+
+bool body_add(struct body *b, struct slice row)
+{
+    struct row r = {.value = row, .number = b->first_row + b->row_count};
+    if (!take_line(&r.value, &r.id) || !take_line(&r.value, &r.labels) ||
+        !take_line(&r.value, &r.time) || r.value.size == 0) {
+        return false;
+    }
+    b->format->add(b, &r);
+    b->row_count++;
+    return true;
+}
+
+struct slice body_end(struct body *b)
+{
+    put_text(b, b->format->tail);
+    check(b->row_count > 0 && !b->bytes.failed);
+    return buffer_slice(&b->bytes);
+}
+
+void body_deinit(struct body *b)
+{
+    buffer_deinit(&b->bytes);
+    buffer_deinit(&b->last_labels);
+    buffer_deinit(&b->scratch);
+}

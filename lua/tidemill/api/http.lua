@@ -1,0 +1,46 @@
+--- The options with which to_http and http_stream reach a web server. They become the settings that
+--- engine/client/http_settings.h reads.
+local options = require "tidemill.api.options"
+
+local M = {}
+
+local SECRET, FILE = { type = "secret" }, { type = "string" }
+local PASSED_ON = {
+   url = { type = "url" }, user = SECRET, password = SECRET,
+   ca_file = FILE, certificate_file = FILE, key_file = FILE,
+}
+
+--- Add them to a method's own options.
+function M.schema(own)
+   for name, spec in pairs(PASSED_ON) do own[name] = spec end
+   own.token, own.headers = SECRET, { type = "table" }
+   return own
+end
+
+local function set_header(what, settings, name, given)
+   if type(name) ~= "string" or not name:find("^[%w_.-]+$") then
+      options.fail('%s: %s is not the name of a header; write headers = { ["X-Team"] = "a" }',
+         what, options.show(name))
+   end
+   local value = type(given) == "number" and tostring(given) or options.check_value(SECRET, given)
+   if not value or value:find("%c") then
+      options.fail("%s: the header %s must be one line of text, or a mill.secret", what, name)
+   end
+   settings["http.header." .. name:lower()] = name .. ": " .. value
+end
+
+---@param checked table the method's options
+---@param headers table those that it sends unless the script gives them
+function M.settings(what, checked, headers)
+   if not checked.url then options.fail('%s: needs url = "https://..."', what) end
+   if checked.token and checked.user then options.fail("%s: give token or user, not both", what) end
+   if checked.password and not checked.user then options.fail("%s: password needs user", what) end
+   local settings = {}
+   for name in pairs(PASSED_ON) do settings["http." .. name] = checked[name] end
+   if checked.token then set_header(what, settings, "Authorization", "Bearer " .. checked.token) end
+   for name, value in pairs(headers) do set_header(what, settings, name, value) end
+   for name, value in pairs(checked.headers or {}) do set_header(what, settings, name, value) end
+   return settings
+end
+
+return M

@@ -1,0 +1,11 @@
+--- Lets the writer of an output call a function of the script, which gets what that of map() gets.
+---@param tools table see compile/row_writers.lua
+---@return function? call(value, key, window's start, window's end); nil if f is not a function
+return function(f, tools)
+   if type(f) ~= "function" then return nil end
+   if tools.windowed then
+      return function(v, k, first, last) return (f(k, v, { start_ms = first, end_ms = last })) end
+   end
+   if tools.keyed then return function(v, k) return (f(k, v)) end end
+   return function(v) return (f(v)) end
+end
