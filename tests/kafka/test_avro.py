@@ -27,7 +27,7 @@ class Job:
     def send_orders(self, *numbers):
         self.send([self.registry.add(ORDER) + encode(ORDER, {"n": n}) for n in numbers])
 
-    def start(self, body, *options, schema=ORDER, **more):
+    def start(self, body, *options, command="run", schema=ORDER, **more):
         self.place.write("job.lua", f"""local mill = require "tidemill"
             local job = mill.job("job", {{ max_error_ratio = 1 }})
             local url, target = "{self.registry.url}", "{self.target}"
@@ -47,7 +47,7 @@ class Job:
             end
             {body}
             return job""")
-        return self.place.start("run", *options, "job.lua", **more)
+        return self.place.start(command, *options, "job.lua", **more)
 
     def run(self, body, **more):
         return self.start(body, "--once", **more).wait()
@@ -132,6 +132,24 @@ def avro_can_replace_another_format_in_a_job(place):
             job.send_orders(first, first + 1)
             check_equal(job.rows("read { max_records_per_batch = 1 }:to_stdout()"),
                         [{"n": first}, {"n": first + 1}], "rows")
+
+
+@test
+def avro_takes_a_new_schema_and_registry_at_a_reload(place):
+    newer = record("Order", note=["null", "string"], n="long")
+    with web.Registry() as old, web.Registry() as new:
+        new.entries = old.entries
+        job = Job(place, old)
+        job.send_orders(1)
+        running = job.start("write(read {}, {})")
+        wait_until(job.written, "the first record is copied")
+        job.registry = new
+        job.start("write(read {}, {})", command="reload", schema=newer).wait().exits(0)
+        old.is_down = True
+        job.send([new.add(record("Order", n="int")) + encode("int", 2)])
+        wait_until(lambda: len(job.written()) > 1, "the second record is copied")
+        running.signal(signal.SIGTERM).wait().exits(0)
+        check_equal(job.written(), [{"n": 1}, {"note": None, "n": 2}], "values")
 
 
 @test
