@@ -151,7 +151,10 @@ static int strip_header(const struct part *part, struct slice *bytes, struct err
 
 static inline int read_part(struct confluent_reader *r, struct part *part, struct slice *bytes)
 {
-    if (part->is_avro && bytes->data != NULL) {
+    if (bytes->data == NULL) {
+        return 0;
+    }
+    if (part->is_avro) {
         return read_avro(r, part, bytes, &r->fault);
     }
     return part->is_json && has_header(*bytes) ? strip_header(part, bytes, &r->fault) : 0;

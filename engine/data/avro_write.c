@@ -184,7 +184,7 @@ static size_t read_latin1(struct slice text, uint8_t *into)
         if (c >= 0x80 && (c > 0xc3 || ++i == text.size)) {
             return SIZE_MAX;
         }
-        into[size++] = c < 0x80 ? c : (uint8_t)(c << 6 | (text.data[i] & 0x3f));
+        into[size++] = (uint8_t)(c < 0x80 ? c : c << 6 | (text.data[i] & 0x3f));
     }
     return size;
 }
