@@ -24,6 +24,7 @@
 #include "flow/identity.h"
 #include "flow/letters.h"
 #include "flow/reasons.h"
+#include "flow/share.h"
 #include "output/output.h"
 #include "output/publish.h"
 #include "script/batch_call.h"
@@ -58,6 +59,8 @@ struct job_options {
     const struct job_initial *initials; /**< by stage */
     const struct choices *choices;      /**< about refusals; taken ones are marked; or NULL */
     struct latest *latest;              /**< where workers note their latest records; or NULL */
+    const struct share *share;          /**< of a cluster; NULL: the job runs alone */
+    const struct committer *committer;  /**< epoch/commit.h; NULL: that of the local store */
     bool once;
     bool keep_open;   /**< with once: windows that are open at the end of the input stay so */
     bool cut_by_time; /**< with once: keep the interval (--cut time) */

@@ -5,7 +5,7 @@ local RANK = {}
 for rank, folder in ipairs
 {
     "base", "data", "state", "flow", "client", "output", "source", "script", "receive", "stage",
-        "start", "epoch", "control", "run", "command",
+        "start", "epoch", "cluster", "control", "run", "command",
 }
 do
    RANK[folder] = rank

@@ -1,0 +1,34 @@
+/*
+ * One instance of a job that runs in a cluster, as the runner sees it. Epochs run in *turns*.
+ * During a turn the instance has the same shards, the same script and the same producer:
+ *
+ *     cluster_settle ─► 0 ... ring ─► cluster_settle ─► 1 ─► epoch ─► cluster_settle ─► 1 ─► ...
+ *           ▲─────────── a rebalance, a transaction that failed, a reload ──────┘
+ *
+ * docs/internals/cluster.md explains the protocol. @thread the coordinator, which never waits for
+ * a broker here
+ */
+#pragma once
+
+#include "epoch/drive.h"
+
+struct cluster;
+
+/** Make the instance, before its job opens: `options` gets its share and its committer.
+ *  @param result  out: NULL if the job runs alone
+ *  @param bell    rings when cluster_settle or cluster_is_restless have news
+ *  @return 0; MILL_EREFUSED: the data directory is not this cluster's; as kafka_client_open */
+int cluster_open(struct cluster **result, struct data_folder *data, struct job_options *options,
+                 struct source_bell bell, struct error *e);
+/** The job is ending: a transaction stops waiting for the brokers. @param c  may be NULL */
+void cluster_stop(struct cluster *c);
+/** Leave the group. No transaction runs. @param c  may be NULL */
+void cluster_close(struct cluster *c);
+
+/** No epoch runs: end the turn if it is over, and begin the next one if it is ready.
+ *  @return 1: an epoch may begin; 0: not before the bell rings; or why the job cannot go on */
+int cluster_settle(struct cluster *c, struct drive *d, struct error *e);
+/** Other instances wait for the end of the running epoch. */
+bool cluster_is_restless(struct cluster *c);
+/** How many turns have begun. */
+uint64_t cluster_turn(const struct cluster *c);
