@@ -228,6 +228,20 @@ static void status_open_windows(struct runner *r)
     }
 }
 
+/* What --once has not read. @owns the caller */
+static char *describe_rest(struct source_count rest)
+{
+    OWNED char *messages = rest.is_cut_off ? memory_text("unread messages")
+                                           : text_format("%" PRIu64 " messages", rest.lag);
+    if (rest.has_messages && rest.files == 0 && rest.received_bytes == 0) {
+        return memory_text(messages);
+    }
+    OWNED char *received = text_format(" and %" PRIu64 " received bytes", rest.received_bytes);
+    return text_format("%" PRIu64 " files with %" PRIu64 " bytes%s%s%s", rest.files, rest.bytes,
+                       rest.received_bytes > 0 ? received : "", rest.has_messages ? " and " : "",
+                       rest.has_messages ? messages : "");
+}
+
 void status_describe_end(struct runner *r, struct error *e)
 {
     uint64_t epochs = r->now->job.publisher_open ? publisher_waiting(&r->now->job.publisher) : 0;
@@ -237,18 +251,10 @@ void status_describe_end(struct runner *r, struct error *e)
                   " rows are not published yet. The next start publishes them",
                   r->now->drive.last.number, publisher_waiting_rows(&r->now->job.publisher));
     } else if (r->ending.end == RUNNER_STOPPED && r->now->job.options.once) {
-        struct source_count rest = count(r);
-        char received[64] = "";
-        if (rest.received_bytes > 0) {
-            snprintf(received, sizeof received, " and %" PRIu64 " received bytes",
-                     rest.received_bytes);
-        } else if (rest.has_messages) {
-            snprintf(received, sizeof received, " and %" PRIu64 " messages", rest.lag);
-        }
+        OWNED char *rest = describe_rest(count(r));
         error_set(e, MILL_ESTOPPED,
-                  "stopped at epoch %" PRIu64 "; %" PRIu64 " files with %" PRIu64
-                  " bytes%s are left. Start again to go on",
-                  r->now->drive.last.number, rest.files, rest.bytes, received);
+                  "stopped at epoch %" PRIu64 "; %s are left. Start again to go on",
+                  r->now->drive.last.number, rest);
     } else if (r->now->job.options.once && r->now->drive.epochs_run == 0) {
         say_nothing_new(r);
     }

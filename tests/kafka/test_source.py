@@ -55,6 +55,16 @@ def keys_make_pairs_and_a_tombstone_has_no_value(place):
 
 
 @test
+def a_message_without_a_key_can_be_printed(place):
+    kafka, topic = filled([{"key": "k", "value": "a"}, "b"])
+    place.write("job.lua", f"""local job = require("tidemill").job("printing")
+        job:kafka {{ brokers = "{kafka.address}", topics = "{topic}", key = "text" }}:print()
+        return job""")
+    out = place.run("run", "job.lua", "--once", "--data", "data").exits(0).out
+    check(b"(k,a)\n(null,b)\n" in out, "it printed {}", out)
+
+
+@test
 def the_origin_has_all_of_a_message(place):
     kafka, topic = filled([{"partition": 1, "key": "k", "value": "v", "timestamp": TIME_MS,
                             "headers": [("a", "1"), ("b", None), ("a", "2")]}], 2)

@@ -1,6 +1,8 @@
 """job:kafka through kills, reruns, brokers that are away, and topics that lose messages."""
 import json
+import pathlib
 import random
+import re
 import signal
 import socket
 import time
@@ -54,6 +56,23 @@ def an_epoch_runs_again_without_the_message_that_hangs(place, mode):
         job.stop()
     check_each_once_in_order(job, wanted)
     check_equal([letter["offset"] for letter in job.letters()], [9000], "dead letters")
+
+
+@test(slow=True)
+def a_backlog_stays_in_kafka(place):
+    kafka = broker.shared()
+    topic = kafka.topic(4)
+    kafka.send(topic, [b"x" * 10_000] * 40_000)
+    job = Job(place, kafka, topic, "max_records_per_batch = 10", ":map(string.len)")
+    job.start()
+    job.wait_until(lambda: len(job.rows()) >= 1000, "a hundred batches have run")
+    status = pathlib.Path(f"/proc/{job.running.pid}/status").read_text()
+    peak_mib = int(re.search(r"VmHWM:\s*(\d+)", status)[1]) // 1024
+    check(peak_mib < 150, "it took {} MiB for a backlog of 400 MB", peak_mib)
+    job.write(source=f'topics = "{topic}"')
+    job.ask("reload").exits(0)
+    job.wait_for_rows([10_000] * 40_000)
+    kafka.delete_topic(topic)
 
 
 @test
@@ -112,6 +131,8 @@ def without_a_broker_a_job_answers_and_stops_and_once_gives_up(place):
         job.start().wait_for_text("Connection refused")
         job.wait_for_stats("the brokers do not answer")
         job.stop()
+        job.start("--once").wait_for_handler().signal(signal.SIGINT).wait().exits(1).says(
+            "unread messages are left")
         job.once(program=DEBUG, env={"TIDEMILL_TEST_KAFKA_WAIT_MS": "500"}).exits(1).says(
             "have not told the offsets")
 

@@ -61,7 +61,6 @@ static struct kafka_partition *add_partition(struct kafka_source *s,
         log_info("%s: %s is new, and is read from its beginning", s->label, p->name);
     }
     p->may_skip = from->starts_at_oldest;
-    p->is_at_end = from->start == from->end;
     s->must_store = true;
     return p;
 }
@@ -84,6 +83,9 @@ static int note_entries(struct kafka_source *s, const struct survey *found, bool
                              s->label, LIMIT_KAFKA_PARTITIONS_MAX);
         }
         p->end = is_fixed ? p->end : entry->end;
+        if (!p->is_assigned) { /* a mark must be checked first */
+            p->is_at_end = p->handed.next == p->end && p->handed.mark_end == 0;
+        }
         is_listed[p - s->positions.items] = true;
     }
     return 0;

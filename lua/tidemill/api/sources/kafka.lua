@@ -106,5 +106,6 @@ return function(_, given)
       source = "kafka", target = "", detail = settings.topics or settings.pattern,
       options = formats.check_messages("kafka", checked), settings = settings,
       messages = { key = key, topic = (settings.topics or ""):match("^[^,]*") }, keyed = key ~= nil,
+      is_ordered = key ~= nil, -- print() could not sort messages that have no key
    }
 end
