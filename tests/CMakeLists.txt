@@ -9,6 +9,10 @@ target_include_directories(testing PUBLIC engine)
 target_link_libraries(testing PUBLIC engine PkgConfig::CMOCKA)
 
 file(GLOB_RECURSE UNIT_TESTS CONFIGURE_DEPENDS engine/test_*.c)
+# librdkafka makes its threads with thrd_create, and ThreadSanitizer crashes in those.
+if(TIDEMILL_SANITIZE STREQUAL "thread")
+   list(FILTER UNIT_TESTS EXCLUDE REGEX "/(kafka/test_|test_kafka)[a-z_]*\\.c$")
+endif()
 foreach(source ${UNIT_TESTS})
    get_filename_component(folder ${source} DIRECTORY)
    file(RELATIVE_PATH folder ${CMAKE_CURRENT_SOURCE_DIR}/engine ${folder})

@@ -403,6 +403,7 @@ static uint64_t read_option(const struct fetcher *f, const char *name)
     return strtoull(text, NULL, 10);
 }
 
+/* It is quiet, since the surveyor's client warns of brokers that are down. */
 static int open_client(struct fetcher *f, const struct source_options *o, struct error *e)
 {
     const struct kafka_option defaults[] = {
@@ -423,8 +424,8 @@ static int open_client(struct fetcher *f, const struct source_options *o, struct
         {"isolation.level", "read_committed"},
         {NULL, NULL},
     };
-    struct kafka_client_spec spec = {RD_KAFKA_CONSUMER, o->label, &o->graph->settings,
-                                     .defaults = defaults, .fixed = fixed};
+    struct kafka_client_spec spec = {RD_KAFKA_CONSUMER,    o->label,       &o->graph->settings,
+                                     .defaults = defaults, .fixed = fixed, .is_quiet = true};
     return client_thread_open(&f->thread, &spec, e);
 }
 

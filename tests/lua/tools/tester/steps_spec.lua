@@ -44,7 +44,7 @@ it("a wrong call says what to write", function()
       ["t:expected()"] = 'a test has no "expected"; did you mean t:expect?',
       ["t:run()"] = 'a test has no "run"; there are advance, allow_broken_rules, expect, '
          .. "expect_dead_letters, expect_in_order, expect_late, expect_state, input, input_to, "
-         .. "restart, state",
+         .. "message, restart, state",
       ["t:input(nil)"] = "t:input: record 1 is nil",
       ["t:expect { tea = 7 }"] =
          "t:expect: the rows are a list, without names; a pair is { key, value }",
