@@ -10,7 +10,10 @@ import time
 import broker
 from client import Client
 from harness import DEBUG, SLOW, check, check_equal, processor_s, test
+from proxy import Proxy
 from reading import Job, into, numbers
+
+OFFSET_COMMIT = 8
 
 
 def three_partitions(kafka, count):
@@ -135,6 +138,23 @@ def without_a_broker_a_job_answers_and_stops_and_once_gives_up(place):
             "unread messages are left")
         job.once(program=DEBUG, env={"TIDEMILL_TEST_KAFKA_WAIT_MS": "500"}).exits(1).says(
             "have not told the offsets")
+
+
+@test(each=["frozen", "gone"])
+def a_stop_does_not_wait_for_the_group(place, fault):
+    kafka = broker.shared()
+    with Proxy(kafka) as proxy:
+        trap = proxy.trap(OFFSET_COMMIT, is_applied=False, hangs_up=False)
+        job = Job(place, proxy, three_partitions(kafka, 3000),
+                  'max_records_per_batch = 1, options = { ["socket.timeout.ms"] = 300000 }')
+        job.start()
+        trap.wait()
+        if fault == "frozen":
+            proxy.freeze()
+        else:
+            proxy.refuses = True
+            proxy.reset()
+        job.stop()
 
 
 @test(slow=True)

@@ -225,6 +225,7 @@ static int compile_pattern(struct surveyor *s, const char *pattern, struct error
     return 0;
 }
 
+/* librdkafka does not close a client until its report has ended, so the time-outs are short. */
 static int open_client(struct surveyor *s, const struct source_options *o, struct error *e)
 {
     OWNED char *group = text_format("tidemill-%s", o->job_name);
@@ -232,6 +233,8 @@ static int open_client(struct surveyor *s, const struct source_options *o, struc
     const struct kafka_option fixed[] = {
         {"enable.auto.commit", "false"},
         {"isolation.level", "read_committed"},
+        {"session.timeout.ms", "1000"},
+        {"socket.timeout.ms", "5000"},
         {o->capture ? "group.id" : NULL, ""}, /* a look at the input leaves no trace */
         {NULL, NULL},
     };
