@@ -16,19 +16,8 @@
 #include "flow/settings.h"
 
 #define KAFKA_FUNCTIONS(X, p)                                                                      \
-    X(p, AdminOptions_destroy)                                                                     \
-    X(p, AdminOptions_new)                                                                         \
-    X(p, AdminOptions_set_request_timeout)                                                         \
-    X(p, CreateTopics)                                                                             \
-    X(p, CreateTopics_result_topics)                                                               \
-    X(p, NewTopic_destroy)                                                                         \
-    X(p, NewTopic_new)                                                                             \
-    X(p, NewTopic_set_config)                                                                      \
     X(p, abort_transaction)                                                                        \
-    X(p, assign)                                                                                   \
     X(p, begin_transaction)                                                                        \
-    X(p, clusterid)                                                                                \
-    X(p, commit)                                                                                   \
     X(p, commit_queue)                                                                             \
     X(p, commit_transaction)                                                                       \
     X(p, committed)                                                                                \
@@ -40,48 +29,33 @@
     X(p, conf_new)                                                                                 \
     X(p, conf_set)                                                                                 \
     X(p, conf_set_dr_msg_cb)                                                                       \
-    X(p, conf_set_events)                                                                          \
     X(p, conf_set_log_cb)                                                                          \
     X(p, conf_set_oauthbearer_token_refresh_cb)                                                    \
     X(p, conf_set_opaque)                                                                          \
-    X(p, consume_batch_queue)                                                                      \
     X(p, consume_callback_queue)                                                                   \
     X(p, consume_start_queue)                                                                      \
     X(p, consume_stop)                                                                             \
-    X(p, consumer_close)                                                                           \
     X(p, consumer_group_metadata_destroy)                                                          \
     X(p, consumer_group_metadata_new)                                                              \
-    X(p, consumer_poll)                                                                            \
-    X(p, destroy)                                                                                  \
     X(p, destroy_flags)                                                                            \
     X(p, err2name)                                                                                 \
     X(p, err2str)                                                                                  \
     X(p, error_code)                                                                               \
     X(p, error_destroy)                                                                            \
-    X(p, error_is_fatal)                                                                           \
     X(p, error_is_retriable)                                                                       \
     X(p, error_string)                                                                             \
-    X(p, error_txn_requires_abort)                                                                 \
-    X(p, event_CreateTopics_result)                                                                \
     X(p, event_destroy)                                                                            \
     X(p, event_error)                                                                              \
-    X(p, event_error_string)                                                                       \
-    X(p, event_type)                                                                               \
     X(p, fatal_error)                                                                              \
     X(p, flush)                                                                                    \
-    X(p, get_watermark_offsets)                                                                    \
     X(p, header_add)                                                                               \
     X(p, header_cnt)                                                                               \
     X(p, header_get_all)                                                                           \
     X(p, headers_destroy)                                                                          \
     X(p, headers_new)                                                                              \
-    X(p, incremental_assign)                                                                       \
-    X(p, incremental_unassign)                                                                     \
     X(p, init_transactions)                                                                        \
     X(p, interceptor_add_on_response_received)                                                     \
     X(p, last_error)                                                                               \
-    X(p, mem_free)                                                                                 \
-    X(p, message_destroy)                                                                          \
     X(p, message_errstr)                                                                           \
     X(p, message_headers)                                                                          \
     X(p, message_timestamp)                                                                        \
@@ -93,26 +67,14 @@
     X(p, offsets_for_times)                                                                        \
     X(p, opaque)                                                                                   \
     X(p, outq_len)                                                                                 \
-    X(p, pause_partitions)                                                                         \
     X(p, poll)                                                                                     \
-    X(p, poll_set_consumer)                                                                        \
-    X(p, position)                                                                                 \
     X(p, produce)                                                                                  \
-    X(p, produce_batch)                                                                            \
     X(p, producev)                                                                                 \
-    X(p, purge)                                                                                    \
     X(p, query_watermark_offsets)                                                                  \
     X(p, queue_destroy)                                                                            \
-    X(p, queue_forward)                                                                            \
-    X(p, queue_get_consumer)                                                                       \
-    X(p, queue_get_partition)                                                                      \
-    X(p, queue_length)                                                                             \
     X(p, queue_new)                                                                                \
     X(p, queue_poll)                                                                               \
-    X(p, queue_yield)                                                                              \
-    X(p, resume_partitions)                                                                        \
     X(p, sasl_background_callbacks_enable)                                                         \
-    X(p, seek_partitions)                                                                          \
     X(p, send_offsets_to_transaction)                                                              \
     X(p, topic_destroy)                                                                            \
     X(p, topic_name)                                                                               \
@@ -120,8 +82,6 @@
     X(p, topic_partition_list_add)                                                                 \
     X(p, topic_partition_list_destroy)                                                             \
     X(p, topic_partition_list_new)                                                                 \
-    X(p, topic_result_error)                                                                       \
-    X(p, topic_result_error_string)                                                                \
     X(p, version)
 
 /** kafka.poll is rd_kafka_poll, once kafka_client_open has succeeded. */
