@@ -38,6 +38,9 @@ SHAPES = {
 }
 STATEMENTS = {
     "local x = {} x.a = e.a x.b = e.b == nil if e.b then x.c = e.c x.d = e.c end return x": None,
+    "local x = {} local a = e.a x.a = a if e.b then a = 0 end x.b = a return x": None,
+    "local b = e.b local x = {} local a = e.a x.a = a a = b or a x.b = a return x": None,
+    "local a = e.a local x local b = e.b x = {} x.a = a x.b = b return x": None,
     "if e.a then return { a = e.a } end return { b = e.b }": None,
     "count = count + 1 return { a = e.a, n = count, m = count * 2, o = e.b }": None,
     "local a = e.a return { a = a, b = a, c = e.c }": lambda e: {"a": e["a"], "b": e["a"], "c": e["c"]},

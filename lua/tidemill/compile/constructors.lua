@@ -27,6 +27,9 @@ end
 -- These write to the registers behind A, too.
 local FILLS = { CALL = true, CALLM = true, ITERC = true, ITERN = true, KNIL = true, VARG = true }
 
+-- Their A only names the first free register.
+local NAMES_FREE = { JMP = true, LOOP = true, ILOOP = true }
+
 --- Where an instruction jumps to; nil if it does not.
 local function target_of(pc, ins)
    local jumps = ins.op == "JMP" or ins.op:find("^I?FOR[IL]") or ins.op:find("^I?ITERL")
@@ -83,15 +86,40 @@ end
 local Finder = {}
 Finder.__index = Finder
 
---- Whether the register of a copied field is used for something else afterwards.
+--- What an instruction does with the value in a register.
+---@return string? "reads", "ends", or "ends if it jumps"
+function Finder:use_of(pc, register)
+   local ins = self.list[pc]
+   if ins.op == "KNIL" then return ins.a <= register and register <= ins.d and "ends" or nil end
+   if NAMES_FREE[ins.op] or not rewriting.uses(self.f, pc, ins, register) then return nil end
+   local operands = { b = ins.b, c = ins.c, d = ins.d }
+   if rewriting.uses(self.f, pc, operands, register) or not bytecode.writes(ins) then
+      return "reads"
+   end
+   return ins.op:find("^IS[TF]C") and "ends if it jumps" or "ends"
+end
+
+--- Whether the value that a register has after an instruction may be read, on any path from there.
 function Finder:is_read_again(pc, register)
-   for at = pc + 1, #self.list do
-      local ins = self.list[at]
-      if rewriting.uses(self.f, at, ins, register) then
-         local operands = { b = ins.b, c = ins.c, d = ins.d }
-         return ins.a ~= register or not bytecode.writes(ins)
-            or rewriting.uses(self.f, at, operands, register)
+   local waiting, seen = { pc + 1 }, {}
+   while #waiting > 0 do
+      local at = table.remove(waiting)
+      local use = (seen[at] or at > #self.list) and "ends" or self:use_of(at, register)
+      seen[at] = true
+      if use == "reads" then return true end
+      if use ~= "ends" then
+         waiting[#waiting + 1] = use and at + 2 or at + 1
+         waiting[#waiting + 1] = target_of(at, self.list[at])
       end
+   end
+   return false
+end
+
+--- Whether variables above a table's register have values already: `local t, x = nil, 1; t = {}`.
+--- Those registers cannot move.
+function Finder:has_values_above(first)
+   for register = self.list[first].a + 1, jutil.funcinfo(self.f).stackslots - 1 do
+      if self:is_read_again(first, register) then return true end
    end
    return false
 end
@@ -134,7 +162,7 @@ end
 ---@return boolean whether nothing else is done with its table
 function Finder:read_constructor(first)
    local register = self.list[first].a
-   if not self:add_constants(self.list[first]) then return false end
+   if not self:add_constants(self.list[first]) or self:has_values_above(first) then return false end
    for pc = first + 1, #self.list - 1 do
       local ins = self.list[pc]
       if ins.op == "TSETS" and ins.b == register and ins.a ~= register then
