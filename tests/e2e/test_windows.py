@@ -204,6 +204,39 @@ def summaries_of_the_second_format_go_on(place):
     check(canonical(oracle.json_rows(came.out)) == canonical(wanted), "the rows differ")
 
 
+OLD_TOPS = READ + """
+show("tumbling", keyed:tumbling("100ms"):top(3))
+show("sliding", keyed:sliding("100ms", "20ms"):top(3))
+show("session", keyed:session("12ms"):top(3))
+show("running", keyed:running { ttl = "1h" }:top(3))
+show("tables", keyed:map_values(function(v) return { v } end):running()
+   :top(3, function(t) return t[1] end))
+
+return job
+"""
+
+
+@test
+def tops_of_the_second_format_go_on(place):
+    """The program of commit 1def4ff0 made the store, of the first 120 lines, with --keep-open."""
+    with tarfile.open(STORES / "tops.tar.gz") as store:
+        store.extractall(place.folder, filter="data")
+    place.write("job.lua", OLD_TOPS)
+    lines = released_lines()
+    place.write("rest", b"".join(lines[120:]))
+    with open(place / "rest", "rb") as rest:
+        came = jobs.run_once(place, stdin=rest).exits(0)
+    wanted = []
+    for name in ("tumbling", "sliding", "session"):
+        rows, _ = windows_oracle.run([lines], WINDOWS[name][1](), "top", 10**6, 2**30)
+        wanted += [[name.encode(), key, best, dict(sorted(window.items()))] for key, best, window in rows]
+    records = [windows_oracle.parse(line) for line in lines]
+    for key in {key for key, _, _ in records[120:]}:
+        best = sorted((v for k, _, v in records if k == key), reverse=True)[:3]
+        wanted += [[b"running", key, best], [b"tables", key, [[v] for v in best]]]
+    check(canonical(oracle.json_rows(came.out)) == canonical(wanted), "the rows differ")
+
+
 @test(each=["tumbling", "sliding", "session"])
 def two_runs_that_keep_windows_open_are_as_one(place, name):
     text, make = WINDOWS[name]

@@ -197,7 +197,7 @@ function makers.top(linker, node)
       keep_best(list, entry, n)
    end
    function acc.merge(a, b)
-      if #a > n then sort_best(a, n) end -- the script had a larger n before
+      if #a >= n then sort_best(a, n) end -- it is no heap if the script had a larger n before
       for i = 1, #b do keep_best(a, b[i], n) end
    end
    function acc.result(list)

@@ -87,6 +87,17 @@ it("top of a script that had a larger n before", function()
    assert.same(best, acc.result(a))
 end)
 
+it("top of a script that had a larger n, and just as many values as the new n", function()
+   local before = accumulator { built_in = "top", n = 7 }
+   local acc = accumulator { built_in = "top", n = 2 }
+   local a, b = before.init(), acc.init()
+   before.add(a, 1, "k", 10, 1)
+   before.add(a, 2, "k", 10, 2)
+   acc.add(b, 7, "k", 10, 3)
+   acc.merge(a, b)
+   assert.same({ 7, 2 }, acc.result(a))
+end)
+
 it("what top costs for a record hardly grows with n", function()
    local function instructions(n)
       local acc, count = accumulator { built_in = "top", n = n }, 0
