@@ -43,6 +43,9 @@ static void renew_table(struct host *h, uint32_t stage)
 static void clear_table(struct host *h, uint32_t stage)
 {
     table_clear(&h->stages[stage].table);
+    if (h->stages[stage].summaries.shared.full != 0) {
+        table_forget_keys(&h->stages[stage].table); /* columns are as long as the highest slot */
+    }
     summaries_clear(&h->stages[stage].summaries);
     host_end_life(h, MILL_OF_TABLE);
     renew_table(h, stage);

@@ -7,7 +7,7 @@
 #include "data/key.h"
 
 #define ELEMENTS_MAX ((uint32_t)1 << 30)
-#define SLOTS_MIN    512
+#define SLOTS_MIN    64   /* the widest columns of so many fit into the least budget */
 #define ROOM_KEPT    8192 /* elements */
 
 struct kept_entry {

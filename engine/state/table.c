@@ -257,7 +257,7 @@ struct mill_cell table_cell(const struct table *t, uint32_t slot)
 }
 
 /* Slots go too: they are numbered by the keys, and alone could hold the table above its budget. */
-static void forget_keys(struct table *t)
+void table_forget_keys(struct table *t)
 {
     keyset_deinit(&t->keys);
     keyset_init(&t->keys, TABLE_KEYS_MAX, SIZE_MAX / 2);
@@ -281,7 +281,7 @@ void table_clear(struct table *t)
     arena_reset(&t->arena);
     t->shared.full = 0;
     if (table_memory(t) > t->bytes_max) {
-        forget_keys(t);
+        table_forget_keys(t);
     }
 }
 

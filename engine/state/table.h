@@ -91,6 +91,8 @@ struct mill_cell table_cell(const struct table *t, uint32_t slot);
 
 /** Begin an epoch: no slot has a value. Forgets all keys when the table is full. */
 void table_clear(struct table *t);
+/** Forget all keys of a table that was just cleared, so that slots begin at the first again. */
+void table_forget_keys(struct table *t);
 
 /** Bytes of memory in use, for the budget and for tests. */
 size_t table_memory(const struct table *t);

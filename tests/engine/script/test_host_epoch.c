@@ -121,6 +121,23 @@ static void a_table_that_has_outgrown_its_budget_begins_anew(void **state)
     memory_free(text);
 }
 
+/* Columns are as long as the highest slot. If the table kept its keys, each record with a high slot
+ * would fill the budget, and go to the disk alone. */
+static void columns_beyond_their_budget_go_with_the_keys(void **state)
+{
+    struct job_world *j = *state;
+    job_make_with(j, "shuffle_memory = '1MiB'",
+                  "local row = {} for i = 1, 50 do row['a' .. i] = mill.last() end "
+                  "values:key_by(math.abs):summarize_by_key(row):keys():to_stdout()",
+                  1);
+    for (int key = 0; key < 600; key++) {
+        char json[64];
+        snprintf(json, sizeof json, "[%d,%d,%d]", key, key, key);
+        job_epoch(j, json);
+        assert_in_range(j->hosts[0]->stages[0].shuffle.run_count, 0, 1);
+    }
+}
+
 static void a_value_that_cannot_be_kept_costs_its_key(void **state)
 {
     struct job_world *j = *state;
@@ -145,6 +162,7 @@ int main(void)
         TEST(time_is_the_batch_time),
         TEST(tables_beyond_their_budget_go_to_disk),
         TEST(a_table_that_has_outgrown_its_budget_begins_anew),
+        TEST(columns_beyond_their_budget_go_with_the_keys),
         TEST(a_value_that_cannot_be_kept_costs_its_key),
     };
     return cmocka_run_group_tests(tests, job_group_begin, job_group_end);
