@@ -127,7 +127,7 @@ static int take_in(struct stage_chunk *c, const struct mill_group *g, uint32_t n
 }
 
 /* The number of the next part is in the columns of all `distinct`, which have no other value. */
-static uint32_t set_number(const struct summary_form *form, struct summary *s)
+static uint32_t next_number(const struct summary_form *form, const struct summary *s)
 {
     double number = 0;
     for (uint32_t i = 0; i < form->count; i++) {
@@ -135,12 +135,25 @@ static uint32_t set_number(const struct summary_form *form, struct summary *s)
             number = s->columns[i].value > number ? s->columns[i].value : number;
         }
     }
+    return (uint32_t)number;
+}
+
+static void set_next_number(const struct summary_form *form, struct summary *s, uint32_t number)
+{
     for (uint32_t i = 0; i < form->count; i++) {
         if (form->parts[i].kind == SUMMARY_DISTINCT) {
-            s->columns[i].value = number + 1;
+            s->columns[i].value = number;
         }
     }
-    return (uint32_t)number;
+}
+
+/* @return a cell in the arena of the chunk */
+static struct mill_cell cell_of(const struct stage_chunk *c, struct summary *s)
+{
+    OWNED_BUFFER value = {.max = SIZE_MAX / 2};
+    summary_write(c->stage->summary, s, &value);
+    const char *bytes = arena_copy(&c->h->arena, value.data, value.size);
+    return cell_bytes(MILL_PACKED, (struct slice){bytes, value.size});
 }
 
 int set_parts_take(struct stage_chunk *c, const struct mill_group *g, struct mill_cell *kept,
@@ -159,7 +172,8 @@ int set_parts_take(struct stage_chunk *c, const struct mill_group *g, struct mil
     OWNED_BUFFER set = {.max = SIZE_MAX / 2};
     OWNED_BUFFER key = {.max = ELEMENT_KEY_BYTES_MAX + KIB};
     OWNED_BUFFER value = {.max = SIZE_MAX / 2};
-    uint32_t number = set_number(form, &s);
+    uint32_t number = next_number(form, &s);
+    set_next_number(form, &s, number + 1);
     int rc = buffer_append(&set, s.set.data, s.set.size);
     rc = rc == 0 ? take_in(c, g, number, &set, e) : rc;
     if (rc != 0) {
@@ -170,9 +184,64 @@ int set_parts_take(struct stage_chunk *c, const struct mill_group *g, struct mil
     summary_write(form, &part, &value);
     store_batch_put(shard_changes(c->task), STORE_STATE, buffer_slice(&key), buffer_slice(&value));
     s.set = (struct slice){0};
-    buffer_clear(&value);
-    summary_write(form, &s, &value);
-    *kept = cell_bytes(
-        MILL_PACKED, (struct slice){arena_copy(&c->h->arena, value.data, value.size), value.size});
+    *kept = cell_of(c, &s);
     return 0;
+}
+
+/* Add the elements of a part to a set. */
+static int add_part(struct stage_chunk *c, struct slice part, struct buffer *set, struct error *e)
+{
+    const struct summary_form *form = c->stage->summary;
+    OWNED_BUFFER adopted = {.max = SIZE_MAX / 2};
+    struct summary s;
+    if (summary_adopt(form, &part, &adopted) != 0 || !summary_read(form, part, &s)) {
+        return shard_damaged_window(e);
+    }
+    OWNED_BUFFER own = *set;
+    struct slice sets[] = {buffer_slice(&own), s.set};
+    struct slice all = element_set_unite(sets, 2, form->width, &c->space.elements);
+    *set = (struct buffer){.max = SIZE_MAX / 2};
+    return buffer_append(set, all.data, all.size);
+}
+
+/* Move the elements of all parts of a pane into a set. */
+static int take_all(struct stage_chunk *c, const struct mill_group *g, struct buffer *set,
+                    struct error *e)
+{
+    OWNED_BUFFER from = {.max = ELEMENT_KEY_BYTES_MAX + KIB};
+    OWNED_BUFFER to = {.max = ELEMENT_KEY_BYTES_MAX + KIB};
+    write_key(c, g, 0, &from);
+    write_key(c, g, INT32_MAX, &to);
+    OWNED_ITERATOR *i =
+        store_iterate(c->task->store, STORE_STATE, buffer_slice(&from), buffer_slice(&to));
+    struct slice key;
+    struct slice part;
+    int rc = 0;
+    while (rc == 0 && (rc = store_next(i, &key, &part, e)) == 1) {
+        store_batch_remove(shard_changes(c->task), STORE_STATE, key);
+        rc = add_part(c, part, set, e);
+    }
+    return rc;
+}
+
+int set_parts_return(struct stage_chunk *c, const struct mill_group *g, struct mill_cell *stored,
+                     struct error *e)
+{
+    const struct summary_form *form = c->stage->summary;
+    if (form == NULL || form->width == 0 || stored->kind != MILL_PACKED) {
+        return 0;
+    }
+    struct summary s;
+    bool is_read = summary_read(form, (struct slice){stored->ptr, stored->len}, &s);
+    check(is_read);
+    if (next_number(form, &s) == 0) {
+        return 0;
+    }
+    OWNED_BUFFER set = {.max = SIZE_MAX / 2};
+    int rc = buffer_append(&set, s.set.data, s.set.size);
+    rc = rc == 0 ? take_all(c, g, &set, e) : rc;
+    s.set = buffer_slice(&set);
+    set_next_number(form, &s, 0);
+    *stored = cell_of(c, &s);
+    return rc;
 }

@@ -26,6 +26,15 @@
 int set_parts_take(struct stage_chunk *c, const struct mill_group *g, struct mill_cell *kept,
                    struct error *e);
 
+/**
+ * Put the parts of a pane back into its stored value: a script with emit = "update" needs the whole
+ * set, and one without it may have run before.
+ * @param stored  in and out
+ * @return 0, MILL_ECORRUPT, MILL_EIO
+ */
+int set_parts_return(struct stage_chunk *c, const struct mill_group *g, struct mill_cell *stored,
+                     struct error *e);
+
 /** Whether an entry among those by time is such a part.
  * @param key  out: then the key that it is of; borrowed from h->key */
 bool set_parts_find_key(const struct stage_chunk *c, struct slice entry, struct slice *key);

@@ -146,14 +146,13 @@ static int load(struct window_run *w, struct error *e)
     uint32_t at = 0;
     for (uint32_t i = 0; i < w->c->group_count && rc == 0; i++) {
         struct mill_group *g = &h->chunk.groups[i];
-        struct slice value = {0};
-        if (may_be_stored(w, g)) {
-            value = w->lookup.found[at++];
-        }
+        struct slice value = may_be_stored(w, g) ? w->lookup.found[at++] : (struct slice){0};
         bool is_gone = (g->changed & GROUP_WAITS) == 0 && idle_keys_is_gone(&w->idle, i);
         if (value.data != NULL && !is_gone) {
-            rc = window_part_get(w->c, value, &h->chunk.cells[g->first], e);
-            w->c->has_lost = w->c->has_lost || h->chunk.cells[g->first].kind == MILL_BAD;
+            struct mill_cell *stored = &h->chunk.cells[g->first];
+            rc = window_part_get(w->c, value, stored, e);
+            rc = rc == 0 && w->updates ? set_parts_return(w->c, g, stored, e) : rc;
+            w->c->has_lost = w->c->has_lost || stored->kind == MILL_BAD;
         } else {
             g->first++;
             g->count--;

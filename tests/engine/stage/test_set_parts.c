@@ -82,12 +82,41 @@ static void overlapping_windows_have_each_value_once(void **state)
     run_windows(*state, "sliding('2h', '1h')", 2);
 }
 
+/* An epoch with 200 values from one on, of a script with this `emit`. */
+static const char *run_emitting(struct job_world *j, const char *emit, const char *from)
+{
+    char script[400];
+    snprintf(script, sizeof script,
+             "values:event_time(math.abs)"
+             ":flat_map(function(v, emit) for i = v, v + 199 do emit(i) end end)"
+             ":key_by(function() return 'k' end):tumbling('1h', {emit = %s})"
+             ":summarize{a = mill.distinct()}:values():to_stdout()",
+             emit);
+    job_make(j, script);
+    job_epoch(j, from);
+    return job_rows(j, 0);
+}
+
+static void a_script_that_changes_emit_has_all_values(void **state)
+{
+    struct job_world *j = *state;
+    j->watermark_ms = 0;
+    run_emitting(j, "nil", "[100]");
+    run_emitting(j, "nil", "[200]");
+    assert_string_equal(run_emitting(j, "'update'", "[300]"), "{\"a\":400}\n");
+    assert_string_equal(run_emitting(j, "'update'", "[400]"), "{\"a\":500}\n");
+    run_emitting(j, "nil", "[500]");
+    j->watermark_ms = WATERMARK_END;
+    assert_string_equal(run_emitting(j, "nil", "[]"), "{\"a\":600}\n");
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, job_begin_test, job_end_test)
     const struct CMUnitTest tests[] = {
         TEST(a_tumbling_window_has_each_value_once),
         TEST(overlapping_windows_have_each_value_once),
+        TEST(a_script_that_changes_emit_has_all_values),
     };
     return cmocka_run_group_tests(tests, job_group_begin, job_group_end);
 }
