@@ -20,6 +20,7 @@ void join_keep_init(struct join_keep *k, struct stage_chunk *c, int64_t due_ms)
     *k = (struct join_keep){
         .c = c,
         .gives_lonely = {settings_flag(s, "keeps_left"), settings_flag(s, "keeps_right")},
+        .within_ms = settings_flag(s, "is_by_time") ? -1 : (double)settings_count(s, "within_ms"),
         .before_ms = c->h->stages[c->task->stage].table.shared.needed_ms,
         .due_ms = (double)due_ms,
         .is_end = c->task->watermark_ms == WATERMARK_END,
@@ -48,6 +49,23 @@ void join_keep_forget(struct join_keep *k)
 
 /* --- reading --- */
 
+/* Records expire by the `within` of the present script. If it is new, all are written again. */
+static void adopt_within(struct join_keep *k)
+{
+    struct join_head *h = &k->head;
+    k->longer_ms = h->within_ms < 0 || k->within_ms < 0 ? 0 : k->within_ms - h->within_ms;
+    h->within_ms = k->within_ms;
+    if (k->longer_ms == 0) {
+        return;
+    }
+    h->closed_ms += k->longer_ms;
+    for (uint32_t i = 0; i < h->part_count; i++) {
+        h->parts[i].last_ms += k->longer_ms;
+    }
+    k->is_stale = UINT64_MAX;
+    k->is_changed = true;
+}
+
 int join_keep_begin(struct join_keep *k, struct slice key, struct slice stored, struct error *e)
 {
     k->key = key;
@@ -56,7 +74,7 @@ int join_keep_begin(struct join_keep *k, struct slice key, struct slice stored, 
     k->is_changed = false;
     k->is_read = k->is_stale = 0;
     k->head.indexed_ms = k->head.part_count = 0;
-    k->head.closed_ms = -1;
+    k->head.closed_ms = k->head.within_ms = -1;
     k->head.loose = (struct slice){"", 0};
     int rc = 0;
     if (k->exists && join_head_is_one(stored)) {
@@ -64,6 +82,7 @@ int join_keep_begin(struct join_keep *k, struct slice key, struct slice stored, 
     } else if (k->exists) {
         rc = join_old_read(k->c, stored, &k->head, &k->arena, e);
     }
+    adopt_within(k);
     k->bytes = k->head.loose.size;
     for (uint32_t i = 0; i < k->head.part_count && rc == 0; i++) {
         k->bytes += k->head.parts[i].size;
@@ -97,9 +116,12 @@ static int add_stored(struct join_keep *k, struct slice records, uint64_t part, 
     struct join_record r;
     int rc = 0;
     while ((rc = join_record_next(records, &at, &r, e)) == 1) {
+        r.until_ms += k->longer_ms;
+        r.part = part;
         if (is_open(k, r.until_ms)) {
-            r.part = part;
             add(k, &r);
+        } else {
+            k->bytes -= join_record_size(&r);
         }
     }
     return rc;
@@ -174,13 +196,17 @@ int join_keep_load(struct join_keep *k, const struct join_coming *coming, struct
     for (uint8_t side = 0; side < 2 && has_part; side++) {
         absorbed |= find_absorbed(k, side, coming->kept[side] + loose);
     }
+    bool is_tight = k->bytes + coming->bytes > LIMIT_STATE_VALUE_BYTES_MAX;
     int rc = 0;
     for (uint32_t i = 0; i < k->head.part_count && rc == 0; i++) {
         const struct join_part *p = &k->head.parts[i];
+        bool counts_expired = is_tight || (k->is_end && is_later(k, p->last_ms));
         bool is_needed = coming->any[1 - p->side] || p->lonely_ms <= k->due_ms ||
-                         (k->is_end && !is_open(k, p->least_ms) && is_later(k, p->last_ms)) ||
-                         (absorbed >> i & 1) != 0;
-        if (is_needed && is_open(k, p->last_ms)) {
+                         (counts_expired && !is_open(k, p->least_ms)) ||
+                         ((absorbed | k->is_stale) >> i & 1) != 0;
+        if (!is_open(k, p->last_ms)) {
+            k->bytes -= p->size;
+        } else if (is_needed) {
             rc = read_part(k, i, e);
         }
     }
@@ -247,12 +273,13 @@ static size_t collect(const struct join_keep *k, struct join_part *p, uint64_t f
     size_t size = 0;
     for (uint32_t i = 0; i < all->count; i++) {
         const struct join_record *r = &all->records[i];
-        if (r->until_ms > k->due_ms && r->part >= from && r->part <= to) {
-            int rc = into == NULL ? 0 : join_record_add(into, r);
-            check(rc == 0);
-            size += join_record_size(r);
-            widen(k, p, r);
+        if (r->until_ms <= k->due_ms || r->part < from || r->part > to) {
+            continue;
         }
+        int rc = into == NULL ? 0 : join_record_add(into, r);
+        check(rc == 0);
+        size += join_record_size(r);
+        widen(k, p, r);
     }
     return size;
 }
@@ -356,7 +383,7 @@ static void write_head(struct join_keep *k, bool has_loose)
 }
 
 /* When the input has ended, the watermark goes to the time at which the last key had something to
- * expire. */
+ * expire. Records that are kept for ever do not count. */
 static void note_end(const struct join_keep *k)
 {
     int64_t *end_ms = &k->c->h->stages[k->c->task->stage].window_end;
@@ -371,7 +398,7 @@ static void note_end(const struct join_keep *k)
             least_ms = fmin(least_ms, k->sides[side].records[i].until_ms);
         }
     }
-    if (isfinite(least_ms) && ceil(least_ms) > (double)*end_ms) {
+    if (least_ms < k->due_ms && ceil(least_ms) > (double)*end_ms) {
         *end_ms = (int64_t)ceil(least_ms);
     }
 }

@@ -32,12 +32,14 @@ struct join_list_of_side {
 /** New records of a key, by side. */
 struct join_coming {
     bool any[2];
+    size_t bytes;   /**< of all */
     size_t kept[2]; /**< bytes of those that do not expire in this epoch */
 };
 
 struct join_keep {
     struct stage_chunk *c;
     bool gives_lonely[2]; /**< by side: a record that meets none is given */
+    double within_ms;     /**< below 0: until a time of the left record's own */
     double before_ms;     /**< the watermark before the epoch, and... */
     double due_ms;        /**< ...after it: records up to here expire */
     bool is_end;          /**< all do: the input has ended */
@@ -51,11 +53,12 @@ struct join_keep {
     bool exists; /**< the store has it */
     struct join_head head;
     struct join_list_of_side sides[2];
+    double longer_ms;  /**< by which `within` has grown since its records were written */
     size_t bytes;      /**< of its records, with those that were not read */
     size_t checked;    /**< bytes of the shard's changes at the last delta_check */
     bool is_changed;   /**< the head must be written */
     uint64_t is_read;  /**< bits by place in head.parts */
-    uint64_t is_stale; /**< the same: a record has met its first one since the part was written */
+    uint64_t is_stale; /**< the same: a record has changed since the part was written */
 };
 
 void join_keep_init(struct join_keep *k, struct stage_chunk *c, int64_t due_ms);

@@ -50,6 +50,7 @@ struct join_part {
 struct join_head {
     uint64_t indexed_ms; /**< when to look at the key: stage/join_times.h */
     double closed_ms;    /**< records until then are gone, though a part may still have them */
+    double within_ms;    /**< that the `until` of its records were made with; below 0: none */
     uint32_t part_count;
     struct join_part parts[JOIN_PARTS_MAX];
     struct slice loose; /**< records */

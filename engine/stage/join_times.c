@@ -9,6 +9,7 @@
 #define LIST_BYTES (256 * KIB) /* a longer list is written, and another one begins */
 #define FINENESS   16          /* a list's time is wrong by this part of the time until then */
 #define STEP_FIRST 1024        /* ms, while there is no watermark */
+#define NEVER      0x1p53      /* ms; later than the end of the input */
 #define WHAT       "a key of a join"
 
 void join_times_init(struct join_times *t, const struct stage_task *task, uint64_t epoch,
@@ -96,6 +97,7 @@ static struct join_list *list_at(struct join_times *t, uint64_t time_ms)
 
 uint64_t join_times_add(struct join_times *t, struct slice key, double time_ms, bool is_exact)
 {
+    time_ms = fmin(time_ms, NEVER);
     double step = step_of(t, time_ms);
     double at = (is_exact ? floor(time_ms / step) : ceil(time_ms / step)) * step;
     at = at <= (double)t->due_ms ? ceil(time_ms) : at;

@@ -32,7 +32,7 @@
 #define DUE_BYTES_MAX (4 * MIB) /* keys whose time has come, in memory; more go to disk */
 #define KEYS_MAX      4096      /* looked up at a time */
 #define COPIED_MAX    (8 * MIB) /* records of them that were on disk */
-#define TIME_MAX      ((double)((uint64_t)1 << 52)) /* the year 144000 */
+#define TIME_MAX      ((double)((uint64_t)1 << 52)) /* the year 144000; later times never come */
 
 /* A key of the batch, with its new records: left ones first, each side in order of position. */
 struct join_key {
@@ -45,7 +45,6 @@ struct join_key {
 struct joins {
     struct stage_chunk *c;
     struct join_keep keep;
-    double within_ms; /* below 0: until a time of the left record's own */
     struct join_key *keys;
     uint32_t key_count;
     struct join_record *records; /* new ones of these keys */
@@ -59,7 +58,7 @@ struct joins {
 
 static bool is_by_time(const struct joins *w)
 {
-    return w->within_ms < 0;
+    return w->keep.within_ms < 0;
 }
 
 static bool meet(const struct joins *w, const struct join_record *left,
@@ -67,7 +66,7 @@ static bool meet(const struct joins *w, const struct join_record *left,
 {
     double ahead = right->time_ms - left->time_ms;
     return is_by_time(w) ? ahead >= 0 && right->time_ms <= left->until_ms - 1
-                         : ahead <= w->within_ms && ahead >= -w->within_ms;
+                         : ahead <= w->keep.within_ms && ahead >= -w->keep.within_ms;
 }
 
 /* @param as_table  show a record as a table, as a side that was kept always was */
@@ -161,7 +160,7 @@ static int add_records(struct joins *w, const struct join_key *k, struct error *
 
 static int run_key(struct joins *w, const struct join_key *k, struct slice stored, struct error *e)
 {
-    struct join_coming coming = {.any = {false, false}};
+    struct join_coming coming = {.bytes = k->bytes};
     for (uint32_t i = 0; i < k->count; i++) {
         const struct join_record *r = &w->records[k->first + i];
         coming.any[r->side] = true;
@@ -177,7 +176,15 @@ static int run_key(struct joins *w, const struct join_key *k, struct slice store
     return rc == 0 ? join_keep_end(&w->keep, e) : rc;
 }
 
-/* Run the keys that were collected. Pairs have the bytes of their records until then. */
+/* Pairs have the bytes of their records until they have run. */
+static int run_pairs(struct joins *w, struct error *e)
+{
+    int rc = stage_chunk_flush(w->c, e);
+    join_keep_forget(&w->keep);
+    return rc;
+}
+
+/* Run the keys that were collected. */
 static int flush(struct joins *w, struct error *e)
 {
     struct stage_chunk *c = w->c;
@@ -194,11 +201,11 @@ static int flush(struct joins *w, struct error *e)
     int rc = state_lookup_run(&w->lookup, c->task->store, w->key_count, e);
     for (uint32_t i = 0; i < w->key_count && rc == 0; i++) {
         rc = run_key(w, &w->keys[i], w->lookup.found[i], e);
+        rc = rc == 0 && w->keep.arena.bytes > COPIED_MAX ? run_pairs(w, e) : rc;
     }
-    rc = rc == 0 ? stage_chunk_flush(c, e) : rc;
+    rc = rc == 0 ? run_pairs(w, e) : rc;
     w->key_count = w->record_count = 0;
     arena_reset(&w->arena);
-    join_keep_forget(&w->keep);
     return rc;
 }
 
@@ -211,7 +218,6 @@ static int add_record(struct joins *w, const struct shuffle_entry *entry, bool i
     struct join_record r = {.side = entry->input == 0 ? 0 : 1, .part = JOIN_LOOSE, .is_new = true};
     struct slice cell = {entry->cell.ptr, entry->cell.len};
     r.value = join_times_take(cell, &r.time_ms, &r.until_ms);
-    r.until_ms = r.until_ms < TIME_MAX ? r.until_ms : TIME_MAX;
     k->bytes += join_record_size(&r);
     if (k->bytes > LIMIT_STATE_VALUE_BYTES_MAX) {
         return refuse(w, k->key, e);
@@ -279,11 +285,8 @@ static int run(struct stage_chunk *c, struct error *e)
     if (!c->task->is_due) {
         return 0; /* it waits for the results of the window before, as all that follows does */
     }
-    const struct settings *s = &c->stage->settings;
-    bool is_by_time = settings_flag(s, "is_by_time");
     struct joins w = {
         .c = c,
-        .within_ms = is_by_time ? -1 : (double)settings_count(s, "within_ms"),
         .keys = memory_alloc(KEYS_MAX * sizeof *w.keys),
     };
     join_keep_init(&w.keep, c, due_of(c->task));

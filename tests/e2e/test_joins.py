@@ -77,6 +77,17 @@ def joins_in_time_are_what_a_join_of_the_whole_input_is(place, name):
         check_equal(jobs.letters_of(place), [], "dead letters")
 
 
+@test
+def a_record_that_is_kept_for_ever_outlives_the_end_of_the_input(place):
+    jobs.script(place, SCRIPT.replace("@JOIN@", "join").replace(
+        '"@WITHIN@ms"', '"forever", until_time = function() return math.huge end'))
+    place.write("in/1.txt", "a k 10 1\n")
+    jobs.run_once(place, "job.lua").exits(0)
+    place.write("in/2.txt", "a k 20 2\nb k 30 3\n")
+    jobs.run_once(place, "job.lua").exits(0)
+    check_equal(sorted(rows_out(place).elements()), [("k", "10:1", "30:3"), ("k", "20:2", "30:3")], "rows")
+
+
 STORE = pathlib.Path(__file__).parent / "stores" / "joins.tar.gz"
 
 RELEASED = """local mill = require "tidemill"

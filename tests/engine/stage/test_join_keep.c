@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/hash.h"
 #include "job_world.h"
 #include "state/keys.h"
 
@@ -85,13 +86,109 @@ static void a_part_goes_when_its_records_have_expired(void **state)
     assert_int_equal(n.parts + n.others, 0);
 }
 
+/* Records are [time, side, bytes, key]. Rows are the times of left ones, negative for those that
+ * met none. */
+static void make_join(struct job_world *j, const char *join, int within_ms)
+{
+    char text[600];
+    snprintf(text, sizeof text,
+             "local timed = values:event_time(function(v) return v[1] end)"
+             "local function side(n) return timed:filter(function(v) return v[2] == n end)"
+             ":map_to_pair(function(v) return v[4] or 1, {v[1], ('x'):rep(v[3])} end) end "
+             "side(0):%s(side(1), {within = '%dms'})"
+             ":map(function(_, v) return v.right and v.left[1] or -v.left[1] end):to_stdout()",
+             join, within_ms);
+    job_make(j, text);
+}
+
+static const char *run_until(struct job_world *j, int64_t watermark_ms, const char *records)
+{
+    j->watermark_ms = watermark_ms;
+    job_epoch(j, records);
+    return job_rows(j, 0);
+}
+
+static void kept_records_go_by_the_within_of_a_new_script(void **state)
+{
+    struct job_world *j = *state;
+    make_join(j, "left_outer_join", 100);
+    run_until(j, 0, "[[10,0,2000],[100,0,2000],[110,0,1,2],[120,0,1,3]]");
+    assert_string_equal(run_until(j, 150, "[]"), "-10\n");
+    make_join(j, "left_outer_join", 1000);
+    assert_string_equal(run_until(j, 500, "[]"), "");
+    assert_string_equal(run_until(j, 600, "[[600,1,1]]"), "100\n");
+    assert_string_equal(run_until(j, 600, "[[600,1,1,2]]"), "110\n");
+    make_join(j, "left_outer_join", 50);
+    assert_string_equal(run_until(j, 700, "[[700,1,1,3]]"), "-120\n");
+    assert_string_equal(run_until(j, 5000, "[]"), "");
+    struct stored n = count_stored(j);
+    assert_int_equal(n.parts + n.others, 0);
+}
+
+static void records_that_have_expired_leave_room(void **state)
+{
+    struct job_world *j = *state;
+    make_join(j, "join", 100);
+    run_until(j, 0, "[[10,0,9000000],[100,0,1]]");
+    run_until(j, 150, "[]");
+    run_until(j, 150, "[[160,0,9000000]]");
+    assert_string_equal(job_letters(j), "");
+    run_until(j, 150, "[[170,0,9000000]]");
+    assert_non_null(strstr(job_letters(j), "larger than 16 MiB"));
+    assert_string_equal(run_until(j, 150, "[[180,1,1]]"), "100\n160\n");
+}
+
+static uint32_t shard_of_key(int number)
+{
+    OWNED_BUFFER key = {.max = KIB};
+    assert_true(mill_key_number(&key, number));
+    return shard_of_group(key_group_of(hash_key(key.data, key.size)));
+}
+
+static void remove_second_part(struct job_world *j)
+{
+    struct slice none = {"", 0};
+    struct slice key;
+    struct slice value;
+    OWNED_BATCH *batch = store_batch_create();
+    struct store_iterator *i = store_iterate(j->store, STORE_PARTS, none, none);
+    assert_int_equal(store_next(i, &key, &value, NULL), 1);
+    assert_int_equal(store_next(i, &key, &value, NULL), 1);
+    store_batch_remove(batch, STORE_PARTS, key);
+    store_iterate_end(i);
+    assert_int_equal(store_write(j->store, batch, false, NULL), 0);
+}
+
+/* Parts are in memory until their pairs are given. So the first pair must be given before the
+ * second key is read; here the key's part is missing, which stops the epoch at this point. */
+static void the_parts_of_many_keys_are_not_in_memory_together(void **state)
+{
+    struct job_world *j = *state;
+    char json[64];
+    int other = 2;
+    while (shard_of_key(other) != shard_of_key(1)) {
+        other++;
+    }
+    make_join(j, "join", 100);
+    snprintf(json, sizeof json, "[[10,0,9000000],[10,0,9000000,%d]]", other);
+    run_until(j, 0, json);
+    remove_second_part(j);
+    snprintf(json, sizeof json, "[[20,1,1],[20,1,1,%d]]", other);
+    job_begin(j);
+    assert_int_equal(job_values(j, 0, json), 0);
+    assert_int_equal(job_finish(j), MILL_ECORRUPT);
+    assert_string_equal(job_rows(j, 0), "10\n");
+}
+
 int main(void)
 {
+#define TEST(name) cmocka_unit_test_setup_teardown(name, job_begin_test, job_end_test)
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(a_key_of_many_epochs_has_few_parts, job_begin_test,
-                                        job_end_test),
-        cmocka_unit_test_setup_teardown(a_part_goes_when_its_records_have_expired, job_begin_test,
-                                        job_end_test),
+        TEST(a_key_of_many_epochs_has_few_parts),
+        TEST(a_part_goes_when_its_records_have_expired),
+        TEST(kept_records_go_by_the_within_of_a_new_script),
+        TEST(records_that_have_expired_leave_room),
+        TEST(the_parts_of_many_keys_are_not_in_memory_together),
     };
     return cmocka_run_group_tests(tests, job_group_begin, job_group_end);
 }

@@ -78,6 +78,15 @@ static void what_is_cut_is_damaged(void **state)
     buffer_deinit(&b);
 }
 
+static void a_head_of_the_first_form_has_no_within(void **state)
+{
+    (void)state;
+    const char bytes[18] = {1, [8] = 77};
+    struct join_head h;
+    assert_int_equal(join_head_read((struct slice){bytes, sizeof bytes}, &h, NULL), 0);
+    assert_true(h.indexed_ms == 77 && h.within_ms < 0 && h.loose.size == 0);
+}
+
 static void a_shuffled_value_has_its_times(void **state)
 {
     (void)state;
@@ -98,6 +107,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_head_comes_back_with_its_records),
         cmocka_unit_test(what_is_cut_is_damaged),
+        cmocka_unit_test(a_head_of_the_first_form_has_no_within),
         cmocka_unit_test(a_shuffled_value_has_its_times),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
