@@ -28,6 +28,7 @@ pkg_check_modules(DEPENDENCIES REQUIRED IMPORTED_TARGET libedit liblzma libuv li
    rocksdb libxxhash simdjson zlib)
 find_package(BZip2 REQUIRED) # neither of the two has a file for pkg-config
 find_library(CCTZ cctz REQUIRED)
+find_path(LIBPQ_HEADERS libpq-fe.h PATH_SUFFIXES postgresql REQUIRED)
 
 # --- LuaJIT: the system's if it is without faults, else one of our own ---------------------------
 set(LUAJIT_FOLDER ${CMAKE_SOURCE_DIR}/build/luajit)
@@ -70,6 +71,8 @@ file(GLOB_RECURSE ENGINE_SOURCES CONFIGURE_DEPENDS engine/*.c engine/*.cc)
 list(FILTER ENGINE_SOURCES EXCLUDE REGEX "/engine/main\\.c$")
 add_library(engine STATIC ${ENGINE_SOURCES})
 target_link_libraries(engine PUBLIC tidemill_flags)
+set_source_files_properties(engine/client/postgres.c PROPERTIES
+   COMPILE_OPTIONS "-idirafter${LIBPQ_HEADERS}")
 
 # The exported functions as a library, for tests of the Lua half outside of the program.
 add_library(tidemill_abi SHARED $<TARGET_OBJECTS:engine>)
@@ -152,7 +155,8 @@ set(CPACK_DEBIAN_PACKAGE_SECTION utils)
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
 set(CPACK_DEBIAN_PACKAGE_DEPENDS tzdata)
 # Jobs load these when they need them (engine/base/library.h).
-set(CPACK_DEBIAN_PACKAGE_RECOMMENDS "ca-certificates, libcurl4, librdkafka1")
+set(CPACK_DEBIAN_PACKAGE_RECOMMENDS
+   "ca-certificates, libcurl4, libhiredis0.14, libpq5, librdkafka1, libsqlite3-0")
 include(CPack)
 
 if(TIDEMILL_TESTS)

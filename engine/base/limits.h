@@ -53,8 +53,9 @@
 #define LIMIT_STRIKES_DEFAULT     3           /* deadlines in one epoch; then the job fails */
 
 /* The web, syslog and Flume */
-#define LIMIT_POST_BYTES_MAX (64 * MIB) /* to_http: the most max_bytes_per_request, and an answer  \
-                                         */
+#define LIMIT_POST_BYTES_MAX                                                                       \
+    (64 * MIB) /* to_http: the most max_bytes_per_request, and an answer                           \
+                */
 #define LIMIT_REQUEST_BYTES_MAX (16 * MIB) /* of a webhook or of Flume; larger: refused */
 #define LIMIT_SYSLOG_BYTES_MAX  (64 * KIB) /* a message; longer: cut, and marked so */
 
@@ -85,6 +86,14 @@
 #define LIMIT_SCHEMAS_KEPT      1024      /* by a client of a registry; then it asks again */
 #define LIMIT_SCHEMA_REFERENCES 256       /* schemas that one refers to, also through others */
 #define LIMIT_DECIMAL_DIGITS    150       /* of a decimal in Avro */
+
+/* Outputs to databases */
+#define LIMIT_DATABASE_PART_BYTES                                                                  \
+    (32 * MIB)                       /* of an epoch in memory; more goes in several parts          \
+                                      */
+#define LIMIT_TABLE_COLUMNS_MAX 1600 /* as in PostgreSQL; a row with more is refused */
+#define LIMIT_COLUMN_NAME_BYTES 63   /* likewise */
+#define LIMIT_KEY_COLUMNS_MAX   32   /* more is an error in the script */
 
 /* mill.table */
 #define LIMIT_SIDE_TABLES_MAX 64          /* of a job */

@@ -123,6 +123,7 @@ struct graph_side {
     struct slice key;           /**< field that has the key */
     const char *encoding;       /**< of a text that is not UTF-8; or NULL */
     struct graph_source format; /**< only what says how a source's bytes are read */
+    struct settings settings;   /**< of a query; a file has none */
 };
 
 /** An operator that needs all records of an epoch, by key. */

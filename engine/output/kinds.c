@@ -12,6 +12,9 @@
     X(to_files)                                                                                    \
     X(to_http)                                                                                     \
     X(to_kafka)                                                                                    \
+    X(to_postgres)                                                                                 \
+    X(to_redis)                                                                                    \
+    X(to_sqlite)                                                                                   \
     X(to_stdout)
 
 #define DECLARE(name) extern const struct output_ops output_##name;

@@ -271,6 +271,7 @@ static void read_side(lua_State *L, struct arena *arena, void *element)
     s->encoding = get_text(L, "encoding", arena);
     const char *key = get_text(L, "key", arena);
     s->key = (struct slice){key, strlen(key)};
+    s->settings = read_settings(L, arena);
     read_format(L, arena, &s->format);
 }
 

@@ -8,6 +8,7 @@
 #include "base/memory.h"
 #include "data/json_walk.h"
 #include "flow/graph.h"
+#include "script/side_query.h"
 #include "source/files/whole_file.h"
 
 struct side_version {
@@ -18,6 +19,7 @@ struct side_version {
 struct side_table {
     const struct graph_side *graph;
     struct side_version *newest;
+    struct side_query *query; /* NULL: the rows come from a file */
     struct listed_file known; /* the file as it was read */
     struct listed_file seen;  /* the file as it was at the last poll */
     bool was_warned;          /* that it is missing */
@@ -110,6 +112,26 @@ static int read_table(struct side_tables *t, struct side_table *table, struct er
     return rc;
 }
 
+/* @param rows  NULL: there are no new ones */
+static void take_result(struct side_tables *t, struct side_table *table, struct mill_side *rows)
+{
+    if (rows != NULL) {
+        set_newest(t, table, rows);
+        warn_if_empty(table);
+    }
+}
+
+static int open_table(struct side_tables *t, struct side_table *table, struct error *e)
+{
+    if (table->graph->settings.count == 0) {
+        return read_table(t, table, e);
+    }
+    struct mill_side *rows = NULL;
+    int rc = side_query_open(&table->query, table->graph, &rows, e);
+    take_result(t, table, rows);
+    return rc;
+}
+
 int side_tables_open(const struct graph *graph, struct side_tables **result, struct error *e)
 {
     struct side_tables *t = memory_zero(1, sizeof *t);
@@ -119,7 +141,7 @@ int side_tables_open(const struct graph *graph, struct side_tables **result, str
     int rc = 0;
     for (uint32_t i = 0; i < t->count && rc == 0; i++) {
         t->list[i].graph = &graph->sides[i];
-        rc = read_table(t, &t->list[i], e);
+        rc = open_table(t, &t->list[i], e);
         if (rc != 0) {
             error_prefix(e, "%s: ", graph->sides[i].label);
         }
@@ -138,6 +160,7 @@ void side_tables_close(struct side_tables *t)
         return;
     }
     for (uint32_t i = 0; i < t->count; i++) {
+        side_query_close(t->list[i].query);
         leave(t->list[i].newest);
     }
     pthread_mutex_destroy(&t->lock);
@@ -183,7 +206,12 @@ static void poll_table(struct side_tables *t, struct side_table *table)
 void side_tables_poll(struct side_tables *t)
 {
     for (uint32_t i = 0; t != NULL && i < t->count; i++) {
-        poll_table(t, &t->list[i]);
+        struct side_table *table = &t->list[i];
+        if (table->query == NULL) {
+            poll_table(t, table);
+        } else {
+            take_result(t, table, side_query_poll(table->query));
+        }
     }
 }
 

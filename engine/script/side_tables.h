@@ -5,6 +5,7 @@
  * file that was replaced, and did not change from one poll to the next, is read again. Readers keep
  * the rows that they have until they refresh: a worker when it begins an epoch, the publishing
  * thread before a call. If a file is missing or wrong, there is a warning, and its rows stay.
+ * The rows of a query (side_query.h) change at the same moments.
  *
  *     files ──poll──► version 2 ◄── worker 0
  *                     version 1 ◄── worker 1 (has not begun the epoch); freed after its last reader

@@ -57,12 +57,12 @@ function M.make(spec)
       return streams.new(stages.KINDS.batches.transform_all(list, f, given))
    end
 
-   --- A table of a file's rows, for lookups: t[key] is a row or nil.
+   --- The rows of a file or a query, for lookups: t[key] is a row or nil.
    function mill.table(path, given)
       if spec.is_running then
          options.fail("mill.table: a table cannot be made while a job runs")
       end
-      return tables.make(spec.tables, path, given)
+      return tables.make(spec.tables, path, given, spec.is_offline)
    end
 
    --- The value of --set NAME=VALUE, or the default.

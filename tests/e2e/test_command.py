@@ -152,8 +152,6 @@ WRONG_SCRIPTS = {
         HEAD + "local s = mill.job('a'):text_file_stream('in'):reduce_by_key(mill.sum)\n",
         r"job\.lua:2: .*map_to_pair"),
     "error in the last call": (HEAD + "return mill.job('a', {bath = '1s'})\n", r"job\.lua.*bath"),
-    "later name": (HEAD + "local s = mill.job('a'):text_file_stream('in'):to_sqlite('x')\n",
-                   r"job\.lua:2: .*to_sqlite"),
     "io": (HEAD + "io.open('x')\n", r"job\.lua:2: .*--allow io"),
     "os.execute": (HEAD + "os.execute('true')\n", r"job\.lua:2: .*--allow os"),
     "no such module": (HEAD + "require 'nothing.here'\n", r"job\.lua:2: .*nothing\.here"),

@@ -35,6 +35,12 @@ local HOMES = {
       says = "librdkafka is used through client/kafka.h" },
    { header = "^curl/", home = "^engine/client/http%.c$",
       says = "only client/http.c knows libcurl" },
+   { header = "^libpq", home = "^engine/client/postgres%.c$",
+      says = "only client/postgres.c knows libpq" },
+   { header = "^sqlite3", home = "^engine/client/sqlite%.c$",
+      says = "only client/sqlite.c knows SQLite" },
+   { header = "^hiredis/", home = "^engine/client/redis%.c$",
+      says = "only client/redis.c knows hiredis" },
    { header = "^msgpack", home = "^engine/data/", also = { "^engine/script/" },
       says = "only data/ and script/ know msgpack" },
 }

@@ -42,9 +42,6 @@ M.BY_NAME = {
    values = keys_values.values,
 }
 
---- Operators that this version does not have yet: using one says so.
-M.LATER = {}
-
 --- The operator of a node; nil when the node is something else.
 function M.of(node)
    return M.BY_NAME[node.kind]

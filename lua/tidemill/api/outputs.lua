@@ -11,7 +11,10 @@
 ---     any_order  two outputs with one target may change places in the script
 ---     fn         the script's function that gets the rows, and gets_batches
 ---     make_writer  makes the function that writes a row, if its format is its own
+---     needs_pairs  the option that does not work with records, for the message
 local files = require "tidemill.api.outputs.files"
+local options = require "tidemill.api.options"
+local sql = require "tidemill.api.outputs.sql"
 local stdout = require "tidemill.api.outputs.stdout"
 
 local M = {}
@@ -23,11 +26,11 @@ local METHODS = {
    to_files = files.to_files,
    to_http = require "tidemill.api.outputs.http",
    to_kafka = require "tidemill.api.outputs.kafka",
+   to_postgres = sql.to_postgres,
+   to_redis = require "tidemill.api.outputs.redis",
+   to_sqlite = sql.to_sqlite,
    to_stdout = stdout.to_stdout,
 }
-
---- Outputs that this version does not have yet: using one says so.
-M.LATER = { "to_postgres", "to_redis", "to_sqlite" }
 
 --- Give streams a method for each output.
 ---@param Stream table their class
@@ -36,6 +39,9 @@ function M.install(Stream, add)
    for name, describe in pairs(METHODS) do
       Stream[name] = function(self, ...)
          local node = describe(...)
+         if node.needs_pairs and not self.node.keyed then
+            options.fail("%s: %s needs pairs; make them with map_to_pair", name, node.needs_pairs)
+         end
          node.kind, node.output = name, true
          return add(self, node)
       end

@@ -45,9 +45,6 @@ M.KINDS = {
    with_state = require "tidemill.api.stages.with_state",
 }
 
---- Operators that this version does not have yet: using one says so.
-M.LATER = {}
-
 --- The kind of a node's stage.
 function M.of(node)
    return M.KINDS[node.stage]

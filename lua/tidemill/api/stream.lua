@@ -57,18 +57,11 @@ function Stream:named(name, given)
    return self
 end
 
-local LATER = {}
-for _, kinds in ipairs { operators, outputs, stages } do
-   for _, name in ipairs(kinds.LATER) do LATER[name] = true end
-end
-
---- Methods that this version does not have raise an error that says so. Other unknown names raise
---- one, too: for a misspelt operator, Lua would only say "attempt to call a nil value".
+--- An unknown name raises an error:
+--- for a misspelt operator, Lua would only say "attempt to call a nil value".
 setmetatable(Stream, {
    __index = function(_, name)
-      if LATER[name] then
-         options.fail("%s is not in this version of tidemill", name)
-      elseif type(name) == "string" then
+      if type(name) == "string" then
          local instead = counterparts.find(name, Stream)
          options.fail("a stream has no operator %q%s", name,
             instead and "; write " .. instead or "")

@@ -5,6 +5,7 @@ local abi = require "tidemill.abi"
 local encodings = require "tidemill.api.encodings"
 local formats = require "tidemill.api.formats"
 local options = require "tidemill.api.options"
+local query = require "tidemill.api.tables.query"
 local views = require "tidemill.values.views"
 local ffi, C = abi.ffi, abi.C
 
@@ -144,13 +145,9 @@ local SCHEMA = formats.schema { key = { type = "string" }, encoding = encodings.
 SCHEMA.format = { type = "choice", "csv", "json" }
 SCHEMA.pattern = nil
 
---- mill.table(path, options): a table for the job that is being made.
----@param tables table the script's list of tables, for the plan
-function M.make(tables, path, given)
+local function of_file(path, given)
    if type(path) ~= "string" or path == "" or path:find("%z") then
       options.fail("mill.table: the path is a string, not %s", options.show_path(path))
-   elseif #tables == TABLES_MAX then
-      options.fail("mill.table: a job has at most %d tables", TABLES_MAX)
    end
    local checked = options.check("mill.table", SCHEMA, given)
    if not checked.key or checked.key == "" or checked.key:find("%z") then
@@ -163,10 +160,32 @@ function M.make(tables, path, given)
    end
    formats.check("mill.table", checked, true)
    encodings.check("mill.table", checked.encoding)
-   tables[#tables + 1] = {
-      path = path, options = checked,
-      label = ("mill.table at %s"):format((options.where():gsub(": $", ""))),
+   return { path = path, options = checked }
+end
+
+local function of_query(place, given, is_test)
+   local settings, checked = query.check(place, given)
+   if is_test and not checked.sample then
+      options.fail('mill.table: tests use no database; name a file with rows: sample = "rows.json"')
+   elseif is_test then
+      return of_file(checked.sample, { key = checked.key })
+   end
+   return {
+      path = "the query", settings = settings,
+      options = { format = "json", key = checked.key or "" },
    }
+end
+
+--- mill.table(place, options): a table for the job that is being made.
+---@param tables table the script's list of tables, for the plan
+---@param is_test boolean? `tidemill test` loads the script
+function M.make(tables, place, given, is_test)
+   if #tables == TABLES_MAX then
+      options.fail("mill.table: a job has at most %d tables", TABLES_MAX)
+   end
+   local t = (query.is_meant(place, given) and of_query or of_file)(place, given, is_test)
+   t.label = ("mill.table at %s"):format((options.where():gsub(": $", "")))
+   tables[#tables + 1] = t
    return handle_type(#tables - 1)
 end
 
@@ -177,6 +196,7 @@ function M.describe(tables, spelled)
    for i, t in ipairs(tables) do
       list[i] = formats.describe(t.options, {
          path = t.path, key = t.options.key, label = t.label, encoding = t.options.encoding,
+         settings = t.settings,
       }, { reads = { t.options.key }, spelled = spelled })
    end
    return list

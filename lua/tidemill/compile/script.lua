@@ -98,6 +98,7 @@ end
 ---   read_file  function(path) -> text, or nil
 ---   call       function like xpcall that also stops an endless script, or nil
 ---   steps      string, operators whose records are to be seen, or nil
+---   is_offline boolean, whether a mill.table reads its sample instead of a database
 ---   is_tested  boolean, whether its functions are to be tried (compile/rules.lua)
 ---   time_ms    number, the time of os.time() while the script runs; 0 by default
 ---@return table job

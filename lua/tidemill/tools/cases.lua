@@ -260,7 +260,7 @@ end
 function M.run(case, settings, tester)
    local options, sections = split_options(case)
    local spec = {
-      path = "case", text = make_script(case, options),
+      path = "case", text = make_script(case, options), is_offline = true,
       overrides = { workers = tostring(settings.workers) },
    }
    local wanted = wanted_error(sections)

@@ -11,7 +11,6 @@
 ---     help(name)                      -> lines: what `?name` shows
 ---
 --- and what completion.lua wants.
-local counterparts = require "tidemill.api.counterparts"
 local completion = require "tidemill.tools.completion"
 local engine = require "tidemill.engine"
 local evaluation = require "tidemill.tools.evaluation"
@@ -31,14 +30,9 @@ end
 
 local function write(text) io.stdout:write(text, "\n") end
 
-local NAME_PLACE_MAX = 200 -- a message may have megabytes
-
 --- A message about a name that does not exist ends with the one that was probably meant.
 local function add_guess(world, text)
    local first, rest = text:match("^([^\n]*)(.*)$")
-   local later = first:sub(1, NAME_PLACE_MAX):match("([%w_]+) is not in this version")
-   local instead = later and counterparts.find(later)
-   if instead then return ("%s; write %s%s"):format(first, instead, rest) end
    if first:find("; write ", 1, true) then return text end
    local word = first:match("has no [%l ]*\"([%w_]+)\"") or first:match("global '([%w_]+)'")
    if not word then return text end

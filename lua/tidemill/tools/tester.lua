@@ -133,7 +133,7 @@ end
 
 local function spec_of(path, text, settings)
    return { path = path, text = text, args = settings.args, allow = settings.allow,
-      is_tested = true, overrides = { workers = tostring(settings.workers) } }
+      is_tested = true, is_offline = true, overrides = { workers = tostring(settings.workers) } }
 end
 
 --- Whether a test is to run: a filter is a part of its name, a Lua pattern, or its whole label.

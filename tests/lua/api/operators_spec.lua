@@ -13,14 +13,6 @@ it("each operator says what it gives, and writes code unless it is a union", fun
    end
 end)
 
-it("an operator of a later version says so", function()
-   for _, name in ipairs(operators.LATER) do
-      assert.is_nil(operators.BY_NAME[name])
-      assert.equal(("job.lua:1: %s is not in this version of tidemill"):format(name),
-         half.plan_refusal(("values:%s(print)"):format(name)))
-   end
-end)
-
 it("only nodes of operators have one", function()
    assert.equal(operators.BY_NAME.map, operators.of(half.last_node("values:map(print)")))
    assert.is_nil(operators.of(half.last_node("values:count()")))

@@ -20,13 +20,6 @@ it("each kind is described, and has a head", function()
    end
 end)
 
-it("a stage of a later version says so", function()
-   for _, name in ipairs(stages.LATER) do
-      assert.equal(("job.lua:1: %s is not in this version of tidemill"):format(name),
-         half.plan_refusal(("values:%s(print)"):format(name)))
-   end
-end)
-
 it("only nodes of stages have one", function()
    assert.equal(stages.KINDS.tables, stages.of(half.last_node("values:count()")))
    assert.is_nil(stages.of(half.last_node("values:map(print)")))

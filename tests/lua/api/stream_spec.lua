@@ -66,8 +66,7 @@ describe("an operator", function()
       end
    end)
 
-   it("that there is not, now or ever, is named", function()
-      assert.equal("to_redis is not in this version of tidemill", refusal("values:to_redis()"))
+   it("that there is not is named", function()
       assert.equal('a stream has no operator "flatmap"', refusal("values:flatmap(f)"))
       assert.equal('a stream has no operator "reduceByKey"; write reduce_by_key',
          refusal("values:reduceByKey(f)"))

@@ -51,8 +51,6 @@ it("a name that was mistyped is guessed", function()
       .. "stream?\n  straem.x\n  ^\n" }, { run("straem.x") })
    local _, _, err = run("error('a stream has no operator \"fliter\"', 0)")
    assert.equal('error: a stream has no operator "fliter"; did you mean filter?\n', err)
-   _, _, err = run("error('with_watermark is not in this version of tidemill', 0)")
-   assert.matches('tidemill; write event_time%("field", ', err)
 end)
 
 it("the first entry that fails ends a text", function()

@@ -1,0 +1,317 @@
+#include "client/postgres.h"
+
+#include <libpq-fe.h>
+#include <poll.h>
+
+#include "base/library.h"
+#include "base/secret.h"
+
+/* clang-format off */
+#define PQ_FUNCTIONS(X, p)                                                                         \
+    X(p, clear) X(p, connectPoll) X(p, connectStartParams) X(p, connectionNeedsPassword)           \
+    X(p, conninfoFree) X(p, conninfoParse) X(p, consumeInput) X(p, enterPipelineMode)              \
+    X(p, errorMessage) X(p, exitPipelineMode) X(p, finish) X(p, flush) X(p, getResult)             \
+    X(p, getvalue) X(p, isBusy) X(p, nfields) X(p, ntuples) X(p, pipelineSync) X(p, putCopyData)   \
+    X(p, putCopyEnd) X(p, resultErrorField) X(p, resultStatus) X(p, sendQuery)                     \
+    X(p, sendQueryParams) X(p, setErrorVerbosity) X(p, setNoticeProcessor) X(p, setSingleRowMode)  \
+    X(p, setnonblocking) X(p, socket) X(p, status)
+/* clang-format on */
+
+static struct {
+    PQ_FUNCTIONS(LIBRARY_POINTER, PQ)
+} pq;
+static const char *const names[] = {PQ_FUNCTIONS(LIBRARY_NAME, PQ) NULL};
+static struct library library = {
+    .file = "libpq.so.5", .package = "libpq5", .names = names, .functions = &pq};
+
+struct postgres {
+    PGconn *connection;
+    struct patience patience;
+    bool is_broken;       /* something could not be sent */
+    uint32_t open_groups; /* of the pipeline */
+};
+
+/* --- errors --- */
+
+int postgres_code_of(const char *state)
+{
+    static const struct {
+        const char *start;
+        int code;
+    } codes[] = {
+        {"21", MILL_EREJECTED},    /* an upsert has met a key twice */
+        {"22", MILL_EREJECTED},    /* a wrong value */
+        {"23", MILL_EREJECTED},    /* a constraint */
+        {"54000", MILL_EREJECTED}, /* too large for an index */
+        {"0A", MILL_EIO},          /* not supported */
+        {"3F", MILL_EIO},          /* no such schema */
+        {"42", MILL_EIO},          /* a wrong name, or no permission */
+    };
+    for (size_t i = 0; state != NULL && i < sizeof codes / sizeof *codes; i++) {
+        if (text_starts_with(state, codes[i].start)) {
+            return codes[i].code;
+        }
+    }
+    return MILL_EDOWN;
+}
+
+/* libpq writes a line for each address that it has tried, and others with general advice. */
+static int fail_connection(const struct postgres *p, int code, struct error *e)
+{
+    OWNED char *text = secret_hide(pq.errorMessage(p->connection));
+    const char *last = "the connection has ended";
+    for (char *rest = text, *line = NULL; (line = strsep(&rest, "\n")) != NULL;) {
+        bool is_cause = *line != '\0' && *line != '\t' && !text_starts_with(line, "LOCATION:") &&
+                        !text_starts_with(line, "DETAIL:") && !text_starts_with(line, "HINT:");
+        last = is_cause ? line : last;
+    }
+    return error_set(e, code, "%s", last);
+}
+
+static int fail_statement(const struct postgres *p, const PGresult *result, struct error *e)
+{
+    const char *state = pq.resultErrorField(result, PG_DIAG_SQLSTATE);
+    const char *message = pq.resultErrorField(result, PG_DIAG_MESSAGE_PRIMARY);
+    if (state == NULL || message == NULL) {
+        return fail_connection(p, MILL_EDOWN, e);
+    }
+    return error_set(e, postgres_code_of(state), "%.500s (SQLSTATE %s)", message, state);
+}
+
+/* --- connecting --- */
+
+/* libpq gives the SQLSTATE of a failed login only as a part of its message. */
+static int fail_login(const struct postgres *p, struct error *e)
+{
+    static const char *const lasting[] = {" 28000: ", " 28P01: ",    " 3D000: ",        " 42501: ",
+                                          "invalid ", "certificate", "SSL was required"};
+    bool is_lasting = pq.connectionNeedsPassword(p->connection) != 0;
+    for (size_t i = 0; i < sizeof lasting / sizeof *lasting; i++) {
+        is_lasting = is_lasting || strstr(pq.errorMessage(p->connection), lasting[i]) != NULL;
+    }
+    return fail_connection(p, is_lasting ? MILL_EIO : MILL_EDOWN, e);
+}
+
+static void ignore_notice(void *context, const char *message)
+{
+    (void)context;
+    (void)message;
+}
+
+static int log_in(struct postgres *p, struct error *e)
+{
+    pq.setNoticeProcessor(p->connection, ignore_notice, NULL);
+    pq.setErrorVerbosity(p->connection, PQERRORS_VERBOSE);
+    PostgresPollingStatusType step = PGRES_POLLING_WRITING;
+    while (step != PGRES_POLLING_OK) {
+        if (step == PGRES_POLLING_FAILED || pq.status(p->connection) == CONNECTION_BAD) {
+            return fail_login(p, e);
+        }
+        int rc = patience_wait(&p->patience, pq.socket(p->connection),
+                               step == PGRES_POLLING_READING ? POLLIN : POLLOUT, e);
+        if (rc != 0) {
+            return rc;
+        }
+        step = pq.connectPoll(p->connection);
+    }
+    return pq.setnonblocking(p->connection, 1) == 0 ? 0 : fail_connection(p, MILL_EDOWN, e);
+}
+
+/* libpq's own messages would quote pieces of a password that has an @ or a / in it. */
+static int check_url(const char *url, struct error *e)
+{
+    const char *host = strstr(url, "://");
+    const char *rest = host == NULL ? "" : host + 3 + strcspn(host + 3, "@/");
+    PQconninfoOption *parsed = pq.conninfoParse(url, NULL);
+    bool is_good = parsed != NULL && (*rest == '\0' || rest[1 + strcspn(rest + 1, "@?")] != '@');
+    pq.conninfoFree(parsed);
+    return is_good ? 0
+                   : error_set(e, MILL_EINVAL,
+                               "the url is not like postgres://USER@HOST:PORT/DATABASE, or has an "
+                               "unknown parameter; a password with special characters belongs in "
+                               "the option password");
+}
+
+int postgres_open(struct postgres **result, const struct settings *settings,
+                  const atomic_bool *is_stopped, struct error *e)
+{
+    struct postgres *p = *result = memory_zero(1, sizeof *p);
+    p->patience = (struct patience){(int64_t)settings_count(settings, "timeout"), is_stopped};
+    OWNED char *url = NULL;
+    OWNED char *password = NULL;
+    int rc = library_load(&library, e);
+    rc = rc == 0 ? secret_resolve(settings_text(settings, "url"), &url, e) : rc;
+    rc = rc == 0 ? secret_resolve(settings_text(settings, "password"), &password, e) : rc;
+    rc = rc == 0 ? check_url(url, e) : rc;
+    if (rc != 0) {
+        return rc;
+    }
+    /* The URL overrides the entries before it. */
+    const char *keys[] = {"fallback_application_name",
+                          "tcp_user_timeout",
+                          "dbname",
+                          "password",
+                          "client_encoding",
+                          NULL};
+    const char *values[] = {"tidemill", "20000", url, password, "UTF8", NULL};
+    p->connection = pq.connectStartParams(keys, values, 1);
+    return log_in(p, e);
+}
+
+void postgres_close(struct postgres *p)
+{
+    if (p != NULL && p->connection != NULL) {
+        pq.finish(p->connection);
+    }
+    memory_free(p);
+}
+
+/* --- results --- */
+
+/* Send what is queued. It reads meanwhile, or the server could block on its replies. */
+static int exchange(struct postgres *p, bool needs_result, struct error *e)
+{
+    for (;;) {
+        int unsent = p->is_broken ? -1 : pq.flush(p->connection);
+        if (unsent < 0 || pq.status(p->connection) == CONNECTION_BAD) {
+            return fail_connection(p, MILL_EDOWN, e);
+        }
+        if (unsent == 0 && !(needs_result && pq.isBusy(p->connection))) {
+            return 0;
+        }
+        int rc = patience_wait(&p->patience, pq.socket(p->connection),
+                               unsent == 0 ? POLLIN : POLLIN | POLLOUT, e);
+        if (rc != 0) {
+            return rc;
+        }
+        p->is_broken = pq.consumeInput(p->connection) == 0;
+    }
+}
+
+static void add_values(const PGresult *result, struct texts *values)
+{
+    for (int row = 0; values != NULL && row < pq.ntuples(result); row++) {
+        for (int column = 0; column < pq.nfields(result); column++) {
+            texts_add(values, memory_text(pq.getvalue(result, row, column)));
+        }
+    }
+}
+
+/* Read to the end of a statement or a group, or until the server waits for the data of a COPY. */
+static int read_results(struct postgres *p, struct texts *values, struct error *e)
+{
+    int rc = 0;
+    for (bool is_last = false; !is_last;) {
+        int broken = exchange(p, true, e);
+        if (broken != 0) {
+            return broken;
+        }
+        PGresult *result = pq.getResult(p->connection);
+        ExecStatusType status = pq.resultStatus(result);
+        is_last = result == NULL ? p->open_groups == 0
+                                 : status == PGRES_COPY_IN || status == PGRES_PIPELINE_SYNC;
+        if (result != NULL && status == PGRES_FATAL_ERROR && rc == 0) {
+            rc = fail_statement(p, result, e);
+        }
+        add_values(result, values);
+        pq.clear(result);
+    }
+    return rc;
+}
+
+/* --- statements --- */
+
+static void note_sending(struct postgres *p, int outcome)
+{
+    p->is_broken = p->is_broken || outcome != 1;
+}
+
+static void send_one(struct postgres *p, const char *statement, const char *const *parameters,
+                     uint32_t count)
+{
+    note_sending(p, pq.sendQueryParams(p->connection, statement, (int)count, NULL, parameters, NULL,
+                                       NULL, 0));
+}
+
+int postgres_run(struct postgres *p, const char *statement, const char *const *parameters,
+                 uint32_t count, struct texts *values, struct error *e)
+{
+    if (count == 0) {
+        note_sending(p, pq.sendQuery(p->connection, statement));
+    } else {
+        send_one(p, statement, parameters, count);
+    }
+    return read_results(p, values, e);
+}
+
+int postgres_copy(struct postgres *p, struct slice bytes, struct error *e)
+{
+    note_sending(p, pq.putCopyData(p->connection, bytes.data, (int)bytes.size));
+    return exchange(p, false, e);
+}
+
+int postgres_copy_end(struct postgres *p, struct error *e)
+{
+    note_sending(p, pq.putCopyEnd(p->connection, NULL));
+    return read_results(p, NULL, e);
+}
+
+void postgres_queue(struct postgres *p, const char *statement, const char *const *parameters,
+                    uint32_t count)
+{
+    note_sending(p, pq.enterPipelineMode(p->connection));
+    send_one(p, statement, parameters, count);
+}
+
+void postgres_end_group(struct postgres *p)
+{
+    note_sending(p, pq.pipelineSync(p->connection));
+    p->open_groups++;
+}
+
+int postgres_collect(struct postgres *p, struct error *e)
+{
+    int rc = read_results(p, NULL, e);
+    if (--p->open_groups == 0) {
+        note_sending(p, pq.exitPipelineMode(p->connection));
+    }
+    return rc;
+}
+
+/* --- a query as JSON --- */
+
+static int read_lines(struct postgres *p, struct buffer *lines, struct error *e)
+{
+    int rc = 0;
+    PGresult *result = NULL;
+    while (rc == 0 && (rc = exchange(p, true, e)) == 0 &&
+           (result = pq.getResult(p->connection)) != NULL) {
+        if (pq.resultStatus(result) == PGRES_FATAL_ERROR) {
+            rc = fail_statement(p, result, e);
+        } else if (pq.ntuples(result) > 0) {
+            rc = buffer_printf(lines, "%s\n", pq.getvalue(result, 0, 0));
+        }
+        pq.clear(result);
+    }
+    return rc;
+}
+
+int postgres_read_query(const struct settings *settings, const atomic_bool *is_stopped,
+                        struct buffer *lines, struct error *e)
+{
+    /* A column of the type json keeps its line ends. The query may end in a comment. */
+    OWNED char *query =
+        text_format("SELECT replace(row_to_json(q.*)::text, chr(10), ' ') FROM (%s\n) q",
+                    settings_text(settings, "query"));
+    struct postgres *p = NULL;
+    int rc = postgres_open(&p, settings, is_stopped, e);
+    rc = rc == 0 ? postgres_run(p, "BEGIN READ ONLY", NULL, 0, NULL, e) : rc;
+    if (rc == 0) {
+        send_one(p, query, NULL, 0);
+        note_sending(p, pq.setSingleRowMode(p->connection));
+        rc = read_lines(p, lines, e);
+    }
+    rc = rc == 0 ? postgres_run(p, "COMMIT", NULL, 0, NULL, e) : rc;
+    postgres_close(p);
+    return rc;
+}

@@ -1,0 +1,52 @@
+/*
+ * A connection to PostgreSQL, on libpq. Every wait ends when its patience does. Functions return 0,
+ * MILL_ESTOPPED, or an error with the server's words:
+ *
+ *     MILL_EDOWN      waiting may help: the connection broke, a lock is held, the disk is full
+ *     MILL_EREJECTED  a value or a row was refused; the connection still works
+ *     MILL_EIO        the login or the statement was refused; likewise
+ *
+ * Parameters are texts, and NULL is SQL's NULL.  @thread one at a time
+ */
+#pragma once
+
+#include "base/bytes.h"
+#include "base/text.h"
+#include "client/patience.h"
+#include "flow/settings.h"
+
+struct postgres; /* opaque */
+
+/** @param settings  url, password and timeout
+ *  @param result    out, also after a failure. @owns the caller, until postgres_close */
+int postgres_open(struct postgres **result, const struct settings *settings,
+                  const atomic_bool *is_stopped, struct error *e);
+/** Does nothing for NULL. The server rolls an open transaction back. */
+void postgres_close(struct postgres *p);
+
+/** Run a statement, or several if there are no parameters.
+ *  @param values  gets all values of all rows, with "" for NULL; may be NULL */
+int postgres_run(struct postgres *p, const char *statement, const char *const *parameters,
+                 uint32_t count, struct texts *values, struct error *e);
+
+/* --- after postgres_run of a COPY FROM STDIN --- */
+
+int postgres_copy(struct postgres *p, struct slice bytes, struct error *e);
+int postgres_copy_end(struct postgres *p, struct error *e);
+
+/* --- A pipeline sends groups of statements without waiting for their results. After an error, the
+ * server skips the rest of that group. Collect each group before the next postgres_run. --- */
+
+void postgres_queue(struct postgres *p, const char *statement, const char *const *parameters,
+                    uint32_t count);
+void postgres_end_group(struct postgres *p);
+/** @return the result of the oldest group */
+int postgres_collect(struct postgres *p, struct error *e);
+
+/** Connect, run the setting `query` read-only, and append each row as a line of JSON.
+ *  @return also MILL_ELIMIT, without a message, if `lines` is full */
+int postgres_read_query(const struct settings *settings, const atomic_bool *is_stopped,
+                        struct buffer *lines, struct error *e);
+
+/** The code for an SQLSTATE, which may be NULL. Open to tests. */
+int postgres_code_of(const char *state);

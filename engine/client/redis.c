@@ -1,0 +1,202 @@
+#include "client/redis.h"
+
+#include <hiredis/hiredis.h>
+#include <poll.h>
+
+#include "base/check.h"
+#include "base/library.h"
+#include "base/limits.h"
+#include "base/secret.h"
+#include "base/text.h"
+#include "client/redis_url.h"
+
+/* clang-format off */
+#define HIREDIS_FUNCTIONS(X, p)                                                                    \
+    X(p, AppendCommandArgv) X(p, BufferRead) X(p, BufferWrite) X(p, ConnectNonBlock)               \
+    X(p, ConnectUnixNonBlock) X(p, Free) X(p, GetReplyFromReader) X(free, ReplyObject)
+/* clang-format on */
+
+#define QUOTED(text)     #text
+#define FILE_OF(version) "libhiredis.so." QUOTED(version)
+
+static struct {
+    HIREDIS_FUNCTIONS(LIBRARY_POINTER, redis)
+} hiredis;
+static const char *const names[] = {HIREDIS_FUNCTIONS(LIBRARY_NAME, redis) NULL};
+static struct library library = {.file = FILE_OF(HIREDIS_SONAME),
+                                 .package = "libhiredis0.14",
+                                 .names = names,
+                                 .functions = &hiredis};
+
+#define PIPELINE_BYTES (256 * KIB) /* are sent before the replies are read */
+
+struct redis {
+    redisContext *context;
+    char *address; /* for messages */
+    struct patience patience;
+    size_t unsent_bytes;
+    uint32_t awaited; /* replies */
+    redisReply *last;
+};
+
+static int fail(const struct redis *r, int code, const char *cause, struct error *e)
+{
+    OWNED char *hidden = secret_hide(cause);
+    return error_set(e, code, "%s: %s", r->address, hidden);
+}
+
+/* --- replies --- */
+
+static int code_of(const char *error)
+{
+    static const char *const passing[] = {"BUSY",       "LOADING", "MASTERDOWN", "MISCONF",
+                                          "NOREPLICAS", "OOM",     "READONLY",   "ERR max number"};
+    for (size_t i = 0; i < sizeof passing / sizeof *passing; i++) {
+        if (text_starts_with(error, passing[i])) {
+            return MILL_EDOWN;
+        }
+    }
+    return MILL_EIO;
+}
+
+static int take_reply(struct redis *r, redisReply *reply, struct error *e)
+{
+    hiredis.ReplyObject(r->last); /* freeReplyObject */
+    r->last = reply;
+    r->awaited--;
+    for (size_t i = 0; i < reply->elements; i++) {
+        if (reply->element[i]->type == REDIS_REPLY_ERROR) {
+            return fail(r, MILL_EREJECTED, reply->element[i]->str, e);
+        }
+    }
+    return reply->type == REDIS_REPLY_ERROR ? fail(r, code_of(reply->str), reply->str, e) : 0;
+}
+
+static int check_outcome(const struct redis *r, int outcome, struct error *e)
+{
+    return outcome == REDIS_OK ? 0 : fail(r, MILL_EDOWN, r->context->errstr, e);
+}
+
+static int read_reply(struct redis *r, struct error *e)
+{
+    for (;;) {
+        void *reply = NULL;
+        int rc = check_outcome(r, hiredis.GetReplyFromReader(r->context, &reply), e);
+        if (reply != NULL) {
+            return take_reply(r, reply, e);
+        }
+        rc = rc == 0 ? patience_wait(&r->patience, r->context->fd, POLLIN, e) : rc;
+        rc = rc == 0 ? check_outcome(r, hiredis.BufferRead(r->context), e) : rc;
+        if (rc != 0) {
+            return rc;
+        }
+    }
+}
+
+/* Redis buffers its replies, so we can write everything before we read. */
+static int exchange(struct redis *r, struct error *e)
+{
+    int rc = 0;
+    for (int is_sent = 0; rc == 0 && !is_sent;) {
+        rc = patience_wait(&r->patience, r->context->fd, POLLOUT, e);
+        rc = rc == 0 ? check_outcome(r, hiredis.BufferWrite(r->context, &is_sent), e) : rc;
+    }
+    r->unsent_bytes = 0;
+    while (rc == 0 && r->awaited > 0) {
+        rc = read_reply(r, e);
+    }
+    return rc;
+}
+
+/* --- commands --- */
+
+int redis_send(struct redis *r, const struct slice *words, uint32_t count, struct error *e)
+{
+    const char *texts[REDIS_WORDS_MAX] = {0};
+    size_t sizes[REDIS_WORDS_MAX] = {0};
+    check(count <= REDIS_WORDS_MAX);
+    for (uint32_t i = 0; i < count; i++) {
+        texts[i] = words[i].size == 0 ? "" : words[i].data;
+        sizes[i] = words[i].size;
+        r->unsent_bytes += words[i].size;
+    }
+    r->awaited++;
+    int rc = check_outcome(r, hiredis.AppendCommandArgv(r->context, (int)count, texts, sizes), e);
+    return rc == 0 && r->unsent_bytes >= PIPELINE_BYTES ? exchange(r, e) : rc;
+}
+
+int redis_ask(struct redis *r, const char *const *words, const char **reply, struct error *e)
+{
+    struct slice slices[REDIS_WORDS_MAX] = {0};
+    uint32_t count = 0;
+    for (; words[count] != NULL; count++) {
+        check(count < REDIS_WORDS_MAX);
+        slices[count] = (struct slice){words[count], strlen(words[count])};
+    }
+    int rc = redis_send(r, slices, count, e);
+    rc = rc == 0 ? exchange(r, e) : rc;
+    if (rc == 0 && reply != NULL) {
+        *reply = r->last->str != NULL || r->last->type == REDIS_REPLY_NIL ? r->last->str : "";
+    }
+    return rc;
+}
+
+/* --- connecting --- */
+
+static int connect_to(struct redis *r, const struct redis_url *url, struct error *e)
+{
+    if (url->path != NULL) {
+        r->address = memory_text(url->path);
+        r->context = hiredis.ConnectUnixNonBlock(url->path);
+    } else {
+        r->address = text_format("%s:%d", url->host, url->port);
+        r->context = hiredis.ConnectNonBlock(url->host, url->port);
+    }
+    check(r->context != NULL);
+    return check_outcome(r, r->context->err, e);
+}
+
+static int log_in(struct redis *r, const struct redis_url *url, struct error *e)
+{
+    const char *with_user[] = {"AUTH", url->user, url->password == NULL ? "" : url->password, NULL};
+    const char *without[] = {"AUTH", url->password, NULL};
+    int rc = 0;
+    if (url->user != NULL || url->password != NULL) {
+        rc = redis_ask(r, url->user == NULL ? without : with_user, NULL, e);
+    }
+    const char *choice[] = {"SELECT", url->database, NULL};
+    return rc == 0 && url->database != NULL ? redis_ask(r, choice, NULL, e) : rc;
+}
+
+int redis_open(struct redis **result, const struct settings *settings,
+               const atomic_bool *is_stopped, struct error *e)
+{
+    struct redis *r = *result = memory_zero(1, sizeof *r);
+    r->patience = (struct patience){(int64_t)settings_count(settings, "timeout"), is_stopped};
+    OWNED char *text = NULL;
+    OWNED char *password = NULL;
+    int rc = library_load(&library, e);
+    rc = rc == 0 ? secret_resolve(settings_text(settings, "url"), &text, e) : rc;
+    rc = rc == 0 ? secret_resolve(settings_text(settings, "password"), &password, e) : rc;
+    if (rc != 0) {
+        return rc;
+    }
+    struct redis_url url;
+    if (!redis_url_read(text, &url)) {
+        return error_set(e, MILL_EINVAL,
+                         "the url is not like redis://USER@HOST:PORT/DATABASE or unix://PATH");
+    }
+    url.password = password == NULL ? url.password : password;
+    rc = connect_to(r, &url, e);
+    return rc == 0 ? log_in(r, &url, e) : rc;
+}
+
+void redis_close(struct redis *r)
+{
+    if (r != NULL && r->context != NULL) {
+        hiredis.ReplyObject(r->last);
+        hiredis.Free(r->context);
+        memory_free(r->address);
+    }
+    memory_free(r);
+}

@@ -1,0 +1,35 @@
+/*
+ * A connection to Redis, on hiredis. Commands are pipelined: redis_send does not wait for a reply.
+ * Functions return 0, MILL_ESTOPPED, or an error with the server's words:
+ *
+ *     MILL_EDOWN      waiting may help
+ *     MILL_EREJECTED  EXEC has run, but one of its commands has failed
+ *     MILL_EIO        the login or a command was refused
+ *
+ * @thread one at a time
+ */
+#pragma once
+
+#include "base/bytes.h"
+#include "client/patience.h"
+#include "flow/settings.h"
+
+#define REDIS_WORDS_MAX 8
+
+struct redis; /* opaque */
+
+/** @param settings  url, password and timeout
+ *  @param result    out, also after a failure. @owns the caller, until redis_close */
+int redis_open(struct redis **result, const struct settings *settings,
+               const atomic_bool *is_stopped, struct error *e);
+/** Does nothing for NULL. The server drops a transaction that has not got its EXEC. */
+void redis_close(struct redis *r);
+
+/** If the command fails, a later call returns the error. */
+int redis_send(struct redis *r, const struct slice *words, uint32_t count, struct error *e);
+
+/** Send a command, and wait for all replies.
+ *  @param words  end with NULL
+ *  @param reply  out, unless NULL: the text of this command's reply; "" if it is a number or a
+ * list, NULL if it is nil. Borrowed until the next call */
+int redis_ask(struct redis *r, const char *const *words, const char **reply, struct error *e);

@@ -1,0 +1,22 @@
+/*
+ * The address of a Redis server. Pure.
+ *
+ *     redis://[[USER]:PASSWORD@]HOST[:PORT][/DATABASE]
+ *     unix://PATH[?db=DATABASE]
+ */
+#pragma once
+
+#include <stdbool.h>
+
+/** A part that the URL does not have is NULL. */
+struct redis_url {
+    const char *user;
+    const char *password;
+    const char *host;
+    const char *path;
+    const char *database;
+    int port;
+};
+
+/** @param text  is cut into the parts, which borrow from it  @return false: it has another form */
+bool redis_url_read(char *text, struct redis_url *url);

@@ -1,0 +1,240 @@
+#include "client/sqlite.h"
+
+#include <math.h>
+#include <sqlite3.h>
+#include <stdio.h>
+
+#include "base/clock.h"
+#include "base/library.h"
+#include "data/cell.h"
+#include "data/json.h"
+
+/* clang-format off */
+#define SQLITE_FUNCTIONS(X, p)                                                                     \
+    X(p, bind_blob) X(p, bind_double) X(p, bind_int64) X(p, bind_null) X(p, bind_parameter_index)  \
+    X(p, bind_text) X(p, busy_handler) X(p, close) X(p, column_bytes) X(p, column_count)           \
+    X(p, column_double) X(p, column_int64) X(p, column_name) X(p, column_text) X(p, column_type)   \
+    X(p, errcode) X(p, errmsg) X(p, file_control) X(p, finalize) X(p, get_autocommit)              \
+    X(p, open_v2) X(p, prepare_v2) X(p, progress_handler) X(p, reset) X(p, sleep) X(p, step)
+/* clang-format on */
+
+static struct {
+    SQLITE_FUNCTIONS(LIBRARY_POINTER, sqlite3_)
+} lite;
+static const char *const names[] = {SQLITE_FUNCTIONS(LIBRARY_NAME, sqlite3_) NULL};
+static struct library library = {
+    .file = "libsqlite3.so.0", .package = "libsqlite3-0", .names = names, .functions = &lite};
+
+#define LOCK_PAUSE_MS   10
+#define STEPS_PER_CHECK 100000 /* of SQLite's virtual machine */
+
+struct sqlite {
+    sqlite3 *database;
+    const char *file;
+    struct patience patience;
+    int64_t since_us; /* when the last statement was prepared */
+};
+
+static int fail(const struct sqlite *s, struct error *e)
+{
+    int cause = lite.errcode(s->database);
+    if (cause == SQLITE_INTERRUPT && patience_check(&s->patience, s->since_us, e) != 0) {
+        return e->code;
+    }
+    bool may_pass = cause == SQLITE_BUSY || cause == SQLITE_FULL || cause == SQLITE_IOERR;
+    return error_set(e, may_pass ? MILL_EDOWN : MILL_EIO, "%s: %s", s->file,
+                     lite.errmsg(s->database));
+}
+
+/* --- opening --- */
+
+static int must_give_up(void *context)
+{
+    const struct sqlite *s = context;
+    return patience_check(&s->patience, s->since_us, NULL) != 0;
+}
+
+static int wait_for_lock(void *context, int attempts)
+{
+    (void)attempts;
+    lite.sleep(LOCK_PAUSE_MS);
+    return !must_give_up(context);
+}
+
+static int open_file(struct sqlite **result, const struct settings *settings,
+                     const atomic_bool *is_stopped, int flags, struct error *e)
+{
+    struct sqlite *s = *result = memory_zero(1, sizeof *s);
+    s->file = settings_text(settings, "file");
+    s->patience = (struct patience){(int64_t)settings_count(settings, "timeout"), is_stopped};
+    int rc = library_load(&library, e);
+    if (rc != 0) {
+        return rc;
+    }
+    /* With "./", names such as ":memory:" and "file:x" are files too. */
+    OWNED char *path = text_format("%s%s", s->file[0] == '/' ? "" : "./", s->file);
+    if (lite.open_v2(path, &s->database, flags | SQLITE_OPEN_NOMUTEX, NULL) != SQLITE_OK) {
+        return fail(s, e);
+    }
+    lite.busy_handler(s->database, wait_for_lock, s);
+    lite.progress_handler(s->database, STEPS_PER_CHECK, must_give_up, s);
+    return 0;
+}
+
+int sqlite_open(struct sqlite **result, const struct settings *settings,
+                const atomic_bool *is_stopped, struct error *e)
+{
+    struct texts pages = {0};
+    int rc = open_file(result, settings, is_stopped, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE, e);
+    rc = rc == 0 ? sqlite_run(*result, "PRAGMA synchronous = EXTRA", NULL, 0, NULL, e) : rc;
+    rc = rc == 0 ? sqlite_run(*result, "PRAGMA page_count", NULL, 0, &pages, e) : rc;
+    if (pages.count == 1 && strcmp(pages.items[0], "0") == 0) { /* readers need not wait for us */
+        rc = sqlite_run(*result, "PRAGMA journal_mode = WAL", NULL, 0, NULL, e);
+    }
+    texts_clear(&pages);
+    return rc;
+}
+
+void sqlite_close(struct sqlite *s)
+{
+    if (s != NULL && s->database != NULL) {
+        lite.close(s->database);
+    }
+    memory_free(s);
+}
+
+/* --- statements --- */
+
+int sqlite_prepare(struct sqlite *s, const char *statement, sqlite3_stmt **result, struct error *e)
+{
+    int has_moved = 0; /* SQLite would keep writing to a file that was deleted */
+    lite.file_control(s->database, "main", SQLITE_FCNTL_HAS_MOVED, &has_moved);
+    if (has_moved) {
+        return error_set(e, MILL_EDOWN, "%s was removed or replaced", s->file);
+    }
+    s->since_us = clock_elapsed_us();
+    return lite.prepare_v2(s->database, statement, -1, result, NULL) == SQLITE_OK ? 0 : fail(s, e);
+}
+
+void sqlite_forget(sqlite3_stmt *statement)
+{
+    if (statement != NULL) {
+        lite.finalize(statement);
+    }
+}
+
+static const char *text_of(sqlite3_stmt *row, int column)
+{
+    const char *text = (const char *)lite.column_text(row, column);
+    return text == NULL ? "" : text;
+}
+
+/* @return 1; 0 at the end; or an error */
+static int next_row(const struct sqlite *s, sqlite3_stmt *statement, struct error *e)
+{
+    int outcome = lite.step(statement);
+    return outcome == SQLITE_ROW || outcome == SQLITE_DONE ? outcome == SQLITE_ROW : fail(s, e);
+}
+
+int sqlite_run(struct sqlite *s, const char *statement, const char *const *parameters,
+               uint32_t count, struct texts *values, struct error *e)
+{
+    sqlite3_stmt *prepared = NULL;
+    int rc = sqlite_prepare(s, statement, &prepared, e);
+    for (uint32_t i = 0; rc == 0 && i < count; i++) {
+        char name[16];
+        snprintf(name, sizeof name, "$%u", i + 1);
+        lite.bind_text(prepared, lite.bind_parameter_index(prepared, name), parameters[i], -1,
+                       NULL);
+    }
+    while (rc >= 0 && (rc = next_row(s, prepared, e)) == 1) {
+        for (int i = 0; values != NULL && i < lite.column_count(prepared); i++) {
+            texts_add(values, memory_text(text_of(prepared, i)));
+        }
+    }
+    sqlite_forget(prepared);
+    return rc;
+}
+
+void sqlite_bind(sqlite3_stmt *statement, int number, const struct mill_cell *value, bool is_blob)
+{
+    sqlite3_destructor_type copy = SQLITE_TRANSIENT; /* NOLINT(performance-no-int-to-ptr) */
+    if (value->kind == MILL_STRING && is_blob) {
+        lite.bind_blob(statement, number, value->ptr, (int)value->len, copy);
+    } else if (value->kind == MILL_STRING) {
+        lite.bind_text(statement, number, value->ptr, (int)value->len, copy);
+    } else if (value->kind == MILL_BOOLEAN || value->kind == MILL_INT64) {
+        lite.bind_int64(statement, number, value->kind == MILL_INT64 ? value->i64 : value->len);
+    } else if (value->kind != MILL_NUMBER) {
+        lite.bind_null(statement, number);
+    } else if (value->num == floor(value->num) && fabs(value->num) < 0x1p63) {
+        lite.bind_int64(statement, number, (int64_t)value->num);
+    } else {
+        lite.bind_double(statement, number, value->num);
+    }
+}
+
+int sqlite_execute(struct sqlite *s, sqlite3_stmt *statement, struct error *e)
+{
+    int outcome = lite.step(statement);
+    int rc = 0;
+    bool is_about_row = outcome == SQLITE_CONSTRAINT || outcome == SQLITE_MISMATCH;
+    if (is_about_row && !lite.get_autocommit(s->database)) { /* a trigger can roll back */
+        rc = error_set(e, MILL_EREJECTED, "%s", lite.errmsg(s->database));
+    } else if (outcome != SQLITE_DONE) {
+        rc = fail(s, e);
+    }
+    lite.reset(statement);
+    return rc;
+}
+
+/* --- a query as JSON --- */
+
+static struct mill_cell cell_of(sqlite3_stmt *row, int column)
+{
+    switch (lite.column_type(row, column)) {
+    case SQLITE_NULL:
+        return (struct mill_cell){.kind = MILL_EMPTY};
+    case SQLITE_INTEGER:
+        return (struct mill_cell){.kind = MILL_INT64, .i64 = lite.column_int64(row, column)};
+    case SQLITE_FLOAT:
+        return cell_number(lite.column_double(row, column));
+    default: {
+        const char *text = text_of(row, column);
+        return cell_bytes(MILL_STRING,
+                          (struct slice){text, (size_t)lite.column_bytes(row, column)});
+    }
+    }
+}
+
+static int add_line(sqlite3_stmt *row, struct buffer *lines)
+{
+    size_t start = lines->size;
+    for (int i = 0; i < lite.column_count(row); i++) {
+        const char *name = lite.column_name(row, i);
+        struct mill_cell value = cell_of(row, i);
+        json_add_text(lines, i == 0 ? "{" : ",");
+        mill_json_string(lines, name, strlen(name));
+        json_add_text(lines, ":");
+        cell_add_json(&value, lines);
+    }
+    json_add_text(lines, "}\n");
+    json_make_utf8(lines, start);
+    return lines->failed ? MILL_ELIMIT : 0;
+}
+
+int sqlite_read_query(const struct settings *settings, const atomic_bool *is_stopped,
+                      struct buffer *lines, struct error *e)
+{
+    OWNED char *query = text_format("SELECT * FROM (%s\n)", settings_text(settings, "query"));
+    struct sqlite *s = NULL;
+    sqlite3_stmt *prepared = NULL;
+    int rc = open_file(&s, settings, is_stopped, SQLITE_OPEN_READONLY, e);
+    rc = rc == 0 ? sqlite_prepare(s, query, &prepared, e) : rc;
+    while (rc == 0 && (rc = next_row(s, prepared, e)) == 1) {
+        rc = add_line(prepared, lines);
+    }
+    sqlite_forget(prepared);
+    sqlite_close(s);
+    return rc;
+}

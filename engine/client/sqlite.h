@@ -1,0 +1,41 @@
+/*
+ * A database of SQLite. Functions return the codes of client/postgres.h: a lock that outlasts the
+ * patience, or a full disk, is MILL_EDOWN. Statements name their parameters $1, $2 and so on.
+ * @thread one at a time
+ */
+#pragma once
+
+#include "base/ffi.h"
+#include "base/text.h"
+#include "client/patience.h"
+#include "flow/settings.h"
+
+struct sqlite;       /* opaque */
+struct sqlite3_stmt; /* the library's */
+
+/** Open it for writing; a missing file is created. @param settings  file and timeout; borrowed
+ *  @param result  out, also after a failure. @owns the caller, until sqlite_close */
+int sqlite_open(struct sqlite **result, const struct settings *settings,
+                const atomic_bool *is_stopped, struct error *e);
+/** Does nothing for NULL. An open transaction is rolled back. */
+void sqlite_close(struct sqlite *s);
+
+/** Run one statement, as postgres_run does. */
+int sqlite_run(struct sqlite *s, const char *statement, const char *const *parameters,
+               uint32_t count, struct texts *values, struct error *e);
+
+/* --- a statement that runs many times. Its parameters must first occur in their order. --- */
+
+/** @param result  out. @owns the caller, until sqlite_forget, which also takes NULL */
+int sqlite_prepare(struct sqlite *s, const char *statement, struct sqlite3_stmt **result,
+                   struct error *e);
+void sqlite_forget(struct sqlite3_stmt *statement);
+/** @param number  from 1 on  @param value  not a table; a string is copied */
+void sqlite_bind(struct sqlite3_stmt *statement, int number, const struct mill_cell *value,
+                 bool is_blob);
+/** Only in a transaction. After MILL_EREJECTED, that is still open. */
+int sqlite_execute(struct sqlite *s, struct sqlite3_stmt *statement, struct error *e);
+
+/** As postgres_read_query. */
+int sqlite_read_query(const struct settings *settings, const atomic_bool *is_stopped,
+                      struct buffer *lines, struct error *e);

@@ -1,0 +1,135 @@
+#include "output/redis/commands.h"
+
+#include <math.h>
+
+#include "base/hash.h"
+#include "data/json.h"
+#include "output/row_parts.h"
+
+/* Placeholders in commands: the setting `key`, and the key and the value of a row. */
+static const char KEY[] = "key", NAME[] = "name", VALUE[] = "value";
+
+static const struct redis_type {
+    const char *name;
+    const char *put[6];
+    const char *remove[4]; /* empty: whole rows are appended */
+    bool has_own_keys;     /* NAME begins with the setting `key` */
+    bool has_scores;
+} types[] = {
+    {"hash", {"HSET", KEY, NAME, VALUE}, {"HDEL", KEY, NAME}, false, false},
+    {"list", {"RPUSH", KEY, VALUE}, {NULL}, false, false},
+    {"stream", {"XADD", KEY, "*", "row", VALUE}, {NULL}, false, false},
+    {"string", {"SET", NAME, VALUE}, {"DEL", NAME}, true, false},
+    {"zset", {"ZADD", KEY, VALUE, NAME}, {"ZREM", KEY, NAME}, false, true},
+};
+
+static const struct redis_type *find_type(const char *name)
+{
+    size_t i = 0;
+    while (strcmp(types[i].name, name) != 0) {
+        i++;
+        check(i < sizeof types / sizeof *types);
+    }
+    return &types[i];
+}
+
+void commands_init(struct commands *c, const struct settings *settings, bool is_keyed)
+{
+    const char *key = settings_text(settings, "key");
+    const char *type = settings_text(settings, "type");
+    *c = (struct commands){
+        .type = find_type(type != NULL ? type
+                          : is_keyed   ? "hash"
+                                       : "list"),
+        .key = {key, strlen(key)},
+        .is_keyed = is_keyed,
+        .name.max = ROW_TEXT_BYTES_MAX,
+        .scratch.max = ROW_TEXT_BYTES_MAX,
+    };
+    c->needed_type = c->type->has_own_keys ? NULL : c->type->name;
+    keyset_init(&c->names, INT32_MAX, LIMIT_DATABASE_PART_BYTES + ROW_TEXT_BYTES_MAX);
+    arena_init(&c->arena);
+}
+
+void commands_deinit(struct commands *c)
+{
+    memory_free(c->items);
+    keyset_deinit(&c->names);
+    buffer_deinit(&c->name);
+    buffer_deinit(&c->scratch);
+    arena_deinit(&c->arena);
+}
+
+void commands_clear(struct commands *c)
+{
+    c->count = 0;
+    keyset_clear(&c->names);
+    arena_reset(&c->arena);
+}
+
+bool commands_are_full(const struct commands *c)
+{
+    size_t bytes = c->arena.bytes + c->names.arena.bytes + c->count * sizeof *c->items;
+    return bytes >= LIMIT_DATABASE_PART_BYTES;
+}
+
+/* Replace a command, or add one at the end. */
+static void put(struct commands *c, uint32_t index, const char *const *words, struct slice name,
+                const struct mill_cell *value)
+{
+    struct slice text = row_parts_text(value, &c->scratch);
+    text.data = text.size == 0 ? "" : arena_copy(&c->arena, text.data, text.size);
+    c->items = memory_room(c->items, c->count, &c->capacity, sizeof *c->items);
+    c->count += index == c->count;
+    struct redis_command *command = &c->items[index];
+    for (command->count = 0; *words != NULL; words++) {
+        command->words[command->count++] = *words == KEY    ? c->key
+                                           : *words == NAME ? name
+                                           : *words == VALUE
+                                               ? text
+                                               : (struct slice){*words, strlen(*words)};
+    }
+}
+
+/* @return its number in `names` */
+static uint32_t add_name(struct commands *c, const struct row_parts *parts)
+{
+    struct slice key = row_parts_text(&parts->key, &c->scratch);
+    buffer_clear(&c->name);
+    mill_json_raw(&c->name, c->key.data, c->type->has_own_keys ? c->key.size : 0);
+    mill_json_raw(&c->name, key.data, key.size);
+    if (parts->window[0].kind != MILL_EMPTY) {
+        json_add_text(&c->name, ":");
+        cell_add_json(&parts->window[0], &c->name);
+    }
+    size_t size = 0;
+    const char *name = mill_buffer_text(&c->name, &size);
+    uint32_t number = keyset_add(&c->names, hash_tagged(0, name, size), 0, name, size);
+    check(number != 0);
+    return number;
+}
+
+static const char *add_pair(struct commands *c, const struct row_parts *parts)
+{
+    bool removes = parts->value.kind == MILL_EMPTY;
+    bool is_score = parts->value.kind == MILL_NUMBER && !isnan(parts->value.num);
+    if (c->type->has_scores && !removes && !is_score) {
+        return "the value is not a number, so it cannot be a score";
+    }
+    uint32_t number = add_name(c, parts);
+    const struct keyset_key *tagged = &c->names.keys[number];
+    put(c, number - 1, removes ? c->type->remove : c->type->put,
+        (struct slice){tagged->bytes + 1, tagged->size - 1}, &parts->value);
+    return NULL;
+}
+
+const char *commands_add(struct commands *c, struct slice row)
+{
+    if (c->type->remove[0] == NULL) {
+        struct mill_cell whole = cell_of_scalar(row);
+        put(c, c->count, c->type->put, (struct slice){0}, &whole);
+        return NULL;
+    }
+    struct row_parts parts = row_parts_read(row, c->is_keyed);
+    return c->is_keyed ? add_pair(c, &parts) : "the row is not a pair"; /* of an earlier script */
+}

@@ -1,0 +1,210 @@
+#include "output/sql/columns.h"
+
+#include <strings.h>
+
+#include "base/text.h"
+
+const char *const columns_of_window[2] = {"window_start", "window_end"};
+
+#define ANY     (~0U)
+#define NUMBERS (1U << COLUMN_INTEGER | 1U << COLUMN_NUMBER)
+
+static const struct {
+    const char *word;
+    unsigned takes; /* other types that a script may declare for such a column */
+} types[] = {
+    [COLUMN_STRING] = {"string", ~(1U << COLUMN_BYTES)},
+    [COLUMN_INTEGER] = {"integer", 1U << COLUMN_TIME | 1U << COLUMN_BOOLEAN},
+    [COLUMN_NUMBER] = {"number", NUMBERS | 1U << COLUMN_TIME},
+    [COLUMN_BOOLEAN] = {"boolean", 0},
+    [COLUMN_TIME] = {"time", 0},
+    [COLUMN_JSON] = {"json", ~(1U << COLUMN_BYTES)},
+    [COLUMN_BYTES] = {"bytes", 1U << COLUMN_STRING},
+    [COLUMN_LIST] = {"list", 1U << COLUMN_JSON},
+    [COLUMN_UNKNOWN] = {"", ANY},
+};
+
+static enum column_type type_of(const char *word)
+{
+    enum column_type type = 0;
+    while (type < COLUMN_UNKNOWN && strcmp(types[type].word, word) != 0) {
+        type++;
+    }
+    return type;
+}
+
+static struct slice slice_of(const char *text)
+{
+    return (struct slice){text, strlen(text)};
+}
+
+void columns_init(struct columns *c, const struct settings *settings)
+{
+    *c = (struct columns){.settings = settings};
+    c->items = memory_alloc(LIMIT_TABLE_COLUMNS_MAX * sizeof *c->items);
+    c->is_closed = settings_text(settings, "columns") != NULL;
+    arena_init(&c->arena);
+}
+
+void columns_deinit(struct columns *c)
+{
+    memory_free(c->items);
+    arena_deinit(&c->arena);
+}
+
+/* --- by name --- */
+
+struct column *columns_find(const struct columns *c, struct slice name)
+{
+    struct column *similar = NULL;
+    for (struct column *column = c->items; column < c->items + c->count; column++) {
+        if (slice_equal(column->name, name)) {
+            return column;
+        }
+        if (column->name.size == name.size &&
+            strncasecmp(column->name.data, name.data, name.size) == 0) {
+            similar = column;
+        }
+    }
+    return similar;
+}
+
+static char *keep(struct columns *c, struct slice text)
+{
+    char *copy = arena_alloc(&c->arena, text.size + 1);
+    memcpy(copy, text.data, text.size);
+    copy[text.size] = '\0';
+    return copy;
+}
+
+static struct column *add(struct columns *c, struct slice name)
+{
+    if (c->count == LIMIT_TABLE_COLUMNS_MAX) {
+        return NULL;
+    }
+    struct column *column = &c->items[c->count++];
+    *column = (struct column){.name = {keep(c, name), name.size}, .fallback = ""};
+    column->type = column_is_of_window(column) ? COLUMN_TIME : COLUMN_UNKNOWN;
+    return column;
+}
+
+static bool is_name(struct slice name)
+{
+    for (size_t i = 0; i < name.size; i++) {
+        if ((unsigned char)name.data[i] < ' ') {
+            return false;
+        }
+    }
+    return name.size > 0 && name.size <= LIMIT_COLUMN_NAME_BYTES &&
+           text_is_utf8(name.data, name.size);
+}
+
+struct column *columns_provide(struct columns *c, struct slice name)
+{
+    struct column *column = columns_find(c, name);
+    return column == NULL && is_name(name) ? add(c, name) : column;
+}
+
+bool column_is_of_window(const struct column *column)
+{
+    return slice_is(column->name, columns_of_window[0]) ||
+           slice_is(column->name, columns_of_window[1]);
+}
+
+struct slice columns_value_name(const struct columns *c, bool is_keyed)
+{
+    const char *named = settings_text(c->settings, "value");
+    struct slice only = {0};
+    uint32_t count = 0;
+    for (const struct column *column = c->items; column < c->items + c->count; column++) {
+        bool is_taken = column->is_key || column_is_of_window(column) ||
+                        (is_keyed && slice_is(column->name, "key"));
+        if (!is_taken && (column->is_declared || !c->is_closed)) {
+            only = column->name;
+            count++;
+        }
+    }
+    return named == NULL && count == 1 ? only : slice_of(named == NULL ? "value" : named);
+}
+
+/* --- from the database, and from the script --- */
+
+void columns_learn(struct columns *c, char *const *about)
+{
+    struct column *column = columns_find(c, slice_of(about[0]));
+    if (column == NULL || !slice_is(column->name, about[0])) {
+        column = add(c, slice_of(about[0]));
+    }
+    if (column != NULL) {
+        column->sql_type = keep(c, slice_of(about[1]));
+        column->type = type_of(about[2]);
+        column->fallback = keep(c, slice_of(about[3]));
+    }
+    c->has_table = true;
+}
+
+/* A copy for strsep; NULL if the setting is missing. */
+static char *lines_of(struct columns *c, const char *setting)
+{
+    const char *text = settings_text(c->settings, setting);
+    return text == NULL ? NULL : keep(c, slice_of(text));
+}
+
+static int declare_key(struct columns *c, const char *name, struct error *e)
+{
+    struct column *column = columns_provide(c, slice_of(name));
+    if (column == NULL || (c->has_table && column->sql_type == NULL)) {
+        return error_set(e, MILL_EINVAL, "key: the table has no column \"%s\"", name);
+    }
+    column->is_key = column->is_written = true;
+    c->keys[c->key_count++] = column;
+    return 0;
+}
+
+static int declare_column(struct columns *c, char *line, struct error *e)
+{
+    enum column_type type = type_of(strsep(&line, " "));
+    struct column *column = columns_provide(c, slice_of(line));
+    if (column == NULL) {
+        return error_set(e, MILL_EINVAL, "columns: the table cannot have a column \"%s\"", line);
+    }
+    column->is_declared = column->is_written = true;
+    column->type = column->sql_type == NULL ? type : column->type;
+    if (column->type != type && (types[column->type].takes & 1U << type) == 0) {
+        return error_set(e, MILL_EINVAL,
+                         "columns: %s is \"%s\" in the script, but %s in the table; change one of "
+                         "them",
+                         line, types[type].word, column->sql_type);
+    }
+    return 0;
+}
+
+int columns_declare(struct columns *c, const char *written, struct error *e)
+{
+    int rc = 0;
+    for (char *rest = lines_of(c, "key"); rc == 0 && rest != NULL;) {
+        rc = declare_key(c, strsep(&rest, "\n"), e);
+    }
+    for (char *rest = lines_of(c, "columns"); rc == 0 && rest != NULL;) {
+        rc = declare_column(c, strsep(&rest, "\n"), e);
+    }
+    for (char *rest = keep(c, slice_of(written)); !c->is_closed && rest != NULL;) {
+        struct column *column = columns_find(c, slice_of(strsep(&rest, "\n")));
+        if (column != NULL) {
+            column->is_written = true;
+        }
+    }
+    return rc;
+}
+
+char *columns_written(const struct columns *c)
+{
+    char *names = memory_text("");
+    for (const struct column *column = c->items; column < c->items + c->count; column++) {
+        if (column->is_written) {
+            OWNED char *before = names;
+            names = text_format("%s%s%s", before, *before == '\0' ? "" : "\n", column->name.data);
+        }
+    }
+    return names;
+}

@@ -1,0 +1,51 @@
+/*
+ * What differs between SQL databases. The functions return the codes of client/postgres.h.
+ * @thread publishing
+ */
+#pragma once
+
+#include "base/text.h"
+#include "output/database.h"
+#include "output/sql/sheet.h"
+
+struct sql_output;
+
+struct dialect {
+    int (*connect)(struct sql_output *o, struct error *e);
+    /** Also after a connect that has failed. */
+    void (*disconnect)(struct sql_output *o);
+    /** As postgres_run. */
+    int (*run)(struct sql_output *o, const char *statement, const char *const *parameters,
+               uint32_t count, struct texts *values, struct error *e);
+    /** Begin a transaction. */
+    int (*begin)(struct sql_output *o, struct error *e);
+    /** Write the rows that have no refusal. Those that the table does not take get one. */
+    int (*write)(struct sql_output *o, struct sheet *sheet, struct error *e);
+
+    /** Returns a row for columns_learn for each column of the table $1, named as in the settings.
+     */
+    const char *describe;
+    /** Gives the elements of the JSON array $1, in a column "value". */
+    const char *elements;
+    const char *types[COLUMN_LIST];
+};
+
+/** First member of an output to an SQL database. */
+struct sql_output {
+    struct database database;
+    const struct dialect *dialect;
+};
+
+#define OWNED_TEXTS __attribute__((cleanup(texts_clear))) struct texts
+
+/** @param parameters  end with NULL; may be NULL  @return as database_judge_error */
+static inline int dialect_run(struct sql_output *o, const char *statement,
+                              const char *const *parameters, struct texts *values, struct error *e)
+{
+    uint32_t count = 0;
+    while (parameters != NULL && parameters[count] != NULL) {
+        count++;
+    }
+    int rc = o->dialect->run(o, statement, parameters, count, values, e);
+    return database_judge_error(&o->database, rc, e);
+}

@@ -1,0 +1,204 @@
+#include "output/sql/transaction.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "data/json.h"
+#include "output/outbox_rows.h"
+#include "output/sql/schema.h"
+
+#define REFUSALS_BYTES MIB /* for one statement */
+
+/* --- the connection, and the mark --- */
+
+static int read_mark(struct sql_output *o, struct mark *found, struct error *e)
+{
+    OWNED_TEXTS row = {0};
+    int rc = dialect_run(o, "SELECT store, epoch FROM tidemill_marks WHERE output = $1",
+                         (const char *[]){o->database.remote.name, NULL}, &row, e);
+    if (rc == 0 && row.count > 0) {
+        *found = (struct mark){strtoull(row.items[0], NULL, 16), strtoull(row.items[1], NULL, 10),
+                               MARK_ALL_ROWS};
+    }
+    return rc;
+}
+
+static int connect_to(struct remote *r, struct mark *found, struct error *e)
+{
+    struct sql_output *o = (struct sql_output *)r;
+    int rc = database_judge_error(&o->database, o->dialect->connect(o, e), e);
+    rc = rc == 0 ? schema_check(o, e) : rc;
+    return database_connected(&o->database, rc == 0 ? read_mark(o, found, e) : rc);
+}
+
+static void disconnect(struct remote *r)
+{
+    struct sql_output *o = (struct sql_output *)r;
+    o->dialect->disconnect(o);
+}
+
+/* Begin a transaction with a statement about a mark: $1 is the output, $2 the store, $3 the epoch,
+ * and $4 is `more`, unless that is NULL. */
+static int begin_with(struct sql_output *o, const char *statement, const struct mark *mark,
+                      const char *more, struct texts *values, struct error *e)
+{
+    OWNED char *store = text_format("%016" PRIx64, mark->store_id);
+    OWNED char *epoch = text_format("%" PRIu64, mark->epoch);
+    const char *parameters[] = {o->database.remote.name, store, epoch, more, NULL};
+    int rc = database_judge_error(&o->database, o->dialect->begin(o, e), e);
+    return rc == 0 ? dialect_run(o, statement, parameters, values, e) : rc;
+}
+
+static int put_mark(struct remote *r, const struct mark *mark, struct error *e)
+{
+    struct sql_output *o = (struct sql_output *)r;
+    int rc = begin_with(o,
+                        "INSERT INTO tidemill_marks (output, store, epoch) VALUES ($1, $2, $3) "
+                        "ON CONFLICT (output) DO UPDATE SET store = $2, epoch = $3",
+                        mark, NULL, NULL, e);
+    return rc == 0 ? dialect_run(o, "COMMIT", NULL, NULL, e) : rc;
+}
+
+/* @param written  gets the mark's columns, unless the mark is not the expected one */
+static int advance_mark(struct sql_output *o, uint64_t epoch, struct texts *written,
+                        struct error *e)
+{
+    OWNED char *next = text_format("%" PRIu64, epoch);
+    return begin_with(o,
+                      "UPDATE tidemill_marks SET epoch = $4 WHERE output = $1 AND epoch < $4 "
+                      "AND store = $2 AND epoch = $3 RETURNING columns",
+                      &o->database.remote.mark, next, written, e);
+}
+
+static int back_out(struct sql_output *o, uint64_t epoch, struct error *e)
+{
+    struct mark found = {0};
+    int rc = dialect_run(o, "ROLLBACK", NULL, NULL, e);
+    rc = rc == 0 ? read_mark(o, &found, e) : rc;
+    return rc == 0 ? database_judge_mark(&o->database, &found, epoch, e) : rc;
+}
+
+/* --- rows --- */
+
+struct transaction {
+    struct sql_output *output;
+    const struct publication *publication;
+    struct columns columns;
+    struct sheet sheet;
+    bool is_first; /* the output has never written a row */
+};
+
+static int insert_refusals(struct sql_output *o, struct buffer *list, struct error *e)
+{
+    OWNED char *statement = text_format(
+        "INSERT INTO tidemill_refused (output, epoch, reason, data) SELECT value ->> 'output', "
+        "CAST(value ->> 'epoch' AS bigint), value ->> 'reason', value ->> 'data' FROM %s",
+        o->dialect->elements);
+    check(buffer_append(list, "]", sizeof "]") == 0);
+    int rc = dialect_run(o, statement, (const char *[]){list->data, NULL}, NULL, e);
+    buffer_clear(list);
+    return rc;
+}
+
+static int keep_refused(struct transaction *t, struct error *e)
+{
+    OWNED_BUFFER list = {.max = ROW_TEXT_BYTES_MAX};
+    int rc = 0;
+    for (uint32_t i = 0; rc == 0 && i < t->sheet.count; i++) {
+        const struct sheet_row *row = &t->sheet.rows[i];
+        if (row->refusal != NULL) {
+            json_add_text(&list, list.size == 0 ? "[" : ",");
+            database_refuse(&t->output->database, t->publication->manifest->epoch, row->bytes,
+                            row->refusal, &list);
+            rc = list.size >= REFUSALS_BYTES ? insert_refusals(t->output, &list, e) : 0;
+        }
+    }
+    return rc == 0 && list.size > 0 ? insert_refusals(t->output, &list, e) : rc;
+}
+
+/* Lua has no types before there are rows. If none of the first fits, the script is wrong. */
+static int check_types(struct transaction *t, struct error *e)
+{
+    bool is_wrong = t->is_first && t->sheet.misfits == t->sheet.count;
+    t->is_first = false;
+    return is_wrong ? error_set(e, MILL_EREJECTED,
+                                "none of the first rows fits the table; change the table or the "
+                                "options, and start again: %s",
+                                t->sheet.rows[0].refusal)
+                    : 0;
+}
+
+static int write_sheet(struct transaction *t, struct error *e)
+{
+    struct sql_output *o = t->output;
+    sheet_finish(&t->sheet);
+    bool has_rows = t->sheet.misfits < t->sheet.count;
+    int rc = has_rows ? schema_provide(o, &t->columns, e) : 0;
+    if (rc == 0 && has_rows) {
+        rc = database_judge_error(&o->database, o->dialect->write(o, &t->sheet, e), e);
+    }
+    rc = rc == 0 ? check_types(t, e) : rc;
+    rc = rc == 0 ? keep_refused(t, e) : rc;
+    sheet_clear(&t->sheet);
+    return rc;
+}
+
+static int write_sheets(struct transaction *t, struct error *e)
+{
+    struct outbox_rows rows;
+    struct slice row;
+    sheet_init(&t->sheet, &t->columns, t->publication->manifest->is_keyed);
+    int rc = outbox_rows_open(&rows, t->publication, e);
+    while (rc == 0 && (rc = outbox_rows_next(&rows, &row, e)) == 1) {
+        sheet_add(&t->sheet, row);
+        rc = sheet_is_full(&t->sheet) ? write_sheet(t, e) : 0;
+    }
+    rc = rc == 0 && t->sheet.count > 0 ? write_sheet(t, e) : rc;
+    outbox_rows_close(&rows);
+    sheet_deinit(&t->sheet);
+    return rc;
+}
+
+/* The mark remembers the written columns. Otherwise it would depend on the other rows of an epoch
+ * whether a row without a field clears the column. */
+static int write_rows(struct sql_output *o, const struct publication *p, const char *written,
+                      struct error *e)
+{
+    const struct remote *r = &o->database.remote;
+    struct transaction t = {.output = o, .publication = p, .is_first = r->mark.epoch == 0};
+    columns_init(&t.columns, &r->base.graph->settings);
+    int rc = schema_read(o, &t.columns, written, e);
+    rc = rc == 0 ? write_sheets(&t, e) : rc;
+    OWNED char *now = columns_written(&t.columns);
+    columns_deinit(&t.columns);
+    if (rc == 0 && strcmp(now, written) != 0) {
+        rc = dialect_run(o, "UPDATE tidemill_marks SET columns = $2 WHERE output = $1",
+                         (const char *[]){r->name, now, NULL}, NULL, e);
+    }
+    return rc;
+}
+
+static int send_epoch(struct remote *r, const struct publication *p, uint64_t skipped,
+                      struct error *e)
+{
+    (void)skipped;
+    struct sql_output *o = (struct sql_output *)r;
+    OWNED_TEXTS written = {0};
+    int rc = advance_mark(o, p->manifest->epoch, &written, e);
+    if (rc == 0 && written.count == 0) {
+        return back_out(o, p->manifest->epoch, e);
+    }
+    rc = rc == 0 ? write_rows(o, p, written.items[0], e) : rc;
+    rc = rc == 0 ? dialect_run(o, "COMMIT", NULL, NULL, e) : rc;
+    if (rc == 0) {
+        database_committed(&o->database);
+    }
+    return rc;
+}
+
+const struct remote_ops transaction_ops = {
+    .connect = connect_to,
+    .put_mark = put_mark,
+    .send = send_epoch,
+    .disconnect = disconnect,
+};

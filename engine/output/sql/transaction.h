@@ -1,0 +1,17 @@
+/*
+ * Sends an epoch to an SQL database, as one transaction:
+ *
+ *     BEGIN
+ *     UPDATE tidemill_marks SET epoch = n WHERE output = ... AND epoch < n
+ *     the rows, sheet by sheet; those that are refused go into tidemill_refused
+ *     COMMIT
+ *
+ * The UPDATE locks the mark. If the answer to a COMMIT was lost, the next attempt waits there until
+ * the first has ended, and changes no row if the first has committed.
+ */
+#pragma once
+
+#include "output/sql/dialect.h"
+
+/** For outputs that begin with a struct sql_output. */
+extern const struct remote_ops transaction_ops;

@@ -1,0 +1,27 @@
+/*
+ * The rows of a mill.table that come from a query. A refresh runs on its own thread, so a slow
+ * database holds up no epoch. The settings, besides those of the database's client:
+ *
+ *     query
+ *     refresh  ms from the end of one query to the next; 0: never
+ *
+ * Owner: the side tables of a job.  @thread the owner's
+ */
+#pragma once
+
+#include "data/side.h"
+#include "flow/graph.h"
+
+struct side_query; /* opaque */
+
+/** Run the query, and wait for it.
+ *  @param result  out, also after a failure. @owns the caller, until side_query_close
+ *  @param rows    out. @owns the caller, until side_destroy */
+int side_query_open(struct side_query **result, const struct graph_side *graph,
+                    struct mill_side **rows, struct error *e);
+/** Interrupts a refresh. Does nothing for NULL. */
+void side_query_close(struct side_query *q);
+
+/** Begin a refresh if one is due, or warn if one has failed.
+ *  @return the rows of one that has ended, if they have changed; else NULL. @owns the caller */
+struct mill_side *side_query_poll(struct side_query *q);

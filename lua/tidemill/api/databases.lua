@@ -1,0 +1,55 @@
+--- The options that say where a database is, for outputs and for mill.table.
+local options = require "tidemill.api.options"
+
+local M = {}
+
+M.PASSWORD = { type = "secret" }
+M.TIMEOUT = { type = "duration", default = "1m" }
+
+local URLS = {
+   postgres = { example = "postgres://USER@HOST/DATABASE", postgres = true, postgresql = true },
+   redis = { example = "redis://HOST:6379", redis = true, unix = true },
+}
+
+--- Check a text that C will read. @return the text
+function M.check_text(what, name, text, meaning)
+   if type(text) ~= "string" or text == "" or text:find("%z") then
+      options.fail("%s: needs %s, %s", what, name, meaning)
+   end
+   return text
+end
+
+--- The store keeps scripts and settings, and the prompt shows them. So these messages do not quote
+--- the URL.
+---@param server string "postgres" or "redis"
+---@param checked table {url=, password=, timeout=}
+---@return table settings
+function M.connection(what, server, checked)
+   local form = ("such as %q"):format(URLS[server].example)
+   local open = M.check_text(what, "a url", checked.url, form):gsub("%${secret:[%w_]+}", "\0")
+   if open:find("^rediss://") then
+      options.fail("%s: TLS is not supported; connect through a tunnel such as stunnel", what)
+   elseif not URLS[server][open:match("^(%a+)://")] and not open:find("^%z") then
+      options.fail("%s: needs a url, %s", what, form)
+   elseif open:find("://[^/?]*:[^?]*[^%z]@") or open:find("password=[^%z]")
+      or checked.password and not checked.password:find("${secret:", 1, true) then
+      options.fail('%s: the data directory would keep this password; write password = '
+         .. 'mill.secret("NAME"), and set the environment variable NAME', what)
+   end
+   return { url = checked.url, password = checked.password, timeout = checked.timeout }
+end
+
+--- An output, as api/outputs.lua wants it. The address is not a part of the target: it may change,
+--- and the mark shows a wrong database.
+function M.output(what, name, id, settings)
+   if id and not options.is_name(id) then
+      options.fail("%s: id = %q is not allowed; it is %s", what, id, options.NAME_RULE)
+   end
+   local target = ("%s:%s%s"):format(what:match("^to_(.*)"), name, id and "/" .. id or "")
+   return {
+      target = target, format = "rows", settings = settings,
+      owns = target, if_shared = "write to %s; give one of them an id",
+   }
+end
+
+return M

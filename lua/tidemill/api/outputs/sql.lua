@@ -1,0 +1,87 @@
+--- to_postgres and to_sqlite: rows go into a table (engine/output/sql).
+local databases = require "tidemill.api.databases"
+local options = require "tidemill.api.options"
+
+local M = {}
+
+local NAME_BYTES_MAX, KEY_COLUMNS_MAX = 63, 32 -- LIMIT_COLUMN_NAME_BYTES, LIMIT_KEY_COLUMNS_MAX
+local TYPE = { type = "choice", "string", "integer", "number", "boolean", "time", "json", "bytes" }
+
+local function schema(own)
+   own.table, own.value, own.id = { type = "string" }, { type = "string" }, { type = "string" }
+   own.key, own.columns = { type = "any" }, { type = "table" }
+   own.create, own.timeout = { type = "boolean" }, databases.TIMEOUT
+   return own
+end
+
+local POSTGRES = schema { url = { type = "secret" }, password = databases.PASSWORD }
+local SQLITE = schema { file = { type = "string" } }
+
+local function check_name(what, option, name)
+   if type(name) ~= "string" or name == "" or #name > NAME_BYTES_MAX or name:find("%c") then
+      options.fail("%s: %s needs a name of 1 to %d bytes, not %s", what, option, NAME_BYTES_MAX,
+         options.show(name))
+   end
+   return name
+end
+
+local function key_lines(what, key, columns)
+   local names, seen = type(key) == "table" and key or { key }, {}
+   if #names == 0 or #names > KEY_COLUMNS_MAX then
+      options.fail("%s: key is a column's name, or a list of 1 to %d", what, KEY_COLUMNS_MAX)
+   end
+   for _, name in ipairs(names) do
+      if seen[check_name(what, "key", name):lower()] then
+         options.fail("%s: key has %q twice", what, name)
+      elseif columns and not columns[name] then
+         options.fail("%s: columns must have the key %q too", what, name)
+      end
+      seen[name:lower()] = true
+   end
+   return table.concat(names, "\n")
+end
+
+local function column_lines(what, columns)
+   if #columns > 0 or next(columns) == nil then
+      options.fail('%s: columns has names with types: { word = "string", n = "integer" }', what)
+   end
+   local lines = {}
+   for name in pairs(columns) do lines[#lines + 1] = check_name(what, "columns", name) end
+   table.sort(lines)
+   for i, name in ipairs(lines) do
+      local word, allowed = options.check_value(TYPE, columns[name])
+      if not word then options.fail("%s: columns: the type of %s is %s", what, name, allowed) end
+      lines[i] = word .. " " .. name
+   end
+   return table.concat(lines, "\n")
+end
+
+--- Add the settings that engine/output/sql/columns.h describes.
+local function describe(what, checked, settings)
+   settings.columns = checked.columns and column_lines(what, checked.columns)
+   settings.key = checked.key ~= nil and key_lines(what, checked.key, checked.columns) or nil
+   settings.value = checked.value and check_name(what, "value", checked.value)
+   settings.create = checked.create
+   return databases.output(what, checked.table, checked.id, settings)
+end
+
+function M.to_postgres(given)
+   local what = "to_postgres"
+   local checked = options.check(what, POSTGRES, given)
+   local settings = databases.connection(what, "postgres", checked)
+   local space, name = (checked.table or ""):match("^(.-)%.(.*)$")
+   settings.table = (space and check_name(what, "table", space) .. "\n" or "")
+      .. check_name(what, "table", name or checked.table)
+   return describe(what, checked, settings)
+end
+
+function M.to_sqlite(given)
+   local what = "to_sqlite"
+   local checked = options.check(what, SQLITE, given)
+   return describe(what, checked, {
+      file = databases.check_text(what, "a file", checked.file, "the path of the database"),
+      table = check_name(what, "table", checked.table), timeout = checked.timeout,
+   })
+end
+
+return M

@@ -1,0 +1,82 @@
+"""mill.table with the rows of a query."""
+import json
+import signal
+
+from harness import check_equal, test, wait_until
+from targets import SQL, Job, Postgres
+
+
+def looking_up(target, query, options=""):
+    return (f"local t = mill.table({target.place()}, {{query = [[{query}]], {options}}})\n"
+            'records:map(function(r) return t[r.k] or "none" end):to_stdout()')
+
+
+@test(each=SQL)
+def a_query_gives_rows_by_their_first_column(place, kind):
+    target = kind(place)
+    target.sql("CREATE TABLE t (id int, q text, x real, z text)")
+    job = Job(place, looking_up(target, "SELECT * FROM t;"))
+    job.once().exits(0).says("the query has no rows")
+    target.sql("INSERT INTO t VALUES (1, 'a\n\"é', 0.5, NULL)")
+    out = job.write({"k": 1}, {"k": 2}).once().exits(0).out
+    check_equal([json.loads(line) for line in out.splitlines()],
+                [{"id": 1, "q": 'a\n"é', "x": 0.5, "z": None}, "none"], "the rows")
+    for query, options, words in (("SELECT oops FROM t", "", "oops"),
+                                  ("DELETE FROM t RETURNING *", "", "syntax"),
+                                  ("SELECT * FROM t", 'key = "z"', "has no value")):
+        job.script(looking_up(target, query, options)).once().exits(1).says("job.lua:10", words)
+
+
+@test(each=SQL)
+def a_refresh_brings_new_rows_and_one_that_fails_keeps_the_old(place, kind):
+    target = kind(place)
+    target.sql("CREATE TABLE t AS SELECT 1 AS id, 'old' AS name")
+    job = Job(place, looking_up(target, "SELECT * FROM t", 'refresh = "50ms"'))
+    running = job.start()
+
+    def look():
+        job.write({"k": 1, "n": job.count})
+        wait_until(lambda: running.out().count(b"\n") == job.count, "the row is printed")
+        return json.loads(running.out().splitlines()[-1])["name"]
+
+    check_equal(look(), "old", "at the start")
+    target.sql("ALTER TABLE t RENAME TO away")
+    running.wait_for_text("the rows stay as they were")
+    check_equal(look(), "old", "after a failure")
+    target.sql("CREATE TABLE t AS SELECT 1 AS id, 'new' AS name")
+    running.wait_for_text("the query works again")
+    wait_until(lambda: look() == "new", "the new row is found")
+    job.script(looking_up(target, "SELECT * FROM away"))
+    place.run("reload", "--data", "data").exits(0)
+    check_equal(look(), "old", "after a reload")
+
+
+@test
+def a_slow_refresh_holds_up_neither_batches_nor_the_end(place):
+    target = Postgres(place)
+    target.sql("CREATE TABLE t AS SELECT 0 AS s")
+    job = Job(place, looking_up(target, "SELECT s, pg_sleep(s) FROM t",
+                                'refresh = "50ms", timeout = "1h"'))
+    running = job.add(1).start()
+    wait_until(running.out, "the job runs")
+    target.sql("UPDATE t SET s = 3600")
+    wait_until(lambda: target.sql("SELECT 1 FROM pg_stat_activity WHERE wait_event = 'PgSleep'"),
+               "the query hangs")
+    job.add(1)
+    wait_until(lambda: running.out().count(b"\n") == 2, "the next batch runs")
+    running.signal(signal.SIGTERM).wait().exits(0)
+
+
+@test
+def tests_read_the_sample_instead(place):
+    place.write("rows.csv", "id,name\na,Ann\n")
+    Job(place, """
+local t = mill.table("missing.db", {query = "SELECT 1", key = "id", sample = "rows.csv"})
+records:map(function(r) return t[r.k].name end):to_sqlite {file = "out.db", table = "t"}
+job:test("names", function(test)
+   test:input {{k = "a"}}
+   test:advance()
+   test:expect {"Ann"}
+end)""")
+    place.run("test", "job.lua").exits(0)
+    check_equal(list(place.folder.glob("*.db")), [], "databases")

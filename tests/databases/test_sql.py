@@ -1,0 +1,137 @@
+"""What to_postgres and to_sqlite make of rows, and of a user's mistakes."""
+import json
+import random
+import re
+
+from harness import SLOW, check_equal, test
+from targets import SQL, Job, Postgres
+
+
+def writing(place, kind, columns, options="", stream="records"):
+    target = kind(place)
+    if columns:
+        target.sql(f"CREATE TABLE t ({columns})")
+    return target, Job(place, f"{stream}:{target.to(options)}")
+
+
+@test(each=SQL)
+def random_upserts_deletes_and_refusals_match_a_model(place, kind):
+    target, job = writing(place, kind, "a int, b text, n int CHECK (n >= 0), PRIMARY KEY (a, b)",
+                          'key = {"b", "a"}', "keyed()")
+    chance, table, refused = random.Random(1), {}, []
+    for wrong in 0, 1, 0, 300:
+        values = chance.choices([None, 1, 2, "3", -1, "x"], [500] * 4 + [wrong] * 2, k=2000)
+        pairs = [((chance.choice("xyz"), chance.randrange(500)), value) for value in values]
+        job.pairs(*pairs).once().exits(0)
+        for key, value in dict(pairs).items():
+            if value in (-1, "x"):
+                refused.append([list(key), value])
+            else:
+                table[key] = value and int(value)
+        check_equal({(b, a): n for a, b, n in target.sql("SELECT * FROM t")},
+                    {key: n for key, n in table.items() if n}, "the table")
+    check_equal(sorted(target.refused(), key=str), sorted(refused, key=str), "the refused rows")
+
+
+@test(each=SQL)
+def appended_rows_that_are_refused_leave_the_others_in(place, kind):
+    target, job = writing(place, kind, "n int UNIQUE NOT NULL, s text")
+    wrong = [{"n": 1}, {"s": "a"}, {"n": 1.5}, {"n": 3, "s": "a\0b"}, {"n": 4, "": 1}, {}]
+    job.write({"n": 1}, *wrong, {"n": 2}).once().exits(0).says("6 rows, .* in tidemill_refused")
+    target.holds((1, None), (2, None))
+    check_equal(target.refused(), wrong, "the refused rows")
+
+
+@test(each=SQL)
+def a_missing_table_or_column_prints_a_statement_that_works(place, kind):
+    target, job = writing(place, kind, "", 'key = "id"')
+    for record in {"id": 1, "ok": True}, {"id": 2.5, "name": "b"}:
+        said = job.write(record).once().exits(1).says("create = true").err
+        target.sql(re.search("run: (.*)", said)[1])
+        job.once().exits(0)
+    target.holds((1, True, None), (2.5, None, "b"))
+
+
+@test(each=SQL)
+def names_and_values_stay_text(place, kind):
+    target, name = kind(place), 'a"); DROP TABLE t; -- %t <w|$1>'
+    texts = sorted(["", "\\N", "\\.", "a\tb\r\nc\\", "'); --", "é😀", "${secret:HOME}"])
+    job = Job(place, "records:" + target.to(f"create = true, key = [[{name}]]", name + " "))
+    job.write(*({name: text} for text in texts)).once().exits(0)
+    quoted = name.replace('"', '""')
+    check_equal(sorted(text for text, in target.sql(f'SELECT * FROM "{quoted} "')), texts, "texts")
+
+
+@test(each=SQL)
+def a_missing_field_clears_only_a_column_that_the_output_writes(place, kind):
+    target, job = writing(place, kind, "id int PRIMARY KEY, a text, b int DEFAULT 7, note text",
+                          'key = "id", create = true')
+    job.write({"id": 1, "A": "x", "b": 1}).once().exits(0)
+    target.sql("UPDATE t SET note = 'by hand'")
+    job.write({"id": 1, "more": "m"}).once().exits(0)
+    target.holds((1, None, 7, "by hand", "m"))
+
+
+@test(each=SQL)
+def a_table_that_does_not_fit_is_noticed_at_the_start(place, kind):
+    target, job = writing(place, kind, "id int, n int")
+    for options, code, words in (
+            ('key = "di"', 2, 'no column "di"'), ('key = "id"', 1, "needs a primary key"),
+            ('columns = {n = "string"}', 2, 'n is "string" in the script, but (?i:int)'),
+            ('columns = {m = "string"}', 1, 'ADD COLUMN "m"')):
+        job.script(f"records:{target.to(options)}").once().exits(code).says(words)
+    job.script(f"records:{target.to('')}").write({"id": 1, "n": "x"})
+    job.once().exits(1).says("none of the first rows fits", "--skip-epoch")
+    job.script("records:" + target.to('columns = {id = "integer"}')).once().exits(0)
+    target.holds((1, None))
+
+
+@test(each=SQL)
+def a_window_has_two_columns(place, kind):
+    target, job = writing(place, kind, "", 'create = true, key = {"k", "window_start"}',
+                          'keyed(records:event_time("t")):tumbling("1s"):count()')
+    job.write(*({"k": "a", "v": 1, "t": t} for t in (0, 5, 1000))).once().exits(0)
+    end = "extract(epoch FROM window_end) * 1000" if kind is Postgres else "window_end"
+    target.holds((1000, "a", 2), (2000, "a", 1), columns=f"{end}, k, value")
+
+
+@test(each=SQL)
+def an_epoch_that_is_larger_than_a_sheet_keeps_its_order(place, kind):
+    stream = 'records:map(function(r) return {k = r.n % 3, n = r.n, s = ("x"):rep(2^16)} end)'
+    target, job = writing(place, kind, "", 'create = true, key = "k"', stream)
+    job.add(6000 if SLOW else 600).once().exits(0)
+    target.holds(*((k, job.count - 3 + k) for k in range(3)), columns="k, n")
+
+
+@test(each=("by COPY", "row by row"))
+def values_take_the_types_of_their_columns(place, way):
+    target, job = writing(place, Postgres, "id serial, big bigint, at timestamptz, j jsonb, "
+                          "tags text[], grid int[], raw bytea, short varchar(2), c char(2), "
+                          "x float8 DEFAULT 0")
+    row = {"big": 2**63 - 1, "at": 1715594400123, "j": {"a": ["\n"]}, "tags": ['"\\,', None, "NULL"],
+           "grid": [[1], [2]], "raw": "\0\\", "short": "ab", "c": "cd", "x": 0.1}
+    wrong = [] if way == "by COPY" else [{"short": "abc"}, {"grid": {"a": 1}}, {"at": 1e300}]
+    job.write(row, *wrong).once().exits(0)
+    row.update(at="2024-05-13T10:00:00.123+00:00", raw="\\x005c")
+    target.holds((row,), columns="to_jsonb(t) - 'id'")
+    check_equal(json.dumps(target.refused()), json.dumps(wrong), "the refused rows")
+
+
+@test
+def keys_that_only_the_server_finds_equal_and_deferred_constraints(place):
+    target = Postgres(place)
+    target.sql("CREATE TABLE t (k int PRIMARY KEY, v int REFERENCES t INITIALLY DEFERRED)")
+    job = Job(place, "keyed():" + target.to('key = "k"', f"{target.schema}.t"))
+    job.pairs(("2", 2), ("1", 1), ("01", 2), ("3", 9)).once().exits(0)
+    target.holds((1, 2), (2, 2))
+    check_equal(target.refused(), [["3", 9]], "the refused rows")
+    job.pairs(("4", 2), ("04", None)).once().exits(0)
+    target.holds((1, 2), (2, 2))
+
+
+@test
+def a_view_takes_rows_without_copy(place):
+    target, job = writing(place, Postgres, "")
+    target.sql("CREATE TABLE log (n int); CREATE VIEW t AS TABLE log")
+    job.add().once().exits(0)
+    job.check_log(target)

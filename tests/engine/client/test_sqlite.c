@@ -1,0 +1,45 @@
+/* Goal: locks and refused rows are told apart. Method: two connections to a file. */
+#include "database_world.h"
+
+static void a_lock_is_worth_waiting_for(void **state)
+{
+    struct database_world *d = *state;
+    struct sqlite *other = NULL;
+    assert_sql(d, "BEGIN IMMEDIATE", "");
+    assert_int_equal(
+        sqlite_open(&other, SETTINGS(TEXT("file", d->file), TIMEOUT(20)), NULL, &d->error), 0);
+    assert_int_equal(sqlite_run(other, "BEGIN IMMEDIATE", NULL, 0, NULL, &d->error), MILL_EDOWN);
+    sqlite_close(other);
+}
+
+static void a_row_that_ends_the_transaction_is_not_just_refused(void **state)
+{
+    struct database_world *d = *state;
+    struct sqlite3_stmt *s = NULL;
+    assert_sql(d, "CREATE TABLE t (a NOT NULL ON CONFLICT ROLLBACK)", "");
+    assert_sql(d, "BEGIN", "");
+    assert_int_equal(sqlite_prepare(d->client, "INSERT INTO t VALUES (NULL)", &s, &d->error), 0);
+    assert_int_equal(sqlite_execute(d->client, s, &d->error), MILL_EIO);
+    sqlite_forget(s);
+}
+
+static void an_endless_query_ends_at_the_limit(void **state)
+{
+    struct database_world *d = *state;
+    const char *query = "WITH r(n) AS (SELECT 1 UNION ALL SELECT n FROM r) SELECT n FROM r";
+    OWNED_BUFFER lines = {.max = 100};
+    assert_int_equal(
+        sqlite_read_query(SETTINGS(TEXT("file", d->file), TEXT("query", query), TIMEOUT(60000)),
+                          NULL, &lines, &d->error),
+        MILL_ELIMIT);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        DATABASE_TEST(a_lock_is_worth_waiting_for),
+        DATABASE_TEST(a_row_that_ends_the_transaction_is_not_just_refused),
+        DATABASE_TEST(an_endless_query_ends_at_the_limit),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

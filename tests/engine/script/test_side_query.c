@@ -1,0 +1,35 @@
+/* Goal: a refresh gives rows only if they have changed. Method: a file of SQLite. */
+#include "database_world.h"
+#include "script/side_query.h"
+
+static void new_rows_come_after_a_change(void **state)
+{
+    struct database_world *d = *state;
+    struct graph_side graph = {.label = "t", .format.format = RECORDS_JSON};
+    graph.settings = *SETTINGS(TEXT("file", d->file), TEXT("query", "SELECT * FROM t"),
+                               TIMEOUT(60000), {"refresh", SETTING_NUMBER, 1, NULL});
+    struct side_query *q = NULL;
+    struct mill_side *rows = NULL;
+    assert_sql(d, "CREATE TABLE t AS SELECT 1", "");
+    assert_int_equal(side_query_open(&q, &graph, &rows, &d->error), 0);
+    side_destroy(rows);
+    for (int i = 0; i < 20; i++) {
+        usleep(1000);
+        assert_null(side_query_poll(q));
+    }
+    assert_sql(d, "INSERT INTO t VALUES (5)", "");
+    while ((rows = side_query_poll(q)) == NULL) {
+        usleep(1000);
+    }
+    assert_int_equal(mill_side_find_number(rows, 5), 2);
+    side_destroy(rows);
+    side_query_close(q);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        DATABASE_TEST(new_rows_come_after_a_change),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

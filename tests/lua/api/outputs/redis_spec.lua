@@ -1,0 +1,15 @@
+-- Goal: to_redis refuses what could not work, or could harm its marks. Method: scripts.
+local half = require "half"
+
+it("wrong options are refused", function()
+   for text, wanted in pairs {
+      [""] = "needs a key",
+      ['key = "k", type = "hash"'] = "needs pairs",
+      ['key = "tide", type = "string"'] = "own keys",
+      ['key = "tidemill_refused"'] = "own keys",
+      ['key = "k", url = "rediss://127.0.0.1"'] = "TLS is not supported",
+   } do
+      assert.matches(wanted,
+         half.plan_refusal(('values:to_redis { url = "redis://127.0.0.1", %s }'):format(text)))
+   end
+end)
