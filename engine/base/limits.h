@@ -102,6 +102,9 @@
 /* Outputs to Kafka */
 #define LIMIT_KAFKA_SILENCE_MS 10000 /* without an answer; then it warns, and connects again */
 
+/* A cluster */
+#define LIMIT_CLUSTER_MESSAGE_BYTES 67108864 /* in its own topics; more: the instance stops */
+
 /* Counts that are array sizes */
 #define KEY_GROUP_COUNT         4096 /* fixed for ever: state lives by key group */
 #define SHARD_COUNT             16   /* ranges of key groups; the partitions after a shuffle */

@@ -43,3 +43,7 @@ struct texts {
 void texts_add(struct texts *list, char *text);
 /** Free all of them, and the list. */
 void texts_clear(struct texts *list);
+
+/** A macro's value as a string literal. */
+#define TEXT_OF(macro)     TEXT_QUOTED(macro)
+#define TEXT_QUOTED(value) #value

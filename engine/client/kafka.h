@@ -16,7 +16,25 @@
 #include "flow/settings.h"
 
 #define KAFKA_FUNCTIONS(X, p)                                                                      \
+    X(p, ConfigEntry_name)                                                                         \
+    X(p, ConfigEntry_value)                                                                        \
+    X(p, ConfigResource_configs)                                                                   \
+    X(p, ConfigResource_destroy)                                                                   \
+    X(p, ConfigResource_error)                                                                     \
+    X(p, ConfigResource_new)                                                                       \
+    X(p, CreateTopics)                                                                             \
+    X(p, CreateTopics_result_topics)                                                               \
+    X(p, DeleteRecords)                                                                            \
+    X(p, DeleteRecords_destroy)                                                                    \
+    X(p, DeleteRecords_new)                                                                        \
+    X(p, DeleteRecords_result_offsets)                                                             \
+    X(p, DescribeConfigs)                                                                          \
+    X(p, DescribeConfigs_result_resources)                                                         \
+    X(p, NewTopic_destroy)                                                                         \
+    X(p, NewTopic_new)                                                                             \
+    X(p, NewTopic_set_config)                                                                      \
     X(p, abort_transaction)                                                                        \
+    X(p, assign)                                                                                   \
     X(p, begin_transaction)                                                                        \
     X(p, commit_queue)                                                                             \
     X(p, commit_transaction)                                                                       \
@@ -29,12 +47,16 @@
     X(p, conf_new)                                                                                 \
     X(p, conf_set)                                                                                 \
     X(p, conf_set_dr_msg_cb)                                                                       \
+    X(p, conf_set_events)                                                                          \
     X(p, conf_set_log_cb)                                                                          \
     X(p, conf_set_oauthbearer_token_refresh_cb)                                                    \
     X(p, conf_set_opaque)                                                                          \
     X(p, consume_callback_queue)                                                                   \
     X(p, consume_start_queue)                                                                      \
     X(p, consume_stop)                                                                             \
+    X(p, consumer_close_queue)                                                                     \
+    X(p, consumer_closed)                                                                          \
+    X(p, consumer_group_metadata)                                                                  \
     X(p, consumer_group_metadata_destroy)                                                          \
     X(p, consumer_group_metadata_new)                                                              \
     X(p, destroy_flags)                                                                            \
@@ -46,8 +68,11 @@
     X(p, error_string)                                                                             \
     X(p, event_destroy)                                                                            \
     X(p, event_error)                                                                              \
+    X(p, event_topic_partition_list)                                                               \
+    X(p, event_type)                                                                               \
     X(p, fatal_error)                                                                              \
     X(p, flush)                                                                                    \
+    X(p, group_list_destroy)                                                                       \
     X(p, header_add)                                                                               \
     X(p, header_cnt)                                                                               \
     X(p, header_get_all)                                                                           \
@@ -56,6 +81,10 @@
     X(p, init_transactions)                                                                        \
     X(p, interceptor_add_on_response_received)                                                     \
     X(p, last_error)                                                                               \
+    X(p, list_groups)                                                                              \
+    X(p, mem_free)                                                                                 \
+    X(p, mem_malloc)                                                                               \
+    X(p, memberid)                                                                                 \
     X(p, message_errstr)                                                                           \
     X(p, message_headers)                                                                          \
     X(p, message_timestamp)                                                                        \
@@ -68,20 +97,26 @@
     X(p, opaque)                                                                                   \
     X(p, outq_len)                                                                                 \
     X(p, poll)                                                                                     \
+    X(p, poll_set_consumer)                                                                        \
     X(p, produce)                                                                                  \
     X(p, producev)                                                                                 \
     X(p, query_watermark_offsets)                                                                  \
     X(p, queue_destroy)                                                                            \
+    X(p, queue_get_consumer)                                                                       \
     X(p, queue_new)                                                                                \
     X(p, queue_poll)                                                                               \
+    X(p, queue_yield)                                                                              \
     X(p, sasl_background_callbacks_enable)                                                         \
     X(p, send_offsets_to_transaction)                                                              \
+    X(p, subscribe)                                                                                \
     X(p, topic_destroy)                                                                            \
     X(p, topic_name)                                                                               \
     X(p, topic_new)                                                                                \
     X(p, topic_partition_list_add)                                                                 \
     X(p, topic_partition_list_destroy)                                                             \
     X(p, topic_partition_list_new)                                                                 \
+    X(p, topic_result_error)                                                                       \
+    X(p, topic_result_error_string)                                                                \
     X(p, version)
 
 /** kafka.poll is rd_kafka_poll, once kafka_client_open has succeeded. */

@@ -24,6 +24,8 @@ struct kafka_producer {
     struct kafka_client *client;
     rd_kafka_t *handle;
     const atomic_bool *is_stopped;
+    void (*on_delivered)(void *context, const rd_kafka_message_t *message);
+    void *context;
     struct known_topic *topics;
     uint32_t topic_count;
     uint32_t topic_capacity;
@@ -50,7 +52,12 @@ static void note_failure(struct kafka_producer *p, rd_kafka_resp_err_t code,
 
 static void on_delivery(void *context, const rd_kafka_message_t *message)
 {
-    note_failure(context, message->err, message->rkt);
+    struct kafka_producer *p = context;
+    if (message->err != 0) {
+        note_failure(p, message->err, message->rkt);
+    } else if (p->on_delivered != NULL) {
+        p->on_delivered(p->context, message);
+    }
 }
 
 /* When a connection breaks, the library repeats the request and reports success. Only this hook
@@ -104,7 +111,7 @@ int kafka_producer_open(struct kafka_producer **producer, const struct kafka_pro
     struct kafka_producer *p = memory_zero(1, sizeof *p);
     const struct kafka_option fixed[] = {
         {"enable.idempotence", "true"},
-        {"delivery.report.only.error", "true"},
+        {"delivery.report.only.error", spec->on_delivered == NULL ? "true" : "false"},
         {spec->transactional_id == NULL ? NULL : "transactional.id", spec->transactional_id},
         {NULL, NULL},
     };
@@ -112,7 +119,7 @@ int kafka_producer_open(struct kafka_producer **producer, const struct kafka_pro
         .type = RD_KAFKA_PRODUCER,
         .label = spec->label,
         .settings = spec->settings,
-        .defaults = defaults,
+        .defaults = spec->defaults != NULL ? spec->defaults : defaults,
         .fixed = fixed,
         .on_delivery = on_delivery,
         .configure = watch_replies,
@@ -126,6 +133,8 @@ int kafka_producer_open(struct kafka_producer **producer, const struct kafka_pro
     }
     p->handle = kafka_client_handle(p->client);
     p->is_stopped = spec->is_stopped;
+    p->on_delivered = spec->on_delivered;
+    p->context = spec->context;
     *producer = p;
     return 0;
 }
@@ -311,15 +320,18 @@ static int add_offsets(struct kafka_producer *p, const rd_kafka_topic_partition_
     return kafka_wait_end(&w, take_code(error), e);
 }
 
-enum kafka_outcome kafka_producer_commit(struct kafka_producer *p,
-                                         const rd_kafka_topic_partition_list_t *offsets,
-                                         const rd_kafka_consumer_group_metadata_t *group,
-                                         struct error *e)
+int kafka_producer_add_offsets(struct kafka_producer *p,
+                               const rd_kafka_topic_partition_list_t *offsets,
+                               const rd_kafka_consumer_group_metadata_t *group, struct error *e)
 {
     int rc = kafka_producer_flush(p, e);
     rc = rc == 0 ? FAILPOINT_RESULT(kafka_after_messages, e) : rc;
-    rc = rc == 0 ? add_offsets(p, offsets, group, e) : rc;
-    rc = rc == 0 ? FAILPOINT_RESULT(kafka_before_commit, e) : rc;
+    return rc == 0 ? add_offsets(p, offsets, group, e) : rc;
+}
+
+enum kafka_outcome kafka_producer_end(struct kafka_producer *p, struct error *e)
+{
+    int rc = FAILPOINT_RESULT(kafka_before_commit, e);
     if (rc != 0) {
         return KAFKA_NOT_DONE;
     }
@@ -330,4 +342,13 @@ enum kafka_outcome kafka_producer_commit(struct kafka_producer *p,
         rc = error_set(e, MILL_EDOWN, "a connection broke during a transaction");
     }
     return rc == 0 ? KAFKA_DONE : KAFKA_UNKNOWN;
+}
+
+enum kafka_outcome kafka_producer_commit(struct kafka_producer *p,
+                                         const rd_kafka_topic_partition_list_t *offsets,
+                                         const rd_kafka_consumer_group_metadata_t *group,
+                                         struct error *e)
+{
+    int rc = kafka_producer_add_offsets(p, offsets, group, e);
+    return rc == 0 ? kafka_producer_end(p, e) : KAFKA_NOT_DONE;
 }

@@ -17,12 +17,16 @@
 #include "base/bytes.h"
 #include "client/kafka.h"
 
-/** Borrowed until kafka_producer_close. */
+/** `is_stopped` and `context` are borrowed until kafka_producer_close. */
 struct kafka_producer_spec {
     const char *label;
     const struct settings *settings;
-    const char *transactional_id;  /**< NULL: no transactions */
-    const atomic_bool *is_stopped; /**< once it is set, calls stop waiting and fail */
+    const char *transactional_id;        /**< NULL: no transactions */
+    const atomic_bool *is_stopped;       /**< once it is set, calls stop waiting and fail */
+    const struct kafka_option *defaults; /**< NULL: those that suit rows */
+    /** Hears of each message that the brokers have taken, within the calls below; or NULL. */
+    void (*on_delivered)(void *context, const rd_kafka_message_t *message);
+    void *context;
 };
 
 struct kafka_message {
@@ -64,3 +68,8 @@ enum kafka_outcome kafka_producer_commit(struct kafka_producer *p,
                                          const rd_kafka_topic_partition_list_t *offsets,
                                          const rd_kafka_consumer_group_metadata_t *group,
                                          struct error *e);
+/** The same in two steps. After the first, the brokers have all messages and the offsets. */
+int kafka_producer_add_offsets(struct kafka_producer *p,
+                               const rd_kafka_topic_partition_list_t *offsets,
+                               const rd_kafka_consumer_group_metadata_t *group, struct error *e);
+enum kafka_outcome kafka_producer_end(struct kafka_producer *p, struct error *e);

@@ -23,6 +23,8 @@ int cluster_open(struct cluster **result, struct data_folder *data, struct job_o
 /** The job is ending: a transaction stops waiting for the brokers. @param c  may be NULL */
 void cluster_stop(struct cluster *c);
 /** Leave the group. No transaction runs. @param c  may be NULL */
+void cluster_leave(struct cluster *c);
+/** It has left, and no job has its share any more. @param c  may be NULL */
 void cluster_close(struct cluster *c);
 
 /** No epoch runs: end the turn if it is over, and begin the next one if it is ready.

@@ -21,3 +21,7 @@ struct members {
 int members_list(const struct admin *a, const char *group, struct members *m, struct error *e);
 bool members_have(const struct members *m, const char *name);
 void members_deinit(struct members *m);
+
+/** The partitions in an assignment of Kafka's consumer protocol; 0: it is damaged. Open to tests.
+ */
+uint32_t members_read_shards(struct slice assignment);

@@ -7,11 +7,24 @@
 
 #include "client/kafka_wait.h"
 
-/** A client of any type, for such requests. */
+/** A client for such requests. It is a consumer: brokers may create what a producer asks for. */
 struct admin {
     struct kafka_client *client;
     const atomic_bool *is_stopped; /**< once it is set, calls stop waiting and fail */
 };
+
+/** A request whose answer is an event: begin, let the library send it with `queue`, wait, end. */
+struct admin_request {
+    struct kafka_wait wait;
+    rd_kafka_t *handle;
+    rd_kafka_queue_t *queue;
+    rd_kafka_event_t *answer;
+};
+
+/** @param action  completes "cannot ..."; borrowed until admin_end */
+struct admin_request admin_begin(const struct admin *a, const char *action);
+int admin_wait(struct admin_request *r, struct error *e);
+void admin_end(struct admin_request *r);
 
 struct topic_spec {
     const char *name;
@@ -32,6 +45,6 @@ int topics_read_retention(const struct admin *a, const char *topic, int64_t *del
 /** Set each offset to its partition's end, as the client's isolation.level sees it. */
 int topics_find_ends(const struct admin *a, rd_kafka_topic_partition_list_t *list, struct error *e);
 
-/** Delete the messages before these offsets. */
+/** Delete the messages before these offsets. @param list  not empty */
 int topics_trim(const struct admin *a, const rd_kafka_topic_partition_list_t *list,
                 struct error *e);

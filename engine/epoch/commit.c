@@ -21,6 +21,7 @@ int commit_open(struct commit *c, struct job *job, struct pool *pool, struct err
     }
     delta_init(&c->delta, job->data->store, job->graph->stage_count,
                failpoint_limit("TIDEMILL_TEST_DELTA_BYTES", LIMIT_DELTA_BYTES));
+    c->delta.is_logged = job->options.share != NULL;
     error_ratio_open(&c->ratio, &job->data->last, job->changes.is_new_text);
     int rc = left_out_open(&c->left_out, job, e);
     rc = rc == 0 ? skips_load(&c->skips, job, e) : rc;
@@ -199,17 +200,25 @@ int commit_sum_up(struct commit *c, const struct epoch *epoch, const struct rang
 
 /* --- the batch --- */
 
-static int add_record(const struct commit *c, struct store_batch *batch, struct error *e)
+/* In a cluster, the numbers of epochs may jump. */
+static void trim_history(uint64_t before, uint64_t number, struct store_batch *batch)
 {
-    uint64_t number = c->record.number;
+    uint64_t old = before > LIMIT_EPOCHS_KEPT ? before - LIMIT_EPOCHS_KEPT + 1 : 1;
+    for (; old <= before && old + LIMIT_EPOCHS_KEPT <= number; old++) {
+        meta_remove(batch, store_key_history(old));
+    }
+}
+
+int commit_put_record(const struct commit *c, const struct epoch_record *record,
+                      struct store_batch *batch, struct error *e)
+{
+    uint64_t number = record->number;
     OWNED_BUFFER value = {.max = RECORD_BYTES_MAX};
-    int rc = epoch_record_encode(&c->record, &value);
+    int rc = epoch_record_encode(record, &value);
     if (rc == 0) {
         meta_put(batch, store_key_text("epoch"), buffer_slice(&value));
         meta_put(batch, store_key_history(number), buffer_slice(&value));
-    }
-    if (rc == 0 && number > LIMIT_EPOCHS_KEPT) {
-        meta_remove(batch, store_key_history(number - LIMIT_EPOCHS_KEPT));
+        trim_history(c->job->data->last.number, number, batch);
     }
     return rc == 0 ? 0 : error_set(e, rc, "the record of the epoch is too large");
 }
@@ -242,7 +251,7 @@ static int add_epoch(struct commit *c, struct store_batch *batch, struct error *
     if (!c->is_unstored) {
         rc = times_commit_into(&c->times, batch);
         rc = rc == 0 ? job_values_into(c->job, batch, e) : rc;
-        rc = rc == 0 ? add_record(c, batch, e) : rc;
+        rc = rc == 0 ? commit_put_record(c, &c->record, batch, e) : rc;
         add_manifests(c, batch);
     }
     if (c->job->publisher_open) {
@@ -314,7 +323,7 @@ void commit_skip(struct commit *c)
 
 /* --- the commit --- */
 
-static enum commit_result write_batch(struct commit *c, const struct store_batch *batch)
+static enum commit_result write_batch(struct commit *c, struct store_batch *batch)
 {
     if (store_batch_bytes(batch) == 0) {
         return COMMIT_DONE;
@@ -329,6 +338,25 @@ static enum commit_result write_batch(struct commit *c, const struct store_batch
     return rc == 0 ? COMMIT_DONE : COMMIT_UNKNOWN;
 }
 
+static int ask_store(struct commit *c, uint64_t epoch, struct error *e)
+{
+    struct data_folder *data = c->job->data;
+    int rc = data_folder_reopen(data, e);
+    if (rc == 0) {
+        c->job->place.store = data->store;
+        c->delta.store = data->store;
+        c->result = data->last.number == epoch ? COMMIT_DONE : COMMIT_NOT_DONE;
+    }
+    return rc;
+}
+
+const struct committer commit_locally = {write_batch, ask_store};
+
+static const struct committer *committer_of(const struct commit *c)
+{
+    return c->job->options.committer != NULL ? c->job->options.committer : &commit_locally;
+}
+
 void commit_write(struct commit *c, const struct epoch *epoch)
 {
     OWNED_BATCH *batch = store_batch_create();
@@ -337,7 +365,7 @@ void commit_write(struct commit *c, const struct epoch *epoch)
     c->is_unstored = rc == 0 && is_unstored(c, epoch, batch);
     rc = rc == 0 ? add_epoch(c, batch, &c->error) : rc;
     /* A large change may have filled the disk before: then the store must be opened again, too. */
-    c->result = rc == 0 ? write_batch(c, batch) : COMMIT_UNKNOWN;
+    c->result = rc == 0 ? committer_of(c)->write(c, batch) : COMMIT_UNKNOWN;
     if (c->result == COMMIT_DONE) {
         error_clear(&c->error);
     }
@@ -345,14 +373,7 @@ void commit_write(struct commit *c, const struct epoch *epoch)
 
 int commit_ask(struct commit *c, uint64_t epoch, struct error *e)
 {
-    struct data_folder *data = c->job->data;
-    int rc = c->result == COMMIT_UNKNOWN ? data_folder_reopen(data, e) : 0;
-    if (rc == 0 && c->result == COMMIT_UNKNOWN) {
-        c->job->place.store = data->store;
-        c->delta.store = data->store;
-        c->result = data->last.number == epoch ? COMMIT_DONE : COMMIT_NOT_DONE;
-    }
-    return rc;
+    return c->result == COMMIT_UNKNOWN ? committer_of(c)->ask(c, epoch, e) : 0;
 }
 
 static void publish(struct commit *c)

@@ -28,6 +28,19 @@
 
 enum commit_result { COMMIT_NOT_DONE, COMMIT_DONE, COMMIT_UNKNOWN };
 
+struct commit;
+
+/** What makes an epoch final: the local store, or a transaction (cluster/transaction.h). */
+struct committer {
+    /** Commit the epoch whose changes the batch has. Sets c->error unless it is done. With
+     *  MILL_EDOWN, the epoch is dropped and does not run again. @thread any */
+    enum commit_result (*write)(struct commit *c, struct store_batch *batch);
+    /** As commit_ask; the result is unknown. */
+    int (*ask)(struct commit *c, uint64_t epoch, struct error *e);
+};
+
+extern const struct committer commit_locally;
+
 /** What an epoch has done; its record has the rest. */
 struct commit_totals {
     uint64_t bytes;      /**< read */
@@ -82,6 +95,10 @@ int commit_sum_up(struct commit *c, const struct epoch *epoch, const struct rang
                   struct error *e);
 /** Write the batch. Afterwards c->result and c->error say what became of it. @thread any */
 void commit_write(struct commit *c, const struct epoch *epoch);
+
+/** Add the record of the running epoch to a batch. @return 0, MILL_ELIMIT */
+int commit_put_record(const struct commit *c, const struct epoch_record *record,
+                      struct store_batch *batch, struct error *e);
 
 /** Ask what became of the batch, where that is unknown: sets c->result. @return 0, or why it cannot
  *  be found out yet */

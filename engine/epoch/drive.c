@@ -5,54 +5,6 @@
 
 #define SPACE_WAIT_US 1000000
 
-int drive_prepare(struct drive *d, struct job *job, const struct clock *clock,
-                  const struct drive_around *around, struct error *e)
-{
-    *d = (struct drive){
-        .around = *around,
-        .job = job,
-        .clock = *clock,
-        .input = {.job = job, .bell = {around->notify, around->context}},
-        .stages = {job, &d->pool, &d->commit.times, &d->commit.delta, {0}, {0}},
-        .epoch = {.phase = EPOCH_DONE, .stage_count = 2 * job->graph->stage_count},
-    };
-    struct host_options options = job_host_options(job);
-    options.letters = job->options.capture ? NULL : &d->commit.left_out.letters;
-    return pool_open(&d->pool, &options, job->graph->options.workers, around->notify,
-                     around->context, e);
-}
-
-int drive_take_over(struct drive *d, const struct drive *before, struct error *e)
-{
-    const struct epoch_record *r = &d->job->data->last;
-    d->last = (struct epoch_last){r->number, r->time_ms, r->clock_ms, 0};
-    if (before != NULL) {
-        d->last = before->last;
-        d->epochs_run = before->epochs_run;
-        d->total_records = before->total_records;
-        d->once_clock_ms = before->once_clock_ms;
-        d->was_held = before->was_held;
-        d->input.bytes_done = before->input.bytes_done;
-    }
-    int rc = commit_open(&d->commit, d->job, &d->pool, e);
-    if (rc == 0 && before != NULL) {
-        times_follow(&d->commit.times, &before->commit.times);
-    }
-    return rc;
-}
-
-void drive_close(struct drive *d)
-{
-    if (d->pool.workers != NULL) {
-        pool_close(&d->pool);
-    }
-    if (d->job != NULL) {
-        commit_close(&d->commit);
-        input_close(&d->input);
-    }
-    *d = (struct drive){.job = NULL};
-}
-
 /* --- ending --- */
 
 void drive_drop(struct drive *d)
@@ -307,6 +259,10 @@ static void on_written(struct drive *d)
     epoch_work_done(&d->epoch);
     if (d->commit.result == COMMIT_DONE) {
         on_committed(d);
+        return;
+    }
+    if (d->commit.error.code == MILL_EDOWN && commit_ask(&d->commit, d->epoch.number, NULL) == 0) {
+        end(d, DRIVE_LOST);
         return;
     }
     retry(d, &d->commit.error);

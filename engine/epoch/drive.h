@@ -42,6 +42,7 @@ struct epoch_report {
 /** Why no epoch runs any more. */
 enum drive_end {
     DRIVE_FINISHED, /**< the input has ended, and all of it is committed */
+    DRIVE_LOST,     /**< its transaction has failed: drive_reassign comes before the next epoch */
     DRIVE_DROPPED   /**< drive_stop; or drive.fault. What ran leaves no trace */
 };
 
@@ -79,6 +80,7 @@ struct drive {
     struct epoch_last last;
     uint64_t epochs_run;
     uint64_t total_records;
+    uint64_t turn;         /**< that it has asked for last; cluster/cluster.h sets it */
     int64_t once_clock_ms; /**< --once: the clock at the start, which stands still */
 
     /* The running epoch. */
@@ -99,6 +101,9 @@ int drive_prepare(struct drive *d, struct job *job, const struct clock *clock,
 /** The job is open: load what epochs go on from. @param before  the drive whose epochs it
  *  continues; or NULL */
 int drive_take_over(struct drive *d, const struct drive *before, struct error *e);
+/** In a cluster, between epochs: forget what is not committed, and go on from what the store has of
+ *  the share's shards. */
+int drive_reassign(struct drive *d, struct error *e);
 /** drive_work does not run. */
 void drive_close(struct drive *d);
 

@@ -243,6 +243,7 @@ struct graph_options {
 struct graph {
     const char *name;
     struct graph_options options;
+    struct settings cluster;          /**< none: the job runs alone */
     struct graph_operator *operators; /**< [1..operator_count]; [0] is unused */
     uint32_t operator_count;
     struct graph_source *sources;

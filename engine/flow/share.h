@@ -6,6 +6,7 @@
  */
 #pragma once
 
+#include <stdatomic.h>
 #include <string.h>
 
 #include "base/hash.h"
@@ -21,6 +22,7 @@ struct share {
     const char *instance;     /**< this one's name */
     const char *repartition;  /**< the topic of the shuffles */
     struct settings settings; /**< of clients */
+    atomic_bool *is_stopped;  /**< set when the job ends: nobody waits for brokers any more */
 
     uint32_t shards;                       /**< a bit for each; may be 0 */
     uint32_t new_shards[LIMIT_STAGES_MAX]; /**< by stage: those that have never had its state */
@@ -30,6 +32,16 @@ static inline bool shards_have(uint32_t shards, uint32_t shard)
 {
     return (shards >> shard & 1) != 0;
 }
+
+/** The first shard of a set from this one on; SHARD_COUNT: there is none. */
+static inline uint32_t shards_next(uint32_t shards, uint32_t from)
+{
+    return from + (uint32_t)__builtin_ctz((shards | 1u << SHARD_COUNT) >> from);
+}
+
+#define FOR_EACH_SHARD(shard, shards)                                                              \
+    for (uint32_t shard = shards_next(shards, 0); (shard) < SHARD_COUNT;                           \
+         (shard) = shards_next(shards, (shard) + 1))
 
 /** @param s  NULL: the job runs alone, and has all shards */
 static inline bool share_has(const struct share *s, uint32_t shard)

@@ -80,6 +80,7 @@ int output_open(const struct output_place *place, const struct graph_output *gra
                 struct output **result, struct error *e)
 {
     const struct output_ops *ops = output_ops_of(graph);
+    ops = place->share != NULL && ops->in_cluster != NULL ? ops->in_cluster : ops;
     struct output *o = memory_zero(1, ops->size);
     *o = (struct output){.ops = ops, .place = place, .graph = graph, .number = number};
     int rc = ops->open == NULL ? 0 : ops->open(o, e);

@@ -20,7 +20,7 @@ void output_close(struct output *o)
 int output_prepare(struct output *o, const struct output_epoch *epoch, struct rows_reader *rows,
                    struct buffer *manifest, struct error *e)
 {
-    return o->ops->prepare(o, epoch, rows, manifest, e);
+    return o->ops->prepare == NULL ? 0 : o->ops->prepare(o, epoch, rows, manifest, e);
 }
 
 int output_commit_into(struct output *o, struct store_batch *batch)

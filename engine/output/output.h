@@ -25,9 +25,11 @@
 #include "base/hash.h"
 #include "flow/graph.h"
 #include "flow/rows.h"
+#include "flow/share.h"
 #include "output/manifest.h"
 #include "state/store.h"
 
+struct kafka_producer;
 struct output;
 struct remote_ops;
 
@@ -51,6 +53,7 @@ struct output_place {
     struct store *store;
     uint64_t epoch;                /**< newest committed epoch, when opening */
     const struct choices *choices; /**< about refusals; or NULL */
+    const struct share *share;     /**< of a cluster; or NULL */
     struct output_sinks sinks;
 };
 
@@ -100,6 +103,7 @@ struct output_ops {
     bool owns_folder;          /**< its target is a folder, and all parts in it are its own */
     const struct manifest_ops *manifests[2]; /**< that it makes; NULL: one */
     const struct remote_ops *remote;         /**< its target is a server: output/remote.h */
+    const struct output_ops *in_cluster; /**< the kind that it is in a cluster; NULL: the same */
 
     /** Set up what its struct has besides the output. After a failure, close is called. */
     int (*open)(struct output *o, struct error *e);
@@ -107,6 +111,9 @@ struct output_ops {
     /** As output_prepare. */
     int (*prepare)(struct output *o, const struct output_epoch *epoch, struct rows_reader *rows,
                    struct buffer *manifest, struct error *e);
+    /** In a cluster, in place of `prepare`: add the rows to the epoch's transaction. */
+    int (*send)(struct output *o, struct rows_reader *rows, struct kafka_producer *producer,
+                struct error *e);
     int (*commit_into)(struct output *o, struct store_batch *batch);
     void (*committed)(struct output *o);
     /** Whether an epoch without rows gives it nothing to do. NULL: each epoch does. */

@@ -10,8 +10,6 @@
 #include "run/left_out_print.h"
 #include "start/data_open.h"
 
-#define TICK_MS 250
-
 /* Whatever script runs. */
 static void fail_job(void *context, const struct error *e)
 {
@@ -52,7 +50,7 @@ static bool is_behind(struct runner *r)
 static bool must_wait(struct runner *r)
 {
     bool is_held = is_behind(r) || (r->is_paused && !r->ending.stop_wanted);
-    return publishing_is_reaching(&r->publishing) ||
+    return r->lacks_turn || publishing_is_reaching(&r->publishing) ||
            (is_held && !hand_over_is_on_probation(&r->hand_over));
 }
 
@@ -103,12 +101,28 @@ static bool hand_over(struct runner *r)
     return true;
 }
 
-static void begin_next(struct runner *r)
+/* @return false: the script has failed */
+static bool settle(struct runner *r)
+{
+    struct error e;
+    int rc = r->cluster == NULL ? 1 : cluster_settle(r->cluster, &r->now->drive, &e);
+    r->lacks_turn = rc != 1;
+    if (rc < 0) {
+        r->waits_to_begin = false;
+        fail(r, &e);
+    }
+    return rc >= 0;
+}
+
+void runner_begin_next(struct runner *r)
 {
     struct error e;
     r->waits_to_begin = false;
     left_out_print_due(&r->now->drive.commit.left_out, r->begun_us);
     if (r->hand_over.next != NULL && !r->ending.stop_wanted && !hand_over(r)) {
+        return;
+    }
+    if (!settle(r)) {
         return;
     }
     if (must_wait(r)) {
@@ -133,7 +147,7 @@ static void go_on(struct runner *r)
     bool takes_over = r->hand_over.next != NULL && !r->ending.stop_wanted;
     if (r->waits_to_begin && (takes_over || !must_wait(r))) {
         ending_put_off(&r->ending); /* a signal's, for the last epoch that is made now */
-        begin_next(r);
+        runner_begin_next(r);
     }
 }
 
@@ -181,7 +195,7 @@ static void after_epoch(struct runner *r)
     } else if (r->ending.stop_wanted && (is_once || !job_has_hidden_rows(&r->now->job))) {
         ending_begin(&r->ending, RUNNER_STOPPED);
     } else {
-        begin_next(r);
+        runner_begin_next(r);
     }
 }
 
@@ -215,6 +229,10 @@ static void on_idle(void *context, enum drive_end why)
     struct runner *r = context;
     if (hand_over_is_on_probation(&r->hand_over) && ending_has_fault(&r->ending)) {
         fail(r, &r->now->drive.fault);
+        return;
+    }
+    if (why == DRIVE_LOST && !r->ending.stop_wanted && r->ending.end == RUNNER_RUNS) {
+        runner_begin_next(r);
         return;
     }
     finish(r, why == DRIVE_FINISHED ? RUNNER_FINISHED : RUNNER_STOPPED);
@@ -254,6 +272,16 @@ static void on_worked(void *context)
     }
 }
 
+/* A rebalance waits for every instance, also for one that is paused or has a long interval. */
+static void hear_cluster(struct runner *r)
+{
+    if (!r->waits_to_begin && cluster_is_restless(r->cluster)) {
+        drive_wake(&r->now->drive);
+    } else if (r->waits_to_begin && settle(r)) {
+        go_on(r);
+    }
+}
+
 /* Workers have done something, or there may be new input. */
 static void on_news(void *context)
 {
@@ -261,6 +289,10 @@ static void on_news(void *context)
     if (r->ending.end == RUNNER_RUNS) {
         drive_on(&r->now->drive);
         update_receivers(r);
+    }
+    if (r->cluster != NULL && r->ending.end == RUNNER_RUNS &&
+        !hand_over_has_failed(&r->hand_over)) {
+        hear_cluster(r);
     }
     if (hand_over_has_failed(&r->hand_over)) {
         go_back(r);
@@ -306,6 +338,9 @@ void runner_stop(struct runner *r)
     }
     r->ending.stop_wanted = r->receivers.is_stopping = true;
     trials_stop(&r->trials);
+    if (r->cluster != NULL) { /* its last transaction may find the brokers down */
+        ending_limit_publishing(&r->ending);
+    }
     drive_stop(&r->now->drive);
     if (r->ending.end != RUNNER_RUNS) {
         return;
@@ -333,13 +368,7 @@ static void on_signal(void *context)
     runner_stop(r);
 }
 
-static void on_tick(uv_timer_t *timer)
-{
-    struct runner *r = timer->data;
-    r->options.on_tick(r->options.context);
-}
-
-/* --- opening and closing --- */
+/* --- opening --- */
 
 static void open_loop(struct runner *r)
 {
@@ -410,90 +439,11 @@ int runner_open(struct runner *r, const struct runner_options *options, struct e
     struct drive_around around = runner_around(r);
     struct job_options job = options->job;
     job.latest = job.once || job.capture ? NULL : &r->latest;
+    struct source_bell bell = {notify, r};
+    rc = rc == 0 ? cluster_open(&r->cluster, &r->data, &job, bell, e) : rc;
     rc = rc == 0 ? script_run_open(r->now, &r->data, &job, &around, e) : rc;
     if (rc == 0 && !options->job.capture) {
         open_receivers(r);
     }
     return rc;
-}
-
-/* Committing and publishing use the workers' rows and the store: let them end. A function of
- * for_each_batch that runs is stopped; its batch comes again at the next start. Then nothing writes
- * to the store but the caller. */
-static void end_background_work(struct runner *r)
-{
-    if (r->publishing.is_running) {
-        watchdog_hurry(&r->now->job.functions.watch);
-        ending_limit_publishing(&r->ending);
-    }
-    while (r->now->drive.is_aside || r->publishing.is_running) {
-        uv_run(&r->loop.uv, UV_RUN_ONCE);
-    }
-    if (r->now->drive.pool.workers != NULL) {
-        while (pool_stop(&r->now->drive.pool)) {
-            uv_run(&r->loop.uv, UV_RUN_ONCE); /* a second signal is heard */
-        }
-        pool_close(&r->now->drive.pool);
-    }
-}
-
-int runner_run(struct runner *r, struct error *e)
-{
-    loop_hear_signals(&r->loop);
-    if (r->options.verbs != NULL) {
-        struct control_options control = {&r->loop.uv, r->options.verbs, r, LIMIT_CONTROL_WAIT_MS};
-        r->control = control_server_create(r->data.path, &control);
-    }
-    if (r->options.on_tick != NULL) {
-        uv_timer_start(&r->tick_timer, on_tick, TICK_MS, TICK_MS);
-    }
-    publishing_start(&r->publishing);
-    if (events_prepare(&r->now->events, e) != 0 || receivers_start(&r->receivers, e) != 0) {
-        return e->code;
-    }
-    begin_next(r);
-    if (r->ending.end == RUNNER_RUNS) {
-        uv_run(&r->loop.uv, UV_RUN_DEFAULT);
-    }
-    end_background_work(r);
-    return ending_finish(&r->ending, e);
-}
-
-int runner_step(struct runner *r, struct error *e)
-{
-    r->is_stepping = true;
-    begin_next(r);
-    if (r->ending.end == RUNNER_RUNS) {
-        uv_run(&r->loop.uv, UV_RUN_DEFAULT);
-    }
-    if (r->ending.end == RUNNER_FAILED) {
-        *e = r->ending.error;
-        return e->code;
-    }
-    return 0;
-}
-
-void runner_close(struct runner *r)
-{
-    struct error ended;
-    error_set(&ended, MILL_ESTOPPED, "the job has ended");
-    if (r->ending.end == RUNNER_RUNS) {
-        r->ending.end = RUNNER_STOPPED;
-        r->publishing.is_over = true;
-    }
-    trials_stop(&r->trials);
-    end_background_work(r);
-    receivers_stop(&r->receivers); /* before their sources go, with any script */
-    hand_over_close(&r->hand_over, &ended);
-    control_server_stop(r->control);
-    drive_close(&r->now->drive); /* before the loop, which workers wake when they end a task */
-    loop_close(&r->loop);
-    control_server_destroy(r->control);
-    receivers_close(&r->receivers);
-    script_run_close(r->now);
-    memory_free(r->now);
-    r->now = NULL;
-    latest_deinit(&r->latest);
-    pthread_mutex_destroy(&r->trials.lock);
-    data_folder_close(&r->data);
 }

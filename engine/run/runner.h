@@ -2,7 +2,8 @@
  * The runner: a job from its start to its end, with one libuv loop on the coordinator's thread. It
  * is what the epochs ask for time and threads (epoch/drive.h), and what hears of signals.
  *
- *     runner.c       one epoch after the other, signals, the end
+ *     runner.c       one epoch after the other, signals
+ *     runner_run.c   runs the loop, and closes everything in order
  *     script_run.c   the job with its epochs
  *     ending.c       how a job ends
  *     hand_over.c    another script takes over
@@ -19,6 +20,7 @@
 #include <uv.h>
 
 #include "base/error.h"
+#include "cluster/cluster.h"
 #include "control/server.h"
 #include "receive/receiver.h"
 #include "run/capture.h"
@@ -45,8 +47,9 @@ struct runner_options {
 struct runner {
     struct runner_options options;
     struct data_folder data;
-    struct latest latest;   /**< records, for trying out a script */
-    struct script_run *now; /**< the script that runs */
+    struct latest latest;    /**< records, for trying out a script */
+    struct script_run *now;  /**< the script that runs */
+    struct cluster *cluster; /**< NULL: the job runs alone */
     struct hand_over hand_over;
     struct reload *reloads; /**< the first runs, others wait (run/reload.c) */
     struct trials trials;
@@ -62,6 +65,7 @@ struct runner {
     int64_t begun_us;
     int64_t gave_back_us; /**< when free memory went back to the system */
     bool waits_to_begin;  /**< no epoch runs: too many are unpublished, or it is paused */
+    bool lacks_turn;      /**< ...or its cluster is not ready */
     bool said_behind;     /**< that was logged; until all is published */
     bool is_paused;       /**< somebody wants no new epochs */
     bool is_stepping;     /**< runner_step: stop after each epoch */
@@ -72,6 +76,8 @@ struct runner {
 int runner_open(struct runner *r, const struct runner_options *options, struct error *e);
 /** Run until the end. @return 0, or what ended it */
 int runner_run(struct runner *r, struct error *e);
+/** Begin the next epoch, or wait until it may begin. For runner_run.c. */
+void runner_begin_next(struct runner *r);
 /** Let another script take over at the end of the running epoch. It was prepared with
  *  runner_around (run/script_run.h), and belongs to the runner from now on.
  *  @param ended  hears how it went, unless this fails

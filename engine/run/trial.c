@@ -158,6 +158,8 @@ static int open_run(struct trial *t, const struct job_options *o, const struct j
     options.graph = &t->graph;
     options.queues = records;
     options.latest = NULL;
+    options.share = NULL;
+    options.committer = NULL;
     options.once = options.keep_open = options.capture = options.queues_only = true;
     return script_run_open(&t->run, &t->data, &options, &around, e);
 }

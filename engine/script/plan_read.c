@@ -466,6 +466,7 @@ int plan_read(lua_State *L, struct arena *arena, struct graph *graph, struct err
 {
     *graph = (struct graph){.name = get_text(L, "name", arena)};
     read_options(L, &graph->options);
+    graph->cluster = read_settings(L, arena);
     graph->splitters = read_texts(L, "splitters", arena, &graph->splitter_count);
     graph->tee_count = get_u32(L, "tees");
     const struct list lists[] = {

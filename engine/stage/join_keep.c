@@ -346,7 +346,8 @@ static void add_part(struct join_keep *k, uint8_t side, size_t size)
             remove_part(k, i);
         }
     }
-    struct join_part p = write_part(k, k->parts, side, number, from, JOIN_LOOSE);
+    struct store_batch *into = k->c->task->delta->is_logged ? changes(k) : k->parts;
+    struct join_part p = write_part(k, into, side, number, from, JOIN_LOOSE);
     k->head.parts[k->head.part_count++] = p;
 }
 

@@ -39,6 +39,7 @@ int outputs_find_place(struct job *job, struct error *e)
         .store = d->store,
         .epoch = d->last.number,
         .choices = job->options.choices,
+        .share = job->options.share,
         .sinks = {job, write_stdout, call_function},
     };
     return publisher_check(&d->disk, d->path, d->store_id, d->last.number, e);
@@ -171,7 +172,7 @@ static void warn_of_repeats(struct job *job)
     for (uint32_t i = 0; i < job->output_count; i++) {
         const struct output *o = job->outputs[i];
         bool has_marks = o->ops->remote != NULL && ((const struct remote *)o)->has_marks;
-        if (o->folder == NULL && !has_marks) {
+        if (o->folder == NULL && !has_marks && o->ops->send == NULL) {
             choice_add_name(&names, o->graph->label);
         }
     }

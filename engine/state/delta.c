@@ -187,6 +187,14 @@ static int read_part(struct store *store, uint64_t epoch, uint32_t part, struct 
                                          "a part of the state change of the last epoch is missing");
 }
 
+int delta_read_part(struct store *store, uint64_t epoch, uint32_t part, struct store_batch *batch,
+                    struct error *e)
+{
+    OWNED_BUFFER bytes = {.max = PART_BYTES_MAX};
+    int rc = read_part(store, epoch, part, &bytes, e);
+    return rc == 0 ? decode_part(buffer_slice(&bytes), batch, e) : rc;
+}
+
 /* Either they are there as the commit says, or they were applied and removed in one step. */
 static int check_parts(struct store *store, const struct epoch_record *record, struct error *e)
 {
@@ -208,10 +216,8 @@ static int apply_parts(struct store *store, const struct epoch_record *record, s
 {
     int rc = FAILPOINT_RESULT(redo_before_apply, e);
     for (uint32_t part = 0; part < record->redo_parts && rc == 0; part++) {
-        OWNED_BUFFER bytes = {.max = PART_BYTES_MAX};
         OWNED_BATCH *batch = store_batch_create();
-        rc = read_part(store, record->number, part, &bytes, e);
-        rc = rc == 0 ? decode_part(buffer_slice(&bytes), batch, e) : rc;
+        rc = delta_read_part(store, record->number, part, batch, e);
         rc = rc == 0 ? store_write(store, batch, false, e) : rc;
     }
     return rc == 0 ? FAILPOINT_RESULT(redo_after_apply, e) : rc;

@@ -26,6 +26,7 @@ struct delta {
     uint64_t epoch;
     struct store_batch **batches; /**< [stage * SHARD_COUNT + shard]; NULL until used */
     bool forgets;                 /**< it is never committed, and keeps no large change */
+    bool is_logged;               /**< it goes to changelogs, so nothing is written ahead */
     uint32_t stage_count;
     size_t bytes_max;     /**< LIMIT_DELTA_BYTES; tests make it small */
     pthread_mutex_t lock; /**< over what follows */
@@ -57,6 +58,10 @@ int delta_commit_into(struct delta *d, struct store_batch *batch, struct epoch_r
                       struct error *e);
 /** The batch was written: apply the parts and remove them. */
 int delta_committed(struct delta *d, const struct epoch_record *record, struct error *e);
+
+/** Add the changes of a part in REDO to a batch. @return 0, MILL_ECORRUPT, MILL_EIO */
+int delta_read_part(struct store *store, uint64_t epoch, uint32_t part, struct store_batch *batch,
+                    struct error *e);
 
 /** On opening a store. @param record  newest epoch; NULL for an empty store */
 int delta_recover(struct store *store, const struct epoch_record *record, struct error *e);

@@ -58,6 +58,14 @@ struct store_key store_key_watermark_partition(uint16_t event, uint16_t source, 
     return k;
 }
 
+struct store_key store_key_replica(uint16_t operator_id, uint32_t shard)
+{
+    struct store_key k = with_u16('c', operator_id);
+    bytes_put_u16(k.bytes + 3, (uint16_t)shard);
+    k.size = 5;
+    return k;
+}
+
 struct store_key store_key_script(uint8_t slot)
 {
     struct store_key k = store_key_text("text");

@@ -6,6 +6,8 @@
  *     "job"                         name, path of the script
  *     "graph"                       identities and kinds of sources, operators, outputs
  *     "text" u8 slot                a script that ran, newest first (start/versions.h)
+ *     "cluster"                     the id of the cluster whose cache the store is
+ *     "c" u16, shard u16            how far a changelog was applied (cluster/replica.h)
  *     "epoch"                       newest epoch record
  *     "e" u64                       record of an epoch (history)
  *     "f" u16 u32                   files of a source (source/files/file_registry.h)
@@ -23,6 +25,7 @@
  *     "a" path                      stores whose parts may stay in a folder (adoption.h)
  *     "t" path                      a folder of this store: "claiming" or "claimed"
  * STATE   operator u16, key group u16, encoded key
+ *         0 u16, key group u16, name: a note of a shard (state/shard_notes.h)
  *         operator u16, shard u16 + 0x4000: where a sweep is (stage/sweep.h)
  *         operator u16, shard u16 + 0x6000, time u64, encoded key: of running() that forgets keys,
  *             by their last record (stage/idle_keys.h)
@@ -74,6 +77,7 @@ struct store_key store_key_way_back(uint16_t state);
 struct store_key store_key_position(char letter, uint16_t source);
 struct store_key store_key_watermark(uint16_t event);
 struct store_key store_key_watermark_partition(uint16_t event, uint16_t source, uint64_t partition);
+struct store_key store_key_replica(uint16_t operator_id, uint32_t shard);
 struct store_key store_key_script(uint8_t slot);
 struct store_key store_key_outbox(uint64_t epoch, uint16_t output);
 struct store_key store_key_redo(uint64_t epoch, uint32_t part);

@@ -19,7 +19,7 @@ static int find_operator(struct store *store, uint32_t from, uint16_t *found, st
     return rc;
 }
 
-int parts_forget(struct store *store, uint64_t epoch, struct error *e)
+static int remove_later(struct store *store, uint64_t epoch, struct error *e)
 {
     OWNED_BATCH *batch = store_batch_create();
     uint16_t found = 0;
@@ -39,4 +39,12 @@ int parts_forget(struct store *store, uint64_t epoch, struct error *e)
         }
     }
     return rc == 0 && store_batch_bytes(batch) > 0 ? store_write(store, batch, false, e) : rc;
+}
+
+int parts_forget(struct store *store, uint64_t epoch, struct error *e)
+{
+    OWNED_BUFFER id = {.max = UINT16_MAX};
+    int rc = meta_find(store, store_key_text("cluster"), &id, e);
+    rc = rc == 0 ? remove_later(store, epoch, e) : rc;
+    return rc < 0 ? rc : 0;
 }

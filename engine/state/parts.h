@@ -3,6 +3,9 @@
  * nobody looks for it before the epoch has committed something that names it. So an epoch may write
  * them early, and its commit has only what is small. Those of an epoch that never committed are
  * removed.
+ *
+ * In a cluster, parts are neither written early nor removed: they must go to the changelog, and the
+ * store has parts of other instances' epochs.
  */
 #pragma once
 

@@ -57,7 +57,7 @@ static inline int kafka_world_begin(void **state)
     w->cluster = mock.cluster_new(kafka_client_handle(w->host), 1);
     mock.topic_create(w->cluster, "t", 1, 1);
     w->brokers.text = mock.cluster_bootstraps(w->cluster);
-    w->spec = (struct kafka_producer_spec){"out", &w->settings, "id", &w->is_stopped};
+    w->spec = (struct kafka_producer_spec){"out", &w->settings, "id", .is_stopped = &w->is_stopped};
     return kafka_producer_open(&w->producer, &w->spec, &w->error);
 }
 

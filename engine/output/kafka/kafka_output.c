@@ -9,9 +9,9 @@
  */
 #include "base/log.h"
 #include "base/text.h"
-#include "client/confluent_writer.h"
+#include "output/kafka/cluster_output.h"
 #include "output/kafka/marker.h"
-#include "output/kafka/message_row.h"
+#include "output/kafka/row_sender.h"
 #include "output/outbox_rows.h"
 #include "output/remote.h"
 
@@ -24,42 +24,25 @@ struct kafka_output {
     char *id; /* of its transactions, and of the mark's group */
     struct marker marker;
     struct kafka_producer *producer;
-    rd_kafka_topic_t *topic;       /* the producer's; NULL: each row names its own */
-    struct confluent_writer *keys; /* NULL: they have no schema */
-    struct confluent_writer *values;
+    struct row_sender sender;
     struct mark confirmed; /* the last that we have read after a fence, or committed */
     struct mark in_doubt;  /* of the last commit whose outcome was unknown */
 };
 
 /* --- the connection, and the mark --- */
 
-static int open_writer(const struct remote *r, const char *part, struct confluent_writer **writer,
-                       struct error *e)
-{
-    const struct settings *settings = &r->base.graph->settings;
-    const char *topic = settings_text(settings, "topic");
-    int rc = confluent_writer_open(writer, settings, part, r->is_stopped, e);
-    if (rc == 0 && *writer != NULL && topic != NULL) {
-        rc = confluent_writer_choose(*writer, (struct slice){topic, strlen(topic)}, e);
-    }
-    return rc;
-}
-
 static int connect_to(struct remote *r, struct mark *found, struct error *e)
 {
     struct kafka_output *k = (struct kafka_output *)r;
     const struct graph_output *g = r->base.graph;
-    const char *topic = settings_text(&g->settings, "topic");
     k->marker = (struct marker){
-        .client = {g->label, &g->settings, r->has_marks ? k->id : NULL, r->is_stopped},
+        .client = {g->label, &g->settings, r->has_marks ? k->id : NULL,
+                   .is_stopped = r->is_stopped},
         .topic = settings_text(&g->settings, "mark_topic"),
     };
     int rc = kafka_producer_open(&k->producer, &k->marker.client, e);
-    if (rc == 0 && topic != NULL) {
-        rc = kafka_producer_topic(k->producer, (struct slice){topic, strlen(topic)}, &k->topic, e);
-    }
-    rc = rc == 0 ? open_writer(r, "key", &k->keys, e) : rc;
-    rc = rc == 0 ? open_writer(r, "value", &k->values, e) : rc;
+    rc = rc == 0 ? row_sender_use(&k->sender, &g->settings, k->producer, e) : rc;
+    rc = rc == 0 ? row_sender_open(&k->sender, &g->settings, r->is_stopped, e) : rc;
     return rc == 0 && r->has_marks ? marker_read(&k->marker, false, found, e) : rc;
 }
 
@@ -68,9 +51,7 @@ static void disconnect(struct remote *r)
     struct kafka_output *k = (struct kafka_output *)r;
     kafka_producer_close(k->producer);
     k->producer = NULL;
-    confluent_writer_close(k->keys);
-    confluent_writer_close(k->values);
-    k->keys = k->values = NULL;
+    row_sender_close(&k->sender);
 }
 
 static bool is_same(const struct mark *a, const struct mark *b)
@@ -121,45 +102,6 @@ static int put_mark(struct remote *r, const struct mark *mark, struct error *e)
 
 /* --- rows --- */
 
-static rd_kafka_headers_t *make_headers(struct message_row *row)
-{
-    rd_kafka_headers_t *headers = kafka.headers_new(0);
-    struct slice name;
-    struct slice value;
-    while (message_row_header(row, &name, &value)) {
-        kafka.header_add(headers, name.data, (ssize_t)name.size, value.data, (ssize_t)value.size);
-    }
-    return headers;
-}
-
-static int encode(struct confluent_writer *writer, struct slice topic, struct slice *bytes,
-                  struct error *e)
-{
-    if (writer == NULL) {
-        return 0;
-    }
-    int rc = topic.data == NULL ? 0 : confluent_writer_choose(writer, topic, e);
-    return rc == 0 ? confluent_write(writer, bytes, e) : rc;
-}
-
-/* Here a row becomes a message. */
-static int send_row(struct kafka_output *k, struct slice bytes, struct error *e)
-{
-    struct message_row row;
-    if (!message_row_read(bytes, &row) || (row.topic.data == NULL && k->topic == NULL)) {
-        return error_set(e, MILL_ECORRUPT, "a row is damaged");
-    }
-    struct kafka_message m = {k->topic, RD_KAFKA_PARTITION_UA, row.key, row.value, NULL};
-    int rc = row.topic.data == NULL ? 0 : kafka_producer_topic(k->producer, row.topic, &m.topic, e);
-    rc = rc == 0 ? encode(k->keys, row.topic, &m.key, e) : rc;
-    rc = rc == 0 ? encode(k->values, row.topic, &m.value, e) : rc;
-    if (rc != 0) {
-        return rc;
-    }
-    m.headers = row.headers.size == 0 ? NULL : make_headers(&row);
-    return kafka_producer_send(k->producer, &m, e);
-}
-
 /* The rows of a manifest on their way. */
 struct sending {
     struct outbox_rows rows;
@@ -186,7 +128,7 @@ static int send_some(struct kafka_output *k, struct sending *s, struct error *e)
     for (uint64_t bytes = 0; rc == 0 && bytes < bytes_max && s->mark.rows < s->row_count;) {
         struct slice row = {0};
         rc = remote_is_stopped(r) ? MILL_ESTOPPED : read_row(s, &row, e);
-        rc = rc == 0 ? send_row(k, row, e) : rc;
+        rc = rc == 0 ? row_sender_send(&k->sender, row, e) : rc;
         bytes += row.size;
     }
     if (rc != 0) {
@@ -254,6 +196,7 @@ const struct output_ops output_to_kafka = {
     .framing = ROWS_FRAMED,
     .manifests = {&messages},
     .remote = &brokers,
+    .in_cluster = &output_to_kafka_in_cluster,
     .open = open_output,
     .close = close_output,
     .prepare = remote_prepare,

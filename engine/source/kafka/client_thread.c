@@ -1,10 +1,9 @@
 #include "source/kafka/client_thread.h"
 
-#include <signal.h>
 #include <time.h>
 
-#include "base/check.h"
 #include "base/lock.h"
+#include "base/thread.h"
 
 int client_thread_open(struct client_thread *t, const struct kafka_client_spec *spec,
                        struct error *e)
@@ -21,16 +20,10 @@ int client_thread_open(struct client_thread *t, const struct kafka_client_spec *
     return rc;
 }
 
-/* Signals are the coordinator's. */
 void client_thread_start(struct client_thread *t, void *(*run)(void *context), void *context)
 {
-    sigset_t all;
-    sigset_t before;
-    sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &before);
-    t->is_started = pthread_create(&t->thread, NULL, run, context) == 0;
-    check(t->is_started);
-    pthread_sigmask(SIG_SETMASK, &before, NULL);
+    t->is_started = true;
+    thread_start(&t->thread, run, context);
 }
 
 void client_thread_stop(struct client_thread *t)

@@ -1,5 +1,6 @@
 --- A job: its options, its sources, and what the script adds to them. A script only makes a graph
 --- of nodes; plan.lua turns it into what the engine runs.
+local cluster = require "tidemill.api.cluster"
 local counterparts = require "tidemill.api.counterparts"
 local needless = require "tidemill.api.needless"
 local options = require "tidemill.api.options"
@@ -26,6 +27,7 @@ local JOB_OPTIONS = {
    rows_max = { type = "size", default = "256MiB", min = 2 ^ 20 },
    dead_letters_max = { type = "size", default = "1GiB", min = 2 ^ 20 },
    received_max = { type = "size", default = "10GiB", min = 2 ^ 28 },
+   cluster = { type = "table" },
 }
 M.JOB_OPTIONS = JOB_OPTIONS
 
@@ -51,6 +53,7 @@ function M.new(name, given, overrides)
    for key, value in pairs(overrides or {}) do merged[key] = value end
    local job = setmetatable({ name = name, nodes = {}, tests = {}, handlers = {}, notes = {} }, Job)
    job.options = read_only(options.check("--option", JOB_OPTIONS, merged))
+   job.cluster = job.options.cluster and cluster.settings(name, job.options.cluster)
    return job
 end
 

@@ -173,7 +173,7 @@ function M.of(plan)
    end
    local spelled = fields.spelled(plan.job)
    return {
-      handlers = handlers, name = plan.name, options = plan.options,
+      handlers = handlers, name = plan.name, options = plan.options, settings = plan.cluster,
       operators = describe_operators(plan),
       sides = tables.describe(plan.tables or {}, spelled),
       sources = describe_sources(plan, spelled), stages = describe_stages(plan),

@@ -234,6 +234,7 @@ end
 local function number_nodes(job, needed)
    local plan = {
       name = job.name, options = job.options, handlers = job.handlers, notes = job.notes,
+      cluster = job.cluster,
       operators = {}, sources = {}, events = {}, stages = {}, outputs = {}, unused = {},
       source_of = {}, event_of = {}, stage_of = {}, output_of = {},
       segments = {}, splitters = {}, tee_count = 0,

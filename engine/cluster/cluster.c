@@ -1,0 +1,174 @@
+#include "cluster/cluster.h"
+
+#include <inttypes.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "base/log.h"
+#include "base/text.h"
+#include "cluster/keeper.h"
+#include "cluster/transaction.h"
+#include "state/keys.h"
+
+struct cluster {
+    struct arena arena; /* has the share's texts, which outlive the script */
+    struct share share;
+    atomic_bool is_stopped;
+    struct transaction transaction;
+    struct keeper *keeper;
+    uint64_t asked; /* turns; the drive that has asked last has this number */
+    uint64_t begun;
+};
+
+/* --- opening --- */
+
+/* A store is the truth of a job that runs alone, or a cache of one cluster, for all its life.
+ * @param id  NULL: the job runs alone */
+static int claim_store(const struct data_folder *data, const char *id, struct error *e)
+{
+    OWNED_BUFFER stored = {.max = KIB};
+    int rc = meta_find(data->store, store_key_text("cluster"), &stored, e);
+    if (rc == 1 && (id == NULL || !slice_is(buffer_slice(&stored), id))) {
+        return error_set(e, MILL_EREFUSED,
+                         "%s belongs to an instance of the cluster \"%.*s\"; use another data "
+                         "directory, or empty this one with --fresh",
+                         data->path, (int)stored.size, stored.data);
+    }
+    if (rc != 0 || id == NULL) {
+        return rc < 0 ? rc : 0;
+    }
+    if (data->last.number > 0) {
+        return error_set(e, MILL_EREFUSED,
+                         "%s belongs to a job that ran alone, and a cluster cannot take over its "
+                         "state; use another data directory, or start over with --fresh",
+                         data->path);
+    }
+    OWNED_BATCH *batch = store_batch_create();
+    meta_put(batch, store_key_text("cluster"), (struct slice){id, strlen(id)});
+    return store_write(data->store, batch, true, e);
+}
+
+/* The same after a restart, and another one for a copy of the data directory. */
+static char *name_instance(const struct data_folder *data)
+{
+    char host[HOST_NAME_MAX + 1] = "";
+    char path[PATH_MAX] = "";
+    (void)gethostname(host, sizeof host - 1);
+    const char *place = realpath(data->path, path) != NULL ? path : data->path;
+    uint64_t hash = hash_bytes(place, strlen(place)) ^ data->store_id;
+    return text_format("%s-%08" PRIx32, host, (uint32_t)hash);
+}
+
+static const char *keep(struct cluster *c, char *text)
+{
+    const char *kept = arena_copy(&c->arena, text, strlen(text) + 1);
+    memory_free(text);
+    return kept;
+}
+
+int cluster_open(struct cluster **result, struct data_folder *data, struct job_options *options,
+                 struct source_bell bell, struct error *e)
+{
+    const struct settings *settings = &options->graph->cluster;
+    const char *id = settings_text(settings, "id");
+    *result = NULL;
+    int rc = options->capture ? 0 : claim_store(data, id, e);
+    if (rc != 0 || options->capture || id == NULL) {
+        return rc;
+    }
+    struct cluster *c = *result = memory_zero(1, sizeof *c);
+    arena_init(&c->arena);
+    c->share.label = keep(c, text_format("cluster %s", id));
+    c->share.prefix = keep(c, text_format("tidemill-%s", id));
+    c->share.instance = keep(c, name_instance(data));
+    c->share.repartition = keep(c, text_format("%s-repartition", c->share.prefix));
+    c->share.settings = settings_copy(settings, &c->arena);
+    c->share.is_stopped = &c->is_stopped;
+    transaction_init(&c->transaction, &c->share);
+    options->share = &c->share;
+    options->committer = &c->transaction.base;
+    return keeper_open(&c->keeper, &c->share, data->store, bell, e);
+}
+
+void cluster_stop(struct cluster *c)
+{
+    if (c != NULL) {
+        c->is_stopped = true;
+    }
+}
+
+void cluster_leave(struct cluster *c)
+{
+    if (c != NULL) {
+        cluster_stop(c);
+        keeper_close(c->keeper);
+    }
+}
+
+void cluster_close(struct cluster *c)
+{
+    if (c != NULL) {
+        arena_deinit(&c->arena);
+        memory_free(c);
+    }
+}
+
+/* --- turns --- */
+
+static int ask_for_turn(struct cluster *c, struct drive *d, struct error *e)
+{
+    struct changelogs *logs = NULL;
+    d->turn = ++c->asked;
+    int rc = changelogs_create(d->job, &logs, e);
+    if (rc == 0) {
+        c->transaction.turn = NULL;
+        keeper_ask(c->keeper, logs);
+    }
+    return rc;
+}
+
+static void take_shards(struct share *share, const struct turn *t)
+{
+    share->shards = t->shards;
+    memset(share->new_shards, 0, sizeof share->new_shards);
+    for (uint32_t i = 1; i < t->logs->count; i++) {
+        const struct changelog *log = &t->logs->items[i];
+        FOR_EACH_SHARD (shard, t->shards) {
+            share->new_shards[log->stage] |= log->replicas[shard].lineage == 0 ? 1u << shard : 0;
+        }
+    }
+}
+
+static int begin_turn(struct cluster *c, struct drive *d, struct error *e)
+{
+    const struct turn *t = c->transaction.turn;
+    c->begun++;
+    take_shards(&c->share, t);
+    log_info("%s: %s has %d of %d shards", c->share.label, c->share.instance,
+             __builtin_popcount(t->shards), SHARD_COUNT);
+    int rc = turn_raise_epoch(t, d->job->data->store, &d->last, e);
+    return rc == 0 ? drive_reassign(d, e) : rc;
+}
+
+int cluster_settle(struct cluster *c, struct drive *d, struct error *e)
+{
+    struct turn **turn = &c->transaction.turn;
+    bool is_over = *turn != NULL && ((*turn)->is_broken || keeper_is_restless(c->keeper));
+    int rc = is_over || d->turn == 0 || d->turn != c->asked ? ask_for_turn(c, d, e) : 0;
+    if (rc == 0 && *turn == NULL) {
+        rc = keeper_take(c->keeper, turn, e);
+        rc = *turn != NULL ? begin_turn(c, d, e) : rc;
+    }
+    return rc != 0 ? rc : *turn != NULL;
+}
+
+bool cluster_is_restless(struct cluster *c)
+{
+    return keeper_is_restless(c->keeper);
+}
+
+uint64_t cluster_turn(const struct cluster *c)
+{
+    return c->begun;
+}

@@ -1,0 +1,247 @@
+#include "cluster/follower.h"
+
+#include <inttypes.h>
+
+#include "base/clock.h"
+#include "base/log.h"
+#include "base/text.h"
+
+#define WAIT_MS        50
+#define WRITE_EVERY_US 250000 /* each write is synced */
+#define WRITE_BYTES    ((size_t)4 << 20)
+#define QUEUE_MESSAGES 50000 /* librdkafka stops fetching at either of these */
+#define QUEUE_KBYTES   8192
+
+int follower_open(struct follower *f, const struct share *share, struct store *store,
+                  struct admin admin, struct error *e)
+{
+    static const struct kafka_option defaults[] = {
+        {"check.crcs", "true"},
+        {"fetch.error.backoff.ms", "100"},
+        {"fetch.wait.max.ms", "100"}, /* a partition that starts waits so long */
+        {"max.partition.fetch.bytes", "131072"},
+        {NULL, NULL},
+    };
+    static const struct kafka_option fixed[] = {
+        {"auto.offset.reset", "error"},
+        {"enable.auto.commit", "false"},
+        {"enable.partition.eof", "true"},
+        {"isolation.level", "read_committed"},
+        {"queued.max.messages.kbytes", TEXT_OF(QUEUE_KBYTES)},
+        {"queued.min.messages", TEXT_OF(QUEUE_MESSAGES)},
+        {NULL, NULL},
+    };
+    const struct kafka_client_spec spec = {RD_KAFKA_CONSUMER, share->label, &share->settings,
+                                           defaults,          fixed,        .is_quiet = true};
+    *f = (struct follower){share->label, store, admin, .batch = store_batch_create()};
+    buffer_init(&f->key, UINT32_MAX);
+    int rc = kafka_client_open(&f->client, &spec, e);
+    f->queue = rc == 0 ? kafka.queue_new(kafka_client_handle(f->client)) : NULL;
+    return rc;
+}
+
+void follower_close(struct follower *f)
+{
+    (void)follower_stop(f, NULL); /* what is not written is read again */
+    if (f->queue != NULL) {
+        kafka.queue_destroy(f->queue);
+    }
+    kafka_client_close(f->client);
+    store_batch_destroy(f->batch);
+    buffer_deinit(&f->key);
+}
+
+static int write_batch(struct follower *f, struct error *e)
+{
+    changelogs_save(f->logs, f->shards, f->batch);
+    int rc = store_batch_bytes(f->batch) > 0 ? store_write(f->store, f->batch, false, e) : 0;
+    store_batch_clear(f->batch);
+    f->written_us = clock_elapsed_us();
+    return rc;
+}
+
+/* --- fetching --- */
+
+static rd_kafka_topic_partition_list_t *list_partitions(const struct follower *f)
+{
+    rd_kafka_topic_partition_list_t *list = kafka.topic_partition_list_new(SHARD_COUNT);
+    for (uint32_t i = 0; i < f->logs->count; i++) {
+        FOR_EACH_SHARD (shard, f->shards) {
+            kafka.topic_partition_list_add(list, f->logs->items[i].topic, (int32_t)shard)->offset =
+                RD_KAFKA_OFFSET_END;
+        }
+    }
+    return list;
+}
+
+/* When the library has had nothing to fetch, or no room, it sleeps for up to a second. Any request
+ * wakes it, so one is sent whose answer nobody waits for. */
+static void wake_library(const struct follower *f)
+{
+    rd_kafka_topic_partition_list_t *list = list_partitions(f);
+    (void)kafka.offsets_for_times(kafka_client_handle(f->client), list, 0);
+    kafka.topic_partition_list_destroy(list);
+}
+
+static void stop_fetching(struct follower_topic *t, uint32_t shards)
+{
+    FOR_EACH_SHARD (shard, t->fetched & shards) {
+        kafka.consume_stop(t->handle, (int32_t)shard);
+    }
+    t->fetched &= ~shards;
+}
+
+static int rebuild(struct follower *f, uint32_t log, struct replica *r, struct error *e)
+{
+    log_warn("%s: the local copy of %s-%" PRIu32 " %s; rebuilding it", f->label,
+             f->logs->items[log].topic, r->shard, r->flaw);
+    stop_fetching(&f->topics[log], 1u << r->shard);
+    int rc = write_batch(f, e);
+    return rc == 0 ? replica_clear(r, f->store, e) : rc;
+}
+
+static int tend(struct follower *f, uint32_t log, uint32_t shard, struct error *e)
+{
+    struct follower_topic *t = &f->topics[log];
+    struct replica *r = &f->logs->items[log].replicas[shard];
+    replica_reach(r, t->next[shard]);
+    int rc = r->flaw != NULL ? rebuild(f, log, r, e) : 0;
+    if (rc != 0 || shards_have(t->fetched, shard)) {
+        return rc;
+    }
+    int64_t from = r->lineage == 0 ? RD_KAFKA_OFFSET_BEGINNING : r->last;
+    if (kafka.consume_start_queue(t->handle, (int32_t)shard, from, f->queue) != 0) {
+        return error_set(e, MILL_EDOWN, "cannot read %s: %s", f->logs->items[log].topic,
+                         kafka.err2str(kafka.last_error()));
+    }
+    t->next[shard] = r->last;
+    t->fetched |= 1u << shard;
+    return 0;
+}
+
+static int tend_all(struct follower *f, struct error *e)
+{
+    int rc = 0;
+    for (uint32_t i = 0; i < f->logs->count; i++) {
+        FOR_EACH_SHARD (shard, f->shards) {
+            rc = rc == 0 ? tend(f, i, shard, e) : rc;
+        }
+    }
+    return rc;
+}
+
+int follower_aim(struct follower *f, struct error *e)
+{
+    int64_t now_ms = clock_now_ms(&clock_machine);
+    rd_kafka_topic_partition_list_t *ends = list_partitions(f);
+    int rc = topics_find_ends(&f->admin, ends, e);
+    const rd_kafka_topic_partition_t *end = ends->elems;
+    for (uint32_t i = 0; i < f->logs->count && rc == 0; i++) {
+        struct changelog *log = &f->logs->items[i];
+        FOR_EACH_SHARD (shard, f->shards) {
+            replica_aim(&log->replicas[shard], (struct replica_end){end++->offset, now_ms},
+                        log->deletes_ms);
+        }
+    }
+    kafka.topic_partition_list_destroy(ends);
+    return rc == 0 ? tend_all(f, e) : rc;
+}
+
+int follower_start(struct follower *f, struct changelogs *logs, uint32_t shards, struct error *e)
+{
+    if (shards == 0) {
+        return 0;
+    }
+    f->logs = logs;
+    f->shards = shards;
+    f->topics = memory_zero(logs->count, sizeof *f->topics);
+    error_clear(&f->failure);
+    int rc = 0;
+    for (uint32_t i = 0; i < logs->count; i++) {
+        f->topics[i].handle =
+            kafka.topic_new(kafka_client_handle(f->client), logs->items[i].topic, NULL);
+        FOR_EACH_SHARD (shard, shards) {
+            rc = rc == 0 ? replica_load(&logs->items[i].replicas[shard], f->store, e) : rc;
+        }
+    }
+    return rc == 0 ? follower_aim(f, e) : rc;
+}
+
+int follower_stop(struct follower *f, struct error *e)
+{
+    if (f->shards == 0) {
+        return 0;
+    }
+    int rc = write_batch(f, e);
+    for (uint32_t i = 0; i < f->logs->count; i++) {
+        stop_fetching(&f->topics[i], SHARDS_ALL);
+        kafka.topic_destroy(f->topics[i].handle);
+    }
+    memory_free(f->topics);
+    f->shards = 0;
+    return rc;
+}
+
+/* --- reading --- */
+
+static void take(struct follower *f, uint32_t log, const rd_kafka_message_t *m)
+{
+    const char *topic = f->logs->items[log].topic;
+    struct replica *r = &f->logs->items[log].replicas[m->partition];
+    struct replica_message change = {m->offset, {m->key, m->key_len}, {m->payload, m->len}};
+    if (m->err == RD_KAFKA_RESP_ERR__PARTITION_EOF) {
+        f->topics[log].next[m->partition] = m->offset;
+    } else if (m->err == RD_KAFKA_RESP_ERR__AUTO_OFFSET_RESET && r->lineage != 0) {
+        r->flaw = "ends outside the changelog";
+    } else if (m->err != 0) {
+        error_set(&f->failure, MILL_EDOWN, "cannot read %s: %s", topic, kafka.message_errstr(m));
+    } else if (replica_apply(r, &change, &f->key, f->batch)) {
+        f->topics[log].next[m->partition] = m->offset + 1;
+        f->read_bytes += m->len;
+    } else {
+        error_set(&f->failure, MILL_ECORRUPT,
+                  "%s-%" PRId32 ", offset %" PRId64 ": another program has written this message",
+                  topic, m->partition, m->offset);
+    }
+}
+
+static void on_message(rd_kafka_message_t *m, void *context)
+{
+    struct follower *f = context;
+    uint32_t shard = (uint32_t)m->partition;
+    for (uint32_t i = 0; i < f->logs->count && shard < SHARD_COUNT && f->failure.code == 0; i++) {
+        if (f->topics[i].handle == m->rkt && shards_have(f->topics[i].fetched, shard)) {
+            take(f, i, m);
+        }
+    }
+}
+
+int follower_read(struct follower *f, struct error *e)
+{
+    f->read_bytes = 0;
+    (void)kafka.poll(kafka_client_handle(f->client), 0);
+    int count = kafka.consume_callback_queue(f->queue, WAIT_MS, on_message, f);
+    if (f->failure.code != 0) {
+        *e = f->failure;
+        return e->code;
+    }
+    if (count >= QUEUE_MESSAGES || f->read_bytes / 1000 >= QUEUE_KBYTES) {
+        wake_library(f);
+    }
+    int rc = tend_all(f, e);
+    bool is_due = store_batch_bytes(f->batch) >= WRITE_BYTES ||
+                  clock_elapsed_us() - f->written_us >= WRITE_EVERY_US;
+    return rc == 0 && is_due ? write_batch(f, e) : rc;
+}
+
+uint64_t follower_behind(const struct follower *f)
+{
+    uint64_t offsets = 0;
+    FOR_EACH_SHARD (shard, f->shards) {
+        for (uint32_t i = 0; i < f->logs->count; i++) {
+            const struct replica *r = &f->logs->items[i].replicas[shard];
+            offsets += r->is_behind ? (uint64_t)(r->aim.offset - f->topics[i].next[shard]) : 0;
+        }
+    }
+    return offsets;
+}

@@ -1,0 +1,48 @@
+/*
+ * The follower reads changelogs into the local store. It restores the shards that the instance is
+ * about to own, and for a standby it keeps up with all others.
+ *
+ * Functions return what kafka_wait_end and the store do.  @thread the keeper's
+ */
+#pragma once
+
+#include "cluster/changelogs.h"
+#include "cluster/topics.h"
+
+struct follower {
+    const char *label;
+    struct store *store;
+    struct admin admin; /**< borrowed; it sees the messages of open transactions */
+    struct kafka_client *client;
+    rd_kafka_queue_t *queue;
+
+    struct changelogs *logs; /**< borrowed while any shard is followed */
+    uint32_t shards;         /**< that are followed */
+    struct follower_topic {
+        rd_kafka_topic_t *handle;
+        uint32_t fetched;          /**< shards */
+        int64_t next[SHARD_COUNT]; /**< the offsets that reading has come to */
+    } * topics;                    /**< by changelog */
+
+    struct store_batch *batch; /**< what was read, and is not in the store yet */
+    int64_t written_us;
+    uint64_t read_bytes;
+    struct buffer key;
+    struct error failure; /**< of a message */
+};
+
+/** follower_close is needed in any case. */
+int follower_open(struct follower *f, const struct share *share, struct store *store,
+                  struct admin admin, struct error *e);
+void follower_close(struct follower *f);
+
+/** Load these shards' replicas, and aim at the present ends. No shard is followed. */
+int follower_start(struct follower *f, struct changelogs *logs, uint32_t shards, struct error *e);
+/** Aim at the present ends again, so that the replicas know how old they are. */
+int follower_aim(struct follower *f, struct error *e);
+/** Apply what has come, and rebuild replicas with a flaw. Waits briefly if nothing has come. */
+int follower_read(struct follower *f, struct error *e);
+/** How many offsets the replicas lack, of those that they aim at. */
+uint64_t follower_behind(const struct follower *f);
+/** Write what was read, and follow no shard any more, even if that fails. */
+int follower_stop(struct follower *f, struct error *e);

@@ -1,0 +1,47 @@
+/*
+ * The instance's membership in the consumer group, which deals out the shards. Its consumer reads
+ * no messages.
+ *
+ *     join ─► OUTSIDE ─(poll)─► ASSIGNED ─(poll)─► REVOKED ─(give_back)─► OUTSIDE ...
+ *
+ * The other instances wait while this one is in REVOKED, so it can commit its epoch first.
+ *
+ * Functions block, and return what kafka_wait_end does.  @thread the keeper's
+ */
+#pragma once
+
+#include "cluster/topics.h"
+#include "flow/share.h"
+
+struct group {
+    const struct share *share; /**< borrowed */
+    char *topic;               /**< whose partitions stand for the shards */
+    struct admin admin;        /**< its consumer, which sees open transactions */
+    rd_kafka_queue_t *queue;
+    bool has_joined;
+
+    enum group_state { GROUP_OUTSIDE, GROUP_ASSIGNED, GROUP_REVOKED } state;
+    uint32_t shards;
+    /** Brokers refuse a transaction with it once the shards were dealt out again (KIP-447). */
+    rd_kafka_consumer_group_metadata_t *generation;
+};
+
+/** Does not wait for a broker. group_close is needed in any case. */
+int group_open(struct group *g, const struct share *share, struct error *e);
+/** Tries briefly to leave, so that the others need not wait for the session's end. */
+void group_close(struct group *g);
+
+/** The topic exists. Does nothing the second time. */
+void group_join(struct group *g);
+/** Wait for a change of state, or for group_wake. */
+int group_poll(struct group *g, int wait_ms, struct error *e);
+/** @thread any */
+void group_wake(const struct group *g);
+void group_give_back(struct group *g);
+
+/** Fill in the committed offsets and their metadata, without waiting for open transactions. */
+int group_read_offsets(const struct group *g, rd_kafka_topic_partition_list_t *list,
+                       struct error *e);
+/** Commit offsets outside a transaction. */
+int group_commit(const struct group *g, const rd_kafka_topic_partition_list_t *list,
+                 struct error *e);

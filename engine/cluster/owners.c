@@ -1,0 +1,98 @@
+#include "cluster/owners.h"
+
+#include "base/log.h"
+#include "base/text.h"
+#include "cluster/members.h"
+
+int owners_fence(const struct group *g, const char *instance, struct kafka_producer_spec spec,
+                 struct kafka_producer **producer, struct error *e)
+{
+    OWNED char *id = text_format("%s/%s", g->share->prefix, instance);
+    spec.label = g->share->label;
+    spec.settings = &g->share->settings;
+    spec.transactional_id = id;
+    spec.is_stopped = g->admin.is_stopped;
+    struct kafka_producer *p = NULL;
+    rd_kafka_topic_t *unused = NULL;
+    int rc = kafka_producer_open(&p, &spec, e);
+    /* Without a connection, the fence would first sleep for half a second. */
+    struct slice topic = {g->topic, strlen(g->topic)};
+    rc = rc == 0 ? kafka_producer_topic(p, topic, &unused, e) : rc;
+    rc = rc == 0 ? kafka_producer_fence(p, e) : rc;
+    if (rc != 0) {
+        kafka_producer_close(p);
+    }
+    *producer = rc == 0 ? p : NULL;
+    return rc;
+}
+
+static int fence_if_gone(const struct group *g, struct slice owner, struct error *e)
+{
+    OWNED char *name = memory_copy(owner.data, owner.size);
+    struct members members;
+    int rc = members_list(&g->admin, g->share->prefix, &members, e);
+    if (rc == 0 && !members_have(&members, name)) {
+        log_info("%s: %s has left; ending its transaction, if it has one", g->share->label, name);
+        struct kafka_producer *p = NULL;
+        rc = owners_fence(g, name, (struct kafka_producer_spec){0}, &p, e);
+        kafka_producer_close(p);
+    }
+    members_deinit(&members);
+    return rc;
+}
+
+static struct slice owner_of(const rd_kafka_topic_partition_list_t *all, uint32_t shard)
+{
+    return (struct slice){all->elems[shard].metadata, all->elems[shard].metadata_size};
+}
+
+/* One successor is enough; several would be in each other's way. */
+static bool is_first_of_owner(const rd_kafka_topic_partition_list_t *all, uint32_t shard)
+{
+    uint32_t first = 0;
+    while (!slice_equal(owner_of(all, first), owner_of(all, shard))) {
+        first++;
+    }
+    return first == shard;
+}
+
+int owners_fence_gone(const struct group *g, struct error *e)
+{
+    rd_kafka_topic_partition_list_t *all = kafka.topic_partition_list_new(SHARD_COUNT);
+    FOR_EACH_SHARD (shard, SHARDS_ALL) {
+        kafka.topic_partition_list_add(all, g->topic, (int32_t)shard);
+    }
+    int rc = group_read_offsets(g, all, e);
+    FOR_EACH_SHARD (shard, g->shards) {
+        struct slice owner = owner_of(all, shard);
+        bool is_other = owner.size > 0 && !slice_is(owner, g->share->instance);
+        if (rc == 0 && is_other && is_first_of_owner(all, shard)) {
+            rc = fence_if_gone(g, owner, e);
+        }
+    }
+    kafka.topic_partition_list_destroy(all);
+    return rc;
+}
+
+rd_kafka_topic_partition_list_t *owners_list(const struct share *share,
+                                             const struct changelog *notes, uint32_t shards)
+{
+    rd_kafka_topic_partition_list_t *list = kafka.topic_partition_list_new(SHARD_COUNT);
+    FOR_EACH_SHARD (shard, shards) {
+        rd_kafka_topic_partition_t *p =
+            kafka.topic_partition_list_add(list, notes->topic, (int32_t)shard);
+        p->offset = notes->replicas[shard].whole.offset;
+        p->metadata_size = strlen(share->instance);
+        p->metadata = kafka.mem_malloc(NULL, p->metadata_size); /* the list frees it */
+        memcpy(p->metadata, share->instance, p->metadata_size);
+    }
+    return list;
+}
+
+int owners_claim(const struct group *g, const struct changelog *notes, struct error *e)
+{
+    rd_kafka_topic_partition_list_t *list = owners_list(g->share, notes, g->shards);
+    int rc = list->cnt > 0 ? group_commit(g, list, e) : 0;
+    kafka.topic_partition_list_destroy(list);
+    return rc;
+}

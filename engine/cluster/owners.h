@@ -1,0 +1,29 @@
+/*
+ * Who has owned each shard last. The group's offset for a shard has that instance's name as its
+ * metadata, from before its first transaction on.
+ *
+ * An instance that dies may leave a transaction open. Readers see nothing after its first message
+ * until it times out. So a successor ends it, by taking its transactional id. This only saves time:
+ * it is the group's generation that keeps a former owner from committing.
+ *
+ * Functions block, and return what kafka_wait_end does.  @thread the keeper's
+ */
+#pragma once
+
+#include "client/kafka_producer.h"
+#include "cluster/changelogs.h"
+#include "cluster/group.h"
+
+/** Make a producer with an instance's transactional id, and shut out those before it.
+ *  @param spec  with what the group does not know, such as `defaults`
+ *  @param producer  out: NULL after a failure */
+int owners_fence(const struct group *g, const char *instance, struct kafka_producer_spec spec,
+                 struct kafka_producer **producer, struct error *e);
+/** Fence the instances that have left the group, and whose first shard is ours now. */
+int owners_fence_gone(const struct group *g, struct error *e);
+
+/** Offsets that name this instance as the owner of these shards. @owns the caller. @thread any */
+rd_kafka_topic_partition_list_t *owners_list(const struct share *share,
+                                             const struct changelog *notes, uint32_t shards);
+/** Commit them for the assigned shards. */
+int owners_claim(const struct group *g, const struct changelog *notes, struct error *e);

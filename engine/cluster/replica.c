@@ -1,0 +1,198 @@
+#include "cluster/replica.h"
+
+#include "base/check.h"
+#include "base/hash.h"
+#include "cluster/shard_keys.h"
+
+#define HEAD_BYTES     5 /* of a message's key */
+#define OPERATOR_BYTES 2
+#define PLACE_BYTES    36
+
+/* In changelogs, so they never change. */
+enum kind { KIND_FIRST, KIND_STATE, KIND_DEADLINE, KIND_PART };
+
+/* --- the place in the changelog --- */
+
+static struct store_key key_of(const struct replica *r)
+{
+    return store_key_replica(r->operator_number, r->shard);
+}
+
+int replica_load(struct replica *r, struct store *s, struct error *e)
+{
+    *r = (struct replica){.operator_number = r->operator_number, .shard = r->shard};
+    OWNED_BUFFER value = {.max = PLACE_BYTES};
+    int rc = meta_find(s, key_of(r), &value, e);
+    if (rc != 1) {
+        return rc;
+    }
+    struct reader in;
+    reader_init(&in, value.data, value.size);
+    r->lineage = reader_u32(&in);
+    r->last = (int64_t)reader_u64(&in);
+    r->last_hash = reader_u64(&in);
+    r->whole.offset = (int64_t)reader_u64(&in);
+    r->whole.time_ms = (int64_t)reader_u64(&in);
+    return in.failed ? error_set(e, MILL_ECORRUPT, "the place in a changelog is damaged") : 0;
+}
+
+void replica_save(struct replica *r, struct store_batch *batch)
+{
+    if (!r->is_changed) {
+        return;
+    }
+    char value[PLACE_BYTES];
+    bytes_put_u32(value, r->lineage);
+    bytes_put_u64(value + 4, (uint64_t)r->last);
+    bytes_put_u64(value + 12, r->last_hash);
+    bytes_put_u64(value + 20, (uint64_t)r->whole.offset);
+    bytes_put_u64(value + 28, (uint64_t)r->whole.time_ms);
+    meta_put(batch, key_of(r), (struct slice){value, sizeof value});
+    r->is_changed = false;
+}
+
+int replica_clear(struct replica *r, struct store *s, struct error *e)
+{
+    struct replica_end aim = r->aim;
+    *r = (struct replica){.operator_number = r->operator_number, .shard = r->shard};
+    replica_aim(r, aim, 0);
+    OWNED_BATCH *batch = store_batch_create();
+    meta_remove(batch, key_of(r));
+    int rc = shard_keys_remove(s, r->operator_number, r->shard, batch, e);
+    return rc == 0 ? store_write(s, batch, false, e) : rc;
+}
+
+/* --- messages --- */
+
+static uint64_t hash_of(const struct replica_message *m)
+{
+    uint64_t hash = hash_bytes(m->key.data, m->key.size);
+    return m->value.size == 0 ? hash : hash ^ hash_bytes(m->value.data, m->value.size);
+}
+
+static void note(struct replica *r, const struct replica_message *m)
+{
+    r->last = m->offset;
+    r->last_hash = hash_of(m);
+    r->is_changed = true;
+}
+
+static struct slice join(struct slice head, struct slice rest, struct buffer *into)
+{
+    buffer_clear(into);
+    int rc = buffer_append(into, head.data, head.size);
+    rc = rc == 0 ? buffer_append(into, rest.data, rest.size) : rc;
+    check(rc == 0);
+    return buffer_slice(into);
+}
+
+static struct slice make_key(const struct replica *r, enum kind kind, struct slice rest,
+                             struct buffer *into)
+{
+    char head[HEAD_BYTES];
+    bytes_put_u32(head, r->lineage);
+    head[HEAD_BYTES - 1] = (char)kind;
+    return join((struct slice){head, sizeof head}, rest, into);
+}
+
+struct slice replica_key(const struct replica *r, enum store_family family, struct slice key,
+                         struct buffer *into)
+{
+    enum kind kind = bytes_get_u16(key.data) < STORE_DEADLINE_OPERATOR ? KIND_STATE : KIND_DEADLINE;
+    struct slice rest = {key.data + OPERATOR_BYTES, key.size - OPERATOR_BYTES};
+    return make_key(r, family == STORE_PARTS ? KIND_PART : kind, rest, into);
+}
+
+struct slice replica_found(struct replica *r, uint64_t chance, struct buffer *into)
+{
+    r->lineage = (uint32_t)(chance % UINT32_MAX) + 1;
+    return make_key(r, KIND_FIRST, (struct slice){"", 0}, into);
+}
+
+/* The transaction's marker takes the offset after its last message. */
+void replica_wrote(struct replica *r, const struct replica_message *m, int64_t now_ms)
+{
+    if (m->offset >= r->last) { /* a message that was sent twice may be reported without one */
+        note(r, m);
+        r->whole = (struct replica_end){m->offset + 2, now_ms};
+    }
+}
+
+/* --- following --- */
+
+void replica_aim(struct replica *r, struct replica_end end, int64_t deletes_ms)
+{
+    r->aim = end;
+    r->is_behind = end.offset > 0;
+    if (r->lineage == 0) {
+        r->whole = (struct replica_end){0, end.time_ms};
+    } else if (r->last >= end.offset) {
+        r->flaw = "is ahead of the changelog";
+    } else if (end.offset > r->whole.offset && end.time_ms - r->whole.time_ms >= deletes_ms) {
+        r->flaw = "is older than delete.retention.ms";
+    }
+}
+
+void replica_reach(struct replica *r, int64_t offset)
+{
+    if (!r->is_behind || r->flaw != NULL || offset < r->aim.offset) {
+        return;
+    }
+    if (r->lineage != 0 && !r->is_confirmed) {
+        r->flaw = "ends with a message that the changelog does not have";
+        return;
+    }
+    r->is_behind = false;
+    r->is_changed = r->is_changed || r->whole.offset != r->aim.offset;
+    r->whole = r->aim;
+}
+
+static bool add_change(const struct replica *r, const struct replica_message *m,
+                       struct buffer *room, struct store_batch *batch)
+{
+    uint8_t kind = (uint8_t)m->key.data[HEAD_BYTES - 1];
+    enum store_family family = kind == KIND_PART ? STORE_PARTS : STORE_STATE;
+    char head[OPERATOR_BYTES];
+    uint32_t number = r->operator_number | (kind == KIND_DEADLINE ? STORE_DEADLINE_OPERATOR : 0);
+    bytes_put_u16(head, (uint16_t)number);
+    struct slice rest = {m->key.data + HEAD_BYTES, m->key.size - HEAD_BYTES};
+    struct slice key = join((struct slice){head, sizeof head}, rest, room);
+    if (key.size < (kind == KIND_PART ? PART_KEY_HEAD_BYTES : STATE_KEY_HEAD_BYTES) ||
+        shard_keys_shard(family, key) != r->shard) {
+        return false;
+    }
+    if (m->value.data == NULL) {
+        store_batch_remove(batch, family, key);
+    } else {
+        store_batch_put(batch, family, key, m->value);
+    }
+    return true;
+}
+
+static bool fits(const struct replica *r, const struct replica_message *m)
+{
+    return r->lineage == 0 || (bytes_get_u32(m->key.data) == r->lineage &&
+                               (m->offset != r->last || hash_of(m) == r->last_hash));
+}
+
+bool replica_apply(struct replica *r, const struct replica_message *m, struct buffer *key,
+                   struct store_batch *batch)
+{
+    if (r->flaw != NULL) {
+        return true;
+    }
+    if (m->key.size < HEAD_BYTES || (uint8_t)m->key.data[HEAD_BYTES - 1] > KIND_PART) {
+        return false;
+    }
+    if (!fits(r, m)) {
+        r->flaw = "differs from the changelog";
+        return !r->is_confirmed; /* a partition has one lineage */
+    }
+    if (m->key.data[HEAD_BYTES - 1] != KIND_FIRST && !add_change(r, m, key, batch)) {
+        return false;
+    }
+    r->lineage = bytes_get_u32(m->key.data);
+    r->is_confirmed = true;
+    note(r, m);
+    return true;
+}

@@ -1,0 +1,77 @@
+/*
+ * A replica: the local store's copy of one partition of a changelog, and the rules for trusting it.
+ *
+ * A changelog has a message for each change of the store. Its value is the store's, or none for a
+ * removal. Its key is
+ *
+ *     lineage u32, kind u8, the store's key without the operator's number
+ *
+ * The number is left out because stores differ in it. The *lineage* is drawn when the partition
+ * gets its first message, so it tells a topic from an earlier one with the same name.
+ *
+ * Reading goes on at the last message that the store has, not after it. That shows whether the
+ * partition is still the same. Applying a message twice does no harm.
+ *
+ * Knows no broker and no clock. Owner: the transaction if the turn has the shard; else the
+ * follower.
+ */
+#pragma once
+
+#include "state/store.h"
+
+struct replica_message {
+    int64_t offset;
+    struct slice key;
+    struct slice value; /**< data NULL: a removal */
+};
+
+/** At this time, the partition ended at this offset. */
+struct replica_end {
+    int64_t offset;
+    int64_t time_ms;
+};
+
+struct replica {
+    uint16_t operator_number;
+    uint32_t shard;
+
+    /* Stored with the changes that they describe. */
+    uint32_t lineage;         /**< 0: the store has nothing of the partition */
+    int64_t last;             /**< the offset of the newest message that the store has... */
+    uint64_t last_hash;       /**< ...and a hash of it */
+    struct replica_end whole; /**< the store misses no removal from before this */
+
+    struct replica_end aim;
+    bool is_behind;    /**< it has not come to `aim` yet */
+    bool is_confirmed; /**< a message that fits has come since it was loaded */
+    bool is_changed;   /**< since it was saved */
+    const char *flaw;  /**< why it must be rebuilt; or NULL. Completes "the local copy ..." */
+};
+
+/** Load it by its operator and shard; forget all else. @return 0, MILL_ECORRUPT, MILL_EIO */
+int replica_load(struct replica *r, struct store *s, struct error *e);
+/** Add its place in the changelog to a batch, if that has changed. */
+void replica_save(struct replica *r, struct store_batch *batch);
+/** Remove it from the store, so that it is read from the beginning. No batch holds changes of it.
+ *  @return as store_write */
+int replica_clear(struct replica *r, struct store *s, struct error *e);
+
+/* Following. Each of these may find a flaw. */
+
+/** @param deletes_ms  how long the topic keeps removals */
+void replica_aim(struct replica *r, struct replica_end end, int64_t deletes_ms);
+/** @param key  room to work in. @return false: no instance has written such a message */
+bool replica_apply(struct replica *r, const struct replica_message *m, struct buffer *key,
+                   struct store_batch *batch);
+/** All messages before this offset were applied. */
+void replica_reach(struct replica *r, int64_t offset);
+
+/* Writing. */
+
+/** The message's key for a key of the store. @return borrowed from `into` */
+struct slice replica_key(const struct replica *r, enum store_family family, struct slice key,
+                         struct buffer *into);
+/** Draw a lineage. @return the key of the first message, which changes nothing in the store */
+struct slice replica_found(struct replica *r, uint64_t chance, struct buffer *into);
+/** The brokers have taken a message of this instance's transaction. */
+void replica_wrote(struct replica *r, const struct replica_message *m, int64_t now_ms);

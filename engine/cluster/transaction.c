@@ -1,0 +1,178 @@
+#include "cluster/transaction.h"
+
+#include "base/log.h"
+#include "cluster/owners.h"
+
+/* --- what an epoch has --- */
+
+static void find_change(void *found, enum store_change change, enum store_family family,
+                        struct slice key, struct slice value)
+{
+    (void)key;
+    (void)value;
+    *(bool *)found = *(bool *)found || turn_sends(change, family);
+}
+
+static bool has_rows_to_send(const struct commit *c, uint32_t output)
+{
+    struct rows_reader rows;
+    commit_open_rows(c, output, &rows);
+    bool has_rows = rows.row_count > 0 && c->job->outputs[output]->ops->send != NULL;
+    rows_reader_close(&rows);
+    return has_rows;
+}
+
+static bool needs_transaction(const struct commit *c, const struct store_batch *batch)
+{
+    bool is_needed = c->record.redo_parts > 0;
+    for (uint32_t i = 0; i < c->job->output_count && !is_needed; i++) {
+        is_needed = has_rows_to_send(c, i);
+    }
+    if (!is_needed) {
+        store_batch_each(batch, find_change, &is_needed);
+    }
+    return is_needed;
+}
+
+static bool has_local_rows(const struct commit *c)
+{
+    bool has_rows = false;
+    for (uint32_t i = 0; i < c->job->output_count; i++) {
+        has_rows = has_rows || c->manifests[i].size > 0;
+    }
+    return has_rows && !c->is_unstored;
+}
+
+/* --- sending --- */
+
+static int send_rows(struct commit *c, struct kafka_producer *producer)
+{
+    int rc = 0;
+    for (uint32_t i = 0; i < c->job->output_count && rc == 0; i++) {
+        struct output *o = c->job->outputs[i];
+        if (o->ops->send != NULL) {
+            struct rows_reader rows;
+            commit_open_rows(c, i, &rows);
+            rc = o->ops->send(o, &rows, producer, &c->error);
+            rows_reader_close(&rows);
+        }
+    }
+    return rc;
+}
+
+static int send_changes(struct turn *t, struct commit *c, struct store_batch *batch)
+{
+    int rc = turn_send(t, batch, &c->error);
+    for (uint32_t part = 0; part < c->record.redo_parts && rc == 0; part++) {
+        OWNED_BATCH *changes = store_batch_create();
+        rc = delta_read_part(c->job->data->store, c->record.number, part, changes, &c->error);
+        rc = rc == 0 ? turn_send(t, changes, &c->error) : rc;
+    }
+    return rc == 0 ? turn_send_notes(t, &c->record, batch, &c->error) : rc;
+}
+
+/* The offsets come last: when the brokers accept our generation, they have all messages. So the
+ * ends that a successor finds lie after them. */
+static int send_all(const struct transaction *x, struct commit *c, struct store_batch *batch)
+{
+    struct turn *t = x->turn;
+    rd_kafka_topic_partition_list_t *offsets = owners_list(x->share, t->logs->items, t->shards);
+    int rc = turn_begin(t, c->record.seed ^ (uint64_t)c->record.clock_ms, &c->error);
+    rc = rc == 0 ? send_rows(c, t->producer) : rc;
+    rc = rc == 0 ? send_changes(t, c, batch) : rc;
+    rc = rc == 0 ? kafka_producer_add_offsets(t->producer, offsets, t->generation, &c->error) : rc;
+    kafka.topic_partition_list_destroy(offsets);
+    return rc;
+}
+
+/* --- the local store --- */
+
+static void copy_local(void *into, enum store_change change, enum store_family family,
+                       struct slice key, struct slice value)
+{
+    if (turn_sends(change, family)) {
+        return;
+    }
+    if (change == STORE_PUT) {
+        store_batch_put(into, family, key, value);
+    } else if (change == STORE_REMOVE) {
+        store_batch_remove(into, family, key);
+    } else {
+        store_batch_remove_range(into, family, key, value);
+    }
+}
+
+/* Store the epoch as one that has rows and changes no state. */
+static int keep_local_rows(struct commit *c, const struct store_batch *batch)
+{
+    OWNED_BATCH *local = store_batch_create();
+    struct epoch_record record = c->record;
+    record.redo_parts = 0;
+    store_batch_each(batch, copy_local, local);
+    int rc = commit_put_record(c, &record, local, &c->error);
+    return rc == 0 ? store_write(c->job->data->store, local, true, &c->error) : rc;
+}
+
+/* An instance does not wait for room, since it would hold up its shards. */
+static int refuse_to_wait(struct error *e)
+{
+    return error_set(e, MILL_EIO,
+                     "the disk of the data directory is full. Nothing is lost, and other instances "
+                     "take over; make room, and start this one again");
+}
+
+/* --- the commit --- */
+
+static enum commit_result give_up(const struct transaction *x, struct commit *c,
+                                  enum commit_result result)
+{
+    x->turn->is_broken = true;
+    error_prefix(&c->error, "%s: ", x->share->label);
+    if (c->error.code != MILL_EDOWN) {
+        return result == COMMIT_DONE ? COMMIT_UNKNOWN : result;
+    }
+    log_warn("%s; going on from what the brokers have committed", c->error.message);
+    return result;
+}
+
+static enum commit_result transact(const struct transaction *x, struct commit *c,
+                                   struct store_batch *batch)
+{
+    if (send_all(x, c, batch) != 0) {
+        return give_up(x, c, COMMIT_NOT_DONE);
+    }
+    if (has_local_rows(c) && keep_local_rows(c, batch) != 0) {
+        return give_up(x, c, COMMIT_UNKNOWN);
+    }
+    if (kafka_producer_end(x->turn->producer, &c->error) != KAFKA_DONE) {
+        return give_up(x, c, has_local_rows(c) ? COMMIT_DONE : COMMIT_UNKNOWN);
+    }
+    memset(x->share->new_shards, 0, sizeof x->share->new_shards);
+    changelogs_save(x->turn->logs, x->turn->shards, batch);
+    return commit_locally.write(c, batch) == COMMIT_DONE ? COMMIT_DONE
+                                                         : give_up(x, c, COMMIT_UNKNOWN);
+}
+
+static enum commit_result write_epoch(struct commit *c, struct store_batch *batch)
+{
+    const struct transaction *x = (const struct transaction *)c->job->options.committer;
+    return needs_transaction(c, batch) ? transact(x, c, batch) : commit_locally.write(c, batch);
+}
+
+/* The store does not have an epoch whose transaction is in doubt. If the brokers do, the next turn
+ * gets it like an epoch of another instance. */
+static int ask(struct commit *c, uint64_t epoch, struct error *e)
+{
+    (void)epoch;
+    if (c->error.code != MILL_EDOWN) {
+        return refuse_to_wait(e);
+    }
+    error_clear(&c->error);
+    c->result = COMMIT_NOT_DONE;
+    return 0;
+}
+
+void transaction_init(struct transaction *x, struct share *share)
+{
+    *x = (struct transaction){{write_epoch, ask}, share, NULL};
+}

@@ -1,0 +1,25 @@
+/*
+ * The committer of a cluster. An epoch is committed when its transaction is:
+ *
+ *     rows of to_kafka, shuffled rows, changes of states and notes ─► offsets ─► commit ─► store
+ *
+ * If the transaction fails, or its outcome is unknown, the store gets none of its changes and the
+ * turn ends. The next turn reads the changelogs, which have the changes or do not.
+ *
+ * Rows of other outputs wait in the local outbox. They are written just before the commit, and are
+ * published even if that fails. So they go out at least once.
+ *
+ * @thread the one that commits
+ */
+#pragma once
+
+#include "cluster/turn.h"
+#include "epoch/commit.h"
+
+struct transaction {
+    struct committer base;
+    struct share *share;
+    struct turn *turn; /**< NULL: between turns */
+};
+
+void transaction_init(struct transaction *x, struct share *share);

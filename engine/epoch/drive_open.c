@@ -1,0 +1,62 @@
+/*
+ * What a drive goes on from: a start, another script, other shards. epoch/drive.h has the
+ * contracts.
+ */
+#include "epoch/drive.h"
+
+int drive_prepare(struct drive *d, struct job *job, const struct clock *clock,
+                  const struct drive_around *around, struct error *e)
+{
+    *d = (struct drive){
+        .around = *around,
+        .job = job,
+        .clock = *clock,
+        .input = {.job = job, .bell = {around->notify, around->context}},
+        .stages = {job, &d->pool, &d->commit.times, &d->commit.delta, {0}, {0}},
+        .epoch = {.phase = EPOCH_DONE, .stage_count = 2 * job->graph->stage_count},
+    };
+    struct host_options options = job_host_options(job);
+    options.letters = job->options.capture ? NULL : &d->commit.left_out.letters;
+    return pool_open(&d->pool, &options, job->graph->options.workers, around->notify,
+                     around->context, e);
+}
+
+int drive_take_over(struct drive *d, const struct drive *before, struct error *e)
+{
+    const struct epoch_record *r = &d->job->data->last;
+    d->last = (struct epoch_last){r->number, r->time_ms, r->clock_ms, 0};
+    if (before != NULL) {
+        d->last = before->last;
+        d->epochs_run = before->epochs_run;
+        d->total_records = before->total_records;
+        d->once_clock_ms = before->once_clock_ms;
+        d->was_held = before->was_held;
+        d->input.bytes_done = before->input.bytes_done;
+    }
+    int rc = commit_open(&d->commit, d->job, &d->pool, e);
+    if (rc == 0 && before != NULL) {
+        times_follow(&d->commit.times, &before->commit.times);
+    }
+    return rc;
+}
+
+int drive_reassign(struct drive *d, struct error *e)
+{
+    (void)e;
+    d->rerun = (struct rerun){0};
+    d->was_held = true;
+    skips_clear(&d->commit.skips); /* they are places in an epoch that does not come again */
+    return 0;
+}
+
+void drive_close(struct drive *d)
+{
+    if (d->pool.workers != NULL) {
+        pool_close(&d->pool);
+    }
+    if (d->job != NULL) {
+        commit_close(&d->commit);
+        input_close(&d->input);
+    }
+    *d = (struct drive){.job = NULL};
+}

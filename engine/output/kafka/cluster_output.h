@@ -1,0 +1,9 @@
+/*
+ * to_kafka in a cluster. Its rows are part of the epoch's own transaction, so it has no outbox, no
+ * mark and no producer.
+ */
+#pragma once
+
+#include "output/output.h"
+
+extern const struct output_ops output_to_kafka_in_cluster;
