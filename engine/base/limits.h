@@ -71,8 +71,9 @@
 #define LIMIT_KAFKA_PARTITIONS_MAX 16384  /* that it has ever met; more: the job stops */
 #define LIMIT_KAFKA_BLOCKS_MAX     262144 /* of an epoch; more wait for the next one */
 #define LIMIT_KAFKA_PARCELS_READY  16     /* chunks that wait for a worker; then fetching pauses */
-#define LIMIT_KAFKA_ONCE_WAIT_MS   60000  /* --once without an answer; then the job fails */
-#define LIMIT_KAFKA_SAMPLE_WAIT_MS 5000   /* the same for the prompt and explain */
+#define LIMIT_EXCHANGE_BYTES       (128 * MIB) /* of the repartition topic; then the epoch ends */
+#define LIMIT_KAFKA_ONCE_WAIT_MS   60000       /* --once without an answer; then the job fails */
+#define LIMIT_KAFKA_SAMPLE_WAIT_MS 5000        /* the same for the prompt and explain */
 
 /* The control socket of a running job */
 #define LIMIT_CONTROL_CLIENTS       32         /* at a time; others are refused */

@@ -342,3 +342,14 @@ bool kafka_error_is_temporary(rd_kafka_resp_err_t code)
     }
     return false;
 }
+
+/* librdkafka would go on after messages that it cannot unpack. */
+bool kafka_error_ends_reading(rd_kafka_resp_err_t code)
+{
+    bool is_missing = code == RD_KAFKA_RESP_ERR__UNKNOWN_TOPIC ||
+                      code == RD_KAFKA_RESP_ERR__UNKNOWN_PARTITION ||
+                      code == RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART;
+    bool is_moving =
+        code == RD_KAFKA_RESP_ERR_UNKNOWN_LEADER_EPOCH || code == RD_KAFKA_RESP_ERR_UNKNOWN;
+    return !is_missing && !is_moving && !kafka_error_is_temporary(code);
+}

@@ -52,6 +52,7 @@
     X(p, conf_set_oauthbearer_token_refresh_cb)                                                    \
     X(p, conf_set_opaque)                                                                          \
     X(p, consume_callback_queue)                                                                   \
+    X(p, consume_queue)                                                                            \
     X(p, consume_start_queue)                                                                      \
     X(p, consume_stop)                                                                             \
     X(p, consumer_close_queue)                                                                     \
@@ -85,6 +86,7 @@
     X(p, mem_free)                                                                                 \
     X(p, mem_malloc)                                                                               \
     X(p, memberid)                                                                                 \
+    X(p, message_destroy)                                                                          \
     X(p, message_errstr)                                                                           \
     X(p, message_headers)                                                                          \
     X(p, message_timestamp)                                                                        \
@@ -101,6 +103,7 @@
     X(p, produce)                                                                                  \
     X(p, producev)                                                                                 \
     X(p, query_watermark_offsets)                                                                  \
+    X(p, queue_cb_event_enable)                                                                    \
     X(p, queue_destroy)                                                                            \
     X(p, queue_get_consumer)                                                                       \
     X(p, queue_new)                                                                                \
@@ -114,6 +117,7 @@
     X(p, topic_new)                                                                                \
     X(p, topic_partition_list_add)                                                                 \
     X(p, topic_partition_list_destroy)                                                             \
+    X(p, topic_partition_list_find)                                                                \
     X(p, topic_partition_list_new)                                                                 \
     X(p, topic_result_error)                                                                       \
     X(p, topic_result_error_string)                                                                \
@@ -166,3 +170,5 @@ char *kafka_client_trouble(struct kafka_client *c);
 
 /** Whether a request that failed with this code may succeed later, without anybody's help. */
 bool kafka_error_is_temporary(rd_kafka_resp_err_t code);
+/** Whether a consumer must give up when it gets this code in place of a message. */
+bool kafka_error_ends_reading(rd_kafka_resp_err_t code);

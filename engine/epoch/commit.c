@@ -6,6 +6,7 @@
 #include "base/failpoint.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "epoch/exchange.h"
 #include "flow/conservation.h"
 #include "output/output.h"
 #include "stage/stage.h"
@@ -25,6 +26,7 @@ int commit_open(struct commit *c, struct job *job, struct pool *pool, struct err
     error_ratio_open(&c->ratio, &job->data->last, job->changes.is_new_text);
     int rc = left_out_open(&c->left_out, job, e);
     rc = rc == 0 ? skips_load(&c->skips, job, e) : rc;
+    rc = rc == 0 && job->options.share != NULL ? exchange_open(&c->exchange, job, pool, e) : rc;
     return rc == 0 ? times_open(&c->times, job, e) : rc;
 }
 
@@ -39,6 +41,7 @@ void commit_close(struct commit *c)
     left_out_close(&c->left_out);
     skips_clear(&c->skips);
     times_close(&c->times);
+    exchange_close(c->exchange);
 }
 
 /* A write that failed may have been the disk's fault: then the store must be opened again. */
@@ -72,6 +75,9 @@ int commit_begin(struct commit *c, const struct epoch *epoch, bool is_replay, st
         .latest_ms = c->job->options.virtual_clock ? WATERMARK_END : epoch->clock_ms,
         .is_trial = c->ratio.on_probation || c->job->changes.has_graph,
     };
+    if (c->exchange != NULL) {
+        exchange_begin(c->exchange, is_replay, &of);
+    }
     c->is_replay = is_replay;
     left_out_begin(&c->left_out);
     times_begin(&c->times, epoch, &of);
@@ -239,6 +245,9 @@ static int add_changes(struct commit *c, struct store_batch *batch, struct error
 {
     int rc = delta_commit_into(&c->delta, batch, &c->record, e);
     rc = rc == 0 ? job_commit_into(c->job, batch, e) : rc;
+    if (c->exchange != NULL) {
+        exchange_commit_into(c->exchange, batch);
+    }
     skips_commit_into(&c->skips, batch);
     left_out_commit_into(&c->left_out, batch);
     return rc;
@@ -394,6 +403,9 @@ int commit_done(struct commit *c, struct error *e)
     }
     job_committed(c->job, !c->is_unstored);
     times_committed(&c->times, !c->is_unstored);
+    if (c->exchange != NULL) {
+        exchange_committed(c->exchange);
+    }
     skips_clear(&c->skips);
     left_out_committed(&c->left_out, c->totals.dead_bytes);
     error_ratio_committed(&c->ratio, &c->record);

@@ -58,6 +58,7 @@ struct commit {
     /* What the batch has besides rows. */
     struct delta delta;
     struct times times;
+    struct exchange *exchange; /**< NULL: the job runs alone */
     struct skips skips;
     struct left_out left_out;
     struct error_ratio ratio;

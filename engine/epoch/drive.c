@@ -1,6 +1,7 @@
 #include "epoch/drive.h"
 
 #include "base/log.h"
+#include "epoch/exchange.h"
 #include "epoch/left_out_text.h"
 
 #define SPACE_WAIT_US 1000000
@@ -214,13 +215,25 @@ static bool end_handing_out(struct drive *d)
     return true;
 }
 
+/* What other instances have sent comes first, so a backlog of it holds the sources back.
+ * @return as input_hand_out */
+static int take_input(struct drive *d, struct error *e)
+{
+    struct exchange *x = d->commit.exchange;
+    int rc = x == NULL || d->rerun.is_replay ? 0 : exchange_take(x, e);
+    if (rc != 0 || (x != NULL && exchange_is_draining(x))) {
+        d->was_held = true;
+        return rc == 0 ? INPUT_IS_THROUGH : rc == 1 ? INPUT_IS_FULL : rc;
+    }
+    uint64_t bytes_max = cuts_by_time(d) ? d->job->graph->options.batch_bytes : UINT64_MAX;
+    return input_hand_out(&d->input, &d->pool, &d->epoch, bytes_max, e);
+}
+
 /* @return false: nothing to do until a worker, a source or the clock says so */
 static bool hand_out(struct drive *d)
 {
-    uint64_t bytes_max = cuts_by_time(d) ? d->job->graph->options.batch_bytes : UINT64_MAX;
     struct error e;
-    int rc = d->stop_wanted ? INPUT_IS_FULL
-                            : input_hand_out(&d->input, &d->pool, &d->epoch, bytes_max, &e);
+    int rc = d->stop_wanted ? INPUT_IS_FULL : take_input(d, &e);
     if (rc < 0) {
         retry(d, &e);
     } else if (rc == INPUT_IS_THROUGH) {

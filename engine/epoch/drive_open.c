@@ -3,6 +3,7 @@
  * contracts.
  */
 #include "epoch/drive.h"
+#include "epoch/exchange.h"
 
 int drive_prepare(struct drive *d, struct job *job, const struct clock *clock,
                   const struct drive_around *around, struct error *e)
@@ -42,11 +43,16 @@ int drive_take_over(struct drive *d, const struct drive *before, struct error *e
 
 int drive_reassign(struct drive *d, struct error *e)
 {
-    (void)e;
     d->rerun = (struct rerun){0};
     d->was_held = true;
     skips_clear(&d->commit.skips); /* they are places in an epoch that does not come again */
-    return 0;
+    d->stages.exchange = d->commit.exchange;
+    int rc = exchange_reassign(d->commit.exchange, e);
+    for (uint32_t i = 0; i < d->job->graph->source_count && rc == 0; i++) {
+        struct source *s = d->job->sources[i];
+        rc = s->ops->reassign(s, d->job->data->store, e);
+    }
+    return rc == 0 ? times_reassign(&d->commit.times, d->commit.exchange, e) : rc;
 }
 
 void drive_close(struct drive *d)

@@ -108,21 +108,27 @@ void epoch_end_early(struct epoch *e)
     e->phase = EPOCH_DONE;
 }
 
+static void end_stage(struct epoch *e)
+{
+    if (e->tasks_out == 0) {
+        e->stage++;
+        enter_stage_or_prepare(e);
+    }
+}
+
 void epoch_stage_posted(struct epoch *e, uint32_t task_count)
 {
-    check(e->phase == EPOCH_STAGES && !e->stage_posted && task_count > 0);
+    check(e->phase == EPOCH_STAGES && !e->stage_posted);
     e->stage_posted = true;
     e->tasks_out = task_count;
+    end_stage(e);
 }
 
 void epoch_task_done(struct epoch *e)
 {
     check(e->phase == EPOCH_STAGES && e->tasks_out > 0);
     e->tasks_out--;
-    if (e->tasks_out == 0) {
-        e->stage++;
-        enter_stage_or_prepare(e);
-    }
+    end_stage(e);
 }
 
 void epoch_work_posted(struct epoch *e)

@@ -85,7 +85,7 @@ void epoch_block_done(struct epoch *e);
 void epoch_cut(struct epoch *e);
 /** Nothing was handed out, and neither stages nor outputs have anything to do. */
 void epoch_end_early(struct epoch *e);
-/** The tasks of the stage were posted. @param task_count > 0 */
+/** The tasks of the stage were posted. In a cluster, there may be none. */
 void epoch_stage_posted(struct epoch *e, uint32_t task_count);
 void epoch_task_done(struct epoch *e);
 /** Preparing or committing has begun, or has ended. */

@@ -2,6 +2,7 @@
 
 #include "base/failpoint.h"
 #include "base/log.h"
+#include "epoch/exchange.h"
 #include "stage/stage.h"
 #include "stage/sweep.h"
 #include "state/keys.h"
@@ -12,6 +13,7 @@ static struct stage_task task_of(const struct stages *s, uint32_t stage, int64_t
     const struct job *job = s->job;
     const struct graph_stage *g = &job->graph->stages[stage];
     struct stage_task t = {.stage = stage, .clock_ms = clock_ms, .store = job->data->store};
+    t.ignored_shards = job->options.share == NULL ? 0 : ~job->options.share->shards;
     if (g->has_state || g->shows > 0) {
         const struct identity *state =
             identity_find(&job->identities, IDENTITY_STATE, g->has_state ? stage : g->shows - 1);
@@ -85,12 +87,33 @@ static uint32_t seal(struct stages *s, uint32_t stage)
 static void add_initial(const struct stages *s, struct stage_task *t)
 {
     const struct job *job = s->job;
-    bool is_new = identity_find(&job->identities, IDENTITY_STATE, t->stage)->is_new;
+    const struct share *share = job->options.share;
+    if (!job->graph->stages[t->stage].has_state) {
+        return;
+    }
+    bool is_new = share != NULL ? shards_have(share->new_shards[t->stage], t->shard)
+                                : identity_find(&job->identities, IDENTITY_STATE, t->stage)->is_new;
     if (is_new && job->options.initials != NULL) {
         t->initial = job->options.initials[t->stage].items;
         t->initial_count = job->options.initials[t->stage].count;
         t->initial_version = t->version_before;
     }
+}
+
+/* In a cluster, each shard has its own watermark, and may be new by itself. */
+static struct stage_task task_of_shard(const struct stages *s, const struct stage_task *common,
+                                       uint32_t shard)
+{
+    struct stage_task t = *common;
+    t.shard = shard;
+    times_fill_task(s->times, &t);
+    add_initial(s, &t);
+    return t;
+}
+
+static uint32_t shards_of(const struct stages *s, uint32_t stage)
+{
+    return s->exchange == NULL ? SHARDS_ALL : exchange_shards(s->exchange, stage);
 }
 
 static uint32_t run(struct stages *s, uint32_t stage, int64_t clock_ms)
@@ -107,15 +130,15 @@ static uint32_t run(struct stages *s, uint32_t stage, int64_t clock_ms)
     common.tops = s->tops;
     common.delta = s->delta;
     common.sweep = sweep_of(s, &common);
-    if (g->has_state) {
-        add_initial(s, &common);
+    if (s->exchange != NULL) {
+        exchange_fill_task(s->exchange, &common);
     }
     uint32_t count = 0;
-    for (uint32_t shard = 0; shard < SHARD_COUNT; shard++) {
+    uint32_t shards = shards_of(s, stage);
+    FOR_EACH_SHARD (shard, shards) {
         if (graph_stage_has_shard(g, shard)) {
             struct task *t = pool_task(TASK_SHARD);
-            t->stage = common;
-            t->stage.shard = shard;
+            t->stage = task_of_shard(s, &common, shard);
             pool_post(s->pool, t);
             count++;
         }
@@ -132,14 +155,31 @@ void stages_post(struct stages *s, struct epoch *epoch)
 
 /* --- what they would do --- */
 
+static bool shards_rest(const struct stages *s, const struct stage_task *common)
+{
+    const struct graph_stage *g = &s->job->graph->stages[common->stage];
+    const struct stage_ops *ops = stage_ops_of(g);
+    if (s->exchange == NULL) {
+        return ops->rests(g, common);
+    }
+    uint32_t shards = shards_of(s, common->stage);
+    FOR_EACH_SHARD (shard, shards) {
+        struct stage_task t = task_of_shard(s, common, shard);
+        t.ignored_shards = ~(1u << shard);
+        if (t.initial_count > 0 || !ops->rests(g, &t)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 bool stages_rest(struct stages *s, int64_t clock_ms)
 {
     bool all_rest = true;
     for (uint32_t i = 0; i < s->job->graph->stage_count && all_rest; i++) {
         const struct graph_stage *g = &s->job->graph->stages[i];
-        const struct stage_ops *ops = stage_ops_of(g);
         struct stage_task t = task_of(s, i, clock_ms);
-        all_rest = ops->rests != NULL && ops->rests(g, &t) &&
+        all_rest = stage_ops_of(g)->rests != NULL && shards_rest(s, &t) &&
                    (g->has_elements || !has_old_states(s, &t)); /* these only wait */
     }
     return all_rest;

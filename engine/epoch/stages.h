@@ -24,6 +24,7 @@ struct stages {
     struct mill_top *tops[LIMIT_WORKERS_MAX];
     /** By stage, whether some of its states have another form than the script's: stage/sweep.h. */
     enum stages_sweep { SWEEP_UNKNOWN, SWEEP_ON, SWEEP_OVER } sweeps[LIMIT_STAGES_MAX];
+    struct exchange *exchange; /**< borrowed; NULL: the job runs alone */
 };
 
 /** The next step of a stage: the epoch counts two for each. */

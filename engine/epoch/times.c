@@ -1,5 +1,6 @@
 #include "epoch/times.h"
 
+#include "epoch/shard_times.h"
 #include "state/keys.h"
 
 #define RECORD_BYTES_MAX    64
@@ -95,6 +96,19 @@ void times_follow(struct times *t, const struct times *before)
     }
 }
 
+int times_reassign(struct times *t, struct exchange *x, struct error *e)
+{
+    int rc = 0;
+    t->exchange = x;
+    for (uint32_t i = 0; i < t->count && rc == 0; i++) {
+        struct watermark_options options = t->marks[i].options;
+        watermark_deinit(&t->marks[i]);
+        watermark_init(&t->marks[i], &options);
+        rc = shard_times_load(t->job, x, i, &t->marks[i], e);
+    }
+    return rc;
+}
+
 void times_close(struct times *t)
 {
     for (uint32_t i = 0; i < t->count; i++) {
@@ -114,14 +128,28 @@ static int64_t lower(int64_t watermark_ms, int64_t behind_ms)
     return watermark_ms > behind_ms ? watermark_ms - behind_ms : 0;
 }
 
-/* The minimum over what the stage goes by. */
-static int64_t least_of(const struct times *t, uint32_t stage, bool next)
+/* The watermarks of a stage. In a job that runs alone, the first two are the same. */
+enum mark { MARK_FOR_LATENESS, MARK_BEFORE, MARK_NEXT };
+
+static int64_t mark_of(const struct times *t, const struct stage_task *task, uint32_t event,
+                       enum mark which)
 {
-    const struct graph_stage *s = &t->job->graph->stages[stage];
+    if (t->exchange == NULL) {
+        return which == MARK_NEXT ? t->marks[event].next_ms : t->marks[event].now_ms;
+    }
+    const struct promises *p = exchange_promises(t->exchange);
+    return which == MARK_FOR_LATENESS
+               ? promises_made(p, task->stage, event)
+               : promises_heard(p, task->shard, task->stage, event, which == MARK_NEXT);
+}
+
+/* The minimum over what the task's stage goes by. */
+static int64_t least_of(const struct times *t, const struct stage_task *task, enum mark which)
+{
+    const struct graph_stage *s = &t->job->graph->stages[task->stage];
     int64_t least = s->event_count > 0 ? WATERMARK_END : WATERMARK_NONE;
     for (uint32_t i = 0; i < s->event_count; i++) {
-        const struct watermark *w = &t->marks[s->events[i]];
-        int64_t ms = lower(next ? w->next_ms : w->now_ms, s->behind_ms);
+        int64_t ms = lower(mark_of(t, task, s->events[i], which), s->behind_ms);
         least = ms < least ? ms : least;
     }
     return least;
@@ -129,7 +157,7 @@ static int64_t least_of(const struct times *t, uint32_t stage, bool next)
 
 int64_t times_in_force(const struct times *t, uint32_t stage)
 {
-    return least_of(t, stage, false);
+    return least_of(t, &(struct stage_task){.stage = stage}, MARK_FOR_LATENESS);
 }
 
 void times_begin(struct times *t, const struct epoch *epoch, struct host_epoch *of)
@@ -139,7 +167,7 @@ void times_begin(struct times *t, const struct epoch *epoch, struct host_epoch *
         watermark_abandon(&t->marks[i]);
     }
     for (uint32_t i = 0; i < g->stage_count; i++) {
-        t->before_ms[i] = least_of(t, i, false);
+        t->before_ms[i] = times_in_force(t, i);
     }
     t->is_advanced = false;
     t->closes_all = false;
@@ -172,6 +200,9 @@ static void find_partitions(struct times *t, uint32_t event, const struct range_
         }
         s->ops->each_partition(s, on_partition, &f);
     }
+    if (t->exchange != NULL) {
+        promises_inform(exchange_promises(t->exchange), event, &t->marks[event]);
+    }
 }
 
 static void take_seen(struct times *t, const struct host *h)
@@ -197,6 +228,9 @@ void times_advance(struct times *t, const struct pool *pool, const struct range_
     for (uint32_t i = 0; i < t->count; i++) {
         find_partitions(t, i, ranges);
         watermark_advance(&t->marks[i], elapsed_ms);
+    }
+    if (t->exchange != NULL) {
+        shard_times_promise(t->job, t->exchange, t->marks, ranges->count > 0);
     }
     t->is_advanced = true;
     t->closes_all = closes_all;
@@ -226,11 +260,13 @@ static void fill_event_windows(const struct times *t, const struct graph_stage *
         largest = seen > largest ? seen : largest;
     }
     int64_t stored_until_ms = largest == WATERMARK_NONE ? largest : largest + t->sizes_ms;
-    int64_t next_ms = t->closes_all ? WATERMARK_END : least_of(t, task->stage, true);
-    task->before_ms = window_scaled(&s->window, t->before_ms[task->stage]);
+    int64_t next_ms = t->closes_all ? WATERMARK_END : least_of(t, task, MARK_NEXT);
+    task->before_ms = window_scaled(&s->window, least_of(t, task, MARK_BEFORE));
     task->watermark_ms = window_scaled(&s->window, next_ms);
     task->final_ms = task->watermark_ms;
-    task->stored_until_ms = window_scaled(&s->window, stored_until_ms);
+    /* In a cluster, records may arrive before the report of their times. */
+    task->stored_until_ms =
+        t->exchange != NULL ? WATERMARK_END : window_scaled(&s->window, stored_until_ms);
 }
 
 bool times_is_due(const struct times *t, int64_t every_ms)
@@ -250,14 +286,15 @@ void times_fill_task(const struct times *t, struct stage_task *task)
     } else if (graph_stage_has_ends(s)) {
         fill_event_windows(t, s, task);
     } else {
-        task->before_ms = task->final_ms = WATERMARK_NONE;
+        task->before_ms = s->has_windows ? WATERMARK_NONE : least_of(t, task, MARK_BEFORE);
+        task->final_ms = WATERMARK_NONE;
         task->watermark_ms =
-            t->closes_all && s->ends_with_input ? WATERMARK_END : least_of(t, task->stage, true);
+            t->closes_all && s->ends_with_input ? WATERMARK_END : least_of(t, task, MARK_NEXT);
         task->stored_until_ms = WATERMARK_END;
     }
     if (s->ttl_ms > 0) {
         task->watermark_ms = WATERMARK_NONE; /* the window never closes */
-        task->idle_ms = s->event_count > 0 ? t->before_ms[task->stage] : task->clock_ms;
+        task->idle_ms = s->event_count > 0 ? least_of(t, task, MARK_BEFORE) : task->clock_ms;
     }
 }
 
@@ -302,7 +339,11 @@ int times_commit_into(struct times *t, struct store_batch *batch)
 {
     int rc = 0;
     for (uint32_t i = 0; i < t->count && rc == 0; i++) {
-        rc = commit_one(t, i, batch);
+        if (t->exchange != NULL) {
+            shard_times_commit_into(t->job, i, &t->marks[i], batch);
+        } else {
+            rc = commit_one(t, i, batch);
+        }
     }
     return rc;
 }

@@ -18,8 +18,11 @@
 #include "flow/watermark.h"
 #include "start/job.h"
 
+struct exchange;
+
 struct times {
-    const struct job *job; /**< borrowed */
+    const struct job *job;     /**< borrowed */
+    struct exchange *exchange; /**< borrowed; NULL: the job runs alone */
     struct watermark marks[LIMIT_EVENT_TIMES_MAX];
     uint16_t numbers[LIMIT_EVENT_TIMES_MAX]; /**< in the store */
     uint32_t count;
@@ -36,6 +39,8 @@ int times_open(struct times *t, const struct job *job, struct error *e);
 /** Go on from those of another script, which know more than the store: how long a partition has
  * been quiet, and how far the clock has moved them since. */
 void times_follow(struct times *t, const struct times *before);
+/** In a cluster: forget all, and go on from the notes of the shards that the exchange has now. */
+int times_reassign(struct times *t, struct exchange *x, struct error *e);
 void times_close(struct times *t);
 
 /** A run of the epoch begins: set what workers judge times by. Borrowed until the next run. */

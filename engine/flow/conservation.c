@@ -4,17 +4,6 @@
 
 #include "base/check.h"
 
-static uint32_t stage_of(const struct graph *g, uint32_t operator_id)
-{
-    for (uint32_t i = 0; i < g->stage_count; i++) {
-        if (g->stages[i].operator_id == operator_id) {
-            return i;
-        }
-    }
-    check(false);
-    return 0;
-}
-
 static uint64_t lost(const struct mill_counter *c)
 {
     return c->filtered + c->dead + c->skipped;
@@ -34,7 +23,7 @@ static uint64_t out_of(const struct graph *g, const struct conservation *c, uint
     case ROLE_UNION:
         return in - lost(own);
     case ROLE_STAGE: {
-        const struct mill_counter *head = &c->heads[stage_of(g, id)];
+        const struct mill_counter *head = &c->heads[graph_stage_of(g, id)];
         return head->out - lost(head);
     }
     case ROLE_OUTPUT:

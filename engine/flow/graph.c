@@ -7,6 +7,17 @@
 #include "data/json_cut.h"
 #include "data/pattern.h"
 
+uint32_t graph_stage_of(const struct graph *g, uint32_t operator_id)
+{
+    for (uint32_t i = 0; i < g->stage_count; i++) {
+        if (g->stages[i].operator_id == operator_id) {
+            return i;
+        }
+    }
+    check(false);
+    return 0;
+}
+
 bool graph_stage_has_shard(const struct graph_stage *stage, uint32_t shard)
 {
     uint64_t hash = hash_key(GLOBAL_KEY, sizeof GLOBAL_KEY - 1);

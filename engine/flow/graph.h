@@ -295,6 +295,9 @@ struct graph_place {
 struct graph_place graph_place_of(const struct graph *g, const struct graph_segment *segment,
                                   const struct mill_control *c);
 
+/** The index of an operator with ROLE_STAGE among the stages. */
+uint32_t graph_stage_of(const struct graph *g, uint32_t operator_id);
+
 /** Whether a shard of a stage is run. Of a global stage only that of GLOBAL_KEY is. */
 bool graph_stage_has_shard(const struct graph_stage *stage, uint32_t shard);
 

@@ -5,14 +5,14 @@
 
 #define AHEAD 8 /* entries */
 
-/* @return 1 when the cursor has an entry, 0 at its end, or MILL_EIO */
+/* @return 1 when the cursor has an entry, 0 at its end, or as merge_next */
 static int advance(struct merge_cursor *c, struct error *e)
 {
     if (c->in_file) {
         return run_reader_next(&c->reader, &c->entry, e);
     }
     if (c->at == c->end) {
-        return 0;
+        return packed_run_next(&c->packed, &c->entry, e);
     }
     const struct mill_shuffle *s = c->shuffle;
     c->entry = s->entries[s->sorted[c->at++]];
@@ -75,6 +75,17 @@ static void add_memory_cursor(struct merge *m, const struct mill_shuffle *s, uin
     m->cursor_count++;
 }
 
+static void add_packed_cursors(struct merge *m, const struct mill_shuffle *s, uint32_t shard)
+{
+    for (uint32_t i = 0; i < s->packed_count; i++) {
+        if (s->packed[i].shard == shard) {
+            m->cursors[m->cursor_count] =
+                (struct merge_cursor){.packed = s->packed[i], .rank = m->cursor_count};
+            m->cursor_count++;
+        }
+    }
+}
+
 int merge_open(struct merge *m, struct mill_shuffle *const *shuffles, uint32_t shuffle_count,
                uint32_t shard, struct error *e)
 {
@@ -82,7 +93,7 @@ int merge_open(struct merge *m, struct mill_shuffle *const *shuffles, uint32_t s
     check(shard < SHARD_COUNT);
     uint32_t count = shuffle_count;
     for (uint32_t i = 0; i < shuffle_count; i++) {
-        count += shuffles[i]->run_count;
+        count += shuffles[i]->run_count + shuffles[i]->packed_count;
     }
     m->cursors = memory_alloc(count * sizeof *m->cursors);
     m->heap = memory_alloc(count * sizeof *m->heap);
@@ -91,6 +102,7 @@ int merge_open(struct merge *m, struct mill_shuffle *const *shuffles, uint32_t s
             add_file_cursor(m, shuffles[i], run, shard);
         }
         add_memory_cursor(m, shuffles[i], shard);
+        add_packed_cursors(m, shuffles[i], shard);
     }
     for (uint32_t i = 0; i < m->cursor_count; i++) {
         int rc = advance(&m->cursors[i], e);

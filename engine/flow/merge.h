@@ -18,6 +18,7 @@ struct merge_cursor {
     const struct mill_shuffle *shuffle;
     uint32_t at; /**< in memory: place in shuffle->sorted */
     uint32_t end;
+    struct packed_run packed; /**< what is left, if it reads such a run */
     bool in_file;
     struct run_reader reader;
     uint32_t rank; /**< of equal entries the lower rank comes first */
@@ -32,13 +33,13 @@ struct merge {
 };
 
 /** @param shuffles  sealed; borrowed until merge_close
- *  @return 0, or MILL_EIO (nothing is left open) */
+ *  @return 0; MILL_EIO or MILL_ECORRUPT (nothing is left open) */
 int merge_open(struct merge *m, struct mill_shuffle *const *shuffles, uint32_t shuffle_count,
                uint32_t shard, struct error *e);
 void merge_close(struct merge *m);
 
 /** @param entry  out: borrowed until the next call
- *  @return 1, 0 at the end, or MILL_EIO */
+ *  @return 1, 0 at the end, MILL_EIO or MILL_ECORRUPT */
 int merge_next(struct merge *m, const struct shuffle_entry **entry, struct error *e);
 
 /** Whether the bytes of the last entry stay where they are, as long as the shuffles do. */

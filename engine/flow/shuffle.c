@@ -34,6 +34,7 @@ void shuffle_deinit(struct mill_shuffle *s)
     memory_free(s->sorted);
     memory_free(s->sort_keys);
     memory_free(s->runs);
+    memory_free(s->packed);
     *s = (struct mill_shuffle){0};
 }
 
@@ -219,6 +220,12 @@ void shuffle_add_table(struct mill_shuffle *s, const struct table *t)
             set_pane(entry, t, slot);
         }
     }
+}
+
+void shuffle_add_packed(struct mill_shuffle *s, struct packed_run run)
+{
+    s->packed = memory_room(s->packed, s->packed_count, &s->packed_capacity, sizeof *s->packed);
+    s->packed[s->packed_count++] = run;
 }
 
 int shuffle_compare(const struct shuffle_entry *a, const struct shuffle_entry *b)
@@ -407,6 +414,7 @@ void shuffle_clear(struct mill_shuffle *s)
 {
     forget_entries(s);
     s->run_count = 0;
+    s->packed_count = 0;
     s->spilled_bytes = 0;
     error_clear(&s->error);
     if (s->spill.fd >= 0) {

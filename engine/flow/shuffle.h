@@ -28,6 +28,7 @@
 #include "base/limits.h"
 #include "base/memory.h"
 #include "base/spill.h"
+#include "flow/packed_run.h"
 #include "flow/run_file.h"
 #include "flow/spread.h"
 #include "state/table.h"
@@ -74,6 +75,9 @@ struct mill_shuffle {
     struct spill spill;
     struct shuffle_run *runs;
     uint32_t run_count;
+    struct packed_run *packed; /**< runs of a cluster's instances, in the order of their arrival */
+    uint32_t packed_count;
+    uint32_t packed_capacity;
     uint64_t spilled_bytes; /**< since the epoch began, for stats */
     struct error error;     /**< of the first write that failed, until shuffle_clear */
 };
@@ -97,6 +101,9 @@ int shuffle_add_entry(struct mill_shuffle *s, const struct shuffle_entry *given)
 /** Append the touched keys of a sealed table, without copying: the table stays as it is until
  * shuffle_clear or shuffle_spill. */
 void shuffle_add_table(struct mill_shuffle *s, const struct table *t);
+
+/** Append a run that is sorted already. Its bytes are borrowed until shuffle_clear. */
+void shuffle_add_packed(struct mill_shuffle *s, struct packed_run run);
 
 /** Write what is in memory as a run and forget it. @return 0, or the code of a failed write */
 int shuffle_spill(struct mill_shuffle *s);

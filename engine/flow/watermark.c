@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/memory.h"
+#include "flow/share.h"
 
 #define RECORD_VERSION 1
 
@@ -92,6 +93,15 @@ void watermark_found(struct watermark *w, uint16_t source, uint64_t partition,
     p->was_found = true;
 }
 
+void watermark_hear(struct watermark *w, uint32_t shard, int64_t seen_ms, int64_t largest_ms)
+{
+    struct watermark_partition *p = find(w, WATERMARK_OTHER_SHARD, shard);
+    p->new_seen_ms = seen_ms == WATERMARK_END ? WATERMARK_NONE : seen_ms;
+    p->place = seen_ms == WATERMARK_END ? PARTITION_ENDED : PARTITION_IS_OPEN;
+    p->was_found = true;
+    w->next_largest_ms = larger(w->next_largest_ms, largest_ms);
+}
+
 static bool counts(const struct watermark *w, const struct watermark_partition *p)
 {
     if (!p->was_found) {
@@ -113,6 +123,11 @@ static void note_idle(struct watermark *w, struct watermark_partition *p, int64_
     p->is_dirty = p->is_dirty || was_idle != is_idle || p->new_seen_ms > p->seen_ms;
 }
 
+static int64_t time_of(const struct watermark_partition *p)
+{
+    return p->place == PARTITION_WAITS ? WATERMARK_NONE : p->new_seen_ms;
+}
+
 /* The least of those that count; NONE when one of them holds. @return false: none counts */
 static bool least(const struct watermark *w, int64_t *seen_ms)
 {
@@ -121,7 +136,7 @@ static bool least(const struct watermark *w, int64_t *seen_ms)
     for (uint32_t i = 0; i < w->count; i++) {
         const struct watermark_partition *p = &w->partitions[i];
         if (counts(w, p)) {
-            int64_t seen = p->place == PARTITION_WAITS ? WATERMARK_NONE : p->new_seen_ms;
+            int64_t seen = time_of(p);
             found = seen < found ? seen : found;
             some = true;
         }
@@ -153,6 +168,18 @@ void watermark_advance(struct watermark *w, int64_t elapsed_ms)
     if (w->next_runs_alone && w->runs_alone) {
         w->next_ms = larger(w->next_ms, w->now_ms + elapsed_ms);
     }
+}
+
+int64_t watermark_of_shard(const struct watermark *w, uint32_t shard)
+{
+    int64_t found = WATERMARK_END;
+    for (uint32_t i = 0; i < w->count; i++) {
+        const struct watermark_partition *p = &w->partitions[i];
+        if (shards_have(p->shards, shard) && counts(w, p) && time_of(p) < found) {
+            found = time_of(p);
+        }
+    }
+    return found;
 }
 
 void watermark_follow(struct watermark *w, const struct watermark *before)

@@ -34,6 +34,9 @@ struct watermark_options {
 
 enum watermark_place { PARTITION_WAITS, PARTITION_IS_OPEN, PARTITION_ENDED };
 
+/** In a cluster, each shard of another instance counts as a partition of this source. */
+#define WATERMARK_OTHER_SHARD UINT16_MAX
+
 struct watermark_partition {
     uint16_t source; /**< its number in the store */
     uint64_t partition;
@@ -47,6 +50,7 @@ struct watermark_partition {
     enum watermark_place place;
     bool was_found; /**< its source knows it */
     bool was_read;
+    uint32_t shards; /**< in a cluster: a bit for each shard that reports it */
 };
 
 struct watermark {
@@ -76,11 +80,17 @@ void watermark_read(struct watermark *w, uint16_t source, uint64_t partition);
 /** Where a partition stands at the end of the running epoch. Of each that its source knows. */
 void watermark_found(struct watermark *w, uint16_t source, uint64_t partition,
                      enum watermark_place place);
+/** Instead of these three: what a shard of another instance reports.
+ *  @param seen_ms  its watermark_of_shard */
+void watermark_hear(struct watermark *w, uint32_t shard, int64_t seen_ms, int64_t largest_ms);
 /**
  * The end of the running epoch: next_ms.
  * @param elapsed_ms  of the clock since the epoch before, in which the engine was at work
  */
 void watermark_advance(struct watermark *w, int64_t elapsed_ms);
+/** After that: the least time of a shard's partitions that count. WATERMARK_NONE: one of them holds
+ *  the watermark; WATERMARK_END: none counts. */
+int64_t watermark_of_shard(const struct watermark *w, uint32_t shard);
 /** The end of the input: closed up to the end of the last window. */
 void watermark_close(struct watermark *w, int64_t end_ms);
 

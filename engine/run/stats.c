@@ -4,6 +4,7 @@
 #include <stddef.h>
 
 #include "base/memory.h"
+#include "base/text.h"
 #include "control/pack.h"
 #include "flow/conservation.h"
 #include "state/state_size.h"
@@ -265,6 +266,9 @@ static void pack_source(struct source *source, const struct graph *g, uint32_t i
 
 char *stats_name_partition(const struct job *job, const struct watermark_partition *p)
 {
+    if (p->source == WATERMARK_OTHER_SHARD) {
+        return text_format("shard %u of another instance", (uint32_t)p->partition);
+    }
     for (uint32_t i = 0; i < job->graph->source_count; i++) {
         if (job->sources[i]->store_id == p->source) {
             char *name = source_name_partition(job->sources[i], p->partition);

@@ -89,6 +89,7 @@ struct host_epoch {
     uint64_t number;
     int64_t time_ms;
     uint64_t seed;
+    uint64_t place; /**< replaces the number in the places of records; 0: it does not */
     const struct host_skip *skips; /**< borrowed until the epoch ends */
     uint32_t skip_count;
     const int64_t *watermarks; /**< by stage, in force; borrowed like skips; NULL: none */

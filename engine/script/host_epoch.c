@@ -57,7 +57,7 @@ static void begin_stage(struct host *h, uint32_t stage)
 {
     struct host_stage *part = &h->stages[stage];
     shuffle_clear(&part->shuffle);
-    part->shuffle.epoch = h->epoch.number;
+    part->shuffle.epoch = h->epoch.place != 0 ? h->epoch.place : h->epoch.number;
     top_clear(&part->top);
     clear_table(h, stage);
     part->is_sealed = false;

@@ -27,6 +27,7 @@
 #include "base/error.h"
 #include "flow/graph.h"
 #include "flow/reasons.h"
+#include "flow/share.h"
 #include "flow/watermark.h"
 #include "state/store.h"
 
@@ -74,8 +75,10 @@ struct source_options {
     const struct graph_source *graph;
     const char *label; /**< of its operator, for messages */
     const char *job_name;
-    uint32_t index;    /**< in the job, from 0 */
-    uint16_t store_id; /**< its number in the store's keys */
+    const char *identity;
+    const struct share *share; /**< NULL: the job runs alone */
+    uint32_t index;            /**< in the job, from 0 */
+    uint16_t store_id;         /**< its number in the store's keys */
 
     struct store *store;         /**< says how far committed epochs have read */
     const struct disk *disk;     /**< for sources that write */
@@ -114,6 +117,15 @@ struct source_count {
     bool has_messages; /**< a source reads topics... */
     uint64_t lag;      /**< ...which have so many offsets left... */
     bool is_cut_off;   /**< ...or more, since the brokers do not answer */
+};
+
+/** A partition of a source in a cluster. */
+struct source_spot {
+    const char *topic; /**< borrowed from the source */
+    int32_t number;
+    uint32_t shard;
+    uint64_t next; /**< the first offset that the running epoch has not read */
+    bool exists;   /**< the brokers have confirmed it */
 };
 
 /** How a source's own thread tells the coordinator that next_block has news. */
@@ -169,6 +181,12 @@ struct source_ops {
     /** Call a function with each partition that the source knows, and where it stands once the
      * running epoch is committed. Every block handed out is done. */
     void (*each_partition)(const struct source *s, source_partition_fn fn, void *context);
+
+    /* Only sources that can be in a cluster have these two. */
+    /** Forget all that was not committed, and go on from the notes of the share's shards. */
+    int (*reassign)(struct source *s, struct store *store, struct error *e);
+    /** @return false: it stands for partitions that are not known yet */
+    bool (*locate)(const struct source *s, uint64_t partition, struct source_spot *spot);
 
     void (*count)(const struct source *s, struct source_count *count); /* NULL: nothing to count */
     uint64_t (*find_line)(struct source *s, const struct reason_place *at,

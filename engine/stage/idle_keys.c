@@ -185,14 +185,15 @@ static int look_at_all(struct idle_keys *k, struct error *e)
 bool idle_keys_rest(const struct graph_stage *stage, const struct stage_task *t)
 {
     uint64_t since_ms = since_of(stage, t);
-    int rc = 0;
-    for (uint32_t shard = 0; shard < SHARD_COUNT && since_ms > 0 && rc == 0; shard++) {
+    FOR_EACH_SHARD (shard, since_ms > 0 ? ~t->ignored_shards : 0) {
         OWNED_ITERATOR *i = iterate(t, shard, since_ms);
         struct slice entry;
         struct slice value;
-        rc = store_next(i, &entry, &value, NULL);
+        if (store_next(i, &entry, &value, NULL) != 0) {
+            return false; /* the stage meets an error again, and reports it */
+        }
     }
-    return rc == 0; /* the stage meets an error again, and reports it */
+    return true;
 }
 
 /* --- the operator got its ttl, or lost it --- */

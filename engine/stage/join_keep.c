@@ -21,7 +21,7 @@ void join_keep_init(struct join_keep *k, struct stage_chunk *c, int64_t due_ms)
         .c = c,
         .gives_lonely = {settings_flag(s, "keeps_left"), settings_flag(s, "keeps_right")},
         .within_ms = settings_flag(s, "is_by_time") ? -1 : (double)settings_count(s, "within_ms"),
-        .before_ms = c->h->stages[c->task->stage].table.shared.needed_ms,
+        .before_ms = (double)c->task->before_ms,
         .due_ms = (double)due_ms,
         .is_end = c->task->watermark_ms == WATERMARK_END,
     };

@@ -103,7 +103,8 @@ uint64_t open_sessions_count(const struct graph_stage *stage, const struct stage
     (void)stage;
     uint64_t count = 0;
     struct stage_task shard = *t;
-    for (shard.shard = 0; shard.shard < SHARD_COUNT; shard.shard++) {
+    FOR_EACH_SHARD (i, ~t->ignored_shards) {
+        shard.shard = i;
         struct state_scan scan;
         state_scan_open(&scan, &shard);
         while (state_scan_next(&scan, NULL) == 1) {

@@ -88,7 +88,8 @@ uint64_t panes_open_windows(const struct graph_stage *stage, const struct stage_
     keyset_init(&c.keys, KEYS_MAX, SIZE_MAX / 2);
     buffer_init(&c.user, LIMIT_KEY_BYTES_MAX);
     struct stage_task shard = *t;
-    for (shard.shard = 0; shard.shard < SHARD_COUNT; shard.shard++) {
+    FOR_EACH_SHARD (i, ~t->ignored_shards) {
+        shard.shard = i;
         (void)shard_each_due(&shard, UINT64_MAX, add_pane, &c, NULL);
     }
     buffer_deinit(&c.user);

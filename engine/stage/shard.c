@@ -79,14 +79,15 @@ int shard_each_due(const struct stage_task *t, uint64_t end_ms, shard_due_fn fn,
 
 bool shard_has_due(const struct stage_task *t, uint64_t end_ms)
 {
-    int rc = 0;
-    for (uint32_t shard = 0; shard < SHARD_COUNT && rc == 0; shard++) {
+    FOR_EACH_SHARD (shard, ~t->ignored_shards) {
         OWNED_ITERATOR *i = iterate_due(t, shard, 0, end_ms);
         struct slice key;
         struct slice value;
-        rc = store_next(i, &key, &value, NULL);
+        if (store_next(i, &key, &value, NULL) != 0) {
+            return true; /* the stage meets an error again, and reports it */
+        }
     }
-    return rc != 0; /* the stage meets the error again, and reports it */
+    return false;
 }
 
 int shard_mark(struct mill_shuffle *own, struct slice entry, size_t head_size, const char *what,

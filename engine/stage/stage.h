@@ -24,6 +24,7 @@
 #include "base/error.h"
 #include "flow/batch_window.h"
 #include "flow/graph.h"
+#include "flow/share.h"
 #include "state/delta.h"
 #include "state/store.h"
 
@@ -46,6 +47,7 @@ struct stage_sweep {
 struct stage_task {
     uint32_t stage;
     uint32_t shard;
+    uint32_t ignored_shards; /**< by functions that look at all shards; a bit for each */
     struct mill_shuffle *const *shuffles; /**< of all workers, sealed */
     struct mill_top *const *tops;         /**< of all workers */
     uint32_t worker_count;

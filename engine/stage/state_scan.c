@@ -79,10 +79,15 @@ int state_scan_order(const struct state_scan *s, int has_state, const struct shu
 
 bool state_scan_finds_any(const struct stage_task *task)
 {
-    OWNED_ITERATOR *i = iterate(task, 0, SHARD_COUNT);
-    struct slice key;
-    struct slice value;
-    return store_next(i, &key, &value, NULL) != 0;
+    FOR_EACH_SHARD (shard, ~task->ignored_shards) {
+        OWNED_ITERATOR *i = iterate(task, shard, shard + 1);
+        struct slice key;
+        struct slice value;
+        if (store_next(i, &key, &value, NULL) != 0) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static int compare_initial(const struct stage_initial *i, uint16_t key_group, struct slice key)

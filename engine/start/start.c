@@ -16,6 +16,8 @@ static struct source_options source_options_of(struct job *job, uint32_t index)
         .graph = g,
         .label = job->graph->operators[g->operator_id].label,
         .job_name = job->graph->name,
+        .identity = identity_find(&job->identities, IDENTITY_SOURCE, index)->identity,
+        .share = job->options.share,
         .index = index,
         .store_id = identity_find(&job->identities, IDENTITY_SOURCE, index)->number,
         .store = job->data->store,

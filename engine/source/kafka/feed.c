@@ -187,7 +187,7 @@ void feed_abandon(struct feed *f)
 
 void feed_reset(struct feed *f)
 {
-    f->must_assign = f->must_assign || positions_have_moved(f->positions);
+    f->must_assign = f->must_assign || positions_moved_shards(f->positions) != 0;
     positions_rewind(f->positions);
     drop(&f->out);
     f->block_count = 0;

@@ -137,24 +137,13 @@ static struct slice pack_headers(struct buffer *b, const rd_kafka_message_t *m)
     return buffer_slice(b);
 }
 
-/* librdkafka would go on after messages that it cannot unpack. */
-static bool ends_the_job(rd_kafka_resp_err_t code)
-{
-    bool is_missing = code == RD_KAFKA_RESP_ERR__UNKNOWN_TOPIC ||
-                      code == RD_KAFKA_RESP_ERR__UNKNOWN_PARTITION ||
-                      code == RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART;
-    bool is_moving =
-        code == RD_KAFKA_RESP_ERR_UNKNOWN_LEADER_EPOCH || code == RD_KAFKA_RESP_ERR_UNKNOWN;
-    return !is_missing && !is_moving && !kafka_error_is_temporary(code);
-}
-
 static void take_error(struct fetcher *f, struct track *t, const rd_kafka_message_t *m)
 {
     if (m->err == RD_KAFKA_RESP_ERR__PARTITION_EOF) {
         track_end(t, (uint64_t)m->offset);
     } else if (m->err == RD_KAFKA_RESP_ERR__AUTO_OFFSET_RESET) {
         track_out_of_range(t);
-    } else if (!ends_the_job(m->err)) {
+    } else if (!kafka_error_ends_reading(m->err)) {
         log_warn_once(kafka.err2name(m->err), "%s: %s-%d: %s; trying again", f->thread.label,
                       t->range->topic, m->partition, kafka.err2str(m->err));
         track_suspect(t);

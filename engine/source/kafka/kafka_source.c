@@ -7,14 +7,17 @@
  *
  * The surveyor and the fetcher have threads of their own. This file joins the parts, on the
  * coordinator's thread. Offsets are committed with the state, so each message counts once.
+ * In a cluster, the source reads only the partitions of the instance's shards.
  */
 #include <inttypes.h>
 
 #include "base/log.h"
 #include "base/memory.h"
+#include "base/text.h"
 #include "source/kafka/feed.h"
 #include "source/kafka/surveyor.h"
 #include "state/keys.h"
+#include "state/shard_notes.h"
 
 #define RECORD_BYTES_MAX ((size_t)LIMIT_KAFKA_PARTITIONS_MAX * 512)
 /* Stands for the partitions that are not known before the first survey. */
@@ -30,10 +33,17 @@ struct kafka_source {
     struct surveyor *surveyor;
     struct feed feed;
     bool reports;     /* offsets go to the consumer group */
-    bool has_begun;   /* the option `start` was used, in this run or an earlier one */
     bool is_surveyed; /* a survey has succeeded in this run */
     bool is_cut_off;  /* the last one has failed */
-    bool must_store;  /* the store does not know where some partitions start */
+
+    /* Sets of shards. A job that runs alone has all of them. */
+    uint32_t shards;
+    uint32_t begun;    /* the option `start` was used, in this run or an earlier one */
+    uint32_t unstored; /* the store does not know where some of their partitions start */
+
+    const struct share *share; /* NULL: the job runs alone */
+    char *note;                /* the name of the notes with its positions */
+    struct positions lossy;    /* partition 0 of the topics of --accept-loss, in a cluster */
 };
 
 static struct kafka_source *of(struct source *s)
@@ -48,20 +58,22 @@ static const struct kafka_source *seen(const struct source *s)
 
 /* --- which partitions are read --- */
 
-static struct kafka_partition *add_partition(struct kafka_source *s,
+/* If a survey has used `start` for other shards, a new partition's oldest offset is not known. */
+static struct kafka_partition *add_partition(struct kafka_source *s, const struct survey *found,
                                              const struct survey_entry *from)
 {
-    struct kafka_partition *p =
-        positions_add(&s->positions, (struct slice){from->topic, strlen(from->topic)}, from->number,
-                      (struct kafka_position){.next = from->start});
+    bool is_new = shards_have(s->begun, share_shard_of(from->topic, from->number));
+    struct kafka_position at = {.next = is_new && found->uses_start ? 0 : from->start};
+    struct kafka_partition *p = positions_add(
+        &s->positions, (struct slice){from->topic, strlen(from->topic)}, from->number, at);
     if (p == NULL) {
         return NULL;
     }
-    if (s->has_begun) {
+    if (is_new) {
         log_info("%s: %s is new, and is read from its beginning", s->label, p->name);
     }
-    p->may_skip = from->starts_at_oldest;
-    s->must_store = true;
+    p->may_skip = is_new || from->starts_at_oldest;
+    s->unstored |= 1u << p->shard;
     return p;
 }
 
@@ -74,10 +86,11 @@ static int note_entries(struct kafka_source *s, const struct survey *found, bool
         const struct survey_entry *entry = &found->entries[i];
         struct slice topic = {entry->topic, strlen(entry->topic)};
         struct kafka_partition *p = positions_find(&s->positions, topic, entry->number);
-        if (is_fixed && (p == NULL || !p->is_assigned)) {
+        bool is_own = shards_have(s->shards, share_shard_of(entry->topic, entry->number));
+        if (!is_own || (is_fixed && (p == NULL || !p->is_assigned))) {
             continue;
         }
-        p = p != NULL ? p : add_partition(s, entry);
+        p = p != NULL ? p : add_partition(s, found, entry);
         if (p == NULL) {
             return error_set(e, MILL_ELIMIT, "%s: a source can know at most %d partitions",
                              s->label, LIMIT_KAFKA_PARTITIONS_MAX);
@@ -115,11 +128,12 @@ static int follow_survey(struct kafka_source *s, const struct survey *found, str
             s->feed.must_assign = true;
         }
     }
-    if (s->reports && s->has_begun && !s->is_surveyed) {
+    if (s->reports && s->begun != 0 && !s->is_surveyed) {
         surveyor_report(s->surveyor, &s->positions); /* the last run may have been killed before */
     }
-    s->must_store = s->must_store || !s->has_begun;
-    s->has_begun = s->is_surveyed = true;
+    s->unstored |= s->shards & ~s->begun;
+    s->begun = s->shards;
+    s->is_surveyed = true;
     return rc;
 }
 
@@ -181,33 +195,51 @@ static void block_done(struct source *base, const struct source_block *block,
 
 static bool wants_commit(const struct source *base)
 {
-    return seen(base)->must_store;
+    return seen(base)->unstored != 0;
 }
 
-static bool has_changed(const struct kafka_source *s)
+static uint32_t changed_shards(const struct kafka_source *s)
 {
-    return s->must_store || positions_have_moved(&s->positions);
+    return s->unstored | positions_moved_shards(&s->positions);
+}
+
+/* @param shards  all of a job that runs alone, or one of a cluster */
+static int put_positions(struct kafka_source *s, uint32_t shards, struct store_batch *batch,
+                         struct error *e)
+{
+    OWNED_BUFFER value = {.max = RECORD_BYTES_MAX};
+    if (positions_encode(&s->positions, shards, &value) != 0) {
+        return error_set(e, MILL_ELIMIT, "%s: the names of topics are too long", s->label);
+    }
+    struct slice bytes = {value.size > 0 ? value.data : "", value.size};
+    if (s->share == NULL) {
+        meta_put(batch, store_key_position('p', s->base.store_id), bytes);
+    } else {
+        shard_note_put(batch, shards_next(shards, 0), s->note, bytes);
+    }
+    return 0;
 }
 
 static int commit_into(struct source *base, struct store_batch *batch, struct error *e)
 {
-    OWNED_BUFFER value = {.max = RECORD_BYTES_MAX};
-    if (!has_changed(of(base))) {
-        return 0;
+    struct kafka_source *s = of(base);
+    uint32_t changed = changed_shards(s);
+    if (s->share == NULL) {
+        return changed == 0 ? 0 : put_positions(s, SHARDS_ALL, batch, e);
     }
-    if (positions_encode(&of(base)->positions, &value) != 0) {
-        return error_set(e, MILL_ELIMIT, "%s: the names of topics are too long", of(base)->label);
+    int rc = 0;
+    FOR_EACH_SHARD (shard, changed) {
+        rc = rc == 0 ? put_positions(s, 1u << shard, batch, e) : rc;
     }
-    meta_put(batch, store_key_position('p', base->store_id), buffer_slice(&value));
-    return 0;
+    return rc;
 }
 
 static void committed(struct source *base)
 {
     struct kafka_source *s = of(base);
-    bool must_report = s->reports && has_changed(s);
+    bool must_report = s->reports && changed_shards(s) != 0;
     feed_committed(&s->feed);
-    s->must_store = false;
+    s->unstored = 0;
     if (must_report) {
         surveyor_report(s->surveyor, &s->positions);
     }
@@ -226,13 +258,61 @@ static void each_partition(const struct source *base, source_partition_fn fn, vo
     for (uint32_t i = 0; i < s->positions.count; i++) {
         const struct kafka_partition *p = &s->positions.items[i];
         bool has_ended = p->is_at_end && p->handed.next >= p->end && !may_have_grown;
-        if (p->is_assigned || !s->is_surveyed) {
+        if (p->is_assigned || (!s->is_surveyed && !p->is_forgotten)) {
             fn(context, i, has_ended ? PARTITION_ENDED : PARTITION_IS_OPEN);
         }
     }
     if (!s->is_surveyed) {
         fn(context, UNKNOWN_PARTITIONS, PARTITION_WAITS);
     }
+}
+
+/* --- in a cluster --- */
+
+static int load_note(struct kafka_source *s, struct store *store, uint32_t shard, struct error *e)
+{
+    OWNED_BUFFER value = {.max = RECORD_BYTES_MAX};
+    int rc = shard_note_find(store, shard, s->note, &value, e);
+    s->begun |= (uint32_t)(rc == 1) << shard;
+    return rc == 1 ? positions_decode(&s->positions, buffer_slice(&value), e) : rc;
+}
+
+static void accept_losses(struct kafka_source *s)
+{
+    for (uint32_t i = 0; i < s->positions.count; i++) {
+        struct kafka_partition *p = &s->positions.items[i];
+        p->may_skip =
+            positions_find(&s->lossy, (struct slice){p->topic, strlen(p->topic)}, 0) != NULL;
+    }
+}
+
+/* It is like a new start: nothing is read before the next survey. */
+static int reassign(struct source *base, struct store *store, struct error *e)
+{
+    struct kafka_source *s = of(base);
+    feed_reset(&s->feed);
+    positions_forget(&s->positions);
+    s->feed.must_assign = true;
+    s->is_surveyed = false;
+    s->shards = s->share->shards;
+    s->begun = s->unstored = 0;
+    int rc = 0;
+    FOR_EACH_SHARD (shard, s->shards) {
+        rc = rc == 0 ? load_note(s, store, shard, e) : rc;
+    }
+    accept_losses(s);
+    surveyor_restart(s->surveyor, s->begun != s->shards);
+    return rc;
+}
+
+static bool locate(const struct source *base, uint64_t partition, struct source_spot *spot)
+{
+    if (partition == UNKNOWN_PARTITIONS) {
+        return false;
+    }
+    const struct kafka_partition *p = &seen(base)->positions.items[partition];
+    *spot = (struct source_spot){p->topic, p->number, p->shard, p->handed.next, p->is_assigned};
+    return true;
 }
 
 /* --- for people --- */
@@ -270,6 +350,10 @@ static char *name_partition(struct source *base, uint64_t partition)
 static int choose(struct source *base, const struct choice *c)
 {
     struct kafka_source *s = of(base);
+    if (s->share != NULL && c->kind == CHOICE_ACCEPT_LOSS) { /* its partitions come later */
+        struct slice topic = {c->name, strlen(c->name)};
+        return positions_add(&s->lossy, topic, 0, (struct kafka_position){0}) != NULL;
+    }
     int rc = MILL_ENOENT;
     for (uint32_t i = 0; i < s->positions.count && c->kind == CHOICE_ACCEPT_LOSS; i++) {
         if (strcmp(s->positions.items[i].topic, c->name) == 0) {
@@ -305,6 +389,8 @@ static void close_source(struct source *base)
     surveyor_close(s->surveyor);
     feed_deinit(&s->feed);
     positions_deinit(&s->positions);
+    positions_deinit(&s->lossy);
+    memory_free(s->note);
     arena_deinit(&s->arena);
     memory_free(s);
 }
@@ -313,7 +399,8 @@ static int load_positions(struct kafka_source *s, struct store *store, struct er
 {
     OWNED_BUFFER value = {.max = RECORD_BYTES_MAX};
     int rc = meta_find(store, store_key_position('p', s->base.store_id), &value, e);
-    s->has_begun = rc == 1;
+    s->shards = SHARDS_ALL;
+    s->begun = rc == 1 ? SHARDS_ALL : 0;
     return rc == 1 ? positions_decode(&s->positions, buffer_slice(&value), e) : rc;
 }
 
@@ -323,7 +410,7 @@ static int start_threads(struct kafka_source *s, const struct source_options *o,
     s->kept.settings = settings_copy(&o->graph->settings, &s->arena);
     lasting.graph = &s->kept;
     lasting.label = s->label = arena_copy(&s->arena, o->label, strlen(o->label) + 1);
-    int rc = surveyor_open(&lasting, !s->has_begun, &s->surveyor, e);
+    int rc = surveyor_open(&lasting, s->begun != s->shards, &s->surveyor, e);
     return rc == 0 ? fetcher_open(&lasting, &s->feed.fetcher, e) : rc;
 }
 
@@ -333,9 +420,11 @@ static int open_source(const struct source_options *o, struct source **result, s
     s->base = (struct source){&kafka_source, o->index, o->store_id};
     s->graph = o->graph;
     s->feed = (struct feed){.positions = &s->positions, .once = o->once};
-    s->reports = !o->capture;
+    s->reports = !o->capture && o->share == NULL;
+    s->share = o->share;
+    s->note = o->share == NULL ? NULL : text_format("source\n%s", o->identity);
     arena_init(&s->arena);
-    int rc = load_positions(s, o->store, e);
+    int rc = s->share == NULL ? load_positions(s, o->store, e) : 0;
     rc = rc == 0 ? start_threads(s, o, e) : rc;
     if (rc != 0) {
         close_source(&s->base);
@@ -358,6 +447,8 @@ const struct source_ops kafka_source = {
     .abandon = abandon,
     .wants_commit = wants_commit,
     .each_partition = each_partition,
+    .reassign = reassign,
+    .locate = locate,
     .count = count,
     .add_place = add_place,
     .name_partition = name_partition,

@@ -29,7 +29,7 @@ void positions_deinit(struct positions *all)
 }
 
 /* Callers mostly ask in the order of the list. */
-struct kafka_partition *positions_find(struct positions *all, struct slice topic, int32_t number)
+static struct kafka_partition *search(struct positions *all, struct slice topic, int32_t number)
 {
     for (uint32_t tried = 0; tried < all->count; tried++) {
         uint32_t i = (all->found + tried) % all->count;
@@ -41,22 +41,50 @@ struct kafka_partition *positions_find(struct positions *all, struct slice topic
     return NULL;
 }
 
-struct kafka_partition *positions_add(struct positions *all, struct slice topic, int32_t number,
-                                      struct kafka_position at)
+struct kafka_partition *positions_find(struct positions *all, struct slice topic, int32_t number)
+{
+    struct kafka_partition *p = search(all, topic, number);
+    return p == NULL || p->is_forgotten ? NULL : p;
+}
+
+static struct kafka_partition *append(struct positions *all, struct slice topic, int32_t number)
 {
     if (all->count == LIMIT_KAFKA_PARTITIONS_MAX) {
         return NULL;
     }
     all->items = memory_room(all->items, all->count, &all->capacity, sizeof *all->items);
-    all->items[all->count] = (struct kafka_partition){
-        .topic = memory_copy(topic.data, topic.size),
-        .number = number,
-        .name = text_format("%.*s-%d", (int)topic.size, topic.data, number),
-        .committed = at,
-        .handed = at,
-        .end = OFFSET_UNKNOWN,
-    };
-    return &all->items[all->count++];
+    struct kafka_partition *p = &all->items[all->count++];
+    p->topic = memory_copy(topic.data, topic.size);
+    p->name = text_format("%s-%d", p->topic, number);
+    return p;
+}
+
+struct kafka_partition *positions_add(struct positions *all, struct slice topic, int32_t number,
+                                      struct kafka_position at)
+{
+    struct kafka_partition *p = all->has_forgotten ? search(all, topic, number) : NULL;
+    p = p != NULL ? p : append(all, topic, number);
+    if (p != NULL) {
+        *p = (struct kafka_partition){
+            .topic = p->topic,
+            .number = number,
+            .name = p->name,
+            .committed = at,
+            .handed = at,
+            .end = OFFSET_UNKNOWN,
+            .shard = share_shard_of(p->topic, number),
+        };
+    }
+    return p;
+}
+
+void positions_forget(struct positions *all)
+{
+    positions_rewind(all);
+    for (uint32_t i = 0; i < all->count; i++) {
+        all->items[i].is_assigned = false;
+        all->items[i].is_forgotten = all->has_forgotten = true;
+    }
 }
 
 static bool has_moved(const struct kafka_partition *p)
@@ -64,14 +92,13 @@ static bool has_moved(const struct kafka_partition *p)
     return !position_equals(&p->handed, &p->committed);
 }
 
-bool positions_have_moved(const struct positions *all)
+uint32_t positions_moved_shards(const struct positions *all)
 {
+    uint32_t shards = 0;
     for (uint32_t i = 0; i < all->count; i++) {
-        if (has_moved(&all->items[i])) {
-            return true;
-        }
+        shards |= (uint32_t)has_moved(&all->items[i]) << all->items[i].shard;
     }
-    return false;
+    return shards;
 }
 
 void positions_commit(struct positions *all)
@@ -94,10 +121,13 @@ void positions_rewind(struct positions *all)
     }
 }
 
-int positions_encode(const struct positions *all, struct buffer *into)
+int positions_encode(const struct positions *all, uint32_t shards, struct buffer *into)
 {
     for (uint32_t i = 0; i < all->count; i++) {
         const struct kafka_partition *p = &all->items[i];
+        if (p->is_forgotten || !shards_have(shards, p->shard)) {
+            continue;
+        }
         (void)!bytes_add_string(into, p->topic, strlen(p->topic));
         (void)!bytes_add_u32(into, (uint32_t)p->number);
         (void)!bytes_add_u64(into, p->handed.next);

@@ -6,7 +6,7 @@
  * message that was read. If the topic has another message there, it is another topic.
  *
  * The store keeps, in META, "p" u16 source -> for each partition: string topic, u32 number,
- * u64 next, u64 mark_end, u64 mark_hash.
+ * u64 next, u64 mark_end, u64 mark_hash. In a cluster, each shard has such a list in a note.
  *
  * Pure. Owner: the source. Partitions are never removed, so their indexes and names stay valid.
  */
@@ -14,6 +14,7 @@
 
 #include "base/error.h"
 #include "data/messages.h"
+#include "flow/share.h"
 
 #define OFFSET_UNKNOWN UINT64_MAX
 
@@ -31,6 +32,8 @@ struct kafka_partition {
     struct kafka_position handed; /**< with the blocks of the running epoch */
     uint32_t block_count;         /**< of these */
     uint64_t end;                 /**< as the brokers said last, or OFFSET_UNKNOWN */
+    uint32_t shard;               /**< that reads it in a cluster */
+    bool is_forgotten;            /**< its position means nothing, and it is not found */
     bool is_assigned;             /**< the source reads it */
     bool is_at_end;               /**< it had no more messages at `handed` */
     bool may_skip;                /**< if `committed` is lost, it goes on with what the topic has */
@@ -41,6 +44,7 @@ struct positions {
     uint32_t count;
     uint32_t capacity;
     uint32_t found; /**< the index at which the next search begins */
+    bool has_forgotten;
 };
 
 /** The position after a message. */
@@ -54,13 +58,16 @@ struct kafka_partition *positions_find(struct positions *all, struct slice topic
 struct kafka_partition *positions_add(struct positions *all, struct slice topic, int32_t number,
                                       struct kafka_position at);
 
-/** Whether the running epoch has moved any of them. */
-bool positions_have_moved(const struct positions *all);
+/** Forget all partitions. One that is added again has its old index. */
+void positions_forget(struct positions *all);
+
+/** The shards of those that the running epoch has moved; 0: it has moved none. */
+uint32_t positions_moved_shards(const struct positions *all);
 void positions_commit(struct positions *all);
 /** Take back what the running epoch has read. */
 void positions_rewind(struct positions *all);
 
-/** Write them as they are after the running epoch. @return 0, or MILL_ELIMIT */
-int positions_encode(const struct positions *all, struct buffer *into);
+/** Write those of some shards as they are after the running epoch. @return 0, or MILL_ELIMIT */
+int positions_encode(const struct positions *all, uint32_t shards, struct buffer *into);
 /** @return 0, or MILL_ECORRUPT */
 int positions_decode(struct positions *all, struct slice bytes, struct error *e);

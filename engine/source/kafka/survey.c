@@ -184,6 +184,7 @@ int survey_take(const struct survey_request *request, struct survey **result, st
         rc = find_offsets(request, s, e);
     }
     rc = rc == 0 && request->uses_start ? use_given_offsets(request->settings, s, e) : rc;
+    s->uses_start = request->uses_start;
     s->has_failed = rc != 0;
     *result = s;
     return rc;

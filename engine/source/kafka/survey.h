@@ -26,6 +26,7 @@ struct survey {
     uint32_t capacity;
     struct arena names;
     const char *missing; /**< a topic of the script that does not exist, or NULL */
+    bool uses_start;     /**< as its request */
     bool has_failed;     /**< the brokers did not answer, so it says nothing else */
 };
 

@@ -23,6 +23,8 @@ struct surveyor {
 
     /* Under the lock. */
     struct survey *news;
+    bool must_restart;
+    bool is_new; /* at that restart */
     rd_kafka_topic_partition_list_t *to_report;
 
     /* The thread's own. */
@@ -111,6 +113,13 @@ static void take_survey(struct surveyor *s)
 static bool is_survey_due(struct surveyor *s)
 {
     LOCKED(&s->thread.lock);
+    if (s->must_restart) {
+        survey_destroy(s->news);
+        s->news = NULL;
+        s->request.uses_start = s->is_new;
+        s->due_us = 0;
+        s->must_restart = false;
+    }
     return s->news == NULL && clock_elapsed_us() >= s->due_us;
 }
 
@@ -170,7 +179,9 @@ static void *run(void *context)
         }
         (void)report(s, 0);
         LOCKED(&s->thread.lock);
-        client_thread_wait(&s->thread, clock_elapsed_us() + ROUND_US);
+        if (!s->must_restart) {
+            client_thread_wait(&s->thread, clock_elapsed_us() + ROUND_US);
+        }
     }
     int64_t end_us = clock_elapsed_us() + LAST_REPORT_US;
     while (s->failing_since_us == 0 && report(s, 100) && clock_elapsed_us() < end_us) {
@@ -183,10 +194,21 @@ static void *run(void *context)
 int surveyor_take(struct surveyor *s, struct survey **survey, struct error *e)
 {
     pthread_mutex_lock(&s->thread.lock);
-    *survey = s->news;
-    s->news = NULL;
+    *survey = NULL;
+    if (!s->must_restart) {
+        *survey = s->news;
+        s->news = NULL;
+    }
     pthread_mutex_unlock(&s->thread.lock);
     return client_thread_check(&s->thread, e);
+}
+
+void surveyor_restart(struct surveyor *s, bool is_new)
+{
+    LOCKED(&s->thread.lock);
+    s->must_restart = true;
+    s->is_new = is_new;
+    pthread_cond_signal(&s->thread.changed);
 }
 
 void surveyor_report(struct surveyor *s, const struct positions *all)

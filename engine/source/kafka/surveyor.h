@@ -25,5 +25,7 @@ void surveyor_set_bell(struct surveyor *s, struct source_bell bell);
 /** @param survey  out: the next one, or NULL. @owns the caller
  *  @return 0; MILL_EINVAL or MILL_EFAILED: the source cannot go on */
 int surveyor_take(struct surveyor *s, struct survey **survey, struct error *e);
+/** Drop the surveys that were begun so far, and take one at once. @param is_new  as above */
+void surveyor_restart(struct surveyor *s, bool is_new);
 /** Have the group know the committed positions soon. */
 void surveyor_report(struct surveyor *s, const struct positions *all);

@@ -21,9 +21,9 @@ static void only_a_commit_ends_the_right_to_skip(void **state)
     positions_commit(&all);
     assert_true(p->committed.next == 5 && p->may_skip && !p->is_at_end);
     p->handed = later;
-    assert_true(positions_have_moved(&all));
+    assert_true(positions_moved_shards(&all));
     positions_commit(&all);
-    assert_true(p->committed.next == 9 && !p->may_skip && !positions_have_moved(&all));
+    assert_true(p->committed.next == 9 && !p->may_skip && !positions_moved_shards(&all));
 }
 
 static void the_record_comes_back_whole_or_is_refused(void **state)
@@ -33,7 +33,7 @@ static void the_record_comes_back_whole_or_is_refused(void **state)
     OWNED_POSITIONS back = {0};
     OWNED_BUFFER b = {.max = 100};
     positions_add(&all, topic, 3, start)->handed = later;
-    assert_int_equal(positions_encode(&all, &b), 0);
+    assert_int_equal(positions_encode(&all, SHARDS_ALL, &b), 0);
     for (size_t size = 1; size < b.size; size++) {
         assert_int_equal(positions_decode(&back, (struct slice){b.data, size}, NULL),
                          MILL_ECORRUPT);

@@ -1,0 +1,38 @@
+/*
+ * An inbox reads the committed messages of some partitions of one topic, from given offsets. It is
+ * for few, large messages: the caller uses them where librdkafka has put them. It has no thread of
+ * its own, and belongs to no consumer group.
+ *
+ * No function waits for a broker.  @thread one at a time
+ */
+#pragma once
+
+#include "client/kafka.h"
+
+/** Borrowed until kafka_inbox_close. */
+struct kafka_inbox_spec {
+    const char *label;
+    const struct settings *settings;
+    const char *topic;
+    void (*ring)(void *context); /**< it was empty, and is not now; or NULL. @thread any */
+    void *context;
+};
+
+struct kafka_inbox;
+
+/** @return as kafka_client_open */
+int kafka_inbox_open(struct kafka_inbox **inbox, const struct kafka_inbox_spec *spec,
+                     struct error *e);
+/** @param in  may be NULL */
+void kafka_inbox_close(struct kafka_inbox *in);
+
+/** Read one more partition. */
+void kafka_inbox_start(struct kafka_inbox *in, int32_t partition, int64_t offset);
+/** Stop reading all partitions, and forget all messages. */
+void kafka_inbox_reset(struct kafka_inbox *in);
+
+/** @param message  out: borrowed until kafka_inbox_release
+ *  @return 1; 0: there is none now; MILL_EREFUSED: messages are lost; MILL_EFAILED */
+int kafka_inbox_take(struct kafka_inbox *in, const rd_kafka_message_t **message, struct error *e);
+/** Free the messages that were taken. */
+void kafka_inbox_release(struct kafka_inbox *in);

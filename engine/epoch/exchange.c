@@ -1,0 +1,408 @@
+#include "epoch/exchange.h"
+
+#include <inttypes.h>
+
+#include "base/failpoint.h"
+#include "base/log.h"
+#include "client/kafka_inbox.h"
+#include "flow/channel.h"
+#include "flow/merge.h"
+#include "state/shard_notes.h"
+
+#define MESSAGE_VERSION 1
+#define MESSAGE_BYTES   (512 * KIB) /* a message ends with the record that passes this */
+#define MESSAGE_COST    KIB         /* of memory, besides its bytes */
+#define BULLETINS       ""          /* their channel */
+#define NOTE            "exchange"  /* u64 offset, then promises_save */
+
+struct exchange {
+    const struct job *job;
+    const struct share *share;
+    const struct pool *pool;
+    struct kafka_inbox *inbox;
+    char *channels[LIMIT_STAGES_MAX];
+    struct promises promises;
+    uint64_t wanted_drain;
+    uint64_t bytes_max;
+
+    /* What the running epoch has taken. */
+    int64_t offsets[SHARD_COUNT]; /* of the next messages */
+    uint32_t moved_shards;
+    uint64_t bytes;
+    struct mill_shuffle *arrived[LIMIT_STAGES_MAX];
+};
+
+/* --- opening --- */
+
+static void renew_promises(struct exchange *x, uint32_t shards)
+{
+    char *events[LIMIT_EVENT_TIMES_MAX] = {NULL};
+    for (uint32_t i = 0; i < x->job->graph->event_count; i++) {
+        events[i] = identity_find(&x->job->identities, IDENTITY_EVENT, i)->identity;
+    }
+    promises_deinit(&x->promises);
+    promises_init(&x->promises, x->job->graph, shards, x->channels, events);
+}
+
+int exchange_open(struct exchange **result, const struct job *job, const struct pool *pool,
+                  struct error *e)
+{
+    const struct share *share = job->options.share;
+    struct exchange *x = *result = memory_alloc(sizeof *x);
+    *x = (struct exchange){.job = job, .share = share, .pool = pool};
+    x->bytes_max = failpoint_limit("TIDEMILL_TEST_EXCHANGE_BYTES", LIMIT_EXCHANGE_BYTES);
+    for (uint32_t i = 0; i < job->graph->stage_count; i++) {
+        x->channels[i] = channel_name(job->graph, &job->identities, i);
+        x->arrived[i] = memory_alloc(sizeof *x->arrived[i]);
+        shuffle_init(x->arrived[i], NULL, 0);
+    }
+    renew_promises(x, 0);
+    struct kafka_inbox_spec spec = {share->label, &share->settings, share->repartition,
+                                    pool->notify, pool->context};
+    return kafka_inbox_open(&x->inbox, &spec, e);
+}
+
+void exchange_close(struct exchange *x)
+{
+    if (x == NULL) {
+        return;
+    }
+    kafka_inbox_close(x->inbox);
+    for (uint32_t i = 0; i < LIMIT_STAGES_MAX && x->arrived[i] != NULL; i++) {
+        shuffle_deinit(x->arrived[i]);
+        memory_free(x->arrived[i]);
+        memory_free(x->channels[i]);
+    }
+    promises_deinit(&x->promises);
+    memory_free(x);
+}
+
+static void forget_taken(struct exchange *x)
+{
+    for (uint32_t i = 0; i < x->job->graph->stage_count; i++) {
+        shuffle_clear(x->arrived[i]);
+    }
+    kafka_inbox_release(x->inbox);
+    x->moved_shards = 0;
+    x->bytes = 0;
+}
+
+static int load_note(struct exchange *x, uint32_t shard, struct error *e)
+{
+    OWNED_BUFFER note = {.max = SIZE_MAX};
+    x->offsets[shard] = 0;
+    int rc = shard_note_find(x->job->data->store, shard, NOTE, &note, e);
+    if (rc != 1) {
+        return rc;
+    }
+    struct reader r;
+    reader_init(&r, note.data, note.size);
+    x->offsets[shard] = (int64_t)reader_u64(&r);
+    if (r.failed || x->offsets[shard] < 0 ||
+        !promises_load(&x->promises, shard, reader_bytes(&r, reader_left(&r)))) {
+        return error_set(e, MILL_ECORRUPT, "%s: a note of shard %u is damaged", x->share->label,
+                         shard);
+    }
+    return 0;
+}
+
+int exchange_reassign(struct exchange *x, struct error *e)
+{
+    forget_taken(x);
+    kafka_inbox_reset(x->inbox);
+    renew_promises(x, x->share->shards);
+    FOR_EACH_SHARD (shard, x->share->shards) {
+        int rc = load_note(x, shard, e);
+        if (rc != 0) {
+            return rc;
+        }
+        kafka_inbox_start(x->inbox, (int32_t)shard, x->offsets[shard]);
+    }
+    return 0;
+}
+
+struct promises *exchange_promises(struct exchange *x)
+{
+    return &x->promises;
+}
+
+/* Instances may run epochs with the same number, but not with the same first shard. */
+void exchange_begin(struct exchange *x, bool is_replay, struct host_epoch *of)
+{
+    of->place = of->number * SHARD_COUNT + shards_next(x->promises.shards, 0);
+    x->promises.drain = is_replay ? x->promises.drain : x->wanted_drain;
+}
+
+/* --- receiving --- */
+
+static void warn_of_strays(const struct exchange *x, struct slice channel, struct packed_run run)
+{
+    struct shuffle_entry entry;
+    uint64_t count = 0;
+    while (packed_run_next(&run, &entry, NULL) == 1) {
+        count++;
+    }
+    log_warn("%s: shard %u drops %" PRIu64 " values that another script sent to its %.*s; to lose "
+             "none, change such an operator with `tidemill reload`, not with a restart",
+             x->share->label, run.shard, count, (int)channel.size, channel.data);
+}
+
+static void deliver(struct exchange *x, struct slice channel, struct packed_run run)
+{
+    for (uint32_t i = 0; i < x->job->graph->stage_count; i++) {
+        if (slice_is(channel, x->channels[i])) {
+            shuffle_add_packed(x->arrived[i], run);
+            return;
+        }
+    }
+    warn_of_strays(x, channel, run);
+}
+
+/* @return false: this version has not written it */
+static bool read_message(struct exchange *x, uint32_t shard, struct slice bytes)
+{
+    struct reader r;
+    reader_init(&r, bytes.data, bytes.size);
+    uint8_t version = reader_u8(&r);
+    struct slice channel = reader_string(&r);
+    struct slice body = reader_bytes(&r, reader_left(&r));
+    if (r.failed || version != MESSAGE_VERSION) {
+        return false;
+    }
+    if (slice_is(channel, BULLETINS)) {
+        return bulletin_apply(&x->promises.heard[shard].next, body);
+    }
+    deliver(x, channel, (struct packed_run){shard, body});
+    return true;
+}
+
+static int take_message(struct exchange *x, const rd_kafka_message_t *m, struct error *e)
+{
+    uint32_t shard = (uint32_t)m->partition;
+    if (m->len == 0 || !read_message(x, shard, (struct slice){m->payload, m->len})) {
+        return error_set(e, MILL_EFAILED,
+                         "%s: %s-%u, offset %" PRId64 ": another program, or a newer version of "
+                         "tidemill, has written this message",
+                         x->share->label, x->share->repartition, shard, m->offset);
+    }
+    x->offsets[shard] = m->offset + 1;
+    x->moved_shards |= 1u << shard;
+    x->bytes += m->len + MESSAGE_COST;
+    return 1;
+}
+
+int exchange_take(struct exchange *x, struct error *e)
+{
+    int rc = 1;
+    while (rc == 1 && x->bytes < x->bytes_max) {
+        const rd_kafka_message_t *m = NULL;
+        rc = kafka_inbox_take(x->inbox, &m, e);
+        rc = rc == 1 ? take_message(x, m, e) : rc;
+    }
+    return rc;
+}
+
+bool exchange_has_records(const struct exchange *x)
+{
+    for (uint32_t i = 0; i < x->job->graph->stage_count; i++) {
+        if (x->arrived[i]->packed_count > 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+uint32_t exchange_shards(const struct exchange *x, uint32_t stage)
+{
+    uint32_t shards = promises_running(&x->promises, stage);
+    for (uint32_t i = 0; i < x->arrived[stage]->packed_count; i++) {
+        shards |= 1u << x->arrived[stage]->packed[i].shard;
+    }
+    return shards;
+}
+
+void exchange_fill_task(struct exchange *x, struct stage_task *task)
+{
+    if (stage_is_exchanged(&x->job->graph->stages[task->stage])) {
+        task->shuffles = &x->arrived[task->stage];
+        task->worker_count = 1;
+    }
+}
+
+/* --- sending --- */
+
+/* The workers' shuffles that have records to send to a stage. @return how many */
+static uint32_t find_outgoing(const struct exchange *x, uint32_t stage, struct mill_shuffle **found)
+{
+    struct host *hosts[LIMIT_WORKERS_MAX];
+    bool is_exchanged = stage_is_exchanged(&x->job->graph->stages[stage]);
+    uint32_t host_count = is_exchanged ? pool_hosts(x->pool, hosts) : 0;
+    uint32_t count = 0;
+    for (uint32_t w = 0; w < host_count; w++) {
+        struct mill_shuffle *s = &hosts[w]->stages[stage].shuffle;
+        if (s->count > 0 || s->run_count > 0) {
+            found[count++] = s;
+        }
+    }
+    return count;
+}
+
+struct sender {
+    const struct exchange *x;
+    struct kafka_producer *producer;
+    rd_kafka_topic_t *topic;
+    uint32_t shard; /* that it sends to */
+    struct buffer message;
+};
+
+static void begin_message(struct sender *s, const char *channel)
+{
+    buffer_clear(&s->message);
+    (void)!bytes_add_u8(&s->message, MESSAGE_VERSION);
+    (void)!bytes_add_string(&s->message, channel, strlen(channel));
+}
+
+static int send_message(struct sender *s, struct error *e)
+{
+    struct kafka_message m = {s->topic, (int32_t)s->shard, .value = buffer_slice(&s->message)};
+    return kafka_producer_send(s->producer, &m, e);
+}
+
+static int send_merged(struct sender *s, uint32_t stage, struct merge *m, struct error *e)
+{
+    bool has_times = s->x->job->graph->stages[stage].has_windows;
+    const struct shuffle_entry *entry = NULL;
+    int rc = merge_next(m, &entry, e);
+    while (rc == 1) {
+        begin_message(s, s->x->channels[stage]);
+        do {
+            packed_run_add(&s->message, entry, has_times);
+            rc = merge_next(m, &entry, e);
+        } while (rc == 1 && s->message.size < MESSAGE_BYTES);
+        int sent = rc < 0 ? rc : send_message(s, e);
+        rc = sent != 0 ? sent : rc;
+    }
+    return rc;
+}
+
+static int send_records(struct sender *s, uint32_t stage, struct error *e)
+{
+    struct mill_shuffle *shuffles[LIMIT_WORKERS_MAX];
+    uint32_t count = find_outgoing(s->x, stage, shuffles);
+    if (count == 0) {
+        return 0;
+    }
+    struct merge m;
+    int rc = merge_open(&m, shuffles, count, s->shard, e);
+    rc = rc == 0 ? send_merged(s, stage, &m, e) : rc;
+    merge_close(&m);
+    return rc;
+}
+
+/* The promises come last: a receiver may take only the first messages of a transaction. */
+static int send_to_shard(struct sender *s, struct error *e)
+{
+    const struct promises *p = &s->x->promises;
+    int rc = 0;
+    for (uint32_t i = 0; i < p->graph->stage_count && rc == 0; i++) {
+        rc = send_records(s, i, e);
+    }
+    if (rc != 0 || !promises_have_news(p)) {
+        return rc;
+    }
+    begin_message(s, BULLETINS);
+    bulletin_encode(&p->told.next, p->shards, &s->message);
+    return send_message(s, e);
+}
+
+struct listing {
+    const struct source *source;
+    rd_kafka_topic_partition_list_t *offsets;
+};
+
+/* Two sources may read the same topic. The group learns the first one's offset. */
+static void list_offset(void *context, uint64_t partition, enum watermark_place place)
+{
+    const struct listing *l = context;
+    struct source_spot at;
+    (void)place;
+    if (l->source->ops->locate(l->source, partition, &at) && at.exists &&
+        kafka.topic_partition_list_find(l->offsets, at.topic, at.number) == NULL) {
+        kafka.topic_partition_list_add(l->offsets, at.topic, at.number)->offset = (int64_t)at.next;
+    }
+}
+
+static void list_offsets(const struct exchange *x, rd_kafka_topic_partition_list_t *offsets)
+{
+    FOR_EACH_SHARD (shard, x->promises.shards) {
+        kafka.topic_partition_list_add(offsets, x->share->repartition, (int32_t)shard)->offset =
+            x->offsets[shard];
+    }
+    for (uint32_t i = 0; i < x->job->graph->source_count; i++) {
+        struct listing l = {x->job->sources[i], offsets};
+        l.source->ops->each_partition(l.source, list_offset, &l);
+    }
+}
+
+int exchange_send(struct exchange *x, struct kafka_producer *producer,
+                  rd_kafka_topic_partition_list_t *offsets, struct error *e)
+{
+    struct sender s = {x, producer, .message = {.max = SIZE_MAX}};
+    struct slice topic = {x->share->repartition, strlen(x->share->repartition)};
+    int rc = kafka_producer_topic(producer, topic, &s.topic, e);
+    for (; s.shard < SHARD_COUNT && rc == 0; s.shard++) {
+        rc = send_to_shard(&s, e);
+    }
+    buffer_deinit(&s.message);
+    list_offsets(x, offsets);
+    return rc;
+}
+
+/* --- committing --- */
+
+static bool has_messages(const struct exchange *x)
+{
+    struct mill_shuffle *shuffles[LIMIT_WORKERS_MAX];
+    for (uint32_t i = 0; i < x->job->graph->stage_count; i++) {
+        if (find_outgoing(x, i, shuffles) > 0) {
+            return true;
+        }
+    }
+    return promises_have_news(&x->promises);
+}
+
+void exchange_commit_into(const struct exchange *x, struct store_batch *batch)
+{
+    OWNED_BUFFER note = {.max = SIZE_MAX};
+    uint32_t changed = has_messages(x) ? x->promises.shards : x->moved_shards;
+    FOR_EACH_SHARD (shard, changed) {
+        buffer_clear(&note);
+        (void)!bytes_add_u64(&note, (uint64_t)x->offsets[shard]);
+        promises_save(&x->promises, shard, &note);
+        shard_note_put(batch, shard, NOTE, buffer_slice(&note));
+    }
+}
+
+void exchange_committed(struct exchange *x)
+{
+    promises_committed(&x->promises);
+    forget_taken(x);
+}
+
+/* --- draining --- */
+
+void exchange_drain(struct exchange *x, uint64_t token)
+{
+    x->wanted_drain = token;
+}
+
+bool exchange_is_draining(const struct exchange *x)
+{
+    return x->promises.drain != 0;
+}
+
+bool exchange_is_drained(const struct exchange *x)
+{
+    return exchange_is_draining(x) && x->promises.drain == x->wanted_drain &&
+           promises_are_drained(&x->promises);
+}

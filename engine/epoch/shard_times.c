@@ -1,0 +1,125 @@
+#include "epoch/shard_times.h"
+
+#include "base/text.h"
+#include "stage/shard.h"
+#include "state/shard_notes.h"
+
+/* @return the partition's source; NULL: it is not a partition of this instance's topics */
+static const struct source *locate(const struct job *job, const struct watermark_partition *p,
+                                   struct source_spot *at)
+{
+    for (uint32_t i = 0; i < job->graph->source_count; i++) {
+        const struct source *s = job->sources[i];
+        if (s->store_id == p->source && s->ops->locate(s, p->partition, at)) {
+            return s;
+        }
+    }
+    return NULL;
+}
+
+/* @owns the caller */
+static char *name_note(const struct job *job, uint32_t event, const struct source *s,
+                       const struct source_spot *at)
+{
+    return text_format("time\n%s\n%s\n%s-%d",
+                       identity_find(&job->identities, IDENTITY_EVENT, event)->identity,
+                       identity_find(&job->identities, IDENTITY_SOURCE, s->index)->identity,
+                       at->topic, at->number);
+}
+
+/* --- notes --- */
+
+struct loading {
+    const struct job *job;
+    uint32_t event;
+    struct watermark *mark;
+    const struct source *source;
+    int rc;
+    struct error *error;
+};
+
+static void load_partition(void *context, uint64_t partition, enum watermark_place place)
+{
+    struct loading *l = context;
+    struct source_spot at;
+    (void)place;
+    if (l->rc != 0 || !l->source->ops->locate(l->source, partition, &at)) {
+        return;
+    }
+    OWNED char *name = name_note(l->job, l->event, l->source, &at);
+    OWNED_BUFFER note = {.max = SIZE_MAX};
+    l->rc = shard_note_find(l->job->data->store, at.shard, name, &note, l->error);
+    if (l->rc == 1) {
+        l->rc = watermark_partition_decode(l->mark, l->source->store_id, partition,
+                                           buffer_slice(&note), l->error);
+    }
+}
+
+int shard_times_load(const struct job *job, struct exchange *x, uint32_t event, struct watermark *w,
+                     struct error *e)
+{
+    const struct graph_event *g = &job->graph->events[event];
+    struct loading l = {job, event, w, .error = e};
+    for (uint32_t i = 0; i < g->source_count; i++) {
+        l.source = job->sources[g->sources[i]];
+        l.source->ops->each_partition(l.source, load_partition, &l);
+    }
+    promises_resume(exchange_promises(x), event, w);
+    return l.rc;
+}
+
+void shard_times_commit_into(const struct job *job, uint32_t event, const struct watermark *w,
+                             struct store_batch *batch)
+{
+    for (uint32_t i = 0; i < w->count; i++) {
+        const struct watermark_partition *p = &w->partitions[i];
+        struct source_spot at;
+        const struct source *s = p->is_dirty && p->was_found ? locate(job, p, &at) : NULL;
+        if (s != NULL) {
+            char note[WATERMARK_PARTITION_BYTES];
+            OWNED char *name = name_note(job, event, s, &at);
+            watermark_partition_encode(p, note);
+            shard_note_put(batch, at.shard, name, (struct slice){note, sizeof note});
+        }
+    }
+}
+
+/* --- promises --- */
+
+/* Partitions that a source has not found yet may belong to any of its shards. */
+static void set_shards(const struct job *job, struct watermark *w)
+{
+    for (uint32_t i = 0; i < w->count; i++) {
+        struct watermark_partition *p = &w->partitions[i];
+        struct source_spot at;
+        if (p->source != WATERMARK_OTHER_SHARD) {
+            p->shards = locate(job, p, &at) != NULL ? 1u << at.shard : SHARDS_ALL;
+        }
+    }
+}
+
+static bool has_entries_by_time(const struct job *job, uint32_t stage)
+{
+    struct stage_task t = {
+        .store = job->data->store,
+        .operator_number = identity_find(&job->identities, IDENTITY_STATE, stage)->number,
+        .ignored_shards = ~job->options.share->shards,
+    };
+    return shard_has_due(&t, UINT64_MAX);
+}
+
+void shard_times_promise(const struct job *job, struct exchange *x, struct watermark *marks,
+                         bool has_read)
+{
+    const struct graph *g = job->graph;
+    bool is_busy = has_read || exchange_has_records(x);
+    bool waits = false;
+    for (uint32_t i = 0; i < g->stage_count && !waits; i++) {
+        waits = g->stages[i].event_count > 0 && g->stages[i].has_state &&
+                (is_busy || has_entries_by_time(job, i));
+    }
+    for (uint32_t i = 0; i < g->event_count; i++) {
+        set_shards(job, &marks[i]);
+    }
+    promises_make(exchange_promises(x), marks, waits);
+}
