@@ -5,7 +5,7 @@ local options = require "tidemill.api.options"
 local M = {}
 
 local OPTIONS = kafka.schema {
-   id = { type = "any" },
+   id = { type = "string" },
    standby = { type = "boolean", default = false },
    session_timeout = { type = "duration", default = "10s", min = 1000 },
    replicas = { type = "integer", min = 1, max = 100 },
@@ -14,7 +14,10 @@ local OPTIONS = kafka.schema {
 function M.settings(job_name, given)
    local checked = options.check("cluster", OPTIONS, given)
    local settings = kafka.settings("cluster", "producer", checked)
-   settings.id = kafka.check_topic("cluster: id", checked.id or job_name)
+   settings.id = checked.id or job_name
+   if not options.is_name(settings.id) then
+      options.fail("cluster: id = %q is not allowed; it is %s", settings.id, options.NAME_RULE)
+   end
    settings.standby = checked.standby
    settings.session_ms = checked.session_timeout
    settings.replicas = checked.replicas or 0

@@ -12,6 +12,7 @@
 ---
 --- Every worker runs the script and makes the same plan. C gets a description of it
 --- (description.lua).
+local cluster_check = require "tidemill.compile.cluster_check"
 local graph = require "tidemill.compile.graph"
 local operators = require "tidemill.api.operators"
 local options = require "tidemill.api.options"
@@ -234,7 +235,7 @@ end
 local function number_nodes(job, needed)
    local plan = {
       name = job.name, options = job.options, handlers = job.handlers, notes = job.notes,
-      cluster = job.cluster,
+      cluster = rawget(job, "cluster"),
       operators = {}, sources = {}, events = {}, stages = {}, outputs = {}, unused = {},
       source_of = {}, event_of = {}, stage_of = {}, output_of = {},
       segments = {}, splitters = {}, tee_count = 0,
@@ -264,6 +265,7 @@ function M.make(job)
    for _, stage in ipairs(plan.stages) do planner:stage_segments(stage.node) end
    mark_native(plan)
    check_targets(plan)
+   if plan.cluster then cluster_check.check(plan) end
    return plan
 end
 

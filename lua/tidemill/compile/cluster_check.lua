@@ -1,0 +1,112 @@
+--- Refuses what cannot be right in a cluster, and says how to write it instead. Instances share no
+--- batch, and only what is in Kafka outlives one of them.
+local graph = require "tidemill.compile.graph"
+
+local M = {}
+
+local TUMBLING, SLIDING = ':tumbling("10s")', ":sliding(size, slide)"
+
+--- The operators that need a whole batch, each with the windowed way to write it.
+local WINDOWED = {
+   cogroup = TUMBLING .. ":list()",
+   count = "ALL" .. TUMBLING .. ":count()",
+   count_by_value_and_window = ":key_by(function(v) return v end)" .. SLIDING .. ":count()",
+   count_by_window = "ALL" .. SLIDING .. ":count()",
+   group_by_key_and_window = SLIDING .. ":list()",
+   reduce = "ALL" .. TUMBLING .. ":reduce(f)",
+   reduce_by_key_and_window = SLIDING .. ":reduce(f)",
+   reduce_by_window = "ALL" .. SLIDING .. ":reduce(f)",
+   top = "ALL" .. TUMBLING .. ":top(n, f)",
+   transform = "ALL" .. TUMBLING .. ":list():map_values(f)",
+   transform_with = "ALL" .. TUMBLING .. ":list():map_values(f)",
+   window = "ALL" .. SLIDING .. ":list()",
+}
+--- ALL stands for one of these, which give all records the same key.
+local ALL_RECORDS = ':key_by(function() return "all" end)'
+local ALL_PAIRS = ':map_to_pair(function(k, v) return "all", { k, v } end)'
+
+--- Outputs that promise no more than "at least once" in a job that runs alone, either.
+local AT_LEAST_ONCE = {
+   for_each_batch = true, print = true, to_dashboard = true, to_http = true, to_stdout = true,
+}
+
+local function refuse(node, text, ...)
+   error(("%s: in a cluster, " .. text):format(graph.label(node), ...), 0)
+end
+
+local function windowed_way(node)
+   local input, way = node.input or node.inputs[1], WINDOWED[node.kind]
+   if node.kind == "cogroup" and node.part_of then
+      way = (':%s(other, { within = "10s" })'):format(node.part_of)
+   elseif node.kind == "group_by_key" and node.windowed then
+      way = ":tumbling(slide):list(), with the slide or size of the windows before it"
+   elseif not way then
+      return nil
+   end
+   way = way:gsub("ALL", input.keyed and ALL_PAIRS or ALL_RECORDS)
+   if node.inputs and not node.part_of then way = ":union(other)" .. way end
+   return input.event and way or way .. ", after an event_time"
+end
+
+local function check_stage(node, notes)
+   local way = windowed_way(node)
+   if way then refuse(node, "no instance has the whole batch; write %s", way) end
+   if node.migrate or node.migrate_back then
+      refuse(node, "a state cannot migrate; let the function accept both forms, or start an empty "
+         .. "state with a new name")
+   end
+   local input = node.input or node.inputs[1]
+   local before = input.stage and input or input.last_stage
+   if (node.stage == "tables" or node.stage == "lists") and before and before.window then
+      notes[#notes + 1] = ("%s: in a cluster, the results of one window come in several batches; "
+         .. "to combine them all, use tumbling()"):format(graph.label(node))
+   end
+end
+
+--- One transaction cannot span two Kafka clusters.
+local function check_brokers(node, cluster)
+   if node.settings.brokers ~= cluster.brokers then
+      refuse(node, "all topics are on the same brokers; write brokers = %q", cluster.brokers)
+   end
+end
+
+local function check_source(node, cluster)
+   if node.source ~= "kafka" then
+      refuse(node, "instances can share only job:kafka; let another job copy this input into a "
+         .. "topic")
+   elseif node.settings["kafka.group.id"] then
+      refuse(node, 'the consumer group is "tidemill-%s"; remove group.id', cluster.id)
+   end
+   check_brokers(node, cluster)
+end
+
+local function check_to_kafka(node, cluster)
+   check_brokers(node, cluster)
+   if not node.settings.exactly_once then
+      refuse(node, "all messages are part of a transaction; remove exactly_once = false")
+   end
+   for name, value in pairs(node.settings) do
+      local option = name:match("^kafka%.(.*)")
+      if option and value ~= cluster[name] then
+         refuse(node, "one producer writes all topics; set %q in the options of cluster", option)
+      end
+   end
+end
+
+local function check_output(node, cluster)
+   if node.kind == "to_kafka" then
+      check_to_kafka(node, cluster)
+   elseif not AT_LEAST_ONCE[node.kind] then
+      refuse(node, "only to_kafka can write exactly once; write to a topic, and let a job without "
+         .. "cluster copy it with %s", node.kind)
+   end
+end
+
+--- Raise an error unless a plan can run in its cluster. What is only doubtful goes into its notes.
+function M.check(plan)
+   for _, source in ipairs(plan.sources) do check_source(source.node, plan.cluster) end
+   for _, stage in ipairs(plan.stages) do check_stage(stage.node, plan.notes) end
+   for _, output in ipairs(plan.outputs) do check_output(output.node, plan.cluster) end
+end
+
+return M
