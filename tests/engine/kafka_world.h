@@ -23,9 +23,11 @@ enum mock_request {
     FETCH = 1,
     LIST_OFFSETS = 2,
     OFFSET_FETCH = 9,
+    JOIN_GROUP = 11,
     INIT_PRODUCER_ID = 22,
     ADD_OFFSETS = 25,
-    END_TXN = 26
+    END_TXN = 26,
+    TXN_OFFSET_COMMIT = 28
 };
 
 static struct {

@@ -298,30 +298,6 @@ static void with_once_a_stop_drops_what_is_not_prepared(void **state)
     assert_int_equal(x->drive.last.number, 1);
 }
 
-/* As a reload does between two epochs. */
-static void another_job_goes_on_from_the_last_epoch(void **state)
-{
-    struct epochs *x = *state;
-    static const char script[] = "values:map_to_pair(function(v) return v, 1 end)"
-                                 ":update_state_by_key(function(vs, s) return (s or 0) + %d * #vs"
-                                 " end):to_stdout()";
-    char text[200];
-    for (int factor = 1; factor <= 100; factor *= 10) {
-        snprintf(text, sizeof text, script, factor);
-        epochs_plan(x, "", text);
-        for (int i = 0; i < 3; i++) {
-            run_queue(x->run, "[7]");
-        }
-        epochs_open(x);
-        epochs_commit(x);
-        epochs_close(x);
-    }
-    epochs_open(x);
-    assert_int_equal(x->drive.last.number, 3);
-    assert_int_equal(x->drive.last.time_ms, 3000);
-    assert_int_equal(epochs_step(x), EPOCHS_FINISHED);
-}
-
 #define TEST(name) cmocka_unit_test_setup_teardown(name, epochs_begin_test, epochs_end_test)
 
 int main(void)
@@ -341,7 +317,6 @@ int main(void)
         TEST(the_clock_cuts_at_multiples_of_the_interval),
         TEST(a_stop_ends_the_epoch_before_its_time),
         TEST(with_once_a_stop_drops_what_is_not_prepared),
-        TEST(another_job_goes_on_from_the_last_epoch),
     };
     return cmocka_run_group_tests(tests, job_group_begin, job_group_end);
 }

@@ -1,0 +1,56 @@
+/* Goal: what one store has sent comes into another, under that store's number for the state.
+ * Method: a mock cluster. */
+#include "cluster/follower.h"
+#include "cluster/group.h"
+#include "cluster_world.h"
+
+static void send_changes(struct cluster_world *w)
+{
+    OWNED_BATCH *batch = store_batch_create();
+    store_batch_put(batch, STORE_STATE, SLICE("\x80\7\0\0empty"), SLICE(""));
+    store_batch_put(batch, STORE_STATE, SLICE("\0\7\0\0gone"), SLICE("v"));
+    store_batch_remove(batch, STORE_STATE, SLICE("\0\7\0\0gone"));
+    store_batch_put(batch, STORE_STATE, SLICE("\0\7\1\0next"), SLICE("v"));
+    cluster_world_connect(w);
+    assert_int_equal(turn_begin(&w->turn, 1, &w->error), 0);
+    assert_int_equal(turn_send(&w->turn, batch, &w->error), 0);
+    assert_int_equal(kafka_producer_end(w->turn.producer, &w->error), KAFKA_DONE);
+}
+
+static void store_ahead(struct cluster_world *w, struct replica *r)
+{
+    OWNED_BATCH *batch = store_batch_create();
+    *r = (struct replica){.operator_number = 2, .lineage = 9, .last = 50, .is_changed = true};
+    store_batch_put(batch, STORE_STATE, SLICE("\0\2\0\0stale"), SLICE("v"));
+    replica_save(r, batch);
+    assert_int_equal(store_write(w->store, batch, true, NULL), 0);
+}
+
+static void a_shard_that_is_ahead_is_rebuilt(void **state)
+{
+    struct cluster_world *w = *state;
+    struct group g;
+    assert_int_equal(group_open(&g, &w->share, &w->error), 0);
+    struct follower f;
+    send_changes(w);
+    store_ahead(w, w->turn.logs->items[1].replicas);
+    assert_int_equal(follower_open(&f, &w->share, w->store, g.admin, &w->error), 0);
+    assert_int_equal(follower_start(&f, w->turn.logs, 1, &w->error), 0);
+    while (follower_behind(&f) > 0) {
+        assert_int_equal(follower_read(&f, &w->error), 0);
+    }
+    follower_close(&f);
+    group_close(&g);
+    assert_true(store_has(w->store, SLICE("\x80\2\0\0empty")));
+    assert_false(store_has(w->store, SLICE("\0\2\0\0gone")));
+    assert_false(store_has(w->store, SLICE("\0\2\0\0stale")));
+    assert_false(store_has(w->store, SLICE("\0\7\1\0next")));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        CLUSTER_TEST(a_shard_that_is_ahead_is_rebuilt),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

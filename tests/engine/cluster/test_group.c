@@ -1,0 +1,25 @@
+/* Goal: an instance does not wait for a group that will never take it. Method: a mock cluster. */
+#include "cluster/group.h"
+#include "cluster_world.h"
+
+static void a_session_that_the_brokers_refuse_is_explained(void **state)
+{
+    struct cluster_world *w = *state;
+    struct group g;
+    assert_int_equal(group_open(&g, &w->share, &w->error), 0);
+    kafka_world_fail(w->kafka, JOIN_GROUP, RD_KAFKA_RESP_ERR_INVALID_SESSION_TIMEOUT);
+    group_join(&g);
+    while (group_poll(&g, 100, &w->error) == 0) {
+        assert_int_equal(g.state, GROUP_OUTSIDE);
+    }
+    assert_non_null(strstr(w->error.message, "group.min.session.timeout.ms"));
+    group_close(&g);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        CLUSTER_TEST(a_session_that_the_brokers_refuse_is_explained),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,28 @@
+/* Goal: successors can find out who had a shard. Method: a mock cluster. */
+#include "cluster/owners.h"
+#include "cluster_world.h"
+
+static void a_claim_names_the_instance_for_its_shards_only(void **state)
+{
+    struct cluster_world *w = *state;
+    struct group g;
+    assert_int_equal(group_open(&g, &w->share, &w->error), 0);
+    g.shards = 1 << 1;
+    assert_int_equal(owners_claim(&g, w->turn.logs->items, &w->error), 0);
+    rd_kafka_topic_partition_list_t *list = kafka.topic_partition_list_new(2);
+    const rd_kafka_topic_partition_t *other = kafka.topic_partition_list_add(list, g.topic, 0);
+    const rd_kafka_topic_partition_t *ours = kafka.topic_partition_list_add(list, g.topic, 1);
+    assert_int_equal(group_read_offsets(&g, list, &w->error), 0);
+    assert_int_equal(other->metadata_size, 0);
+    assert_true(slice_is((struct slice){ours->metadata, ours->metadata_size}, "me"));
+    kafka.topic_partition_list_destroy(list);
+    group_close(&g);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        CLUSTER_TEST(a_claim_names_the_instance_for_its_shards_only),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

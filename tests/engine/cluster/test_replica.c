@@ -1,0 +1,84 @@
+/* Goal: a replica is trusted only while it is a beginning of its changelog. Method: messages and
+ * ends by hand. */
+#include "cluster/replica.h"
+#include "cluster_world.h"
+
+#define KEY SLICE("LINE\1\0\0k")
+
+static bool apply(struct replica *r, int64_t offset, struct slice key, struct slice value)
+{
+    OWNED_BUFFER room = {.max = KIB};
+    OWNED_BATCH *batch = store_batch_create();
+    return replica_apply(r, &(struct replica_message){offset, key, value}, &room, batch);
+}
+
+/* It wrote offset 10 at time 1000, was loaded again, and aims at an end. Removals last 500 ms. */
+static struct replica aimed(int64_t end, int64_t now_ms)
+{
+    struct store *s = store_create_memory();
+    struct replica r = {STATE_NUMBER, .lineage = bytes_get_u32("LINE")};
+    OWNED_BATCH *batch = store_batch_create();
+    replica_wrote(&r, &(struct replica_message){10, KEY, SLICE("v")}, 1000);
+    replica_save(&r, batch);
+    assert_int_equal(store_write(s, batch, true, NULL), 0);
+    assert_int_equal(replica_load(&r, s, NULL), 0);
+    store_close(s);
+    replica_aim(&r, (struct replica_end){end, now_ms}, 500);
+    return r;
+}
+
+static void one_that_is_behind_rolls_forward(void **state)
+{
+    (void)state;
+    struct replica r = aimed(20, 1499);
+    assert_true(apply(&r, 10, KEY, SLICE("v")));
+    replica_reach(&r, 19);
+    assert_true(r.is_behind);
+    replica_reach(&r, 20);
+    assert_false(r.is_behind);
+    replica_aim(&r, (struct replica_end){30, 1998}, 500);
+    assert_null(r.flaw);
+}
+
+static void age_is_a_flaw_only_if_the_changelog_has_grown(void **state)
+{
+    (void)state;
+    assert_null(aimed(12, 9000).flaw);
+    assert_string_equal(aimed(13, 1500).flaw, "is older than delete.retention.ms");
+}
+
+static void another_history_is_a_flaw(void **state)
+{
+    (void)state;
+    struct replica all[] = {aimed(10, 1000), aimed(20, 1000), aimed(20, 1000), aimed(20, 1000)};
+    assert_true(apply(&all[1], 10, KEY, SLICE("other")));
+    assert_true(apply(&all[2], 11, SLICE("ELSE\1\0\0k"), SLICE("v")));
+    replica_reach(&all[3], 20);
+    for (int i = 0; i < 4; i++) {
+        assert_non_null(all[i].flaw);
+    }
+}
+
+static void foreign_messages_are_not_applied(void **state)
+{
+    (void)state;
+    const struct slice keys[] = {{NULL, 0},           SLICE("LINE"),        SLICE("LINE\4\0\0k"),
+                                 SLICE("LINE\1\0"),   SLICE("LINE\3\0\0k"), SLICE("LINE\1\1\0k"),
+                                 SLICE("ELSE\1\0\0k")};
+    for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
+        struct replica r = aimed(20, 1000);
+        assert_true(apply(&r, 10, KEY, SLICE("v")));
+        assert_false(apply(&r, 11, keys[i], SLICE("v")));
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(one_that_is_behind_rolls_forward),
+        cmocka_unit_test(age_is_a_flaw_only_if_the_changelog_has_grown),
+        cmocka_unit_test(another_history_is_a_flaw),
+        cmocka_unit_test(foreign_messages_are_not_applied),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

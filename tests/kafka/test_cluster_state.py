@@ -1,0 +1,170 @@
+"""A cluster's changelogs and transactions: one fault at a time, at the worst moment."""
+import shutil
+import signal
+
+from confluent_kafka import TopicPartition, admin
+
+import broker
+from harness import WAIT_S, check_equal, test, wait_until
+from instances import WORDS, Counting
+from proxy import END_TXN, TXN_OFFSET_COMMIT, Proxy
+
+# Longer than any test waits: only a fence ends such a transaction.
+PATIENT = 'options = { ["transaction.timeout.ms"] = 900000 }'
+
+
+def configure(job, topic, config):
+    client = job.kafka.admin()
+    resource = admin.ConfigResource("topic", topic, {"cleanup.policy": "compact", **config})
+    client.alter_configs([resource])[resource].result()
+
+
+@test
+def cluster_state_is_restored_rolled_forward_and_missed(place):
+    job = Counting(place, broker.shared())
+    job.run("a", TIDEMILL_TEST_DELTA_BYTES="1000")
+    job.run("b", WORDS + [f"{word} -" for word in WORDS[::2]])
+    job.run("a").says_not("rebuilding")
+    job.kafka.delete_topic(*job.topics("changelog"))
+    job.start("a").wait().exits(3).says("is ahead of the changelog", "its state is lost")
+
+
+@test(slow=True)
+def cluster_state_is_rebuilt_when_removals_were_compacted_away(place):
+    job = Counting(place, broker.shared())
+    job.run("a")
+    changelog, = job.topics("changelog")
+    configure(job, changelog, {"delete.retention.ms": 1, "segment.ms": 100,
+                               "min.cleanable.dirty.ratio": 0})
+    job.start("b")
+    job.send(["w7 -"]).check()
+
+    def is_compacted():
+        job.send(WORDS[8:]).check()
+        return all(message.value() is not None for message in job.kafka.read(changelog))
+    job.wait_until(is_compacted, "the removal is compacted away")
+    job.stop("b")
+    job.run("a").says("older than delete.retention.ms; rebuilding")
+
+
+@test(slow=True)
+def cluster_state_of_an_earlier_life_is_rebuilt(place):
+    job = Counting(place, broker.shared())
+    job.run("a")
+    for topic in [*job.topics(), job.name]:
+        job.kafka.delete_topic(topic)
+    job.kafka.create_topic(job.name, 3)
+    job.counts.clear()
+    for _ in range(3):
+        job.run("b", WORDS[:150])
+    job.run("a").says("differs from the changelog; rebuilding")
+
+
+@test(slow=True)
+def cluster_state_may_be_larger_than_a_usual_message(place):
+    job = Counting(place, broker.shared(), padding=15 << 20, state="initial = { ant = { 40 } }")
+    job.counts["ant"] = 40
+    job.run("a", ["ant", "bee"])
+    job.run("b", ["ant", "bee"])
+
+
+@test(slow=True)
+def cluster_state_refuses_a_changelog_that_loses_messages(place):
+    job = Counting(place, broker.shared())
+    job.run("a")
+    configure(job, *job.topics("changelog"), {"cleanup.policy": "delete"})
+    job.start("a").wait().exits(3).says("set cleanup.policy=compact")
+
+
+@test(each=["kafka_after_messages", "kafka_before_commit", "kafka_after_commit",
+            "commit_after_write"], slow=True)
+def cluster_state_goes_to_a_successor_after_a_kill_at(place, failpoint):
+    job = Counting(place, broker.shared(), cluster=PATIENT, more="rows:to_stdout()")
+    dying = job.start("a", TIDEMILL_FAILPOINT=f"{failpoint}:kill@5")
+    wait_until(lambda: not job.send() or not dying.is_running(), "it is killed")
+    ends = [job.ended("a"), job.run("b").says("has left; ending its transaction"), job.run("a")]
+    printed = {line.strip('"') for end in ends for line in end.out.decode().splitlines()}
+    check_equal(set(job.wanted) - printed, set(), "rows that were never printed")
+
+
+@test(each=["before", "after"], slow=True)
+def cluster_state_follows_a_commit_whose_answer_is_lost(place, lost):
+    with Proxy(broker.shared()) as proxy:
+        job = Counting(place, broker.shared(), address=proxy.address)
+        job.start("a", TIDEMILL_TEST_KAFKA_SILENCE_MS="3000")
+        for _ in range(3):
+            job.send().check()
+            job.send()
+            trap = proxy.trap(END_TXN, is_applied=lost == "after", hangs_up=False)
+            job.send()
+            trap.wait()
+        job.send().check()
+        job.stop("a").says("going on from what the brokers have committed")
+
+
+@test(slow=True)
+def cluster_state_is_safe_from_an_instance_that_wakes_up_in_a_transaction(place):
+    with Proxy(broker.shared()) as proxy:
+        job = Counting(place, broker.shared(), address=proxy.address,
+                       cluster=f"standby = true, {PATIENT}")
+        sleeper = job.start("a")
+        job.send().check()
+        trap = proxy.trap(TXN_OFFSET_COMMIT, is_applied=True, hangs_up=False)
+        job.send()
+        trap.wait()
+        sleeper.signal(signal.SIGSTOP)
+        job.start("b")
+        job.send().check()
+        sleeper.signal(signal.SIGCONT)
+        job.send().wait_for_shares()
+        job.send().check()
+        job.stop("b")
+        job.send().check()
+
+
+@test(slow=True)
+def cluster_state_may_be_copied_for_a_new_instance(place):
+    job = Counting(place, broker.shared())
+    job.run("a")
+    shutil.copytree(place / "a", place / "b")
+    job.start("a"), job.start("b")
+    job.wait_for_shares()
+    job.send().check()
+    job.stop("a").says_not("rebuilding")
+    job.stop("b").says_not("rebuilding")
+
+
+@test(slow=True)
+def cluster_state_trims_the_repartition_topic(place):
+    job = Counting(place, broker.shared())
+    job.start("a", TIDEMILL_TEST_CHORES_MS="200")
+    job.send().check()
+    first = TopicPartition(*job.topics("repartition"), 0)
+    with job.kafka.consumer() as consumer:
+        job.wait_until(lambda: consumer.get_watermark_offsets(first, WAIT_S)[0] > 0, "it trims")
+    job.stop("a")
+    job.run("b")
+
+
+@test(slow=True)
+def cluster_state_stays_whole_when_an_instance_stops_without_brokers(place):
+    with Proxy(broker.shared()) as proxy:
+        job = Counting(place, broker.shared(), address=proxy.address)
+        job.start("a")
+        job.send().check()
+        trap = proxy.trap(END_TXN, is_applied=False, hangs_up=False)
+        job.send()
+        trap.wait()
+        proxy.freeze()
+        job.stop("a")
+        proxy.thaw()
+        job.run("a")
+
+
+@test(slow=True)
+def cluster_state_outlives_a_full_disk(place):
+    job = Counting(place, broker.shared())
+    full = job.start("a", TIDEMILL_FAILPOINT="commit_before_write:enospc@4+")
+    wait_until(lambda: not job.send() or not full.is_running(), "it ends")
+    job.ended("a").exits(1).says("other instances take over")
+    job.run("a")
