@@ -170,6 +170,23 @@ def a_store_of_the_first_format_goes_on(place):
     check(canonical(oracle.json_rows(came.out)) == canonical(wanted), "the rows differ")
 
 
+def go_on(place, archive, script, aggregate):
+    """The program of commit 1def4ff0 made the store, of the first 120 lines, with --keep-open.
+    @return the run over the other lines, and the rows that the windows must give"""
+    with tarfile.open(STORES / archive) as store:
+        store.extractall(place.folder, filter="data")
+    place.write("job.lua", script)
+    lines = released_lines()
+    place.write("rest", b"".join(lines[120:]))
+    with open(place / "rest", "rb") as rest:
+        came = jobs.run_once(place, stdin=rest).exits(0)
+    wanted = []
+    for name in ("tumbling", "sliding", "session"):
+        rows, _ = windows_oracle.run([lines], WINDOWS[name][1](), aggregate, 10**6, 2**30)
+        wanted += [[name.encode(), key, value, dict(sorted(window.items()))] for key, value, window in rows]
+    return came, wanted
+
+
 OLD_SUMMARIES = READ + f"""
 local row = {SUMMARIZE.removeprefix("summarize ")}
 show("tumbling", keyed:tumbling("100ms"):summarize(row))
@@ -183,24 +200,12 @@ return job
 
 @test
 def summaries_of_the_second_format_go_on(place):
-    """The program of commit 1def4ff0 made the store, of the first 120 lines, with --keep-open."""
-    with tarfile.open(STORES / "summaries.tar.gz") as store:
-        store.extractall(place.folder, filter="data")
-    place.write("job.lua", OLD_SUMMARIES)
     lines = released_lines()
-    place.write("rest", b"".join(lines[120:]))
-    with open(place / "rest", "rb") as rest:
-        came = jobs.run_once(place, stdin=rest).exits(0)
-    wanted = []
-    for name in ("tumbling", "sliding", "session"):
-        rows, _ = windows_oracle.run([lines], WINDOWS[name][1](), "summarize", 10**6, 2**30)
-        wanted += [[name.encode(), *row] for row in rows]
+    came, wanted = go_on(place, "summaries.tar.gz", OLD_SUMMARIES, "summarize")
     for key in {windows_oracle.parse(line)[0] for line in lines[120:]}:
         records = [windows_oracle.parse(line) for line in lines]
         row = windows_oracle.summary([(t, v) for k, t, v in records if k == key])
         wanted.append([b"running", key, row])
-    for row in wanted:
-        row[3:] = [dict(sorted(window.items())) for window in row[3:]]
     check(canonical(oracle.json_rows(came.out)) == canonical(wanted), "the rows differ")
 
 
@@ -218,18 +223,8 @@ return job
 
 @test
 def tops_of_the_second_format_go_on(place):
-    """The program of commit 1def4ff0 made the store, of the first 120 lines, with --keep-open."""
-    with tarfile.open(STORES / "tops.tar.gz") as store:
-        store.extractall(place.folder, filter="data")
-    place.write("job.lua", OLD_TOPS)
     lines = released_lines()
-    place.write("rest", b"".join(lines[120:]))
-    with open(place / "rest", "rb") as rest:
-        came = jobs.run_once(place, stdin=rest).exits(0)
-    wanted = []
-    for name in ("tumbling", "sliding", "session"):
-        rows, _ = windows_oracle.run([lines], WINDOWS[name][1](), "top", 10**6, 2**30)
-        wanted += [[name.encode(), key, best, dict(sorted(window.items()))] for key, best, window in rows]
+    came, wanted = go_on(place, "tops.tar.gz", OLD_TOPS, "top")
     records = [windows_oracle.parse(line) for line in lines]
     for key in {key for key, _, _ in records[120:]}:
         best = sorted((v for k, _, v in records if k == key), reverse=True)[:3]
