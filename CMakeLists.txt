@@ -83,13 +83,14 @@ file(GLOB_RECURSE LUA_MODULES CONFIGURE_DEPENDS lua/tidemill/*.lua)
 file(GLOB_RECURSE EXAMPLES CONFIGURE_DEPENDS scripts/*)
 list(FILTER EXAMPLES EXCLUDE REGEX "/scripts/nexmark/") # not for `tidemill new`
 file(GLOB REFERENCE CONFIGURE_DEPENDS docs/reference/*.md)
+file(GLOB DASHBOARD CONFIGURE_DEPENDS dashboard/*)
 set(EMBEDDED ${CMAKE_CURRENT_BINARY_DIR}/embedded_lua.c)
 add_custom_command(OUTPUT ${EMBEDDED}
    COMMAND ${LUAJIT_FOLDER}/bin/luajit ${CMAKE_CURRENT_SOURCE_DIR}/tools/embed.lua
            ${CMAKE_CURRENT_SOURCE_DIR} ${LUAJIT_FOLDER} ${EMBEDDED} ${LUA_MODULES} ${EXAMPLES}
    DEPENDS tools/embed.lua engine/base/members_ffi.h engine/base/message_ffi.h
            engine/base/summary_ffi.h engine/base/tidemill_ffi.h
-           ${LUA_MODULES} ${EXAMPLES} ${REFERENCE}
+           ${LUA_MODULES} ${EXAMPLES} ${REFERENCE} ${DASHBOARD}
    COMMENT "Embedding the Lua half" VERBATIM)
 
 add_library(embedded OBJECT ${EMBEDDED})
@@ -140,7 +141,8 @@ install(CODE [[
 install(FILES CHANGELOG.md DESTINATION ${CMAKE_INSTALL_DOCDIR})
 install(FILES LICENSE DESTINATION ${CMAKE_INSTALL_DOCDIR} RENAME copyright)
 install(DIRECTORY docs/ DESTINATION ${CMAKE_INSTALL_DOCDIR}
-   FILES_MATCHING PATTERN "*.md" PATTERN "*.svg" PATTERN internals EXCLUDE)
+   FILES_MATCHING PATTERN "*.md" PATTERN "*.svg" PATTERN "*.png" PATTERN "*.json"
+   PATTERN internals EXCLUDE)
 install(DIRECTORY scripts/ DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
 
 # --- a Debian package: `make package` ------------------------------------------------------------
@@ -156,7 +158,7 @@ set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
 set(CPACK_DEBIAN_PACKAGE_DEPENDS tzdata)
 # Jobs load these when they need them (engine/base/library.h).
 set(CPACK_DEBIAN_PACKAGE_RECOMMENDS
-   "ca-certificates, libcurl4, libhiredis0.14, libpq5, librdkafka1, libsqlite3-0")
+   "ca-certificates, libcurl4, libhiredis0.14, libmicrohttpd12, libpq5, librdkafka1, libsqlite3-0")
 include(CPack)
 
 if(TIDEMILL_TESTS)

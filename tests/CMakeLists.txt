@@ -23,7 +23,7 @@ foreach(source ${UNIT_TESTS})
    add_executable(${target} ${source})
    target_link_libraries(${target} PRIVATE testing)
    # They run jobs, as the program does: engine/job_world.h
-   if(folder MATCHES "^(script|receive|stage|start|epoch|control|run|command)$")
+   if(folder MATCHES "^(script|receive|stage|start|epoch|control|run|web|command)$")
       target_sources(${target} PRIVATE $<TARGET_OBJECTS:embedded>)
       target_link_libraries(${target} PRIVATE -Wl,--whole-archive engine -Wl,--no-whole-archive)
       set_target_properties(${target} PROPERTIES ENABLE_EXPORTS ON)

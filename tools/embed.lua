@@ -106,6 +106,18 @@ for name in read(source_dir .. "/docs/reference/README.md"):gmatch("%]%(([%w-]+%
 end
 add("tidemill.reference", "return " .. manual.write(manual.extract(pages)))
 
+-- The dashboard is one page, with its styles and scripts. engine/web/web.c sets the nonce.
+local function inline(tag)
+   return function(name)
+      local text = read(source_dir .. "/dashboard/" .. name)
+      return ('<%s nonce="@NONCE@">\n%s</%s>'):format(tag, text, tag)
+   end
+end
+local page = read(source_dir .. "/dashboard/index.html")
+   :gsub('<link rel="stylesheet" href="(.-)">', inline("style"))
+   :gsub('<script src="(.-)"></script>', inline("script"))
+add("tidemill.page", ("return %q"):format(page))
+
 -- The command-line parser is Debian's lua-argparse.
 add("argparse", read(assert(package.searchpath("argparse", package.path),
    "lua-argparse is not installed")))

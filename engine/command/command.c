@@ -14,6 +14,7 @@
 #include "run/status.h"
 #include "run/verbs.h"
 #include "script/host_lua.h"
+#include "web/web.h"
 
 /* A launch that runs, or that is run epoch by epoch. */
 struct command_run {
@@ -22,14 +23,18 @@ struct command_run {
     size_t rows_max; /* bytes of an output's rows in a step; the rest is left out. 0: no limit */
     struct status status;
     struct auto_reload *reload; /* NULL: the script is not watched */
+    struct web *web;            /* NULL: without --http */
     bool is_tested;             /* its own tests run before a reload */
 };
 
 static void end(struct launch *l)
 {
     if (l->run != NULL) {
-        runner_close(&l->run->runner);
+        if (l->run->runner.now != NULL) { /* it was opened */
+            runner_close(&l->run->runner);
+        }
         auto_reload_destroy(l->run->reload);
+        web_destroy(l->run->web);
         memory_free(l->run);
         l->run = NULL;
     }
@@ -59,11 +64,18 @@ static int write_stdout(void *context, const void *bytes, size_t size, struct er
     return standard_output_write(&run->runner.now->job.publisher, bytes, size, e);
 }
 
+static int show_rows(void *context, const struct publication *p, struct error *e)
+{
+    struct command_run *run = context;
+    return web_show_rows(run->web, p, e);
+}
+
 static void on_epoch(void *context, const struct epoch_report *report)
 {
     struct command_run *run = context;
     status_add(&run->status, &run->runner, report);
     auto_reload_follow(run->reload);
+    web_count_epoch(run->web, report);
 }
 
 static void on_tick(void *context)
@@ -109,16 +121,49 @@ static void read_options(lua_State *L, struct launch *l, struct runner_options *
     launch_set_options(l, &o->job);
 }
 
+/* A field of the table on top of the stack, which keeps the text. */
+static const char *get_text(lua_State *L, const char *field)
+{
+    lua_getfield(L, -1, field);
+    const char *text = lua_tostring(L, -1);
+    lua_pop(L, 1);
+    return text;
+}
+
+/* The field `http` comes from tidemill.tools.http. */
+static int create_web(lua_State *L, struct command_run *run, struct job_options *job,
+                      struct error *e)
+{
+    lua_getfield(L, 2, "http");
+    if (!lua_istable(L, -1)) {
+        lua_pop(L, 1);
+        return 0;
+    }
+    struct web_options options = {
+        .address = get_text(L, "address"),
+        .hosts = get_text(L, "hosts"),
+        .page = get_text(L, "page"),
+        .shows_token = run->status.is_live,
+    };
+    lua_getfield(L, -1, "port");
+    options.port = (uint32_t)lua_tointeger(L, -1);
+    lua_pop(L, 2);
+    job->show_rows = show_rows;
+    return web_create(&run->web, &options, e);
+}
+
 /* Run to the end. @return 0, or what ended it */
 static int run_watched(struct command_run *run, const struct runner_options *options,
                        bool is_watched, struct error *e)
 {
     int rc = space_wait_open(&run->runner, options, e);
+    rc = rc == 0 ? web_start(run->web, &run->runner, e) : rc;
     if (rc == 0 && is_watched) {
         run->reload = auto_reload_start(&run->runner, run->is_tested);
     }
     rc = rc == 0 ? runner_run(&run->runner, e) : rc;
     auto_reload_stop(run->reload);
+    web_stop(run->web);
     return rc;
 }
 
@@ -133,7 +178,8 @@ static int launch_run(lua_State *L)
     run->is_tested = get_flag(L, "test");
     status_open(&run->status, get_flag(L, "show_status"));
     options.on_tick = run->status.is_live ? on_tick : NULL;
-    int rc = run_watched(run, &options, get_flag(L, "watch"), &e);
+    int rc = create_web(L, run, &options.job, &e);
+    rc = rc == 0 ? run_watched(run, &options, get_flag(L, "watch"), &e) : rc;
     status_close(&run->status);
     if (rc == 0) {
         error_clear(&e);

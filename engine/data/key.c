@@ -264,6 +264,22 @@ int key_of_part(struct slice part, struct buffer *into)
     return rc == 0 ? key_unescape(string.string, into) : rc;
 }
 
+bool key_add_cell(struct buffer *b, const struct mill_cell *cell, bool in_array)
+{
+    if (cell->kind == MILL_STRING) {
+        (in_array ? mill_key_part_string : mill_key_string)(b, cell->ptr, cell->len);
+    } else if (cell->kind == MILL_BOOLEAN) {
+        mill_key_boolean(b, cell->len != 0);
+    } else if (cell->kind == MILL_INT64) {
+        mill_key_int64(b, cell->i64);
+    } else if (cell->kind == MILL_UINT64) {
+        mill_key_uint64(b, cell->u64);
+    } else {
+        return cell->kind == MILL_NUMBER && mill_key_number(b, cell->num);
+    }
+    return true;
+}
+
 int key_compare(const void *a, size_t a_size, const void *b, size_t b_size)
 {
     size_t shorter = a_size < b_size ? a_size : b_size;

@@ -72,5 +72,8 @@ size_t key_part_size(struct slice bytes);
 /** Append the key itself. */
 int key_of_part(struct slice part, struct buffer *into) __attribute__((warn_unused_result));
 
+/** Append a string, a number or a boolean. @return false if the cell has anything else */
+bool key_add_cell(struct buffer *b, const struct mill_cell *cell, bool in_array);
+
 /** memcmp with lengths: below, equal or above 0. */
 int key_compare(const void *a, size_t a_size, const void *b, size_t b_size);

@@ -9,6 +9,7 @@
     X(for_each_batch)                                                                              \
     X(print)                                                                                       \
     X(save_as_text_files)                                                                          \
+    X(to_dashboard)                                                                                \
     X(to_files)                                                                                    \
     X(to_http)                                                                                     \
     X(to_kafka)                                                                                    \

@@ -29,6 +29,7 @@
 #include "state/store.h"
 
 struct output;
+struct publication;
 struct remote_ops;
 
 /** Where rows go that leave by the engine's own ways. */
@@ -39,6 +40,8 @@ struct output_sinks {
     /** Call the script's function of an output. @param path  file with the rows, or NULL: inline */
     int (*call_function)(void *context, const struct output *o, const struct manifest *m,
                          const char *path, struct error *e);
+    /** Add rows of to_dashboard to their chart. NULL: the job has no dashboard */
+    int (*show_rows)(void *context, const struct publication *p, struct error *e);
 };
 
 /** What all outputs of a job share. It outlives them. */

@@ -23,6 +23,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/secret.h"
+#include "receive/http_guard.h"
 #include "receive/receive_stream.h"
 #include "receive/receiver.h"
 
@@ -58,17 +59,6 @@ static struct receive_listen *of(struct receiver *x)
 
 /* --- tokens --- */
 
-/* Takes as long for a wrong token as for the right one. */
-static bool is_token(const char *token, const char *given, size_t size)
-{
-    size_t length = strlen(token);
-    unsigned differs = length != size;
-    for (size_t i = 0; i < size; i++) {
-        differs |= (unsigned)(given[i] ^ token[i < length ? i : 0]);
-    }
-    return differs == 0;
-}
-
 static size_t deny(struct receive_listen *l, struct stream_peer *p)
 {
     if (l->denied++ == 0) {
@@ -95,7 +85,7 @@ static size_t admit(struct stream_peer *p, const char *bytes, size_t size)
     }
     size_t length = p->head_size - 1;
     length -= length > 0 && p->head[length - 1] == '\r';
-    if (!is_token(l->token, p->head, length)) {
+    if (!token_matches(l->token, p->head, length)) {
         return deny(l, p);
     }
     memory_free(p->head);

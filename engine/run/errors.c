@@ -3,12 +3,13 @@
 #include "control/pack.h"
 #include "epoch/left_out_text.h"
 
-void errors_pack(const struct job *job, const struct reasons *reasons, struct buffer *into)
+void errors_pack_within(const struct job *job, const struct reasons *reasons, uint64_t bytes_max,
+                        struct buffer *into)
 {
     mill_pack_array(into, reasons->count);
     for (uint32_t i = 0; i < reasons->count; i++) {
         const struct reason *reason = &reasons->items[i];
-        uint64_t line = left_out_line(job, reason, LIMIT_LINE_COUNT_BYTES);
+        uint64_t line = left_out_line(job, reason, bytes_max);
         struct left_out_field fields[LEFT_OUT_FIELDS_MAX];
         uint32_t count = left_out_fields(job, reason, line, fields);
         mill_pack_map(into, count);
@@ -20,4 +21,9 @@ void errors_pack(const struct job *job, const struct reasons *reasons, struct bu
             }
         }
     }
+}
+
+void errors_pack(const struct job *job, const struct reasons *reasons, struct buffer *into)
+{
+    errors_pack_within(job, reasons, LIMIT_LINE_COUNT_BYTES, into);
 }

@@ -10,3 +10,6 @@
 
 /** Append a list of maps, with the fields that job:on gets (epoch/left_out_text.h). */
 void errors_pack(const struct job *job, const struct reasons *reasons, struct buffer *into);
+/** The same for a caller that asks often. @param bytes_max  read of a file to find a line number */
+void errors_pack_within(const struct job *job, const struct reasons *reasons, uint64_t bytes_max,
+                        struct buffer *into);

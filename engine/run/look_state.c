@@ -4,6 +4,7 @@
 #include "control/pack.h"
 #include "data/cell.h"
 #include "data/json.h"
+#include "data/key.h"
 #include "data/msgpack.h"
 #include "stage/stage.h"
 #include "state/keys.h"
@@ -11,24 +12,13 @@
 
 #define LIMIT_DEFAULT 10
 #define LIMIT_MAX     10000
-#define MSGPACK_TRUE  0xc3
-#define MSGPACK_FALSE 0xc2
 
 /* --- the key that a client means --- */
 
 static bool add_part(struct slice value, bool in_array, struct buffer *key)
 {
-    struct mill_cell cell = cell_of_msgpack(value);
-    uint8_t first = value.size == 1 ? (uint8_t)value.data[0] : 0;
-    if (cell.kind == MILL_NUMBER) {
-        return mill_key_number(key, cell.num);
-    }
-    if (cell.kind == MILL_STRING) {
-        (in_array ? mill_key_part_string : mill_key_string)(key, cell.ptr, cell.len);
-        return true;
-    }
-    mill_key_boolean(key, first == MSGPACK_TRUE);
-    return first == MSGPACK_TRUE || first == MSGPACK_FALSE;
+    struct mill_cell cell = cell_of_scalar(value);
+    return key_add_cell(key, &cell, in_array);
 }
 
 static bool add_key(struct slice value, struct buffer *key)
@@ -49,21 +39,21 @@ static bool add_key(struct slice value, struct buffer *key)
 
 /* --- the operator --- */
 
-static bool is_shown(const struct job *job, const struct identity *i)
+bool look_state_shows(const struct job *job, const struct identity *i)
 {
     return i->category == IDENTITY_STATE && i->is_present &&
            stage_ops_of(&job->graph->stages[i->index])->has_values;
 }
 
-/* @param name  empty: the only one */
-static const struct identity *find(const struct job *job, struct slice name, struct error *e)
+const struct identity *look_state_operator(const struct job *job, struct slice name,
+                                           struct error *e)
 {
     const struct identity *found = NULL;
     uint32_t count = 0;
     OWNED_BUFFER names = {.max = CHOICE_NAMES_BYTES_MAX};
     for (uint32_t k = 0; k < job->identities.count; k++) {
         const struct identity *i = &job->identities.items[k];
-        if (!is_shown(job, i)) {
+        if (!look_state_shows(job, i)) {
             continue;
         }
         choice_add_name(&names, i->identity);
@@ -82,17 +72,10 @@ static const struct identity *find(const struct job *job, struct slice name, str
 
 /* --- states --- */
 
-static void pack_state(const struct stage_ops *ops, const struct stage_shown *shown,
-                       struct buffer *into)
+void look_state_value(const struct stage_ops *ops, const struct stage_shown *shown,
+                      struct buffer *into)
 {
-    struct slice key = shown->key;
     struct slice value = shown->value;
-    OWNED_BUFFER text = {.max = (size_t)LIMIT_KEY_BYTES_MAX * 8};
-    (void)!json_add_key(&text, key.data, key.size);
-    mill_pack_map(into, 2);
-    pack_name(into, "key");
-    mill_pack_string(into, text.data, text.size);
-    pack_name(into, "value");
     if (ops->show != NULL) {
         ops->show(shown, into);
         return;
@@ -101,6 +84,18 @@ static void pack_state(const struct stage_ops *ops, const struct stage_shown *sh
     value.size -= ops->value_head;
     (void)value_version_take(&value);
     (void)!buffer_append(into, value.data, value.size);
+}
+
+static void pack_state(const struct stage_ops *ops, const struct stage_shown *shown,
+                       struct buffer *into)
+{
+    OWNED_BUFFER text = {.max = (size_t)LIMIT_KEY_BYTES_MAX * 8};
+    (void)!json_add_key(&text, shown->key.data, shown->key.size);
+    mill_pack_map(into, 2);
+    pack_name(into, "key");
+    mill_pack_string(into, text.data, text.size);
+    pack_name(into, "value");
+    look_state_value(ops, shown, into);
 }
 
 /* The key in the store of what a client sent. @return 0; MILL_EINVAL: it is no key */
@@ -179,7 +174,7 @@ int look_state(const struct job *job, struct slice request, struct buffer *into,
     struct mill_cell name = cell_of_msgpack(cell_find(request, "operator"));
     struct mill_cell limit = cell_of_msgpack(cell_find(request, "limit"));
     struct slice given = {name.ptr, name.kind == MILL_STRING ? name.len : 0};
-    const struct identity *i = find(job, given, e);
+    const struct identity *i = look_state_operator(job, given, e);
     if (i == NULL) {
         return MILL_EINVAL;
     }

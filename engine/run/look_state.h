@@ -14,3 +14,13 @@
  *  @param into  gets a list of {key = JSON text, value = the state}
  *  @return 0; MILL_EINVAL: there is no such operator; what the store says */
 int look_state(const struct job *job, struct slice request, struct buffer *into, struct error *e);
+
+/** Whether a member of the job is an operator with one state for each key. */
+bool look_state_shows(const struct job *job, const struct identity *i);
+/** Find such an operator. @param name  empty: the only one  @return NULL, and which ones there are
+ */
+const struct identity *look_state_operator(const struct job *job, struct slice name,
+                                           struct error *e);
+/** Append a stored state as the msgpack value that a person sees. @thread any */
+void look_state_value(const struct stage_ops *ops, const struct stage_shown *shown,
+                      struct buffer *into);

@@ -304,11 +304,16 @@ static void pack_event(const struct job *job, uint32_t index, const struct water
 
 void stats_pack(struct stats *s, const struct drive *d, struct buffer *into)
 {
-    const struct graph *g = d->job->graph;
     s->wants_code = true;
     if (d->pool.out == 0 && !d->is_aside && s->epochs > 0) {
         look_at_code(s, d);
     }
+    stats_pack_figures(s, d, into);
+}
+
+void stats_pack_figures(const struct stats *s, const struct drive *d, struct buffer *into)
+{
+    const struct graph *g = d->job->graph;
     mill_pack_map(into, 6);
     pack_name(into, "batch");
     pack_batch(s, into);

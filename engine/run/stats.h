@@ -30,6 +30,8 @@ void stats_add(struct stats *s, const struct drive *d, const struct epoch_report
 /** Append a map: the batch, lists of operators, sources and event times (docs/reference/looking.md
  *  tells what people see). */
 void stats_pack(struct stats *s, const struct drive *d, struct buffer *into);
+/** The same for a caller that asks often: it does not look again at what LuaJIT compiled. */
+void stats_pack_figures(const struct stats *s, const struct drive *d, struct buffer *into);
 
 /** The file or client of which event time has heard, or else its source. @owns the caller */
 char *stats_name_partition(const struct job *job, const struct watermark_partition *p);

@@ -121,6 +121,9 @@ int data_folder_reopen(struct data_folder *d, struct error *e)
     if (d->view_count > 0) {
         return error_set(e, MILL_ENOSPC, "a script is tried on the store in %s", d->path);
     }
+    if (d->has_lookup) {
+        return error_set(e, MILL_ENOSPC, "a client reads the store in %s", d->path);
+    }
     d->last = (struct epoch_record){0};
     if (d->in_memory) {
         return read_store(d, e);

@@ -14,6 +14,7 @@
  *     FORMER          stores that --fresh has removed, for remote targets (output/remote_notes.h)
  *     waiting/        only of a backup: rows that waited elsewhere (output/files/waiting.h)
  *     backup/         only while a backup is made (backup.h); UNFINISHED: it is one, broken off
+ *     http.token      opens the state and the script of a job with --http (web/token.h)
  *     control.sock    answers other programs while the job runs (control/server.h)
  *
  * A job without a directory (tests) has its store in memory, and only spill/ on disk.
@@ -43,6 +44,7 @@ struct data_folder {
     struct store *store;
     size_t cache_bytes;  /**< of the store; 0: its own default */
     uint32_t view_count; /**< other threads that read the store: it must stay open */
+    bool has_lookup;     /**< the same for the thread that answers /state */
     uint64_t store_id;
     struct epoch_record last; /**< newest epoch, without its ranges; number 0: none */
 };

@@ -67,7 +67,8 @@ struct job_options {
     bool queues_only; /**< every source reads from its queue; of files: lines of text (tests) */
     bool trace;       /**< hosts note what LuaJIT compiles (explain) */
     int (*write_stdout)(void *context, const void *bytes, size_t size, struct error *e);
-    void *context; /**< of write_stdout */
+    int (*show_rows)(void *context, const struct publication *p, struct error *e); /**< or NULL */
+    void *context; /**< of these two */
 };
 
 /** What a start brings into the store with the first epoch that is committed. */

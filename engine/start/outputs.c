@@ -27,6 +27,12 @@ static int call_function(void *context, const struct output *o, const struct man
     return batch_call(&job->functions, index, m, path, e);
 }
 
+static int show_rows(void *context, const struct publication *p, struct error *e)
+{
+    struct job *job = context;
+    return job->options.show_rows(job->options.context, p, e);
+}
+
 int outputs_find_place(struct job *job, struct error *e)
 {
     struct data_folder *d = job->data;
@@ -39,7 +45,8 @@ int outputs_find_place(struct job *job, struct error *e)
         .store = d->store,
         .epoch = d->last.number,
         .choices = job->options.choices,
-        .sinks = {job, write_stdout, call_function},
+        .sinks = {job, write_stdout, call_function,
+                  job->options.show_rows == NULL ? NULL : show_rows},
     };
     return publisher_check(&d->disk, d->path, d->store_id, d->last.number, e);
 }

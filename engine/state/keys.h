@@ -7,6 +7,7 @@
  *     "graph"                       identities and kinds of sources, operators, outputs
  *     "text" u8 slot                a script that ran, newest first (start/versions.h)
  *     "epoch"                       newest epoch record
+ *     "dashboard"                   the charts at the last stop (web/board.h)
  *     "e" u64                       record of an epoch (history)
  *     "f" u16 u32                   files of a source (source/files/file_registry.h)
  *     "l" u16                       how far a receiver log was read (receiver_source.h)

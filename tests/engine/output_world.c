@@ -104,7 +104,7 @@ int world_open(struct output_world *w)
         .store_id = WORLD_STORE_ID,
         .store = w->store,
         .epoch = w->epoch,
-        .sinks = {w, take_stdout, take_batch},
+        .sinks = {w, take_stdout, take_batch, NULL},
     };
     w->error = (struct error){0};
     int rc = output_open(&w->place, &w->graph, 5, &w->output, &w->error);

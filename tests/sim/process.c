@@ -141,7 +141,7 @@ static int open_outputs(struct sim *s, struct error *e)
         .store_id = s->store_id,
         .store = &s->store,
         .epoch = p->last_number,
-        .sinks = {s, write_stdout, call_batch},
+        .sinks = {s, write_stdout, call_batch, NULL},
     };
     int rc = 0;
     for (uint32_t i = 0; i < all_outputs(s) && rc == 0; i++) {

@@ -5,7 +5,7 @@ local RANK = {}
 for rank, folder in ipairs
 {
     "base", "data", "state", "flow", "client", "output", "source", "script", "receive", "stage",
-        "start", "epoch", "control", "run", "command",
+        "start", "epoch", "control", "run", "web", "command",
 }
 do
    RANK[folder] = rank
@@ -14,8 +14,8 @@ end
 -- Library header -> who may include it. Headers of the C library are free.
 local HOMES = {
    { header = "^uv%.h", home = "^engine/run/",
-      also = { "^engine/receive/", "^engine/control/", "^engine/command/" },
-      says = "only receive/, control/, run/ and command/ have an event loop" },
+      also = { "^engine/receive/", "^engine/control/", "^engine/web/", "^engine/command/" },
+      says = "only receive/, control/, run/, web/ and command/ have an event loop" },
    { header = "^rocksdb/", home = "^engine/state/store_rocksdb%.c$",
       also = { "^engine/state/store_options%.[ch]$", "^engine/state/store_logger%.%w+$",
          "^engine/state/store_reserve%.%w+$" },
@@ -41,6 +41,8 @@ local HOMES = {
       says = "only client/sqlite.c knows SQLite" },
    { header = "^hiredis/", home = "^engine/client/redis%.c$",
       says = "only client/redis.c knows hiredis" },
+   { header = "^microhttpd", home = "^engine/receive/http_serve%.c$",
+      says = "only receive/http_serve.c knows libmicrohttpd" },
    { header = "^msgpack", home = "^engine/data/", also = { "^engine/script/" },
       says = "only data/ and script/ know msgpack" },
 }

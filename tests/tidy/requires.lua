@@ -5,7 +5,7 @@ local RANK = { abi = 0, values = 1, init = 2, api = 2, compile = 3, tools = 4 }
 --- Modules that C or tools/embed.lua makes, and who may require them.
 local MADE = {
    ["tidemill.examples"] = "tools", ["tidemill.header"] = "abi", ["tidemill.engine"] = "tools",
-   ["tidemill.reference"] = "tools",
+   ["tidemill.page"] = "tools", ["tidemill.reference"] = "tools",
 }
 
 local function is_module(path) return path:find("^lua/tidemill/.*%.lua$") ~= nil end

@@ -12,6 +12,7 @@
 ---     fn         the script's function that gets the rows, and gets_batches
 ---     make_writer  makes the function that writes a row, if its format is its own
 ---     needs_pairs  the option that does not work with records, for the message
+---     follow     is called with the node whose rows the output gets
 local files = require "tidemill.api.outputs.files"
 local options = require "tidemill.api.options"
 local sql = require "tidemill.api.outputs.sql"
@@ -23,6 +24,7 @@ local METHODS = {
    for_each_batch = require "tidemill.api.outputs.batch",
    print = stdout.print,
    save_as_text_files = files.save_as_text_files,
+   to_dashboard = require "tidemill.api.outputs.dashboard",
    to_files = files.to_files,
    to_http = require "tidemill.api.outputs.http",
    to_kafka = require "tidemill.api.outputs.kafka",
@@ -43,6 +45,7 @@ function M.install(Stream, add)
             options.fail("%s: %s needs pairs; make them with map_to_pair", name, node.needs_pairs)
          end
          node.kind, node.output = name, true
+         if node.follow then node.follow(self.node) end
          return add(self, node)
       end
    end

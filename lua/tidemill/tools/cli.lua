@@ -133,6 +133,7 @@ local function run_once(options)
       show_status = options.shows_status, choices = parser.choices_of(options),
       watch = options.watch,
       test = options.test,
+      http = options.http and require("tidemill.tools.http").settings(options),
       supervised = options.supervised and true,
    }
    return code, text, stopped, spec
@@ -152,6 +153,7 @@ local function contradiction(options)
    if options.test and not options.watch then
       return "--test goes with --watch; to run the tests alone: tidemill test " .. options.script
    end
+   if not options.http and options.http_host[1] then return "--http-host goes with --http" end
    if options.watch and (options.once or options.stored) then
       return "--watch is for a job that goes on, and for a script's file: it does not go with "
          .. (options.once and "--once" or "--stored")

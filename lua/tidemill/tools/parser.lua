@@ -1,5 +1,6 @@
 --- The commands of the program with their arguments and options, and what their help says.
 local argparse = require "argparse"
+local http = require "tidemill.tools.http"
 local new = require "tidemill.tools.new"
 
 local M = {}
@@ -96,6 +97,10 @@ function M.make(has_failpoints)
    run:option("--stored", "Run the script as the store keeps it, not its file: 1, the newest "
       .. "(default), to 10. --set, --option and --allow are as they were then, unless they are "
       .. "given. A job's name will do for SCRIPT."):argname("[N]"):convert(tonumber)
+   run:option("--http", "Serve the dashboard, metrics and state there: 127.0.0.1:8080, or 8080.")
+      :argname("ADDRESS"):convert(http.address)
+   run:option("--http-host", "With --http: a name by which other machines reach the job.")
+      :count("*"):argname("NAME"):convert(http.host)
    run:option("--supervised", "The process that runs this script beside others."):hidden(true)
       :convert(tonumber)
    add_choices(run)

@@ -1,0 +1,80 @@
+// The tabs about the job itself: its speed, delays, event time and lag, and why records failed.
+"use strict";
+
+const ERROR_KINDS = {
+  dead_letter: "dead letter", skipped: "skipped", late: "late", bytes: "not UTF-8",
+  file: "unread file", source: "source",
+};
+
+/** @param series  { name: a value or null for each sample } */
+function samplesCard(title, remark, times, series, show, tick) {
+  const all = Object.entries(series).map(([name, values]) => ({
+    name, points: values.map((value, i) => [times[i], value]).filter(([, v]) => v !== null),
+  }));
+  return card("half", title, remark, lines(title, all, { show, tick, fromZero: true }));
+}
+
+function jobTiles({ job, sums, process, stats }) {
+  const tile = (title, text, name) => card("number", title, "", figure(text, "", name));
+  return h("div.tiles", {},
+    tile("Records", format.number(sums.records), `in ${format.duration(process.uptime)}`),
+    tile("Rows", format.number(sums.rows), `unpublished batches: ${job.unpublished}`),
+    tile("Last batch", format.duration(stats.batch.processing_delay),
+      `batch ${job.epoch}, one every ${format.duration(job.interval)}`),
+    tile("Memory", format.bytes(process.resident),
+      `${format.duration(process.cpu_s * 1000)} of CPU time`));
+}
+
+function watermarkCard({ stats, samples }) {
+  if (stats.event_times.length === 0) {
+    return card("half", "Watermark", "", empty("This job has no event time."));
+  }
+  const newest = samples.watermark.at(-1);
+  const age = samples.watermark.map((ms, i) => (ms === null ? null : samples.time[i] - ms));
+  return samplesCard("Watermark", newest && format.time(newest), samples.time, { age },
+    format.duration);
+}
+
+function inputCard({ stats }) {
+  const unread = (s) => (s.lag === undefined ? format.bytes(s.bytes + s.received_bytes)
+    : `${format.number(s.lag)} messages`);
+  const reached = (e) => (e.watermark ? `at ${format.time(e.watermark)}` : "no watermark yet");
+  return card("wide", "Input", "", table(["operator", "progress", "slowest partition"], [
+    ...stats.sources.map((s) => [s.source, `${unread(s)} to read`, s.unread[0]?.partition]),
+    ...stats.event_times.map((e) => [e.event_time, reached(e), e.slowest[0]?.partition]),
+  ]));
+}
+
+function jobView(report) {
+  const { time, records, errors, late, processing, scheduling, ...lag } = report.samples;
+  const hasTopics = report.stats.sources.map((source) => source.lag !== undefined);
+  return [jobTiles(report), h("div.cards", {},
+    samplesCard("Records per second", "", time, { read: records, late, failed: errors },
+      format.rate, format.compact),
+    samplesCard("Delays", "", time, { processing, scheduling }, format.duration),
+    watermarkCard(report),
+    hasTopics.includes(false)
+      && samplesCard("Lag", "", time, { unread: lag.lag_bytes }, format.bytes),
+    hasTopics.includes(true) && samplesCard("Lag of topics", "", time,
+      { messages: lag.lag_messages }, format.number, format.compact),
+    inputCard(report))];
+}
+
+function firstPlace({ key, partition, line, offset }) {
+  if (key !== undefined) return `key ${key}`;
+  if (line) return `${partition}:${line}`;
+  return [partition, offset !== undefined && `offset ${offset}`].filter(Boolean).join(", ");
+}
+
+function errorCard(error) {
+  return card("wide", error.operator, "",
+    h("div.failure", {}, figure(format.number(error.count), "", ERROR_KINDS[error.kind]),
+      h("div", {}, h("pre", {}, error.reason),
+        firstPlace(error) && h("p.faint", {}, `The first: ${firstPlace(error)}`),
+        error.kept_in && h("p.faint", {}, `Kept in ${error.kept_in}`))));
+}
+
+function errorsView({ errors }) {
+  return errors.length > 0 ? errors.map(errorCard)
+    : card("wide", "Errors", "", empty("No record has failed or was late since the script began."));
+}

@@ -1,0 +1,104 @@
+// A chart of lines over time. Its coordinates are percentages, so it needs no measuring. The legend
+// has the newest values, or those at the cursor, which the pointer and the arrow keys move.
+"use strict";
+
+const COLOURS = 8;
+const TIME_STEPS = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 10800, 21600, 43200]
+  .map((seconds) => seconds * 1000);
+const DAY_MS = 864e5;
+
+let cursor = null; // { title, time }
+
+/** Round values around all given ones. They begin at 0, unless that would flatten the line. */
+function valueTicks(values, fromZero) {
+  let [low, high] = [Math.min, Math.max].map((pick) => values.reduce((a, b) => pick(a, b)));
+  if (fromZero || low === high || (low > 0 && low < high * 0.7)) {
+    [low, high] = [Math.min(low, 0), Math.max(high, 0)];
+  }
+  const rough = (high / 4 - low / 4) || 1;
+  const power = 10 ** Math.floor(Math.log10(rough));
+  const step = power * [1, 2, 2.5, 5, 10].find((factor) => factor * power >= rough);
+  const first = Math.floor(low / step);
+  const length = Math.max(Math.ceil(high / step) - first, 1) + 1;
+  return Array.from({ length }, (_, i) => (first + i) * step);
+}
+
+/** @return [time, label] for a few round times */
+function timeTicks(first, last) {
+  const rough = (last - first) / 4;
+  const step = TIME_STEPS.find((ms) => ms >= rough) ?? Math.ceil(rough / DAY_MS) * DAY_MS;
+  const zone = new Date(first).getTimezoneOffset() * 6e4;
+  const ticks = [];
+  for (let time = Math.ceil((first - zone) / step) * step + zone; time <= last; time += step) {
+    const clock = format.clock(time).slice(0, step < 6e4 ? 8 : 5);
+    ticks.push([time, step < DAY_MS ? clock : format.day(time)]);
+  }
+  return ticks;
+}
+
+function cursorEvents(title, times, at, x) {
+  const move = (time) => {
+    cursor = time === undefined ? null : { title, time };
+    redraw();
+  };
+  const point = (event) => {
+    const box = event.currentTarget.getBoundingClientRect();
+    const distance = (time) => Math.abs(x(time) - (event.clientX - box.left) / box.width * 100);
+    move(times.reduce((a, b) => (distance(b) < distance(a) ? b : a)));
+  };
+  const onkeydown = (event) => {
+    const i = times.indexOf(at ?? times.at(-1));
+    const next = { ArrowLeft: Math.max(i - 1, 0), ArrowRight: i + 1, Home: 0, End: -1 }[event.key];
+    if (next === undefined) return;
+    event.preventDefault();
+    move(times[next]);
+  };
+  const leave = () => move(undefined);
+  return { onpointermove: point, onpointerleave: leave, onblur: leave, onkeydown };
+}
+
+function curve({ points }, i, x, y, at) {
+  const place = ([time, value]) => `${x(time).toFixed(2)} ${y(value).toFixed(2)}`;
+  const path = `M${points.map(place).join("L")}`;
+  const marked = at === undefined ? points.at(-1) : points.find(([time]) => time === at);
+  return h(`g.c${i % COLOURS}`, {},
+    h("path.area", { d: `${path}V100H${x(points[0][0])}z` }), h("path.curve", { d: path }),
+    marked && h("path.dot", { d: `M${place(marked)}h0.001` }));
+}
+
+function legend(series, at, show) {
+  const item = ({ name, points }, i) => {
+    const point = at === undefined ? points.at(-1) : points.find(([time]) => time === at);
+    return h(`li.c${i % COLOURS}`, {},
+      h("span", {}, name), h("b", {}, point ? show(point[1]) : "–"));
+  };
+  return h("ul.legend", { "aria-live": at !== undefined && "polite" }, series.map(item));
+}
+
+/** @param all  [{ name, points: [[time, value], ...] }], oldest points first */
+function lines(title, all, { show, tick = show, fromZero = false }) {
+  const series = all.filter(({ points }) => points.length > 0);
+  const points = series.flatMap((one) => one.points);
+  if (points.length === 0) return empty("Nothing yet.");
+  const times = [...new Set(points.map(([time]) => time))].sort((a, b) => a - b);
+  const ticks = valueTicks(points.map(([, value]) => value), fromZero);
+  const x = (time) => (times.length > 1 ? (time - times[0]) / (times.at(-1) - times[0]) * 100 : 50);
+  const y = (value) => 100 - (value - ticks[0]) / (ticks.at(-1) - ticks[0]) * 100;
+  const at = cursor?.title === title && times.includes(cursor.time) ? cursor.time : undefined;
+  const isDistinct = new Set(ticks.map(tick)).size === ticks.length;
+  const label = `${title}; the arrow keys move through time`;
+  return [
+    h("div.plot", { tabindex: 0, role: "img", "aria-label": label,
+      ...cursorEvents(title, times, at, x) },
+      h("svg", { viewBox: "0 0 100 100", preserveAspectRatio: "none" },
+        h("path.rule", { d: ticks.map((value) => `M0 ${y(value)}H100`).join("") }),
+        series.map((one, i) => curve(one, i, x, y, at))),
+      ticks.map((value) =>
+        h("span.y", { style: `top: ${y(value)}%` }, isDistinct ? tick(value) : show(value))),
+      timeTicks(times[0], times.at(-1)).map(([time, text]) =>
+        h("span.x", { style: `--x: ${x(time)}%` }, text)),
+      at !== undefined
+        && h("div.cursor", { style: `--x: ${x(at)}%` }, h("time", {}, format.time(at)))),
+    legend(series, at, show),
+  ];
+}

@@ -1,0 +1,142 @@
+// The frame of the page: header, tabs, theme and token. redraw() draws the open tab from the last
+// report (engine/web/report.h).
+"use strict";
+
+const TABS = [
+  { id: "charts", title: "Charts", view: chartsView },
+  { id: "job", title: "Job", view: jobView },
+  { id: "graph", title: "Graph", view: graphView },
+  { id: "errors", title: "Errors", view: errorsView,
+    count: ({ errors }) => errors.reduce((sum, { count }) => sum + count, 0) },
+  { id: "state", title: "State", view: stateView, load: loadState },
+  { id: "script", title: "Script", view: scriptView, load: loadScript },
+];
+
+const page = { report: null, error: null, isDrawDue: false };
+
+function openTab() {
+  return TABS.find(({ id }) => location.hash === `#${id}`)
+    ?? TABS[page.report?.charts.length === 0 ? 1 : 0];
+}
+
+/** Runs a tab's requests, and shows their error if they fail. */
+async function attempt(action) {
+  const tab = openTab();
+  const error = await action().then(() => null, (thrown) => thrown);
+  if (tab === openTab()) page.error = error;
+  redraw();
+}
+
+function switchTheme() {
+  const root = document.documentElement;
+  const isDark = root.dataset.theme === "dark";
+  localStorage.theme = root.dataset.theme = isDark ? "light" : "dark";
+}
+
+function statusOf(report) {
+  if (server.trouble) return server.trouble.status === 401 ? ["c2", "locked"] : ["c3", "offline"];
+  if (!server.isLive || !report) return ["c2", "connecting"];
+  return report.job.hindrance ? ["c2", "waiting"] : ["c0", "live"];
+}
+
+function headView(report) {
+  const [colour, status] = statusOf(report);
+  const link = (tab, i) => h("a", { href: `#${tab.id}`, title: `Key ${i + 1}`,
+    "aria-current": tab === openTab() && "page" }, tab.title,
+    report && tab.count?.(report) > 0 && h("span.pill.c3", {}, format.compact(tab.count(report))));
+  return [
+    h("h1", {}, report?.job.name ?? "tidemill"),
+    h(`span.pill.${colour}`, { id: "status", role: "status" }, status),
+    h("nav", {}, TABS.map(link)),
+    h("span.faint", { id: "speed" }, report && server.isLive
+      && [format.rate(report.samples.records.at(-1) ?? 0), " records/s"]),
+    h("button", { id: "theme", onclick: switchTheme, "aria-label": "Dark or light",
+      title: "Dark or light (key T)" }),
+  ];
+}
+
+function tokenView() {
+  const unlock = ({ token }) => {
+    sessionStorage.token = token.trim();
+    follow(onEvent);
+    enterTab();
+  };
+  return card("narrow", "This needs the job's token", "",
+    h("p.faint", {}, "It is the job's ", h("code", {}, "TIDEMILL_HTTP_TOKEN"),
+      ", or else in the file ", h("code", {}, "http.token"), " of its data directory."),
+    form("unlock", unlock, h("input", { name: "token", type: "password", "aria-label": "Token" }),
+      h("button.primary", {}, "Unlock")),
+    sessionStorage.token && h("p.problem", { role: "alert" }, "The job refused this token."));
+}
+
+function notice(report) {
+  if (server.trouble?.status) return server.trouble.message;
+  if (server.trouble) return "The job has ended or cannot be reached. This page keeps trying.";
+  return page.error?.message
+    ?? (report?.job.hindrance && `No input is taken: ${report.job.hindrance}.`);
+}
+
+function draw() {
+  const { report } = page;
+  const tab = openTab();
+  const isLocked = page.error?.status === 401 || server.trouble?.status === 401;
+  page.isDrawDue = false;
+  document.title = report ? `${report.job.name} · tidemill` : "tidemill";
+  patch(document.getElementById("head"), headView(report));
+  patch(document.querySelector("main"), [
+    h("p.notice", { role: "alert" }, !isLocked && notice(report)),
+    h("div.stack", { id: `tab-${tab.id}` }, isLocked ? tokenView() : report && tab.view(report)),
+  ]);
+}
+
+function redraw() {
+  if (!page.isDrawDue) requestAnimationFrame(draw);
+  page.isDrawDue = true;
+}
+
+function onEvent(name, data) {
+  if (name === "charts") {
+    for (const chart of data) charts.set(chart.title, chart);
+  } else {
+    const before = page.report ?? data;
+    page.report = data;
+    pruneCharts(before, data);
+    noteCounts(data);
+    const scriptOf = ({ sums, stats }) => (stats.batches > 0 ? sums.batches - stats.batches : -1);
+    if (scriptOf(before) !== scriptOf(data)) enterTab();
+  }
+  redraw();
+}
+
+/** A token in the link is taken out of the address bar at once. */
+function enterTab() {
+  if (location.hash.startsWith("#token=")) {
+    sessionStorage.token = location.hash.slice("#token=".length);
+    history.replaceState(null, "", location.pathname);
+  }
+  attempt(async () => openTab().load?.());
+}
+
+function onKey(event) {
+  if (event.ctrlKey || event.altKey || event.metaKey) return;
+  if (event.target.matches("input, select")) return;
+  if (event.key === "t") switchTheme();
+  if (TABS[event.key - 1]) location.hash = TABS[event.key - 1].id;
+}
+
+function followTheme() {
+  const system = matchMedia("(prefers-color-scheme: dark)");
+  system.onchange = () => {
+    const preferred = system.matches ? "dark" : "light";
+    document.documentElement.dataset.theme = localStorage.theme ?? preferred;
+  };
+  system.onchange();
+}
+
+addEventListener("hashchange", enterTab);
+addEventListener("keydown", onKey);
+document.addEventListener("visibilitychange", () => follow(onEvent));
+followTheme();
+enterTab();
+draw();
+follow(onEvent);

@@ -1,0 +1,439 @@
+/*
+ * libmicrohttpd has an epoll descriptor, which our loop watches. A connection whose request is
+ * complete is suspended until it has an answer. `serve` is called after the library has returned,
+ * so it may do anything, even stop the listener.
+ */
+#include "receive/http_serve.h"
+
+#include <errno.h>
+#include <microhttpd.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/queue.h>
+#include <unistd.h>
+
+#include "base/buffer.h"
+#include "base/check.h"
+#include "base/library.h"
+#include "base/limits.h"
+#include "base/memory.h"
+
+#define BACKLOG            128
+#define STREAM_BLOCK_BYTES (16 * KIB)
+#define LAST_ROUNDS        4 /* of the library at a stop: resume, answer, headers, body */
+
+/* clang-format off */
+#define MHD_FUNCTIONS(X, p)                                                                        \
+    X(p, add_response_header) X(p, create_response_from_buffer_with_free_callback)                 \
+    X(p, create_response_from_callback) X(p, destroy_response) X(p, get_daemon_info)               \
+    X(p, get_timeout) X(p, lookup_connection_value) X(p, queue_response) X(p, resume_connection)   \
+    X(p, run) X(p, start_daemon) X(p, stop_daemon) X(p, suspend_connection)
+/* clang-format on */
+
+static struct {
+    MHD_FUNCTIONS(LIBRARY_POINTER, MHD_)
+} mhd;
+
+static const char *const names[] = {MHD_FUNCTIONS(LIBRARY_NAME, MHD_) NULL};
+static struct library library = {
+    .file = "libmicrohttpd.so.12", .package = "libmicrohttpd12", .names = names, .functions = &mhd};
+
+struct http_call {
+    struct http_listener *listener;
+    struct MHD_Connection *connection;
+    LIST_ENTRY(http_call) in_all;
+    STAILQ_ENTRY(http_call) in_ready;
+    const char *method;
+    const char *path;
+    struct buffer body;
+    bool is_suspended;
+
+    unsigned status;
+    const char *header[2];         /**< name and value */
+    struct MHD_Response *response; /**< until the library takes it */
+
+    struct buffer written; /**< to a stream */
+    size_t sent;           /**< bytes of that */
+    void (*on_end)(void *owner);
+    void *owner;
+};
+
+struct http_listener {
+    struct http_listen_options options;
+    struct MHD_Daemon *daemon;
+    uv_poll_t poll;
+    uv_timer_t timer;
+    LIST_HEAD(, http_call) all;
+    STAILQ_HEAD(, http_call) ready; /**< complete, and not served yet */
+    bool has_work;                  /**< the library needs another round */
+    bool is_stopped;
+};
+
+/* --- the loop --- */
+
+static void on_timer(uv_timer_t *timer);
+
+/* Never 0 ms: libuv would run such a timer again and again without polling. */
+static void set_timer(struct http_listener *l)
+{
+    MHD_UNSIGNED_LONG_LONG ms = 0;
+    if (!l->is_stopped && (l->has_work || mhd.get_timeout(l->daemon, &ms) == MHD_YES)) {
+        uv_timer_start(&l->timer, on_timer, ms > 0 ? ms : 1, 0);
+    }
+}
+
+static void run(struct http_listener *l)
+{
+    l->has_work = false;
+    mhd.run(l->daemon);
+    while (!l->is_stopped && !STAILQ_EMPTY(&l->ready)) {
+        struct http_call *call = STAILQ_FIRST(&l->ready);
+        STAILQ_REMOVE_HEAD(&l->ready, in_ready);
+        l->options.serve(l->options.context, call);
+    }
+    set_timer(l);
+}
+
+static void on_timer(uv_timer_t *timer)
+{
+    run(timer->data);
+}
+
+static void on_poll(uv_poll_t *poll, int status, int events)
+{
+    (void)status, (void)events;
+    run(poll->data);
+}
+
+static void suspend(struct http_call *call)
+{
+    call->is_suspended = true;
+    mhd.suspend_connection(call->connection);
+}
+
+static void resume(struct http_call *call)
+{
+    if (call->is_suspended) {
+        call->is_suspended = false;
+        mhd.resume_connection(call->connection);
+        call->listener->has_work = true;
+        set_timer(call->listener);
+    }
+}
+
+/* --- answers --- */
+
+static void respond(struct http_call *call, unsigned status, const char *type,
+                    struct MHD_Response *response)
+{
+    check(call->status == 0 && response != NULL);
+    mhd.add_response_header(response, "Content-Type", type);
+    for (const char *const *h = call->listener->options.headers; h != NULL && *h != NULL; h += 2) {
+        mhd.add_response_header(response, h[0], h[1]);
+    }
+    if (call->header[0] != NULL) {
+        mhd.add_response_header(response, call->header[0], call->header[1]);
+    }
+    call->status = status;
+    call->response = response;
+    resume(call);
+}
+
+void http_answer_header(struct http_call *call, const char *name, const char *value)
+{
+    call->header[0] = name;
+    call->header[1] = value;
+}
+
+void http_answer(struct http_call *call, unsigned status, const char *type, struct slice body)
+{
+    char *copy = memory_copy(body.size > 0 ? body.data : "", body.size);
+    respond(call, status, type,
+            mhd.create_response_from_buffer_with_free_callback(body.size, copy, memory_free));
+}
+
+void http_answer_line(struct http_call *call, unsigned status, const char *format, ...)
+{
+    char line[ERROR_MESSAGE_BYTES_MAX];
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(line, sizeof line, format, arguments);
+    va_end(arguments);
+    size_t size = strlen(line);
+    line[size] = '\n';
+    http_answer(call, status, "text/plain; charset=utf-8", (struct slice){line, size + 1});
+}
+
+static ssize_t on_stream_room(void *context, uint64_t position, char *room, size_t room_size)
+{
+    struct http_call *call = context;
+    (void)position;
+    size_t left = call->written.size - call->sent;
+    if (left == 0 && call->listener->is_stopped) {
+        return MHD_CONTENT_READER_END_OF_STREAM;
+    }
+    if (left == 0) {
+        suspend(call);
+        return 0;
+    }
+    size_t size = left < room_size ? left : room_size;
+    memcpy(room, call->written.data + call->sent, size);
+    call->sent += size;
+    return (ssize_t)size;
+}
+
+void http_stream_begin(struct http_call *call, const char *type, void (*on_end)(void *owner),
+                       void *owner)
+{
+    call->on_end = on_end;
+    call->owner = owner;
+    respond(call, MHD_HTTP_OK, type,
+            mhd.create_response_from_callback(MHD_SIZE_UNKNOWN, STREAM_BLOCK_BYTES, on_stream_room,
+                                              call, NULL));
+}
+
+bool http_stream_is_idle(const struct http_call *call)
+{
+    return call->sent == call->written.size;
+}
+
+void http_stream_write(struct http_call *call, struct slice bytes)
+{
+    check(http_stream_is_idle(call));
+    buffer_deinit(&call->written);
+    buffer_init(&call->written, bytes.size);
+    call->sent = 0;
+    int rc = buffer_append(&call->written, bytes.data, bytes.size);
+    check(rc == 0);
+    resume(call);
+}
+
+/* --- requests --- */
+
+const char *http_method(const struct http_call *call)
+{
+    return call->method;
+}
+
+const char *http_path(const struct http_call *call)
+{
+    return call->path;
+}
+
+const char *http_header(const struct http_call *call, const char *name)
+{
+    return mhd.lookup_connection_value(call->connection, MHD_HEADER_KIND, name);
+}
+
+const char *http_argument(const struct http_call *call, const char *name)
+{
+    return mhd.lookup_connection_value(call->connection, MHD_GET_ARGUMENT_KIND, name);
+}
+
+struct slice http_body(const struct http_call *call)
+{
+    return (struct slice){call->body.size > 0 ? call->body.data : "", call->body.size};
+}
+
+static void refuse_large(struct http_call *call)
+{
+    http_answer_line(call, 413, "the body is larger than %zu bytes", call->body.max);
+}
+
+static void refuse_stopped(struct http_call *call)
+{
+    http_answer_line(call, 503, "the job is stopping; try again later");
+}
+
+static void on_headers(struct http_call *call)
+{
+    struct http_listener *l = call->listener;
+    LIST_INSERT_HEAD(&l->all, call, in_all);
+    call->body.max = l->options.body_bytes_max;
+    if (l->options.admit != NULL && !l->is_stopped) {
+        l->options.admit(l->options.context, call);
+    }
+    const char *length = http_header(call, "Content-Length");
+    if (call->status == 0 && length != NULL && strtoull(length, NULL, 10) > call->body.max) {
+        refuse_large(call);
+    }
+}
+
+static void on_body_end(struct http_call *call)
+{
+    if (call->body.failed) {
+        refuse_large(call);
+    } else if (call->listener->is_stopped) {
+        refuse_stopped(call);
+    } else {
+        suspend(call);
+        STAILQ_INSERT_TAIL(&call->listener->ready, call, in_ready);
+    }
+}
+
+static enum MHD_Result hand_over_response(struct http_call *call)
+{
+    enum MHD_Result result = mhd.queue_response(call->connection, call->status, call->response);
+    mhd.destroy_response(call->response);
+    call->response = NULL;
+    return result;
+}
+
+/* The library calls this for the headers, each piece of the body, its end, and after a resume. */
+static enum MHD_Result on_request(void *context, struct MHD_Connection *connection,
+                                  const char *path, const char *method, const char *version,
+                                  const char *piece, size_t *piece_size, void **slot)
+{
+    struct http_call *call = *slot;
+    (void)version;
+    if (call == NULL) {
+        call = *slot = memory_alloc(sizeof *call);
+        *call = (struct http_call){
+            .listener = context, .connection = connection, .method = method, .path = path};
+        on_headers(call);
+    } else if (*piece_size > 0) {
+        /* The library takes no answer in the middle of a body, so the excess is dropped. */
+        (void)!buffer_append(&call->body, piece, *piece_size);
+        *piece_size = 0;
+    } else if (call->status == 0 && !call->is_suspended) {
+        on_body_end(call);
+    }
+    return call->response != NULL ? hand_over_response(call) : MHD_YES;
+}
+
+static void on_request_end(void *context, struct MHD_Connection *connection, void **slot,
+                           enum MHD_RequestTerminationCode why)
+{
+    struct http_call *call = *slot;
+    (void)context, (void)connection, (void)why;
+    if (call == NULL) {
+        return;
+    }
+    if (call->on_end != NULL) {
+        call->on_end(call->owner);
+    }
+    if (call->response != NULL) {
+        mhd.destroy_response(call->response);
+    }
+    LIST_REMOVE(call, in_all);
+    buffer_deinit(&call->body);
+    buffer_deinit(&call->written);
+    memory_free(call);
+    *slot = NULL;
+}
+
+/* At its limit of clients, the library accepts again only in the round after one has left. */
+static void on_connection(void *context, struct MHD_Connection *connection, void **slot,
+                          enum MHD_ConnectionNotificationCode what)
+{
+    struct http_listener *l = context;
+    (void)connection, (void)slot;
+    l->has_work |= what == MHD_CONNECTION_NOTIFY_CLOSED;
+}
+
+static size_t keep_escapes(void *context, struct MHD_Connection *connection, char *text)
+{
+    (void)context, (void)connection;
+    return strlen(text);
+}
+
+/* --- the listener --- */
+
+/* The library could do this, but would not say why it failed. @return a socket, or an error code */
+static int open_socket(const char *host, uint32_t port, struct error *e)
+{
+    struct sockaddr_storage address = {0};
+    if (uv_ip4_addr(host, (int)port, (struct sockaddr_in *)&address) != 0 &&
+        uv_ip6_addr(host, (int)port, (struct sockaddr_in6 *)&address) != 0) {
+        return error_set(e, MILL_EINVAL, "cannot listen on %s: give an IP address, not a name",
+                         host);
+    }
+    int yes = 1;
+    int fd = socket(address.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    if (fd >= 0 && setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes) == 0 &&
+        bind(fd, (struct sockaddr *)&address, sizeof address) == 0 && listen(fd, BACKLOG) == 0) {
+        return fd;
+    }
+    int rc = error_set_system(e, errno, "cannot listen on port %u of %s", port, host);
+    if (fd >= 0) {
+        close(fd);
+    }
+    return rc;
+}
+
+static struct MHD_Daemon *start_daemon(struct http_listener *l, int fd)
+{
+    /* clang-format off */
+    return mhd.start_daemon(MHD_USE_EPOLL | MHD_ALLOW_SUSPEND_RESUME, 0, NULL, NULL, on_request, l,
+                            MHD_OPTION_LISTEN_SOCKET, fd,
+                            MHD_OPTION_CONNECTION_LIMIT, l->options.clients_max,
+                            MHD_OPTION_CONNECTION_TIMEOUT, LIMIT_HTTP_SILENCE_S,
+                            MHD_OPTION_NOTIFY_COMPLETED, on_request_end, l,
+                            MHD_OPTION_NOTIFY_CONNECTION, on_connection, l,
+                            MHD_OPTION_UNESCAPE_CALLBACK, keep_escapes, l,
+                            MHD_OPTION_END);
+    /* clang-format on */
+}
+
+static void join_loop(struct http_listener *l)
+{
+    int fd = mhd.get_daemon_info(l->daemon, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd;
+    int rc = uv_poll_init(l->options.loop, &l->poll, fd);
+    check(rc == 0);
+    uv_timer_init(l->options.loop, &l->timer);
+    l->poll.data = l->timer.data = l;
+    uv_poll_start(&l->poll, UV_READABLE, on_poll);
+}
+
+int http_listen(struct http_listener **listener, const struct http_listen_options *options,
+                struct error *e)
+{
+    *listener = NULL;
+    int rc = library_load(&library, e);
+    int fd = rc != 0 ? rc : open_socket(options->host, options->port, e);
+    if (fd < 0) {
+        return fd;
+    }
+    struct http_listener *l = memory_zero(1, sizeof *l);
+    l->options = *options;
+    STAILQ_INIT(&l->ready);
+    l->daemon = start_daemon(l, fd);
+    if (l->daemon == NULL) {
+        memory_free(l);
+        return error_set(e, MILL_EFAILED, "libmicrohttpd cannot start a server");
+    }
+    join_loop(l);
+    *listener = l;
+    return 0;
+}
+
+uint32_t http_listener_port(const struct http_listener *l)
+{
+    return mhd.get_daemon_info(l->daemon, MHD_DAEMON_INFO_BIND_PORT)->port;
+}
+
+void http_listener_stop(struct http_listener *l)
+{
+    if (l == NULL || l->is_stopped) {
+        return;
+    }
+    l->is_stopped = true;
+    uv_close((uv_handle_t *)&l->poll, NULL);
+    uv_close((uv_handle_t *)&l->timer, NULL);
+    for (struct http_call *c = LIST_FIRST(&l->all); c != NULL; c = LIST_NEXT(c, in_all)) {
+        if (c->is_suspended && c->status == 0) {
+            refuse_stopped(c);
+        }
+        resume(c);
+    }
+    for (int i = 0; i < LAST_ROUNDS; i++) {
+        mhd.run(l->daemon);
+    }
+    mhd.stop_daemon(l->daemon);
+}
+
+void http_listener_destroy(struct http_listener *l)
+{
+    memory_free(l);
+}

@@ -1,0 +1,167 @@
+#include "web/board.h"
+
+#include "base/lock.h"
+#include "base/log.h"
+#include "output/outbox_rows.h"
+#include "state/keys.h"
+#include "web/chart.h"
+
+#define META_KEY        "dashboard"
+#define SAVED_BYTES_MAX (2 * LIMIT_CHART_BYTES * LIMIT_OUTPUTS_MAX)
+
+void board_init(struct board *b)
+{
+    *b = (struct board){.version = 0};
+    pthread_mutex_init(&b->lock, NULL);
+}
+
+static void clear(struct board_place *place)
+{
+    if (place->chart != NULL) {
+        chart_destroy(place->chart);
+        arena_deinit(&place->arena);
+        buffer_deinit(&place->json);
+    }
+    *place = (struct board_place){.version = 0};
+}
+
+void board_deinit(struct board *b)
+{
+    for (size_t i = 0; i < LIMIT_OUTPUTS_MAX; i++) {
+        clear(&b->places[i]);
+    }
+    pthread_mutex_destroy(&b->lock);
+}
+
+static struct board_place *find(struct board *b, const struct settings *settings)
+{
+    for (size_t i = 0; i < LIMIT_OUTPUTS_MAX; i++) {
+        if (b->places[i].version > 0 && settings_are_equal(&b->places[i].settings, settings)) {
+            return &b->places[i];
+        }
+    }
+    return NULL;
+}
+
+/* When earlier scripts have used up all places, the chart that was quiet for longest gives way. */
+static struct board_place *make_place(struct board *b, const struct settings *settings)
+{
+    LOCKED(&b->lock);
+    struct board_place *place = b->places;
+    for (size_t i = 1; i < LIMIT_OUTPUTS_MAX; i++) {
+        place = b->places[i].version < place->version ? &b->places[i] : place;
+    }
+    clear(place);
+    arena_init(&place->arena);
+    place->settings = settings_copy(settings, &place->arena);
+    place->chart = chart_create(&place->settings);
+    return place;
+}
+
+static void post(struct board *b, struct board_place *place, const char *label)
+{
+    struct buffer json = {.max = 2 * LIMIT_CHART_BYTES};
+    const char *fault = chart_write(place->chart, &json);
+    if (fault != NULL) {
+        log_warn_once(label, "%s: the chart leaves out rows: %s", label, fault);
+    }
+    LOCKED(&b->lock);
+    buffer_deinit(&place->json);
+    place->json = json;
+    place->version = ++b->version;
+}
+
+int board_show(struct board *b, const struct publication *p, struct error *e)
+{
+    const struct graph_output *output = p->output->graph;
+    struct board_place *place = find(b, &output->settings); /* no other thread changes places */
+    place = place != NULL ? place : make_place(b, &output->settings);
+    struct outbox_rows rows;
+    struct slice row;
+    int rc = outbox_rows_open(&rows, p, e);
+    while (rc >= 0 && (rc = outbox_rows_next(&rows, &row, e)) == 1) {
+        chart_add(place->chart, row, p->manifest->is_keyed, p->manifest->time_ms);
+    }
+    outbox_rows_close(&rows);
+    post(b, place, output->label);
+    return rc;
+}
+
+bool board_write(struct board *b, const struct graph *g, uint64_t *version, struct buffer *into)
+{
+    LOCKED(&b->lock);
+    bool has_any = false;
+    (void)!buffer_append_text(into, "[");
+    for (const struct graph_output *o = g->outputs; o < g->outputs + g->output_count; o++) {
+        const struct board_place *place = find(b, &o->settings);
+        if (place != NULL && place->version > *version) {
+            (void)!buffer_append_text(into, has_any ? "," : "");
+            (void)!buffer_append(into, place->json.data, place->json.size);
+            has_any = true;
+        }
+    }
+    (void)!buffer_append_text(into, "]");
+    *version = b->version;
+    return has_any;
+}
+
+/* --- from a stop to the next start --- */
+
+static void save_chart(const struct board_place *place, struct buffer *into)
+{
+    OWNED_BUFFER settings = {.max = SAVED_BYTES_MAX};
+    into->failed |= settings_encode(&place->settings, &settings) != 0;
+    (void)!bytes_add_string(into, settings.data, settings.size);
+    chart_save(place->chart, into);
+}
+
+int board_save(struct board *b, const struct graph *g, struct store *s, uint64_t epoch,
+               struct error *e)
+{
+    if (b->version == 0) {
+        return 0;
+    }
+    OWNED_BUFFER saved = {.max = SAVED_BYTES_MAX};
+    (void)!bytes_add_u64(&saved, epoch);
+    for (const struct graph_output *o = g->outputs; o < g->outputs + g->output_count; o++) {
+        const struct board_place *place = find(b, &o->settings);
+        if (place != NULL) {
+            save_chart(place, &saved);
+        }
+    }
+    if (saved.failed) {
+        return error_set(e, MILL_ELIMIT, "the charts are too large for the store");
+    }
+    OWNED_BATCH *batch = store_batch_create();
+    meta_put(batch, store_key_text(META_KEY), buffer_slice(&saved));
+    return store_write(s, batch, true, e);
+}
+
+static void restore_charts(struct board *b, struct reader *from)
+{
+    struct arena arena;
+    struct settings settings;
+    arena_init(&arena);
+    while (reader_left(from) > 0 && settings_decode(reader_string(from), &arena, &settings) &&
+           !from->failed) {
+        struct board_place *place = make_place(b, &settings);
+        chart_restore(place->chart, from);
+        post(b, place, "to_dashboard");
+    }
+    arena_deinit(&arena);
+}
+
+int board_restore(struct board *b, struct store *s, uint64_t epoch, struct error *e)
+{
+    OWNED_BUFFER saved = {.max = SAVED_BYTES_MAX};
+    int rc = meta_find(s, store_key_text(META_KEY), &saved, e);
+    if (rc <= 0) {
+        return rc;
+    }
+    struct reader from;
+    reader_init(&from, saved.data, saved.size);
+    if (reader_u64(&from) == epoch) {
+        restore_charts(b, &from);
+    }
+    return 0;
+}

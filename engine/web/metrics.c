@@ -1,0 +1,173 @@
+#include "web/metrics.h"
+
+#include <inttypes.h>
+
+#include "base/text.h"
+#include "data/cell.h"
+#include "data/json.h"
+#include "data/msgpack.h"
+
+/* A name that ends in _total is a counter. Others are gauges. */
+struct metric {
+    const char *name;
+    const char *path; /* to its value in the report, or in an item of a list */
+    const char *help;
+    enum { AS_IS, MS, TIME_MS /* 0: it has none yet */ } unit;
+};
+
+static const struct metric of_job[] = {
+    {"tidemill_ready", "job.ready", "1 while the job takes input.", AS_IS},
+    {"tidemill_epoch", "job.epoch", "Number of the last committed epoch.", AS_IS},
+    {"tidemill_unpublished_epochs", "job.unpublished", "Epochs that wait for an output.", AS_IS},
+    {"tidemill_batch_interval_seconds", "job.interval", "The job's option batch.", MS},
+    {"tidemill_batches_total", "sums.batches", "Batches that have ended.", AS_IS},
+    {"tidemill_records_total", "sums.records", "Records read.", AS_IS},
+    {"tidemill_read_bytes_total", "sums.bytes", "Bytes read.", AS_IS},
+    {"tidemill_rows_total", "sums.rows", "Rows committed for all outputs.", AS_IS},
+    {"tidemill_failed_records_total", "sums.errors", "Dead letters and skipped records.", AS_IS},
+    {"tidemill_late_records_total", "sums.late", "Records too late for a window.", AS_IS},
+    {"tidemill_scheduling_delay_seconds", "stats.batch.scheduling_delay",
+     "How late the last batch began.", MS},
+    {"tidemill_last_batch_timestamp_seconds", "stats.batch.time", "Time of the last batch.",
+     TIME_MS},
+    {"tidemill_uptime_seconds", "process.uptime", "Time since the job started.", MS},
+    {"process_cpu_seconds_total", "process.cpu_s", "User and system CPU time.", AS_IS},
+    {"process_resident_memory_bytes", "process.resident", "Resident memory.", AS_IS},
+    {0},
+};
+
+static const struct metric of_operator[] = {
+    {"tidemill_operator_records_in_total", "in", "Records that it got.", AS_IS},
+    {"tidemill_operator_records_out_total", "out", "Records that it gave.", AS_IS},
+    {"tidemill_operator_dead_letters_total", "dead", "Records that became dead letters.", AS_IS},
+    {"tidemill_operator_skipped_records_total", "skipped", "Failed records that it skipped.",
+     AS_IS},
+    {"tidemill_operator_late_records_total", "late", "Records that came too late for it.", AS_IS},
+    {"tidemill_state_keys", "state.keys", "Keys with a state; estimated if many.", AS_IS},
+    {"tidemill_state_bytes", "state.bytes", "Size of the state before compression.", AS_IS},
+    {0},
+};
+
+static const struct metric of_source[] = {
+    {"tidemill_source_file_lag_bytes", "bytes", "Bytes of files that are left to read.", AS_IS},
+    {"tidemill_source_received_lag_bytes", "received_bytes",
+     "Received bytes that are left to read.", AS_IS},
+    {"tidemill_source_lag_messages", "lag", "Messages of topics that are left to read.", AS_IS},
+    {0},
+};
+
+static const struct metric of_event_time[] = {
+    {"tidemill_watermark_timestamp_seconds", "watermark", "How far event time is.", TIME_MS},
+    {0},
+};
+
+static const struct list {
+    const char *path;
+    const char *label; /* the field that names an item, and the label's name */
+    const struct metric *metrics;
+} lists[] = {
+    {"stats.operators", "operator", of_operator},
+    {"stats.sources", "source", of_source},
+    {"stats.event_times", "event_time", of_event_time},
+};
+
+static struct slice follow(struct slice map, const char *path)
+{
+    OWNED char *names = memory_text(path);
+    for (char *rest = names; rest != NULL && map.size > 0;) {
+        map = cell_find(map, strsep(&rest, "."));
+    }
+    return map;
+}
+
+static void write_head(struct buffer *b, const char *name, const char *type, const char *help)
+{
+    (void)!buffer_printf(b, "# HELP %s %s\n# TYPE %s %s\n", name, help, name, type);
+}
+
+static void begin_metric(struct buffer *b, const struct metric *m)
+{
+    write_head(b, m->name, text_ends_with(m->name, "_total") ? "counter" : "gauge", m->help);
+}
+
+static void write_label(struct buffer *b, const char *name, struct slice packed)
+{
+    struct mill_cell text = cell_of_msgpack(packed);
+    (void)!buffer_printf(b, "%s=\"", name);
+    for (uint32_t i = 0; text.kind == MILL_STRING && i < text.len; i++) {
+        char c = text.ptr[i];
+        (void)!buffer_append_text(b, c == '"' || c == '\\' || c == '\n' ? "\\" : "");
+        (void)!buffer_append(b, c == '\n' ? "n" : &c, 1);
+    }
+    (void)!buffer_append_text(b, "\"");
+}
+
+static bool find_value(const struct metric *m, struct slice map, double *value)
+{
+    struct mill_cell cell = cell_of_msgpack(follow(map, m->path));
+    if (cell.kind != MILL_NUMBER || (m->unit == TIME_MS && cell.num == 0)) {
+        return false;
+    }
+    *value = m->unit == AS_IS ? cell.num : cell.num / 1e3;
+    return true;
+}
+
+/* Two operators in one line of a script may have the same label, so each also has its number. */
+static void write_items(struct buffer *b, const struct metric *m, const char *label,
+                        struct slice items)
+{
+    uint32_t count = 0;
+    size_t at = msgpack_array_head(items.data, items.size, &count);
+    begin_metric(b, m);
+    for (uint32_t number = 1; number <= count; number++) {
+        struct slice item = msgpack_next(items, &at);
+        double value = 0;
+        if (find_value(m, item, &value)) {
+            (void)!buffer_printf(b, "%s{", m->name);
+            write_label(b, label, cell_find(item, label));
+            (void)!buffer_printf(b, ",number=\"%u\"} %.15g\n", number, value);
+        }
+    }
+}
+
+static void write_histogram(struct buffer *b, const struct pulse *p)
+{
+    const char *name = "tidemill_processing_delay_seconds";
+    write_head(b, name, "histogram", "Time from the end of a batch's input to its commit.");
+    for (size_t i = 0; i < PULSE_BUCKETS; i++) {
+        (void)!buffer_printf(b, "%s_bucket{le=\"%g\"} %" PRIu64 "\n", name, pulse_bounds[i],
+                             p->buckets[i]);
+    }
+    (void)!buffer_printf(b, "%s_bucket{le=\"+Inf\"} %" PRIu64 "\n", name, p->sums.batches);
+    (void)!buffer_printf(b, "%s_sum %.15g\n", name, (double)p->processing_us / 1e6);
+    (void)!buffer_printf(b, "%s_count %" PRIu64 "\n", name, p->sums.batches);
+}
+
+static void write_job(struct buffer *b, struct slice report)
+{
+    write_head(b, "tidemill_info", "gauge", "The job's name and the program's version.");
+    (void)!buffer_append_text(b, "tidemill_info{");
+    write_label(b, "name", follow(report, "job.name"));
+    (void)!buffer_append_text(b, ",version=\"" TIDEMILL_VERSION "\"} 1\n");
+    for (const struct metric *m = of_job; m->name != NULL; m++) {
+        double value = 0;
+        begin_metric(b, m);
+        if (find_value(m, report, &value)) {
+            (void)!buffer_printf(b, "%s %.15g\n", m->name, value);
+        }
+    }
+}
+
+void metrics_write(struct slice report, const struct pulse *pulse, struct buffer *into)
+{
+    size_t begin = into->size;
+    write_job(into, report);
+    write_histogram(into, pulse);
+    for (size_t i = 0; i < sizeof lists / sizeof *lists; i++) {
+        struct slice items = follow(report, lists[i].path);
+        for (const struct metric *m = lists[i].metrics; m->name != NULL; m++) {
+            write_items(into, m, lists[i].label, items);
+        }
+    }
+    json_make_utf8(into, begin); /* its escapes are valid in labels too */
+}

@@ -1,0 +1,180 @@
+#include "web/report.h"
+
+#include <math.h>
+#include <sys/resource.h>
+
+#include "base/clock.h"
+#include "control/pack.h"
+#include "run/errors.h"
+#include "run/status.h"
+
+#define LINE_SEARCH_BYTES (256 * KIB) /* beyond them, an error has only its offset */
+
+static struct source_count count_unread(const struct job *job)
+{
+    struct source_count left = {0};
+    for (uint32_t i = 0; i < job->graph->source_count; i++) {
+        source_count(job->sources[i], &left);
+    }
+    return left;
+}
+
+const char *report_hindrance(const struct runner *r)
+{
+    if (r->ending.stop_wanted || r->ending.end != RUNNER_RUNS || r->ending.next != RUNNER_RUNS) {
+        return "the job is stopping";
+    }
+    bool only_reloads =
+        r->hand_over.next != NULL && r->waits_to_begin && !r->is_paused && !r->said_behind;
+    if (status_held_by(r) != NULL && !only_reloads) {
+        return status_held_by(r);
+    }
+    return count_unread(&r->now->job).is_cut_off ? "a source's brokers do not answer" : NULL;
+}
+
+static double lowest_watermark(const struct times *times)
+{
+    double lowest = NAN;
+    for (uint32_t i = 0; i < times->count; i++) {
+        if (times->marks[i].now_ms != WATERMARK_NONE) {
+            lowest = fmin(lowest, (double)times->marks[i].now_ms);
+        }
+    }
+    return lowest;
+}
+
+void report_sample(const struct runner *r, struct pulse *pulse)
+{
+    struct source_count left = count_unread(&r->now->job);
+    pulse->now[PULSE_TIME_MS] = (double)clock_now_ms(&clock_machine);
+    pulse->now[PULSE_WATERMARK_MS] = lowest_watermark(&r->now->drive.commit.times);
+    pulse->now[PULSE_LAG_BYTES] = (double)(left.bytes + left.received_bytes);
+    pulse->now[PULSE_LAG_MESSAGES] = left.has_messages ? (double)left.lag : (double)NAN;
+    pulse_sample(pulse, report_hindrance(r) != NULL);
+}
+
+static double seconds_of(struct timeval time)
+{
+    return (double)time.tv_sec + (double)time.tv_usec / 1e6;
+}
+
+static void pack_process(const struct runner *r, struct buffer *b)
+{
+    struct rusage usage = {0};
+    size_t resident = 0;
+    getrusage(RUSAGE_SELF, &usage);
+    (void)uv_resident_set_memory(&resident);
+    mill_pack_map(b, 4);
+    pack_number(b, "begun", (double)r->begun_us);
+    pack_number(b, "cpu_s", seconds_of(usage.ru_utime) + seconds_of(usage.ru_stime));
+    pack_number(b, "resident", (double)resident);
+    pack_number(b, "uptime", (double)(clock_elapsed_us() - r->begun_us) / 1e3);
+}
+
+static void pack_job(struct runner *r, struct buffer *b)
+{
+    struct job *job = &r->now->job;
+    const char *hindrance = report_hindrance(r);
+    uint64_t epoch = r->now->drive.last.number;
+    mill_pack_map(b, 7);
+    pack_text(b, "name", job->graph->name);
+    pack_text(b, "version", TIDEMILL_VERSION);
+    pack_text(b, "hindrance", hindrance == NULL ? "" : hindrance);
+    pack_number(b, "ready", hindrance == NULL);
+    pack_number(b, "epoch", (double)epoch);
+    pack_number(b, "interval", (double)job->graph->options.batch_ms);
+    pack_number(b, "unpublished",
+                job->publisher_open ? (double)publishing_behind(&r->publishing, epoch) : 0);
+}
+
+static void pack_sums(const struct pulse_sums *s, struct buffer *b)
+{
+    mill_pack_map(b, 7);
+    pack_number(b, "batches", (double)s->batches);
+    pack_number(b, "records", (double)s->records);
+    pack_number(b, "bytes", (double)s->bytes);
+    pack_number(b, "rows", (double)s->rows);
+    pack_number(b, "errors", (double)s->errors);
+    pack_number(b, "late", (double)s->late);
+    pack_number(b, "until", (double)s->until_us / 1e3);
+}
+
+static void pack_operator(const struct graph_operator *o, uint32_t id, struct buffer *b)
+{
+    mill_pack_map(b, 3);
+    pack_number(b, "id", id);
+    pack_text(b, "label", o->label);
+    pack_name(b, "inputs");
+    mill_pack_array(b, o->input_count);
+    for (uint32_t i = 0; i < o->input_count; i++) {
+        mill_pack_number(b, o->inputs[i]);
+    }
+}
+
+/* The same operators as in the stats, in the same order. */
+static void pack_graph(const struct graph *g, struct buffer *b)
+{
+    uint32_t count = 0;
+    for (uint32_t id = 1; id <= g->operator_count; id++) {
+        count += g->operators[id].role != ROLE_UNUSED;
+    }
+    mill_pack_array(b, count);
+    for (uint32_t id = 1; id <= g->operator_count; id++) {
+        if (g->operators[id].role != ROLE_UNUSED) {
+            pack_operator(&g->operators[id], id, b);
+        }
+    }
+}
+
+static void pack_settings(const struct settings *settings, struct buffer *b)
+{
+    mill_pack_map(b, settings->count);
+    for (const struct setting *s = settings->items; s < settings->items + settings->count; s++) {
+        if (s->type == SETTING_TEXT) {
+            pack_text(b, s->name, s->text);
+        } else {
+            pack_number(b, s->name, s->number);
+        }
+    }
+}
+
+static bool is_chart(const struct graph_output *output)
+{
+    return strcmp(output->kind, "to_dashboard") == 0;
+}
+
+static void pack_charts(const struct graph *g, struct buffer *b)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < g->output_count; i++) {
+        count += is_chart(&g->outputs[i]);
+    }
+    mill_pack_array(b, count);
+    for (uint32_t i = 0; i < g->output_count; i++) {
+        if (is_chart(&g->outputs[i])) {
+            pack_settings(&g->outputs[i].settings, b);
+        }
+    }
+}
+
+void report_pack(struct runner *r, const struct pulse *pulse, struct buffer *into)
+{
+    const struct script_run *now = r->now;
+    mill_pack_map(into, 8);
+    pack_name(into, "job");
+    pack_job(r, into);
+    pack_name(into, "process");
+    pack_process(r, into);
+    pack_name(into, "sums");
+    pack_sums(&pulse->sums, into);
+    pack_name(into, "stats");
+    stats_pack_figures(&now->stats, &now->drive, into);
+    pack_name(into, "errors");
+    errors_pack_within(&now->job, &now->drive.commit.left_out.run, LINE_SEARCH_BYTES, into);
+    pack_name(into, "graph");
+    pack_graph(now->job.graph, into);
+    pack_name(into, "charts");
+    pack_charts(now->job.graph, into);
+    pack_name(into, "samples");
+    pulse_pack(pulse, into);
+}

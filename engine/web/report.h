@@ -1,0 +1,18 @@
+/*
+ * All figures of a running job as one msgpack map. The page draws it, and /metrics picks from it.
+ * `stats` and `errors` in it are the answers of the control socket.
+ *
+ * @thread the coordinator
+ */
+#pragma once
+
+#include "run/runner.h"
+#include "web/pulse.h"
+
+void report_pack(struct runner *r, const struct pulse *pulse, struct buffer *into);
+
+/** Look at the job's watermarks and sources, and add a sample to the pulse. */
+void report_sample(const struct runner *r, struct pulse *pulse);
+
+/** Why the job takes no input now. @return NULL if it does */
+const char *report_hindrance(const struct runner *r);

@@ -1,0 +1,281 @@
+#include "web/state_route.h"
+
+#include "base/check.h"
+#include "base/hash.h"
+#include "control/pack.h"
+#include "data/cell.h"
+#include "data/json.h"
+#include "data/key.h"
+#include "run/look_state.h"
+#include "state/key_range.h"
+#include "state/keys.h"
+#include "web/answer.h"
+#include "web/url_text.h"
+
+#define PATH_HEAD     "/state/"
+#define LIMIT_DEFAULT 100
+#define PAGE_BYTES    MIB /* then a range ends early, and has a `next` */
+
+/* It borrows nothing from the script, which a reload may replace meanwhile. */
+struct lookup {
+    uv_work_t work;
+    struct state_route *route;
+    struct store *store;
+    const struct stage_ops *ops;
+    uint16_t number;
+
+    struct buffer keys[2]; /* of one state: the key as JSON, and as a string */
+    struct buffer from;    /* of a range */
+    struct buffer to;
+    uint32_t limit;
+
+    struct buffer json;
+    struct error error;
+};
+
+/* --- on a thread of the pool --- */
+
+static int get(struct lookup *l, struct slice key, struct buffer *value)
+{
+    char head[STATE_KEY_HEAD_BYTES];
+    OWNED_BUFFER stored = {.max = sizeof head + key.size};
+    store_state_head(head, l->number, (uint16_t)key_group_of(hash_key(key.data, key.size)));
+    (void)!buffer_append(&stored, head, sizeof head);
+    (void)!buffer_append(&stored, key.data, key.size);
+    return store_get(l->store, STORE_STATE, buffer_slice(&stored), value, &l->error);
+}
+
+/* @return 1; 0 if the key has no state; or an error code */
+static int write_state(struct lookup *l, struct slice key, const char *separator)
+{
+    OWNED_BUFFER stored = {.max = 2 * LIMIT_CONTROL_ANSWER_BYTES};
+    OWNED_BUFFER value = {.max = 2 * LIMIT_CONTROL_ANSWER_BYTES};
+    int rc = get(l, key, &stored);
+    if (rc != 0) {
+        return rc == MILL_ENOENT ? 0 : rc;
+    }
+    struct stage_shown shown = {.store = l->store,
+                                .operator_number = l->number,
+                                .key = key,
+                                .value = buffer_slice(&stored)};
+    look_state_value(l->ops, &shown, &value);
+    (void)!buffer_printf(&l->json, "%s{\"key\":", separator);
+    (void)!json_add_key(&l->json, key.data, key.size);
+    (void)!buffer_append_text(&l->json, ",\"value\":");
+    size_t used = 0;
+    rc = cell_msgpack_to_json(buffer_slice(&value), &used, &l->json);
+    (void)!buffer_append_text(&l->json, "}");
+    return rc == 0 ? 1 : error_set(&l->error, rc, "a state cannot be shown");
+}
+
+static int write_one(struct lookup *l)
+{
+    int rc = write_state(l, buffer_slice(&l->keys[0]), "");
+    rc = rc == 0 ? write_state(l, buffer_slice(&l->keys[1]), "") : rc;
+    return rc == 0 ? error_set(&l->error, MILL_ENOENT, "this key has no state") : rc;
+}
+
+static void write_next(struct buffer *json, const struct buffer *key)
+{
+    (void)!buffer_append_text(json, ",\"next\":\"");
+    for (size_t i = 0; i < key->size; i++) {
+        (void)!buffer_printf(json, "%02x", (uint8_t)key->data[i]);
+    }
+    (void)!buffer_append_text(json, "\"");
+}
+
+static int write_range(struct lookup *l)
+{
+    struct key_range range = {.operator_number = l->number,
+                              .from = buffer_slice(&l->from),
+                              .to = buffer_slice(&l->to),
+                              .limit = l->limit + 1};
+    int rc = key_range_find(&range, l->store, &l->error);
+    const char *separator = "";
+    uint32_t at = 0;
+    (void)!buffer_append_text(&l->json, "{\"states\":[");
+    while (rc >= 0 && at < range.count && at < l->limit && l->json.size < PAGE_BYTES) {
+        rc = write_state(l, buffer_slice(&range.keys[at++]), separator);
+        separator = rc > 0 ? "," : separator;
+    }
+    (void)!buffer_append_text(&l->json, "]");
+    if (at < range.count) {
+        write_next(&l->json, &range.keys[at]);
+    }
+    (void)!buffer_append_text(&l->json, "}");
+    key_range_deinit(&range);
+    return rc;
+}
+
+static void on_work(uv_work_t *work)
+{
+    struct lookup *l = work->data;
+    int rc = l->keys[0].size > 0 ? write_one(l) : write_range(l);
+    l->error.code = rc < 0 ? rc : 0;
+}
+
+/* --- the request --- */
+
+/* The first key after all strings that begin with a prefix. */
+static bool read_prefix_end(const char *part, struct buffer *key)
+{
+    if (!url_string_key(part, key)) {
+        return false;
+    }
+    uint8_t *bytes = (uint8_t *)key->data;
+    while (bytes[key->size - 1] == UINT8_MAX) {
+        key->size--;
+    }
+    bytes[key->size - 1]++;
+    return true;
+}
+
+static const struct bound {
+    const char *argument;
+    bool (*read)(const char *part, struct buffer *key);
+    bool is_upper;
+} bounds[] = {
+    {"from", url_key, false}, {"next", url_hex, false},          {"prefix", url_string_key, false},
+    {"to", url_key, true},    {"prefix", read_prefix_end, true},
+};
+
+static int narrow(struct lookup *l, const struct bound *bound, const char *part)
+{
+    OWNED_BUFFER key = {.max = LIMIT_KEY_BYTES_MAX};
+    struct buffer *old = bound->is_upper ? &l->to : &l->from;
+    if (!bound->read(part, &key)) {
+        return error_set(&l->error, MILL_EINVAL, "the value of %s is malformed", bound->argument);
+    }
+    if (old->size == 0 ||
+        (key_compare(key.data, key.size, old->data, old->size) < 0) == bound->is_upper) {
+        buffer_clear(old);
+        (void)!buffer_append(old, key.data, key.size);
+    }
+    return 0;
+}
+
+static int read_range(struct lookup *l, const struct http_call *call)
+{
+    const char *limit = http_argument(call, "limit");
+    l->limit = LIMIT_DEFAULT;
+    if (limit != NULL && !url_count(limit, LIMIT_STATE_RANGE_KEYS, &l->limit)) {
+        return error_set(&l->error, MILL_EINVAL, "limit is a number from 1 to %d",
+                         LIMIT_STATE_RANGE_KEYS);
+    }
+    int rc = 0;
+    for (size_t i = 0; i < sizeof bounds / sizeof *bounds && rc == 0; i++) {
+        const char *part = http_argument(call, bounds[i].argument);
+        rc = part == NULL || *part == '\0' ? 0 : narrow(l, &bounds[i], part);
+    }
+    return rc;
+}
+
+static int find_operator(struct lookup *l, struct slice name)
+{
+    const struct job *job = &l->route->runner->now->job;
+    const struct identity *found = look_state_operator(job, name, &l->error);
+    if (found == NULL) {
+        return l->error.code = MILL_ENOENT;
+    }
+    l->ops = stage_ops_of(&job->graph->stages[found->index]);
+    l->number = found->number;
+    l->store = job->data->store;
+    /* A job that waits for space must open its store again, which lookups would prevent. */
+    bool is_open = l->store != NULL && !l->route->runner->now->drive.rerun.waits_for_space;
+    return is_open
+               ? 0
+               : error_set(&l->error, MILL_ENOSPC, "the store is closed until the disk has room");
+}
+
+static int read_request(struct lookup *l, const struct http_call *call)
+{
+    const char *path = http_path(call) + strlen(PATH_HEAD);
+    size_t name_size = strcspn(path, "/");
+    const char *key = path + name_size + (path[name_size] == '/');
+    OWNED_BUFFER name = {.max = LIMIT_KEY_BYTES_MAX};
+    if (!url_text((struct slice){path, name_size}, &name) ||
+        (*key != '\0' && !(url_key(key, &l->keys[0]) && url_string_key(key, &l->keys[1])))) {
+        return error_set(&l->error, MILL_EINVAL, "the path is malformed; write a %% as %%25");
+    }
+    int rc = find_operator(l, buffer_slice(&name));
+    return rc == 0 && *key == '\0' ? read_range(l, call) : rc;
+}
+
+/* --- one call after the other --- */
+
+static void finish(struct lookup *l)
+{
+    struct state_route *s = l->route;
+    if (s->count > 0) {
+        if (l->error.code != 0) {
+            answer_failure(s->calls[0], &l->error);
+        } else {
+            answer_json(s->calls[0], 200, &l->json);
+        }
+        memmove(s->calls, s->calls + 1, --s->count * sizeof(struct http_call *));
+    }
+    buffer_deinit(&l->keys[0]);
+    buffer_deinit(&l->keys[1]);
+    buffer_deinit(&l->from);
+    buffer_deinit(&l->to);
+    buffer_deinit(&l->json);
+    memory_free(l);
+}
+
+static void on_worked(uv_work_t *work, int status);
+
+static void begin_next(struct state_route *s)
+{
+    while (s->count > 0) {
+        struct lookup *l = memory_alloc(sizeof *l);
+        *l = (struct lookup){.work.data = l, .route = s, .json.max = LIMIT_CONTROL_ANSWER_BYTES};
+        l->keys[0].max = l->keys[1].max = l->from.max = l->to.max = LIMIT_KEY_BYTES_MAX;
+        if (read_request(l, s->calls[0]) == 0) {
+            s->runner->data.has_lookup = true;
+            int rc = uv_queue_work(&s->runner->loop.uv, &l->work, on_work, on_worked);
+            check(rc == 0);
+            return;
+        }
+        finish(l);
+    }
+}
+
+static void on_worked(uv_work_t *work, int status)
+{
+    struct lookup *l = work->data;
+    struct state_route *s = l->route;
+    check(status == 0);
+    s->runner->data.has_lookup = false;
+    finish(l);
+    begin_next(s);
+}
+
+static void list_operators(const struct job *job, struct http_call *call)
+{
+    OWNED_BUFFER json = {.max = LIMIT_CONTROL_ANSWER_BYTES};
+    const char *separator = "";
+    (void)!buffer_append_text(&json, "{\"operators\":[");
+    for (uint32_t i = 0; i < job->identities.count; i++) {
+        const struct identity *member = &job->identities.items[i];
+        if (look_state_shows(job, member)) {
+            (void)!buffer_append_text(&json, separator);
+            mill_json_string(&json, member->identity, strlen(member->identity));
+            separator = ",";
+        }
+    }
+    (void)!buffer_append_text(&json, "]}");
+    answer_json(call, 200, &json);
+}
+
+void state_route_serve(struct state_route *s, struct http_call *call)
+{
+    if (strlen(http_path(call)) <= strlen(PATH_HEAD)) {
+        list_operators(&s->runner->now->job, call);
+        return;
+    }
+    check(s->count < LIMIT_DASHBOARD_CLIENTS);
+    s->calls[s->count++] = call;
+    if (s->count == 1) {
+        begin_next(s);
+    }
+}

@@ -1,0 +1,20 @@
+/*
+ * Reads texts, numbers and keys of states from the parts of a URL. Each part is decoded exactly
+ * once. The functions append their result, and return false if the part is malformed or too long.
+ * Pure.
+ */
+#pragma once
+
+#include "base/bytes.h"
+
+/** Replace each %XX. */
+bool url_text(struct slice part, struct buffer *text);
+/** A whole number from 1 to `max`. */
+bool url_count(const char *part, uint32_t max, uint32_t *count);
+
+/** The encoded key that is this string. */
+bool url_string_key(const char *part, struct buffer *key);
+/** The same, unless the part is a key in JSON: 5, "5", true or ["a",1]. */
+bool url_key(const char *part, struct buffer *key);
+/** Bytes in hexadecimal digits. */
+bool url_hex(const char *part, struct buffer *bytes);

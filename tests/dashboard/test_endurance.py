@@ -1,0 +1,66 @@
+"""Slow tests of the page: it paints soon, and neither it nor the engine grows while it is open."""
+import pathlib
+import re
+import statistics
+import time
+
+from browser import Browser
+from harness import check, test
+from served import Served
+
+# Keys never repeat, so whatever kept one of each would grow. The job itself keeps no state.
+CHURN = """local mill = require "tidemill"
+local job = mill.job("churn", { batch = "1s", workers = 1 })
+local counts = job:rate_stream { rows_per_second = 50 }
+   :map_to_pair(function(e) return "key " .. e.value, e.value end)
+for _, kind in ipairs { "line", "bar", "table" } do counts:to_dashboard(kind, { kind = kind }) end
+counts:values():to_dashboard("number", { kind = "number" })
+return job
+"""
+MINUTES = 60
+WARM_MINUTES = 10  # by then all charts are full
+# How much the medians of the first and last ten minutes after that may differ. The engine's share
+# is for RocksDB, whose memtable gets a record of each batch and is flushed at 16 MiB.
+SLACK = {"JSHeapUsedSize": 512 << 10, "Nodes": 50, "JSEventListeners": 0, "engine": 6 << 20}
+
+
+@test(slow=True)
+def the_first_paint_takes_at_most_200_ms(place):
+    job = Served(place, place.write("churn.lua", CHURN))
+    times = []
+    with Browser(place) as browser:
+        for i in range(11):
+            browser.open(f"{job.url}?{i}")
+            times.append(browser.wait(f"location.search == '?{i}' && performance"
+                                      ".getEntriesByName('first-contentful-paint')[0].startTime"))
+    print("first paint, ms:", *map(round, times))
+    check(statistics.median(times) <= 200, "the first paint took {} ms", times)
+
+
+def measure(browser, job):
+    browser.call("HeapProfiler.collectGarbage")
+    sizes = {m["name"]: m["value"] for m in browser.call("Performance.getMetrics")["metrics"]}
+    status = pathlib.Path(f"/proc/{job.running.pid}/status").read_text()
+    sizes["engine"] = int(re.search(r"RssAnon:\s*(\d+)", status)[1]) << 10
+    return {name: sizes[name] for name in SLACK}
+
+
+@test(slow=True)
+def an_hour_of_updates_grows_neither_page_nor_engine(place):
+    job = Served(place, place.write("churn.lua", CHURN))
+    samples = []
+    with Browser(place) as browser, job.request("/events"):  # a second viewer never reads
+        browser.open(f"{job.url}#token={job.token}")
+        for minute in range(1, MINUTES + 1):
+            for tab in "234561":
+                browser.press(tab)
+                time.sleep(35 if tab == "1" else 5)
+            job.ask("/metrics")
+            browser.wait("+document.querySelector('.figure b').innerText.replaceAll(',', '')",
+                         lambda newest: newest >= 50 * (60 * minute - 5))
+            samples.append(measure(browser, job))
+            print(f"minute {minute}: {samples[-1]}", flush=True)
+    for name, slack in SLACK.items():
+        sizes = [sample[name] for sample in samples[WARM_MINUTES:]]
+        early, late = statistics.median(sizes[:10]), statistics.median(sizes[-10:])
+        check(late <= early + slack, "{} grew from {} to {}", name, early, late)

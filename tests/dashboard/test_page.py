@@ -1,0 +1,130 @@
+"""The page as a person uses it: clicks and keys go in, and what it shows is compared with the
+input. One browser serves all steps, because starting it takes longer than they do."""
+from browser import Browser
+from harness import check, check_equal, test
+from served import SHOP, Served, sell, shop
+
+MARKUP = "<img src=x onerror=alert(1)></script>"
+
+
+def card(title):
+    return f"section[aria-label='{title}']"
+
+
+def read_charts(place, browser):
+    browser.reads("h1, #status", ["shop", "live"])
+    browser.reads(f"{card('sums')} li", ["tea 1,230", "salt 7"])
+    sell(place, (2, MARKUP, 615), (2, "salt", 1.5), (2, "<b>free</b>", None))
+    browser.reads(f"{card('sums')} li", ["tea 1,230", f"{MARKUP} 615", "salt 8.5"])
+    browser.reads(f"{card('price')} .figure > *", ["1.5", "EUR"])
+    browser.reads(f"{card('sales')} td + td", ["salt", "1.5", MARKUP, "615", "tea", "1,200"])
+    browser.reads(f"{card('minutes')} li", [f"{MARKUP} 615", "salt 1.5", "tea 1,200"])
+    browser.reads(".y", ["0", "500", "1K", "1.5K"])
+    check_equal(browser.value("document.querySelector('.c2 .curve').getAttribute('d')"),
+                "M0.00 98.00L50.00 20.00", "the line of tea, in percent of the axes")
+    check_equal(browser.value("document.images.length"), 0, "elements made of records")
+
+
+def use_keys(browser):
+    browser.press(*["Tab"] * 8, "ArrowLeft", "ArrowLeft")  # six tabs, the theme, the first chart
+    browser.reads(".cursor, .legend b", ["2020-01-01 12:00:00", "–", "7", "30"])
+    browser.press("2")
+    browser.reads(f"{card('Records')} b", ["7"])
+    browser.reads(f"{card('Watermark')} .title", "2020-01-01 12:02:00")
+    browser.reads(f"{card('Lag')} li", ["unread 0 B"])
+    browser.reads(f"{card('Delays')} li span", ["processing", "scheduling"])
+
+
+def read_graph_and_errors(place, browser):
+    browser.click("nav a", "Graph")
+    browser.reads(".box.fails text", ["map_to_pair", "shop.lua:4"])
+    browser.reads("tr", "map_to_pair at shop.lua:4 67 66 1 0")
+    browser.wait("document.querySelectorAll('.edge.flows').length",  # sell until all edges flow
+                 lambda count: count == 10 or sell(place, (2, "yeast", 1)))
+    browser.click("nav a", "Errors")
+    browser.reads(".failure pre", "no price for <b>free</b>")
+    browser.reads(".failure", "in/sales.json:7")
+
+
+def unlock(browser, token):
+    browser.click("#unlock input")
+    browser.call("Input.insertText", text=token[:-1])
+    browser.press("Enter")
+    browser.reads(".problem", "refused this token")
+    browser.press(token[-1], "Enter")
+
+
+def look_up_states(browser, job):
+    browser.click("nav a", "State")
+    unlock(browser, job.token)
+    browser.click("button", "Next page")
+    browser.reads("tbody tr:first-child", ['"item 49" 1'])
+    browser.click("#lookup input")
+    browser.press("t", "e", "Enter")
+    browser.reads("tbody tr", ['"tea" 1230'])
+
+
+def reload_script(place, browser):
+    browser.click("nav a", "Script")
+    browser.reads(".listing", 'unit = "EUR"')
+    place.write("shop.lua", "return nothing(")
+    browser.click("button", "Reload")
+    browser.reads(".problem", "shop.lua:1")
+    place.write("shop.lua", SHOP.replace("EUR", "DKK"))
+    browser.click("button", "Reload")
+    browser.reads(".success", "Reloaded")
+    browser.reads(".listing", 'unit = "DKK"')
+    browser.click(".version + .version")
+    browser.click("button", "Go back to 2")
+    browser.reads(".version[aria-current]", "running")
+    browser.reads(".listing", 'unit = "EUR"')
+    browser.click("nav a", "Charts")
+    browser.reads(f"{card('sums')} li", "tea 1,230")
+
+
+def use_a_phone(browser):
+    red = r"+getComputedStyle(document.body).backgroundColor.match(/\d+/)"
+    browser.look(360, 700, "dark")
+    browser.wait(red, lambda value: value < 50)
+    browser.press("t")
+    browser.wait(red, lambda value: value > 200)
+    for key, tab in enumerate(["charts", "job", "graph", "errors", "state", "script"], 1):
+        browser.press(str(key))
+        browser.reads(f"#tab-{tab} .card", "")
+        check_equal(browser.value("document.documentElement.scrollWidth"), 360, f"width of {tab}")
+
+
+def outlive_the_job(place, browser, job):
+    job.stop()
+    browser.reads("#status", ["offline"])
+    again = Served(place, "shop.lua", port=job.port)
+    browser.reads("#status", ["live"])
+    urls = browser.value("performance.getEntriesByType('resource').map((r) => r.name)")
+    check(urls and all(url.startswith(job.url) for url in urls), "the page fetched {}", urls)
+    again.stop()
+
+
+def open_from_elsewhere(place, browser):
+    job = Served(place, "shop.lua", "--http-host", "mill.example", token="sesame")
+    browser.open(f"{job.url}?first")
+    browser.reads("h1, #status", ["tidemill", "locked"])
+    browser.open(f"{job.url}#token=sesame")
+    browser.reads("h1, #status", ["shop", "live"])
+    check_equal(browser.value("location.href"), job.url, "the address bar")
+
+
+@test
+def a_person_clicks_through_the_page(place):
+    job = shop(place, [(0, "tea", 10), (0, "salt", 7), (0, "tea", 20), (1, "tea", 1200)])
+    with Browser(place) as browser:
+        browser.open(job.url)
+        read_charts(place, browser)
+        use_keys(browser)
+        sell(place, *[(2, f"item {i:02}", 1) for i in range(60)])
+        job.wait_for_records(67)
+        read_graph_and_errors(place, browser)
+        look_up_states(browser, job)
+        reload_script(place, browser)
+        use_a_phone(browser)
+        outlive_the_job(place, browser, job)
+        open_from_elsewhere(place, browser)

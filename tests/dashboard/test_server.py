@@ -1,0 +1,142 @@
+"""What --http answers, and to whom. Expected values are computed here from the input."""
+import concurrent.futures
+import json
+import random
+import re
+import urllib.parse
+
+from prometheus_client.parser import text_string_to_metric_families
+
+from harness import REPOSITORY, check, check_equal, test, wait_until
+from served import SHOP, Served, sell, shop
+
+OPEN = ["/", "/health", "/metrics"]
+PRIVATE = [("GET", "/state"), ("GET", "/state/sums/tea"), ("GET", "/script"), ("POST", "/reload")]
+TEA = [(0, "tea", 4)]
+
+
+def wait_for_chart(job, title, is_wanted=bool):
+    """The chart's rows as [key, value]."""
+    def rows(charts):
+        return [row[1:] for chart in charts if chart["title"] == title for row in chart["rows"]]
+    return rows(job.wait_for("charts", lambda charts: is_wanted(rows(charts))))
+
+
+@test
+def on_loopback_state_and_script_need_the_token(place):
+    job = shop(place, TEA)
+    job.wait_for_records(1)
+    for path in OPEN:
+        job.ask(path, Authorization="")
+        job.ask(path, 403, Host="other.example")
+    for method, path in PRIVATE:
+        job.ask(path, 401, method=method, Authorization=f"Bearer {job.token[:-1]}")
+        job.ask(path, 403, method=method, Host="other.example")
+        job.ask(path, method=method)
+    job.stop().says_not(job.token)
+
+
+@test
+def from_other_machines_everything_needs_the_token(place):
+    job = shop(place, TEA, "--http-host", "mill.example", token="sesame")
+    for path in OPEN + ["/events", "/ready", "/state", "/nothing"]:
+        job.ask(path, 401, Authorization="")
+    job.ask("/health", Host="mill.example")
+    job.ask("/health", 403, Host="other.example")
+
+
+@test
+def a_wrong_start_says_what_to_do(place):
+    job = shop(place, TEA)
+    for words, code, message in [
+        (["--http", job.port], 1, "Address already in use"),
+        (["--http", "0", "--http-host", "mill.example"], 2, "set .* TIDEMILL_HTTP_TOKEN"),
+        (["--http", "here"], 2, "such as 127.0.0.1:8080"),
+        (["--http-host", "mill.example"], 2, "goes with --http"),
+    ]:
+        place.run("run", "shop.lua", *words).exits(code).says(message)
+    place.run("run", "shop.lua", "--once", "--http", 0).exits(0)
+
+
+@test
+def a_paused_job_is_healthy_but_not_ready(place):
+    job = shop(place, TEA)
+    job.wait_for_records(1)
+    place.run("pause", "--data", "data").exits(0)
+    check("pause" in job.ask("/ready", 503), "no reason")
+    job.ask("/health")
+    place.run("resume", "--data", "data").exits(0)
+    wait_until(lambda: job.request("/ready").status == 200, "it is ready")
+
+
+@test
+def metrics_count_the_input_and_match_the_docs(place):
+    sell(place, (0, "tea", 4), (1, "salt", 1), (1, "free", None))
+    job = Served(place, place.write('a "b\\.lua', SHOP).name)
+    job.wait_for_records(3)
+    text = job.ask("/metrics")
+    values = {(s.name, s.labels.get("operator", "")): s.value
+              for family in text_string_to_metric_families(text) for s in family.samples}
+    for name, operator, wanted in [
+        ("records_total", "", 3), ("failed_records_total", "", 1),
+        ("read_bytes_total", "", (place / "in/sales.json").stat().st_size),
+        ("operator_dead_letters_total", 'map_to_pair at a "b\\.lua:4', 1),
+        ("state_keys", 'map_with_state "sums" at a "b\\.lua:6', 2),
+    ]:
+        check_equal(values.get((f"tidemill_{name}", operator)), wanted, name)
+    names = set(re.findall(r"# TYPE (\w+)", text))
+    docs, board = (set(re.findall(r"\b((?:tidemill|process)_\w+?)(?:_bucket)?\b",
+                                  (REPOSITORY / "docs/reference" / name).read_text()))
+                   for name in ("dashboard.md", "grafana.json"))
+    check_equal(docs ^ names, set(), "metrics that only the job or only the docs have")
+    check_equal(board - names, set(), "metrics that only the Grafana board has")
+
+
+def read_range(job, bounds):
+    found, page = [], {"next": ""}
+    while "next" in page:
+        page = job.ask("/state/sums?" + urllib.parse.urlencode({**bounds, "next": page["next"]}))
+        found += [(state["key"], state["value"]) for state in page["states"]]
+    return found
+
+
+@test
+def states_come_by_key_and_by_sorted_range(place):
+    chance = random.Random(1)
+    texts = sorted({"".join(chance.choices("ab/%2F +é\"", k=4)) for _ in range(300)} | {"404"})
+    sums = {key: n for n, key in enumerate([-1.5, 7, 10, 2**60 + 1, *texts])}
+    job = shop(place, [(0, key, n) for key, n in sums.items()])
+    job.wait_for_records(len(sums))
+    keys = [*list(sums)[:4], "404", *[text for text in texts[::10] if text[0] != '"']]
+    with concurrent.futures.ThreadPoolExecutor(8) as pool:
+        found = pool.map(job.ask, ["/state/sums/" + urllib.parse.quote(str(k), "") for k in keys])
+    check_equal(list(found), [{"key": key, "value": sums[key]} for key in keys], "single states")
+    for bounds, wanted in [
+        ({}, sums), ({"from": 7, "to": 1e30, "limit": 1}, [7, 10, 2**60 + 1]),
+        ({"from": "a", "to": json.dumps(texts[-1])}, [t for t in texts[:-1] if t >= "a"]),
+        ({"prefix": "%", "limit": 7}, [t for t in texts if t.startswith("%")]),
+    ]:
+        check_equal(read_range(job, bounds), [(key, sums[key]) for key in wanted], str(bounds))
+
+
+@test
+def a_chart_of_many_keys_outlives_a_stop_but_is_never_outdated(place):
+    prices = random.Random(2).sample(range(10**6), 20000)
+    wanted = [[f"item {price}", price] for price in sorted(prices, reverse=True)[:10]]
+    job = shop(place, [(0, f"item {price}", price) for price in prices])
+    wait_for_chart(job, "sums", wanted.__eq__)
+    job.stop()
+    job = Served(place, "shop.lua")
+    check_equal(wait_for_chart(job, "sums"), wanted, "after a stop")
+    job.stop()
+    sell(place, (0, wanted[0][0], 1))
+    place.run("run", "--once", "--keep-open", "--data", "data", "shop.lua").exits(0)
+    check_equal(wait_for_chart(shop(place, TEA), "sums"), [["tea", 4]], "after a run without it")
+
+
+@test
+def the_example_draws_its_sample(place):
+    logs = REPOSITORY / "scripts/data/access"
+    paths = re.findall(r'"\w+ ([^ ?]+)\S* HTTP\S+" [23]', (logs / "access.log").read_text())
+    job = Served(place, REPOSITORY / "scripts/web_dashboard.lua", "--set", f"input={logs}")
+    check_equal(dict(wait_for_chart(job, "Top pages")), {p: paths.count(p) for p in paths}, "views")

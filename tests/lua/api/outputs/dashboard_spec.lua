@@ -1,0 +1,29 @@
+-- Goal: a chart keeps what fits its stream, and mistakes are refused at the start. Method: scripts;
+-- the output's settings, or the words of the refusal.
+local half = require "half"
+
+it("whole results replace each other, and changes add to each other", function()
+   for steps, keep in pairs {
+      [""] = "each",
+      [":count_by_key():map_values(tostring)"] = "newest",
+      [":running():count()"] = "each",
+      [":map_with_state(tostring)"] = "each",
+      [":update_state_by_key(tostring)"] = "newest",
+      [':update_state_by_key(tostring, { emit = "changed" })'] = "each",
+      [':event_time(tonumber):tumbling("1m"):count()'] = "newest",
+      [':event_time(tonumber):session("1m"):count()'] = "each",
+   } do
+      local plan = half.plan(('values:key_by(tostring)%s:to_dashboard("a")'):format(steps))
+      assert.equal(keep, plan.outputs[1].node.settings.keep, steps)
+   end
+end)
+
+it("mistakes are refused", function()
+   for text, wanted in pairs {
+      ['values:to_dashboard { kind = "bar" }'] = "needs a title",
+      ['values:to_dashboard("a", { kind = "pie" })'] = 'one of "line", "bar"',
+      ['values:to_dashboard("a") values:to_dashboard("a")'] = "give each its own title",
+   } do
+      assert.matches(wanted, half.plan_refusal(text))
+   end
+end)

@@ -1,0 +1,17 @@
+-- Goal: --http means loopback unless it names another address. Method: examples.
+require "half"
+local http = require "tidemill.tools.http"
+
+it("an address is read in each usual form", function()
+   for _, text in ipairs { "80", ":80", "localhost:80", "127.0.0.1:80", "http://127.0.0.1:80/" } do
+      assert.same({ address = "127.0.0.1", port = 80 }, http.address(text))
+   end
+   assert.same({ address = "::1", port = 0 }, http.address("[::1]:0"))
+end)
+
+it("anything else is refused", function()
+   for _, text in ipairs { "", "job.lua", "127.0.0.1", "65536", "a.example:80", "::1:80" } do
+      assert.matches("an IP address and a port", select(2, http.address(text)))
+   end
+   assert.matches("only the name", select(2, http.host("a.example:80")))
+end)
