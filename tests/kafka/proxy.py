@@ -9,6 +9,7 @@
 
 The proxy puts its own port into the broker's replies, so it works with any broker without TLS.
 """
+import collections
 import contextlib
 import socket
 import struct
@@ -88,6 +89,7 @@ class Link:
             self.spring(trap)
             trap.released.wait()
         self.broker.sendall(frame)
+        self.proxy.requests[kind] += 1
         if trap:
             trap.answered.wait(WAIT_S)
 
@@ -121,6 +123,7 @@ class Proxy:
         self.port = self.listener.getsockname()[1]
         self.address = f"{HOST}:{self.port}"
         self.links, self.traps, self.flows = [], {}, threading.Event()
+        self.requests = collections.Counter()  # that the broker has got, by kind
         self.delay_s, self.refuses = 0, False
 
     def __enter__(self):
