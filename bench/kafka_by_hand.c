@@ -75,6 +75,7 @@ struct reader {
 static void reader_open(struct reader *r, const char *topic)
 {
     const char *options[][2] = {{"group.id", "by_hand"},
+                                {"check.crcs", "true"},
                                 {"enable.auto.commit", "false"},
                                 {"enable.auto.offset.store", "false"},
                                 {"enable.partition.eof", "true"},
@@ -121,8 +122,8 @@ static struct writer writer_open(const char *topic, const char *transactional_id
 {
     const char *options[][2] = {{"enable.idempotence", "true"},
                                 {"partitioner", "murmur2_random"},
-                                {"linger.ms", "100"},
-                                {"queue.buffering.max.kbytes", "32768"},
+                                {"linger.ms", "30000"},
+                                {"queue.buffering.max.kbytes", "17408"},
                                 {"retry.backoff.ms", "20"},
                                 {"transactional.id", transactional_id},
                                 {NULL, NULL}};

@@ -31,6 +31,12 @@ void memory_begin(void)
     mallopt(M_ARENA_MAX, ARENAS_MAX);
 }
 
+void memory_keep_large_blocks(void)
+{
+    mallopt(M_MMAP_THRESHOLD, 6 * MAPPED_BYTES);
+    mallopt(M_TRIM_THRESHOLD, 4 * SPARE_BYTES);
+}
+
 void memory_give_back(int64_t *last_us)
 {
     int64_t now_us = clock_elapsed_us();

@@ -67,3 +67,7 @@ char *arena_copy(struct arena *a, const void *bytes, size_t size) __attribute__(
 /** Give all back but the newest block, so that a steady load allocates nothing; that one too when
  * it is larger than 1 MiB. */
 void arena_reset(struct arena *a);
+
+/** Reuse freed blocks of up to 6 MiB from now on. librdkafka allocates one for each reply, and
+ *  mapping its pages each time costs more than reading it. @thread any */
+void memory_keep_large_blocks(void);

@@ -262,6 +262,7 @@ int kafka_client_open(struct kafka_client **client, const struct kafka_client_sp
     c->quiet_until_us = spec->is_quiet ? INT64_MAX : 0;
     pthread_mutex_init(&c->lock, NULL);
     warn_of_passwords(c);
+    memory_keep_large_blocks();
     int rc = library_load(&library, e);
     rc = rc != 0 ? rc : make_handle(c, spec, e);
     rc = rc != 0 ? rc : start_tokens(c, e);

@@ -1,5 +1,7 @@
 #include "client/kafka_producer.h"
 
+#include <stdlib.h>
+
 #include "base/clock.h"
 #include "base/failpoint.h"
 #include "base/text.h"
@@ -7,7 +9,8 @@
 
 #define ABORT_MS       1000
 #define OFFSETS_MS     5000 /* this call cannot be resumed after a time-out */
-#define QUEUE_FULL_MS  5
+#define LINGER_MS      30000
+#define PUSH_MS        1
 #define UNREACHABLE_MS 1500 /* connections fail: say so early */
 #define NEW_TOPIC_MS   3000 /* until all brokers know a topic that was just created */
 
@@ -90,18 +93,27 @@ static rd_kafka_resp_err_t take_code(rd_kafka_error_t *error)
 
 /* --- opening and closing --- */
 
-static const struct kafka_option defaults[] = {
-    {"partitioner", "murmur2_random"}, /* the Java client's */
-    {"linger.ms", "100"},              /* delays nothing: a flush follows the last message */
-    {"queue.buffering.max.kbytes", "32768"},
-    {"retry.backoff.ms", "20"},
-    {NULL, NULL},
-};
-
-int kafka_producer_open(struct kafka_producer **producer, const struct kafka_producer_spec *spec,
-                        struct error *e)
+/* As long as possible, so that only full batches go out by themselves: see push(). */
+static char *choose_linger_ms(const struct settings *settings)
 {
-    struct kafka_producer *p = memory_zero(1, sizeof *p);
+    const char *timeout_ms = settings_text(settings, "kafka.transaction.timeout.ms");
+    long most_ms = timeout_ms == NULL ? LINGER_MS : strtol(timeout_ms, NULL, 10) / 2;
+    return text_format("%ld", most_ms < LINGER_MS ? most_ms : LINGER_MS);
+}
+
+static int open_client(struct kafka_producer *p, const struct kafka_producer_spec *spec,
+                       struct error *e)
+{
+    OWNED char *linger_ms = choose_linger_ms(spec->settings);
+    const struct kafka_option defaults[] =
+        {
+            {"partitioner", "murmur2_random"}, /* the Java client's */
+            {"linger.ms", linger_ms},
+            {"queue.buffering.max.kbytes", "17408"}, /* room for the largest row */
+            {"retry.backoff.ms", "20"},
+            {"sticky.partitioning.linger.ms", "10"},
+            {NULL, NULL},
+        };
     const struct kafka_option fixed[] = {
         {"enable.idempotence", "true"},
         {"delivery.report.only.error", "true"},
@@ -119,7 +131,14 @@ int kafka_producer_open(struct kafka_producer **producer, const struct kafka_pro
         .context = p,
         .is_quiet = true,
     };
-    int rc = kafka_client_open(&p->client, &client, e);
+    return kafka_client_open(&p->client, &client, e);
+}
+
+int kafka_producer_open(struct kafka_producer **producer, const struct kafka_producer_spec *spec,
+                        struct error *e)
+{
+    struct kafka_producer *p = memory_zero(1, sizeof *p);
+    int rc = open_client(p, spec, e);
     if (rc != 0) {
         memory_free(p);
         return rc;
@@ -226,10 +245,25 @@ static int end_sending(struct kafka_producer *p, struct kafka_wait *w, rd_kafka_
                        struct error *e)
 {
     if (code != 0 || p->failure != 0) {
-        kafka.flush(p->handle, KAFKA_STEP_MS);
+        kafka.poll(p->handle, KAFKA_STEP_MS);
     }
     w->action = p->failure != 0 ? p->failed_action : w->action;
     return kafka_wait_end(w, p->failure != 0 ? p->failure : code, e);
+}
+
+/* Send batches that are not full, and wait a little. librdkafka's thread spins as long as a batch
+ * is due but must wait for a reply, and a flush makes all batches due. So flushes are brief, and
+ * the pauses between them grow while the brokers are silent. */
+static rd_kafka_resp_err_t push(struct kafka_producer *p, const struct kafka_wait *w)
+{
+    int waiting = kafka.outq_len(p->handle);
+    rd_kafka_resp_err_t code = kafka.flush(p->handle, PUSH_MS);
+    int64_t silent_ms = kafka_wait_elapsed_ms(w);
+    int step_ms = silent_ms < 1000 ? 1 + (int)silent_ms / 100 : 10;
+    for (int i = 0; code != 0 && i < 15 && kafka.outq_len(p->handle) >= waiting; i++) {
+        kafka.poll(p->handle, step_ms);
+    }
+    return code;
 }
 
 static rd_kafka_resp_err_t enqueue(struct kafka_producer *p, const struct kafka_message *m)
@@ -250,7 +284,7 @@ int kafka_producer_send(struct kafka_producer *p, const struct kafka_message *m,
     struct kafka_wait w = kafka_wait_begin(p->client, p->is_stopped, "send messages");
     while (code == RD_KAFKA_RESP_ERR__QUEUE_FULL && p->failure == 0 &&
            kafka_wait_again(&w, RD_KAFKA_RESP_ERR__TIMED_OUT)) {
-        kafka.flush(p->handle, QUEUE_FULL_MS);
+        push(p, &w);
         code = enqueue(p, m);
     }
     if (code != 0 && m->headers != NULL) {
@@ -266,7 +300,7 @@ int kafka_producer_flush(struct kafka_producer *p, struct error *e)
     rd_kafka_resp_err_t code = 0;
     do {
         int waiting = kafka.outq_len(p->handle);
-        code = kafka.flush(p->handle, KAFKA_STEP_MS);
+        code = push(p, &w);
         w.since_us = kafka.outq_len(p->handle) < waiting ? clock_elapsed_us() : w.since_us;
     } while (p->failure == 0 && kafka_wait_again(&w, code));
     return end_sending(p, &w, code, e);

@@ -15,7 +15,7 @@
 
 #include "client/kafka.h"
 
-/** The time-out for a call that goes on where the last one stopped, such as kafka.flush. */
+/** The time-out for a call that goes on where the last one stopped, such as a commit. */
 #define KAFKA_STEP_MS 100
 
 struct kafka_wait {

@@ -13,6 +13,7 @@
 ---     make_writer  makes the function that writes a row, if its format is its own
 ---     needs_pairs  the option that does not work with records, for the message
 ---     follow     is called with the node whose rows the output gets
+---     takes_slices  that function can take the bytes of a source instead of strings
 local files = require "tidemill.api.outputs.files"
 local options = require "tidemill.api.options"
 local sql = require "tidemill.api.outputs.sql"

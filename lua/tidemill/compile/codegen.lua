@@ -28,7 +28,7 @@ function input.lines(w)
    w:upvalue("inp", { kind = "input" })
    w:upvalue("str", { kind = "runtime" })
    w:add("local l = lines[i]")
-   w:add("local r = str(l.ptr, l.len)")
+   w:add(w.has_slices and "local r = l" or "local r = str(l.ptr, l.len)")
    w.before_loop = "local lines = inp.lines"
    w.value = "r"
 end
@@ -63,7 +63,7 @@ end
 
 --- Make a pair of a message's key and its record. A tombstone's value is nil.
 local function add_message_key(w, format)
-   w:constant("message_key", messages.READ_KEY[format])
+   w:constant("message_key", w.has_slices and messages.borrow_key or messages.READ_KEY[format])
    w:add("local k, has_value = message_key(ctl)")
    w:add("local v if has_value then v = %s end", w.new_view or w.value)
    w.keyed, w.key, w.value = true, "k", "v"
@@ -138,7 +138,8 @@ function terminal.output(w, plan, index)
    w:arrive(node)
    if w.object then return objects.write_output(w, index) end
    local put = w:upvalue(("out%d"):format(index),
-      { kind = "output", output = index, keyed = w.keyed or false, windowed = w.window ~= nil })
+      { kind = "output", output = index, keyed = w.keyed or false, windowed = w.window ~= nil,
+         has_slices = w.has_slices })
    local window = w.window and (", %s, %s"):format(w.window.first, w.window.last) or ""
    w:add("%s(%s%s)", put, w:arguments(), window)
 end
@@ -208,6 +209,13 @@ local function after_input(plan, segment)
    return { operators = segment.operators, node = list and list[to].node }
 end
 
+--- Text that no function sees on its way to an output need not become Lua strings.
+local function passes_slices(segment, last)
+   local from = segment.input
+   return last and last.takes_slices and from.kind == "lines" and #segment.operators == 0
+      and (not from.keyed or from.messages.key == "text") or nil
+end
+
 --- Write the text of one segment's function.
 ---@param plan table
 ---@param segment table
@@ -224,6 +232,7 @@ function M.generate(plan, segment, checked)
       w.origin = tee_part(w, segment.input.from, "pointer") .. ".origin[i]"
    end
    w.after = after_input(plan, segment)
+   w.has_slices = passes_slices(segment, w.after.node)
    write_operators(w, segment)
    if segment.terminal.node then w:follow(segment.terminal.node) end
    terminal[segment.terminal.kind](w, plan, segment.terminal.to, segment.terminal.input)

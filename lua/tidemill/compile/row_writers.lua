@@ -80,10 +80,15 @@ local function find_writer(linker, node, what, rows)
       return node.make_writer {
          keyed = what.keyed, windowed = what.windowed, rows = rows, scratch = linker.value,
          text = text, json = writers.json, json_pair = writers.json_pair,
+         has_slices = what.has_slices,
       }
    end
    local format = linker.host.format or node.format
-   return writers[what.keyed and format .. "_pair" or format]
+   local write = writers[what.keyed and format .. "_pair" or format]
+   if not what.has_slices then return write end
+   return function(b, v, k)
+      write(b, v and ffi.string(v.ptr, v.len), k and ffi.string(k.ptr, k.len))
+   end
 end
 
 --- The function that writes one row of an output.

@@ -34,6 +34,13 @@ function M.READ_KEY.json(control)
    return key, has_value
 end
 
+--- The same as READ_KEY.text, but the key is a struct mill_slice, valid until the next call.
+function M.borrow_key(control)
+   C.mill_message_get(control, found)
+   if found.has_key then return found.key, found.has_value end
+   return nil, found.has_value
+end
+
 --- If the running record is a message, add its fields to what mill.origin() returns.
 function M.add_origin(control, origin)
    if not C.mill_message_get(control, found) then return origin end

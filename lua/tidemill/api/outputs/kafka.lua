@@ -67,6 +67,7 @@ return function(given)
    return {
       target = target, format = "message", detail = checked.format, settings = settings,
       owns = target, if_shared = "write to %s; give one of them an id",
+      takes_slices = messages.is_verbatim(form),
       make_writer = function(tools) return messages.writer(form, tools) end,
    }
 end

@@ -90,10 +90,31 @@ local function refuse_size(size, form)
       .. "max.message.bytes of the topic"):format(size, form.bytes_max), 0)
 end
 
+--- Whether a message is just the key and the value, with their bytes unchanged.
+function M.is_verbatim(form)
+   local has_more = form.topic or form.headers or form.is_json or next(form.checkers or {})
+   return not has_more and (form.key or "text") == "text"
+end
+
+local function add_slice(b, s)
+   if s then C.mill_pack_string(b, s.ptr, s.len) else C.mill_pack_nil(b) end
+end
+
+local function verbatim_writer(form)
+   return function(b, v, k)
+      local size = (k and k.len or 0) + (v and v.len or 0) + MESSAGE_OVERHEAD
+      if size > form.bytes_max then refuse_size(size, form) end
+      C.mill_json_raw(b, "\x93\xc0", 2) -- a list of three, and no topic
+      add_slice(b, k)
+      add_slice(b, v)
+   end
+end
+
 ---@param form table {topic=, key=, headers=, is_json=, checkers=, bytes_max=}, from the options
 ---@param tools table see compile/row_writers.lua
 ---@return function write(buffer, value, key, window's start, window's end)
 function M.writer(form, tools)
+   if tools.has_slices then return verbatim_writer(form) end
    local names = {}
    local topic_of, key_of = topic_chooser(form, tools), caller(form.key, tools)
    local headers_of = header_chooser(form, tools, names)
