@@ -23,6 +23,19 @@ struct known_topic {
     rd_kafka_topic_t *handle;
 };
 
+#define TRAY_MESSAGES      64
+#define TRAY_MESSAGE_BYTES 2048
+
+/* Small messages of one topic. The library gets them in one call, since each call reads two clocks
+ * and takes several locks. */
+struct tray {
+    rd_kafka_topic_t *topic;
+    int count;
+    size_t size;
+    rd_kafka_message_t messages[TRAY_MESSAGES];
+    char bytes[TRAY_MESSAGES * TRAY_MESSAGE_BYTES];
+};
+
 struct kafka_producer {
     struct kafka_client *client;
     rd_kafka_t *handle;
@@ -34,6 +47,7 @@ struct kafka_producer {
     char *failed_action;         /* ...with its topic */
     bool may_abort;              /* a transaction is open, and nobody has asked to commit it */
     atomic_bool has_lost_reply;  /* set by the library's threads */
+    struct tray tray;
 };
 
 /* --- what the library reports --- */
@@ -247,23 +261,44 @@ static int end_sending(struct kafka_producer *p, struct kafka_wait *w, rd_kafka_
     if (code != 0 || p->failure != 0) {
         kafka.poll(p->handle, KAFKA_STEP_MS);
     }
+    code = code == RD_KAFKA_RESP_ERR__QUEUE_FULL ? RD_KAFKA_RESP_ERR__TIMED_OUT : code;
     w->action = p->failure != 0 ? p->failed_action : w->action;
     return kafka_wait_end(w, p->failure != 0 ? p->failure : code, e);
 }
 
-/* Send batches that are not full, and wait a little. librdkafka's thread spins as long as a batch
- * is due but must wait for a reply, and a flush makes all batches due. So flushes are brief, and
- * the pauses between them grow while the brokers are silent. */
+/* Wait a little for the queue to become shorter; longer while the brokers are silent. */
+static void await_reply(struct kafka_producer *p, const struct kafka_wait *w, int waiting)
+{
+    int64_t silent_ms = kafka_wait_elapsed_ms(w);
+    int step_ms = silent_ms < 200 ? 2 + (int)silent_ms / 10 : 22;
+    for (int i = 0; i < 8 && waiting > 0 && kafka.outq_len(p->handle) >= waiting; i++) {
+        kafka.poll(p->handle, step_ms);
+    }
+}
+
+/* Send the batches that are not full, too. librdkafka's thread spins as long as a batch is due but
+ * must wait for a reply, and a flush makes all batches due. So flushes are brief. */
 static rd_kafka_resp_err_t push(struct kafka_producer *p, const struct kafka_wait *w)
 {
     int waiting = kafka.outq_len(p->handle);
     rd_kafka_resp_err_t code = kafka.flush(p->handle, PUSH_MS);
-    int64_t silent_ms = kafka_wait_elapsed_ms(w);
-    int step_ms = silent_ms < 1000 ? 1 + (int)silent_ms / 100 : 10;
-    for (int i = 0; code != 0 && i < 15 && kafka.outq_len(p->handle) >= waiting; i++) {
-        kafka.poll(p->handle, step_ms);
-    }
+    await_reply(p, w, waiting);
     return code;
+}
+
+/* @return whether the queue was full, and it is worth another try */
+static bool make_room(struct kafka_producer *p, const struct kafka_wait *w,
+                      rd_kafka_resp_err_t code)
+{
+    if (code != RD_KAFKA_RESP_ERR__QUEUE_FULL || p->failure != 0) {
+        return false;
+    }
+    int waiting = kafka.outq_len(p->handle);
+    await_reply(p, w, waiting);
+    if (kafka.outq_len(p->handle) >= waiting) { /* with many partitions, no batch gets full */
+        push(p, w);
+    }
+    return kafka_wait_again(w, RD_KAFKA_RESP_ERR__TIMED_OUT);
 }
 
 static rd_kafka_resp_err_t enqueue(struct kafka_producer *p, const struct kafka_message *m)
@@ -275,27 +310,80 @@ static rd_kafka_resp_err_t enqueue(struct kafka_producer *p, const struct kafka_
                           RD_KAFKA_VTYPE_END);
 }
 
-int kafka_producer_send(struct kafka_producer *p, const struct kafka_message *m, struct error *e)
+static int send_alone(struct kafka_producer *p, const struct kafka_message *m, struct error *e)
 {
     rd_kafka_resp_err_t code = enqueue(p, m);
     if (code == 0) {
         return 0;
     }
     struct kafka_wait w = kafka_wait_begin(p->client, p->is_stopped, "send messages");
-    while (code == RD_KAFKA_RESP_ERR__QUEUE_FULL && p->failure == 0 &&
-           kafka_wait_again(&w, RD_KAFKA_RESP_ERR__TIMED_OUT)) {
-        push(p, &w);
+    while (make_room(p, &w, code)) {
         code = enqueue(p, m);
     }
-    if (code != 0 && m->headers != NULL) {
+    return code == 0 ? 0 : end_sending(p, &w, code, e);
+}
+
+/* Once the queue is full, the library refuses all further messages of a call. */
+static int send_tray(struct kafka_producer *p, struct error *e)
+{
+    struct tray *t = &p->tray;
+    if (t->count == 0) {
+        return 0;
+    }
+    struct kafka_wait w = kafka_wait_begin(p->client, p->is_stopped, "send messages");
+    rd_kafka_resp_err_t code = 0;
+    int at = 0;
+    do {
+        kafka.produce_batch(t->topic, RD_KAFKA_PARTITION_UA, RD_KAFKA_MSG_F_COPY, &t->messages[at],
+                            t->count - at);
+        while (at < t->count && (code = t->messages[at].err) == 0) {
+            at++;
+        }
+    } while (make_room(p, &w, code));
+    t->count = 0;
+    t->size = 0;
+    return end_sending(p, &w, code, e);
+}
+
+static void *copy_to_tray(struct tray *t, struct slice bytes)
+{
+    t->size += bytes.size;
+    return bytes.data == NULL ? NULL
+                              : memcpy(t->bytes + t->size - bytes.size, bytes.data, bytes.size);
+}
+
+static void add_to_tray(struct tray *t, const struct kafka_message *m)
+{
+    rd_kafka_message_t *added = &t->messages[t->count++];
+    *added = (rd_kafka_message_t){.key_len = m->key.size, .len = m->value.size};
+    added->key = copy_to_tray(t, m->key);
+    added->payload = copy_to_tray(t, m->value);
+    t->topic = m->topic;
+}
+
+int kafka_producer_send(struct kafka_producer *p, const struct kafka_message *m, struct error *e)
+{
+    bool fits_tray = m->headers == NULL && m->partition == RD_KAFKA_PARTITION_UA &&
+                     m->key.size + m->value.size <= TRAY_MESSAGE_BYTES;
+    bool has_room = p->tray.topic == m->topic && p->tray.count < TRAY_MESSAGES;
+    int rc = fits_tray && has_room ? 0 : send_tray(p, e);
+    if (rc == 0 && fits_tray) {
+        add_to_tray(&p->tray, m);
+        return 0;
+    }
+    rc = rc == 0 ? send_alone(p, m, e) : rc;
+    if (rc != 0 && m->headers != NULL) {
         kafka.headers_destroy(m->headers);
     }
-    return end_sending(
-        p, &w, code == RD_KAFKA_RESP_ERR__QUEUE_FULL ? RD_KAFKA_RESP_ERR__TIMED_OUT : code, e);
+    return rc;
 }
 
 int kafka_producer_flush(struct kafka_producer *p, struct error *e)
 {
+    int rc = send_tray(p, e);
+    if (rc != 0) {
+        return rc;
+    }
     struct kafka_wait w = kafka_wait_begin(p->client, p->is_stopped, "send messages");
     rd_kafka_resp_err_t code = 0;
     do {

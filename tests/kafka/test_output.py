@@ -3,7 +3,7 @@ import json
 import signal
 
 from copying import Copy
-from harness import check, check_equal, test
+from harness import REPOSITORY, check, check_equal, test
 from proxy import Proxy
 
 
@@ -127,3 +127,22 @@ def to_kafka_sends_rows_that_wait_to_their_old_topic(place):
     other = job.kafka.topic()
     job.script(topic=f'"{other}"').add(1).once().exits(0).says("no longer writes to " + job.target)
     check_equal((job.values(), job.values(other)), (job.lines[:3], job.lines[3:]), "the topics")
+
+
+@test
+def to_kafka_keeps_the_order_when_its_queue_is_full(place):
+    job = Copy(place).write(*(b"%d" % n * (1000 if n % 97 == 0 else 1) for n in range(1000)))
+    job.script('format = "text", options = {["queue.buffering.max.messages"] = 50}')
+    job.once().exits(0)
+    job.check()
+
+
+@test
+def to_kafka_copies_the_bytes_of_another_topic(place):
+    job = Copy(place)
+    source = job.kafka.topic()
+    texts = [None, b"", b"\xff\n\0"]
+    job.kafka.send(source, [{"key": key, "value": value} for key in texts for value in texts])
+    place.run("run", "--once", REPOSITORY / "bench/kafka_identity.lua", "--set", f"from={source}",
+              "--set", f"to={job.topic}", "--set", f"brokers={job.kafka.address}").exits(0)
+    check_equal(parts(job.messages()), parts(job.kafka.read(source)), "messages")

@@ -2,8 +2,8 @@
 import signal
 
 from copying import Copy
-from harness import DEBUG, check_equal, test, wait_until
-from proxy import END_TXN, TXN_OFFSET_COMMIT, Proxy
+from harness import DEBUG, check_equal, test
+from proxy import END_TXN, PRODUCE, TXN_OFFSET_COMMIT, Proxy
 
 IMPATIENT = {"program": DEBUG, "env": {"TIDEMILL_TEST_KAFKA_SILENCE_MS": "3000"}}
 
@@ -65,10 +65,11 @@ def to_kafka_waits_for_a_broker_that_is_down_and_can_be_stopped(place):
         running.wait_for_text("the job waits")
         proxy.refuses = False
         job.wait_for_lines(running)
+        trap = proxy.trap(PRODUCE, is_applied=True, hangs_up=False)
+        job.add(25_000)  # further batches wait for the reply, which must cost no processor time
+        trap.wait()
         proxy.freeze()
-        job.add(8000)
-        wait_until(lambda: any((place / "data/outbox").iterdir()), "rows wait")
-        running.signal(signal.SIGINT).wait().exits(1).says("rows are not published yet")
+        running.signal(signal.SIGINT).wait_within(1.5).exits(1).says("rows are not published yet")
         proxy.thaw()
         job.once().exits(0)
     job.check()
