@@ -69,6 +69,7 @@
     X(p, outq_len)                                                                                 \
     X(p, poll)                                                                                     \
     X(p, produce)                                                                                  \
+    X(p, produce_batch)                                                                            \
     X(p, producev)                                                                                 \
     X(p, query_watermark_offsets)                                                                  \
     X(p, queue_destroy)                                                                            \

@@ -150,8 +150,13 @@ static void on_published(uv_work_t *work, int status)
 
 bool publishing_is_reaching(const struct publishing *p)
 {
-    return p->is_reaching ||
-           (p->job->publisher_open && !remotes_are_reached(&p->job->publisher.remotes));
+    bool is_open = p->job != NULL && p->job->publisher_open;
+    return p->is_reaching || (is_open && !remotes_are_reached(&p->job->publisher.remotes));
+}
+
+bool publishing_cannot_reach(const struct publishing *p)
+{
+    return publishing_is_reaching(p) && uv_is_active((const uv_handle_t *)&p->timer);
 }
 
 /* @return 0: there is work now; UINT64_MAX: none is in sight */

@@ -47,6 +47,8 @@ void publishing_start(struct publishing *p);
 /** A remote target has not accepted the script yet, so no epoch may begin. publishing_start
  * connects. */
 bool publishing_is_reaching(const struct publishing *p);
+/** ...and it was down at the last attempt; the next one has not begun. */
+bool publishing_cannot_reach(const struct publishing *p);
 /** Publish what another script has from now on. Nothing is being published.
  *  @param is_held  begin when this is called again */
 void publishing_follow(struct publishing *p, struct job *job, bool is_held);

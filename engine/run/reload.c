@@ -292,6 +292,13 @@ static void on_comparable(uv_work_t *work, int status)
     if (!goes_on(x, status)) {
         return;
     }
+    if (x->runner->now->job.changes.has_graph && publishing_cannot_reach(&x->runner->publishing)) {
+        error_set(&x->error, MILL_EREFUSED,
+                  "the running script has not begun, because an output's target is down; stop the "
+                  "job, and start it again");
+        end(x, &x->error);
+        return;
+    }
     if (x->runner->now->job.changes.has_graph || x->runner->data.store == NULL) {
         run_aside(x, wait_a_little, on_comparable);
         return;

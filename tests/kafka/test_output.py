@@ -146,3 +146,12 @@ def to_kafka_copies_the_bytes_of_another_topic(place):
     place.run("run", "--once", REPOSITORY / "bench/kafka_identity.lua", "--set", f"from={source}",
               "--set", f"to={job.topic}", "--set", f"brokers={job.kafka.address}").exits(0)
     check_equal(parts(job.messages()), parts(job.kafka.read(source)), "messages")
+
+
+@test
+def to_kafka_lets_its_functions_read_the_fields_of_records(place):
+    job = Copy(place).write(b'{"user": 7, "tags": {"a": "b"}}').script(
+        "key = function(r) return r.user end, headers = function(r) return r.tags end",
+        'job:file_stream("in", {format = "json"})')
+    job.once().exits(0)
+    check_equal(parts(job.messages()), [(b"7", job.lines[0], [("a", b"b")])], "messages")

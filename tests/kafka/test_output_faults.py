@@ -2,7 +2,7 @@
 import signal
 
 from copying import Copy
-from harness import DEBUG, check_equal, test
+from harness import DEBUG, check_equal, test, wait_until
 from proxy import END_TXN, PRODUCE, TXN_OFFSET_COMMIT, Proxy
 
 IMPATIENT = {"program": DEBUG, "env": {"TIDEMILL_TEST_KAFKA_SILENCE_MS": "3000"}}
@@ -59,6 +59,7 @@ def to_kafka_waits_for_a_broker_that_is_down_and_can_be_stopped(place):
         proxy.refuses = True
         running = job.script(via=proxy).start()
         running.wait_for_text("the job waits")
+        place.run("reload", "--data", "data").exits(3).says("has not begun")
         running.signal(signal.SIGINT).wait().exits(0).says(proxy.address)
 
         running = job.start()
@@ -72,4 +73,20 @@ def to_kafka_waits_for_a_broker_that_is_down_and_can_be_stopped(place):
         running.signal(signal.SIGINT).wait_within(1.5).exits(1).says("rows are not published yet")
         proxy.thaw()
         job.once().exits(0)
+    job.check()
+
+
+@test
+def to_kafka_can_be_stopped_while_a_reload_waits_for_the_broker(place):
+    job = Copy(place).add()
+    running = job.start()
+    job.wait_for_lines(running)
+    with Proxy(job.kafka) as proxy:
+        proxy.freeze()
+        job.script(via=proxy)
+        reload = place.start("reload", "--data", "data")
+        wait_until(lambda: proxy.links, "the new script connects")
+        running.signal(signal.SIGINT).wait().exits(0)
+        reload.wait().exits(1)
+    job.script().add().once().exits(0)
     job.check()

@@ -4,6 +4,7 @@ local abi = require "tidemill.abi"
 local caller = require "tidemill.api.row_function"
 local kafka = require "tidemill.api.kafka"
 local values = require "tidemill.values.values"
+local views = require "tidemill.values.views"
 
 local C, null = abi.C, values.null
 local type, rawequal = type, rawequal
@@ -81,6 +82,7 @@ local function header_chooser(form, tools, names)
    return function(v, k, first, last)
       local headers = choose(v, k, first, last)
       if is_nothing(headers) then return nil, 0 end
+      if views.is_view(headers) then headers = views.to_table(headers) end
       return headers, M.header_names(headers, names)
    end
 end
