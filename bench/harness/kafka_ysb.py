@@ -1,0 +1,88 @@
+"""The Yahoo streaming benchmark from topic to topic, exactly once, beside Kafka Streams.
+
+Both write messages "campaign,start_ms" -> views. Kafka Streams writes a window again each time it
+grows, so the last message of a key counts.
+"""
+import atexit
+import contextlib
+import shutil
+import uuid
+from statistics import median
+
+from . import broker
+from .places import BENCH, BUILD, PEERS, ROOT
+from .programs import call, run, say, scratch
+from .report import ratios
+from .workloads import MEMORY, Workload
+from .ysb import CPU, JVM, RATE, add_rates, generated
+
+STREAMS = PEERS / "kstreams" / "Streams.java"
+
+
+def kcat(*arguments):
+    return call(["kcat", "-q", "-b", broker.address(), *arguments])
+
+
+def fill(topic, events):
+    say("filling a topic with the events")
+    for path in events.files():
+        kcat("-P", "-t", topic, "-z", "lz4", "-X", "sticky.partitioning.linger.ms=0",
+             "-X", "linger.ms=50", "-X", "enable.idempotence=true", "-l", path)
+
+
+def read_views(topic):
+    lines = kcat("-C", "-t", topic, "-e", "-f", r"%k,%s\n").splitlines()
+    rows = (line.split(",") for line in lines)
+    return {(campaign, int(start)): int(views) for campaign, start, views in rows}
+
+
+def compile_streams():
+    """@return its class path"""
+    jars = call([ROOT / "tools" / "jars", PEERS / "kafka" / "pom.xml"])
+    call(["javac", "-proc:none", "-cp", jars, "-d", BUILD / "kstreams", STREAMS])
+    return f"{BUILD / 'kstreams'}:{jars}"
+
+
+class KafkaYsb(Workload):
+    name = "kafka_ysb"
+    title = "topic to topic, 2 workers or threads, a transaction a second; without the broker's CPU"
+    variants = ["ads", "kstreams"]
+    base = {"kstreams": "ads"}
+    measures = [CPU, RATE, MEMORY]
+
+    def prepare(self):
+        has_tools = STREAMS.exists() and shutil.which("kcat") and shutil.which("javac")
+        if not self.sizes.with_peers or not has_tools or not broker.address():
+            return f"it needs a broker, kcat, javac and {STREAMS} (PEERS)"
+        self.measure = self.build.measure()
+        self.events = generated(self.build, self.sizes.events)
+        self.class_path = compile_streams()
+        topics = contextlib.ExitStack()
+        atexit.register(topics.close)
+        self.source = topics.enter_context(broker.topic(self.build))
+        fill(self.source, self.events)
+        return None
+
+    def command(self, variant, folder, application):
+        if variant == "kstreams":  # with less grace it drops views when it repartitions a backlog
+            return ["java", "-Xmx4g", "-Xms4g", *JVM.split(), "-Dpeers.grace=3600",
+                    "-cp", self.class_path, "Streams", "ysb", broker.address(), self.source,
+                    application, folder / "data", self.events.ads]
+        return [self.build.tidemill, "run", "--once", "--quiet", "--cut", "time",
+                "--option", "workers=2", "--data", folder / "data",
+                "--set", f"brokers={broker.address()}", "--set", f"ads={self.events.ads}",
+                "--set", f"from={self.source}", "--set", f"to={application}-out",
+                BENCH / "kafka_ysb.lua"]
+
+    def run(self, variant):
+        folder, application = scratch(self.name), f"bench-{uuid.uuid4().hex[:12]}"
+        call(broker.by_hand(self.build, "create", f"{application}-out"))
+        result = run(self.measure, folder, self.command(variant, folder, application))
+        add_rates(result, self.events.count)
+        if "note" not in result and read_views(f"{application}-out") != self.events.views:
+            result["note"] = "the counts are not those that Python found"
+        return result
+
+    def notes(self, records):
+        found = ratios(records, "kstreams", "ads", CPU.key)
+        return [f"Kafka Streams takes {median(found):.1f} times the CPU of ours"] if found else []
