@@ -72,6 +72,7 @@ static void on_delivery(void *context, const rd_kafka_message_t *message)
 
 /* When a connection breaks, the library repeats the request and reports success. Only this hook
  * learns that the first request may still arrive. */
+/* NOLINTNEXTLINE(readability-function-size): the library chooses the parameters */
 static rd_kafka_resp_err_t on_reply(rd_kafka_t *handle, int socket, const char *broker, int32_t id,
                                     int16_t api, int16_t version, int32_t number, size_t size,
                                     int64_t round_trip, rd_kafka_resp_err_t code, void *context)
