@@ -101,6 +101,7 @@
     X(p, poll)                                                                                     \
     X(p, poll_set_consumer)                                                                        \
     X(p, produce)                                                                                  \
+    X(p, produce_batch)                                                                            \
     X(p, producev)                                                                                 \
     X(p, query_watermark_offsets)                                                                  \
     X(p, queue_cb_event_enable)                                                                    \

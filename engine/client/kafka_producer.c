@@ -1,5 +1,7 @@
 #include "client/kafka_producer.h"
 
+#include <stdlib.h>
+
 #include "base/clock.h"
 #include "base/failpoint.h"
 #include "base/text.h"
@@ -7,7 +9,8 @@
 
 #define ABORT_MS       1000
 #define OFFSETS_MS     5000 /* this call cannot be resumed after a time-out */
-#define QUEUE_FULL_MS  5
+#define LINGER_MS      30000
+#define PUSH_MS        1
 #define UNREACHABLE_MS 1500 /* connections fail: say so early */
 #define NEW_TOPIC_MS   3000 /* until all brokers know a topic that was just created */
 
@@ -18,6 +21,19 @@
 struct known_topic {
     struct slice name; /* borrowed from the handle */
     rd_kafka_topic_t *handle;
+};
+
+#define TRAY_MESSAGES      64
+#define TRAY_MESSAGE_BYTES 2048
+
+/* Small messages of one topic. The library gets them in one call, since each call reads two clocks
+ * and takes several locks. */
+struct tray {
+    rd_kafka_topic_t *topic;
+    int count;
+    size_t size;
+    rd_kafka_message_t messages[TRAY_MESSAGES];
+    char bytes[TRAY_MESSAGES * TRAY_MESSAGE_BYTES];
 };
 
 struct kafka_producer {
@@ -33,6 +49,7 @@ struct kafka_producer {
     char *failed_action;         /* ...with its topic */
     bool may_abort;              /* a transaction is open, and nobody has asked to commit it */
     atomic_bool has_lost_reply;  /* set by the library's threads */
+    struct tray tray;
 };
 
 /* --- what the library reports --- */
@@ -62,6 +79,7 @@ static void on_delivery(void *context, const rd_kafka_message_t *message)
 
 /* When a connection breaks, the library repeats the request and reports success. Only this hook
  * learns that the first request may still arrive. */
+/* NOLINTNEXTLINE(readability-function-size): the library chooses the parameters */
 static rd_kafka_resp_err_t on_reply(rd_kafka_t *handle, int socket, const char *broker, int32_t id,
                                     int16_t api, int16_t version, int32_t number, size_t size,
                                     int64_t round_trip, rd_kafka_resp_err_t code, void *context)
@@ -97,18 +115,27 @@ static rd_kafka_resp_err_t take_code(rd_kafka_error_t *error)
 
 /* --- opening and closing --- */
 
-static const struct kafka_option defaults[] = {
-    {"partitioner", "murmur2_random"}, /* the Java client's */
-    {"linger.ms", "100"},              /* delays nothing: a flush follows the last message */
-    {"queue.buffering.max.kbytes", "32768"},
-    {"retry.backoff.ms", "20"},
-    {NULL, NULL},
-};
-
-int kafka_producer_open(struct kafka_producer **producer, const struct kafka_producer_spec *spec,
-                        struct error *e)
+/* As long as possible, so that only full batches go out by themselves: see push(). */
+static char *choose_linger_ms(const struct settings *settings)
 {
-    struct kafka_producer *p = memory_zero(1, sizeof *p);
+    const char *timeout_ms = settings_text(settings, "kafka.transaction.timeout.ms");
+    long most_ms = timeout_ms == NULL ? LINGER_MS : strtol(timeout_ms, NULL, 10) / 2;
+    return text_format("%ld", most_ms < LINGER_MS ? most_ms : LINGER_MS);
+}
+
+static int open_client(struct kafka_producer *p, const struct kafka_producer_spec *spec,
+                       struct error *e)
+{
+    OWNED char *linger_ms = choose_linger_ms(spec->settings);
+    const struct kafka_option defaults[] =
+        {
+            {"partitioner", "murmur2_random"}, /* the Java client's */
+            {"linger.ms", linger_ms},
+            {"queue.buffering.max.kbytes", "17408"}, /* room for the largest row */
+            {"retry.backoff.ms", "20"},
+            {"sticky.partitioning.linger.ms", "10"},
+            {NULL, NULL},
+        };
     const struct kafka_option fixed[] = {
         {"enable.idempotence", "true"},
         {"delivery.report.only.error", spec->on_delivered == NULL ? "true" : "false"},
@@ -126,7 +153,14 @@ int kafka_producer_open(struct kafka_producer **producer, const struct kafka_pro
         .context = p,
         .is_quiet = true,
     };
-    int rc = kafka_client_open(&p->client, &client, e);
+    return kafka_client_open(&p->client, &client, e);
+}
+
+int kafka_producer_open(struct kafka_producer **producer, const struct kafka_producer_spec *spec,
+                        struct error *e)
+{
+    struct kafka_producer *p = memory_zero(1, sizeof *p);
+    int rc = open_client(p, spec, e);
     if (rc != 0) {
         memory_free(p);
         return rc;
@@ -235,10 +269,46 @@ static int end_sending(struct kafka_producer *p, struct kafka_wait *w, rd_kafka_
                        struct error *e)
 {
     if (code != 0 || p->failure != 0) {
-        kafka.flush(p->handle, KAFKA_STEP_MS);
+        kafka.poll(p->handle, KAFKA_STEP_MS);
     }
+    code = code == RD_KAFKA_RESP_ERR__QUEUE_FULL ? RD_KAFKA_RESP_ERR__TIMED_OUT : code;
     w->action = p->failure != 0 ? p->failed_action : w->action;
     return kafka_wait_end(w, p->failure != 0 ? p->failure : code, e);
+}
+
+/* Wait a little for the queue to become shorter; longer while the brokers are silent. */
+static void await_reply(struct kafka_producer *p, const struct kafka_wait *w, int waiting)
+{
+    int64_t silent_ms = kafka_wait_elapsed_ms(w);
+    int step_ms = silent_ms < 200 ? 2 + (int)silent_ms / 10 : 22;
+    for (int i = 0; i < 8 && waiting > 0 && kafka.outq_len(p->handle) >= waiting; i++) {
+        kafka.poll(p->handle, step_ms);
+    }
+}
+
+/* Send the batches that are not full, too. librdkafka's thread spins as long as a batch is due but
+ * must wait for a reply, and a flush makes all batches due. So flushes are brief. */
+static rd_kafka_resp_err_t push(struct kafka_producer *p, const struct kafka_wait *w)
+{
+    int waiting = kafka.outq_len(p->handle);
+    rd_kafka_resp_err_t code = kafka.flush(p->handle, PUSH_MS);
+    await_reply(p, w, waiting);
+    return code;
+}
+
+/* @return whether the queue was full, and it is worth another try */
+static bool make_room(struct kafka_producer *p, const struct kafka_wait *w,
+                      rd_kafka_resp_err_t code)
+{
+    if (code != RD_KAFKA_RESP_ERR__QUEUE_FULL || p->failure != 0) {
+        return false;
+    }
+    int waiting = kafka.outq_len(p->handle);
+    await_reply(p, w, waiting);
+    if (kafka.outq_len(p->handle) >= waiting) { /* with many partitions, no batch gets full */
+        push(p, w);
+    }
+    return kafka_wait_again(w, RD_KAFKA_RESP_ERR__TIMED_OUT);
 }
 
 static rd_kafka_resp_err_t enqueue(struct kafka_producer *p, const struct kafka_message *m)
@@ -250,32 +320,85 @@ static rd_kafka_resp_err_t enqueue(struct kafka_producer *p, const struct kafka_
                           RD_KAFKA_VTYPE_END);
 }
 
-int kafka_producer_send(struct kafka_producer *p, const struct kafka_message *m, struct error *e)
+static int send_alone(struct kafka_producer *p, const struct kafka_message *m, struct error *e)
 {
     rd_kafka_resp_err_t code = enqueue(p, m);
     if (code == 0) {
         return 0;
     }
     struct kafka_wait w = kafka_wait_begin(p->client, p->is_stopped, "send messages");
-    while (code == RD_KAFKA_RESP_ERR__QUEUE_FULL && p->failure == 0 &&
-           kafka_wait_again(&w, RD_KAFKA_RESP_ERR__TIMED_OUT)) {
-        kafka.flush(p->handle, QUEUE_FULL_MS);
+    while (make_room(p, &w, code)) {
         code = enqueue(p, m);
     }
-    if (code != 0 && m->headers != NULL) {
+    return code == 0 ? 0 : end_sending(p, &w, code, e);
+}
+
+/* Once the queue is full, the library refuses all further messages of a call. */
+static int send_tray(struct kafka_producer *p, struct error *e)
+{
+    struct tray *t = &p->tray;
+    if (t->count == 0) {
+        return 0;
+    }
+    struct kafka_wait w = kafka_wait_begin(p->client, p->is_stopped, "send messages");
+    rd_kafka_resp_err_t code = 0;
+    int at = 0;
+    do {
+        kafka.produce_batch(t->topic, RD_KAFKA_PARTITION_UA, RD_KAFKA_MSG_F_COPY, &t->messages[at],
+                            t->count - at);
+        while (at < t->count && (code = t->messages[at].err) == 0) {
+            at++;
+        }
+    } while (make_room(p, &w, code));
+    t->count = 0;
+    t->size = 0;
+    return end_sending(p, &w, code, e);
+}
+
+static void *copy_to_tray(struct tray *t, struct slice bytes)
+{
+    t->size += bytes.size;
+    return bytes.data == NULL ? NULL
+                              : memcpy(t->bytes + t->size - bytes.size, bytes.data, bytes.size);
+}
+
+static void add_to_tray(struct tray *t, const struct kafka_message *m)
+{
+    rd_kafka_message_t *added = &t->messages[t->count++];
+    *added = (rd_kafka_message_t){.key_len = m->key.size, .len = m->value.size};
+    added->key = copy_to_tray(t, m->key);
+    added->payload = copy_to_tray(t, m->value);
+    t->topic = m->topic;
+}
+
+int kafka_producer_send(struct kafka_producer *p, const struct kafka_message *m, struct error *e)
+{
+    bool fits_tray = m->headers == NULL && m->partition == RD_KAFKA_PARTITION_UA &&
+                     m->key.size + m->value.size <= TRAY_MESSAGE_BYTES;
+    bool has_room = p->tray.topic == m->topic && p->tray.count < TRAY_MESSAGES;
+    int rc = fits_tray && has_room ? 0 : send_tray(p, e);
+    if (rc == 0 && fits_tray) {
+        add_to_tray(&p->tray, m);
+        return 0;
+    }
+    rc = rc == 0 ? send_alone(p, m, e) : rc;
+    if (rc != 0 && m->headers != NULL) {
         kafka.headers_destroy(m->headers);
     }
-    return end_sending(
-        p, &w, code == RD_KAFKA_RESP_ERR__QUEUE_FULL ? RD_KAFKA_RESP_ERR__TIMED_OUT : code, e);
+    return rc;
 }
 
 int kafka_producer_flush(struct kafka_producer *p, struct error *e)
 {
+    int rc = send_tray(p, e);
+    if (rc != 0) {
+        return rc;
+    }
     struct kafka_wait w = kafka_wait_begin(p->client, p->is_stopped, "send messages");
     rd_kafka_resp_err_t code = 0;
     do {
         int waiting = kafka.outq_len(p->handle);
-        code = kafka.flush(p->handle, KAFKA_STEP_MS);
+        code = push(p, &w);
         w.since_us = kafka.outq_len(p->handle) < waiting ? clock_elapsed_us() : w.since_us;
     } while (p->failure == 0 && kafka_wait_again(&w, code));
     return end_sending(p, &w, code, e);
