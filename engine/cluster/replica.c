@@ -51,15 +51,26 @@ void replica_save(struct replica *r, struct store_batch *batch)
     r->is_changed = false;
 }
 
+static int write_place(struct replica *r, struct store *s, struct error *e)
+{
+    OWNED_BATCH *batch = store_batch_create();
+    r->is_changed = true;
+    replica_save(r, batch);
+    return store_write(s, batch, false, e);
+}
+
 int replica_clear(struct replica *r, struct store *s, struct error *e)
 {
+    r->last = INT64_MAX; /* after a crash in between, it is ahead and is cleared again */
+    int rc = write_place(r, s, e);
+    rc = rc == 0 ? shard_keys_remove(s, r->operator_number, r->shard, e) : rc;
+    if (rc != 0) {
+        return rc;
+    }
     struct replica_end aim = r->aim;
     *r = (struct replica){.operator_number = r->operator_number, .shard = r->shard};
     replica_aim(r, aim, 0);
-    OWNED_BATCH *batch = store_batch_create();
-    meta_remove(batch, key_of(r));
-    int rc = shard_keys_remove(s, r->operator_number, r->shard, batch, e);
-    return rc == 0 ? store_write(s, batch, false, e) : rc;
+    return write_place(r, s, e);
 }
 
 /* --- messages --- */

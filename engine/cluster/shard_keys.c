@@ -3,6 +3,8 @@
 #include "base/hash.h"
 #include "base/limits.h"
 
+#define WRITE_BYTES ((size_t)4 << 20)
+
 uint16_t shard_keys_operator(struct slice key)
 {
     return (uint16_t)(bytes_get_u16(key.data) & ~STORE_DEADLINE_OPERATOR);
@@ -18,44 +20,58 @@ uint32_t shard_keys_shard(enum store_family family, struct slice key)
     return is_group ? shard_of_group(second) : second % SHARD_COUNT;
 }
 
-static void remove_heads(struct store_batch *batch, uint32_t first, uint32_t second, uint32_t count)
+/* --- removing --- */
+
+struct removal {
+    struct store *store;
+    uint32_t shard;
+    struct store_batch *batch;
+};
+
+static int write_batch(const struct removal *r, struct error *e)
+{
+    int rc = store_write(r->store, r->batch, false, e);
+    store_batch_clear(r->batch);
+    return rc;
+}
+
+/* The shard's keys that begin with two numbers, the second one in a range. They go one by one: see
+ * store_batch_remove_range. */
+static int remove_keys(const struct removal *r, enum store_family family, const uint32_t numbers[3],
+                       struct error *e)
 {
     char from[STATE_KEY_HEAD_BYTES];
     char to[STATE_KEY_HEAD_BYTES];
-    store_state_head(from, (uint16_t)first, (uint16_t)second);
-    store_state_head(to, (uint16_t)first, (uint16_t)(second + count));
-    store_batch_remove_range(batch, STORE_STATE, (struct slice){from, sizeof from},
-                             (struct slice){to, sizeof to});
-}
-
-/* Parts are sorted by epoch, so those of a shard are not one range. */
-static int remove_parts(struct store *s, uint16_t operator_number, uint32_t shard,
-                        struct store_batch *batch, struct error *e)
-{
-    char from[PART_KEY_HEAD_BYTES];
-    char to[PART_KEY_HEAD_BYTES];
-    store_part_head(from, operator_number, 0, 0);
-    store_part_head(to, operator_number, UINT64_MAX, 0);
-    OWNED_ITERATOR *i = store_iterate(s, STORE_PARTS, (struct slice){from, sizeof from},
+    store_state_head(from, (uint16_t)numbers[0], (uint16_t)numbers[1]);
+    store_state_head(to, (uint16_t)numbers[0], (uint16_t)numbers[2]);
+    OWNED_ITERATOR *i = store_iterate(r->store, family, (struct slice){from, sizeof from},
                                       (struct slice){to, sizeof to});
     struct slice key;
     struct slice value;
     int rc = 0;
-    while ((rc = store_next(i, &key, &value, e)) == 1) {
-        if (shard_keys_shard(STORE_PARTS, key) == shard) {
-            store_batch_remove(batch, STORE_PARTS, key);
+    while (rc == 0 && (rc = store_next(i, &key, &value, e)) == 1) {
+        if (shard_keys_shard(family, key) == r->shard) {
+            store_batch_remove(r->batch, family, key);
         }
+        rc = store_batch_bytes(r->batch) >= WRITE_BYTES ? write_batch(r, e) : 0;
     }
     return rc;
 }
 
-int shard_keys_remove(struct store *s, uint16_t operator_number, uint32_t shard,
-                      struct store_batch *batch, struct error *e)
+int shard_keys_remove(struct store *s, uint16_t operator_number, uint32_t shard, struct error *e)
 {
-    remove_heads(batch, operator_number, first_group_of_shard(shard),
-                 KEY_GROUP_COUNT / SHARD_COUNT);
-    remove_heads(batch, operator_number, STORE_SWEEP_GROUP | shard, 1);
-    remove_heads(batch, operator_number, STORE_IDLE_GROUP | shard, 1);
-    remove_heads(batch, operator_number | STORE_DEADLINE_OPERATOR, shard, 1);
-    return remove_parts(s, operator_number, shard, batch, e);
+    const uint32_t parts[3] = {operator_number, 0, UINT16_MAX}; /* sorted by epoch, not by shard */
+    const uint32_t states[][3] = {
+        {operator_number, first_group_of_shard(shard), first_group_of_shard(shard + 1)},
+        {operator_number, STORE_SWEEP_GROUP + shard, STORE_SWEEP_GROUP + shard + 1},
+        {operator_number, STORE_IDLE_GROUP + shard, STORE_IDLE_GROUP + shard + 1},
+        {operator_number | STORE_DEADLINE_OPERATOR, shard, shard + 1},
+    };
+    OWNED_BATCH *batch = store_batch_create();
+    struct removal r = {s, shard, batch};
+    int rc = remove_keys(&r, STORE_PARTS, parts, e);
+    for (size_t i = 0; i < sizeof states / sizeof *states && rc == 0; i++) {
+        rc = remove_keys(&r, STORE_STATE, states[i], e);
+    }
+    return rc == 0 ? write_batch(&r, e) : rc;
 }

@@ -10,7 +10,5 @@
 uint16_t shard_keys_operator(struct slice key);
 uint32_t shard_keys_shard(enum store_family family, struct slice key);
 
-/** Add the removal of all that the store has of an operator's shard to a batch.
- *  @return 0, MILL_EIO, MILL_ECORRUPT */
-int shard_keys_remove(struct store *s, uint16_t operator_number, uint32_t shard,
-                      struct store_batch *batch, struct error *e);
+/** Remove all that the store has of an operator's shard, in several writes. @return as the store */
+int shard_keys_remove(struct store *s, uint16_t operator_number, uint32_t shard, struct error *e);

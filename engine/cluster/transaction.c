@@ -80,7 +80,9 @@ static int send_all(const struct transaction *x, struct commit *c, struct store_
     rd_kafka_topic_partition_list_t *offsets = owners_list(x->share, t->logs->items, t->shards);
     int rc = turn_begin(t, c->record.seed ^ (uint64_t)c->record.clock_ms, &c->error);
     rc = rc == 0 ? send_rows(c, t->producer) : rc;
-    rc = rc == 0 ? exchange_send(c->exchange, t->producer, offsets, &c->error) : rc;
+    rc = rc == 0 && c->exchange != NULL
+             ? exchange_send(c->exchange, t->producer, offsets, &c->error)
+             : rc;
     rc = rc == 0 ? send_changes(t, c, batch) : rc;
     rc = rc == 0 ? kafka_producer_add_offsets(t->producer, offsets, t->generation, &c->error) : rc;
     kafka.topic_partition_list_destroy(offsets);

@@ -163,7 +163,8 @@ void store_batch_move(struct store_batch *b, struct store_batch *from);
 void store_batch_put(struct store_batch *b, enum store_family f, struct slice key,
                      struct slice value);
 void store_batch_remove(struct store_batch *b, enum store_family f, struct slice key);
-/** Remove the keys in [from, to). */
+/** Remove the keys in [from, to). In STATE, `from` has at most two bytes: with more, RocksDB 7
+ *  confuses its hints for insertions, and damages the memtable (its issue 5118). */
 void store_batch_remove_range(struct store_batch *b, enum store_family f, struct slice from,
                               struct slice to);
 /** Bytes of memory that its changes take. */

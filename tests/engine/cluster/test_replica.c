@@ -72,6 +72,19 @@ static void foreign_messages_are_not_applied(void **state)
     }
 }
 
+static void one_that_is_half_cleared_is_not_trusted(void **state)
+{
+    (void)state;
+    struct store *s = store_create_memory();
+    struct replica r = aimed(20, 1000);
+    store_memory_fail(s, 3, MILL_EIO);
+    assert_int_equal(replica_clear(&r, s, NULL), MILL_EIO);
+    assert_int_equal(replica_load(&r, s, NULL), 0);
+    replica_aim(&r, (struct replica_end){20, 1000}, 500);
+    assert_non_null(r.flaw);
+    store_close(s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -79,6 +92,7 @@ int main(void)
         cmocka_unit_test(age_is_a_flaw_only_if_the_changelog_has_grown),
         cmocka_unit_test(another_history_is_a_flaw),
         cmocka_unit_test(foreign_messages_are_not_applied),
+        cmocka_unit_test(one_that_is_half_cleared_is_not_trusted),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -49,12 +49,10 @@ static void a_shard_is_removed_whole_and_alone(void **state)
         put_all(batch, (uint16_t)(i % 3), (uint16_t)(first_group_of_shard(i / 3 + 1) - 1));
     }
     assert_int_equal(store_write(s, batch, true, NULL), 0);
-    store_batch_clear(batch);
     uint32_t removed = 1 << 0 | 1 << 6 | 1 << 15;
     FOR_EACH_SHARD (shard, removed) {
-        assert_int_equal(shard_keys_remove(s, 1, shard, batch, NULL), 0);
+        assert_int_equal(shard_keys_remove(s, 1, shard, NULL), 0);
     }
-    assert_int_equal(store_write(s, batch, true, NULL), 0);
     int counts[3][SHARD_COUNT] = {{0}};
     count(s, STORE_STATE, counts);
     count(s, STORE_PARTS, counts);
