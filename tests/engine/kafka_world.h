@@ -79,3 +79,21 @@ static inline void kafka_world_fail(struct kafka_world *w, enum mock_request req
 {
     mock.push_request_errors(w->cluster, (int16_t)request, 1, code);
 }
+
+/** Add a message for each word, outside of any transaction. */
+static inline void kafka_world_send(struct kafka_world *w, const char *topic, int32_t partition,
+                                    const char *words)
+{
+    struct kafka_producer_spec spec = {"send", &w->settings, .is_stopped = &w->is_stopped};
+    struct kafka_producer *p = NULL;
+    struct kafka_message m = {.partition = partition};
+    assert_int_equal(kafka_producer_open(&p, &spec, &w->error), 0);
+    assert_int_equal(
+        kafka_producer_topic(p, (struct slice){topic, strlen(topic)}, &m.topic, &w->error), 0);
+    for (; *words != '\0'; words += m.value.size + (words[m.value.size] == ' ')) {
+        m.value = (struct slice){words, strcspn(words, " ")};
+        assert_int_equal(kafka_producer_send(p, &m, &w->error), 0);
+    }
+    assert_int_equal(kafka_producer_flush(p, &w->error), 0);
+    kafka_producer_close(p);
+}

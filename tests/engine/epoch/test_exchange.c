@@ -1,0 +1,64 @@
+/* Goal: a record reaches its stage once, through the topic, and only where its shard is.
+ * Method: exchange_world.h. */
+#include "exchange_world.h"
+
+#define JOINING                                                                                    \
+    ":map_to_pair(function(v) return 'k', v end):map_with_state(function(_, v, state) "            \
+    "state:update((state:get() or '') .. v) return tonumber(state:get()) end)"
+
+static void records_wait_in_the_topic_for_their_shard(void **state)
+{
+    struct exchange_world *w = *state;
+    exchange_world_open(w, "messages" JOINING ":to_stdout()");
+    kafka_world_send(w->kafka, "in", 0, "1 2");
+    exchange_world_expect(w, "1\n12\n");
+    exchange_world_assign(w, 0);
+    exchange_world_step(w);
+    kafka_world_send(w->kafka, "in", 0, "4");
+    kafka_world_send(w->kafka, "in", 1, "3");
+    exchange_world_assign(w, 1u << share_shard_of("in", 1));
+    exchange_world_read(w, 3);
+    exchange_world_expect(w, "");
+    exchange_world_assign(w, SHARDS_ALL);
+    exchange_world_expect(w, "123\n1234\n");
+}
+
+static void a_drain_holds_the_sources_until_it_ends(void **state)
+{
+    struct exchange_world *w = *state;
+    exchange_world_open(w, "messages" JOINING ":named('a')" JOINING ":to_stdout()");
+    struct exchange *x = w->epochs->drive.commit.exchange;
+    kafka_world_send(w->kafka, "in", 0, "1");
+    exchange_world_read(w, 1);
+    exchange_drain(x, 1);
+    kafka_world_send(w->kafka, "in", 0, "2");
+    while (!exchange_is_drained(x)) {
+        exchange_world_step(w);
+    }
+    assert_true(w->epochs->drive.total_records == 1 && slice_is(buffer_slice(&w->rows), "1\n"));
+    exchange_drain(x, 0);
+    exchange_world_expect(w, "1\n112\n");
+}
+
+static void records_of_a_stage_that_is_gone_reach_no_other(void **state)
+{
+    struct exchange_world *w = *state;
+    exchange_world_open(w, "messages:map(function() return 'k' end):count_by_value():to_stdout()");
+    kafka_world_send(w->kafka, "in", 0, "1");
+    exchange_world_read(w, 1);
+    exchange_world_open(w, "messages" JOINING ":to_stdout()");
+    kafka_world_send(w->kafka, "in", 0, "2");
+    exchange_world_expect(w, "2\n");
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, exchange_world_begin, exchange_world_end)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(records_wait_in_the_topic_for_their_shard),
+        TEST(a_drain_holds_the_sources_until_it_ends),
+        TEST(records_of_a_stage_that_is_gone_reach_no_other),
+    };
+    return cmocka_run_group_tests(tests, job_group_begin, job_group_end);
+}

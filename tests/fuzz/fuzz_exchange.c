@@ -1,0 +1,29 @@
+/* Goal: any bytes are a packed run or a bulletin, or are refused; what is read can be written. */
+#include "base/check.h"
+#include "flow/bulletin.h"
+#include "flow/shuffle.h"
+#include "fuzz/fuzz.h"
+
+static void read_run(struct packed_run run)
+{
+    struct shuffle_entry entry;
+    while (packed_run_next(&run, &entry, NULL) == 1) {
+        struct shuffle_entry again;
+        OWNED_BUFFER b = {.max = SIZE_MAX};
+        packed_run_add(&b, &entry, true);
+        check(packed_run_next(&(struct packed_run){0, buffer_slice(&b)}, &again, NULL) == 1);
+        check(shuffle_compare(&entry, &again) == 0);
+    }
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    static const uint64_t names[] = {0, 1};
+    struct slice bytes = {size > 0 ? (const char *)data : "", size};
+    struct bulletin b;
+    bulletin_init(&b, names, 2);
+    (void)bulletin_apply(&b, bytes);
+    bulletin_deinit(&b);
+    read_run((struct packed_run){0, bytes});
+    return 0;
+}
