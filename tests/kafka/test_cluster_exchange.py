@@ -80,6 +80,11 @@ class Timed(Counting):
         self.wanted.append(f'["count","k{key}",{count},{BEGINNING + start}]')
         return self
 
+    def check(self):
+        self.wait_until(lambda: len(self.rows()) >= len(self.wanted), "all rows have come")
+        rows, wanted = collections.Counter(self.rows()), collections.Counter(self.wanted)
+        check_equal(sorted(rows - wanted)[:5], sorted(wanted - rows)[:5], "rows that differ")
+
     def sent(self):
         return len(self.kafka.read(*self.topics("shards")))
 
@@ -150,7 +155,7 @@ def cluster_time_follows_the_clock_when_idle_and_then_nothing_is_written(place):
     job.expect(0, 1, 0).expect(3, 1, 1000).check()
 
     def batches():
-        return (one.out() + one.err()).count("batch\n")
+        return (one.out().decode() + one.err()).count("batch\n")
 
     def is_silent():
         before, until = job.sent(), batches() + 10
