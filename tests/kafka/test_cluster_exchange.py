@@ -122,7 +122,7 @@ def cluster_stages_give_what_they_give_alone_while_shards_move(place):
         send(part)
     job.send_events((key, 1_000_000, -10 - key) for key in range(3))
     alone = place.run("run", "alone.lua", "--once", "--keep-open", "--data", "alone", program=DEBUG)
-    job.wanted = alone.exits(0).out.splitlines()
+    job.wanted = alone.exits(0).out.decode().splitlines()
     kinds = collections.Counter(json.loads(row)[0] for row in job.wanted)
     check_equal(len(kinds), EVERY_KIND.count("show("), "kinds of rows")
     job.check()
