@@ -196,7 +196,8 @@ int commit_sum_up(struct commit *c, const struct epoch *epoch, const struct rang
     }
     left_out_sum_up(&c->left_out, c->pool);
     check_conservation(c, hosts, count);
-    error_ratio_add(&c->ratio, &c->record, c->totals.errors);
+    uint64_t arrived = c->exchange == NULL ? 0 : exchange_count(c->exchange);
+    error_ratio_add(&c->ratio, &c->record, arrived, c->totals.errors);
     int rc = error_ratio_check_probation(&c->ratio, &c->record, c->totals.errors, e);
     if (rc != 0) {
         left_out_add_main(&c->left_out, e);

@@ -24,9 +24,10 @@ void error_ratio_open(struct error_ratio *r, const struct epoch_record *last, bo
     };
 }
 
-void error_ratio_add(const struct error_ratio *r, struct epoch_record *record, uint64_t errors)
+void error_ratio_add(const struct error_ratio *r, struct epoch_record *record, uint64_t arrived,
+                     uint64_t errors)
 {
-    uint64_t records = record->records;
+    uint64_t records = record->records > arrived ? record->records : arrived;
     if (records < WINDOW_RECORDS && r->records > 0) {
         uint64_t missing = WINDOW_RECORDS - records;
         uint64_t before = r->records < missing ? r->records : missing;

@@ -29,8 +29,10 @@ struct error_ratio {
  *  @param is_new  another script has run it */
 void error_ratio_open(struct error_ratio *r, const struct epoch_record *last, bool is_new);
 
-/** An epoch had so many errors: set the window of its record. */
-void error_ratio_add(const struct error_ratio *r, struct epoch_record *record, uint64_t errors);
+/** An epoch had so many errors: set the window of its record.
+ *  @param arrived  in a cluster, stages may get more records than this instance has read */
+void error_ratio_add(const struct error_ratio *r, struct epoch_record *record, uint64_t arrived,
+                     uint64_t errors);
 /** More errors than chance brings if the script before had run these records, too. Its share is
  *  known from few records itself. */
 bool error_ratio_is_worse(const struct error_ratio *r, uint64_t errors, uint64_t records);

@@ -2,7 +2,6 @@
 
 #include <inttypes.h>
 
-#include "base/failpoint.h"
 #include "base/log.h"
 #include "client/kafka_inbox.h"
 #include "flow/channel.h"
@@ -30,6 +29,7 @@ struct exchange {
     uint32_t moved_shards;
     uint64_t bytes;
     struct mill_shuffle *arrived[LIMIT_STAGES_MAX];
+    uint64_t counts[LIMIT_STAGES_MAX]; /* of their entries */
 };
 
 /* --- opening --- */
@@ -50,7 +50,8 @@ int exchange_open(struct exchange **result, const struct job *job, const struct 
     const struct share *share = job->options.share;
     struct exchange *x = *result = memory_alloc(sizeof *x);
     *x = (struct exchange){.job = job, .share = share, .pool = pool};
-    x->bytes_max = failpoint_limit("TIDEMILL_TEST_EXCHANGE_BYTES", LIMIT_EXCHANGE_BYTES);
+    uint64_t batch_bytes = job->graph->options.batch_bytes;
+    x->bytes_max = batch_bytes < LIMIT_EXCHANGE_BYTES ? batch_bytes : LIMIT_EXCHANGE_BYTES;
     for (uint32_t i = 0; i < job->graph->stage_count; i++) {
         x->channels[i] = channel_name(job->graph, &job->identities, i);
         x->arrived[i] = memory_alloc(sizeof *x->arrived[i]);
@@ -81,6 +82,7 @@ static void forget_taken(struct exchange *x)
 {
     for (uint32_t i = 0; i < x->job->graph->stage_count; i++) {
         shuffle_clear(x->arrived[i]);
+        x->counts[i] = 0;
     }
     kafka_inbox_release(x->inbox);
     x->moved_shards = 0;
@@ -135,27 +137,18 @@ void exchange_begin(struct exchange *x, bool is_replay, struct host_epoch *of)
 
 /* --- receiving --- */
 
-static void warn_of_strays(const struct exchange *x, struct slice channel, struct packed_run run)
-{
-    struct shuffle_entry entry;
-    uint64_t count = 0;
-    while (packed_run_next(&run, &entry, NULL) == 1) {
-        count++;
-    }
-    log_warn("%s: shard %u drops %" PRIu64 " values that another script sent to its %.*s; to lose "
-             "none, change such an operator with `tidemill reload`, not with a restart",
-             x->share->label, run.shard, count, (int)channel.size, channel.data);
-}
-
-static void deliver(struct exchange *x, struct slice channel, struct packed_run run)
+static void deliver(struct exchange *x, struct slice channel, struct packed_run run, uint32_t count)
 {
     for (uint32_t i = 0; i < x->job->graph->stage_count; i++) {
         if (slice_is(channel, x->channels[i])) {
             shuffle_add_packed(x->arrived[i], run);
+            x->counts[i] += count;
             return;
         }
     }
-    warn_of_strays(x, channel, run);
+    log_warn("%s: shard %u drops %u values that an earlier script sent to its %.*s; to lose none, "
+             "change such an operator with a reload",
+             x->share->label, run.shard, count, (int)channel.size, channel.data);
 }
 
 /* @return false: this version has not written it */
@@ -164,6 +157,7 @@ static bool read_message(struct exchange *x, uint32_t shard, struct slice bytes)
     struct reader r;
     reader_init(&r, bytes.data, bytes.size);
     uint8_t version = reader_u8(&r);
+    uint32_t count = reader_u32(&r);
     struct slice channel = reader_string(&r);
     struct slice body = reader_bytes(&r, reader_left(&r));
     if (r.failed || version != MESSAGE_VERSION) {
@@ -172,7 +166,7 @@ static bool read_message(struct exchange *x, uint32_t shard, struct slice bytes)
     if (slice_is(channel, BULLETINS)) {
         return bulletin_apply(&x->promises.heard[shard].next, body);
     }
-    deliver(x, channel, (struct packed_run){shard, body});
+    deliver(x, channel, (struct packed_run){shard, body}, count);
     return true;
 }
 
@@ -202,14 +196,13 @@ int exchange_take(struct exchange *x, struct error *e)
     return rc;
 }
 
-bool exchange_has_records(const struct exchange *x)
+uint64_t exchange_count(const struct exchange *x)
 {
+    uint64_t most = 0;
     for (uint32_t i = 0; i < x->job->graph->stage_count; i++) {
-        if (x->arrived[i]->packed_count > 0) {
-            return true;
-        }
+        most = x->counts[i] > most ? x->counts[i] : most;
     }
-    return false;
+    return most;
 }
 
 uint32_t exchange_shards(const struct exchange *x, uint32_t stage)
@@ -253,17 +246,21 @@ struct sender {
     rd_kafka_topic_t *topic;
     uint32_t shard; /* that it sends to */
     struct buffer message;
+    uint32_t count; /* of its entries */
 };
 
 static void begin_message(struct sender *s, const char *channel)
 {
     buffer_clear(&s->message);
+    s->count = 0;
     (void)!bytes_add_u8(&s->message, MESSAGE_VERSION);
+    (void)!bytes_add_u32(&s->message, 0); /* send_message sets it */
     (void)!bytes_add_string(&s->message, channel, strlen(channel));
 }
 
 static int send_message(struct sender *s, struct error *e)
 {
+    bytes_put_u32(s->message.data + 1, s->count);
     struct kafka_message m = {s->topic, (int32_t)s->shard, .value = buffer_slice(&s->message)};
     return kafka_producer_send(s->producer, &m, e);
 }
@@ -277,6 +274,7 @@ static int send_merged(struct sender *s, uint32_t stage, struct merge *m, struct
         begin_message(s, s->x->channels[stage]);
         do {
             packed_run_add(&s->message, entry, has_times);
+            s->count++;
             rc = merge_next(m, &entry, e);
         } while (rc == 1 && s->message.size < MESSAGE_BYTES);
         int sent = rc < 0 ? rc : send_message(s, e);

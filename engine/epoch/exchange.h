@@ -5,8 +5,8 @@
  *     workers' shuffles ─merge─► exchange_send ─► partition N ─► exchange_take ─► shard N of a
  * stage
  *
- * A message is: u8 version; string channel; then a packed run (flow/packed_run.h). The *channel*
- * names the stage. If it is empty, a bulletin follows instead (flow/promises.h).
+ * A message is: u8 version; u32 count; string channel; so many entries (flow/packed_run.h). The
+ * channel names the stage. If it is empty, a bulletin follows instead (flow/promises.h).
  *
  * Owner: the coordinator. exchange_commit_into and exchange_send may run aside.
  */
@@ -35,8 +35,8 @@ void exchange_begin(struct exchange *x, bool is_replay, struct host_epoch *of);
 /** Take what has come. The pool's `notify` is called when there is more.
  *  @return 0; 1: the epoch has enough; MILL_ECORRUPT; as kafka_inbox_take */
 int exchange_take(struct exchange *x, struct error *e);
-/** Whether it has taken records for any stage. */
-bool exchange_has_records(const struct exchange *x);
+/** The most records that it has taken for one stage. */
+uint64_t exchange_count(const struct exchange *x);
 /** The shards for which a stage runs in this epoch. */
 uint32_t exchange_shards(const struct exchange *x, uint32_t stage);
 /** Give a stage's task the records that were taken, if the stage is exchanged. */

@@ -112,7 +112,7 @@ void shard_times_promise(const struct job *job, struct exchange *x, struct water
                          bool has_read)
 {
     const struct graph *g = job->graph;
-    bool is_busy = has_read || exchange_has_records(x);
+    bool is_busy = has_read || exchange_count(x) > 0;
     bool waits = false;
     for (uint32_t i = 0; i < g->stage_count && !waits; i++) {
         waits = g->stages[i].event_count > 0 && g->stages[i].has_state &&

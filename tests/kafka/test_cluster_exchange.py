@@ -92,7 +92,7 @@ class Timed(Counting):
 def disturb(job, chance):
     data = chance.choice("abc")
     if data not in job.running:
-        job.start(data, TIDEMILL_TEST_EXCHANGE_BYTES=chance.choice(["50000", "1000000"]))
+        job.start(data, "--option", f"batch_bytes={chance.choice([70_000, 10_000_000])}")
     elif len(job.running) > 1 and chance.random() < 0.5:
         job.stop(data)
     elif len(job.running) > 1:
@@ -193,3 +193,20 @@ def cluster_shuffles_large_values_and_refuses_messages_of_others(place):
     job.check()
     job.kafka.send(*job.topics("repartition"), [{"partition": 5, "value": "hello"}])
     job.ended("a").exits(1).says("repartition-5, offset", "another program")
+
+
+@test(slow=True)
+def cluster_epochs_that_run_again_keep_what_has_arrived(place):
+    job = Timed(place, """show("sum", all:map_with_state(function(key, n, state)
+       while key == "k0" do end
+       state:update((state:get() or 0) + n)
+       return { key, state:get() }
+    end):map_to_pair(function(row) return row[1], row[2] end))""")
+    job.send_events((key, 0, 1) for key in range(30))
+    job.wanted = [f'["sum","k{key}",1]' for key in range(1, 30)]
+    job.start("a", "--option", "deadline=2s")
+    job.check()
+    job.send_events((key, 0, 1) for key in range(1, 30))
+    job.wanted += [f'["sum","k{key}",2]' for key in range(1, 30)]
+    job.check()
+    job.stop("a").says("is run again")

@@ -8,7 +8,7 @@
 static struct epoch_record epoch(struct error_ratio *r, uint64_t records, uint64_t errors)
 {
     struct epoch_record record = {.number = 1, .records = records};
-    error_ratio_add(r, &record, errors);
+    error_ratio_add(r, &record, 0, errors);
     return record;
 }
 

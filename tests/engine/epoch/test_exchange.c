@@ -51,6 +51,20 @@ static void records_of_a_stage_that_is_gone_reach_no_other(void **state)
     exchange_world_expect(w, "2\n");
 }
 
+static void errors_are_judged_by_the_records_that_arrive(void **state)
+{
+    struct exchange_world *w = *state;
+    exchange_world_open(
+        w, "messages:flat_map(function() local t = {} for i = 1, 500 do t[i] = i end "
+           "return t end):key_by(function() return 'k' end)"
+           ":map_with_state(function(_, n) assert(n > 2) return n == 500 and n or nil end)"
+           ":to_stdout()");
+    kafka_world_send(w->kafka, "in", 0, "1");
+    exchange_world_expect(w, "500\n");
+    assert_int_equal(w->epochs->drive.commit.ratio.records, 1 + 500);
+    assert_int_equal(w->epochs->drive.commit.ratio.errors, 2);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, exchange_world_begin, exchange_world_end)
 
 int main(void)
@@ -59,6 +73,7 @@ int main(void)
         TEST(records_wait_in_the_topic_for_their_shard),
         TEST(a_drain_holds_the_sources_until_it_ends),
         TEST(records_of_a_stage_that_is_gone_reach_no_other),
+        TEST(errors_are_judged_by_the_records_that_arrive),
     };
     return cmocka_run_group_tests(tests, job_group_begin, job_group_end);
 }
