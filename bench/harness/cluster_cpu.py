@@ -16,7 +16,7 @@ from pathlib import Path
 from . import broker
 from .kafka_ysb import kcat
 from .places import BENCH
-from .programs import TIMEOUT_S, Failure, say, scratch
+from .programs import TIMEOUT_S, Failure, call, say, scratch
 from .workloads import Workload
 from .ysb import CPU, RATE, add_rates
 
@@ -96,6 +96,10 @@ class ClusterCpu(Workload):
             finally:
                 process.kill()
 
+    def delete_topics(self, cluster):
+        for topic in re.findall(f'topic "(tidemill-{cluster}-.*?)"', kcat("-L")):
+            call(broker.by_hand(self.build, "delete", topic))
+
     def work_off(self, processes, settings):
         wanted = self.rows[settings["kind"]]
         for one in processes:
@@ -119,6 +123,7 @@ class ClusterCpu(Workload):
         with contextlib.ExitStack() as stack:
             source, target = (stack.enter_context(broker.topic(self.build)) for _ in range(2))
             settings = {"brokers": broker.address(), "kind": kind, "from": source, "to": target}
+            stack.callback(self.delete_topics, source)
             self.fill(source, "first")
             processes = [stack.enter_context(self.instance(log, settings)) for log in logs]
             wait_for_shares(logs)

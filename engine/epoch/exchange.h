@@ -2,8 +2,7 @@
  * The shuffle between the instances of a cluster. What an epoch gathers for a stage goes into the
  * repartition topic, in its transaction. The stage runs over what earlier transactions put there.
  *
- *     workers' shuffles ─merge─► exchange_send ─► partition N ─► exchange_take ─► shard N of a
- * stage
+ *     workers' shuffles ─merge─► exchange_send ─► partition N ─► exchange_take ─► shard N
  *
  * A message is: u8 version; u32 count; string channel; so many entries (flow/packed_run.h). The
  * channel names the stage. If it is empty, a bulletin follows instead (flow/promises.h).

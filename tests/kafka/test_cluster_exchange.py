@@ -92,7 +92,7 @@ class Timed(Counting):
 def disturb(job, chance):
     data = chance.choice("abc")
     if data not in job.running:
-        job.start(data, "--option", f"batch_bytes={chance.choice([70_000, 10_000_000])}")
+        job.start(data, "--option", f"batch_bytes={chance.choice([64, 10_000])}KiB")
     elif len(job.running) > 1 and chance.random() < 0.5:
         job.stop(data)
     elif len(job.running) > 1:
