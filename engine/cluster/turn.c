@@ -28,6 +28,8 @@ struct kafka_producer_spec turn_producer_spec(struct turn *t)
         {"partitioner", "murmur2_random"},
         {"queue.buffering.max.kbytes", "65536"},
         {"retry.backoff.ms", "20"},
+        /* Nothing else ends the wait for an answer to the offsets. */
+        {"socket.timeout.ms", TEXT_OF(LIMIT_KAFKA_SILENCE_MS)},
         {NULL, NULL},
     };
     return (struct kafka_producer_spec){

@@ -43,12 +43,6 @@ static inline uint32_t shards_next(uint32_t shards, uint32_t from)
     for (uint32_t shard = shards_next(shards, 0); (shard) < SHARD_COUNT;                           \
          (shard) = shards_next(shards, (shard) + 1))
 
-/** @param s  NULL: the job runs alone, and has all shards */
-static inline bool share_has(const struct share *s, uint32_t shard)
-{
-    return s == NULL || shards_have(s->shards, shard);
-}
-
 /** The shard that reads a partition of a source. The group deals shards out in turn, so neighbours
  *  go to different instances. */
 static inline uint32_t share_shard_of(const char *topic, int32_t partition)

@@ -18,6 +18,11 @@ def configure(job, topic, config):
     resource = admin.ConfigResource("topic", topic, {"cleanup.policy": "compact", **config})
     client.alter_configs([resource])[resource].result()
 
+    def is_in_force():
+        found = client.describe_configs([resource])[resource].result()
+        return all(found[name].value == str(value) for name, value in config.items())
+    wait_until(is_in_force, "the broker has the configuration")
+
 
 @test
 def cluster_state_is_restored_rolled_forward_and_missed(place):
@@ -35,7 +40,7 @@ def cluster_state_is_rebuilt_when_removals_were_compacted_away(place):
     job.run("a")
     changelog, = job.topics("changelog")
     configure(job, changelog, {"delete.retention.ms": 1, "segment.ms": 100,
-                               "min.cleanable.dirty.ratio": 0})
+                               "min.cleanable.dirty.ratio": 0.0})
     job.start("b")
     job.send(["w7 -"]).check()
 
