@@ -16,6 +16,8 @@
 #include <stdint.h>
 
 #define FAILPOINTS(X)                                                                              \
+    X(cluster_after_drain)                                                                         \
+    X(cluster_before_swap)                                                                         \
     X(commit_after_write)                                                                          \
     X(commit_before_write)                                                                         \
     X(commit_write)                                                                                \

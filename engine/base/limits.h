@@ -111,7 +111,9 @@
 #define LIMIT_KAFKA_SILENCE_MS 10000 /* without an answer; then it warns, and connects again */
 
 /* A cluster */
-#define LIMIT_CLUSTER_MESSAGE_BYTES 67108864 /* in its own topics; more: the instance stops */
+#define LIMIT_CLUSTER_MESSAGE_BYTES 67108864  /* in its own topics; more: the instance stops */
+#define LIMIT_CLUSTER_SCRIPT_BYTES  (8 * MIB) /* with its modules; more: it is refused */
+#define LIMIT_CLUSTER_BALLOT_MS     120000    /* besides the drain; then a reload is refused */
 
 /* Counts that are array sizes */
 #define KEY_GROUP_COUNT         4096 /* fixed for ever: state lives by key group */

@@ -157,13 +157,7 @@ void group_wake(const struct group *g)
 int group_read_offsets(const struct group *g, rd_kafka_topic_partition_list_t *list,
                        struct error *e)
 {
-    struct kafka_wait w =
-        kafka_wait_begin(g->admin.client, g->admin.is_stopped, "read the group's offsets");
-    rd_kafka_resp_err_t code = 0;
-    do {
-        code = kafka.committed(handle_of(g), list, kafka_wait_request_ms(&w));
-    } while (kafka_wait_again(&w, code));
-    return kafka_wait_end(&w, code, e);
+    return topics_read_offsets(&g->admin, list, e);
 }
 
 int group_commit(const struct group *g, const rd_kafka_topic_partition_list_t *list,

@@ -6,6 +6,18 @@
 
 #define REASON_BYTES_MAX 256
 
+int admin_open(struct admin *a, const struct share *share, struct error *e)
+{
+    const struct kafka_option fixed[] = {{"enable.auto.commit", "false"},
+                                         {"group.id", share->prefix},
+                                         {"isolation.level", "read_uncommitted"},
+                                         {NULL, NULL}};
+    const struct kafka_client_spec spec = {RD_KAFKA_CONSUMER, share->label, &share->settings,
+                                           .fixed = fixed, .is_quiet = true};
+    *a = (struct admin){NULL, share->is_stopped};
+    return kafka_client_open(&a->client, &spec, e);
+}
+
 /* --- requests whose answer is an event --- */
 
 struct admin_request admin_begin(const struct admin *a, const char *action)
@@ -79,6 +91,17 @@ static int count_partitions(const struct admin *a, const char *name, bool must_e
         }
     } while (kafka_wait_again(&w, code));
     return kafka_wait_end(&w, code, e);
+}
+
+int topics_add_partitions(const struct admin *a, const char *topic,
+                          rd_kafka_topic_partition_list_t *list, struct error *e)
+{
+    int count = 0;
+    int rc = count_partitions(a, topic, false, &count, e);
+    for (int i = 0; i < count && rc == 0; i++) {
+        kafka.topic_partition_list_add(list, topic, i);
+    }
+    return rc;
 }
 
 static int create(const struct admin *a, const struct topic_spec *spec, struct error *e)
@@ -198,6 +221,17 @@ int topics_find_ends(const struct admin *a, rd_kafka_topic_partition_list_t *lis
     rd_kafka_resp_err_t code = 0;
     do {
         code = list->cnt > 0 ? ask_for_ends(&w, list) : 0;
+    } while (kafka_wait_again(&w, code));
+    return kafka_wait_end(&w, code, e);
+}
+
+int topics_read_offsets(const struct admin *a, rd_kafka_topic_partition_list_t *list,
+                        struct error *e)
+{
+    struct kafka_wait w = kafka_wait_begin(a->client, a->is_stopped, "read the group's offsets");
+    rd_kafka_resp_err_t code = 0;
+    do {
+        code = kafka.committed(kafka_client_handle(a->client), list, kafka_wait_request_ms(&w));
     } while (kafka_wait_again(&w, code));
     return kafka_wait_end(&w, code, e);
 }

@@ -6,12 +6,17 @@
 #pragma once
 
 #include "client/kafka_wait.h"
+#include "flow/share.h"
 
 /** A client for such requests. It is a consumer: brokers may create what a producer asks for. */
 struct admin {
     struct kafka_client *client;
     const atomic_bool *is_stopped; /**< once it is set, calls stop waiting and fail */
 };
+
+/** Make one that never joins the share's group, and sees the ends of open transactions. Close its
+ *  client in any case. @return as kafka_client_open */
+int admin_open(struct admin *a, const struct share *share, struct error *e);
 
 /** A request whose answer is an event: begin, let the library send it with `queue`, wait, end. */
 struct admin_request {
@@ -37,6 +42,10 @@ struct topic_spec {
  *  partitions, or the brokers refuse to create it */
 int topics_create(const struct admin *a, const struct topic_spec *spec, struct error *e);
 
+/** Add a topic's partitions to a list, if it exists. */
+int topics_add_partitions(const struct admin *a, const char *topic,
+                          rd_kafka_topic_partition_list_t *list, struct error *e);
+
 /** How long a changelog keeps deletes. @return also MILL_EREFUSED: the topic drops other messages
  *  than those that compaction does */
 int topics_read_retention(const struct admin *a, const char *topic, int64_t *deletes_ms,
@@ -44,6 +53,10 @@ int topics_read_retention(const struct admin *a, const char *topic, int64_t *del
 
 /** Set each offset to its partition's end, as the client's isolation.level sees it. */
 int topics_find_ends(const struct admin *a, rd_kafka_topic_partition_list_t *list, struct error *e);
+
+/** Set each offset to what the client's group has committed; negative if there is nothing. */
+int topics_read_offsets(const struct admin *a, rd_kafka_topic_partition_list_t *list,
+                        struct error *e);
 
 /** Delete the messages before these offsets. @param list  not empty */
 int topics_trim(const struct admin *a, const rd_kafka_topic_partition_list_t *list,

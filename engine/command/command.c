@@ -6,6 +6,7 @@
 #include "command/auto_reload.h"
 #include "command/prompt.h"
 #include "command/tools.h"
+#include "run/instance.h"
 #include "run/launch.h"
 #include "run/look_state.h"
 #include "run/runner.h"
@@ -115,6 +116,7 @@ static void read_options(lua_State *L, struct launch *l, struct runner_options *
         .fresh = get_flag(L, "fresh"),
         .is_supervised = get_flag(L, "supervised"),
         .verbs = verbs,
+        .open_instance = instance_open,
         .on_epoch = on_epoch,
     };
     lua_pop(L, 1); /* the table still holds it */
@@ -184,6 +186,8 @@ static int launch_run(lua_State *L)
     if (rc == 0) {
         error_clear(&e);
         status_describe_end(&run->runner, &e);
+    } else if (rc == MILL_ESTOPPED && run->runner.now->job.graph == NULL) {
+        error_clear(&e); /* an instance was waiting for its brokers */
     }
     bool was_stopped = run->runner.ending.stop_wanted;
     end(l);

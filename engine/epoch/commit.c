@@ -76,7 +76,7 @@ int commit_begin(struct commit *c, const struct epoch *epoch, bool is_replay, st
         .is_trial = c->ratio.on_probation || c->job->changes.has_graph,
     };
     if (c->exchange != NULL) {
-        exchange_begin(c->exchange, is_replay, &of);
+        exchange_begin(c->exchange, &of);
     }
     c->is_replay = is_replay;
     left_out_begin(&c->left_out);

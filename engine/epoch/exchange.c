@@ -21,7 +21,6 @@ struct exchange {
     struct kafka_inbox *inbox;
     char *channels[LIMIT_STAGES_MAX];
     struct promises promises;
-    uint64_t wanted_drain;
     uint64_t bytes_max;
 
     /* What the running epoch has taken. */
@@ -129,10 +128,9 @@ struct promises *exchange_promises(struct exchange *x)
 }
 
 /* Instances may run epochs with the same number, but not with the same first shard. */
-void exchange_begin(struct exchange *x, bool is_replay, struct host_epoch *of)
+void exchange_begin(struct exchange *x, struct host_epoch *of)
 {
     of->place = of->number * SHARD_COUNT + shards_next(x->promises.shards, 0);
-    x->promises.drain = is_replay ? x->promises.drain : x->wanted_drain;
 }
 
 /* --- receiving --- */
@@ -391,7 +389,7 @@ void exchange_committed(struct exchange *x)
 
 void exchange_drain(struct exchange *x, uint64_t token)
 {
-    x->wanted_drain = token;
+    x->promises.drain = token;
 }
 
 bool exchange_is_draining(const struct exchange *x)
@@ -401,6 +399,5 @@ bool exchange_is_draining(const struct exchange *x)
 
 bool exchange_is_drained(const struct exchange *x)
 {
-    return exchange_is_draining(x) && x->promises.drain == x->wanted_drain &&
-           promises_are_drained(&x->promises);
+    return exchange_is_draining(x) && promises_are_drained(&x->promises);
 }

@@ -30,7 +30,7 @@ int exchange_reassign(struct exchange *x, struct error *e);
 struct promises *exchange_promises(struct exchange *x);
 
 /** A run of an epoch begins. One that runs again keeps what it has taken. */
-void exchange_begin(struct exchange *x, bool is_replay, struct host_epoch *of);
+void exchange_begin(struct exchange *x, struct host_epoch *of);
 /** Take what has come. The pool's `notify` is called when there is more.
  *  @return 0; 1: the epoch has enough; MILL_ECORRUPT; as kafka_inbox_take */
 int exchange_take(struct exchange *x, struct error *e);
@@ -49,7 +49,8 @@ int exchange_send(struct exchange *x, struct kafka_producer *producer,
                   rd_kafka_topic_partition_list_t *offsets, struct error *e);
 void exchange_committed(struct exchange *x);
 
-/** From the next epoch on, read no sources, and let the records that are on their way arrive.
+/** Read no sources, and let the records that are on their way arrive. Call it between epochs, and
+ *  again after exchange_reassign.
  *  @param token  below 2^48; the same on all instances, and new for each drain. 0 ends the drain */
 void exchange_drain(struct exchange *x, uint64_t token);
 /** Whether the running epoch belongs to a drain. */

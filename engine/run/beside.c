@@ -26,6 +26,22 @@ void beside_close(struct beside *b)
     }
 }
 
+void beside_push_given(struct beside *b, const struct source_text *own,
+                       const struct source_text *script, bool is_foreign)
+{
+    lua_State *L = b->lua.L;
+    struct source_text text = *script;
+    text.path = own->path;
+    text.overrides = own->overrides;
+    text.allow = own->allow;
+    lua_createtable(L, 0, 2);
+    lua_pushboolean(L, true);
+    lua_setfield(L, -2, "stored");
+    lua_pushboolean(L, is_foreign);
+    lua_setfield(L, -2, "foreign");
+    source_text_push(L, &text);
+}
+
 static int read_choices(lua_State *L)
 {
     launch_read_choices(L, 2, &launch_check(L, 1)->choices);

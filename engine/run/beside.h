@@ -23,6 +23,12 @@ int beside_open(struct beside *b, const struct job_options *options, struct erro
 /** One that is all zero is fine. */
 void beside_close(struct beside *b);
 
+/** Push the request and the source text for a script that is not read from its file.
+ *  @param own  has what each instance of a cluster keeps: the path, --option and --allow
+ *  @param is_foreign  it has come through the control topic */
+void beside_push_given(struct beside *b, const struct source_text *own,
+                       const struct source_text *script, bool is_foreign);
+
 /**
  * Load the script.
  * Its stack has what tidemill.tools.successor.prepare takes; then it has the launch, and a table

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "cluster/vetting.h"
 #include "data/cell.h"
 #include "run/beside.h"
 #include "run/script_tests.h"
@@ -25,13 +26,15 @@ struct reload {
     struct runner *runner;
     struct reload_watcher watcher;
     struct buffer request;
-    struct beside beside; /* has the script's launch; lives as long as the script runs */
+    struct reload_given given; /* instead of a request */
+    struct beside beside;      /* has the script's launch; lives as long as the script runs */
     struct job_options options;
     struct drive_around around;
     struct script_run *run;    /* NULL: it is the runner's */
     struct job_queue *records; /* by source: what the script is tried on */
     bool is_check;
-    bool is_tested; /* its own tests run first */
+    bool is_accepted; /* by the cluster: the script of before cannot go on */
+    bool is_tested;   /* its own tests run first */
     uv_work_t work;
     int (*step)(struct reload *x); /* what the other thread does */
     struct error error;
@@ -78,7 +81,8 @@ static void finish(struct reload *x, const struct error *e)
 static void finish_refused(struct reload *x, const struct error *why)
 {
     const struct ending *ending = &x->runner->ending;
-    bool goes_on = !x->is_check && ending->end == RUNNER_RUNS && !ending->stop_wanted;
+    bool goes_on = !x->is_check && !x->is_accepted && !x->given.is_foreign &&
+                   ending->end == RUNNER_RUNS && !ending->stop_wanted;
     bool has_lines = strchr(why->message, '\n') != NULL; /* then it has no full stop */
     struct error e;
     error_set(&e, why->code, "%s%s%s", why->message, goes_on && !has_lines ? "." : "",
@@ -100,6 +104,9 @@ static void on_handed_over(void *context, const struct error *e)
 {
     struct reload *x = context;
     latest_clear(&x->runner->latest); /* both scripts have noted records of their sources */
+    if (x->is_accepted) {
+        agreement_swapped(x->runner->agreement, e);
+    }
     if (e == NULL) {
         finish(x, NULL);
     } else {
@@ -115,6 +122,7 @@ static int load(struct reload *x)
     if (rc != 0) {
         return rc;
     }
+    x->options.choices = x->given.choices != NULL ? x->given.choices : x->options.choices;
     x->run = memory_zero(1, sizeof *x->run);
     x->run->closed = destroy;
     x->run->owner = x;
@@ -124,6 +132,9 @@ static int load(struct reload *x)
 static int prepare(struct reload *x)
 {
     int rc = x->is_tested ? script_tests_run(&x->runner->trials, x->options.source, &x->error) : 0;
+    if (rc == 0 && x->options.share != NULL && !x->given.is_foreign) {
+        rc = vetting_check_topics(&x->run->job, &x->error);
+    }
     rc = rc != 0 ? rc
                  : trial_run(&x->runner->trials, &x->options, x->records, &x->beside.data, NULL,
                              &x->error);
@@ -248,19 +259,41 @@ static bool goes_on(struct reload *x, int status)
     return true;
 }
 
-static void on_prepared(uv_work_t *work, int status)
+static void hand_over(struct reload *x)
 {
-    struct reload *x = work->data;
-    end_trial(x);
-    if (!goes_on(x, status)) {
-        return;
-    }
     struct script_run *run = x->run;
     x->run = NULL;
     if (runner_hand_over(x->runner, run, on_handed_over, x, &x->error) != 0) {
         x->run = run;
         end(x, &x->error);
     }
+}
+
+static void on_decided(void *context, const struct error *e)
+{
+    struct reload *x = context;
+    x->is_accepted = e == NULL;
+    if (x->is_accepted) {
+        hand_over(x);
+    } else {
+        end(x, e);
+    }
+}
+
+static void on_prepared(uv_work_t *work, int status)
+{
+    struct reload *x = work->data;
+    struct agreement *a = x->runner->agreement;
+    end_trial(x);
+    if (!goes_on(x, status)) {
+        return;
+    }
+    if (a == NULL) {
+        hand_over(x);
+        return;
+    }
+    x->watcher.says(x->watcher.context, "waiting for all instances to agree");
+    agreement_offer(a, (struct offer){x->options.source, x->given.is_foreign, on_decided, x});
 }
 
 static int wait_a_little(struct reload *x)
@@ -284,6 +317,26 @@ static int check_name(const struct reload *x, struct error *e)
                      new, now);
 }
 
+static int check_cluster(struct reload *x)
+{
+    const struct share *share = x->options.share;
+    const struct settings *new = &x->options.graph->cluster;
+    if (share == NULL && new->count == 0) {
+        return 0;
+    }
+    if (share == NULL || new->count == 0 ||
+        strcmp(settings_text(new, "id"), settings_text(&share->settings, "id")) != 0) {
+        return error_set(&x->error, MILL_EREFUSED,
+                         "a reload cannot add or remove the option cluster, or change its id; "
+                         "start the script with another data directory");
+    }
+    if (!settings_are_equal(new, &share->settings)) {
+        x->watcher.says(x->watcher.context,
+                        "the option cluster changes only when an instance starts with this script");
+    }
+    return vetting_check_names(&x->run->job, &x->error);
+}
+
 /* Compare the script with what the job has committed, which must be something. The store is closed
  * while the disk is full. */
 static void on_comparable(uv_work_t *work, int status)
@@ -299,11 +352,14 @@ static void on_comparable(uv_work_t *work, int status)
         end(x, &x->error);
         return;
     }
-    if (x->runner->now->job.changes.has_graph || x->runner->data.store == NULL) {
+    const struct runner *r = x->runner;
+    if ((r->now->job.changes.has_graph && !agreement_is_waiting(r->agreement)) ||
+        r->data.store == NULL) {
         run_aside(x, wait_a_little, on_comparable);
         return;
     }
-    if (check_name(x, &x->error) != 0 || compare_with_store(&x->run->job, &x->error) != 0) {
+    if (check_name(x, &x->error) != 0 || compare_with_store(&x->run->job, &x->error) != 0 ||
+        check_cluster(x) != 0) {
         end(x, &x->error);
         return;
     }
@@ -333,6 +389,10 @@ static void on_loaded(uv_work_t *work, int status)
 /* What the function that loads takes: the request, and the script that it is about. */
 static int push_arguments(struct reload *x, struct error *e)
 {
+    if (x->given.script != NULL) {
+        beside_push_given(&x->beside, x->options.source, x->given.script, x->given.is_foreign);
+        return 0;
+    }
     lua_State *L = x->beside.lua.L;
     struct slice request = {x->request.data, x->request.size};
     struct mill_cell stored = cell_of_msgpack(cell_find(request, "stored"));
@@ -370,6 +430,7 @@ static void begin(struct reload *x)
         return;
     }
     x->options = r->now->job.options;
+    x->options.is_agreed = x->given.is_foreign;
     if (beside_open(&x->beside, &x->options, &e) != 0 || push_arguments(x, &e) != 0) {
         end(x, &e);
     } else {
@@ -377,21 +438,13 @@ static void begin(struct reload *x)
     }
 }
 
-void reload_begin(struct runner *r, struct slice request, const struct reload_watcher *watcher)
+static void enqueue(struct runner *r, struct reload *x, const struct reload_watcher *watcher)
 {
-    struct reload *x = memory_zero(1, sizeof *x);
     struct reload **last = &r->reloads;
-    *x = (struct reload){
-        .runner = r,
-        .watcher = *watcher,
-        .around = runner_around(r),
-        .is_check = is_true(cell_find(request, "check")),
-        .is_tested = is_true(cell_find(request, "test")),
-        .work = {.data = x},
-    };
-    buffer_init(&x->request, LIMIT_CONTROL_REQUEST_BYTES);
-    int rc = buffer_append(&x->request, request.data, request.size);
-    check(rc == 0);
+    x->runner = r;
+    x->watcher = *watcher;
+    x->around = runner_around(r);
+    x->work.data = x;
     while (*last != NULL) {
         last = &(*last)->next;
     }
@@ -399,4 +452,23 @@ void reload_begin(struct runner *r, struct slice request, const struct reload_wa
     if (r->reloads == x) {
         begin(x);
     }
+}
+
+void reload_begin(struct runner *r, struct slice request, const struct reload_watcher *watcher)
+{
+    struct reload *x = memory_zero(1, sizeof *x);
+    x->is_check = is_true(cell_find(request, "check"));
+    x->is_tested = is_true(cell_find(request, "test"));
+    buffer_init(&x->request, LIMIT_CONTROL_REQUEST_BYTES);
+    int rc = buffer_append(&x->request, request.data, request.size);
+    check(rc == 0);
+    enqueue(r, x, watcher);
+}
+
+void reload_begin_given(struct runner *r, struct reload_given given,
+                        const struct reload_watcher *watcher)
+{
+    struct reload *x = memory_zero(1, sizeof *x);
+    x->given = given;
+    enqueue(r, x, watcher);
 }

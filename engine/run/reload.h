@@ -6,6 +6,8 @@
  * (run/trial.h), and gets its workers. At the end of the running epoch it takes over
  * (run/hand_over.h).
  *
+ * In a cluster it first waits until all instances agree (cluster/agreement.h).
+ *
  * Meanwhile the job goes on. Whatever fails leaves it as it was.
  *
  * @thread the coordinator
@@ -36,3 +38,14 @@ struct reload_watcher {
  *                 test     true: run the script's own tests first
  */
 void reload_begin(struct runner *r, struct slice request, const struct reload_watcher *watcher);
+
+/** A script that an instance of a cluster has already. */
+struct reload_given {
+    const struct source_text *script; /**< borrowed until the reload has ended */
+    const struct choices *choices;    /**< borrowed while the script runs; or NULL */
+    bool is_foreign;                  /**< another instance has proposed it */
+};
+
+/** As reload_begin. */
+void reload_begin_given(struct runner *r, struct reload_given given,
+                        const struct reload_watcher *watcher);

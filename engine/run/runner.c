@@ -49,7 +49,8 @@ static bool is_behind(struct runner *r)
 
 static bool must_wait(struct runner *r)
 {
-    bool is_held = is_behind(r) || (r->is_paused && !r->ending.stop_wanted);
+    bool is_paused = r->is_paused && !agreement_is_draining(r->agreement);
+    bool is_held = is_behind(r) || (is_paused && !r->ending.stop_wanted);
     return r->lacks_turn || publishing_is_reaching(&r->publishing) ||
            (is_held && !hand_over_is_on_probation(&r->hand_over));
 }
@@ -106,6 +107,9 @@ static bool settle(struct runner *r)
 {
     struct error e;
     int rc = r->cluster == NULL ? 1 : cluster_settle(r->cluster, &r->now->drive, &e);
+    if (rc == 1 && r->cluster != NULL) {
+        rc = agreement_admit(r->agreement, &r->now->drive, cluster_turn(r->cluster), &e);
+    }
     r->lacks_turn = rc != 1;
     if (rc < 0) {
         r->waits_to_begin = false;
@@ -275,7 +279,10 @@ static void on_worked(void *context)
 /* A rebalance waits for every instance, also for one that is paused or has a long interval. */
 static void hear_cluster(struct runner *r)
 {
-    if (!r->waits_to_begin && cluster_is_restless(r->cluster)) {
+    struct error e;
+    if (!runner_is_ending(r) && agreement_hear(r->agreement, &e) != 0) {
+        fail_job(r, &e);
+    } else if (!r->waits_to_begin && cluster_is_restless(r->cluster)) {
         drive_wake(&r->now->drive);
     } else if (r->waits_to_begin && settle(r)) {
         go_on(r);
@@ -313,7 +320,7 @@ static void on_wake(void *context)
 int runner_hand_over(struct runner *r, struct script_run *next, hand_over_fn ended, void *context,
                      struct error *e)
 {
-    if (r->ending.stop_wanted || r->ending.end != RUNNER_RUNS || r->ending.next != RUNNER_RUNS) {
+    if (runner_is_ending(r)) {
         return error_set(e, MILL_EREFUSED, "the job is ending");
     }
     int rc = hand_over_offer(&r->hand_over, next, ended, context, e);
@@ -441,7 +448,10 @@ int runner_open(struct runner *r, const struct runner_options *options, struct e
     job.latest = job.once || job.capture ? NULL : &r->latest;
     struct source_bell bell = {notify, r};
     rc = rc == 0 ? cluster_open(&r->cluster, &r->data, &job, bell, e) : rc;
-    rc = rc == 0 ? script_run_open(r->now, &r->data, &job, &around, e) : rc;
+    if (rc == 0) {
+        rc = r->cluster != NULL ? options->open_instance(r, &job, e)
+                                : script_run_open(r->now, &r->data, &job, &around, e);
+    }
     if (rc == 0 && !options->job.capture) {
         open_receivers(r);
     }

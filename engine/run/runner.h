@@ -20,6 +20,7 @@
 #include <uv.h>
 
 #include "base/error.h"
+#include "cluster/agreement.h"
 #include "cluster/cluster.h"
 #include "control/server.h"
 #include "receive/receiver.h"
@@ -32,6 +33,8 @@
 #include "run/trial.h"
 #include "start/data_folder.h"
 
+struct runner;
+
 struct runner_options {
     struct job_options job;
     const char *data_folder; /**< NULL: a store in memory */
@@ -39,6 +42,8 @@ struct runner_options {
     bool is_supervised; /**< signals after the first change nothing (command/supervised.h) */
     const struct control_verb *verbs; /**< of its control socket; NULL: it has none */
     capture_fn on_rows;               /**< with job.capture */
+    /** Opens a job that has a cluster (run/instance.h). */
+    int (*open_instance)(struct runner *r, const struct job_options *options, struct error *e);
     void (*on_epoch)(void *context, const struct epoch_report *report);
     void (*on_tick)(void *context); /**< some times a second while the job runs; or NULL */
     void *context;
@@ -47,9 +52,10 @@ struct runner_options {
 struct runner {
     struct runner_options options;
     struct data_folder data;
-    struct latest latest;    /**< records, for trying out a script */
-    struct script_run *now;  /**< the script that runs */
-    struct cluster *cluster; /**< NULL: the job runs alone */
+    struct latest latest;        /**< records, for trying out a script */
+    struct script_run *now;      /**< the script that runs */
+    struct cluster *cluster;     /**< NULL: the job runs alone */
+    struct agreement *agreement; /**< likewise */
     struct hand_over hand_over;
     struct reload *reloads; /**< the first runs, others wait (run/reload.c) */
     struct trials trials;
@@ -58,6 +64,7 @@ struct runner {
     struct ending ending;
     struct control_server *control; /**< NULL: no other program can ask the job */
     struct control_call *backup;    /**< waits for a copy of the data directory; or NULL */
+    uint32_t census_count;          /**< that are being taken (run/look_cluster.h) */
 
     struct loop loop;
     uv_timer_t tick_timer; /**< on_tick */
@@ -70,6 +77,11 @@ struct runner {
     bool is_paused;       /**< somebody wants no new epochs */
     bool is_stepping;     /**< runner_step: stop after each epoch */
 };
+
+static inline bool runner_is_ending(const struct runner *r)
+{
+    return r->ending.stop_wanted || r->ending.end != RUNNER_RUNS || r->ending.next != RUNNER_RUNS;
+}
 
 /** Open everything and check it against the store. @return 0, or why it cannot run (see
  * error_exit_code). runner_close is needed in any case */

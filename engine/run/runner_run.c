@@ -81,6 +81,7 @@ void runner_close(struct runner *r)
     end_background_work(r);
     receivers_stop(&r->receivers); /* before their sources go, with any script */
     hand_over_close(&r->hand_over, &ended);
+    agreement_close(r->agreement);
     control_server_stop(r->control);
     drive_close(&r->now->drive); /* before the loop, which workers wake when they end a task */
     cluster_leave(r->cluster);

@@ -95,6 +95,9 @@ const char *status_held_by(const struct runner *r)
     if (r->is_paused) {
         return "it was told to pause; `tidemill resume` ends that";
     }
+    if (r->waits_to_begin && r->lacks_turn) {
+        return "it waits for its cluster";
+    }
     if (r->waits_to_begin) {
         return publishing_is_reaching(&r->publishing) ? "an output's target has not answered yet"
                                                       : "outputs are behind";

@@ -8,6 +8,7 @@
 #include "control/history.h"
 #include "control/pack.h"
 #include "run/errors.h"
+#include "run/look_cluster.h"
 #include "run/look_state.h"
 #include "run/look_steps.h"
 #include "run/reload.h"
@@ -187,20 +188,26 @@ static void backup(void *context, struct control_call *call, struct slice reques
     }
 }
 
-static void answer_steps(void *context, const struct buffer *answer, const struct error *e)
+static void answer_look(void *context, const struct buffer *answer, const struct error *e)
 {
     control_answer(context, answer, e);
 }
 
 static void steps(void *context, struct control_call *call, struct slice request)
 {
-    look_steps_begin(context, request, answer_steps, call);
+    look_steps_begin(context, request, answer_look, call);
+}
+
+static void cluster(void *context, struct control_call *call, struct slice request)
+{
+    (void)request;
+    look_cluster_begin(context, answer_look, call);
 }
 
 const struct control_verb verbs[] = {
-    {"backup", NULL, backup},   {"errors", errors, NULL}, {"history", history, NULL},
-    {"pause", pause_job, NULL}, {"reload", NULL, reload}, {"resume", resume, NULL},
-    {"state", state, NULL},     {"stats", stats, NULL},   {"status", status, NULL},
-    {"steps", NULL, steps},     {"stop", NULL, stop},     {"why", why, NULL},
-    {NULL, NULL, NULL},
+    {"backup", NULL, backup},   {"cluster", NULL, cluster}, {"errors", errors, NULL},
+    {"history", history, NULL}, {"pause", pause_job, NULL}, {"reload", NULL, reload},
+    {"resume", resume, NULL},   {"state", state, NULL},     {"stats", stats, NULL},
+    {"status", status, NULL},   {"steps", NULL, steps},     {"stop", NULL, stop},
+    {"why", why, NULL},         {NULL, NULL, NULL},
 };

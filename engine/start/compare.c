@@ -86,7 +86,7 @@ static int compare_script(struct job *job, struct error *e)
         return rc == MILL_ENOENT ? 0 : rc;
     }
     bool has_moved = strcmp(newest.path, source->canonical) != 0;
-    rc = has_moved ? check_path(job, &newest, e) : 0;
+    rc = has_moved && !job->options.is_agreed ? check_path(job, &newest, e) : 0;
     changes->is_new_text = source_text_hash(&newest) != job->script_hash;
     changes->has_script = changes->is_new_text || has_moved;
     changes->has_values = !source_text_has_values_of(&newest, source);
@@ -235,6 +235,21 @@ static void drop_states(struct job *job)
     }
 }
 
+/* Somebody has said --drop-state to another instance, maybe while this one was down. */
+static void drop_agreed_states(struct job *job)
+{
+    struct job_changes *changes = &job->changes;
+    for (uint32_t i = changes->before.count; i > 0 && job->options.is_agreed; i--) {
+        const struct identity *stored = &changes->before.items[i - 1];
+        if (stored->category == IDENTITY_STATE && changes->dropped_count < LIMIT_STAGES_MAX &&
+            !identity_is_used(&job->identities, IDENTITY_STATE, stored->identity)) {
+            changes->dropped[changes->dropped_count++] = stored->number;
+            changes->is_decided = true;
+            identity_set_remove(&changes->before, i - 1);
+        }
+    }
+}
+
 static bool same_graph(const struct identity_set *a, const struct identity_set *b)
 {
     OWNED_BUFFER left = {.max = META_BYTES_MAX};
@@ -254,6 +269,7 @@ static int compare_members(struct job *job, struct error *e)
     rc = rc == 0 ? match(job, e) : rc;
     if (rc == MILL_EREFUSED) {
         drop_states(job);
+        drop_agreed_states(job);
         rc = changes->dropped_count > 0 ? match(job, e) : rc;
     }
     if (rc == 0) {

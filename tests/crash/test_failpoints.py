@@ -252,7 +252,7 @@ def a_disk_that_stays_full_stops_the_job_until_it_is_stopped(place):
 @test(last=True)
 def every_failpoint_was_reached(place):
     names = place.run("failpoints", program=DEBUG).exits(0).out.decode().split()
-    names = [name for name in names if not name.startswith("kafka_")]  # tests/kafka has those
+    names = [n for n in names if not n.startswith(("cluster_", "kafka_"))]  # tests/kafka has those
     check(len(names) > 20, "the build lists only {} failpoints: {}", len(names), names)
     check_equal(sorted(set(names) - {c.failpoint for c in CASES} - set(HAND_OVER)), [],
                 "failpoints that no job of TABLE is said to reach")

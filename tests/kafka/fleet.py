@@ -24,8 +24,9 @@ def version(number):
 class Fleet(contextlib.ExitStack):
     """Events flow whenever the test waits. The output has one partition, so it has an order."""
 
-    def __init__(self, place, kafka, seed=1):
+    def __init__(self, place, kafka, seed=1, standby=False):
         super().__init__()
+        self.standby = "yes" if standby else "no"
         self.place, self.kafka, self.name = place, kafka, f"c{uuid.uuid4().hex[:12]}"
         self.events, self.results = clicks.Events(seed), clicks.Results()
         self.running, self.flows, self.diary = {}, True, [f"seed {seed}"]
@@ -37,14 +38,14 @@ class Fleet(contextlib.ExitStack):
 
     # --- instances ---
 
-    def launch(self, name, *arguments, script=None, standby=False, **options):
+    def launch(self, name, *arguments, script=None, **options):
         """Start one that may end."""
         if script or not (self.place / name).exists():
             self.place.write(f"{name}/job.lua", script or SCRIPT)
         return self.place.start(
             "run", f"{name}/job.lua", "--data", f"{name}/data", "--set", f"name={self.name}",
-            "--set", f"brokers={self.kafka.address}",
-            "--set", f"standby={'yes' if standby else 'no'}", *arguments, **options)
+            "--set", f"brokers={self.kafka.address}", "--set", f"standby={self.standby}",
+            *arguments, **options)
 
     def start(self, name, *arguments, **options):
         self.running[name] = self.launch(name, *arguments, **options)
@@ -63,7 +64,7 @@ class Fleet(contextlib.ExitStack):
     def reload(self, name, script, *arguments):
         return self.wait_for_end(self.begin_reload(name, script, *arguments))
 
-    def survey(self, name):
+    def census(self, name):
         result = self.place.run("jobs", "--cluster", "--json", "--data", name).exits(0)
         return json.loads(result.out)
 
@@ -85,13 +86,15 @@ class Fleet(contextlib.ExitStack):
                 self.results.add(message)
 
     def flow(self, seconds, until=lambda: False):
+        """@return whether the condition was met"""
         end = time.monotonic() + seconds
-        while not until() and time.monotonic() < end:
+        while not (is_met := until()) and time.monotonic() < end:
             self.step()
+        return is_met
 
     def wait_until(self, condition, what):
-        self.flow(PATIENCE_S, condition)
-        check(condition(), "this has not happened: {}\n{}", what, self.describe())
+        is_met = self.flow(PATIENCE_S, condition)
+        check(is_met, "this has not happened: {}\n{}", what, self.describe())
 
     def wait_for_end(self, running):
         self.wait_until(lambda: not running.is_running(), f"{running.command[1]} ends")

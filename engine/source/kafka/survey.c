@@ -39,6 +39,19 @@ static int add_topic(const struct survey_request *r, const rd_kafka_metadata_top
     return t->err == 0 ? 0 : fail(t->err, name, e);
 }
 
+int survey_compile(regex_t *pattern, const char *text, struct error *e)
+{
+    char reason[128];
+    OWNED char *whole = text_format("^(%s)$", text);
+    int code = regcomp(pattern, whole, REG_EXTENDED | REG_NOSUB);
+    if (code == 0) {
+        return 0;
+    }
+    (void)regerror(code, pattern, reason, sizeof reason);
+    return error_set(e, MILL_EINVAL, "the pattern \"%s\" is not a regular expression: %s", text,
+                     reason);
+}
+
 /* Topics that begin with "__" are internal ones. */
 static bool is_wanted(const struct survey_request *r, const char *topic)
 {

@@ -39,6 +39,9 @@ struct survey_request {
     bool needs_all;  /**< it fails if a partition has no leader */
 };
 
+/** Compile the setting `pattern`. @return 0, MILL_EINVAL */
+int survey_compile(regex_t *pattern, const char *text, struct error *e);
+
 /** Ask the brokers, and wait for them. @param result  is made in any case. @owns the caller
  *  @return 0; MILL_EDEADLINE or MILL_EIO: try again; MILL_EINVAL or MILL_EFAILED: give up */
 int survey_take(const struct survey_request *request, struct survey **result, struct error *e);

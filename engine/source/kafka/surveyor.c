@@ -235,13 +235,8 @@ void surveyor_set_bell(struct surveyor *s, struct source_bell bell)
 
 static int compile_pattern(struct surveyor *s, const char *pattern, struct error *e)
 {
-    char reason[128];
-    OWNED char *whole = text_format("^(%s)$", pattern);
-    int code = regcomp(&s->pattern, whole, REG_EXTENDED | REG_NOSUB);
-    if (code != 0) {
-        (void)regerror(code, &s->pattern, reason, sizeof reason);
-        return error_set(e, MILL_EINVAL, "%s: the pattern \"%s\" is not a regular expression: %s",
-                         s->thread.label, pattern, reason);
+    if (survey_compile(&s->pattern, pattern, e) != 0) {
+        return error_prefix(e, "%s: ", s->thread.label);
     }
     s->request.pattern = &s->pattern;
     return 0;

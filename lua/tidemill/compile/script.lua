@@ -98,6 +98,7 @@ end
 ---   read_file  function(path) -> text, or nil
 ---   call       function like xpcall that also stops an endless script, or nil
 ---   steps      string, operators whose records are to be seen, or nil
+---   is_foreign boolean, whether it is from another instance; then it cannot add to `allow`
 ---   is_offline boolean, whether a mill.table reads its sample instead of a database
 ---   is_tested  boolean, whether its functions are to be tried (compile/rules.lua)
 ---   time_ms    number, the time of os.time() while the script runs; 0 by default
@@ -112,7 +113,13 @@ function M.load(spec)
    spec.labels, spec.asked, spec.tables = {}, {}, {}
    spec.find_module = make_finder(spec)
    function spec.on_job(job)
-      for name in pairs(job.options.allow) do spec.allowed[name] = true end
+      for name in pairs(job.options.allow) do
+         if spec.is_foreign and not spec.allowed[name] then
+            error(("a script from another instance cannot allow itself %s; start this instance "
+               .. "with --allow %s"):format(name, name), 0)
+         end
+         spec.allowed[name] = true
+      end
    end
    local mill = api.make(spec)
    local env = environment.make(spec, mill)

@@ -124,6 +124,10 @@ local function run_once(options)
    local launch_module = require "tidemill.tools.launch"
    local ok, launch, plan = pcall(launch_module.prepare, spec)
    if not ok then return 2, tostring(launch), false, spec end
+   if plan.cluster and (options.once or options.clock == "virtual") then
+      return 2, ("%s does not work in a cluster, whose instances run until they are stopped; "
+         .. "remove the option cluster"):format(options.once and "--once" or "--clock virtual")
+   end
    warn_about(plan, spec)
    local text, stopped
    code, text, stopped = launch:run {
@@ -228,7 +232,8 @@ local function with_data(name, f)
 end
 
 function commands.jobs(options)
-   local code, text = require("tidemill.tools.jobs").main(options)
+   local module = options.cluster and "tidemill.tools.clusters" or "tidemill.tools.jobs"
+   local code, text = require(module).main(options)
    if text then message(text, "info") end
    return code
 end

@@ -138,6 +138,7 @@ function M.prepare(spec)
    spec.read_file = M.read_file
    spec.call = engine.call_loader
    local made = script.plan(spec)
+   if made.cluster then spec.allow = spec.allowed end -- what scripts of other instances may use
    spec.canonical = engine.real_path(spec.path)
    set_folders(spec, made)
    local launch = engine.launch(spec, describe(spec, made))

@@ -126,6 +126,7 @@ function M.make(has_failpoints)
 
    local jobs = parser:command("jobs", "List the jobs: which run, since when, how far they are.")
    jobs:option("--data", "The folder with their data directories (default: .tidemill).")
+   jobs:flag("--cluster", "Show their clusters: the instances, their shards, and the lag.")
    jobs:flag("--json", "Print a JSON object for each job.")
 
    for _, command in ipairs {

@@ -22,7 +22,7 @@ function M.prepare(request, known)
       args = request.set or known.args,
       overrides = request.option or known.overrides,
       allow = request.allow and set_of(request.allow) or known.allow,
-      time_ms = os.time() * 1000, modules = {},
+      time_ms = os.time() * 1000, modules = {}, is_foreign = request.foreign,
    }
    if request.steps then -- of the script that runs
       spec.text, spec.modules, spec.steps = known.text, known.modules, request.steps

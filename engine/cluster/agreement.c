@@ -1,0 +1,358 @@
+#include "cluster/agreement.h"
+
+#include <inttypes.h>
+
+#include "base/check.h"
+#include "base/clock.h"
+#include "base/failpoint.h"
+#include "base/log.h"
+#include "base/text.h"
+#include "cluster/courier.h"
+#include "epoch/exchange.h"
+
+/* What this instance has done in one round. */
+struct part {
+    uint64_t round;
+    int64_t since_us;
+    uint32_t loaded; /* shards that it has voted for */
+    uint32_t drained;
+    bool has_refused;
+};
+
+struct agreement {
+    const struct share *share;
+    struct agreement_calls calls;
+    struct courier *courier;
+    struct ballot ballot;
+    struct part part;
+    struct error failure;
+
+    const struct source_text *script; /* that may run epochs; NULL: the job is not open */
+    uint64_t round;                   /* that made it the cluster's; 0: not known yet... */
+    uint64_t awaited_round;           /* ...before this one */
+    bool is_swapping;                 /* it has committed no epoch yet */
+
+    struct offer offer; /* script NULL: there is none */
+    uint64_t offer_hash;
+    uint64_t offer_round;         /* in which it is, or will be; 0: it is not proposed yet */
+    struct ballot_script loading; /* round 0: `load` is not at work */
+
+    uint64_t turn;
+    uint64_t hold_token; /* of a drain that only this instance is in; or 0 */
+    int64_t drain_ms;    /* how long a drain may take */
+    bool is_waiting;
+};
+
+/* --- speaking --- */
+
+static void say(const struct agreement *a, enum ballot_kind kind, uint32_t shards,
+                struct slice body)
+{
+    OWNED_BUFFER bytes = {.max = LIMIT_CLUSTER_MESSAGE_BYTES};
+    int rc = ballot_encode(&(struct ballot_message){kind, a->ballot.round, shards, body}, &bytes);
+    check(rc == 0);
+    courier_send(a->courier, buffer_slice(&bytes));
+}
+
+static int say_script(const struct agreement *a, enum ballot_kind kind,
+                      const struct source_text *script, struct error *e)
+{
+    OWNED_BUFFER bytes = {.max = LIMIT_CLUSTER_SCRIPT_BYTES};
+    if (source_text_encode(script, &bytes) != 0) {
+        return error_set(e, MILL_ELIMIT,
+                         "in a cluster, a script with its modules has at most %zu MiB; read large "
+                         "data with mill.table",
+                         (size_t)(LIMIT_CLUSTER_SCRIPT_BYTES / MIB));
+    }
+    say(a, kind, 0, buffer_slice(&bytes));
+    return 0;
+}
+
+static void vote(const struct agreement *a, enum ballot_kind kind, uint32_t *voted)
+{
+    if ((a->share->shards & ~*voted) != 0) {
+        *voted |= a->share->shards;
+        say(a, kind, a->share->shards, (struct slice){"", 0});
+    }
+}
+
+static void refuse(struct agreement *a, const char *why)
+{
+    if (!a->part.has_refused) {
+        OWNED char *reason = text_format("the instance %s refuses: %s", a->share->instance, why);
+        a->part.has_refused = true;
+        say(a, BALLOT_REFUSE, 0, (struct slice){reason, strlen(reason)});
+    }
+}
+
+static void ring(const struct agreement *a)
+{
+    a->calls.bell.ring(a->calls.bell.context);
+}
+
+/* --- offers --- */
+
+static bool is_outdated(const struct agreement *a)
+{
+    return a->round != a->ballot.current.round;
+}
+
+static void fail(struct agreement *a, const struct error *e)
+{
+    error_set(&a->failure, e->code, "%s: this instance cannot run the cluster's new script: %s",
+              a->share->label, e->message);
+}
+
+static void decide(struct agreement *a, const struct error *e)
+{
+    struct offer offer = a->offer;
+    a->offer.script = NULL;
+    offer.decided(offer.context, e);
+    ring(a);
+}
+
+static void turn_down(struct agreement *a, const char *why)
+{
+    struct error e;
+    error_set(&e, MILL_EREFUSED, "%s", why);
+    decide(a, &e);
+}
+
+/* The ballot may drop its script at any time, so `load` gets a copy. */
+static void load(struct agreement *a, const struct ballot_script *wanted)
+{
+    OWNED_BUFFER bytes = {.max = UINT32_MAX};
+    int rc = source_text_encode(&wanted->text, &bytes);
+    rc = rc == 0 ? source_text_decode(buffer_slice(&bytes), &a->loading.text, NULL) : rc;
+    check(rc == 0);
+    a->loading.round = wanted->round;
+    a->calls.load(a->calls.bell.context, &a->loading.text);
+}
+
+/* @return whether the script is on offer; if not, it will be */
+static bool obtain(struct agreement *a, const struct ballot_script *wanted)
+{
+    if (a->offer.script != NULL && a->offer_hash != wanted->hash) {
+        turn_down(a, "the cluster is going over to another script; try again");
+    } else if (a->offer.script == NULL && a->loading.round == 0) {
+        load(a, wanted);
+    }
+    return a->offer.script != NULL;
+}
+
+void agreement_offer(struct agreement *a, struct offer offer)
+{
+    a->offer = offer;
+    a->offer_hash = ballot_hash(offer.script);
+    a->offer_round = offer.is_foreign ? a->loading.round : 0;
+    ring(a);
+}
+
+void agreement_loaded(struct agreement *a, const struct error *e)
+{
+    if (e != NULL && a->loading.round == a->ballot.proposed.round) {
+        refuse(a, e->message);
+    } else if (e != NULL && a->loading.round == a->ballot.current.round && is_outdated(a)) {
+        fail(a, e);
+    }
+    source_text_deinit(&a->loading.text);
+    a->loading.round = 0;
+    ring(a);
+}
+
+void agreement_swapped(struct agreement *a, const struct error *e)
+{
+    a->is_swapping = false;
+    if (e != NULL && !is_outdated(a)) {
+        fail(a, e);
+    }
+    ring(a);
+}
+
+/* --- following the ballot --- */
+
+static void catch_up(struct agreement *a)
+{
+    if (obtain(a, &a->ballot.current)) {
+        (void)FAILPOINT(cluster_before_swap);
+        a->script = a->offer.script;
+        a->round = a->ballot.current.round;
+        a->is_swapping = true;
+        decide(a, NULL);
+    }
+}
+
+static void take_part(struct agreement *a)
+{
+    const struct ballot *b = &a->ballot;
+    int64_t patience_ms = (int64_t)failpoint_limit("TIDEMILL_TEST_BALLOT_MS",
+                                                   LIMIT_CLUSTER_BALLOT_MS + (uint64_t)a->drain_ms);
+    if (clock_elapsed_us() - a->part.since_us > patience_ms * 1000) {
+        uint32_t ready = ballot_is_draining(b) ? b->drained : b->loaded;
+        OWNED char *why = text_format("after %" PRId64 " s, only %d of %d shards are ready for the "
+                                      "script; see `tidemill jobs --cluster`, and try again",
+                                      patience_ms / 1000, __builtin_popcount(ready), SHARD_COUNT);
+        refuse(a, why);
+    }
+    if (!a->part.has_refused && obtain(a, &b->proposed)) {
+        a->offer_round = b->round;
+        vote(a, BALLOT_LOADED, &a->part.loaded);
+    }
+}
+
+/* No round is open: the offer's is to come, or it is over. */
+static void propose(struct agreement *a)
+{
+    const struct ballot *b = &a->ballot;
+    struct error e;
+    if (a->offer_round == 0) {
+        a->offer_round = b->round + 1;
+        if (say_script(a, BALLOT_PROPOSE, a->offer.script, &e) != 0) {
+            decide(a, &e);
+        }
+    } else if (a->offer_round <= b->round) {
+        turn_down(a, a->offer_round > a->round ? b->reason : "it was loaded twice");
+    }
+}
+
+static void follow(struct agreement *a)
+{
+    const struct ballot *b = &a->ballot;
+    if (a->round == 0 && b->current.hash == ballot_hash(a->script)) {
+        a->round = b->current.round;
+    }
+    if (is_outdated(a)) {
+        catch_up(a);
+    } else if (ballot_is_open(b)) {
+        take_part(a);
+    } else if (a->offer.script != NULL) {
+        propose(a);
+    }
+}
+
+static int read_messages(struct agreement *a, struct error *e)
+{
+    struct slice message;
+    int rc = 0;
+    while ((rc = courier_take(a->courier, &message, e)) == 1) {
+        if (!ballot_apply(&a->ballot, message)) {
+            log_warn_once("ballot", "%s: ignoring what another program wrote to its control topic",
+                          a->share->label);
+        }
+    }
+    if (a->part.round != a->ballot.round) {
+        a->part = (struct part){a->ballot.round, .since_us = clock_elapsed_us()};
+    }
+    return rc;
+}
+
+int agreement_hear(struct agreement *a, struct error *e)
+{
+    if (a->failure.code != 0) {
+        *e = a->failure;
+        return e->code;
+    }
+    int rc = read_messages(a, e);
+    if (rc == 0 && a->script != NULL && a->ballot.round >= a->awaited_round) {
+        follow(a);
+    }
+    return rc;
+}
+
+const struct ballot *agreement_ballot(struct agreement *a)
+{
+    return courier_has_caught_up(a->courier) ? &a->ballot : NULL;
+}
+
+/* --- epochs --- */
+
+/* @return whether the shards are drained, and so wait for the end of the round */
+static bool drain(struct agreement *a, struct exchange *x)
+{
+    bool is_draining = ballot_is_draining(&a->ballot);
+    exchange_drain(x, is_draining ? a->ballot.round : a->hold_token);
+    if (!is_draining || !exchange_is_drained(x)) {
+        return false;
+    }
+    if (a->offer.script != NULL && a->offer_hash == a->ballot.proposed.hash) {
+        (void)FAILPOINT(cluster_after_drain);
+        vote(a, BALLOT_DRAINED, &a->part.drained);
+    }
+    return true;
+}
+
+/* A stage takes up to two batches, and an instance may die meanwhile. */
+static int64_t longest_drain_ms(const struct agreement *a, const struct graph *g)
+{
+    return 2 * (g->stage_count + (int64_t)2) * g->options.batch_ms +
+           (int64_t)settings_count(&a->share->settings, "session_ms");
+}
+
+int agreement_admit(struct agreement *a, struct drive *d, uint64_t turn, struct error *e)
+{
+    bool is_its_script = d->job->options.source == a->script;
+    if (turn != a->turn) { /* the shards' last owners may know more */
+        a->turn = turn;
+        a->drain_ms = longest_drain_ms(a, d->job->graph);
+        courier_catch_up(a->courier);
+    }
+    if (is_its_script && a->is_swapping && is_outdated(a)) {
+        return error_set(e, MILL_EREFUSED, "the cluster has a newer script already");
+    }
+    a->is_waiting = false;
+    if (agreement_ballot(a) == NULL || a->ballot.round < a->awaited_round) {
+        return 0;
+    }
+    a->is_waiting = !is_its_script || is_outdated(a) || drain(a, d->commit.exchange);
+    return !a->is_waiting;
+}
+
+bool agreement_is_draining(const struct agreement *a)
+{
+    return a != NULL && ballot_is_draining(&a->ballot);
+}
+
+bool agreement_is_waiting(const struct agreement *a)
+{
+    return a != NULL && a->is_waiting;
+}
+
+/* The time is a token that no round has, and that does not come again. */
+void agreement_hold_input(struct agreement *a, bool holds)
+{
+    a->hold_token = holds ? (uint64_t)clock_now_ms(&clock_machine) : 0;
+}
+
+/* --- opening --- */
+
+int agreement_open(struct agreement **result, const struct share *share,
+                   struct agreement_calls calls, struct error *e)
+{
+    struct agreement *a = *result = memory_zero(1, sizeof *a);
+    a->share = share;
+    a->calls = calls;
+    return courier_open(&a->courier, share, calls.bell, e);
+}
+
+int agreement_begin(struct agreement *a, const struct job *job, bool imposes, struct error *e)
+{
+    a->script = job->options.source;
+    a->drain_ms = longest_drain_ms(a, job->graph);
+    a->round = imposes ? 0 : a->ballot.current.round;
+    a->awaited_round = a->ballot.round + imposes;
+    return imposes ? say_script(a, BALLOT_IMPOSE, a->script, e) : 0;
+}
+
+void agreement_close(struct agreement *a)
+{
+    if (a == NULL) {
+        return;
+    }
+    if (a->offer.script != NULL) {
+        turn_down(a, "this instance has ended; the others may still go over to the script");
+    }
+    courier_close(a->courier);
+    source_text_deinit(&a->loading.text);
+    ballot_deinit(&a->ballot);
+    memory_free(a);
+}

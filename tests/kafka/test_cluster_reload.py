@@ -1,0 +1,115 @@
+"""All instances of a cluster run one script. clicks.py checks that no two versions overlap."""
+import signal
+
+import broker
+from fleet import Fleet, version
+from harness import DEBUG, test
+
+SEEN = 'words:update_state_by_key(function() return 1 end):named("seen"):print(1)\nreturn job'
+
+
+def with_state(number):
+    return version(number).replace("return job", SEEN)
+
+
+def start_two(fleet, **options_of_b):
+    fleet.start("a", script=options_of_b.get("script"))
+    fleet.start("b", **options_of_b)
+    fleet.wait_for_shares("ab")
+
+
+@test(slow=True)
+def a_cluster_refuses_a_script_that_it_could_not_go_on_with(place):
+    with Fleet(place, broker.shared()) as fleet:
+        start_two(fleet)
+        for old, new, why in [
+            ('"-out"', '"-typo"', "-typo does not exist"),
+            ("id = name", 'id = "other"', "or change its id"),
+            ('"json" }', '"json" }:named("events")', "keep its name"),
+            ('named("chain")', 'named("links", { was = "chain" })', "cannot change its name"),
+            ("return e.words", "return e.no.words", "tried on the latest records"),
+            ("return job", f"--{'x' * (8 << 20)}\nreturn job", "at most 8 MiB"),
+        ]:
+            fleet.reload("a", version(2).replace(old, new)).exits(1, 2, 3).says(why, "goes on")
+        fleet.wait_for_results()
+        fleet.wait_for_version(1)
+        fleet.finish()
+
+
+@test(slow=True, each=["cluster_after_drain", "cluster_before_swap", "hand_over_after_open"])
+def a_cluster_completes_a_reload_whose_instance_dies(place, failpoint):
+    with Fleet(place, broker.shared()) as fleet:
+        start_two(fleet, program=DEBUG, env={"TIDEMILL_FAILPOINT": f"{failpoint}:kill@1"})
+        fleet.begin_reload("b", with_state(2))
+        fleet.wait_for_end(fleet.running.pop("b")).exits(-signal.SIGKILL)
+        fleet.wait_for_version(2)
+        fleet.start("b")
+        fleet.wait_for_shares("ab")
+        fleet.finish()
+
+
+@test(slow=True)
+def a_cluster_brings_instances_that_missed_reloads_up_to_date(place):
+    with Fleet(place, broker.shared(), standby=True) as fleet:
+        for name in "abc":
+            fleet.start(name, script=with_state(1))
+        fleet.wait_for_shares("abc")
+        fleet.kill("b")
+        fleet.running["c"].signal(signal.SIGSTOP)
+        fleet.reload("a", version(2)).exits(3).says("--drop-state seen")
+        fleet.reload("a", version(2), "--drop-state", "seen").exits(0)
+        fleet.reload("a", with_state(3)).exits(3).says("is left from an earlier state")
+        fleet.reload("a", version(3)).exits(0)
+        fleet.running["c"].signal(signal.SIGCONT).wait_for_text("reloaded")
+        fleet.start("b").wait_for_text("has a newer script")
+        fleet.stop("a").exits(0)
+        fleet.wait_for_shares("bc")
+        fleet.finish()
+
+
+@test(slow=True)
+def a_cluster_reloads_when_instances_start_with_a_new_script(place):
+    with Fleet(place, broker.shared()) as fleet:
+        start_two(fleet)
+        fleet.stop("a").exits(0)
+        fleet.start("a", script=with_state(2))
+        fleet.wait_for_version(2)
+        for name in "ab":
+            fleet.stop(name).exits(0)
+        for name in "ab":
+            fleet.start(name, "--drop-state", "seen", script=version(3))
+        fleet.wait_for_version(3)
+        fleet.finish()
+
+
+@test(slow=True)
+def a_cluster_reloads_while_paused_and_takes_one_of_two_scripts(place):
+    with Fleet(place, broker.shared()) as fleet:
+        start_two(fleet)
+        place.run("pause", "--data", "b/data").exits(0)
+        for running in [fleet.begin_reload(name, f"{version(2)}-- {name}") for name in "ab"]:
+            result = fleet.wait_for_end(running)
+            if result.code != 0:
+                result.exits(3).says("another script; try again")
+        place.run("resume", "--data", "b/data").exits(0)
+        fleet.wait_for_version(2)
+        fleet.finish()
+
+
+@test(slow=True)
+def a_cluster_gives_up_a_reload_that_takes_too_long(place):
+    with Fleet(place, broker.shared()) as fleet:
+        start_two(fleet, program=DEBUG, env={"TIDEMILL_TEST_BALLOT_MS": "1000"})
+        fleet.reload("a", version(2)).exits(3).says("shards are ready for the script")
+        fleet.wait_for_results()
+        fleet.finish()
+
+
+@test(slow=True)
+def a_cluster_whose_script_cannot_run_takes_an_adopted_one(place):
+    with Fleet(place, broker.shared()) as fleet:
+        broken = fleet.launch("a", script=version(1).replace('"-out"', '"-typo"'))
+        fleet.wait_for_end(broken).says("-typo does not exist")
+        fleet.start("a", "--adopt", "a/job.lua", script=version(1)).wait_for_text("without a vote")
+        fleet.wait_for_shares("a")
+        fleet.finish()
