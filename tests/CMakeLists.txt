@@ -12,7 +12,7 @@ file(GLOB_RECURSE UNIT_TESTS CONFIGURE_DEPENDS engine/test_*.c)
 # librdkafka makes its threads with thrd_create, and ThreadSanitizer crashes in those.
 if(TIDEMILL_SANITIZE STREQUAL "thread")
    list(FILTER UNIT_TESTS EXCLUDE REGEX "/(kafka/test_|cluster/test_|test_kafka)[a-z_]*\\.c$")
-   list(FILTER UNIT_TESTS EXCLUDE REGEX "/epoch/test_(exchange|shard_times)\\.c$")
+   list(FILTER UNIT_TESTS EXCLUDE REGEX "/(epoch|run)/test_(exchange|instance|shard_times)\\.c$")
 endif()
 foreach(source ${UNIT_TESTS})
    get_filename_component(folder ${source} DIRECTORY)

@@ -108,8 +108,11 @@ def a_cluster_gives_up_a_reload_that_takes_too_long(place):
 @test(slow=True)
 def a_cluster_whose_script_cannot_run_takes_an_adopted_one(place):
     with Fleet(place, broker.shared()) as fleet:
-        broken = fleet.launch("a", script=version(1).replace('"-out"', '"-typo"'))
-        fleet.wait_for_end(broken).says("-typo does not exist")
+        fleet.start("a")
+        fleet.wait_for_shares("a")
+        typo = 'events:to_kafka { brokers = brokers, topic = function() return "typo" end }\n'
+        fleet.begin_reload("a", version(1).replace("return job", typo + "return job"))
+        fleet.wait_for_end(fleet.running.pop("a")).exits(1).says("typo does not exist")
         fleet.start("a", "--adopt", "a/job.lua", script=version(1)).wait_for_text("without a vote")
         fleet.wait_for_shares("a")
         fleet.finish()
