@@ -104,7 +104,7 @@ static int tend(struct follower *f, uint32_t log, uint32_t shard, struct error *
 {
     struct follower_topic *t = &f->topics[log];
     struct replica *r = &f->logs->items[log].replicas[shard];
-    replica_reach(r, t->next[shard]);
+    replica_reach(r, t->next[shard], clock_now_ms(&clock_machine));
     int rc = r->flaw != NULL ? rebuild(f, log, r, e) : 0;
     if (rc != 0 || shards_have(t->fetched, shard)) {
         return rc;

@@ -131,21 +131,32 @@ void replica_wrote(struct replica *r, const struct replica_message *m, int64_t n
 
 /* --- following --- */
 
-void replica_aim(struct replica *r, struct replica_end end, int64_t deletes_ms)
+static void check_age(struct replica *r, int64_t now_ms)
 {
-    r->aim = end;
-    r->is_behind = end.offset > 0;
-    if (r->lineage == 0) {
-        r->whole = (struct replica_end){0, end.time_ms};
-    } else if (r->last >= end.offset) {
-        r->flaw = "is ahead of the changelog";
-    } else if (end.offset > r->whole.offset && end.time_ms - r->whole.time_ms >= deletes_ms) {
+    if (r->aim.offset > r->whole.offset && now_ms - r->whole.time_ms >= r->deletes_ms) {
         r->flaw = "is older than delete.retention.ms";
     }
 }
 
-void replica_reach(struct replica *r, int64_t offset)
+void replica_aim(struct replica *r, struct replica_end end, int64_t deletes_ms)
 {
+    r->aim = end;
+    r->is_behind = end.offset > 0;
+    r->deletes_ms = r->lineage == 0 ? INT64_MAX : deletes_ms;
+    if (r->lineage == 0) {
+        r->whole = (struct replica_end){0, end.time_ms};
+    } else if (r->last >= end.offset) {
+        r->flaw = "is ahead of the changelog";
+    } else {
+        check_age(r, end.time_ms);
+    }
+}
+
+void replica_reach(struct replica *r, int64_t offset, int64_t now_ms)
+{
+    if (r->is_behind && r->flaw == NULL) {
+        check_age(r, now_ms);
+    }
     if (!r->is_behind || r->flaw != NULL || offset < r->aim.offset) {
         return;
     }

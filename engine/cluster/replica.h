@@ -42,10 +42,11 @@ struct replica {
     struct replica_end whole; /**< the store misses no removal from before this */
 
     struct replica_end aim;
-    bool is_behind;    /**< it has not come to `aim` yet */
-    bool is_confirmed; /**< a message that fits has come since it was loaded */
-    bool is_changed;   /**< since it was saved */
-    const char *flaw;  /**< why it must be rebuilt; or NULL. Completes "the local copy ..." */
+    int64_t deletes_ms; /**< it must come there so soon after `whole` */
+    bool is_behind;     /**< it has not come to `aim` yet */
+    bool is_confirmed;  /**< a message that fits has come since it was loaded */
+    bool is_changed;    /**< since it was saved */
+    const char *flaw;   /**< why it must be rebuilt; or NULL. Completes "the local copy ..." */
 };
 
 /** Load it by its operator and shard; forget all else. @return 0, MILL_ECORRUPT, MILL_EIO */
@@ -64,7 +65,7 @@ void replica_aim(struct replica *r, struct replica_end end, int64_t deletes_ms);
 bool replica_apply(struct replica *r, const struct replica_message *m, struct buffer *key,
                    struct store_batch *batch);
 /** All messages before this offset were applied. */
-void replica_reach(struct replica *r, int64_t offset);
+void replica_reach(struct replica *r, int64_t offset, int64_t now_ms);
 
 /* Writing. */
 

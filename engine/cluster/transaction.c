@@ -117,16 +117,9 @@ static int keep_local_rows(struct commit *c, const struct store_batch *batch)
     return rc == 0 ? store_write(c->job->data->store, local, true, &c->error) : rc;
 }
 
-/* An instance does not wait for room, since it would hold up its shards. */
-static int refuse_to_wait(struct error *e)
-{
-    return error_set(e, MILL_EIO,
-                     "the disk of the data directory is full. Nothing is lost, and other instances "
-                     "take over; make room, and start this one again");
-}
-
 /* --- the commit --- */
 
+/* End the turn. @param result  COMMIT_DONE: the store has the epoch, with its local rows only */
 static enum commit_result give_up(const struct transaction *x, struct commit *c,
                                   enum commit_result result)
 {
@@ -169,7 +162,7 @@ static int ask(struct commit *c, uint64_t epoch, struct error *e)
 {
     (void)epoch;
     if (c->error.code != MILL_EDOWN) {
-        return refuse_to_wait(e);
+        return error_set(e, MILL_EIO, "a write to the store has failed; start this instance again");
     }
     error_clear(&c->error);
     c->result = COMMIT_NOT_DONE;

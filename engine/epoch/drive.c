@@ -43,6 +43,11 @@ static void retry(struct drive *d, const struct error *e)
         abandon(d); /* the main reason is known when no task is out */
     } else if (e->code != MILL_ENOSPC) {
         fail(d, e);
+    } else if (d->job->options.share != NULL) { /* waiting would hold up its shards */
+        struct error full;
+        error_set(&full, MILL_EIO,
+                  "%s; other instances take over. Make room, and start this one again", e->message);
+        fail(d, &full);
     } else {
         abandon(d);
         rerun_wait_for_space(&d->rerun, e);

@@ -44,7 +44,7 @@ static inline uint32_t shards_next(uint32_t shards, uint32_t from)
          (shard) = shards_next(shards, (shard) + 1))
 
 /** The shard that reads a partition of a source. The group deals shards out in turn, so neighbours
- *  go to different instances. */
+ *  go to different instances. Topics begin at one of the first shards, so that few wrap around. */
 static inline uint32_t share_shard_of(const char *topic, int32_t partition)
 {
     uint64_t first = hash_bytes(topic, strlen(topic)) % (SHARD_COUNT / 4);

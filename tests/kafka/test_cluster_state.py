@@ -1,4 +1,5 @@
 """A cluster's changelogs and transactions: one fault at a time, at the worst moment."""
+import json
 import shutil
 import signal
 
@@ -173,3 +174,31 @@ def cluster_state_outlives_a_full_disk(place):
     wait_until(lambda: not job.send() or not full.is_running(), "it ends")
     job.ended("a").exits(1).says("other instances take over")
     job.run("a")
+
+
+JOIN = """local events = job:kafka {{ brokers = brokers, topics = "{0}", format = "json" }}
+   :event_time("time", {{ max_delay = "1h" }})
+local function side(name)
+   return events:filter(function(e) return e.side == name end):key_by(function(e) return e.key end)
+end
+side("left"):join(side("right"), {{ within = "1h" }})
+   :map(function(key, v) return ("%d %d %d"):format(key, v.left.round, v.right.round) end)
+   :to_kafka {{ brokers = brokers, topic = "{1}", format = "text" }}
+"""
+
+
+@test(slow=True)
+def cluster_state_has_the_large_parts_of_a_join(place):
+    kafka = broker.shared()
+    events, pairs = kafka.topic(), kafka.topic()
+    job = Counting(place, kafka, more=JOIN.format(events, pairs))
+    for last, data in enumerate("abcab"):
+        job.start(data, TIDEMILL_TEST_DELTA_BYTES="100000")
+        kafka.send(events, [
+            json.dumps({"time": 1e12, "side": side, "key": key, "round": last, "pad": "x" * 9000})
+            for side in ("left", "right") for key in range(40)])
+        rounds = range(last + 1)
+        wanted = sorted(f"{key} {a} {b}" for key in range(40) for a in rounds for b in rounds)
+        job.wait_until(lambda: len(kafka.read(pairs)) >= len(wanted), "all pairs have come")
+        check_equal(sorted(one.value().decode() for one in kafka.read(pairs)), wanted, "pairs")
+        job.stop(data)

@@ -32,9 +32,9 @@ static void one_that_is_behind_rolls_forward(void **state)
     (void)state;
     struct replica r = aimed(20, 1499);
     assert_true(apply(&r, 10, KEY, SLICE("v")));
-    replica_reach(&r, 19);
+    replica_reach(&r, 19, 1499);
     assert_true(r.is_behind);
-    replica_reach(&r, 20);
+    replica_reach(&r, 20, 1499);
     assert_false(r.is_behind);
     replica_aim(&r, (struct replica_end){30, 1998}, 500);
     assert_null(r.flaw);
@@ -45,6 +45,9 @@ static void age_is_a_flaw_only_if_the_changelog_has_grown(void **state)
     (void)state;
     assert_null(aimed(12, 9000).flaw);
     assert_string_equal(aimed(13, 1500).flaw, "is older than delete.retention.ms");
+    struct replica slow = aimed(20, 1499);
+    replica_reach(&slow, 15, 1500);
+    assert_non_null(slow.flaw);
 }
 
 static void another_history_is_a_flaw(void **state)
@@ -53,7 +56,7 @@ static void another_history_is_a_flaw(void **state)
     struct replica all[] = {aimed(10, 1000), aimed(20, 1000), aimed(20, 1000), aimed(20, 1000)};
     assert_true(apply(&all[1], 10, KEY, SLICE("other")));
     assert_true(apply(&all[2], 11, SLICE("ELSE\1\0\0k"), SLICE("v")));
-    replica_reach(&all[3], 20);
+    replica_reach(&all[3], 20, 1499);
     for (int i = 0; i < 4; i++) {
         assert_non_null(all[i].flaw);
     }
