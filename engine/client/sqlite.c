@@ -32,7 +32,7 @@ struct sqlite {
     sqlite3 *database;
     const char *file;
     struct patience patience;
-    int64_t since_us; /* when the last statement was prepared */
+    int64_t since_us; /* when the last statement began */
 };
 
 static int fail(const struct sqlite *s, struct error *e)
@@ -176,6 +176,7 @@ void sqlite_bind(sqlite3_stmt *statement, int number, const struct mill_cell *va
 
 int sqlite_execute(struct sqlite *s, sqlite3_stmt *statement, struct error *e)
 {
+    s->since_us = clock_elapsed_us();
     int outcome = lite.step(statement);
     int rc = 0;
     bool is_about_row = outcome == SQLITE_CONSTRAINT || outcome == SQLITE_MISMATCH;

@@ -35,12 +35,23 @@ int database_connected(struct database *d, int rc)
     return rc;
 }
 
-int database_judge_error(const struct database *d, int rc, struct error *e)
+/* Only the first error of an outage is reported anyway, but a later one may be why it lasts. */
+static void report_if_new(struct database *d, const char *message)
 {
-    if (rc != 0 && d->has_answered) {
-        rc = e->code = MILL_EDOWN;
+    uint64_t hash = hash_bytes(message, strlen(message));
+    if (hash != d->last_error && d->remote.down_since_us != 0) {
+        log_warn("%s: %s; the job keeps trying", d->remote.base.graph->label, message);
     }
-    return rc;
+    d->last_error = hash;
+}
+
+int database_judge_error(struct database *d, int rc, struct error *e)
+{
+    if (rc == 0 || rc == MILL_EDOWN || rc == MILL_ESTOPPED || !d->has_answered) {
+        return rc;
+    }
+    report_if_new(d, e->message);
+    return e->code = MILL_EDOWN;
 }
 
 int database_judge_mark(const struct database *d, const struct mark *found, uint64_t epoch,
@@ -89,6 +100,7 @@ void database_refuse(struct database *d, uint64_t epoch, struct slice row, const
 void database_committed(struct database *d)
 {
     d->has_committed = true;
+    d->last_error = 0;
     d->untold += d->refused;
     d->refused = 0;
     if (clock_elapsed_us() >= d->quiet_until_us) {

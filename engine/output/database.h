@@ -11,11 +11,12 @@
 /** First member of such an output. */
 struct database {
     struct remote remote;
-    bool has_answered;  /**< a connection has passed all checks */
-    bool has_committed; /**< this connection has committed an epoch */
-    uint64_t refused;   /**< rows of the open transaction */
-    char reason[600];   /**< why the first of them was refused */
-    uint64_t untold;    /**< refused rows that no warning has counted yet */
+    bool has_answered;   /**< a connection has passed all checks */
+    bool has_committed;  /**< this connection has committed an epoch */
+    uint64_t last_error; /**< a hash of the last message that needs an administrator */
+    uint64_t refused;    /**< rows of the open transaction */
+    char reason[600];    /**< why the first of them was refused */
+    uint64_t untold;     /**< refused rows that no warning has counted yet */
     int64_t quiet_until_us;
 };
 
@@ -27,7 +28,7 @@ int database_connected(struct database *d, int rc);
 
 /** Pass a client's errors through this. At the start, one that waiting will not cure ends the job.
  *  Later the job waits for all of them: an administrator may be at work. @return the new code */
-int database_judge_error(const struct database *d, int rc, struct error *e);
+int database_judge_error(struct database *d, int rc, struct error *e);
 
 /** The transaction for an epoch has found another mark than it expected.
  *  @return 0 if the target has the epoch: a commit whose answer was lost has arrived */

@@ -182,5 +182,7 @@ def an_error_that_is_not_about_a_row_is_waited_out(place):
     target.sql(f"REVOKE INSERT ON log FROM {target.login}")
     job.add()
     running.wait_for_text("permission denied for table log.*keeps trying")
-    target.sql(f"GRANT INSERT ON log TO {target.login}")
+    target.sql(f"ALTER USER {target.login} NOLOGIN")
+    running.wait_for_text("not permitted to log in")
+    target.sql(f"ALTER USER {target.login} LOGIN; GRANT INSERT ON log TO {target.login}")
     finish(job, running, target)

@@ -118,6 +118,13 @@ def values_take_the_types_of_their_columns(place, way):
 
 
 @test
+def numbers_beyond_53_bits_fit_integers_and_times(place):
+    target, job = writing(place, Postgres, "n bigint, at timestamptz")
+    job.write({"n": 1e17, "at": 1715594400123456789}).once().exits(0)
+    target.holds((10**17, 1715594400123), columns="n, extract(epoch FROM at) * 1000")
+
+
+@test
 def keys_that_only_the_server_finds_equal_and_deferred_constraints(place):
     target = Postgres(place)
     target.sql("CREATE TABLE t (k int PRIMARY KEY, v int REFERENCES t INITIALLY DEFERRED)")

@@ -8,6 +8,18 @@
 
 #define TIME_MS_MAX 1e15 /* later than any year of four digits */
 
+static bool is_integer(double number)
+{
+    return number == floor(number) && fabs(number) < 0x1p63;
+}
+
+static double ms_of(const struct column *column, const struct mill_cell *value)
+{
+    static const struct mill_time_form by_size;
+    double number = value->kind == MILL_NUMBER ? value->num : (double)value->i64;
+    return column_is_of_window(column) ? number : mill_number_time(number, &by_size);
+}
+
 static void add_time(double ms, struct buffer *into)
 {
     if (!(fabs(ms) < TIME_MS_MAX)) {
@@ -77,13 +89,14 @@ static void add_list(const struct mill_cell *value, struct buffer *into)
 struct slice postgres_text_of(const struct column *column, const struct mill_cell *value,
                               struct buffer *scratch)
 {
-    static const struct mill_time_form by_size;
+    bool is_number = value->kind == MILL_NUMBER;
     buffer_clear(scratch);
     if (column->type == COLUMN_JSON) {
         row_parts_add_json(value, scratch);
-    } else if (column->type == COLUMN_TIME && value->kind == MILL_NUMBER) {
-        bool is_ms = column_is_of_window(column);
-        add_time(is_ms ? value->num : mill_number_time(value->num, &by_size), scratch);
+    } else if (column->type == COLUMN_TIME && (is_number || value->kind == MILL_INT64)) {
+        add_time(ms_of(column, value), scratch);
+    } else if (column->type == COLUMN_INTEGER && is_number && is_integer(value->num)) {
+        mill_json_int64(scratch, (int64_t)value->num); /* JSON would have 1e+17 */
     } else if (column->type == COLUMN_BYTES && value->kind == MILL_STRING) {
         add_hex(row_parts_bytes(value), scratch);
     } else if (column->type == COLUMN_LIST && value->kind != MILL_STRING) {
