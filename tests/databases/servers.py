@@ -35,7 +35,8 @@ class Server:
     def __init__(self):
         self.holder = reserve_port()
         self.port = self.holder.getsockname()[1]
-        self.folder = pathlib.Path(tempfile.mkdtemp(prefix="tidemill-server-"))
+        parent = "/tmp" if os.getuid() == 0 else None  # see spawn(); root's TMPDIR may be private
+        self.folder = pathlib.Path(tempfile.mkdtemp(prefix="tidemill-server-", dir=parent))
         self.process = None
 
     def command(self):

@@ -169,10 +169,10 @@ class Job:
     def once(self, *arguments, **options):
         return self.start("--once", *arguments, **options).wait()
 
-    def wait_for_log(self, running, target, count=None):
+    def wait_for_log(self, running, target):
         def has_come():
             check(running.is_running(), "the job has ended:\n{}", running.err())
-            return len(target.log()) >= (count or self.count)
+            return len(target.log()) >= self.count
         wait_until(has_come, "the rows are in the database")
 
     def check_log(self, target):
