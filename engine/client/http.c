@@ -21,9 +21,11 @@
     X(p, easy_init)                                                                                \
     X(p, easy_reset)                                                                               \
     X(p, easy_setopt)                                                                              \
-    X(p, easy_strerror) X(p, global_init) X(p, multi_add_handle) X(p, multi_cleanup)               \
-        X(p, multi_info_read) X(p, multi_init) X(p, multi_perform) X(p, multi_poll)                \
-            X(p, multi_remove_handle) X(p, slist_append) X(p, slist_free_all)
+    X(p, easy_strerror)                                                                            \
+    X(p, global_init)                                                                              \
+    X(p, multi_add_handle) X(p, multi_cleanup) X(p, multi_info_read) X(p, multi_init)              \
+        X(p, multi_perform) X(p, multi_poll) X(p, multi_remove_handle) X(p, slist_append)          \
+            X(p, slist_free_all)
 
 static struct {
     CURL_FUNCTIONS(LIBRARY_POINTER, curl_)
@@ -90,9 +92,12 @@ static void read_head(const struct transfer *t)
 {
     long status = 0;
     curl_off_t seconds = 0;
+    char *type = NULL;
+    curl.easy_getinfo(t->easy, CURLINFO_CONTENT_TYPE, &type);
     curl.easy_getinfo(t->easy, CURLINFO_RESPONSE_CODE, &status);
     curl.easy_getinfo(t->easy, CURLINFO_RETRY_AFTER, &seconds);
     t->response->status = (int)status;
+    t->response->is_event_stream = type != NULL && strcasestr(type, "text/event-stream") == type;
     t->response->retry_after_ms = seconds > 0 && seconds < INT32_MAX ? seconds * 1000 : 0;
 }
 

@@ -43,6 +43,7 @@ struct http_request {
 struct http_response {
     int status;
     int64_t retry_after_ms; /**< 0: the server did not say */
+    bool is_event_stream;   /**< by its Content-Type */
     struct buffer *body;    /**< the caller's, which http_send clears first; NULL: not wanted */
 };
 

@@ -4,6 +4,7 @@
 
 #include "base/limits.h"
 #include "base/text.h"
+#include "data/avro_binary.h"
 #include "data/civil.h"
 #include "data/decimal.h"
 #include "data/json.h"
@@ -34,16 +35,12 @@ static bool require(struct reading *r, bool condition, const char *otherwise)
 
 static int64_t take_long(struct reading *r)
 {
-    uint64_t zigzag = 0;
-    uint8_t byte = 0x80;
-    for (unsigned shift = 0; byte >= 0x80; shift += 7) {
-        byte = reader_u8(&r->in);
-        if (!require(r, shift < 63 || byte <= 1, "an integer has more than 64 bits")) {
-            return 0;
-        }
-        zigzag |= (uint64_t)(byte & 0x7f) << shift;
+    bool cannot_run_out = is_good(r) && reader_left(&r->in) >= AVRO_LONG_BYTES_MAX;
+    int64_t v = avro_take_long(&r->in);
+    if (cannot_run_out && r->in.failed) {
+        r->wrong = "an integer has more than 64 bits";
     }
-    return (int64_t)(zigzag >> 1 ^ -(zigzag & 1));
+    return is_good(r) ? v : 0;
 }
 
 static struct slice take_bytes(struct reading *r)

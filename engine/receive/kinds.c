@@ -9,10 +9,10 @@ static const struct {
     const char *kind; /* of the source, as in the plan */
     const struct receiver_ops *ops;
 } kinds[] = {
-    {"listen", &receive_listen},
-    {"program", &receive_program},
-    {"socket", &receive_socket},
-    {"stdin", &receive_stdin},
+    {"flume", &receive_flume},   {"http_stream", &receive_http_stream},
+    {"listen", &receive_listen}, {"program", &receive_program},
+    {"socket", &receive_socket}, {"stdin", &receive_stdin},
+    {"syslog", &receive_syslog}, {"webhook", &receive_webhook},
 };
 
 static const struct receiver_ops *find(const char *kind)

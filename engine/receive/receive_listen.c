@@ -9,6 +9,8 @@
  * A unix socket has mode 0600. It is removed when the job stops; one that an earlier job left
  * behind is removed first, if nobody listens on it.
  */
+#include "receive/receive_listen.h"
+
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -24,8 +26,6 @@
 #include "base/memory.h"
 #include "base/secret.h"
 #include "receive/http_guard.h"
-#include "receive/receive_stream.h"
-#include "receive/receiver.h"
 
 #define BACKLOG         128
 #define KEEPALIVE_S     60
@@ -33,24 +33,6 @@
 #define TOKEN_LOOK_MS   1000
 #define TOKEN_BYTES_MAX 256
 #define FILES_KEPT      512 /* descriptors for the store (256), inputs, outputs and logs */
-
-struct receive_listen {
-    struct receiver base;
-    struct stream_set set;
-    union stream_handle uv;
-    uv_timer_t token_timer;
-    const char *host;
-    uint32_t port;
-    const char *path; /* of a unix socket; else NULL */
-    char *token;      /* a client's first line must be this; NULL: none */
-    bool is_listening;
-    bool has_path; /* a unix socket was made */
-    dev_t device;  /* of that socket */
-    ino_t inode;
-    uint32_t clients_max;
-    uint64_t refused; /* clients: too many... */
-    uint64_t denied;  /* ...or without the token */
-};
 
 static struct receive_listen *of(struct receiver *x)
 {
@@ -131,6 +113,22 @@ static void refuse(struct receive_listen *l, struct stream_peer *p)
     stream_peer_refuse(p, line);
 }
 
+/* A protocol has the token in its messages, and the first may come late. So a client that has not
+ * shown it is closed only when its place is needed. @return whether there is room now */
+static bool evict_stranger(struct receive_listen *l)
+{
+    struct stream_peer *oldest = NULL;
+    for (struct stream_peer *p = l->set.peers; p != NULL; p = p->next) {
+        oldest = p->is_admitted ? oldest : p;
+    }
+    if (oldest == NULL || l->token == NULL || l->set.protocol == NULL || l->set.is_paused) {
+        return false;
+    }
+    receiver_refused(&l->base, "a client had not sent the token when its place was needed");
+    stream_peer_end(oldest);
+    return true;
+}
+
 static void on_connection(uv_stream_t *server, int status)
 {
     struct receive_listen *l = server->data;
@@ -143,7 +141,7 @@ static void on_connection(uv_stream_t *server, int status)
     check(rc == 0);
     if (uv_accept(server, &p->uv.stream) != 0) {
         stream_peer_close(p);
-    } else if (l->set.count >= l->clients_max) {
+    } else if (l->set.count >= l->clients_max && !evict_stranger(l)) {
         refuse(l, p);
     } else {
         if (l->path == NULL) {
@@ -229,9 +227,18 @@ static int bind_unix(struct receive_listen *l, struct error *e)
     return 0;
 }
 
-/* The system may have chosen the port. */
-static void say_where(const struct receive_listen *l)
+void listen_say_where(const struct receiver *x, uint32_t port, const char *path)
 {
+    const char *host = settings_text(&x->settings, "host");
+    bool is_v6 = strchr(host, ':') != NULL;
+    log_info("listening on %s://%s%s%s:%" PRIu32 "%s", settings_text(&x->settings, "scheme"),
+             is_v6 ? "[" : "", host, is_v6 ? "]" : "", port, path);
+}
+
+/* The system may have chosen the port. */
+void listen_announce(struct receiver *base)
+{
+    const struct receive_listen *l = of(base);
     struct sockaddr_storage address;
     int size = sizeof address;
     if (l->path != NULL ||
@@ -241,18 +248,17 @@ static void say_where(const struct receive_listen *l)
     }
     in_port_t port = address.ss_family == AF_INET6 ? ((struct sockaddr_in6 *)&address)->sin6_port
                                                    : ((struct sockaddr_in *)&address)->sin_port;
-    bool is_v6 = address.ss_family == AF_INET6;
-    log_info("listening on tcp://%s%s%s:%u", is_v6 ? "[" : "", l->host, is_v6 ? "]" : "",
-             (unsigned)ntohs(port));
+    listen_say_where(base, ntohs(port), "");
 }
 
-/* Idle clients must not use up the descriptors that the rest of the engine needs. */
-static uint32_t count_clients_max(const struct receivers *all, uint32_t wanted)
+uint32_t listen_count_clients_max(const struct receiver *x)
 {
+    const struct receivers *all = x->all;
+    uint32_t wanted = (uint32_t)settings_count(&x->settings, "clients");
     struct rlimit files;
     uint32_t listeners = 0;
     for (uint32_t i = 0; i < all->count; i++) {
-        listeners += all->list[i]->ops == &receive_listen;
+        listeners += all->list[i]->ops->has_clients;
     }
     if (getrlimit(RLIMIT_NOFILE, &files) != 0 || files.rlim_cur == RLIM_INFINITY) {
         return wanted;
@@ -273,7 +279,7 @@ static int read_token(struct receive_listen *l, struct error *e)
     return rc;
 }
 
-static int start(struct receiver *base, struct error *e)
+int listen_start(struct receiver *base, const struct stream_protocol *protocol, struct error *e)
 {
     struct receive_listen *l = of(base);
     stream_set_init(&l->set, base);
@@ -285,8 +291,9 @@ static int start(struct receiver *base, struct error *e)
     if (rc != 0) {
         return rc;
     }
-    l->clients_max = count_clients_max(base->all, (uint32_t)settings_count(s, "clients"));
-    l->set.admit = l->token != NULL ? admit : NULL;
+    l->clients_max = listen_count_clients_max(base);
+    l->set.protocol = protocol;
+    l->set.admit = l->token != NULL && protocol == NULL ? admit : NULL;
     rc = l->path != NULL ? bind_unix(l, e) : bind_tcp(l, e);
     if (rc != 0) {
         return rc;
@@ -297,7 +304,6 @@ static int start(struct receiver *base, struct error *e)
         return fail(l, rc, e);
     }
     l->is_listening = true;
-    say_where(l);
     uv_timer_init(base->all->options.loop, &l->token_timer);
     l->token_timer.data = l;
     if (l->set.admit != NULL) {
@@ -306,7 +312,16 @@ static int start(struct receiver *base, struct error *e)
     return 0;
 }
 
-static void update(struct receiver *base)
+static int start(struct receiver *base, struct error *e)
+{
+    int rc = listen_start(base, NULL, e);
+    if (rc == 0) {
+        listen_announce(base);
+    }
+    return rc;
+}
+
+void listen_update(struct receiver *base)
 {
     stream_set_update(&of(base)->set);
 }
@@ -320,7 +335,7 @@ static void say_refused(const struct receive_listen *l)
     }
 }
 
-static void stop(struct receiver *base)
+void listen_stop(struct receiver *base)
 {
     struct receive_listen *l = of(base);
     if (l->is_listening) {
@@ -337,7 +352,7 @@ static void stop(struct receiver *base)
     l->has_path = false;
 }
 
-static void deinit(struct receiver *base)
+void listen_deinit(struct receiver *base)
 {
     stream_set_deinit(&of(base)->set);
     memory_free(of(base)->token);
@@ -346,8 +361,9 @@ static void deinit(struct receiver *base)
 const struct receiver_ops receive_listen = {
     .size = sizeof(struct receive_listen),
     .start = start,
-    .update = update,
+    .update = listen_update,
     .save = receiver_save_lines,
-    .stop = stop,
-    .deinit = deinit,
+    .stop = listen_stop,
+    .deinit = listen_deinit,
+    .has_clients = true,
 };

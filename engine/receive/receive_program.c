@@ -290,7 +290,7 @@ static void take_last(void *context, const char *bytes, size_t size)
 
 static bool is_full(void *context)
 {
-    return stream_set_is_full(&((struct receive_program *)context)->set);
+    return receiver_is_full(context);
 }
 
 /* End what still runs. What it prints until then counts. */

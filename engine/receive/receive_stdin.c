@@ -6,34 +6,16 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
-#include <pthread.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "base/check.h"
-#include "base/lock.h"
 #include "base/memory.h"
-#include "receive/receiver.h"
-#include "source/received/receiver_source.h"
-
-#define RETRY_MS 1000 /* after a full disk */
+#include "receive/receive_thread.h"
 
 struct receive_stdin {
-    struct receiver base;
+    struct receive_thread thread;
     int wake[2]; /* a pipe that ends the wait for input */
-    pthread_t thread;
-    struct line_connection *connection; /* the thread's */
-    char *bytes;                        /* the thread's */
-
-    pthread_mutex_t lock; /* over all that follows */
-    pthread_cond_t changed;
-    uint64_t handed;  /* so much of the text has workers */
-    uint64_t commits; /* changes when there may be room in the log */
-    bool is_held;
-    bool stop_wanted;
-    bool has_ended;
-    struct error blocked; /* why there is no room; code 0: there is */
-    struct error failed;  /* code 0: nothing has failed */
+    char *bytes; /* the thread's */
 };
 
 static struct receive_stdin *of(struct receiver *x)
@@ -42,104 +24,6 @@ static struct receive_stdin *of(struct receiver *x)
 }
 
 /* --- the thread --- */
-
-static void tell(struct receive_stdin *s)
-{
-    uv_async_send(&s->base.all->heard);
-}
-
-/* @return false: stop */
-static bool wait_for_room(struct receive_stdin *s)
-{
-    pthread_mutex_lock(&s->lock);
-    while (!s->stop_wanted && (s->is_held || receiver_log_text_end(s->base.log) - s->handed >=
-                                                 s->base.all->unread_max)) {
-        pthread_cond_wait(&s->changed, &s->lock);
-    }
-    bool goes_on = !s->stop_wanted;
-    pthread_mutex_unlock(&s->lock);
-    return goes_on;
-}
-
-static void set_blocked(struct receive_stdin *s, const struct error *why)
-{
-    pthread_mutex_lock(&s->lock);
-    bool changes = s->blocked.code != why->code;
-    s->blocked = *why;
-    pthread_mutex_unlock(&s->lock);
-    if (changes) {
-        tell(s);
-    }
-}
-
-/* Until something was committed, or for a second. @return false: stop */
-static bool wait_for_space(struct receive_stdin *s)
-{
-    struct timespec until;
-    clock_gettime(CLOCK_MONOTONIC, &until);
-    until.tv_sec += RETRY_MS / 1000;
-    LOCKED(&s->lock);
-    uint64_t commits = s->commits;
-    int rc = 0;
-    while (!s->stop_wanted && s->commits == commits && rc == 0) {
-        rc = pthread_cond_clockwait(&s->changed, &s->lock, CLOCK_MONOTONIC, &until);
-    }
-    return !s->stop_wanted;
-}
-
-static void fail(struct receive_stdin *s, const struct error *e)
-{
-    pthread_mutex_lock(&s->lock);
-    s->failed = *e;
-    pthread_mutex_unlock(&s->lock);
-    tell(s);
-}
-
-/* The log did not take something. @return true: try again; false: stop */
-static bool bear(struct receive_stdin *s, const struct error *e)
-{
-    if (e->code != MILL_ELIMIT && e->code != MILL_ENOSPC) {
-        fail(s, e);
-        return false;
-    }
-    set_blocked(s, e);
-    return wait_for_space(s);
-}
-
-/* @return false: stop */
-static bool take(struct receive_stdin *s, size_t size)
-{
-    static const struct error good = {0};
-    struct error e = {0};
-    size_t at = 0;
-    for (;;) {
-        size_t taken = 0;
-        int rc =
-            line_receiver_take(s->base.lines, s->connection, s->bytes + at, size - at, &taken, &e);
-        at += taken;
-        rc = rc == 0 ? line_receiver_save(s->base.lines, &e) : rc;
-        if (rc == 0) {
-            set_blocked(s, &good);
-            return true;
-        }
-        if (!bear(s, &e)) {
-            return false;
-        }
-    }
-}
-
-/* @return false: stop */
-static bool end_line(struct receive_stdin *s)
-{
-    struct error e = {0};
-    while (line_receiver_end(s->base.lines, s->connection, &e) != 0) {
-        if (!bear(s, &e)) {
-            return false;
-        }
-    }
-    s->connection = NULL;
-    return true;
-}
 
 /* @return bytes; 0 at the end; -1: stop */
 static ssize_t read_some(struct receive_stdin *s)
@@ -156,7 +40,7 @@ static ssize_t read_some(struct receive_stdin *s)
         if (fds[0].revents == 0) {
             continue;
         }
-        if (!wait_for_room(s)) {
+        if (!receive_thread_wait_for_room(&s->thread)) {
             return -1;
         }
         ssize_t n = read(STDIN_FILENO, s->bytes, LIMIT_RECEIVE_BYTES);
@@ -166,7 +50,7 @@ static ssize_t read_some(struct receive_stdin *s)
         if (errno != EINTR && errno != EAGAIN) {
             struct error e;
             error_set_system(&e, errno, "cannot read standard input");
-            fail(s, &e);
+            receive_thread_fail(&s->thread, &e);
             return -1;
         }
     }
@@ -175,25 +59,14 @@ static ssize_t read_some(struct receive_stdin *s)
 static void *read_all(void *context)
 {
     struct receive_stdin *s = context;
-    for (;;) {
-        ssize_t n = read_some(s);
-        if (n < 0) {
-            return NULL;
-        }
-        if (n == 0) {
-            if (end_line(s)) {
-                pthread_mutex_lock(&s->lock);
-                s->has_ended = true;
-                pthread_mutex_unlock(&s->lock);
-                tell(s);
-            }
-            return NULL;
-        }
-        if (!take(s, (size_t)n)) {
-            return NULL;
-        }
-        tell(s);
+    ssize_t n = read_some(s);
+    while (n > 0 && receive_thread_take(&s->thread, (struct slice){s->bytes, (size_t)n})) {
+        n = read_some(s);
     }
+    if (n == 0 && receive_thread_end_connection(&s->thread)) {
+        receive_thread_end_input(&s->thread, &(struct error){0});
+    }
+    return NULL;
 }
 
 /* --- the coordinator --- */
@@ -205,53 +78,16 @@ static int start(struct receiver *base, struct error *e)
         s->wake[0] = s->wake[1] = -1;
         return error_set_system(e, errno, "cannot make a pipe");
     }
-    s->handed = receiver_source_handed(base->source);
-    s->connection = line_receiver_begin(base->lines);
-    int rc = pthread_create(&s->thread, NULL, read_all, s);
-    return rc == 0 ? 0 : error_set_system(e, rc, "cannot make a thread for standard input");
-}
-
-static void update(struct receiver *base)
-{
-    struct receive_stdin *s = of(base);
-    LOCKED(&s->lock);
-    s->handed = receiver_source_handed(base->source);
-    s->is_held = base->is_held;
-    s->commits = base->all->epoch;
-    pthread_cond_signal(&s->changed);
-}
-
-static void heard(struct receiver *base)
-{
-    struct receive_stdin *s = of(base);
-    pthread_mutex_lock(&s->lock);
-    bool has_ended = s->has_ended;
-    struct error blocked = s->blocked;
-    struct error failed = s->failed;
-    pthread_mutex_unlock(&s->lock);
-    receiver_blocked(base, &blocked);
-    if (has_ended) {
-        receiver_source_end_input(base->source);
-    }
-    if (failed.code != 0) {
-        receiver_failed(base, &failed);
-    }
+    return receive_thread_start(base, read_all, e);
 }
 
 static void stop(struct receiver *base)
 {
-    struct receive_stdin *s = of(base);
-    if (!base->is_started) {
-        return;
+    if (base->is_started) {
+        ssize_t n = write(of(base)->wake[1], "", 1);
+        check(n == 1);
     }
-    pthread_mutex_lock(&s->lock);
-    s->stop_wanted = true;
-    pthread_cond_signal(&s->changed);
-    pthread_mutex_unlock(&s->lock);
-    char byte = 0;
-    ssize_t n = write(s->wake[1], &byte, 1);
-    check(n == 1);
-    pthread_join(s->thread, NULL);
+    receive_thread_stop(base);
 }
 
 static void init(struct receiver *base)
@@ -259,8 +95,7 @@ static void init(struct receiver *base)
     struct receive_stdin *s = of(base);
     s->wake[0] = s->wake[1] = -1;
     s->bytes = memory_alloc(LIMIT_RECEIVE_BYTES);
-    pthread_mutex_init(&s->lock, NULL);
-    pthread_cond_init(&s->changed, NULL);
+    receive_thread_init(base);
 }
 
 static void deinit(struct receiver *base)
@@ -271,8 +106,7 @@ static void deinit(struct receiver *base)
             close(s->wake[i]);
         }
     }
-    pthread_cond_destroy(&s->changed);
-    pthread_mutex_destroy(&s->lock);
+    receive_thread_deinit(base);
     memory_free(s->bytes);
 }
 
@@ -280,8 +114,8 @@ const struct receiver_ops receive_stdin = {
     .size = sizeof(struct receive_stdin),
     .init = init,
     .start = start,
-    .update = update,
-    .heard = heard,
+    .update = receive_thread_update,
+    .heard = receive_thread_heard,
     .stop = stop,
     .deinit = deinit,
     .has_end = true,

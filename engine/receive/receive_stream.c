@@ -24,6 +24,7 @@ static void on_closed(uv_handle_t *handle)
 {
     struct stream_peer *p = handle->data;
     memory_free(p->head);
+    memory_free(p->state);
     memory_free(p);
 }
 
@@ -41,6 +42,9 @@ static void unlist(struct stream_peer *p)
 
 void stream_peer_close(struct stream_peer *p)
 {
+    if (p->link != NULL && p->set->protocol != NULL) {
+        p->set->protocol->end(p);
+    }
     unlist(p);
     p->uv.handle.data = p;
     if (!uv_is_closing(&p->uv.handle)) {
@@ -86,6 +90,11 @@ void stream_peer_begin(struct stream_peer *p)
     p->link = &s->peers;
     s->peers = p;
     s->count++;
+    p->number = ++s->begun;
+    if (s->protocol != NULL) {
+        p->state = memory_zero(1, s->protocol->state_size);
+        s->protocol->begin(p);
+    }
     if (s->admit == NULL) {
         p->lines = line_receiver_begin(s->x->lines);
     }
@@ -117,11 +126,6 @@ static void resume_all(struct stream_set *s)
 static uint64_t unread(const struct stream_set *s)
 {
     return receiver_log_text_end(s->x->log) - receiver_source_handed(s->x->source);
-}
-
-bool stream_set_is_full(const struct stream_set *s)
-{
-    return unread(s) >= s->x->all->unread_max;
 }
 
 static void on_retry(uv_timer_t *timer)
@@ -178,9 +182,18 @@ static void take(struct stream_peer *p, const char *bytes, size_t size)
         s->rest = memory_copy(bytes + taken, size - taken);
         s->rest_size = size - taken;
         wait_with(s, p, &e);
-    } else if (stream_set_is_full(s)) {
+    } else if (receiver_is_full(s->x)) {
         pause_all(s);
     }
+}
+
+static void decode(struct stream_peer *p, struct slice bytes)
+{
+    struct slice lines = p->set->protocol->decode(p, bytes);
+    if (lines.size > 0) {
+        take(p, lines.data, lines.size);
+    }
+    receiver_received(p->set->x);
 }
 
 static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buffer)
@@ -206,7 +219,9 @@ static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buffer)
         bytes += used;
         size -= used;
     }
-    if (size > 0) {
+    if (s->protocol != NULL) {
+        decode(p, (struct slice){bytes, size});
+    } else if (size > 0) {
         take(p, bytes, size);
         receiver_received(s->x);
     }

@@ -30,6 +30,19 @@ struct stream_peer {
     uint64_t since_ms;             /**< the loop's time when it connected */
     char *head;                    /**< kept by set->admit; freed with the peer */
     size_t head_size;
+    uint64_t number;  /**< from 1 */
+    void *state;      /**< the protocol's; all zero at first */
+    bool is_admitted; /**< the protocol has accepted a message of it */
+};
+
+/** For peers that send something other than lines. */
+struct stream_protocol {
+    size_t state_size;
+    void (*begin)(struct stream_peer *p);
+    /** @return whole lines for the log, borrowed until the next call; none if it ended the peer */
+    struct slice (*decode)(struct stream_peer *p, struct slice bytes);
+    /** The peer is being closed. */
+    void (*end)(struct stream_peer *p);
 };
 
 struct stream_set {
@@ -43,6 +56,8 @@ struct stream_set {
     size_t rest_size;
     uint64_t rest_epoch; /**< the last committed epoch when the log refused it */
     uv_timer_t retry;
+    uint64_t begun;                         /**< peers so far */
+    const struct stream_protocol *protocol; /**< NULL: peers send lines */
 
     /** Look at the first bytes of a peer. @return how many are used up; SIZE_MAX: the peer was
      *  refused and closed. NULL: every peer is admitted at once */
@@ -59,8 +74,6 @@ void stream_set_init(struct stream_set *s, struct receiver *x);
 void stream_set_deinit(struct stream_set *s);
 /** Close all connections. The line_receiver has their unfinished lines. */
 void stream_set_stop(struct stream_set *s);
-/** So much is unread that its peers must wait. */
-bool stream_set_is_full(const struct stream_set *s);
 /** There may be room. */
 void stream_set_update(struct stream_set *s);
 

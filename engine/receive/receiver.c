@@ -1,7 +1,11 @@
 #include "receive/receiver.h"
 
+#include <inttypes.h>
+
 #include "base/check.h"
 #include "base/log.h"
+#include "base/text.h"
+#include "data/json.h"
 #include "source/received/receiver_source.h"
 
 static void on_heard(uv_async_t *handle)
@@ -20,6 +24,9 @@ static void stop(struct receiver *x)
 {
     struct error e = {0};
     x->ops->stop(x);
+    if (x->is_started && x->refusals > 1) {
+        log_warn("%s: input was refused %" PRIu64 " times", x->name, x->refusals);
+    }
     x->is_started = false;
     if (!x->is_forgotten && line_receiver_break(x->lines, &e) != 0) {
         log_warn("%s: %s; what its peers had begun to send is lost", x->name, e.message);
@@ -70,7 +77,7 @@ void receivers_update(struct receivers *r, uint64_t epoch)
 {
     r->epoch = epoch;
     for (uint32_t i = 0; i < r->count; i++) {
-        if (r->list[i]->is_started) {
+        if (r->list[i]->is_started && r->list[i]->ops->update != NULL) {
             r->list[i]->ops->update(r->list[i]);
         }
     }
@@ -204,6 +211,46 @@ void receiver_blocked(struct receiver *x, const struct error *why)
                  why->message);
     }
     x->said_blocked = why->code != 0;
+}
+
+bool receiver_is_full(const struct receiver *x)
+{
+    return receiver_log_text_end(x->log) - receiver_source_handed(x->source) >= x->all->unread_max;
+}
+
+bool receiver_append(struct receiver *x, uint64_t connection, struct slice lines)
+{
+    if (lines.size == 0) {
+        return true;
+    }
+    struct received_record record = {.kind = RECEIVED_LINES, .connection = connection};
+    struct error e = {0};
+    int rc = receiver_log_append(x->log, &record, lines.data, lines.size, &e);
+    if (rc == 0 || rc == MILL_ELIMIT || rc == MILL_ENOSPC) {
+        receiver_blocked(x, &e);
+    } else {
+        receiver_failed(x, &e);
+    }
+    return rc == 0;
+}
+
+static void warn_once(const struct receiver *x, const char *what, const char *why)
+{
+    OWNED char *line = text_format("%s: %s: %s", x->name, what, why);
+    log_warn_once(line, "%s", line);
+}
+
+void receiver_make_utf8(const struct receiver *x, struct buffer *lines)
+{
+    if (lines->size > 0 && json_make_utf8(lines, 0)) {
+        warn_once(x, "a text is not UTF-8", "such bytes are written like \\xe9");
+    }
+}
+
+void receiver_refused(struct receiver *x, const char *why)
+{
+    x->refusals++;
+    warn_once(x, "input was refused", why);
 }
 
 void receiver_received(struct receiver *x)

@@ -33,7 +33,7 @@ struct receiver_ops {
     void (*init)(struct receiver *x);
     /** Begin to receive. */
     int (*start)(struct receiver *x, struct error *e);
-    /** The room for input may have changed. */
+    /** The room for input may have changed. NULL: there is nothing to do */
     void (*update)(struct receiver *x);
     /** Look at what the receiver's own thread has done. NULL: it has none. */
     void (*heard)(struct receiver *x);
@@ -46,13 +46,18 @@ struct receiver_ops {
     void (*stop)(struct receiver *x);
     /** After the loop was closed. */
     void (*deinit)(struct receiver *x);
-    bool has_end; /**< its input ends by itself, and the last line counts without a line end */
+    bool has_end;     /**< its input ends by itself, and the last line counts without a line end */
+    bool has_clients; /**< as many as the setting `clients` */
 };
 
+extern const struct receiver_ops receive_flume;
+extern const struct receiver_ops receive_http_stream;
 extern const struct receiver_ops receive_listen;
 extern const struct receiver_ops receive_program;
 extern const struct receiver_ops receive_socket;
 extern const struct receiver_ops receive_stdin;
+extern const struct receiver_ops receive_syslog;
+extern const struct receiver_ops receive_webhook;
 
 /** First member of each receiver. */
 struct receiver {
@@ -70,6 +75,7 @@ struct receiver {
     struct error fault; /**< with --once: its input was processed, but has ended badly */
     bool is_ending;     /**< receivers_stop waits for it */
     bool said_blocked;  /**< it was logged that there is no room; false once there is */
+    uint64_t refusals;  /**< calls of receiver_refused */
 };
 
 struct receivers_options {
@@ -132,6 +138,16 @@ void receivers_close(struct receivers *r);
 void receiver_save_lines(struct receiver *x);
 /** The log has no room (MILL_ELIMIT, MILL_ENOSPC), or has room again (code 0). Logged once. */
 void receiver_blocked(struct receiver *x, const struct error *why);
+/** So much is unread that peers must wait. */
+bool receiver_is_full(const struct receiver *x);
+/** Append whole lines, up to RECEIVED_BYTES_MAX, as one record.
+ *  @return false: nothing was appended, and the reason was reported */
+bool receiver_append(struct receiver *x, uint64_t connection, struct slice lines);
+/** Make lines of JSON valid UTF-8 (data/json.h). Logged once if they were not. */
+void receiver_make_utf8(const struct receiver *x, struct buffer *lines);
+/** Input was not taken. Each reason is logged once, and the count at the stop. @param why  constant
+ */
+void receiver_refused(struct receiver *x, const char *why);
 /** There may be new input. */
 void receiver_received(struct receiver *x);
 /** The log cannot be written: the job ends. */

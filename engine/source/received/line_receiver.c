@@ -259,10 +259,10 @@ static int64_t take_some(struct line_receiver *r, struct line_connection *c, con
 int line_receiver_take(struct line_receiver *r, struct line_connection *c, const char *bytes,
                        size_t size, size_t *taken, struct error *e)
 {
-    check(size <= LIMIT_RECEIVE_BYTES);
     *taken = 0;
     while (*taken < size) {
-        int64_t n = take_some(r, c, bytes + *taken, size - *taken, e);
+        size_t step = size - *taken < LIMIT_RECEIVE_BYTES ? size - *taken : LIMIT_RECEIVE_BYTES;
+        int64_t n = take_some(r, c, bytes + *taken, step, e);
         if (n < 0) {
             return (int)n;
         }

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/failpoint.h"
+#include "base/lock.h"
 #include "base/memory.h"
 #include "source/received/receiver_scan.h"
 
@@ -27,6 +28,9 @@ struct receiver_log {
     char *folder; /* those of the options, owned */
     char *name;
     struct buffer record; /* the writer's */
+
+    pthread_mutex_t syncing;  /* held during a sync or a release; taken before `lock` */
+    struct error failed_sync; /* the next sync would succeed, though the bytes are lost */
 
     pthread_mutex_t lock; /* over all that follows */
     struct receiver_segments segments;
@@ -83,6 +87,7 @@ static struct receiver_log *create(const struct receiver_log_options *o)
     l->bytes_max = o->bytes_max;
     buffer_init(&l->record, APPEND_BYTES_MAX);
     pthread_mutex_init(&l->lock, NULL);
+    pthread_mutex_init(&l->syncing, NULL);
     return l;
 }
 
@@ -160,6 +165,7 @@ void receiver_log_close(struct receiver_log *l)
     }
     receiver_segments_deinit(&l->segments);
     pthread_mutex_destroy(&l->lock);
+    pthread_mutex_destroy(&l->syncing);
     buffer_deinit(&l->record);
     memory_free(l->index);
     memory_free(l->folder);
@@ -315,7 +321,7 @@ static void note_synced(struct receiver_log *l, const struct receiver_segment *c
     pthread_mutex_unlock(&l->lock);
 }
 
-int receiver_log_sync(struct receiver_log *l, struct error *e)
+static int sync_all(struct receiver_log *l, struct error *e)
 {
     pthread_mutex_lock(&l->lock);
     uint64_t end = l->end;
@@ -342,6 +348,13 @@ int receiver_log_sync(struct receiver_log *l, struct error *e)
     }
     pthread_mutex_unlock(&l->lock);
     return rc == 0 ? FAILPOINT_RESULT(received_after_sync, e) : rc;
+}
+
+int receiver_log_sync(struct receiver_log *l, struct error *e)
+{
+    LOCKED(&l->syncing);
+    int rc = l->failed_sync.code == MILL_ESYNC ? MILL_ESYNC : sync_all(l, &l->failed_sync);
+    return rc == 0 ? 0 : error_set(e, rc, "%s", l->failed_sync.message);
 }
 
 /* --- the end of segments --- */
@@ -375,6 +388,7 @@ static bool is_first_done(struct receiver_log *l, uint64_t text, char **path)
 
 int receiver_log_release(struct receiver_log *l, uint64_t text, struct error *e)
 {
+    LOCKED(&l->syncing);
     char *path = NULL;
     int rc = 0;
     while (rc == 0 && is_first_done(l, text, &path)) {
@@ -390,7 +404,7 @@ int receiver_log_release(struct receiver_log *l, uint64_t text, struct error *e)
 
 /* --- what others ask --- */
 
-static uint64_t locked(struct receiver_log *l, const uint64_t *field)
+static uint64_t read_locked(struct receiver_log *l, const uint64_t *field)
 {
     pthread_mutex_lock(&l->lock);
     uint64_t value = *field;
@@ -407,17 +421,17 @@ void receiver_log_keep(struct receiver_log *l, uint64_t at)
 
 uint64_t receiver_log_synced(struct receiver_log *l)
 {
-    return locked(l, &l->synced);
+    return read_locked(l, &l->synced);
 }
 
 uint64_t receiver_log_end(struct receiver_log *l)
 {
-    return locked(l, &l->end);
+    return read_locked(l, &l->end);
 }
 
 uint64_t receiver_log_text_end(struct receiver_log *l)
 {
-    return locked(l, &l->text);
+    return read_locked(l, &l->text);
 }
 
 uint64_t receiver_log_segment_start(struct receiver_log *l)

@@ -16,8 +16,7 @@
  *   - unfinished lines become broken lines (dead letters), because their connections are gone.
  * A segment is deleted after a commit has read all of it, unless an unfinished line begins in it.
  *
- * @thread receiver_log_append: one thread at a time, the writer. _sync and _release: one thread
- *         at a time, beside the writer. The others: any.
+ * @thread receiver_log_append: one thread at a time, the writer. The others: any.
  */
 #pragma once
 
@@ -55,7 +54,7 @@ void receiver_log_close(struct receiver_log *l);
  */
 int receiver_log_append(struct receiver_log *l, struct received_record *r, const void *bytes,
                         size_t size, struct error *e);
-/** Sync what was appended. @return 0, MILL_ESYNC (never try again) */
+/** Sync what was appended. @return 0, MILL_ESYNC (then all later calls fail too) */
 int receiver_log_sync(struct receiver_log *l, struct error *e);
 /** Everything before this is synced, so a commit may name it. */
 uint64_t receiver_log_synced(struct receiver_log *l);

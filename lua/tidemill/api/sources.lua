@@ -24,6 +24,8 @@ local M = {}
 
 local METHODS = {
    file_stream = files.file_stream,
+   flume = sockets.flume,
+   http_stream = require "tidemill.api.sources.http_stream",
    kafka = require "tidemill.api.sources.kafka",
    listen = sockets.listen,
    program = require "tidemill.api.sources.program",

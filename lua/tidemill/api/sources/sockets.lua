@@ -1,6 +1,8 @@
---- Peers on the network: socket_text_stream connects to a server, listen waits for clients.
+--- Peers on the network.
+--- socket_text_stream connects to a server; listen and flume wait for clients.
 local formats = require "tidemill.api.formats"
 local options = require "tidemill.api.options"
+local times = require "tidemill.api.times"
 
 local M = {}
 
@@ -33,58 +35,119 @@ function M.socket_text_stream(_, host, port, given)
    }
 end
 
-local LISTEN_OPTIONS = formats.schema {
-   max_bytes_per_batch = formats.BYTES_MAX, max_records_per_batch = formats.RECORDS_MAX,
-   clients = { type = "integer", default = 1024, min = 1, max = 65536 },
-   token = { type = "secret" },
+--- Add the options of all sources that wait for clients.
+local function listening(clients, own)
+   own.max_bytes_per_batch, own.max_records_per_batch = formats.BYTES_MAX, formats.RECORDS_MAX
+   own.clients = { type = "integer", default = clients, min = 1, max = 65536 }
+   own.token = { type = "secret" }
+   return own
+end
+
+local JSON_FIRST = { type = "choice", default = "json", unpack(formats.schema({}).format) }
+
+--- The protocols of listen, by the scheme of the URL.
+local PROTOCOLS = {
+   tcp = {
+      source = "listen", options = formats.schema(listening(1024, {})),
+      token_rule = "each client must send as its first line",
+   },
+   http = {
+      source = "webhook", options = formats.schema(listening(128, { format = JSON_FIRST })),
+      token_rule = "each request must have", has_route = true,
+      complete = function(checked, settings) settings.is_json = checked.format == "json" end,
+   },
+   syslog = {
+      source = "syslog", options = listening(1024, { zone = times.OPTIONS.zone }),
+      token_rule = "each message must begin with",
+      complete = function(checked, settings)
+         times.form("listen", checked)
+         settings.zone, checked.zone, checked.format = checked.zone, nil, "json"
+      end,
+   },
+}
+PROTOCOLS.unix = PROTOCOLS.tcp
+
+local FLUME = {
+   source = "flume", token_rule = 'each event must have as its header "token"',
+   options = formats.schema(listening(1024, {
+      format = JSON_FIRST, host = { type = "string", default = "127.0.0.1" },
+      port = { type = "integer", max = 65535 },
+   })),
 }
 
 local PATH_BYTES_MAX = 107 -- a unix socket's address has no room for more
 
---- Host and port, or a path, of what listen() is given.
+local function unix_address(path)
+   if #path > PATH_BYTES_MAX or path:find("%z") then
+      options.fail("listen: the path of a unix socket has at most %d bytes, %s has %d",
+         PATH_BYTES_MAX, options.show(path), #path)
+   end
+   return { scheme = "unix", port = 0, path = path }
+end
+
+--- The IP address that the host of a URL stands for, or nil.
+local function address_of(host)
+   return host == "localhost" and "127.0.0.1" or host:match("^%d+%.%d+%.%d+%.%d+$")
+      or host:match("^%[([%x:.]+)%]$")
+end
+
+--- The settings that say where to listen.
 local function parse_url(url)
-   local path = type(url) == "string" and url:match("^unix://(.+)$")
-   if path then
-      if #path > PATH_BYTES_MAX or path:find("%z") then
-         options.fail("listen: the path of a unix socket has at most %d bytes, %s has %d",
-            PATH_BYTES_MAX, options.show(path), #path)
-      end
-      return nil, 0, path
+   local text = type(url) == "string" and url or ""
+   local path = text:match("^unix://(.+)$")
+   if path then return unix_address(path) end
+   local scheme, host, port, route = text:match("^(%a+)://([^/]*):(%d+)([^%c ?#]*)$")
+   local protocol = PROTOCOLS[scheme]
+   host = protocol and address_of(host)
+   if not host or route ~= "" and not (protocol.has_route and route:find("^/")) then
+      options.fail('listen: write "tcp://127.0.0.1:9999", "unix:///path/to.sock", '
+         .. '"http://127.0.0.1:8081/hooks" or "syslog://127.0.0.1:5514", not %s', options.show(url))
    end
-   local host, port
-   if type(url) == "string" then
-      host, port = url:match("^tcp://%[([%x:.]+)%]:(%d+)$")
-      if not host then host, port = url:match("^tcp://(%d+%.%d+%.%d+%.%d+):(%d+)$") end
-      if not host then host, port = url:match("^tcp://(localhost):(%d+)$") end
-   end
-   if not host then
-      options.fail('listen: write "tcp://127.0.0.1:9999" or "unix:///path/to.sock", not %s',
-         options.show(url))
-   end
-   return host == "localhost" and "127.0.0.1" or host, check_port("listen", port, 0)
+   return {
+      scheme = scheme, host = host, port = check_port("listen", port, 0),
+      route = protocol.has_route and "/" .. route:sub(2),
+   }
 end
 
 local function is_loopback(host)
    return host == "::1" or host:match("^127%.%d+%.%d+%.%d+$") ~= nil
 end
 
---- Lines or records that clients send.
-function M.listen(_, url, given)
-   local host, port, path = parse_url(url)
-   local checked = formats.check("listen", options.check("listen", LISTEN_OPTIONS, given), false)
-   local token = checked.token
+local function make_listener(what, protocol, target, checked, settings)
+   local token, host = checked.token, settings.host
    if token and (token == "" or #token > 256 or token:find("[%z\r\n]")) then
-      options.fail("listen: token is 1 to 256 bytes without a line end")
+      options.fail("%s: token is 1 to 256 bytes without a line end", what)
    elseif host and not is_loopback(host) and not token then
-      options.fail('listen: %s can be reached from other machines; set token = "...", which each '
-         .. "client must send as its first line, or listen on 127.0.0.1", host)
+      options.fail('%s: %s can be reached from other machines; set token = "...", which %s, or '
+         .. "listen on 127.0.0.1", what, host, protocol.token_rule)
    end
+   settings.clients, settings.token = checked.clients, token
+   if protocol.complete then protocol.complete(checked, settings) end
    return {
-      source = "listen", target = url, is_received = true, options = checked,
-      settings = {
-         host = host, port = port, path = path, clients = checked.clients, token = token,
-      },
+      source = protocol.source, target = target, is_received = true,
+      options = formats.check(what, checked, false), settings = settings,
    }
+end
+
+--- Lines, records or messages that clients send.
+function M.listen(_, url, given)
+   local settings = parse_url(url)
+   local protocol = PROTOCOLS[settings.scheme]
+   local checked = options.check("listen", protocol.options, given)
+   return make_listener("listen", protocol, url, checked, settings)
+end
+
+--- Events that the avro sinks of Flume send.
+function M.flume(_, given)
+   local checked = options.check("flume", FLUME.options, given)
+   local shown = checked.host:find("^%x*:") and "[" .. checked.host .. "]" or checked.host
+   local settings = {
+      scheme = "flume", host = address_of(shown), port = check_port("flume", checked.port, 0),
+      body_format = given.format,
+   }
+   if not settings.host then options.fail("flume: host is an IP address, not %q", checked.host) end
+   local target = ("flume://%s:%d"):format(shown, settings.port)
+   return make_listener("flume", FLUME, target, checked, settings)
 end
 
 return M

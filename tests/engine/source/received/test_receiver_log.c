@@ -149,6 +149,7 @@ static void a_sync_that_fails_is_fatal(void **state)
     received_lines(x, "a\n");
     fake_disk_fail(x->fake, 1, MILL_ESYNC);
     assert_int_equal(receiver_log_sync(x->log, &x->error), MILL_ESYNC);
+    assert_int_equal(receiver_log_sync(x->log, &x->error), MILL_ESYNC);
     assert_int_equal(receiver_log_synced(x->log), 0);
 }
 

@@ -48,7 +48,7 @@ describe("listen", function()
          '"tcp://127.0.0.1"', '"tcp://example.org:1"', '"tcp://:1"', '"unix://"',
          '"tcp://127.0.0.1:1/x"' } do
          assert.truthy(refusal(("job:listen(%s)"):format(wrong))
-            :find('^listen: write "tcp://127.0.0.1:9999" or "unix:///path/to.sock", not '), wrong)
+            :find('^listen: write "tcp://127.0.0.1:9999", "unix:///path/to.sock", .* not '), wrong)
       end
       assert.equal('listen: the port is a whole number from 0 to 65535, not "65536"',
          refusal('job:listen("tcp://127.0.0.1:65536")'))
@@ -71,6 +71,29 @@ describe("listen", function()
       for _, wrong in ipairs { "", ("x"):rep(257), "a\\nb", "a\\r" } do
          assert.equal("listen: token is 1 to 256 bytes without a line end",
             refusal(('job:listen("unix://a", { token = "%s" })'):format(wrong)))
+      end
+   end)
+end)
+
+describe("webhooks, syslog and Flume", function()
+   it("give records", function()
+      local node = node_of('job:listen("http://[::1]:1")')
+      assert.same({ "/", "json" }, { node.settings.route, node.options.format })
+      assert.equal("json", node_of('job:listen("syslog://localhost:1")').options.format)
+      assert.equal("flume://[::1]:1", node_of('job:flume { host = "::1", port = 1 }').target)
+   end)
+
+   it("refuse wrong options", function()
+      for text, wanted in pairs {
+         ['listen("http://0.0.0.0:1/a")'] = "set token",
+         ['listen("syslog://[::]:1")'] = "set token",
+         ['flume { host = "0.0.0.0", port = 1 }'] = "set token",
+         ['listen("syslog://localhost:1", { zone = "Mars" })'] = "zone",
+         ['listen("http://localhost:1x")'] = "write",
+         ['flume { host = "name", port = 1 }'] = "host is an IP address",
+         ["flume()"] = "the port is a whole number",
+      } do
+         assert.matches(wanted, refusal("job:" .. text))
       end
    end)
 end)

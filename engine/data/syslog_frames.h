@@ -1,0 +1,20 @@
+/*
+ * Syslog messages in a TCP stream (RFC 6587). Each either begins with its size and a blank, or ends
+ * with a line end. A zero byte ends it too, as Python's logging sends it.
+ *
+ * The bytes may be anything, and may come in any pieces. Pure.
+ */
+#pragma once
+
+#include "base/bytes.h"
+
+/** All zero at first, but for message.max. The owner frees the buffer. */
+struct syslog_frames {
+    struct buffer message; /**< if it is too long, its beginning, and `failed` is set */
+    enum { SYSLOG_BEGINS, SYSLOG_COUNTED, SYSLOG_DELIMITED } state;
+    uint32_t count;
+};
+
+/** Take bytes from the start of `rest`, up to the end of a message.
+ *  @return true: the message is whole, and the caller clears it */
+bool syslog_frames_take(struct syslog_frames *f, struct slice *rest);

@@ -1,0 +1,117 @@
+#include "receive/receipts.h"
+
+#include "base/lock.h"
+#include "base/log.h"
+
+/* @return false: stop */
+static bool wait_for_work(struct receipts *r)
+{
+    LOCKED(&r->lock);
+    while (!r->sync_wanted && !r->stop_wanted) {
+        pthread_cond_wait(&r->changed, &r->lock);
+    }
+    bool has_work = r->sync_wanted;
+    r->sync_wanted = false;
+    return has_work;
+}
+
+static void *keep_syncing(void *context)
+{
+    struct receipts *r = context;
+    struct error e = {0};
+    while (wait_for_work(r)) {
+        if (receiver_log_sync(r->x->log, &e) != 0) {
+            LOCKED(&r->lock);
+            r->failed = e;
+        }
+        uv_async_send(&r->x->all->heard);
+    }
+    return NULL;
+}
+
+static void ask_thread(struct receipts *r, bool *wanted)
+{
+    LOCKED(&r->lock);
+    *wanted = true;
+    pthread_cond_signal(&r->changed);
+}
+
+int receipts_start(struct receipts *r, struct receiver *x, void (*give)(const struct receipt *),
+                   struct error *e)
+{
+    *r = (struct receipts){.x = x,
+                           .give = give,
+                           .lock = PTHREAD_MUTEX_INITIALIZER,
+                           .changed = PTHREAD_COND_INITIALIZER};
+    int rc = pthread_create(&r->thread, NULL, keep_syncing, r);
+    r->is_running = rc == 0;
+    return rc == 0 ? 0 : error_set_system(e, rc, "cannot make a thread for %s", x->name);
+}
+
+bool receipts_store(struct receipts *r, struct slice lines, struct receipt receipt)
+{
+    if (receiver_is_full(r->x)) {
+        log_warn_once(r->x->name,
+                      "%s: the job does not keep up; senders are told to try again later",
+                      r->x->name);
+        return false;
+    }
+    if (r->x->is_held || !receiver_append(r->x, receipt.client, lines)) {
+        return false;
+    }
+    receipt.end = receiver_log_end(r->x->log);
+    r->waiting = memory_room(r->waiting, r->count, &r->capacity, sizeof receipt);
+    r->waiting[r->count++] = receipt;
+    ask_thread(r, &r->sync_wanted);
+    return true;
+}
+
+static void give_synced(struct receipts *r)
+{
+    uint64_t synced = receiver_log_synced(r->x->log);
+    uint32_t kept = 0;
+    for (uint32_t i = 0; i < r->count; i++) {
+        if (r->waiting[i].end > synced) {
+            r->waiting[kept++] = r->waiting[i];
+        } else if (r->waiting[i].peer != NULL) {
+            r->give(&r->waiting[i]);
+        }
+    }
+    r->count = kept;
+}
+
+void receipts_give(struct receipts *r)
+{
+    if (!r->is_running) {
+        return;
+    }
+    give_synced(r);
+    pthread_mutex_lock(&r->lock);
+    struct error failed = r->failed;
+    pthread_mutex_unlock(&r->lock);
+    if (failed.code != 0) {
+        receiver_failed(r->x, &failed);
+    }
+}
+
+void receipts_forget(struct receipts *r, const void *peer)
+{
+    for (uint32_t i = 0; i < r->count; i++) {
+        if (r->waiting[i].peer == peer) {
+            r->waiting[i].peer = NULL;
+        }
+    }
+}
+
+void receipts_stop(struct receipts *r)
+{
+    if (r->is_running) {
+        ask_thread(r, &r->stop_wanted);
+        pthread_join(r->thread, NULL);
+        give_synced(r);
+        pthread_cond_destroy(&r->changed);
+        pthread_mutex_destroy(&r->lock);
+        memory_free(r->waiting);
+        *r = (struct receipts){0};
+    }
+}

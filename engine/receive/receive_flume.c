@@ -1,0 +1,166 @@
+/*
+ * flume{}: Flume's avro sink sends batches of events (data/flume.h). The answer is OK once a batch
+ * is safe (receipts.h). After FAILED or a closed connection, Flume keeps it and sends it again.
+ */
+#include "data/flume.h"
+#include "receive/http_guard.h"
+#include "receive/receipts.h"
+#include "receive/receive_listen.h"
+
+#define TAG_HANDSHAKE ((uint64_t)1 << 32) /* the rest of a receipt's tag is the call's serial */
+
+static const char too_large[] = "a batch has more than 16 MiB; lower the sink's batch-size";
+static const char no_flume[] =
+    "the client is not an avro sink of Flume, or it uses ssl or compression";
+
+struct receive_flume {
+    struct receive_listen listen;
+    struct receipts receipts;
+    enum flume_form form;
+};
+
+struct sink {
+    struct flume_frames frames;
+    bool has_greeted;
+};
+
+static struct receive_flume *of(struct receiver *x)
+{
+    return (struct receive_flume *)x;
+}
+
+/* A client that does not read its answers is closed. */
+static void answer(struct stream_peer *p, uint64_t tag, bool is_ok)
+{
+    char frame[FLUME_ANSWER_BYTES_MAX];
+    size_t size = flume_write_answer(frame, (uint32_t)tag, tag >= TAG_HANDSHAKE, is_ok);
+    uv_buf_t buffer = uv_buf_init(frame, (unsigned)size);
+    if (uv_try_write(&p->uv.stream, &buffer, 1) != (int)size) {
+        stream_peer_end(p);
+    }
+}
+
+static void give_receipt(const struct receipt *receipt)
+{
+    answer(receipt->peer, receipt->tag, true);
+}
+
+/* @return NULL, or why the call is refused */
+static const char *read_call(struct receive_flume *f, const struct sink *sink, struct buffer *lines)
+{
+    const char *token = f->listen.token;
+    struct flume_call call = {
+        .form = f->form, .has_handshake = !sink->has_greeted, .takes_token = token != NULL};
+    if (!flume_read_call(&call, buffer_slice(&sink->frames.call), lines)) {
+        return no_flume;
+    }
+    if (token != NULL && !token_matches(token, call.token.data, call.token.size)) {
+        return "an event does not have the token in its header \"token\"";
+    }
+    if (f->form == FLUME_EVENT) {
+        receiver_make_utf8(&f->listen.base, lines);
+    }
+    return lines->failed ? too_large : NULL;
+}
+
+static void serve(struct receive_flume *f, struct stream_peer *p)
+{
+    struct sink *sink = p->state;
+    OWNED_BUFFER lines = {.max = LIMIT_REQUEST_BYTES_MAX};
+    uint64_t tag = sink->frames.serial | (sink->has_greeted ? 0 : TAG_HANDSHAKE);
+    struct receipt receipt = {.peer = p, .tag = tag, .client = p->number};
+    const char *wrong = read_call(f, sink, &lines);
+    sink->has_greeted = true;
+    buffer_trim(&sink->frames.call, LIMIT_RECEIVE_BYTES);
+    if (wrong != NULL) {
+        receiver_refused(&f->listen.base, wrong);
+    } else {
+        p->is_admitted = true;
+    }
+    if (wrong != NULL || !receipts_store(&f->receipts, buffer_slice(&lines), receipt)) {
+        answer(p, tag, false);
+    }
+}
+
+static bool is_crowded(const struct stream_set *s)
+{
+    uint64_t bytes = 0;
+    for (const struct stream_peer *p = s->peers; p != NULL; p = p->next) {
+        bytes += ((const struct sink *)p->state)->frames.call.size;
+    }
+    return bytes > LIMIT_UNFINISHED_BYTES;
+}
+
+static void refuse(struct stream_peer *p, const char *why)
+{
+    receiver_refused(p->set->x, why);
+    stream_peer_end(p);
+}
+
+static struct slice decode(struct stream_peer *p, struct slice bytes)
+{
+    struct sink *sink = p->state;
+    while (bytes.size > 0 && !uv_is_closing(&p->uv.handle)) {
+        enum flume_progress progress = flume_frames_take(&sink->frames, &bytes);
+        if (progress == FLUME_HAS_CALL) {
+            serve(of(p->set->x), p);
+        } else if (progress != FLUME_NEEDS_MORE) {
+            refuse(p, progress == FLUME_TOO_LARGE ? too_large : no_flume);
+        } else if (is_crowded(p->set)) {
+            refuse(p, "the unfinished batches of all clients have more than 64 MiB");
+        }
+    }
+    return (struct slice){"", 0}; /* the lines are in the log already */
+}
+
+static void begin_sink(struct stream_peer *p)
+{
+    struct sink *sink = p->state;
+    sink->frames.call.max = LIMIT_REQUEST_BYTES_MAX;
+    uv_tcp_nodelay(&p->uv.tcp, 1);
+}
+
+static void end_sink(struct stream_peer *p)
+{
+    struct sink *sink = p->state;
+    receipts_forget(&of(p->set->x)->receipts, p);
+    buffer_deinit(&sink->frames.call);
+}
+
+static int start(struct receiver *base, struct error *e)
+{
+    static const struct stream_protocol protocol = {sizeof(struct sink), begin_sink, decode,
+                                                    end_sink};
+    struct receive_flume *f = of(base);
+    const char *format = settings_text(&base->settings, "body_format");
+    f->form = format == NULL                ? FLUME_EVENT
+              : strcmp(format, "json") == 0 ? FLUME_JSON_BODY
+                                            : FLUME_BODY;
+    int rc = listen_start(base, &protocol, e);
+    rc = rc != 0 ? rc : receipts_start(&f->receipts, base, give_receipt, e);
+    if (rc == 0) {
+        listen_announce(base);
+    }
+    return rc;
+}
+
+static void heard(struct receiver *base)
+{
+    receipts_give(&of(base)->receipts);
+}
+
+static void stop(struct receiver *base)
+{
+    receipts_stop(&of(base)->receipts);
+    listen_stop(base);
+}
+
+const struct receiver_ops receive_flume = {
+    .size = sizeof(struct receive_flume),
+    .start = start,
+    .update = listen_update,
+    .heard = heard,
+    .stop = stop,
+    .deinit = listen_deinit,
+    .has_clients = true,
+};

@@ -1,0 +1,153 @@
+/*
+ * http_stream: a response without an end, of lines or of server-sent events. A thread reads it, and
+ * asks again whenever it ends (backoff.h). Trouble is logged when it changes, not at each attempt.
+ *
+ * With --once there is one request, which is read for one interval at most.
+ */
+#include "base/clock.h"
+#include "base/log.h"
+#include "base/text.h"
+#include "client/http_settings.h"
+#include "data/sse.h"
+#include "receive/backoff.h"
+#include "receive/receive_thread.h"
+
+#define NO_TROUBLE (-1)
+
+/* All of it is the thread's while that runs. */
+struct receive_http_stream {
+    struct receive_thread thread;
+    struct http_client *client;
+    struct http_response response;
+    struct buffer refusal; /* the body of a response that is no success */
+    struct sse events;
+    struct buffer lines; /* of events */
+    bool is_sse;         /* whatever the response calls itself */
+    bool is_within_line;
+    struct backoff backoff;
+    int trouble; /* the status that was last reported; 0: there was no response */
+};
+
+static struct receive_http_stream *of(struct receiver *x)
+{
+    return (struct receive_http_stream *)x;
+}
+
+static bool on_body(void *context, struct slice bytes)
+{
+    struct receive_http_stream *s = context;
+    if (s->trouble != NO_TROUBLE && s->trouble != s->response.status) {
+        log_info("%s: connected", s->thread.base.name);
+        s->trouble = NO_TROUBLE;
+    }
+    if (s->is_sse || s->response.is_event_stream) {
+        buffer_trim(&s->lines, LIMIT_RECEIVE_BYTES);
+        sse_take(&s->events, bytes, &s->lines);
+        bytes = buffer_slice(&s->lines);
+    }
+    if (bytes.size == 0) {
+        return true;
+    }
+    s->is_within_line = bytes.data[bytes.size - 1] != '\n';
+    return receive_thread_wait_for_room(&s->thread) && receive_thread_take(&s->thread, bytes);
+}
+
+/* @return as http_send */
+static int read_response(struct receive_http_stream *s, struct error *e)
+{
+    OWNED char *last_id = text_format("Last-Event-ID: %s", s->events.last_id);
+    struct http_request request = {
+        .headers = (const char *[]){*s->events.last_id != '\0' ? last_id : NULL, NULL},
+        .idle_ms = (int64_t)settings_count(&s->thread.base.settings, "timeout_ms"),
+        .stop = &s->thread.stop_wanted,
+        .on_body = on_body,
+        .context = s,
+    };
+    sse_begin(&s->events);
+    s->is_within_line = false;
+    error_clear(e);
+    int rc = http_send(s->client, &request, &s->response, e);
+    bool goes_on = rc != MILL_ESTOPPED && receive_thread_wait_for_room(&s->thread);
+    if (goes_on && rc == 0 && s->is_within_line) { /* a whole response needs no last line end */
+        goes_on = receive_thread_take(&s->thread, (struct slice){"\n", 1});
+    }
+    return goes_on && receive_thread_end_connection(&s->thread) ? rc : MILL_ESTOPPED;
+}
+
+/* @return false: stop */
+static bool back_off(struct receive_http_stream *s, int64_t lasted_ms, const struct error *e)
+{
+    int status = s->response.status;
+    int64_t ms = backoff_next(&s->backoff, status, lasted_ms);
+    bool is_news = status != s->trouble || ms == 0;
+    ms = status / 100 == 2 && s->events.retry_ms > 0 ? s->events.retry_ms : ms;
+    ms = ms > s->response.retry_after_ms ? ms : s->response.retry_after_ms;
+    if (is_news) {
+        log_warn("%s: %s; connecting again in %g s", s->thread.base.name,
+                 e->code != 0 ? e->message : "the response has ended", (double)ms / 1000);
+    }
+    s->trouble = status;
+    return receive_thread_sleep(&s->thread, ms);
+}
+
+static void *read_forever(void *context)
+{
+    struct receive_http_stream *s = context;
+    struct error e;
+    for (bool goes_on = true; goes_on;) {
+        int64_t start_us = clock_elapsed_us();
+        goes_on = read_response(s, &e) != MILL_ESTOPPED &&
+                  back_off(s, (clock_elapsed_us() - start_us) / 1000, &e);
+    }
+    return NULL;
+}
+
+static void *read_once(void *context)
+{
+    struct receive_http_stream *s = context;
+    struct error e;
+    int rc = read_response(s, &e);
+    if (rc != MILL_ESTOPPED) {
+        error_prefix(&e, "%s: ", s->thread.base.name);
+        receive_thread_end_input(&s->thread, &e);
+    } else if (s->response.status == 0) {
+        log_warn("%s: there is no answer yet", s->thread.base.name);
+    }
+    return NULL;
+}
+
+static int start(struct receiver *base, struct error *e)
+{
+    struct receive_http_stream *s = of(base);
+    /* An event that is cut must still be too long for a record, so that it is a dead letter. */
+    sse_init(&s->events, settings_text(&base->settings, "event"), LIMIT_RECORD_BYTES_MAX + 1);
+    buffer_init(&s->lines, 2 * LIMIT_RECORD_BYTES_MAX);
+    buffer_init(&s->refusal, LIMIT_RECEIVE_BYTES);
+    s->response.body = &s->refusal;
+    s->is_sse = settings_flag(&base->settings, "is_sse");
+    s->trouble = NO_TROUBLE;
+    int rc = http_settings_open(&s->client, &base->settings, &base->texts, e);
+    bool is_once = base->all->options.once_ms > 0;
+    return rc != 0 ? rc : receive_thread_start(base, is_once ? read_once : read_forever, e);
+}
+
+static void stop(struct receiver *base)
+{
+    struct receive_http_stream *s = of(base);
+    receive_thread_stop(base);
+    http_close(s->client);
+    s->client = NULL;
+    sse_deinit(&s->events);
+    buffer_deinit(&s->lines);
+    buffer_deinit(&s->refusal);
+}
+
+const struct receiver_ops receive_http_stream = {
+    .size = sizeof(struct receive_http_stream),
+    .init = receive_thread_init,
+    .start = start,
+    .update = receive_thread_update,
+    .heard = receive_thread_heard,
+    .stop = stop,
+    .deinit = receive_thread_deinit,
+};

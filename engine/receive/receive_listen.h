@@ -1,0 +1,40 @@
+/*
+ * The listening socket of listen("tcp://..."), for receivers whose clients speak a protocol. It
+ * reads the settings scheme, host, port, clients and token. The protocol checks the token.
+ */
+#pragma once
+
+#include "receive/receive_stream.h"
+
+/** First member of such a receiver. */
+struct receive_listen {
+    struct receiver base;
+    struct stream_set set;
+    union stream_handle uv;
+    uv_timer_t token_timer;
+    const char *host;
+    uint32_t port;
+    const char *path; /**< of a unix socket; else NULL */
+    char *token;      /**< that clients must send; NULL: none */
+    bool is_listening;
+    bool has_path; /**< a unix socket was made */
+    dev_t device;  /**< of that socket */
+    ino_t inode;
+    uint32_t clients_max;
+    uint64_t refused; /**< clients: too many... */
+    uint64_t denied;  /**< ...or without the token */
+};
+
+/** @param protocol  NULL: clients send lines */
+int listen_start(struct receiver *base, const struct stream_protocol *protocol, struct error *e);
+/** Log that clients can come now, and where. */
+void listen_announce(struct receiver *base);
+void listen_update(struct receiver *base);
+void listen_stop(struct receiver *base);
+void listen_deinit(struct receiver *base);
+
+/* --- also for receivers with another kind of socket --- */
+
+/** The setting `clients`, or less: clients must not use up the descriptors of the engine. */
+uint32_t listen_count_clients_max(const struct receiver *x);
+void listen_say_where(const struct receiver *x, uint32_t port, const char *path);

@@ -1,0 +1,169 @@
+#include "receive/receive_thread.h"
+
+#include <time.h>
+
+#include "base/clock.h"
+#include "base/lock.h"
+#include "source/received/receiver_source.h"
+
+#define RETRY_MS 1000 /* after a full disk */
+
+static struct receive_thread *of(struct receiver *x)
+{
+    return (struct receive_thread *)x;
+}
+
+/* --- the thread --- */
+
+static void tell(struct receive_thread *t)
+{
+    uv_async_send(&t->base.all->heard);
+}
+
+bool receive_thread_wait_for_room(struct receive_thread *t)
+{
+    LOCKED(&t->lock);
+    while (!t->stop_wanted && (t->is_held || receiver_log_text_end(t->base.log) - t->handed >=
+                                                 t->base.all->unread_max)) {
+        pthread_cond_wait(&t->changed, &t->lock);
+    }
+    return !t->stop_wanted;
+}
+
+static bool wait_ms(struct receive_thread *t, int64_t ms, bool ends_with_commit)
+{
+    int64_t until_us = clock_elapsed_us() + ms * 1000;
+    struct timespec until = {until_us / 1000000, until_us % 1000000 * 1000};
+    LOCKED(&t->lock);
+    uint64_t commits = t->commits;
+    int rc = 0;
+    while (!t->stop_wanted && !(ends_with_commit && t->commits != commits) && rc == 0) {
+        rc = pthread_cond_clockwait(&t->changed, &t->lock, CLOCK_MONOTONIC, &until);
+    }
+    return !t->stop_wanted;
+}
+
+bool receive_thread_sleep(struct receive_thread *t, int64_t ms)
+{
+    return wait_ms(t, ms, false);
+}
+
+static void report(struct receive_thread *t, struct error *field, const struct error *e)
+{
+    LOCKED(&t->lock);
+    *field = *e;
+    tell(t);
+}
+
+void receive_thread_fail(struct receive_thread *t, const struct error *e)
+{
+    report(t, &t->failed, e);
+}
+
+void receive_thread_end_input(struct receive_thread *t, const struct error *fault)
+{
+    LOCKED(&t->lock);
+    t->has_ended = true;
+    t->fault = *fault;
+    tell(t);
+}
+
+/* The log did not take something. @return true: try again */
+static bool bear(struct receive_thread *t, const struct error *e)
+{
+    bool is_full = e->code == MILL_ELIMIT || e->code == MILL_ENOSPC;
+    report(t, is_full ? &t->blocked : &t->failed, e);
+    return is_full && wait_ms(t, RETRY_MS, true);
+}
+
+bool receive_thread_take(struct receive_thread *t, struct slice bytes)
+{
+    static const struct error good = {0};
+    struct line_receiver *lines = t->base.lines;
+    struct error e = {0};
+    size_t taken = 0;
+    t->connection = t->connection != NULL ? t->connection : line_receiver_begin(lines);
+    while (line_receiver_take(lines, t->connection, bytes.data, bytes.size, &taken, &e) != 0 ||
+           line_receiver_save(lines, &e) != 0) {
+        if (!bear(t, &e)) {
+            return false;
+        }
+        bytes = (struct slice){bytes.data + taken, bytes.size - taken};
+    }
+    report(t, &t->blocked, &good);
+    return true;
+}
+
+bool receive_thread_end_connection(struct receive_thread *t)
+{
+    struct error e = {0};
+    while (t->connection != NULL && line_receiver_end(t->base.lines, t->connection, &e) != 0) {
+        if (!bear(t, &e)) {
+            return false;
+        }
+    }
+    t->connection = NULL;
+    tell(t);
+    return true;
+}
+
+/* --- the loop --- */
+
+void receive_thread_init(struct receiver *x)
+{
+    pthread_mutex_init(&of(x)->lock, NULL);
+    pthread_cond_init(&of(x)->changed, NULL);
+}
+
+int receive_thread_start(struct receiver *x, void *(*run)(void *), struct error *e)
+{
+    of(x)->handed = receiver_source_handed(x->source);
+    int rc = pthread_create(&of(x)->thread, NULL, run, x);
+    return rc == 0 ? 0 : error_set_system(e, rc, "cannot make a thread for %s", x->name);
+}
+
+void receive_thread_update(struct receiver *x)
+{
+    struct receive_thread *t = of(x);
+    LOCKED(&t->lock);
+    t->handed = receiver_source_handed(x->source);
+    t->is_held = x->is_held;
+    t->commits = x->all->epoch;
+    pthread_cond_signal(&t->changed);
+}
+
+void receive_thread_heard(struct receiver *x)
+{
+    struct receive_thread *t = of(x);
+    pthread_mutex_lock(&t->lock);
+    bool has_ended = t->has_ended;
+    struct error blocked = t->blocked;
+    struct error failed = t->failed;
+    x->fault = t->fault;
+    pthread_mutex_unlock(&t->lock);
+    receiver_blocked(x, &blocked);
+    if (has_ended) {
+        receiver_source_end_input(x->source);
+    }
+    if (failed.code != 0) {
+        receiver_failed(x, &failed);
+    }
+}
+
+void receive_thread_stop(struct receiver *x)
+{
+    struct receive_thread *t = of(x);
+    if (x->is_started) {
+        pthread_mutex_lock(&t->lock);
+        t->stop_wanted = true;
+        pthread_cond_signal(&t->changed);
+        pthread_mutex_unlock(&t->lock);
+        pthread_join(t->thread, NULL);
+    }
+}
+
+void receive_thread_deinit(struct receiver *x)
+{
+    pthread_cond_destroy(&of(x)->changed);
+    pthread_mutex_destroy(&of(x)->lock);
+}

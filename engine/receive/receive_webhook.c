@@ -1,0 +1,160 @@
+/*
+ * listen("http://..."): the body of each POST has records. The answer is 200 once they are safe
+ * (receipts.h); after any other answer, none of them counts.
+ */
+#include <stdlib.h>
+#include <strings.h>
+
+#include "base/secret.h"
+#include "client/http.h"
+#include "data/json_lines.h"
+#include "receive/http_guard.h"
+#include "receive/http_serve.h"
+#include "receive/receipts.h"
+#include "receive/receive_listen.h"
+
+struct receive_webhook {
+    struct receiver base;
+    struct http_listener *listener;
+    struct receipts receipts;
+    char *token; /* NULL: none */
+    uint64_t requests;
+};
+
+static struct receive_webhook *of(struct receiver *x)
+{
+    return (struct receive_webhook *)x;
+}
+
+/* Many senders show the answer to nobody, so we report it too. */
+static void refuse(struct receive_webhook *w, struct http_call *call, unsigned status,
+                   const char *why)
+{
+    receiver_refused(&w->base, why);
+    http_answer_line(call, status, "%s", why);
+}
+
+/* Many services let their users choose only the URL. */
+static bool has_token(const struct http_call *call, const char *token)
+{
+    const char *given = http_argument(call, "token");
+    if (given == NULL) {
+        return http_has_token(http_header(call, "Authorization"), token);
+    }
+    OWNED char *escaped = http_escape(token);
+    return token_matches(token, given, strlen(given)) ||
+           token_matches(escaped, given, strlen(given));
+}
+
+static void admit(void *context, struct http_call *call)
+{
+    struct receive_webhook *w = context;
+    const char *encoding = http_header(call, "Content-Encoding");
+    const char *length = http_header(call, "Content-Length");
+    if (w->token != NULL && !has_token(call, w->token)) {
+        http_answer_header(call, "WWW-Authenticate", "Bearer");
+        refuse(w, call, 401,
+               "send the token as \"Authorization: Bearer TOKEN\", or as ?token=TOKEN");
+    } else if (w->token == NULL && http_header(call, "Origin") != NULL) {
+        /* Any web page can make a browser post to loopback. */
+        refuse(w, call, 403, "web pages may post only to a source that has a token");
+    } else if (strcmp(http_path(call), settings_text(&w->base.settings, "route")) != 0) {
+        refuse(w, call, 404, "the job does not listen on this path");
+    } else if (strcmp(http_method(call), "POST") != 0 && strcmp(http_method(call), "PUT") != 0) {
+        http_answer_header(call, "Allow", "POST, PUT");
+        refuse(w, call, 405, "send records with POST");
+    } else if (encoding != NULL && strcasecmp(encoding, "identity") != 0) {
+        refuse(w, call, 415, "the body must not be compressed");
+    } else if (length != NULL && strtoull(length, NULL, 10) > LIMIT_REQUEST_BYTES_MAX) {
+        refuse(w, call, 413, "the body has more than 16 MiB");
+    }
+}
+
+/* @return false: the call was refused */
+static bool read_body(struct receive_webhook *w, struct http_call *call, struct buffer *lines)
+{
+    struct slice body = http_body(call);
+    const char *wrong = NULL;
+    size_t at = 0;
+    if (settings_flag(&w->base.settings, "is_json")) {
+        wrong = json_lines_split(lines, body, &at);
+    } else if (body.size > 0) {
+        (void)!buffer_append(lines, body.data, body.size);
+        (void)!buffer_append(lines, "\n", body.data[body.size - 1] != '\n');
+    }
+    if (wrong != NULL) {
+        receiver_refused(&w->base,
+                         "the body does not consist of JSON objects; for other bodies, set format");
+        http_answer_line(call, 400, "at byte %zu of the body: %s", at, wrong);
+    } else if (lines->failed) {
+        refuse(w, call, 413, "the records have more than 16 MiB");
+    }
+    return wrong == NULL && !lines->failed;
+}
+
+static void serve(void *context, struct http_call *call)
+{
+    struct receive_webhook *w = context;
+    OWNED_BUFFER lines = {.max = LIMIT_REQUEST_BYTES_MAX + 1};
+    struct receipt receipt = {.peer = call, .client = ++w->requests};
+    if (read_body(w, call, &lines) &&
+        !receipts_store(&w->receipts, buffer_slice(&lines), receipt)) {
+        http_answer_header(call, "Retry-After", "1");
+        http_answer_line(call, 503, "the job cannot take records now; try again later");
+        receiver_received(&w->base); /* with --once, an epoch must end to make room */
+    }
+}
+
+static void give_receipt(const struct receipt *receipt)
+{
+    http_answer_line(receipt->peer, 200, "ok");
+}
+
+static int start(struct receiver *base, struct error *e)
+{
+    struct receive_webhook *w = of(base);
+    struct http_listen_options options = {
+        .loop = base->all->options.loop,
+        .host = settings_text(&base->settings, "host"),
+        .port = (uint32_t)settings_count(&base->settings, "port"),
+        .clients_max = listen_count_clients_max(base),
+        .body_bytes_max = LIMIT_REQUEST_BYTES_MAX,
+        .admit = admit,
+        .serve = serve,
+        .context = w,
+    };
+    int rc = secret_resolve(settings_text(&base->settings, "token"), &w->token, e);
+    rc = rc != 0 ? rc : http_listen(&w->listener, &options, e);
+    rc = rc != 0 ? rc : receipts_start(&w->receipts, base, give_receipt, e);
+    if (rc == 0) {
+        listen_say_where(base, http_listener_port(w->listener),
+                         settings_text(&base->settings, "route"));
+    }
+    return rc;
+}
+
+static void heard(struct receiver *base)
+{
+    receipts_give(&of(base)->receipts);
+}
+
+static void stop(struct receiver *base)
+{
+    receipts_stop(&of(base)->receipts);
+    http_listener_stop(of(base)->listener);
+}
+
+static void deinit(struct receiver *base)
+{
+    http_listener_destroy(of(base)->listener);
+    memory_free(of(base)->token);
+}
+
+const struct receiver_ops receive_webhook = {
+    .size = sizeof(struct receive_webhook),
+    .start = start,
+    .heard = heard,
+    .stop = stop,
+    .deinit = deinit,
+    .has_clients = true,
+};

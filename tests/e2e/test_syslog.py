@@ -1,0 +1,63 @@
+"""listen("syslog://..."), with logger(1) and Python's logging as senders."""
+import logging.handlers
+import os
+import re
+import signal
+import socket
+import subprocess
+import time
+
+import inlet
+import jobs
+from harness import check, check_equal, test, wait_until
+
+URL = "'syslog://127.0.0.1:0'"
+
+
+@test
+def syslog_reads_both_forms_over_udp_and_tcp(place):
+    inlet.write(place, f"listen({URL}, {{zone = 'Asia/Tokyo'}})")
+    running, begin = inlet.start(place), time.time() - 2
+    ways = [f"{form} {way}" for form in ("--rfc3164", "--rfc5424")
+            for way in ("--udp", "--tcp", "--tcp --octet-count")]
+    for way in ways:
+        subprocess.run(["logger", "-n", "127.0.0.1", "-P", str(running.port), "-p", "local3.err",
+                        "-t", "shop", "--id=77", *way.split(), "--", way],
+                       check=True, env={**os.environ, "TZ": "Asia/Tokyo"})
+    python = logging.handlers.SysLogHandler(("127.0.0.1", running.port), "local3",
+                                            socket.SOCK_STREAM)
+    python.emit(logging.makeLogRecord({"msg": "shop[77]: é", "levelname": "ERROR"}))
+    inlet.finish(place, running, 7)
+    check_equal(sorted(row["message"] for row in inlet.rows(place)), sorted(ways + ["é"]), "texts")
+    for row in inlet.rows(place):
+        check_equal([row[name] for name in ("facility", "severity", "app", "pid", "sender")],
+                    ["local3", "err", "shop", "77", "127.0.0.1"], row["message"])
+        check(begin <= row["time"] / 1000 <= time.time(), "a wrong time: {}", row)
+
+
+@test
+def syslog_reports_what_it_cannot_take_as_it_is(place):
+    inlet.write(place, f"listen({URL}, {{token = 'key', clients = 1}})")
+    running = inlet.start(place)
+    address = ("127.0.0.1", running.port)
+    with socket.create_connection(address) as stranger, socket.create_connection(address) as client:
+        client.sendall(b"kez no\n8 key a\n\xe9bkey " + b"x" * 70000 + b"\nkey half")
+        check_equal(stranger.recv(1), b"", "the client without the token")
+    wait_until(lambda: jobs.letters_of(place), "a dead letter")
+    inlet.finish(place, running, 2).says("begin with the token", "longer than 64 KiB", "not UTF-8")
+    check_equal([(row["message"], row.get("truncated")) for row in inlet.rows(place)],
+                [("a\n\\xe9b", None), ("x" * 65532, True)], "rows")
+    check_equal([letter["record"] for letter in jobs.letters_of(place)], [b"half"], "dead letters")
+
+
+@test(slow=True)
+def syslog_counts_the_datagrams_that_the_kernel_drops(place):
+    inlet.write(place, f"listen({URL}):map(function() return 1 end)")
+    running = inlet.start(place).signal(signal.SIGSTOP)
+    with socket.socket(type=socket.SOCK_DGRAM) as client:
+        for _ in range(1000):
+            client.sendto(b"x" * 50000, ("127.0.0.1", running.port))
+    running.signal(signal.SIGCONT).wait_for_text("messages over UDP are lost")
+    lost = int(re.search(r"(\d+) messages over UDP", running.err())[1])
+    inlet.finish(place, running, 1000 - lost)
+    check_equal(len(inlet.rows(place)) + lost, 1000, "messages")
