@@ -24,8 +24,9 @@
     X(p, easy_strerror)                                                                            \
     X(p, global_init)                                                                              \
     X(p, multi_add_handle)                                                                         \
-    X(p, multi_cleanup) X(p, multi_info_read) X(p, multi_init) X(p, multi_perform)                 \
-        X(p, multi_poll) X(p, multi_remove_handle) X(p, slist_append) X(p, slist_free_all)
+    X(p, multi_cleanup)                                                                            \
+    X(p, multi_info_read) X(p, multi_init) X(p, multi_perform) X(p, multi_poll)                    \
+        X(p, multi_remove_handle) X(p, slist_append) X(p, slist_free_all)
 
 static struct {
     CURL_FUNCTIONS(LIBRARY_POINTER, curl_)

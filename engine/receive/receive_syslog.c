@@ -236,6 +236,9 @@ static void stop(struct receiver *base)
         uv_close((uv_handle_t *)&s->poll, NULL);
         close(s->fd);
     }
+    if (s->udp_lines.size > 0) {
+        log_warn("%s: the messages over UDP that waited for room in the log are lost", base->name);
+    }
     listen_stop(base);
     buffer_deinit(&s->tcp_lines);
     buffer_deinit(&s->udp_lines);

@@ -6,6 +6,7 @@ import http.client
 import itertools
 import json
 import random
+import re
 
 import inlet
 from harness import DEBUG, SLOW, check, check_equal, test, wait_until
@@ -53,6 +54,25 @@ def a_webhook_that_is_not_stored_is_not_acknowledged(place, failpoint):
     running = inlet.start(place, program=DEBUG, env={"TIDEMILL_FAILPOINT": failpoint})
     check(post(running, "{}") in (None, 503), "it was acknowledged")
     running.wait(may_die=True).exits(1, -9)
+
+
+@test
+def a_reload_changes_and_removes_sources_that_listen(place):
+    def write_job(token):
+        inlet.write(place, f"listen({URL}, {{token = '{token}'}}):union("
+                           f"job:listen('syslog://127.0.0.1:0', {{token = '{token}'}}),"
+                           f"job:flume{{port = 0, token = '{token}'}})")
+    write_job("a")
+    running = inlet.start(place)
+    running.wait_for_text("listening on flume")
+    write_job("b")
+    place.run("reload", "job").exits(0)
+    running.wait_for_text("(?s)listening on flume.*listening on flume")
+    running.port = int(re.findall(r"listening on http\S+:(\d+)", running.err())[-1])
+    check_equal([post(running, "", "/hooks?token=" + t) for t in "ab"], [401, 200], "statuses")
+    inlet.write(place, "rate_stream()")
+    place.run("reload", "job").exits(0)
+    inlet.finish(place, running, 1)
 
 
 @test
