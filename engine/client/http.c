@@ -15,18 +15,13 @@
 #define STOP_CHECK_MS      100
 #define EXCERPT_BYTES      300 /* of a body, in a message */
 
+/* clang-format off */
 #define CURL_FUNCTIONS(X, p)                                                                       \
-    X(p, easy_cleanup)                                                                             \
-    X(p, easy_getinfo)                                                                             \
-    X(p, easy_init)                                                                                \
-    X(p, easy_reset)                                                                               \
-    X(p, easy_setopt)                                                                              \
-    X(p, easy_strerror)                                                                            \
-    X(p, global_init)                                                                              \
-    X(p, multi_add_handle)                                                                         \
-    X(p, multi_cleanup)                                                                            \
-    X(p, multi_info_read) X(p, multi_init) X(p, multi_perform) X(p, multi_poll)                    \
-        X(p, multi_remove_handle) X(p, slist_append) X(p, slist_free_all)
+    X(p, easy_cleanup) X(p, easy_getinfo) X(p, easy_init) X(p, easy_reset)                         \
+    X(p, easy_setopt) X(p, easy_strerror) X(p, global_init) X(p, multi_add_handle)                 \
+    X(p, multi_cleanup) X(p, multi_info_read) X(p, multi_init) X(p, multi_perform)                 \
+    X(p, multi_poll) X(p, multi_remove_handle) X(p, slist_append) X(p, slist_free_all)
+/* clang-format on */
 
 static struct {
     CURL_FUNCTIONS(LIBRARY_POINTER, curl_)
