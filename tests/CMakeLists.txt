@@ -8,6 +8,12 @@ add_library(testing STATIC ${TEST_SUPPORT})
 target_include_directories(testing PUBLIC engine)
 target_link_libraries(testing PUBLIC engine PkgConfig::CMOCKA)
 
+# There are hundreds of programs, and most have the whole engine in them.
+find_program(MOLD mold)
+if(MOLD)
+   add_link_options(-fuse-ld=mold)
+endif()
+
 file(GLOB_RECURSE UNIT_TESTS CONFIGURE_DEPENDS engine/test_*.c)
 # librdkafka makes its threads with thrd_create, and ThreadSanitizer crashes in those.
 if(TIDEMILL_SANITIZE STREQUAL "thread")
