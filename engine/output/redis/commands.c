@@ -7,20 +7,22 @@
 #include "output/row_parts.h"
 
 /* Placeholders in commands: the setting `key`, and the key and the value of a row. */
-static const char KEY[] = "key", NAME[] = "name", VALUE[] = "value";
+static const char the_key[] = "key";
+static const char the_name[] = "name";
+static const char the_value[] = "value";
 
 static const struct redis_type {
     const char *name;
     const char *put[6];
     const char *remove[4]; /* empty: whole rows are appended */
-    bool has_own_keys;     /* NAME begins with the setting `key` */
+    bool has_own_keys;     /* the_name begins with the setting `key` */
     bool has_scores;
 } types[] = {
-    {"hash", {"HSET", KEY, NAME, VALUE}, {"HDEL", KEY, NAME}, false, false},
-    {"list", {"RPUSH", KEY, VALUE}, {NULL}, false, false},
-    {"stream", {"XADD", KEY, "*", "row", VALUE}, {NULL}, false, false},
-    {"string", {"SET", NAME, VALUE}, {"DEL", NAME}, true, false},
-    {"zset", {"ZADD", KEY, VALUE, NAME}, {"ZREM", KEY, NAME}, false, true},
+    {"hash", {"HSET", the_key, the_name, the_value}, {"HDEL", the_key, the_name}, false, false},
+    {"list", {"RPUSH", the_key, the_value}, {NULL}, false, false},
+    {"stream", {"XADD", the_key, "*", "row", the_value}, {NULL}, false, false},
+    {"string", {"SET", the_name, the_value}, {"DEL", the_name}, true, false},
+    {"zset", {"ZADD", the_key, the_value, the_name}, {"ZREM", the_key, the_name}, false, true},
 };
 
 static const struct redis_type *find_type(const char *name)
@@ -83,9 +85,9 @@ static void put(struct commands *c, uint32_t index, const char *const *words, st
     c->count += index == c->count;
     struct redis_command *command = &c->items[index];
     for (command->count = 0; *words != NULL; words++) {
-        command->words[command->count++] = *words == KEY    ? c->key
-                                           : *words == NAME ? name
-                                           : *words == VALUE
+        command->words[command->count++] = *words == the_key    ? c->key
+                                           : *words == the_name ? name
+                                           : *words == the_value
                                                ? text
                                                : (struct slice){*words, strlen(*words)};
     }
