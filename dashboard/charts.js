@@ -58,8 +58,7 @@ function numberChart(rows, { unit }) {
 function tableChart(rows, settings) {
   const records = rows.map(([, , value]) =>
     new Map(isRecord(value) ? Object.entries(value) : [[settings.value ?? "value", value]]));
-  const fields = [...new Set(records.flatMap((record) => [...record.keys()]))]
-    .filter((field) => field !== settings.key && field !== settings.time);
+  const fields = [...new Set(records.flatMap((record) => [...record.keys()]))];
   const columns = [
     (settings.time || settings.keep === "each")
       && [settings.time ?? "at", (i) => h("span.faint", {}, format.time(rows[i][0]))],

@@ -33,11 +33,12 @@ function layOut(graph) {
     nodes.set(id, { i, label, inputs, children: [], y: parent ? parent.y + BOX.stepY : 1 });
     parent?.children.push(nodes.get(id));
   }
+  const last = innerWidth < 860 ? 0 : -1; // on a phone the sources stay at the left, in view
   let columns = 0;
   const place = (node) => {
     node.children.forEach(place);
     node.x = node.children.length === 0 ? (columns++ + 0.5) * BOX.stepX
-      : (node.children[0].x + node.children.at(-1).x) / 2;
+      : (node.children[0].x + node.children.at(last).x) / 2;
   };
   const all = [...nodes.values()];
   all.filter(({ inputs }) => inputs.length === 0).forEach(place);
@@ -56,11 +57,12 @@ function edge(from, to, rate) {
       `${format.rate(rate)}/s`));
 }
 
-function box({ x, y, label }, stats) {
+function box({ x, y, label }, stats, errors) {
   const [, kind, name, place] = /^(.*?)(?: "(.*?)")? at (?:.*\/)?(.*)$/s.exec(label) ?? [0, label];
   const fit = (text = "") =>
     (text.length > BOX.letters ? `${text.slice(0, BOX.letters - 1)}…` : text);
-  const mood = stats?.dead + stats?.skipped > 0 ? ".fails" : stats?.state ? ".keeps" : "";
+  const fails = errors.some(({ operator, kind }) => operator === label && kind !== "late");
+  const mood = fails ? ".fails" : stats?.state ? ".keeps" : "";
   return h(`g.box${mood}`, { transform: `translate(${x} ${y})` }, h("title", {}, label),
     h("rect", { x: -BOX.width / 2, width: BOX.width, height: BOX.height, rx: 9 }),
     h("text", { y: 21 }, fit(kind)), h("text.faint", { y: 37 }, fit(name ?? place)));
@@ -74,7 +76,7 @@ function graphView(report) {
     card("wide", "Graph", "records per second", h("div.scroll", { tabindex: 0 },
       h("svg.graph", { viewBox: `0 0 ${width} ${height}`, style: size },
         nodes.map((to) => to.inputs.map((from) => edge(from, to, rateOf(report, from.i)))),
-        nodes.map((node) => box(node, operators[node.i])))),
+        nodes.map((node) => box(node, operators[node.i], report.errors)))),
       h("ul.legend", {}, h("li.c1", {}, "has state"), h("li.c3", {}, "has failed records"))),
     card("wide", "Operators", "since the script began",
       table(["operator", "in", "out", "failed", "late", "keys", "state"], operators.map((o) =>

@@ -63,7 +63,8 @@ static void post(struct board *b, struct board_place *place, const char *label)
     struct buffer json = {.max = 2 * LIMIT_CHART_BYTES};
     const char *fault = chart_write(place->chart, &json);
     if (fault != NULL) {
-        log_warn_once(label, "%s: the chart leaves out rows: %s", label, fault);
+        const char *title = settings_text(&place->settings, "title");
+        log_warn_once(title, "%s: the chart \"%s\" leaves out rows: %s", label, title, fault);
     }
     LOCKED(&b->lock);
     buffer_deinit(&place->json);

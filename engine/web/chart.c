@@ -17,6 +17,7 @@
 #include "data/msgpack.h"
 
 #define ROW_BYTES_MAX   (LIMIT_CHART_BYTES / 16)
+#define TOO_LARGE       "a row is larger than 16 KiB"
 #define ROW_FRAME_BYTES 18      /* [time,,], */
 #define TIME_MS_MAX     8.64e15 /* of JavaScript's dates */
 
@@ -62,7 +63,7 @@ struct chart {
 
     struct buffer json; /* of the row that is being added: the whole value... */
     struct buffer key;
-    struct buffer field;   /* ...its value_field... */
+    struct buffer field;   /* ...what is drawn of it... */
     struct buffer scratch; /* ...and a string without its escapes */
 };
 
@@ -161,7 +162,15 @@ static void append(struct chart *c, struct row row)
     c->bytes += row.key.size + row.value.size + ROW_FRAME_BYTES;
 }
 
-/* Only a line drops the rows that it does not show. Other kinds need them when a value falls. */
+/* A hidden key may be shown later, when another one falls or is removed. */
+static bool may_be_shown(const struct chart *c, const struct row *row, uint64_t place)
+{
+    if (c->kind->has_history) {
+        return place < c->rows_max;
+    }
+    return place <= c->rows_max || !slice_is(row->key, "null"); /* one tells that there are more */
+}
+
 static void keep_first(struct chart *c, uint32_t count)
 {
     struct row before = c->rows[0];
@@ -175,7 +184,7 @@ static void keep_first(struct chart *c, uint32_t count)
                 break;
             }
         }
-        if (c->bytes < LIMIT_CHART_BYTES && (!c->kind->has_history || place < c->rows_max)) {
+        if (c->bytes < LIMIT_CHART_BYTES && may_be_shown(c, &row, place)) {
             append(c, row);
         } else if (row.time_ms > c->cut_ms) {
             c->cut_ms = row.time_ms;
@@ -242,6 +251,31 @@ static bool pick(struct chart *c, const char *field, struct buffer *into, struct
     return cell.kind != MILL_EMPTY && !into->failed;
 }
 
+static bool is_field(struct slice name, const char *field)
+{
+    return field != NULL && slice_is(name, field);
+}
+
+/* The record without the fields that became its key and its time. */
+static struct slice pick_rest(struct chart *c)
+{
+    struct mill_cursor cursor;
+    buffer_clear(&c->field);
+    json_add_text(&c->field, "{");
+    mill_json_begin(&cursor, c->json.data, c->json.size);
+    while (mill_json_next(&cursor, &c->scratch)) {
+        struct slice name = {cursor.key.ptr, cursor.key.len};
+        if (name.data != NULL && !is_field(name, c->key_field) && !is_field(name, c->time_field)) {
+            json_add_text(&c->field, c->field.size > 1 ? "," : "");
+            mill_json_string(&c->field, name.data, name.size);
+            json_add_text(&c->field, ":");
+            cell_add_json(&cursor.value, &c->field);
+        }
+    }
+    json_add_text(&c->field, "}");
+    return buffer_slice(&c->field);
+}
+
 static bool set_time(struct row *row, struct mill_cell time)
 {
     bool is_time = fabs(number_of(time)) <= TIME_MS_MAX;
@@ -265,7 +299,7 @@ static const char *unpack(struct chart *c, struct slice bytes, bool is_keyed, st
     row->key = to_json(key, &c->key);
     row->value = to_json(value, &c->json);
     if (c->key.failed || c->json.failed) {
-        return "a row is larger than 16 KiB";
+        return TOO_LARGE;
     }
     /* A source does not check the fields that the script does not read. */
     return json_check(row->value, &at) != NULL ? "a row has a field that is not JSON" : NULL;
@@ -283,7 +317,10 @@ static const char *pick_fields(struct chart *c, struct row *row)
     if (c->value_field != NULL && !pick(c, c->value_field, &c->field, &row->value)) {
         return "a row lacks the field that the option value names";
     }
-    return NULL;
+    if (c->value_field == NULL && (c->key_field != NULL || c->time_field != NULL)) {
+        row->value = pick_rest(c);
+    }
+    return c->field.failed ? TOO_LARGE : NULL;
 }
 
 /* A table of one batch keeps the batch's order; in a table of all batches the newest come first. */

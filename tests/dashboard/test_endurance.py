@@ -17,11 +17,13 @@ for _, kind in ipairs { "line", "bar", "table" } do counts:to_dashboard(kind, { 
 counts:values():to_dashboard("number", { kind = "number" })
 return job
 """
+# Any job's memory rises and falls with RocksDB's memtable, which takes hours to fill at this rate.
+# So the engine is compared with a twin that commits the same rows, but has no dashboard.
+TWIN = re.sub(r"to_dashboard\((.*?), .*?\)", r"for_each_batch(function() end):named(\1)", CHURN)
 MINUTES = 60
 WARM_MINUTES = 10  # by then all charts are full
-# How much the medians of the first and last ten minutes after that may differ. The engine's share
-# is for RocksDB, whose memtable gets a record of each batch and is flushed at 16 MiB.
-SLACK = {"JSHeapUsedSize": 512 << 10, "Nodes": 50, "JSEventListeners": 0, "engine": 6 << 20}
+# How much the medians of the first and the last ten minutes after that may differ.
+SLACK = {"JSHeapUsedSize": 512 << 10, "Nodes": 50, "JSEventListeners": 0, "over twin": 1 << 20}
 
 
 @test(slow=True)
@@ -37,17 +39,22 @@ def the_first_paint_takes_at_most_200_ms(place):
     check(statistics.median(times) <= 200, "the first paint took {} ms", times)
 
 
-def measure(browser, job):
+def resident(running):
+    status = pathlib.Path(f"/proc/{running.pid}/status").read_text()
+    return int(re.search(r"RssAnon:\s*(\d+)", status)[1]) << 10
+
+
+def measure(browser, running, twin):
     browser.call("HeapProfiler.collectGarbage")
-    sizes = {m["name"]: m["value"] for m in browser.call("Performance.getMetrics")["metrics"]}
-    status = pathlib.Path(f"/proc/{job.running.pid}/status").read_text()
-    sizes["engine"] = int(re.search(r"RssAnon:\s*(\d+)", status)[1]) << 10
-    return {name: sizes[name] for name in SLACK}
+    metrics = browser.call("Performance.getMetrics")["metrics"]
+    sizes = {metric["name"]: metric["value"] for metric in metrics if metric["name"] in SLACK}
+    return {**sizes, "engine": resident(running), "over twin": resident(running) - resident(twin)}
 
 
 @test(slow=True)
 def an_hour_of_updates_grows_neither_page_nor_engine(place):
     job = Served(place, place.write("churn.lua", CHURN))
+    twin = place.start("run", place.write("twins.lua", TWIN))
     samples = []
     with Browser(place) as browser, job.request("/events"):  # a second viewer never reads
         browser.open(f"{job.url}#token={job.token}")
@@ -58,7 +65,7 @@ def an_hour_of_updates_grows_neither_page_nor_engine(place):
             job.ask("/metrics")
             browser.wait("+document.querySelector('.figure b').innerText.replaceAll(',', '')",
                          lambda newest: newest >= 50 * (60 * minute - 5))
-            samples.append(measure(browser, job))
+            samples.append(measure(browser, job.running, twin))
             print(f"minute {minute}: {samples[-1]}", flush=True)
     for name, slack in SLACK.items():
         sizes = [sample[name] for sample in samples[WARM_MINUTES:]]

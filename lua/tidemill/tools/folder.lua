@@ -18,7 +18,7 @@ for _, name in ipairs(SINGLE) do KNOWN[name] = true end
 local function find_unknown(options)
    local found = {}
    for name, value in pairs(options) do
-      local is_given = value and (type(value) ~= "table" or value[1] ~= nil)
+      local is_given = value and (type(value) ~= "table" or next(value) ~= nil)
       if is_given and not KNOWN[name] then found[#found + 1] = name end
    end
    if options.clock ~= "machine" then found[#found + 1] = "clock" end

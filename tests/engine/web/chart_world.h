@@ -5,9 +5,9 @@
 
 #include "flow/settings.h"
 
-/** @param value  the option; or NULL  @return valid until the next call */
+/** @param option  is set to the field "n"; or NULL  @return valid until the next call */
 static inline const struct settings *chart_settings(const char *kind, const char *keep,
-                                                    const char *value)
+                                                    const char *option)
 {
     static struct setting items[6] = {
         {"title", SETTING_TEXT, 0, "t"},
@@ -17,7 +17,7 @@ static inline const struct settings *chart_settings(const char *kind, const char
     static struct settings settings = {items, 0};
     items[3] = (struct setting){"kind", SETTING_TEXT, 0, kind};
     items[4] = (struct setting){"keep", SETTING_TEXT, 0, keep};
-    items[5] = (struct setting){"value", SETTING_TEXT, 0, value};
-    settings.count = value == NULL ? 5 : 6;
+    items[5] = (struct setting){option, SETTING_TEXT, 0, "n"};
+    settings.count = option == NULL ? 5 : 6;
     return &settings;
 }

@@ -81,12 +81,22 @@ static void a_table_of_the_newest_batch_keeps_its_order(void **state)
     add(2, "'z'");
     add(2, "'a'");
     expect("[[2,null,'z'],[2,null,'a']],'is_cut':false");
+    add(2, "'more'");
+    expect("[[2,null,'z'],[2,null,'a']],'is_cut':true");
+}
+
+static void the_field_with_the_time_is_not_drawn(void **state)
+{
+    (void)state;
+    chart = chart_create(chart_settings("line", "each", "time"));
+    add(1, "{'ask':2,'bid':1,'n':1000}");
+    expect("[[1000,null,{'ask':2,'bid':1}]]");
 }
 
 static void a_row_that_cannot_be_drawn_is_reported(void **state)
 {
     (void)state;
-    chart = chart_create(chart_settings("bar", "each", "n"));
+    chart = chart_create(chart_settings("bar", "each", "value"));
     add(1, "{'n':1,'m':2}");
     add(1, "{'m':2}");
     expect("[[1,null,1]],'is_cut':false,'fault':'a row lacks the field");
@@ -102,10 +112,11 @@ static void many_rows_stay_within_the_limit(void **state)
 {
     (void)state;
     chart = chart_create(chart_settings("table", "each", NULL));
-    for (int i = 0; i < 100000; i++) {
-        chart_add(chart, (struct slice){"\x07", 1}, false, i);
+    for (int i = 0; i < 40000; i++) {
+        OWNED char *row = text_format("[%d,7]", i);
+        add(i, row);
     }
-    expect("[[99999,null,7],[99998,null,7]],'is_cut':true");
+    expect("[[39999,39999,7],[39998,39998,7]],'is_cut':true");
     OWNED_BUFFER saved = {.max = 2 * LIMIT_CHART_BYTES};
     chart_save(chart, &saved);
     assert_false(saved.failed);
@@ -117,6 +128,7 @@ int main(void)
         cmocka_unit_test_teardown(a_line_has_the_largest_keys_of_the_newest_times, end),
         cmocka_unit_test_teardown(a_hidden_bar_comes_back, end),
         cmocka_unit_test_teardown(a_table_of_the_newest_batch_keeps_its_order, end),
+        cmocka_unit_test_teardown(the_field_with_the_time_is_not_drawn, end),
         cmocka_unit_test_teardown(a_row_that_cannot_be_drawn_is_reported, end),
         cmocka_unit_test_teardown(many_rows_stay_within_the_limit, end),
     };
