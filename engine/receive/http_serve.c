@@ -281,6 +281,7 @@ static enum MHD_Result hand_over_response(struct http_call *call)
 }
 
 /* The library calls this for the headers, each piece of the body, its end, and after a resume. */
+/* NOLINTNEXTLINE(readability-function-size): the library chose the parameters */
 static enum MHD_Result on_request(void *context, struct MHD_Connection *connection,
                                   const char *path, const char *method, const char *version,
                                   const char *piece, size_t *piece_size, void **slot)

@@ -14,12 +14,12 @@
 
 struct chart;
 
-/** @param settings  of to_dashboard; borrowed while the chart lives. @owns the caller */
-struct chart *chart_create(const struct settings *settings);
+/** @param s  of to_dashboard; borrowed while the chart lives. @owns the caller */
+struct chart *chart_create(const struct settings *s);
 void chart_destroy(struct chart *c);
 
-/** @param row  msgpack: a value, or if it is keyed, [key, value] or [key, value, window] */
-void chart_add(struct chart *c, struct slice row, bool is_keyed, int64_t batch_ms);
+/** @param bytes  msgpack: a value, or if it is keyed, [key, value] or [key, value, window] */
+void chart_add(struct chart *c, struct slice bytes, bool is_keyed, int64_t batch_ms);
 
 /** Append {"title":, "rows": [[time, key, value], ...], "is_cut":, "fault":} as JSON.
  *  @return the fault: why a row since the last call cannot be drawn; or NULL */

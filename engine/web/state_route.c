@@ -230,13 +230,14 @@ static void begin_next(struct state_route *s)
         struct lookup *l = memory_alloc(sizeof *l);
         *l = (struct lookup){.work.data = l, .route = s, .json.max = LIMIT_CONTROL_ANSWER_BYTES};
         l->keys[0].max = l->keys[1].max = l->from.max = l->to.max = LIMIT_KEY_BYTES_MAX;
-        if (read_request(l, s->calls[0]) == 0) {
-            s->runner->data.has_lookup = true;
-            int rc = uv_queue_work(&s->runner->loop.uv, &l->work, on_work, on_worked);
-            check(rc == 0);
-            return;
+        if (read_request(l, s->calls[0]) != 0) {
+            finish(l);
+            continue;
         }
-        finish(l);
+        s->runner->data.has_lookup = true;
+        int rc = uv_queue_work(&s->runner->loop.uv, &l->work, on_work, on_worked);
+        check(rc == 0);
+        return;
     }
 }
 
