@@ -2,7 +2,10 @@
 "use strict";
 
 const format = (() => {
-  const numbers = (options) => new Intl.NumberFormat("en", options).format;
+  const numbers = (options) => {
+    let made; // at the first use: loading the locale would delay the first paint
+    return (n) => (made ??= new Intl.NumberFormat("en", options)).format(n);
+  };
   const full = numbers({
     maximumFractionDigits: 2, maximumSignificantDigits: 5, roundingPriority: "morePrecision",
   });

@@ -137,6 +137,8 @@ addEventListener("hashchange", enterTab);
 addEventListener("keydown", onKey);
 document.addEventListener("visibilitychange", () => follow(onEvent));
 followTheme();
-enterTab();
 draw();
-follow(onEvent);
+requestAnimationFrame(() => setTimeout(() => { // after the first paint
+  enterTab();
+  follow(onEvent);
+}));

@@ -5,7 +5,7 @@ import statistics
 import time
 
 from browser import Browser
-from harness import check, test
+from harness import Skip, check, test
 from served import Served
 
 # Keys never repeat, so whatever kept one of each would grow. The job itself keeps no state.
@@ -26,17 +26,26 @@ WARM_MINUTES = 10  # by then all charts are full
 SLACK = {"JSHeapUsedSize": 512 << 10, "Nodes": 50, "JSEventListeners": 0, "over twin": 1 << 20}
 
 
+def first_paint(browser, url):
+    browser.open(url)
+    return round(browser.wait(f"location.href == '{url}' && performance"
+                              ".getEntriesByName('first-contentful-paint')[0].startTime"))
+
+
 @test(slow=True)
 def the_first_paint_takes_at_most_200_ms(place):
     job = Served(place, place.write("churn.lua", CHURN))
-    times = []
+    pages, words = [], []
     with Browser(place) as browser:
-        for i in range(11):
-            browser.open(f"{job.url}?{i}")
-            times.append(browser.wait(f"location.search == '?{i}' && performance"
-                                      ".getEntriesByName('first-contentful-paint')[0].startTime"))
-    print("first paint, ms:", *map(round, times))
-    check(statistics.median(times) <= 200, "the first paint took {} ms", times)
+        for _ in range(11):
+            words.append(first_paint(browser, f"{job.url}health"))
+            pages.append(first_paint(browser, job.url))
+            browser.reads(".bars", "key")
+    page, word = statistics.median(pages), statistics.median(words)
+    print(f"first paint: {page} ms, the median of {pages}; of a page with one word: {word} ms")
+    if page > 200 and word > 150:
+        raise Skip("the machine is too busy to tell")
+    check(page <= 200, "the first paint took {} ms", page)
 
 
 def resident(running):
