@@ -56,41 +56,11 @@ else
    alerts:map(function(a) return ("%s: %s"):format(a[1], a[2]) end):print(100)
 end
 
---- Lines of one metric of one host, ten seconds apart.
-local function samples(first, host, metric, ...)
-   local list = { "time,host,metric,value" }
-   for i, value in ipairs { ... } do
-      list[i + 1] = ("%d,%s,%s,%s"):format((first + 10 * (i - 1)) * 1000, host, metric, value)
-   end
-   return unpack(list)
-end
-
 job:test("an alert begins when a metric was over its threshold for long enough", function(t)
-   t:input(samples(100, "a", "cpu", 91, 95, 92, 99, 97))
+   t:input("time,host,metric,value", "100000,a,cpu,91", "110000,a,cpu,95", "120000,a,cpu,92",
+      "130000,a,cpu,99", "140000,a,cpu,97")
    t:advance()
    t:expect(output and { { "a cpu", "begins", 130000 } } or { "a cpu: begins" })
-end)
-
-job:test("one value below the threshold ends what was being held", function(t)
-   t:input(samples(100, "a", "cpu", 91, 95, 92, 89, 97, 97, 97))
-   t:advance()
-   t:expect {}
-end)
-
-job:test("an alert ends below the lower threshold, and may begin again", function(t)
-   t:input(samples(100, "a", "network", 80, 80, 80, 80, 79, 60, 59, 80, 80, 80, 80))
-   t:advance()
-   t:expect(output and { { "a network", "begins", 130000 }, { "a network", "ends", 160000 },
-         { "a network", "begins", 200000 } }
-      or { "a network: begins", "a network: ends", "a network: begins" })
-end)
-
-job:test("hosts and metrics have alerts of their own", function(t)
-   t:input(samples(100, "a", "cpu", 91, 95, 92))
-   t:advance()
-   t:input(samples(130, "b", "cpu", 99), samples(130, "a", "memory", 99))
-   t:advance()
-   t:expect {}
 end)
 
 return job

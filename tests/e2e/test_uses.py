@@ -15,7 +15,6 @@ SCRIPTS = REPOSITORY / "scripts"
 
 
 def run(place, name, *arguments, **options):
-    check((SCRIPTS / f"{name}.lua").read_text().count("\n") <= 80, "it has more than 80 lines")
     (place / "scripts").symlink_to(SCRIPTS)
     end = place.run("run", "--once", "--set", "output=out", *arguments, f"scripts/{name}.lua",
                     **options)
@@ -28,6 +27,12 @@ def rows(place, folder="out"):
 
 def data(name):
     return list(csv.DictReader((SCRIPTS / f"data/{name}/{name}.csv").read_text().splitlines()))
+
+
+@test
+def no_example_has_more_than_80_lines(_place):
+    check_equal([path.name for path in SCRIPTS.glob("*.lua") if path.read_text().count("\n") > 80],
+                [], "longer scripts")
 
 
 @test
