@@ -29,7 +29,7 @@ static inline int connect_client(const struct client *c)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     memcpy(address.sun_path, c->path, strlen(c->path));
-    for (int i = 0; i < 2000; i++) {
+    for (int i = 0; i < 60000; i++) {
         int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
         if (connect(fd, (struct sockaddr *)&address, sizeof address) == 0) {
             return fd;

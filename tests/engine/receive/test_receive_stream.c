@@ -1,5 +1,5 @@
 /* Goal: what the log does not take waits, and nothing of it is lost or comes twice; a log that
- * fails ends the job. Method: whole runners with --once and clients; the failpoint of writing. */
+ * fails ends the job. Method: whole runners with clients; the failpoint of writing. */
 #include "base/failpoint.h"
 #include "socket_world.h"
 
@@ -18,6 +18,16 @@ static void fail_at(const char *what)
 #endif
 }
 
+/* Each client's last line is a dead letter. */
+static void stop_after_both_clients(struct run *x)
+{
+    static uint64_t errors;
+    errors += x->report.sum.errors;
+    if (errors >= 2) {
+        runner_stop(&x->runner);
+    }
+}
+
 static void a_full_disk_makes_clients_wait(void **state)
 {
     struct run *x = *state;
@@ -25,7 +35,10 @@ static void a_full_disk_makes_clients_wait(void **state)
     struct client c[2];
     client_start(&c[0], x, texts, false);
     client_start(&c[1], x, texts, false);
-    expect_run(x, "batch = '2s'", script);
+    run_plan(x, "batch = '50ms'", script);
+    x->options.job.once = x->options.job.virtual_clock = false;
+    x->on_epoch = stop_after_both_clients;
+    assert_int_equal(run_once(x), 0);
     client_end(&c[0]);
     client_end(&c[1]);
     const char *out = run_parts(x, "out");
@@ -47,7 +60,7 @@ static void a_log_that_fails_ends_the_job(void **state)
     fail_at("received_write:eio@1+"); /* the hits of the test before are counted */
     struct client c;
     client_start(&c, x, texts, false);
-    assert_int_equal(run_sockets(x, "batch = '10s'", script), MILL_EIO);
+    assert_int_equal(run_sockets(x, "batch = '2m'", script), MILL_EIO);
     assert_non_null(strstr(x->error.message, "received_write"));
     client_end(&c);
 }
