@@ -53,9 +53,7 @@
 #define LIMIT_STRIKES_DEFAULT     3           /* deadlines in one epoch; then the job fails */
 
 /* The web, syslog and Flume */
-#define LIMIT_POST_BYTES_MAX                                                                       \
-    (64 * MIB) /* to_http: the most max_bytes_per_request, and an answer                           \
-                */
+#define LIMIT_POST_BYTES_MAX    (64 * MIB) /* of a request of to_http, and of its answer */
 #define LIMIT_REQUEST_BYTES_MAX (16 * MIB) /* of a webhook or of Flume; larger: refused */
 #define LIMIT_SYSLOG_BYTES_MAX  (64 * KIB) /* a message; longer: cut, and marked so */
 
@@ -82,6 +80,7 @@
 
 /* HTTP servers, and the dashboard */
 #define LIMIT_HTTP_SILENCE_S    30u         /* of a client; then it is closed */
+#define LIMIT_HTTP_BODIES       4           /* of the largest size, in memory; others get 503 */
 #define LIMIT_DASHBOARD_CLIENTS 96          /* connections to --http; others wait */
 #define LIMIT_DASHBOARD_VIEWERS 32          /* open pages; others get 503 */
 #define LIMIT_STATE_RANGE_KEYS  1000        /* in one answer of /state */

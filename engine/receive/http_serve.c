@@ -17,6 +17,7 @@
 #include "base/check.h"
 #include "base/library.h"
 #include "base/limits.h"
+#include "base/log.h"
 #include "base/memory.h"
 
 #define BACKLOG            128
@@ -47,6 +48,7 @@ struct http_call {
     const char *method;
     const char *path;
     struct buffer body;
+    bool is_crowded_out; /**< its body was dropped, because those of others fill the memory */
     bool is_suspended;
 
     unsigned status;
@@ -66,6 +68,7 @@ struct http_listener {
     uv_timer_t timer;
     LIST_HEAD(, http_call) all;
     STAILQ_HEAD(, http_call) ready; /**< complete, and not served yet */
+    size_t body_bytes;              /**< of all calls */
     bool has_work;                  /**< the library needs another round */
     bool is_stopped;
 };
@@ -260,10 +263,41 @@ static void on_headers(struct http_call *call)
     }
 }
 
+static void drop_body(struct http_call *call)
+{
+    call->listener->body_bytes -= call->body.size;
+    buffer_deinit(&call->body);
+}
+
+/* The library takes no answer in the middle of a body, so the excess is dropped. */
+static void on_body_piece(struct http_call *call, const char *piece, size_t size)
+{
+    struct http_listener *l = call->listener;
+    if (call->is_crowded_out || call->body.failed || buffer_append(&call->body, piece, size) != 0) {
+        return;
+    }
+    l->body_bytes += size;
+    if (l->body_bytes > LIMIT_HTTP_BODIES * l->options.body_bytes_max) {
+        call->is_crowded_out = true;
+        drop_body(call);
+    }
+}
+
+static void refuse_crowded(struct http_call *call)
+{
+    static const char why[] = "too many large requests come at once";
+    log_warn_once(why, "port %u: %s; some senders are told to try again later",
+                  http_listener_port(call->listener), why);
+    http_answer_header(call, "Retry-After", "1");
+    http_answer_line(call, 503, "%s; try again later", why);
+}
+
 static void on_body_end(struct http_call *call)
 {
     if (call->body.failed) {
         refuse_large(call);
+    } else if (call->is_crowded_out) {
+        refuse_crowded(call);
     } else if (call->listener->is_stopped) {
         refuse_stopped(call);
     } else {
@@ -294,8 +328,7 @@ static enum MHD_Result on_request(void *context, struct MHD_Connection *connecti
             .listener = context, .connection = connection, .method = method, .path = path};
         on_headers(call);
     } else if (*piece_size > 0) {
-        /* The library takes no answer in the middle of a body, so the excess is dropped. */
-        (void)!buffer_append(&call->body, piece, *piece_size);
+        on_body_piece(call, piece, *piece_size);
         *piece_size = 0;
     } else if (call->status == 0 && !call->is_suspended) {
         on_body_end(call);
@@ -318,7 +351,7 @@ static void on_request_end(void *context, struct MHD_Connection *connection, voi
         mhd.destroy_response(call->response);
     }
     LIST_REMOVE(call, in_all);
-    buffer_deinit(&call->body);
+    drop_body(call);
     buffer_deinit(&call->written);
     memory_free(call);
     *slot = NULL;

@@ -4,7 +4,7 @@
  *     headers ──► admit ──► body ──► serve ──► http_answer, now or later
  *                                         └──► http_stream_begin, http_stream_write ...
  *
- * The number of clients, the size of a body and a client's silence have limits.
+ * The number of clients, the size of one body and of all, and a client's silence have limits.
  * @thread the loop's
  */
 #pragma once
@@ -51,7 +51,7 @@ const char *http_method(const struct http_call *call);
 const char *http_path(const struct http_call *call);
 /** @return NULL if the request has no such header */
 const char *http_header(const struct http_call *call, const char *name);
-/** A value of the query, still with its %XX. @return NULL if it is missing */
+/** A value of the query, with its %XX, but a blank for each +. @return NULL if it is missing */
 const char *http_argument(const struct http_call *call, const char *name);
 struct slice http_body(const struct http_call *call);
 

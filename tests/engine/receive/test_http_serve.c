@@ -1,5 +1,6 @@
 /* Goal: each request gets its answer, now, later or as a stream, and limits and stops leave no
  * client waiting. Method: clients on loopback, between the turns of the server's loop. */
+#include "base/limits.h"
 #include "http_peer.h"
 #include "receive/http_serve.h"
 
@@ -35,17 +36,28 @@ static void on_end(void *owner)
     *(bool *)owner = true;
 }
 
-static int begin(void **state)
+static int begin_with(uint32_t clients_max)
 {
-    (void)state;
     static const char *const headers[] = {"Always", "this", NULL};
-    struct http_listen_options options = {&loop,   "127.0.0.1", 0,     2,   10,
+    struct http_listen_options options = {&loop,   "127.0.0.1", 0,     clients_max, 10,
                                           headers, admit,       serve, NULL};
     uv_loop_init(&loop);
     assert_int_equal(http_listen(&listener, &options, NULL), 0);
     peer_connect(&peer, &loop, http_listener_port(listener));
     peer_connect(&other, &loop, http_listener_port(listener));
     return 0;
+}
+
+static int begin(void **state)
+{
+    (void)state;
+    return begin_with(2);
+}
+
+static int begin_for_many(void **state)
+{
+    (void)state;
+    return begin_with(100);
 }
 
 static int end(void **state)
@@ -104,6 +116,26 @@ static void a_large_body_is_refused(void **state)
     peer_expect(&peer, " 413 ");
     peer_send(&other, POST "Transfer-Encoding: chunked\r\n\r\nb\r\n0123456789a\r\n0\r\n\r\n");
     peer_expect(&other, "larger than 10 bytes");
+}
+
+static void the_bodies_of_all_clients_have_a_limit(void **state)
+{
+    (void)state;
+    static struct http_peer full[LIMIT_HTTP_BODIES];
+    for (size_t i = 0; i < LIMIT_HTTP_BODIES; i++) {
+        peer_connect(&full[i], &loop, http_listener_port(listener));
+        ask(&full[i], "POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 10\r\n\r\n0123456789");
+    }
+    peer_send(&peer, POST "Content-Length: 1\r\n\r\nx");
+    peer_expect(&peer, "\r\n\r\n");
+    assert_true(peer_has(&peer, " 503 "));
+    http_answer_line(kept, 200, "done");
+    peer_expect(&full[LIMIT_HTTP_BODIES - 1], "done");
+    peer_send(&other, POST "Content-Length: 10\r\n\r\n0123456789");
+    peer_expect(&other, "0123456789");
+    for (size_t i = 0; i < LIMIT_HTTP_BODIES; i++) {
+        close(full[i].fd);
+    }
 }
 
 static void a_stream_ends_when_its_client_leaves(void **state)
@@ -168,6 +200,8 @@ int main(void)
         TEST(an_answer_may_come_later_and_after_its_client_left),
         TEST(a_refusal_does_not_wait_for_the_body),
         TEST(a_large_body_is_refused),
+        cmocka_unit_test_setup_teardown(the_bodies_of_all_clients_have_a_limit, begin_for_many,
+                                        end),
         TEST(a_stream_ends_when_its_client_leaves),
         TEST(a_client_too_many_waits_for_a_place),
         TEST(a_stop_answers_calls_and_ends_streams),
