@@ -195,6 +195,16 @@ static int open_socket(struct receive_syslog *s, struct error *e)
 
 /* --- the kind --- */
 
+static int check_token(const struct receive_listen *l, struct error *e)
+{
+    if (l->token != NULL && l->token[strspn(l->token, "0123456789")] == '\0') {
+        return error_set(e, MILL_EINVAL,
+                         "%s: a token of digits looks like the size of a message; add a letter",
+                         l->base.name);
+    }
+    return 0;
+}
+
 static int start(struct receiver *base, struct error *e)
 {
     static const struct stream_protocol protocol = {sizeof(struct sender), begin_sender, decode,
@@ -206,6 +216,7 @@ static int start(struct receiver *base, struct error *e)
     }
     s->tcp_lines.max = s->udp_lines.max = LINES_BYTES_MAX;
     int rc = listen_start(base, &protocol, e);
+    rc = rc != 0 ? rc : check_token(&s->listen, e);
     rc = rc != 0 ? rc : open_socket(s, e);
     if (rc == 0) {
         listen_announce(base);

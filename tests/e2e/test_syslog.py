@@ -50,6 +50,12 @@ def syslog_reports_what_it_cannot_take_as_it_is(place):
     check_equal([letter["record"] for letter in jobs.letters_of(place)], [b"half"], "dead letters")
 
 
+@test
+def syslog_refuses_a_token_that_looks_like_a_size(place):
+    inlet.write(place, f"listen({URL}, {{token = mill.secret('T')}})")
+    place.run("run", "--once", "job.lua", env={"T": "1234"}).exits(2).says("add a letter")
+
+
 @test(slow=True)
 def syslog_counts_the_datagrams_that_the_kernel_drops(place):
     inlet.write(place, f"listen({URL}):map(function() return 1 end)")
