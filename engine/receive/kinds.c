@@ -87,6 +87,15 @@ static bool is_needed(const struct receiver *x, const struct graph *graph,
     return found;
 }
 
+/* A new source may need its peers, or its port. */
+static bool is_in_the_way(const struct receiver *x, const struct graph_source *g)
+{
+    const struct receiver_ops *ops = find(g->kind);
+    uint64_t port = x->ops->has_clients ? settings_count(&x->settings, "port") : 0;
+    return ops == x->ops ||
+           (port != 0 && ops->has_clients && settings_count(&g->settings, "port") == port);
+}
+
 /* It could go on later: nobody else reads its peers or its log, and all have room in the list. */
 static bool can_wait(const struct receivers *r, const struct receiver *x, const struct graph *graph,
                      struct source *const *sources)
@@ -95,7 +104,7 @@ static bool can_wait(const struct receivers *r, const struct receiver *x, const 
     for (uint32_t i = 0; i < graph->source_count && can; i++) {
         const struct graph_source *g = &graph->sources[i];
         bool is_new = g->is_received && !is_served(r, g, sources[i]);
-        can = sources[i] != x->source && !(is_new && find(g->kind) == x->ops);
+        can = sources[i] != x->source && !(is_new && is_in_the_way(x, g));
     }
     return can;
 }

@@ -3,6 +3,8 @@
 #include "base/lock.h"
 #include "base/log.h"
 
+#define BLOCKED_MS 5000 /* an idle job commits nothing */
+
 /* @return false: stop */
 static bool wait_for_work(struct receipts *r)
 {
@@ -57,6 +59,8 @@ bool receipts_store(struct receipts *r, struct slice lines, struct receipt recei
         return false;
     }
     if (r->x->is_held || !receiver_append(r->x, receipt.client, lines)) {
+        r->refused_epoch = r->x->all->epoch;
+        r->refused_ms = uv_now(r->x->all->options.loop);
         return false;
     }
     receipt.end = receiver_log_end(r->x->log);
@@ -64,6 +68,14 @@ bool receipts_store(struct receipts *r, struct slice lines, struct receipt recei
     r->waiting[r->count++] = receipt;
     ask_thread(r, &r->sync_wanted);
     return true;
+}
+
+void receipts_update(struct receipts *r)
+{
+    const struct receivers *all = r->x->all;
+    if (all->epoch != r->refused_epoch || uv_now(all->options.loop) - r->refused_ms >= BLOCKED_MS) {
+        receiver_unblock(r->x);
+    }
 }
 
 static void give_synced(struct receipts *r)

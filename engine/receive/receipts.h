@@ -28,6 +28,8 @@ struct receipts {
     struct receipt *waiting; /**< oldest first */
     uint32_t count;
     uint32_t capacity;
+    uint64_t refused_epoch; /**< the last committed one when the log last had no room... */
+    uint64_t refused_ms;    /**< ...and the loop's time then */
     pthread_t thread;
     bool is_running;
 
@@ -46,6 +48,9 @@ void receipts_stop(struct receipts *r);
 /** Append whole lines as one record, so that a crash keeps all or none of them.
  *  @return false: nothing was stored, and the peer should try again later */
 bool receipts_store(struct receipts *r, struct slice lines, struct receipt receipt);
+/** For receiver_ops.update. A refused sender may wait until the job is ready, so the receiver
+ * counts as blocked only until the next commit, or for a few seconds. */
+void receipts_update(struct receipts *r);
 /** Give the receipts that are due: receiver_ops.heard. */
 void receipts_give(struct receipts *r);
 /** The peer is gone. `give` may call this. */

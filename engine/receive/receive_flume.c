@@ -144,6 +144,12 @@ static int start(struct receiver *base, struct error *e)
     return rc;
 }
 
+static void update(struct receiver *base)
+{
+    receipts_update(&of(base)->receipts);
+    listen_update(base);
+}
+
 static void heard(struct receiver *base)
 {
     receipts_give(&of(base)->receipts);
@@ -158,7 +164,7 @@ static void stop(struct receiver *base)
 const struct receiver_ops receive_flume = {
     .size = sizeof(struct receive_flume),
     .start = start,
-    .update = listen_update,
+    .update = update,
     .heard = heard,
     .stop = stop,
     .deinit = listen_deinit,

@@ -6,8 +6,8 @@
 #include <strings.h>
 
 #include "base/secret.h"
-#include "client/http.h"
 #include "data/json_lines.h"
+#include "data/url_text.h"
 #include "receive/http_guard.h"
 #include "receive/http_serve.h"
 #include "receive/receipts.h"
@@ -34,6 +34,14 @@ static void refuse(struct receive_webhook *w, struct http_call *call, unsigned s
     http_answer_line(call, status, "%s", why);
 }
 
+static bool spells_token(const char *given, const char *token)
+{
+    struct slice part = {given, strlen(given)};
+    OWNED_BUFFER text = {.max = part.size};
+    return token_matches(token, part.data, part.size) ||
+           (url_text(part, &text) && token_matches(token, text.data, text.size));
+}
+
 /* Many services let their users choose only the URL. */
 static bool has_token(const struct http_call *call, const char *token)
 {
@@ -41,9 +49,12 @@ static bool has_token(const struct http_call *call, const char *token)
     if (given == NULL) {
         return http_has_token(http_header(call, "Authorization"), token);
     }
-    OWNED char *escaped = http_escape(token);
-    return token_matches(token, given, strlen(given)) ||
-           token_matches(escaped, given, strlen(given));
+    /* A + in a query arrives as a blank, but people paste base64 without escaping it. */
+    OWNED char *pasted = memory_text(given);
+    for (char *at = pasted; (at = strchr(at, ' ')) != NULL;) {
+        *at = '+';
+    }
+    return spells_token(given, token) || spells_token(pasted, token);
 }
 
 static void admit(void *context, struct http_call *call)
@@ -133,6 +144,11 @@ static int start(struct receiver *base, struct error *e)
     return rc;
 }
 
+static void update(struct receiver *base)
+{
+    receipts_update(&of(base)->receipts);
+}
+
 static void heard(struct receiver *base)
 {
     receipts_give(&of(base)->receipts);
@@ -153,6 +169,7 @@ static void deinit(struct receiver *base)
 const struct receiver_ops receive_webhook = {
     .size = sizeof(struct receive_webhook),
     .start = start,
+    .update = update,
     .heard = heard,
     .stop = stop,
     .deinit = deinit,

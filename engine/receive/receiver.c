@@ -87,7 +87,7 @@ bool receivers_are_blocked(const struct receivers *r)
 {
     bool are_blocked = false;
     for (uint32_t i = 0; i < r->count; i++) {
-        are_blocked = are_blocked || r->list[i]->said_blocked;
+        are_blocked = are_blocked || r->list[i]->is_blocked;
     }
     return are_blocked;
 }
@@ -210,7 +210,13 @@ void receiver_blocked(struct receiver *x, const struct error *why)
                                           : "%s; nothing is received until there is room",
                  why->message);
     }
-    x->said_blocked = why->code != 0;
+    x->is_blocked = x->said_blocked = why->code != 0;
+}
+
+void receiver_unblock(struct receiver *x)
+{
+    receiver_source_block_input(x->source, false);
+    x->is_blocked = false;
 }
 
 bool receiver_is_full(const struct receiver *x)

@@ -74,6 +74,7 @@ struct receiver {
     bool is_forgotten;  /**< a script without its source has committed: its log may be gone */
     struct error fault; /**< with --once: its input was processed, but has ended badly */
     bool is_ending;     /**< receivers_stop waits for it */
+    bool is_blocked;    /**< its log has no room */
     bool said_blocked;  /**< it was logged that there is no room; false once there is */
     uint64_t refusals;  /**< calls of receiver_refused */
 };
@@ -138,6 +139,9 @@ void receivers_close(struct receivers *r);
 void receiver_save_lines(struct receiver *x);
 /** The log has no room (MILL_ELIMIT, MILL_ENOSPC), or has room again (code 0). Logged once. */
 void receiver_blocked(struct receiver *x, const struct error *why);
+/** There may be room again, but only new input can show that. If it finds none, nothing is logged.
+ */
+void receiver_unblock(struct receiver *x);
 /** So much is unread that peers must wait. */
 bool receiver_is_full(const struct receiver *x);
 /** Append whole lines, up to RECEIVED_BYTES_MAX, as one record.

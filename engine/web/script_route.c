@@ -5,10 +5,10 @@
 #include "base/log.h"
 #include "control/history.h"
 #include "control/pack.h"
+#include "data/url_text.h"
 #include "run/reload.h"
 #include "start/versions.h"
 #include "web/answer.h"
-#include "web/url_text.h"
 
 #define REQUEST_BYTES 32
 

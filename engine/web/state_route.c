@@ -6,11 +6,11 @@
 #include "data/cell.h"
 #include "data/json.h"
 #include "data/key.h"
+#include "data/url_text.h"
 #include "run/look_state.h"
 #include "state/key_range.h"
 #include "state/keys.h"
 #include "web/answer.h"
-#include "web/url_text.h"
 
 #define PATH_HEAD     "/state/"
 #define LIMIT_DEFAULT 100

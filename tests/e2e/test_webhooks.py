@@ -7,6 +7,7 @@ import itertools
 import json
 import random
 import re
+import socket
 
 import inlet
 from harness import DEBUG, SLOW, check, check_equal, test, wait_until
@@ -44,6 +45,8 @@ def a_webhook_has_its_token_in_a_header_or_the_url(place):
     check_equal([post(running, ""), post(running, "", "/hooks?token=a"),
                  post(running, "1\n2", Authorization="Bearer a/b+c"),
                  post(running, "3\n", "/hooks?token=a%2Fb%2Bc")], [401, 401, 200, 200], "statuses")
+    for spelling in "a/b+c", "a/b%2Bc", "a%2fb%2bc":
+        check_equal(post(running, "", "/hooks?token=" + spelling), 200, spelling)
     inlet.finish(place, running, 3)
     check_equal(inlet.rows(place), ["1", "2", "3"], "rows")
 
@@ -72,6 +75,20 @@ def a_reload_changes_and_removes_sources_that_listen(place):
     check_equal([post(running, "", "/hooks?token=" + t) for t in "ab"], [401, 200], "statuses")
     inlet.write(place, "rate_stream()")
     place.run("reload", "job").exits(0)
+    inlet.finish(place, running, 1)
+
+
+@test
+def a_reload_changes_the_protocol_of_a_port(place):
+    with socket.socket() as reserved:  # it does not listen, but keeps other tests off the port
+        reserved.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        reserved.bind(("127.0.0.1", 0))
+        address = "%s:%d" % reserved.getsockname()
+        inlet.write(place, f"listen('tcp://{address}')")
+        running = inlet.start(place)
+        inlet.write(place, f"listen('http://{address}/hooks')")
+        place.run("reload", "job").exits(0)
+    check_equal(post(running, "{}"), 200, "the status")
     inlet.finish(place, running, 1)
 
 

@@ -3,9 +3,9 @@
 #include "base/limits.h"
 #include "base/memory.h"
 #include "data/json.h"
+#include "data/url_text.h"
 #include "fuzz/fuzz.h"
 #include "receive/http_guard.h"
-#include "web/url_text.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {

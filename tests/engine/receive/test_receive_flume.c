@@ -21,6 +21,7 @@ static void a_batch_counts_only_if_there_is_room(void **state)
     set_log_limit(1);
     CALL("1st.\0\0\0\1\0\0\0\55" HANDSHAKE APPEND, "1st.\0\0\0\1\0\0\0\7\0\0\0\0\0\0\2");
     set_log_limit(MIB);
+    assert_false(receivers_are_blocked(&world.all));
     CALL("2nd.\0\0\0\1\0\0\0\13" APPEND, "2nd.\0\0\0\1\0\0\0\3\0\0\0");
     assert_int_equal(text_size(), 2);
     assert_int_equal(receiver_log_synced(world.x->log), receiver_log_end(world.x->log));

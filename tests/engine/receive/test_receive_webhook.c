@@ -13,7 +13,9 @@ static void a_request_counts_only_if_there_is_room(void **state)
     receiver_world_open(*state, "listen('http://127.0.0.1:0')");
     set_log_limit(1);
     post("HTTP/1.1 503");
+    assert_true(receivers_are_blocked(&world.all));
     set_log_limit(MIB);
+    assert_false(receivers_are_blocked(&world.all)); /* senders may be waiting for /ready */
     post("HTTP/1.1 200");
     assert_int_equal(receiver_log_synced(world.x->log), receiver_log_end(world.x->log));
     world.all.unread_max = 3;

@@ -1,4 +1,4 @@
-#include "web/url_text.h"
+#include "data/url_text.h"
 
 #include <ctype.h>
 #include <stdlib.h>

@@ -1,8 +1,8 @@
 /* Goal: a part is decoded once, and is the key that its writer means. Method: examples; keys are
  * compared as JSON. */
 #include "data/json.h"
+#include "data/url_text.h"
 #include "testing.h"
-#include "web/url_text.h"
 
 static void a_key_is_json_or_text(void **state)
 {
