@@ -53,22 +53,24 @@ static void begin(struct receivers *r)
     r->heard.data = r;
     uv_timer_init(r->options.loop, &r->once_timer);
     r->once_timer.data = r;
-    if (r->options.once_ms > 0) {
-        uv_timer_start(&r->once_timer, on_once_timer, (uint64_t)r->options.once_ms, 0);
-    }
     r->has_begun = true;
 }
 
 int receivers_start(struct receivers *r, struct error *e)
 {
     int rc = 0;
-    if (r->count > 0 && !r->has_begun) {
+    bool is_first = r->count > 0 && !r->has_begun;
+    if (is_first) {
         begin(r);
     }
     for (uint32_t i = 0; i < r->count && rc == 0; i++) {
         struct receiver *x = r->list[i];
         rc = x->is_started ? 0 : x->ops->start(x, e);
         x->is_started = rc == 0;
+    }
+    if (is_first && r->options.once_ms > 0) {
+        uv_update_time(r->options.loop); /* its time is from before the store was opened */
+        uv_timer_start(&r->once_timer, on_once_timer, (uint64_t)r->options.once_ms, 0);
     }
     return rc;
 }

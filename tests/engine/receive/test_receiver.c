@@ -105,6 +105,20 @@ static void a_full_log_is_said_until_it_is_not(void **state)
     run_on(x);
 }
 
+static void a_slow_start_does_not_shorten_the_interval_of_once(void **state)
+{
+    struct run *x = *state;
+    x->data = memory_text(run_path(x, "data"));
+    run_plan(x, "batch = '1s'", "job:listen('unix://FOLDER/s'):to_stdout()");
+    x->options.job.capture = x->options.job.virtual_clock = false;
+    assert_int_equal(run_open(x), 0);
+    uint64_t opened_ms = uv_now(&x->runner.loop.uv);
+    usleep(20000);
+    assert_int_equal(receivers_start(&x->runner.receivers, &x->error), 0);
+    uint64_t left_ms = uv_timer_get_due_in(&x->runner.receivers.once_timer);
+    assert_true(uv_now(&x->runner.loop.uv) + left_ms > opened_ms + 1000);
+}
+
 #define CASE(name) cmocka_unit_test_setup_teardown(name, begin, run_end_test)
 
 int main(void)
@@ -114,6 +128,7 @@ int main(void)
         CASE(starting_over_forgets_what_was_received),
         CASE(a_job_in_memory_receives_nothing),
         CASE(a_full_log_is_said_until_it_is_not),
+        CASE(a_slow_start_does_not_shorten_the_interval_of_once),
     };
     return cmocka_run_group_tests(tests, job_group_begin, job_group_end);
 }
