@@ -1,7 +1,11 @@
 #include "receive/receiver.h"
 
+#include <inttypes.h>
+
 #include "base/check.h"
 #include "base/log.h"
+#include "base/text.h"
+#include "data/json.h"
 #include "source/received/receiver_source.h"
 
 static void on_heard(uv_async_t *handle)
@@ -20,6 +24,9 @@ static void stop(struct receiver *x)
 {
     struct error e = {0};
     x->ops->stop(x);
+    if (x->is_started && x->refusals > 1) {
+        log_warn("%s: input was refused %" PRIu64 " times", x->name, x->refusals);
+    }
     x->is_started = false;
     if (!x->is_forgotten && line_receiver_break(x->lines, &e) != 0) {
         log_warn("%s: %s; what its peers had begun to send is lost", x->name, e.message);
@@ -46,22 +53,24 @@ static void begin(struct receivers *r)
     r->heard.data = r;
     uv_timer_init(r->options.loop, &r->once_timer);
     r->once_timer.data = r;
-    if (r->options.once_ms > 0) {
-        uv_timer_start(&r->once_timer, on_once_timer, (uint64_t)r->options.once_ms, 0);
-    }
     r->has_begun = true;
 }
 
 int receivers_start(struct receivers *r, struct error *e)
 {
     int rc = 0;
-    if (r->count > 0 && !r->has_begun) {
+    bool is_first = r->count > 0 && !r->has_begun;
+    if (is_first) {
         begin(r);
     }
     for (uint32_t i = 0; i < r->count && rc == 0; i++) {
         struct receiver *x = r->list[i];
         rc = x->is_started ? 0 : x->ops->start(x, e);
         x->is_started = rc == 0;
+    }
+    if (is_first && r->options.once_ms > 0) {
+        uv_update_time(r->options.loop); /* its time is from before the store was opened */
+        uv_timer_start(&r->once_timer, on_once_timer, (uint64_t)r->options.once_ms, 0);
     }
     return rc;
 }
@@ -70,7 +79,7 @@ void receivers_update(struct receivers *r, uint64_t epoch)
 {
     r->epoch = epoch;
     for (uint32_t i = 0; i < r->count; i++) {
-        if (r->list[i]->is_started) {
+        if (r->list[i]->is_started && r->list[i]->ops->update != NULL) {
             r->list[i]->ops->update(r->list[i]);
         }
     }
@@ -80,7 +89,7 @@ bool receivers_are_blocked(const struct receivers *r)
 {
     bool are_blocked = false;
     for (uint32_t i = 0; i < r->count; i++) {
-        are_blocked = are_blocked || r->list[i]->said_blocked;
+        are_blocked = are_blocked || r->list[i]->is_blocked;
     }
     return are_blocked;
 }
@@ -203,7 +212,53 @@ void receiver_blocked(struct receiver *x, const struct error *why)
                                           : "%s; nothing is received until there is room",
                  why->message);
     }
-    x->said_blocked = why->code != 0;
+    x->is_blocked = x->said_blocked = why->code != 0;
+}
+
+void receiver_unblock(struct receiver *x)
+{
+    receiver_source_block_input(x->source, false);
+    x->is_blocked = false;
+}
+
+bool receiver_is_full(const struct receiver *x)
+{
+    return receiver_log_text_end(x->log) - receiver_source_handed(x->source) >= x->all->unread_max;
+}
+
+bool receiver_append(struct receiver *x, uint64_t connection, struct slice lines)
+{
+    if (lines.size == 0) {
+        return true;
+    }
+    struct received_record record = {.kind = RECEIVED_LINES, .connection = connection};
+    struct error e = {0};
+    int rc = receiver_log_append(x->log, &record, lines.data, lines.size, &e);
+    if (rc == 0 || rc == MILL_ELIMIT || rc == MILL_ENOSPC) {
+        receiver_blocked(x, &e);
+    } else {
+        receiver_failed(x, &e);
+    }
+    return rc == 0;
+}
+
+static void warn_once(const struct receiver *x, const char *what, const char *why)
+{
+    OWNED char *line = text_format("%s: %s: %s", x->name, what, why);
+    log_warn_once(line, "%s", line);
+}
+
+void receiver_make_utf8(const struct receiver *x, struct buffer *lines)
+{
+    if (lines->size > 0 && json_make_utf8(lines, 0)) {
+        warn_once(x, "a text is not UTF-8", "such bytes are written like \\xe9");
+    }
+}
+
+void receiver_refused(struct receiver *x, const char *why)
+{
+    x->refusals++;
+    warn_once(x, "input was refused", why);
 }
 
 void receiver_received(struct receiver *x)
