@@ -32,7 +32,9 @@ class Fleet(contextlib.ExitStack):
         self.running, self.flows, self.diary = {}, True, [f"seed {seed}"]
         self.input = kafka.create_topic(f"{self.name}-in", clicks.PARTITIONS)
         output = kafka.create_topic(f"{self.name}-out")
-        self.producer = kafka.producer({"enable.idempotence": True, "message.timeout.ms": 0})
+        # With several requests in flight, librdkafka can lose its sequence when a broker restarts.
+        self.producer = kafka.producer({"enable.idempotence": True, "max.in.flight": 1,
+                                        "message.timeout.ms": 0})
         self.consumer = self.enter_context(kafka.consumer({"fetch.wait.max.ms": 200}))
         self.consumer.assign([TopicPartition(output, 0, OFFSET_BEGINNING)])
 

@@ -34,8 +34,8 @@ local function refuse(node, text, ...)
    error(("%s: in a cluster, " .. text):format(graph.label(node), ...), 0)
 end
 
-local function windowed_way(node)
-   local input, way = node.input or node.inputs[1], WINDOWED[node.kind]
+local function windowed_way(node, input)
+   local way = WINDOWED[node.kind]
    if node.kind == "cogroup" and node.part_of then
       way = (':%s(other, { within = "10s" })'):format(node.part_of)
    elseif node.kind == "group_by_key" and node.windowed then
@@ -49,13 +49,13 @@ local function windowed_way(node)
 end
 
 local function check_stage(node, notes)
-   local way = windowed_way(node)
+   local input = node.input or node.inputs[1]
+   local way = windowed_way(node, input)
    if way then refuse(node, "no instance has the whole batch; write %s", way) end
    if node.migrate or node.migrate_back then
       refuse(node, "a state cannot migrate; let the function accept both forms, or start an empty "
          .. "state with a new name")
    end
-   local input = node.input or node.inputs[1]
    local before = input.stage and input or input.last_stage
    if (node.stage == "tables" or node.stage == "lists") and before and before.window then
       notes[#notes + 1] = ("%s: in a cluster, the results of one window come in several batches; "

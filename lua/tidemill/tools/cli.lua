@@ -114,6 +114,12 @@ local function begin_log(options)
       and not options.supervised
 end
 
+local function refusal_of_cluster(plan, options)
+   local option = options.once and "--once" or options.clock == "virtual" and "--clock virtual"
+   return plan.cluster and option and option .. " does not work in a cluster, whose instances run "
+      .. "until they are stopped; remove the option cluster"
+end
+
 local commands = {}
 
 --- Load the script and run the job to its end.
@@ -124,10 +130,8 @@ local function run_once(options)
    local launch_module = require "tidemill.tools.launch"
    local ok, launch, plan = pcall(launch_module.prepare, spec)
    if not ok then return 2, tostring(launch), false, spec end
-   if plan.cluster and (options.once or options.clock == "virtual") then
-      return 2, ("%s does not work in a cluster, whose instances run until they are stopped; "
-         .. "remove the option cluster"):format(options.once and "--once" or "--clock virtual")
-   end
+   err = refusal_of_cluster(plan, options)
+   if err then return 2, err end
    warn_about(plan, spec)
    local text, stopped
    code, text, stopped = launch:run {

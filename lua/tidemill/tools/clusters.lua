@@ -58,7 +58,12 @@ local function source_rows(cluster)
    return rows
 end
 
-local function show(cluster, as_json)
+--- @param seen table the instances of the clusters that were shown, as a set
+local function show_once(cluster, as_json, seen)
+   if seen[cluster.instance] then return end
+   if next(seen) and not as_json then printing.line("") end
+   seen[cluster.instance] = true
+   for _, name in ipairs(cluster.instances) do seen[name] = true end
    table.sort(cluster.instances)
    for _, p in ipairs(cluster.partitions) do complete(p) end
    if as_json then return printing.json(cluster) end
@@ -79,11 +84,8 @@ function M.main(options)
       if err then
          engine.log("error", ("%s: %s"):format(job.data, err))
          failure = code
-      elseif cluster and not seen[cluster.instance] then
-         if next(seen) and not options.json then printing.line("") end
-         seen[cluster.instance] = true
-         for _, name in ipairs(cluster.instances) do seen[name] = true end
-         show(cluster, options.json)
+      elseif cluster then
+         show_once(cluster, options.json, seen)
       end
    end
    if failure or next(seen) then return failure or 0 end

@@ -78,8 +78,8 @@ describe("a job's options", function()
    it("are a table of known names", function()
       assert.equal("mill.job: the options are a table, not a string",
          half.failure(job_module.new, "a", "1s"))
-      local known = "known are: allow, batch, batch_bytes, dead_letters_max, deadline, late, "
-         .. "max_error_ratio, max_strikes, memory_max, on_error, received_max, rows_max, "
+      local known = "known are: allow, batch, batch_bytes, cluster, dead_letters_max, deadline, "
+         .. "late, max_error_ratio, max_strikes, memory_max, on_error, received_max, rows_max, "
          .. "shuffle_memory, state_cache, workers"
       assert.equal('mill.job: unknown option "bach"; ' .. known,
          half.failure(job_module.new, "a", { bach = "1s" }))
