@@ -11,9 +11,10 @@
 
 #include "base/bytes.h"
 #include "flow/share.h"
+#include "flow/window.h"
 
-/** The number of a shard that has not told any. */
-#define BULLETIN_BLANK INT64_MIN
+/** The number of a shard that has not told any. As a time, it holds the watermark. */
+#define BULLETIN_BLANK WATERMARK_NONE
 
 struct bulletin {
     const uint64_t *names; /**< by row; borrowed */

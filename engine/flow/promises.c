@@ -2,8 +2,6 @@
 
 #include "base/memory.h"
 
-_Static_assert(BULLETIN_BLANK == WATERMARK_NONE, "a silent shard holds the watermark");
-
 /* The bulletin has these rows... */
 enum {
     ROW_DRAIN, /* token * LEVELS + level: it has sent its last record to stages below the level */
