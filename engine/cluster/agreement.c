@@ -126,7 +126,7 @@ static void load(struct agreement *a, const struct ballot_script *wanted)
     rc = rc == 0 ? source_text_decode(buffer_slice(&bytes), &a->loading.text, NULL) : rc;
     check(rc == 0);
     a->loading.round = wanted->round;
-    a->calls.load(a->calls.bell.context, &a->loading.text);
+    a->calls.load(a->calls.bell.context, &a->loading.text, wanted == &a->ballot.current);
 }
 
 /* @return whether the script is on offer; if not, it will be */

@@ -14,8 +14,9 @@ struct agreement;
 
 struct agreement_calls {
     struct source_bell bell; /**< call agreement_hear. Its context is that of `load`, too */
-    /** Load a script and offer it. It is borrowed until agreement_loaded. */
-    void (*load)(void *context, const struct source_text *script);
+    /** Load a script and offer it. It is borrowed until agreement_loaded.
+     *  @param is_current  the cluster has accepted it already */
+    void (*load)(void *context, const struct source_text *script, bool is_current);
 };
 
 /** A script that is ready to take over in this instance. */

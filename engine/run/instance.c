@@ -36,11 +36,12 @@ static void on_foreign_ended(void *context, uint64_t epoch, const struct error *
     }
 }
 
-static void load_foreign(void *context, const struct source_text *script)
+static void load_foreign(void *context, const struct source_text *script, bool is_current)
 {
     struct runner *r = context;
     log_info("%s: loading the script of another instance", r->now->job.options.share->label);
-    reload_begin_given(r, (struct reload_given){script, .is_foreign = true},
+    reload_begin_given(r,
+                       (struct reload_given){script, .is_foreign = true, .skips_trial = is_current},
                        &(struct reload_watcher){r, say, NULL, on_foreign_ended});
 }
 

@@ -135,9 +135,10 @@ static int prepare(struct reload *x)
     if (rc == 0 && x->options.share != NULL && !x->given.is_foreign) {
         rc = vetting_check_topics(&x->run->job, &x->error);
     }
-    rc = rc != 0 ? rc
-                 : trial_run(&x->runner->trials, &x->options, x->records, &x->beside.data, NULL,
-                             &x->error);
+    if (rc == 0 && !x->given.skips_trial) {
+        rc = trial_run(&x->runner->trials, &x->options, x->records, &x->beside.data, NULL,
+                       &x->error);
+    }
     return rc == 0 ? script_run_prepare(x->run, &x->around, &x->error) : rc;
 }
 

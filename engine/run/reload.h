@@ -44,6 +44,7 @@ struct reload_given {
     const struct source_text *script; /**< borrowed until the reload has ended */
     const struct choices *choices;    /**< borrowed while the script runs; or NULL */
     bool is_foreign;                  /**< another instance has proposed it */
+    bool skips_trial;                 /**< the cluster runs it already */
 };
 
 /** As reload_begin. */

@@ -56,10 +56,14 @@ def a_cluster_brings_instances_that_missed_reloads_up_to_date(place):
         fleet.wait_for_shares("abc")
         fleet.kill("b")
         fleet.running["c"].signal(signal.SIGSTOP)
+        old_count = len(fleet.events.all)
         fleet.reload("a", version(2)).exits(3).says("--drop-state seen")
         fleet.reload("a", version(2), "--drop-state", "seen").exits(0)
         fleet.reload("a", with_state(3)).exits(3).says("is left from an earlier state")
-        fleet.reload("a", version(3)).exits(0)
+        fleet.wait_for_results()
+        fleet.reload("a", version(2)).exits(0)  # forgets a's latest records
+        picky = f"assert(e.id > {old_count}) return e.words"  # c has only older records to try it on
+        fleet.reload("a", version(3).replace("return e.words", picky)).exits(0)
         fleet.running["c"].signal(signal.SIGCONT).wait_for_text("reloaded")
         fleet.start("b").wait_for_text("has a newer script")
         fleet.stop("a").exits(0)

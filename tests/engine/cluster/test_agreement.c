@@ -20,8 +20,9 @@ static void ring(void *context)
     (void)context;
 }
 
-static void load(void *context, const struct source_text *script)
+static void load(void *context, const struct source_text *script, bool is_current)
 {
+    assert_false(is_current);
     assert_string_equal(script->text, next.text);
     ((struct instance *)context)->must_load = true;
 }
