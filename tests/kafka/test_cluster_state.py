@@ -202,3 +202,20 @@ def cluster_state_has_the_large_parts_of_a_join(place):
         job.wait_until(lambda: len(kafka.read(pairs)) >= len(wanted), "all pairs have come")
         check_equal(sorted(one.value().decode() for one in kafka.read(pairs)), wanted, "pairs")
         job.stop(data)
+
+
+@test(slow=True)
+def cluster_state_that_was_dropped_does_not_come_back(place):
+    job = Counting(place, broker.shared())
+    job.start("a")
+    job.send().check()
+
+    def reload(name, dropped):
+        job.write(state_name=name)
+        return place.run("reload", "job.lua", "--data", "a", "--drop-state", dropped)
+    reload("others", "counts").exits(0)
+    job.counts.clear()
+    job.send().check()
+    reload("counts", "others").exits(3).says("is left from an earlier state")
+    job.send().check()
+    job.stop("a").says("delete that topic")
