@@ -47,7 +47,7 @@ static int check_state(const struct changelogs *all, const char *prefix,
         if (has_number && !has_topic) {
             return error_set(e, MILL_EREFUSED,
                              "in a cluster, the state \"%s\" cannot change its name or its form; "
-                             "keep both, or drop it and use a new name",
+                             "keep both, or start it empty with a new name and --drop-state",
                              stored->identity);
         }
         if (has_topic && !has_number) {
@@ -158,7 +158,8 @@ static int check_lineage(const struct changelog *log, uint32_t shard, uint32_t l
                      listed == 0 ? "the topic %s is left from an earlier state; delete it, or give "
                                    "the state a new name with named()"
                                  : "the topic %s was deleted, and its state is lost; to go on with "
-                                   "an empty state, give it a new name with named()",
+                                   "an empty state, give it a new name with named(), and start "
+                                   "with --drop-state OLD_NAME --adopt SCRIPT",
                      log->topic);
 }
 

@@ -267,7 +267,8 @@ static int compare_members(struct job *job, struct error *e)
     rc = rc == 0 ? gone_forget(job->data->store, &changes->before, e) : rc;
     rc = rc == 0 ? check_choices(job, CHOICE_DROP_STATE, e) : rc;
     rc = rc == 0 ? match(job, e) : rc;
-    if (rc == MILL_EREFUSED) {
+    /* In a cluster, a state cannot go on under a new name, which the match would allow. */
+    if (rc == MILL_EREFUSED || (rc == 0 && job->graph->cluster.count > 0)) {
         drop_states(job);
         drop_agreed_states(job);
         rc = changes->dropped_count > 0 ? match(job, e) : rc;

@@ -33,6 +33,10 @@ def cluster_state_is_restored_rolled_forward_and_missed(place):
     job.run("a").says_not("rebuilding")
     job.kafka.delete_topic(*job.topics("changelog"))
     job.start("a").wait().exits(3).says("is ahead of the changelog", "its state is lost")
+    job.write(state_name="others")
+    job.counts.clear()
+    job.start("a", "--drop-state", "counts", "--adopt", "job.lua")
+    job.send().check()
 
 
 @test(slow=True)
@@ -207,15 +211,19 @@ def cluster_state_has_the_large_parts_of_a_join(place):
 @test(slow=True)
 def cluster_state_that_was_dropped_does_not_come_back(place):
     job = Counting(place, broker.shared())
+    job.run("b")
     job.start("a")
     job.send().check()
 
-    def reload(name, dropped):
+    def reload(name, *options):
         job.write(state_name=name)
-        return place.run("reload", "job.lua", "--data", "a", "--drop-state", dropped)
-    reload("others", "counts").exits(0)
+        return place.run("reload", "job.lua", "--data", "a", *options)
+    reload("others").exits(3).says("cannot change its name")
+    reload("others", "--drop-state", "counts").exits(0)
     job.counts.clear()
     job.send().check()
-    reload("counts", "others").exits(3).says("is left from an earlier state")
+    reload("counts", "--drop-state", "others").exits(3).says("is left from an earlier state")
     job.send().check()
     job.stop("a").says("delete that topic")
+    job.write(state_name="others")
+    job.run("b")
