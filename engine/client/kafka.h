@@ -103,6 +103,7 @@
     X(p, produce)                                                                                  \
     X(p, produce_batch)                                                                            \
     X(p, producev)                                                                                 \
+    X(p, purge)                                                                                    \
     X(p, query_watermark_offsets)                                                                  \
     X(p, queue_cb_event_enable)                                                                    \
     X(p, queue_destroy)                                                                            \

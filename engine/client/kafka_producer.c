@@ -181,6 +181,9 @@ void kafka_producer_close(struct kafka_producer *p)
     if (p->may_abort) { /* otherwise readers wait for the next fence, or for its time-out */
         take_code(kafka.abort_transaction(p->handle, ABORT_MS));
     }
+    /* librdkafka 2.0 frees memory twice if a request is answered with "fenced" while the producer
+     * is being destroyed. After the purge, it ignores such answers. */
+    kafka.purge(p->handle, RD_KAFKA_PURGE_F_QUEUE | RD_KAFKA_PURGE_F_INFLIGHT);
     for (uint32_t i = 0; i < p->topic_count; i++) {
         kafka.topic_destroy(p->topics[i].handle);
     }

@@ -3,6 +3,7 @@
     with Proxy(kafka) as proxy:       the job gets proxy.address as its brokers
         proxy.delay_s = 0.05          for each request
         proxy.freeze(); proxy.thaw()  nothing passes, but connections stay open
+        proxy.freezes_at = PRODUCE    ...from the next such request on
         proxy.drop(); proxy.reset()   all connections end, with FIN or with RST
         proxy.refuses = True          new connections end at once
         trap = proxy.trap(END_TXN, ...)
@@ -80,9 +81,12 @@ class Link:
         trap.sprung.set()
 
     def pass_request(self, frame):
+        kind = int.from_bytes(frame[4:6], "big")
+        if kind == self.proxy.freezes_at:
+            self.proxy.freezes_at = None
+            self.proxy.freeze()
         self.proxy.flows.wait()
         time.sleep(self.proxy.delay_s)
-        kind = int.from_bytes(frame[4:6], "big")
         trap = self.proxy.traps.pop(kind, None)
         self.asked[frame[8:12]] = kind, trap
         if trap and not trap.is_applied:
@@ -124,7 +128,7 @@ class Proxy:
         self.address = f"{HOST}:{self.port}"
         self.links, self.traps, self.flows = [], {}, threading.Event()
         self.requests = collections.Counter()  # that the broker has got, by kind
-        self.delay_s, self.refuses = 0, False
+        self.delay_s, self.refuses, self.freezes_at = 0, False, None
 
     def __enter__(self):
         self.thaw()

@@ -1,5 +1,6 @@
 """A cluster's changelogs and transactions: one fault at a time, at the worst moment."""
 import json
+import re
 import shutil
 import signal
 
@@ -8,7 +9,7 @@ from confluent_kafka import TopicPartition, admin
 import broker
 from harness import WAIT_S, check_equal, test, wait_until
 from instances import WORDS, Counting
-from proxy import END_TXN, TXN_OFFSET_COMMIT, Proxy
+from proxy import END_TXN, PRODUCE, TXN_OFFSET_COMMIT, Proxy
 
 # Longer than any test waits: only a fence ends such a transaction.
 PATIENT = 'options = { ["transaction.timeout.ms"] = 900000 }'
@@ -227,3 +228,21 @@ def cluster_state_that_was_dropped_does_not_come_back(place):
     job.stop("a").says("delete that topic")
     job.write(state_name="others")
     job.run("b")
+
+
+@test(slow=True)
+def cluster_state_outlives_a_fence_while_messages_are_on_their_way(place):
+    """Under a sanitizer, this shows whether closing the producer frees memory twice."""
+    with Proxy(broker.shared()) as proxy:
+        job = Counting(place, broker.shared(), address=proxy.address)
+        fenced = job.start("a")
+        job.send().check()
+        name = re.search(r"(\S+) has 16 of", fenced.err())[1]
+        for _ in range(3):
+            proxy.freezes_at = PRODUCE
+            job.send().wait_until(lambda: not proxy.flows.is_set(), "messages are on their way")
+            successor = job.kafka.producer({"transactional.id": f"tidemill-{job.name}/{name}"})
+            successor.init_transactions(WAIT_S)
+            proxy.thaw()
+            job.check()
+        job.stop("a").says("going on from what the brokers have committed")
