@@ -211,7 +211,7 @@ static void propose(struct agreement *a)
             decide(a, &e);
         }
     } else if (a->offer_round <= b->round) {
-        turn_down(a, a->offer_round > a->round ? b->reason : "it was loaded twice");
+        turn_down(a, a->offer_round > a->round ? b->reason : "the cluster has taken it already");
     }
 }
 
