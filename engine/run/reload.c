@@ -30,6 +30,7 @@ struct reload {
     struct drive_around around;
     struct script_run *run;    /* NULL: it is the runner's */
     struct job_queue *records; /* by source: what the script is tried on */
+    const struct graph_source *running[LIMIT_SOURCES_MAX]; /* by source; NULL: it is new */
     bool is_check;
     bool is_tested; /* its own tests run first */
     uv_work_t work;
@@ -121,12 +122,26 @@ static int load(struct reload *x)
     return job_prepare(&x->run->job, &x->runner->data, &x->options, &x->error);
 }
 
+static int probe_sources(struct reload *x)
+{
+    const struct graph *g = x->options.graph;
+    int rc = 0;
+    for (uint32_t i = 0; i < g->source_count && rc == 0; i++) {
+        struct source_options o = {.graph = &g->sources[i],
+                                   .label = g->operators[g->sources[i].operator_id].label,
+                                   .job_name = g->name};
+        rc = source_probe(&o, x->running[i], &x->error);
+    }
+    return rc;
+}
+
 static int prepare(struct reload *x)
 {
     int rc = x->is_tested ? script_tests_run(&x->runner->trials, x->options.source, &x->error) : 0;
     rc = rc != 0 ? rc
                  : trial_run(&x->runner->trials, &x->options, x->records, &x->beside.data, NULL,
                              &x->error);
+    rc = rc == 0 ? probe_sources(x) : rc;
     return rc == 0 ? script_run_prepare(x->run, &x->around, &x->error) : rc;
 }
 
@@ -211,6 +226,7 @@ static void begin_trial(struct reload *x)
         uint32_t at = find_source(x, i);
         if (at < LIMIT_SOURCES_MAX) {
             x->records[i] = x->beside.records[at];
+            x->running[i] = &x->runner->now->job.graph->sources[at];
         }
     }
 }

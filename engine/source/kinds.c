@@ -38,6 +38,14 @@ int source_open(const struct source_options *o, struct source **result, struct e
     return ops_of(o)->open(o, result, e);
 }
 
+int source_probe(const struct source_options *o, const struct graph_source *running,
+                 struct error *e)
+{
+    const struct source_ops *ops = ops_of(o);
+    bool is_same = running != NULL && settings_are_equal(&running->settings, &o->graph->settings);
+    return ops->probe == NULL || is_same ? 0 : ops->probe(o, running == NULL, e);
+}
+
 bool source_keep(struct source *s, const struct source_options *o)
 {
     bool is_kept = s->ops->keep != NULL && s->ops == ops_of(o) && s->ops->keep(s, o);

@@ -180,6 +180,7 @@ struct source_ops {
     void (*add_choices)(struct source *s, struct buffer *names); /* NULL: there are none */
     /* Go on for another script. @return false, or NULL: it must be opened anew */
     bool (*keep)(struct source *s, const struct source_options *o);
+    int (*probe)(const struct source_options *o, bool is_new, struct error *e); /* NULL: no need */
     void (*close)(struct source *s);
     bool makes_its_input; /**< tests give it no batches */
 };
@@ -200,6 +201,12 @@ extern const struct source_ops receiver_source;
 /** Open a source and load how far it came. @owns the caller, until ops->close.
  *  @return 0, MILL_EINVAL, MILL_EREFUSED, MILL_ECORRUPT, MILL_EIO */
 int source_open(const struct source_options *o, struct source **result, struct error *e);
+
+/** Before a reload: find out whether its servers take a source whose settings are new.
+ *  @param o  needs only graph, label and job_name  @param running  the one it replaces, or NULL
+ *  @thread any. It may take seconds */
+int source_probe(const struct source_options *o, const struct graph_source *running,
+                 struct error *e);
 
 /** Another script goes on with an open source: its connections and open files stay. It begins after
  *  the newest committed epoch. No worker holds a block.

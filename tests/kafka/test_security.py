@@ -166,3 +166,19 @@ def security_waits_for_the_token_endpoint_and_renews_tokens(place):
         asked = len(endpoint.paths)
         wait_until(lambda: len(endpoint.paths) > asked + 5, "tokens are renewed")
         job.check_copied(running.signal(signal.SIGTERM))
+
+
+@test
+def security_refuses_a_reload_with_a_wrong_password(place):
+    job = Job(place, "SASL_PLAINTEXT", login("PLAIN", has_tls=False))
+    topic, _ = job.topics = job.kafka.topic(), job.kafka.topic()
+    body = READ + f":to_kafka {{ brokers = '{job.kafka.address}', topic = to }}"
+    running = job.start(body, "run")
+    job.kafka.send(topic, ["a"])
+    wait_until(lambda: job.kafka.read(job.topics[1]), "the job runs")
+    job.options["sasl.password"] = "$WRONG"
+    job.start(body, "reload").wait().exits(1).says("Invalid username or password", "goes on")
+    job.kafka.send(topic, ["b"])
+    wait_until(lambda: len(job.kafka.read(job.topics[1])) == 2, "the job goes on")
+    running.signal(signal.SIGTERM).wait().exits(0)
+    job.check_secrets()

@@ -140,6 +140,20 @@ def without_a_broker_a_job_answers_and_stops_and_once_gives_up(place):
             "have not told the offsets")
 
 
+@test
+def without_a_broker_a_reload_cannot_change_the_source(place):
+    with socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))
+        job = Job(place, Client("127.0.0.1:%d" % closed.getsockname()[1]), "t")
+        job.start(program=DEBUG, env={"TIDEMILL_TEST_KAFKA_WAIT_MS": "500"})
+        job.wait_for_stats("the brokers do not answer")
+        job.write(steps=":map(string.upper)")
+        job.ask("reload").exits(0)
+        job.write(source='topics = "other"')
+        job.ask("reload").exits(1).says("the brokers do not answer", "goes on")
+        job.stop()
+
+
 @test(each=["frozen", "gone"])
 def a_stop_does_not_wait_for_the_group(place, fault):
     kafka = broker.shared()

@@ -363,5 +363,6 @@ const struct source_ops kafka_source = {
     .name_partition = name_partition,
     .choose = choose,
     .keep = keep,
+    .probe = surveyor_probe,
     .close = close_source,
 };

@@ -1,5 +1,7 @@
 #include "source/kafka/surveyor.h"
 
+#include <unistd.h>
+
 #include "base/clock.h"
 #include "base/failpoint.h"
 #include "base/lock.h"
@@ -12,6 +14,7 @@
 #define ASK_MS_MAX     4000
 #define ROUND_US       500000 /* between two reports, and after a survey that failed */
 #define LAST_REPORT_US 3000000
+#define PROBE_STEP_US  10000
 #define QUIET_US       5000000 /* before it warns of surveys that fail */
 
 struct surveyor {
@@ -288,4 +291,36 @@ void surveyor_close(struct surveyor *s)
     }
     client_thread_close(&s->thread);
     memory_free(s);
+}
+
+/* --- before a reload --- */
+
+static int await_survey(struct surveyor *s, struct error *e)
+{
+    uint64_t ms = failpoint_limit("TIDEMILL_TEST_KAFKA_WAIT_MS", LIMIT_KAFKA_SILENCE_MS);
+    int64_t end_us = clock_elapsed_us() + (int64_t)ms * 1000;
+    while (clock_elapsed_us() < end_us) {
+        struct survey *found = NULL;
+        int rc = surveyor_take(s, &found, e);
+        bool has_succeeded = found != NULL && !found->has_failed;
+        survey_destroy(found);
+        if (rc != 0 || has_succeeded) {
+            return rc;
+        }
+        usleep(PROBE_STEP_US);
+    }
+    OWNED char *trouble = kafka_client_trouble(s->thread.client);
+    return error_set(e, MILL_EDOWN, "%s: the brokers do not answer: %s", s->thread.label,
+                     trouble != NULL ? trouble : settings_text(s->request.settings, "brokers"));
+}
+
+int surveyor_probe(const struct source_options *o, bool is_new, struct error *e)
+{
+    struct source_options looking = *o;
+    struct surveyor *s = NULL;
+    looking.capture = true;
+    int rc = surveyor_open(&looking, is_new, &s, e);
+    rc = rc == 0 ? await_survey(s, e) : rc;
+    surveyor_close(s);
+    return rc;
 }

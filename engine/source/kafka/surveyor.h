@@ -18,6 +18,8 @@ struct surveyor;
  *  @return as kafka_client_open */
 int surveyor_open(const struct source_options *o, bool is_new, struct surveyor **result,
                   struct error *e);
+/** Open one, wait for its first survey, and close it. @thread any */
+int surveyor_probe(const struct source_options *o, bool is_new, struct error *e);
 /** Waits a moment for the group to take the last offsets. @param s  may be NULL */
 void surveyor_close(struct surveyor *s);
 void surveyor_set_bell(struct surveyor *s, struct source_bell bell);
