@@ -45,6 +45,8 @@ local ALLOWED = {
    ]]),
 }
 
+local UNITS = words "ms ttl bytes kbytes size messages"
+
 local function check_name(what, role, name)
    if ALLOWED[role][name] then return end
    local meant = type(name) == "string" and similar.find(name, ALLOWED[role])
@@ -53,11 +55,18 @@ local function check_name(what, role, name)
       or security.advice(name) or "the reference lists the options of a " .. role .. " (kafka.md)")
 end
 
+--- The library would read "5s" as 5 milliseconds, and "10MB" as 10 bytes.
+local function has_unit(name, value)
+   return UNITS[name:match("%a+$")] and value:find("^%d") and not tonumber(value)
+end
+
 local function check_value(what, name, value)
    if type(value) == "number" or type(value) == "boolean" then return tostring(value) end
    value = options.check_value({ type = "secret" }, value)
    if not value or value:find("%z") then
       options.fail("%s: options: %s must be a string, a number, a boolean or a secret", what, name)
+   elseif has_unit(name, value) then
+      options.fail("%s: options: %s must be a number without a unit, not %q", what, name, value)
    end
    return value
 end

@@ -29,6 +29,8 @@ describe("a client of Kafka", function()
       refused("options of a consumer", settings, { ["linger.ms"] = 5 })
       refused('did you mean ["client.id"]?', settings, { client_id = "a" })
       refused("client.id must be", settings, { ["client.id"] = {} })
+      refused("without a unit", settings, { ["fetch.wait.max.ms"] = "5s" })
+      assert.equal("5s", settings({ ["client.id"] = "5s" })["kafka.client.id"])
    end)
 
    it("refuses options that run code or break guarantees", function()

@@ -3,6 +3,7 @@ local kafka = require "tidemill.api.kafka"
 local messages = require "tidemill.api.outputs.kafka.messages"
 local options = require "tidemill.api.options"
 local schemas = require "tidemill.api.schemas"
+local secrets = require "tidemill.api.secrets"
 
 local OPTIONS = schemas.output_options(kafka.schema {
    topic = { type = "any" },
@@ -26,10 +27,21 @@ local function check_key(key)
    return key
 end
 
+--- Such a value would make a dead letter of every row.
+local function check_header(name, value)
+   if type(value) == "function" then
+      options.fail("to_kafka: the header %s is a function; let one function return all headers",
+         name)
+   elseif secrets.text(value) then
+      options.fail("to_kafka: the header %s is a secret, which a message cannot have", name)
+   end
+end
+
 local function check_headers(headers)
    if headers ~= nil and type(headers) ~= "function" then
       local ok, why = pcall(messages.header_names, headers, {})
       if not ok then options.fail("to_kafka: %s", why) end
+      for name, value in pairs(headers) do check_header(name, value) end
    end
    return headers
 end

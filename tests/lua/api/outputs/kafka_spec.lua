@@ -27,6 +27,8 @@ it("wrong options are refused", function()
       [""] = "the name of a topic .* not nil",
       ['topic = "t", key = "user"'] = "key is a function",
       ['topic = "t", headers = { "a" }'] = "the name of a header is a string",
+      ['topic = "t", headers = { a = tostring }'] = "the header a is a function",
+      ['topic = "t", headers = { a = mill.secret("A") }'] = "the header a is a secret",
       ['topic = "t", id = "a b"'] = 'id = "a b" is not allowed',
       ['topic = "t", options = { acks = 0 }'] = '"acks" is not allowed',
    } do
