@@ -14,6 +14,8 @@
 #define OPENING "${secret:"
 #define MASK    "***"
 
+#define PATH_BYTES_MIN 8 /* a shorter one, such as "/", would hide other text */
+
 /* The values to hide. After a file has changed, a connection may still use the value before. */
 struct known {
     struct known *next;
@@ -141,15 +143,27 @@ int secret_resolve(const char *text, char **resolved, struct error *e)
     return 0;
 }
 
+/* The secret of a webhook's URL is in its path or its query, and servers quote these alone. */
+static size_t measure_path(const char *text, const char *url)
+{
+    const char *host = strstr(url, "://");
+    const char *path = host == NULL ? NULL : strchr(host + strlen("://"), '/');
+    if (path == NULL) {
+        return 0;
+    }
+    size_t size = text_starts_with(text, path) ? strlen(path) : strcspn(path, "?");
+    return size >= PATH_BYTES_MIN && strncmp(text, path, size) == 0 ? size : 0;
+}
+
 /* Bytes of the longest secret with which a text begins; 0: it begins with none. */
 static size_t measure_secret(const char *text)
 {
     size_t size = 0;
     for (const struct known *k = known; k != NULL; k = k->next) {
         for (size_t i = 0; i < 2; i++) {
-            if (text_starts_with(text, k->values[i]) && strlen(k->values[i]) > size) {
-                size = strlen(k->values[i]);
-            }
+            const char *value = k->values[i];
+            size_t own = text_starts_with(text, value) ? strlen(value) : measure_path(text, value);
+            size = own > size ? own : size;
         }
     }
     return size;

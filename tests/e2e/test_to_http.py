@@ -110,3 +110,13 @@ def to_http_gives_each_row_one_key_despite_kills(place):
             running.kill()
         place.run(*ONCE).exits(0)
     check_equal(sum(dict(zip(keys(server), bodies(server))).values(), []), lines, "rows")
+
+
+@test
+def to_http_hides_the_path_of_a_secret_url_that_the_server_quotes(place):
+    def answer(request):
+        request.answer(404, f"Cannot POST {request.path.partition('?')[0]} ({request.path})")
+    with serve(answer) as server:
+        write_job(place, server, "url = mill.secret('HOOK')")
+        result = place.run(*ONCE, env={"HOOK": server.url + "/sesame?key=sesame"})
+    result.exits(1).says("Cannot POST").says_not("sesame")
