@@ -250,6 +250,9 @@ void status_describe_end(struct runner *r, struct error *e)
                   "stopped at epoch %" PRIu64 "; %" PRIu64
                   " rows are not published yet. The next start publishes them",
                   r->now->drive.last.number, publisher_waiting_rows(&r->now->job.publisher));
+    } else if (r->ending.end == RUNNER_STOPPED && r->now->job.options.once &&
+               publishing_is_reaching(&r->publishing)) {
+        error_set(e, MILL_ESTOPPED, "stopped before it read any input. Start again to go on");
     } else if (r->ending.end == RUNNER_STOPPED && r->now->job.options.once) {
         OWNED char *rest = describe_rest(count(r));
         error_set(e, MILL_ESTOPPED,

@@ -143,9 +143,13 @@ def ctrl_c_ends_a_job_whose_server_is_down(place, kind):
     target = kind(place)
     with servers.reserve_port() as closed:
         target.port = closed.getsockname()[1]
-        running = Job(place, f"records:{target.to_log()}").add().start()
+        job = Job(place, f"records:{target.to_log()}").add()
+        running = job.start()
         running.wait_for_text("Connection refused.*keeps trying")
         running.signal(signal.SIGINT).wait().exits(0)
+        running = job.start("--once")
+        running.wait_for_text("keeps trying")
+        running.signal(signal.SIGINT).wait().exits(1).says("before it read any input")
 
 
 @test(each=SERVERS)
