@@ -44,14 +44,14 @@ class Sql:
 class Postgres(Sql):
     name, server_kind, commit = "postgres", servers.Postgres, b"\x0bCOMMIT\0"
 
-    def __init__(self, _, server=None):
-        self.server = server or servers.shared(servers.Postgres)
+    def __init__(self, _, server=None, database="postgres"):
+        self.server, self.database = server or servers.shared(servers.Postgres), database
         self.port, self.login = self.server.port, "mill"  # for the job
         self.schema = f"s{next(NUMBERS)}"
         self.sql(f"CREATE SCHEMA {self.schema}")
 
     def place(self):
-        return (f'"postgres://{self.login}@{HOST}:{self.port}/postgres'
+        return (f'"postgres://{self.login}@{HOST}:{self.port}/{self.database}'
                 f'?options=-csearch_path%3D{self.schema}"')
 
     def address(self):
@@ -59,7 +59,7 @@ class Postgres(Sql):
 
     def sql(self, statement):
         with contextlib.closing(psycopg2.connect(
-                host=HOST, port=self.server.port, user="mill", dbname="postgres",
+                host=HOST, port=self.server.port, user="mill", dbname=self.database,
                 options=f"-csearch_path={self.schema} -ctimezone=UTC")) as connection:
             connection.autocommit = True
             cursor = connection.cursor()

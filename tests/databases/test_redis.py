@@ -44,3 +44,10 @@ def a_full_redis_is_waited_for_and_one_without_appendonly_gets_a_warning(place):
         target.client.config_set("maxmemory", 0)
         job.wait_for_log(running, target)
         job.check_log(target)
+
+
+@test
+def a_score_may_have_more_than_53_bits(place):
+    target = Redis(place)
+    Job(place, "keyed():" + target.to('type = "zset"')).pairs(("a", 2**60)).once().exits(0)
+    check_equal(target.client.zscore("t", "a"), 2**60, "the score")

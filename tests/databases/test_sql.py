@@ -4,7 +4,7 @@ import random
 import re
 
 from harness import SLOW, check_equal, test
-from targets import SQL, Job, Postgres
+from targets import SQL, Job, Postgres, Sqlite
 
 
 def writing(place, kind, columns, options="", stream="records"):
@@ -142,3 +142,57 @@ def a_view_takes_rows_without_copy(place):
     target.sql("CREATE TABLE log (n int); CREATE VIEW t AS TABLE log")
     job.add().once().exits(0)
     job.check_log(target)
+
+
+@test
+def a_record_keeps_all_digits_of_its_numbers(place):
+    target, job = writing(place, Postgres, "s text, i int", "create = true")
+    long = "12345678901234567.89"
+    place.write("in/1", f'{{"n": {long} , "i": 1.0000000000000000, "s": {long} }}\n')
+    job.once().exits(0)
+    target.holds((long, 1, long, "numeric"), columns="s, i, n::text, pg_typeof(n)::text")
+
+
+@test
+def a_table_that_cannot_be_created_ends_the_job(place):
+    job = Job(place, "records:" + Postgres(place).to("create = true", "misspelt.t"))
+    job.add().once().exits(1).says('schema "misspelt" does not exist', "--skip-epoch")
+
+
+@test
+def a_character_that_the_database_lacks_refuses_only_its_row(place):
+    Postgres(place).sql("CREATE DATABASE latin ENCODING 'LATIN1' LOCALE 'C' TEMPLATE template0")
+    target, wrong = Postgres(place, database="latin"), {"s": "é\\€😀"}
+    job = Job(place, "records:" + target.to("create = true"))
+    place.write("in/1", f'{{"s": "é"}}\n{json.dumps(wrong, ensure_ascii=False)}\n')
+    job.once().exits(0)
+    target.holds(("é",))
+    check_equal(target.refused(), [wrong], "the refused rows")
+
+
+@test
+def a_field_that_the_key_displaces_is_reported(place):
+    target, job = writing(place, Sqlite, "id text PRIMARY KEY", 'key = "id"', "keyed()")
+    job.pairs((1, {"id": "1"})).once().exits(0).says_not("two values")
+    job.pairs((2, {"id": 3})).once().exits(0).says('two values for the column "id"')
+    target.holds(("1",), ("2",))
+
+
+@test
+def a_trigger_may_ignore_a_conflict_but_a_table_cannot_roll_back(place):
+    target, job = writing(place, Sqlite, "n int")
+    target.sql("CREATE TABLE seen (n UNIQUE)")
+    target.sql("CREATE TRIGGER g AFTER INSERT ON t BEGIN INSERT OR IGNORE INTO seen VALUES (1); END")
+    job.add(2).once().exits(0)
+    target.holds((0,), (1,))
+    target.sql("DROP TABLE t")
+    target.sql("CREATE TABLE t (n int UNIQUE ON CONFLICT ROLLBACK)")
+    job.write({"n": 5}, {"n": 5}).once().exits(0)
+    target.holds((5,))
+
+
+@test
+def a_default_may_be_a_bare_word(place):
+    target, job = writing(place, Sqlite, "n int, s text DEFAULT fresh, b DEFAULT true")
+    job.write({"n": 1, "s": None, "b": None}).once().exits(0)
+    target.holds((1, "fresh", 1))

@@ -114,7 +114,8 @@ static uint32_t add_name(struct commands *c, const struct row_parts *parts)
 static const char *add_pair(struct commands *c, const struct row_parts *parts)
 {
     bool removes = parts->value.kind == MILL_EMPTY;
-    bool is_score = parts->value.kind == MILL_NUMBER && !isnan(parts->value.num);
+    bool is_score = (parts->value.kind == MILL_NUMBER && !isnan(parts->value.num)) ||
+                    parts->value.kind == MILL_INT64 || parts->value.kind == MILL_UINT64;
     if (c->type->has_scores && !removes && !is_score) {
         return "the value is not a number, so it cannot be a score";
     }

@@ -27,7 +27,10 @@ struct dialect {
     const char *describe;
     /** Gives the elements of the JSON array $1, in a column "value". */
     const char *elements;
+    /** Returns a row if the database's encoding lacks some characters. NULL: it never does. */
+    const char *is_narrow;
     const char *types[COLUMN_LIST];
+    bool keeps_digits; /**< as in struct sheet */
 };
 
 /** First member of an output to an SQL database. */

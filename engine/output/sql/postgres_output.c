@@ -271,6 +271,8 @@ static const struct dialect dialect = {
                 " WHERE attrelid = to_regclass(replace(quote_ident($1), chr(10), '\".\"'))"
                 " AND attnum > 0 ORDER BY attnum",
     .elements = "json_array_elements($1)",
+    .is_narrow = "SELECT 1 WHERE getdatabaseencoding() NOT IN ('UTF8', 'SQL_ASCII')",
+    .keeps_digits = true,
     .types = {[COLUMN_STRING] = "text",
               [COLUMN_INTEGER] = "bigint",
               [COLUMN_NUMBER] = "numeric",

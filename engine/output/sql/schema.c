@@ -46,6 +46,19 @@ static int change(struct sql_output *o, const char *statement, struct error *e)
     return rc == 0 ? 0 : error_prefix(e, "%.1000s; has failed: ", statement);
 }
 
+/* Waiting does not mend a wrong name, but it helps if another job has just created the table. */
+static int create(struct sql_output *o, const char *statement, struct error *e)
+{
+    int rc = o->dialect->run(o, statement, NULL, 0, NULL, e);
+    bool is_wrong = rc == MILL_EIO && strstr(e->message, "(SQLSTATE 42P07)") == NULL &&
+                    strstr(e->message, "(SQLSTATE 42710)") == NULL;
+    if (is_wrong) {
+        e->code = MILL_EREJECTED;
+        return error_prefix(e, "%.1000s; has failed: ", statement);
+    }
+    return database_judge_error(&o->database, rc, e);
+}
+
 static void list_changes(const struct columns *c, const char *const *types, struct texts *changes)
 {
     for (const struct column *column = c->items; column < c->items + c->count; column++) {
@@ -86,8 +99,10 @@ int schema_provide(struct sql_output *o, struct columns *c, struct error *e)
                       graph_of(o)->label);
     }
     for (uint32_t i = 0; rc == 0 && i < changes.count; i++) {
-        log_info("%s: %s", graph_of(o)->label, changes.items[i]);
-        rc = change(o, changes.items[i], e);
+        rc = c->has_table ? change(o, changes.items[i], e) : create(o, changes.items[i], e);
+        if (rc == 0) {
+            log_info("%s: %s", graph_of(o)->label, changes.items[i]);
+        }
     }
     return rc == 0 ? learn_columns(o, c, e) : rc;
 }

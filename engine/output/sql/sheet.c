@@ -2,7 +2,10 @@
 
 #include "base/hash.h"
 #include "base/text.h"
+#include "data/json_read.h"
 #include "data/msgpack.h"
+
+#define DOUBLE_DIGITS 15 /* a double keeps so many in any case */
 
 void sheet_init(struct sheet *s, struct columns *columns, bool is_keyed)
 {
@@ -74,11 +77,30 @@ static enum column_type type_of(const struct mill_cell *value)
     return value->kind == MILL_BOOLEAN ? COLUMN_BOOLEAN : COLUMN_NUMBER;
 }
 
+static uint64_t hash_as_text(struct sheet *s, const struct mill_cell *value)
+{
+    struct slice text = row_parts_text(value, &s->key); /* `scratch` has the field's name */
+    return hash_bytes(text.data, text.size);
+}
+
+static void note_second_value(struct sheet *s, const struct column *column,
+                              const struct mill_cell *value)
+{
+    if (s->contested == NULL && value->kind != MILL_EMPTY && value->kind != MILL_BAD &&
+        hash_as_text(s, value) != hash_as_text(s, &s->cells[column - s->columns->items])) {
+        s->contested = column;
+    }
+}
+
 /* The first value for a column counts. */
 static void put(struct sheet *s, struct column *column, const struct mill_cell *value)
 {
     struct mill_cell *cell = &s->cells[column - s->columns->items];
-    if (cell->kind != MILL_EMPTY || (s->columns->is_closed && !column->is_written)) {
+    if (cell->kind != MILL_EMPTY) {
+        note_second_value(s, column, value);
+        return;
+    }
+    if (s->columns->is_closed && !column->is_written) {
         return;
     }
     if (value->kind == MILL_BAD) {
@@ -124,15 +146,38 @@ static void put_whole(struct sheet *s, struct slice name, const struct mill_cell
     put_named(s, name, value, true);
 }
 
+/* The key of a pair stays as it is, since a delete has no record to take the digits from.
+ * @param at  before the member that `c` has read */
+static void restore_digits(struct sheet *s, struct mill_cursor at, const struct mill_cursor *c)
+{
+    struct json_item item;
+    if (c->at - at.at <= DOUBLE_DIGITS || !json_next_item(&at, &item) ||
+        item.value.size <= DOUBLE_DIGITS) {
+        return;
+    }
+    const struct column *column = columns_find(s->columns, (struct slice){c->key.ptr, c->key.len});
+    if (column == NULL || (column->type != COLUMN_NUMBER && column->type != COLUMN_STRING)) {
+        return;
+    }
+    struct mill_cell *cell = &s->cells[column - s->columns->items];
+    if (cell->kind == MILL_NUMBER && cell->num == c->value.num &&
+        !(column->is_key && s->is_keyed)) {
+        *cell = cell_bytes(MILL_STRING, item.value);
+    }
+}
+
 static void put_record(struct sheet *s, struct slice json)
 {
     struct mill_cursor c;
     mill_json_begin(&c, json.data, json.size);
-    while (mill_json_next(&c, &s->scratch)) {
+    for (struct mill_cursor before = c; mill_json_next(&c, &s->scratch); before = c) {
         if (c.value.kind == MILL_STRING && s->scratch.size > 0) {
             c.value.ptr = arena_copy(&s->arena, c.value.ptr, c.value.len);
         }
         put_named(s, (struct slice){c.key.ptr, c.key.len}, &c.value, true);
+        if (s->keeps_digits && c.value.kind == MILL_NUMBER) {
+            restore_digits(s, before, &c);
+        }
     }
 }
 

@@ -28,6 +28,9 @@ struct sheet {
     struct sheet_row *rows;
     uint32_t count;
     uint32_t misfits; /**< rows that were refused for their form or a type, not for a constraint */
+    const struct column *contested; /**< a row had two different values for it; or NULL */
+    bool
+        keeps_digits; /**< set by the owner: a long number of JSON stays text, and is not rounded */
 
     uint32_t capacity;
     bool is_keyed;

@@ -114,16 +114,29 @@ static int write_rows(struct sqlite *client, struct sheet *sheet, struct sqlite3
     return 0;
 }
 
+/* ON CONFLICT ROLLBACK would undo the whole epoch, and OR ABORT overrides it. But that also
+ * overrides OR IGNORE and OR REPLACE in triggers, so it is used only where it may be needed. */
+static int choose_verb(struct sql_output *o, const char **verb, struct error *e)
+{
+    static const char query[] = "SELECT 1 FROM sqlite_master"
+                                " WHERE sql LIKE '%conflict%rollback%' OR sql LIKE '%or rollback%'";
+    OWNED_TEXTS found = {0};
+    int rc = run(o, query, NULL, 0, &found, e);
+    *verb = found.count > 0 ? "INSERT OR ABORT" : "INSERT";
+    return rc;
+}
+
 static int write_sheet(struct sql_output *o, struct sheet *sheet, struct error *e)
 {
     const struct columns *c = sheet->columns;
-    /* OR ABORT overrides a table's ON CONFLICT ROLLBACK, which would undo the whole epoch. */
-    OWNED char *inserting =
-        statement_upsert(c, "INSERT OR ABORT INTO %t (<w, |%n>) VALUES (<w, |%($%i%)>)");
+    const char *verb = NULL;
+    int rc = choose_verb(o, &verb, e);
+    OWNED char *pattern = text_format("%s %s", verb, "INTO %t (<w, |%n>) VALUES (<w, |%($%i%)>)");
+    OWNED char *inserting = statement_upsert(c, pattern);
     OWNED char *removing = statement_build(c, "DELETE FROM %t WHERE <k AND |%n = $%i>");
     struct sqlite3_stmt *insert = NULL;
     struct sqlite3_stmt *removal = NULL;
-    int rc = sqlite_prepare(client_of(o), inserting, &insert, e);
+    rc = rc == 0 ? sqlite_prepare(client_of(o), inserting, &insert, e) : rc;
     rc = rc == 0 && c->key_count > 0 ? sqlite_prepare(client_of(o), removing, &removal, e) : rc;
     rc = rc == 0 ? write_rows(client_of(o), sheet, insert, removal, e) : rc;
     sqlite_forget(insert);
@@ -144,7 +157,12 @@ static const struct dialect dialect = {
                 " WHEN type LIKE '%char%' OR type LIKE '%text%' THEN 'string'"
                 " WHEN type LIKE '%blob%' THEN 'bytes'"
                 " WHEN lower(substr(type, 1, 3)) IN ('rea', 'flo', 'dou', 'num', 'dec')"
-                " THEN 'number' END, dflt_value FROM pragma_table_info($1)",
+                " THEN 'number' END,"
+                /* In DEFAULT new, the word is a string. */
+                " iif(dflt_value GLOB '[A-Za-z_]*' AND dflt_value NOT GLOB '*[^A-Za-z0-9_]*'"
+                " AND lower(dflt_value) NOT IN ('null', 'true', 'false', 'current_date',"
+                " 'current_time', 'current_timestamp'), quote(dflt_value), dflt_value)"
+                " FROM pragma_table_info($1)",
     .elements = "json_each($1)",
     .types = {[COLUMN_STRING] = "TEXT",
               [COLUMN_INTEGER] = "INTEGER",

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "base/log.h"
 #include "data/json.h"
 #include "output/outbox_rows.h"
 #include "output/sql/schema.h"
@@ -88,6 +89,25 @@ struct transaction {
     bool is_first; /* the output has never written a row */
 };
 
+/* Write each character beyond ASCII as an escape, which stays one when the list is decoded.
+ * @param text  UTF-8 */
+static void add_as_ascii(const char *text, struct buffer *into)
+{
+    for (const unsigned char *at = (const unsigned char *)text; *at != '\0';) {
+        unsigned more = (unsigned)(*at >= 0xc0) + (*at >= 0xe0) + (*at >= 0xf0);
+        unsigned code = *at++ & (more == 0 ? 0x7fU : 0x3fU >> more);
+        for (; (*at & 0xc0) == 0x80; at++) {
+            code = code << 6 | (*at & 0x3fU);
+        }
+        if (code > 0xffff) {
+            (void)!buffer_printf(into, "\\\\u%04x", 0xd7c0 + (code >> 10));
+            code = 0xdc00 + (code & 0x3ff);
+        }
+        (void)!buffer_printf(into, more == 0 ? "%c" : "\\\\u%04x", code);
+    }
+    check(buffer_append_byte(into, '\0') == 0 && !into->failed);
+}
+
 static int insert_refusals(struct sql_output *o, struct buffer *list, struct error *e)
 {
     OWNED char *statement = text_format(
@@ -95,7 +115,15 @@ static int insert_refusals(struct sql_output *o, struct buffer *list, struct err
         "CAST(value ->> 'epoch' AS bigint), value ->> 'reason', value ->> 'data' FROM %s",
         o->dialect->elements);
     check(buffer_append(list, "]", sizeof "]") == 0);
-    int rc = dialect_run(o, statement, (const char *[]){list->data, NULL}, NULL, e);
+    OWNED_BUFFER ascii = {.max = INT32_MAX};
+    OWNED_TEXTS narrow = {0};
+    int rc =
+        o->dialect->is_narrow == NULL ? 0 : dialect_run(o, o->dialect->is_narrow, NULL, &narrow, e);
+    if (narrow.count > 0) {
+        add_as_ascii(list->data, &ascii);
+    }
+    const char *parameters[] = {narrow.count > 0 ? ascii.data : list->data, NULL};
+    rc = rc == 0 ? dialect_run(o, statement, parameters, NULL, e) : rc;
     buffer_clear(list);
     return rc;
 }
@@ -128,10 +156,23 @@ static int check_types(struct transaction *t, struct error *e)
                     : 0;
 }
 
+static void report_contested(const struct transaction *t)
+{
+    const char *label = t->output->database.remote.base.graph->label;
+    if (t->sheet.contested != NULL) {
+        OWNED char *topic = text_format("two values in %s", label);
+        log_warn_once(topic,
+                      "%s: a row has two values for the column \"%s\", and only the first is "
+                      "written; the key of a pair comes before the fields",
+                      label, t->sheet.contested->name.data);
+    }
+}
+
 static int write_sheet(struct transaction *t, struct error *e)
 {
     struct sql_output *o = t->output;
     sheet_finish(&t->sheet);
+    report_contested(t);
     bool has_rows = t->sheet.misfits < t->sheet.count;
     int rc = has_rows ? schema_provide(o, &t->columns, e) : 0;
     if (rc == 0 && has_rows) {
@@ -148,6 +189,7 @@ static int write_sheets(struct transaction *t, struct error *e)
     struct outbox_rows rows;
     struct slice row;
     sheet_init(&t->sheet, &t->columns, t->publication->manifest->is_keyed);
+    t->sheet.keeps_digits = t->output->dialect->keeps_digits;
     int rc = outbox_rows_open(&rows, t->publication, e);
     while (rc == 0 && (rc = outbox_rows_next(&rows, &row, e)) == 1) {
         sheet_add(&t->sheet, row);
