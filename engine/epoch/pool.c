@@ -99,9 +99,12 @@ static void create_host(struct pool_worker *w)
 
 static void destroy_host(struct pool_worker *w)
 {
-    if (w->host != NULL) {
-        host_destroy(w->host);
-        w->host = NULL;
+    pthread_mutex_lock(&w->pool->lock); /* pool_hurry may be using it */
+    struct host *h = w->host;
+    w->host = NULL;
+    pthread_mutex_unlock(&w->pool->lock);
+    if (h != NULL) {
+        host_destroy(h);
     }
 }
 
@@ -290,6 +293,7 @@ struct task *pool_take_done(struct pool *p)
 void pool_hurry(struct pool *p)
 {
     for (uint32_t i = 0; i < p->worker_count; i++) {
+        LOCKED(&p->lock);
         if (p->workers[i].host != NULL) {
             host_stop(p->workers[i].host);
         }

@@ -340,7 +340,11 @@ static void hosts_stay_until_the_last_task_ends(void **state)
                    "values:map(function(v) while true do end end):to_stdout()", 2);
     begin_epoch(x);
     pool_post(&x->pool, block(x, 0));
-    spin_ms(30);
+    for (bool has_begun = false; !has_begun; spin_ms(1)) {
+        pthread_mutex_lock(&x->pool.lock);
+        has_begun = x->pool.running > 0;
+        pthread_mutex_unlock(&x->pool.lock);
+    }
     assert_true(pool_stop(&x->pool));
     spin_ms(50);
     pthread_mutex_lock(&x->pool.lock);
