@@ -36,7 +36,11 @@ function timeTicks(first, last) {
   return ticks;
 }
 
-function cursorEvents(title, times, at, x) {
+function cursorTime(title, times) {
+  return cursor?.title === title && times.includes(cursor.time) ? cursor.time : undefined;
+}
+
+function cursorEvents(title, times, x) {
   const move = (time) => {
     cursor = time === undefined ? null : { title, time };
     redraw();
@@ -47,7 +51,7 @@ function cursorEvents(title, times, at, x) {
     move(times.reduce((a, b) => (distance(b) < distance(a) ? b : a)));
   };
   const onkeydown = (event) => {
-    const i = times.indexOf(at ?? times.at(-1));
+    const i = times.indexOf(cursorTime(title, times) ?? times.at(-1));
     const next = { ArrowLeft: Math.max(i - 1, 0), ArrowRight: i + 1, Home: 0, End: -1 }[event.key];
     if (next === undefined) return;
     event.preventDefault();
@@ -84,12 +88,12 @@ function lines(title, all, { show, tick = show, fromZero = false }) {
   const ticks = valueTicks(points.map(([, value]) => value), fromZero);
   const x = (time) => (times.length > 1 ? (time - times[0]) / (times.at(-1) - times[0]) * 100 : 50);
   const y = (value) => 100 - (value - ticks[0]) / (ticks.at(-1) - ticks[0]) * 100;
-  const at = cursor?.title === title && times.includes(cursor.time) ? cursor.time : undefined;
+  const at = cursorTime(title, times);
   const isDistinct = new Set(ticks.map(tick)).size === ticks.length;
   const label = `${title}; the arrow keys move through time`;
   return [
     h("div.plot", { tabindex: 0, role: "img", "aria-label": label,
-      ...cursorEvents(title, times, at, x) },
+      ...cursorEvents(title, times, x) },
       h("svg", { viewBox: "0 0 100 100", preserveAspectRatio: "none" },
         h("path.rule", { d: ticks.map((value) => `M0 ${y(value)}H100`).join("") }),
         series.map((one, i) => curve(one, i, x, y, at))),
