@@ -114,10 +114,12 @@ static int delete_staged(const struct piece *p, const char *stage, struct error 
     return rc == 0 && repeated.count > 0 ? MILL_EREJECTED : rc;
 }
 
+/* In the order of their keys, rows find their pages of the index in the cache. */
 static int insert_staged(const struct piece *p, const char *stage, struct error *e)
 {
     OWNED char *pattern = text_format(
-        "INSERT INTO %%t (<w, |%%n>) SELECT <w, |%%(%%n%%)> FROM %s WHERE NOT tidemill_deletes",
+        "INSERT INTO %%t (<w, |%%n>) SELECT <w, |%%(%%n%%)> FROM %s WHERE NOT tidemill_deletes "
+        "ORDER BY <k, |%%n>",
         stage);
     OWNED char *statement = statement_upsert(p->sheet->columns, pattern);
     return run_plain(p, statement, e);
