@@ -108,7 +108,6 @@ static void a_full_log_is_said_until_it_is_not(void **state)
 static void a_slow_start_does_not_shorten_the_interval_of_once(void **state)
 {
     struct run *x = *state;
-    x->data = memory_text(run_path(x, "data"));
     run_plan(x, "batch = '1s'", "job:listen('unix://FOLDER/s'):to_stdout()");
     x->options.job.capture = x->options.job.virtual_clock = false;
     assert_int_equal(run_open(x), 0);
