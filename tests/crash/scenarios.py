@@ -328,6 +328,8 @@ class Windows(Scenario):
         return b"k%d %d %d" % (self.random.randint(0, 30), time, self.random.randint(0, 99))
 
     def add_file(self, lines=1000, folder="in"):
+        if self.data.exists():  # a run with --once may have closed the summary's window
+            self.now += 20000
         self.now += 1000
         return super().add_file(lines, folder)
 
