@@ -336,6 +336,23 @@ def msgpack_that_grows_is_read_on(place):
     check_records(place, records)
 
 
+@test
+def msgpack_is_read_on_after_a_long_pause_within_a_record(place):
+    records = make_records(3, 100)
+    data = b"".join(map(pack, records))
+    place.write("in/a.mp", data[:5000])
+    source(place, 'format = "msgpack"', options='batch = "50ms"')
+    running = place.start("run", "job.lua")
+    running.wait_for_text("in/a.mp ends within a record", 20)
+    place.write("in/b.mp", b"".join(map(pack, records[:1])))
+    wait_until(lambda: sum(row[0] == 0 for row in rows_of(place)) == 2, "another file was read")
+    place.append("in/a.mp", data[5000:])
+    wait_until(lambda: len(rows_of(place)) == 101, "all records came")
+    running.signal(signal.SIGTERM).wait().exits(0)
+    check_equal(sorted(row[0] for row in rows_of(place)), [0, *range(100)], "records")
+    check_equal(jobs.letters_of(place), [], "dead letters")
+
+
 # --- what is received -----------------------------------------------------------------------------
 
 def copy_received(place, options, text):

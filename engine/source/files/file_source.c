@@ -114,7 +114,7 @@ static enum input_opening open_kept(struct file_source *s, struct file_range *ra
 }
 
 /* If a file changes again, its last line waits, even if the file stood still before. */
-static void note_opened(struct file_range *range, struct known_file *known)
+static void note_opened(struct file_source *s, struct file_range *range, struct known_file *known)
 {
     known->was_warned = false;
     bool is_unpacked = range->file->is_packed && !known->is_live;
@@ -122,6 +122,7 @@ static void note_opened(struct file_range *range, struct known_file *known)
         range->takes_unfinished = false;
         known->is_still = false;
     }
+    range->takes_unfinished &= !file_watch_awaits_records(&s->watch, known);
 }
 
 /* Nothing is lost if a log is truncated: the next listing finds out what became of it, or refuses
@@ -170,7 +171,7 @@ static int open_range(struct file_source *s, struct file_range *range, struct er
         is_kept ? open_kept(s, range, known, &why)
                 : input_file_open(range->path, known, &s->watch.reading, &range->file, &why);
     if (opening == INPUT_OPENED && !range->file->is_shorter) {
-        note_opened(range, known);
+        note_opened(s, range, known);
         if (packed_file_begin(&s->watch, &s->plan, known)) {
             range->is_stream = input_file_is_stream(range->file, range->limit, s->plan.graph);
         } else {
@@ -309,6 +310,12 @@ static void note_unfinished(const struct file_source *s, const struct file_range
     if (s->watch.once) {
         log_info("%s is still being written: its unfinished last line is left to the next run",
                  range->path);
+    }
+    if (known->is_still && file_watch_awaits_records(&s->watch, known)) {
+        if (known->awaited == 0) {
+            log_warn("%s ends within a record, which is read when the rest is there", range->path);
+        }
+        known->awaited = known->size;
     }
 }
 

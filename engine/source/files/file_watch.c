@@ -144,6 +144,11 @@ enum input_opening file_watch_open(const struct file_watch *w, struct known_file
     return opening;
 }
 
+bool file_watch_awaits_records(const struct file_watch *w, const struct known_file *f)
+{
+    return w->reading.is_binary && !w->once && (f->flags & FILE_PACKED) == 0;
+}
+
 static void check_one(struct file_watch *w, struct known_file *f)
 {
     struct input_file *file = NULL;

@@ -58,6 +58,10 @@ bool file_watch_is_taken_as_new(const struct file_watch *w, const char *name);
 enum input_opening file_watch_open(const struct file_watch *w, struct known_file *f,
                                    const char *name, struct input_file **file, struct error *e);
 
+/** Whether an unfinished record waits even if the file stands still. A writer with a buffer pauses
+ *  within a record, and after a part of a binary record no later one could be found. */
+bool file_watch_awaits_records(const struct file_watch *w, const struct known_file *f);
+
 /** Open the listed files that must be checked. */
 void file_watch_check(struct file_watch *w);
 

@@ -134,11 +134,12 @@ uint64_t known_file_left(const struct known_file *f)
 }
 
 /* A packed file cannot be unpacked while it is being written, so it waits until it stands still. So
- * does an unfinished line. */
+ * does an unfinished line. An unfinished binary record waits until the file grows. */
 uint64_t known_file_unread(const struct known_file *f)
 {
     bool is_packed = (f->flags & FILE_PACKED) != 0 && !f->is_live;
-    bool waits = is_packed ? f->is_stuck || !f->is_still : f->is_stuck && !f->is_still;
+    bool is_incomplete = !f->is_still || f->awaited == f->size;
+    bool waits = is_packed ? f->is_stuck || !f->is_still : f->is_stuck && is_incomplete;
     return waits || f->is_blocked ? 0 : known_file_left(f);
 }
 
