@@ -27,6 +27,7 @@ struct exchange {
     int64_t offsets[SHARD_COUNT]; /* of the next messages */
     uint32_t moved_shards;
     uint64_t bytes;
+    bool has_left_room; /* for the sources, at some time in this run of the epoch */
     struct mill_shuffle *arrived[LIMIT_STAGES_MAX];
     uint64_t counts[LIMIT_STAGES_MAX]; /* of their entries */
 };
@@ -130,6 +131,7 @@ struct promises *exchange_promises(struct exchange *x)
 /* Instances may run epochs with the same number, but not with the same first shard. */
 void exchange_begin(struct exchange *x, struct host_epoch *of)
 {
+    x->has_left_room = false;
     of->place = of->number * SHARD_COUNT + shards_next(x->promises.shards, 0);
 }
 
@@ -191,7 +193,13 @@ int exchange_take(struct exchange *x, struct error *e)
         rc = kafka_inbox_take(x->inbox, &m, e);
         rc = rc == 1 ? take_message(x, m, e) : rc;
     }
+    x->has_left_room = x->has_left_room || rc == 0;
     return rc;
+}
+
+bool exchange_holds_sources(const struct exchange *x)
+{
+    return !x->has_left_room || exchange_is_draining(x);
 }
 
 uint64_t exchange_count(const struct exchange *x)

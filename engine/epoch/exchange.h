@@ -34,6 +34,8 @@ void exchange_begin(struct exchange *x, struct host_epoch *of);
 /** Take what has come. The pool's `notify` is called when there is more.
  *  @return 0; 1: the epoch has enough; MILL_ECORRUPT; as kafka_inbox_take */
 int exchange_take(struct exchange *x, struct error *e);
+/** Whether the running epoch has had no chance to see what is new in the sources. */
+bool exchange_holds_sources(const struct exchange *x);
 /** The most records that it has taken for one stage. */
 uint64_t exchange_count(const struct exchange *x);
 /** The shards for which a stage runs in this epoch. */

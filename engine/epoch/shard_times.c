@@ -120,6 +120,9 @@ void shard_times_promise(const struct job *job, struct exchange *x, struct water
     }
     for (uint32_t i = 0; i < g->event_count; i++) {
         set_shards(job, &marks[i]);
+        if (exchange_holds_sources(x)) { /* a partition that was idle may have records by now */
+            marks[i].next_ms = marks[i].now_ms;
+        }
     }
     promises_make(exchange_promises(x), marks, waits);
 }

@@ -17,6 +17,7 @@ struct exchange_world {
     struct epochs *epochs;
     struct kafka_world *kafka;
     struct share share;
+    const char *options; /**< of the job */
     struct buffer rows; /**< of output 0, since exchange_world_expect */
 };
 
@@ -40,6 +41,7 @@ static inline int exchange_world_begin(void **state)
     *state = w;
     w->committer.write = exchange_world_write;
     w->share = (struct share){"cluster", .repartition = "shuffle", .settings = k->settings};
+    w->options = "";
     w->rows.max = MIB;
     mock.topic_create(k->cluster, "in", 2, 1);
     mock.topic_create(k->cluster, "shuffle", SHARD_COUNT, 1);
@@ -70,7 +72,7 @@ static inline void exchange_world_open(struct exchange_world *w, const char *ste
     OWNED char *script =
         text_format("local messages = job:kafka{brokers = '%s', topics = 'in'}\n%s",
                     w->kafka->brokers.text, steps);
-    epochs_plan(w->epochs, "", script);
+    epochs_plan(w->epochs, w->options, script);
     w->epochs->run->options.job =
         (struct job_options){.capture = true, .share = &w->share, .committer = &w->committer};
     epochs_open(w->epochs);
