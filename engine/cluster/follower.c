@@ -184,24 +184,41 @@ int follower_stop(struct follower *f, struct error *e)
 
 /* --- reading --- */
 
-static void take(struct follower *f, uint32_t log, const rd_kafka_message_t *m)
+static void apply(struct follower *f, uint32_t log, const rd_kafka_message_t *m)
 {
     const char *topic = f->logs->items[log].topic;
     struct replica *r = &f->logs->items[log].replicas[m->partition];
     struct replica_message change = {m->offset, {m->key, m->key_len}, {m->payload, m->len}};
+    enum replica_verdict verdict = replica_apply(r, &change, &f->key, f->batch);
+    if (verdict == REPLICA_UNREADABLE) {
+        error_set(&f->failure, MILL_EFAILED,
+                  "%s-%" PRId32 ", offset %" PRId64 ": a newer version of tidemill has written "
+                  "this message; update this instance",
+                  topic, m->partition, m->offset);
+        return;
+    }
+    if (verdict == REPLICA_FOREIGN) {
+        log_warn_once(topic,
+                      "%s: %s-%" PRId32 ", offset %" PRId64
+                      ": ignoring what another program has written",
+                      f->label, topic, m->partition, m->offset);
+    }
+    f->topics[log].next[m->partition] = m->offset + 1;
+    f->read_bytes += m->len;
+}
+
+static void take(struct follower *f, uint32_t log, const rd_kafka_message_t *m)
+{
+    const char *topic = f->logs->items[log].topic;
+    struct replica *r = &f->logs->items[log].replicas[m->partition];
     if (m->err == RD_KAFKA_RESP_ERR__PARTITION_EOF) {
         f->topics[log].next[m->partition] = m->offset;
     } else if (m->err == RD_KAFKA_RESP_ERR__AUTO_OFFSET_RESET && r->lineage != 0) {
         r->flaw = "ends outside the changelog";
     } else if (m->err != 0) {
         error_set(&f->failure, MILL_EDOWN, "cannot read %s: %s", topic, kafka.message_errstr(m));
-    } else if (replica_apply(r, &change, &f->key, f->batch)) {
-        f->topics[log].next[m->partition] = m->offset + 1;
-        f->read_bytes += m->len;
     } else {
-        error_set(&f->failure, MILL_ECORRUPT,
-                  "%s-%" PRId32 ", offset %" PRId64 ": another program has written this message",
-                  topic, m->partition, m->offset);
+        apply(f, log, m);
     }
 }
 

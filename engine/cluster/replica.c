@@ -179,7 +179,8 @@ static bool add_change(const struct replica *r, const struct replica_message *m,
     bytes_put_u16(head, (uint16_t)number);
     struct slice rest = {m->key.data + HEAD_BYTES, m->key.size - HEAD_BYTES};
     struct slice key = join((struct slice){head, sizeof head}, rest, room);
-    if (key.size < (kind == KIND_PART ? PART_KEY_HEAD_BYTES : STATE_KEY_HEAD_BYTES) ||
+    if (kind == KIND_FIRST || kind > KIND_PART ||
+        key.size < (kind == KIND_PART ? PART_KEY_HEAD_BYTES : STATE_KEY_HEAD_BYTES) ||
         shard_keys_shard(family, key) != r->shard) {
         return false;
     }
@@ -191,30 +192,36 @@ static bool add_change(const struct replica *r, const struct replica_message *m,
     return true;
 }
 
-static bool fits(const struct replica *r, const struct replica_message *m)
+static bool is_first(const struct replica_message *m)
 {
-    return r->lineage == 0 || (bytes_get_u32(m->key.data) == r->lineage &&
-                               (m->offset != r->last || hash_of(m) == r->last_hash));
+    return m->key.size == HEAD_BYTES && m->key.data[HEAD_BYTES - 1] == KIND_FIRST;
 }
 
-bool replica_apply(struct replica *r, const struct replica_message *m, struct buffer *key,
-                   struct store_batch *batch)
+static bool fits(const struct replica *r, const struct replica_message *m)
 {
-    if (r->flaw != NULL) {
-        return true;
+    return r->lineage == 0 ||
+           (m->key.size >= HEAD_BYTES && bytes_get_u32(m->key.data) == r->lineage &&
+            (m->offset != r->last || hash_of(m) == r->last_hash));
+}
+
+enum replica_verdict replica_apply(struct replica *r, const struct replica_message *m,
+                                   struct buffer *key, struct store_batch *batch)
+{
+    if (r->flaw != NULL || (r->lineage == 0 && !is_first(m))) {
+        return REPLICA_FINE;
     }
-    if (m->key.size < HEAD_BYTES || (uint8_t)m->key.data[HEAD_BYTES - 1] > KIND_PART) {
-        return false;
+    if (!fits(r, m) && r->is_confirmed) {
+        return REPLICA_FOREIGN;
     }
     if (!fits(r, m)) {
         r->flaw = "differs from the changelog";
-        return !r->is_confirmed; /* a partition has one lineage */
+        return REPLICA_FINE;
     }
-    if (m->key.data[HEAD_BYTES - 1] != KIND_FIRST && !add_change(r, m, key, batch)) {
-        return false;
+    if (!is_first(m) && !add_change(r, m, key, batch)) {
+        return REPLICA_UNREADABLE;
     }
     r->lineage = bytes_get_u32(m->key.data);
     r->is_confirmed = true;
     note(r, m);
-    return true;
+    return REPLICA_FINE;
 }

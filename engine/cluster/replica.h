@@ -7,7 +7,9 @@
  *     lineage u32, kind u8, the store's key without the operator's number
  *
  * The number is left out because stores differ in it. The *lineage* is drawn when the partition
- * gets its first message, so it tells a topic from an earlier one with the same name.
+ * gets its first message, so it tells a topic from an earlier one with the same name. Compaction
+ * never removes that message. An empty replica takes nothing before it, so it stays empty if the
+ * partition has lost its beginning.
  *
  * Reading goes on at the last message that the store has, not after it. That shows whether the
  * partition is still the same. Applying a message twice does no harm.
@@ -23,6 +25,12 @@ struct replica_message {
     int64_t offset;
     struct slice key;
     struct slice value; /**< data NULL: a removal */
+};
+
+enum replica_verdict {
+    REPLICA_FINE,
+    REPLICA_FOREIGN,    /**< it lacks the partition's lineage, so another program has written it */
+    REPLICA_UNREADABLE, /**< it has the lineage, but this version writes no such message */
 };
 
 /** At this time, the partition ended at this offset. */
@@ -61,9 +69,9 @@ int replica_clear(struct replica *r, struct store *s, struct error *e);
 
 /** @param deletes_ms  how long the topic keeps removals */
 void replica_aim(struct replica *r, struct replica_end end, int64_t deletes_ms);
-/** @param key  room to work in. @return false: no instance has written such a message */
-bool replica_apply(struct replica *r, const struct replica_message *m, struct buffer *key,
-                   struct store_batch *batch);
+/** @param key  room to work in */
+enum replica_verdict replica_apply(struct replica *r, const struct replica_message *m,
+                                   struct buffer *key, struct store_batch *batch);
 /** All messages before this offset were applied. */
 void replica_reach(struct replica *r, int64_t offset, int64_t now_ms);
 

@@ -8,6 +8,8 @@
 #include "flow/merge.h"
 #include "state/shard_notes.h"
 
+#define MESSAGE_MARK    "\xffmill" /* no text begins like this */
+#define MARK_BYTES      (sizeof MESSAGE_MARK - 1)
 #define MESSAGE_VERSION 1
 #define MESSAGE_BYTES   (512 * KIB) /* a message ends with the record that passes this */
 #define MESSAGE_COST    KIB         /* of memory, besides its bytes */
@@ -173,11 +175,17 @@ static bool read_message(struct exchange *x, uint32_t shard, struct slice bytes)
 static int take_message(struct exchange *x, const rd_kafka_message_t *m, struct error *e)
 {
     uint32_t shard = (uint32_t)m->partition;
-    if (m->len == 0 || !read_message(x, shard, (struct slice){m->payload, m->len})) {
+    const char *topic = x->share->repartition;
+    const char *bytes = m->payload;
+    if (m->len < MARK_BYTES || memcmp(bytes, MESSAGE_MARK, MARK_BYTES) != 0) {
+        log_warn_once(topic,
+                      "%s: %s-%u, offset %" PRId64 ": ignoring what another program has written",
+                      x->share->label, topic, shard, m->offset);
+    } else if (!read_message(x, shard, (struct slice){bytes + MARK_BYTES, m->len - MARK_BYTES})) {
         return error_set(e, MILL_EFAILED,
-                         "%s: %s-%u, offset %" PRId64 ": another program, or a newer version of "
-                         "tidemill, has written this message",
-                         x->share->label, x->share->repartition, shard, m->offset);
+                         "%s: %s-%u, offset %" PRId64 ": a newer version of tidemill has written "
+                         "this message; update this instance",
+                         x->share->label, topic, shard, m->offset);
     }
     x->offsets[shard] = m->offset + 1;
     x->moved_shards |= 1u << shard;
@@ -259,6 +267,7 @@ static void begin_message(struct sender *s, const char *channel)
 {
     buffer_clear(&s->message);
     s->count = 0;
+    (void)!buffer_append(&s->message, MESSAGE_MARK, MARK_BYTES);
     (void)!bytes_add_u8(&s->message, MESSAGE_VERSION);
     (void)!bytes_add_u32(&s->message, 0); /* send_message sets it */
     (void)!bytes_add_string(&s->message, channel, strlen(channel));
@@ -266,7 +275,7 @@ static void begin_message(struct sender *s, const char *channel)
 
 static int send_message(struct sender *s, struct error *e)
 {
-    bytes_put_u32(s->message.data + 1, s->count);
+    bytes_put_u32(s->message.data + MARK_BYTES + 1, s->count);
     struct kafka_message m = {s->topic, (int32_t)s->shard, .value = buffer_slice(&s->message)};
     return kafka_producer_send(s->producer, &m, e);
 }

@@ -4,8 +4,9 @@
  *
  *     workers' shuffles ─merge─► exchange_send ─► partition N ─► exchange_take ─► shard N
  *
- * A message is: u8 version; u32 count; string channel; so many entries (flow/packed_run.h). The
- * channel names the stage. If it is empty, a bulletin follows instead (flow/promises.h).
+ * A message is: "\xffmill"; u8 version; u32 count; string channel; so many entries
+ * (flow/packed_run.h). The channel names the stage. If it is empty, a bulletin follows instead
+ * (flow/promises.h). A message that begins otherwise is another program's, and is ignored.
  *
  * Owner: the coordinator. exchange_commit_into and exchange_send may run aside.
  */

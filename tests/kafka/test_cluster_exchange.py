@@ -182,7 +182,7 @@ def cluster_sources_start_once_and_find_new_partitions(place):
 
 
 @test(slow=True)
-def cluster_shuffles_large_values_and_refuses_messages_of_others(place):
+def cluster_shuffles_large_values(place):
     job = Timed(place, """show("size", all:map_values(function(n) return ("x"):rep(n) end)
        :map_with_state(function(key, text) return { key, #text } end)
        :map_to_pair(function(row) return row[1], row[2] end))""")
@@ -191,8 +191,6 @@ def cluster_shuffles_large_values_and_refuses_messages_of_others(place):
     job.wanted = [f'["size","k0",{size}]' for size in sizes]
     job.start("a")
     job.check()
-    job.kafka.send(*job.topics("repartition"), [{"partition": 5, "value": "hello"}])
-    job.ended("a").exits(1).says("repartition-5, offset", "another program")
 
 
 @test(slow=True)

@@ -158,6 +158,30 @@ def cluster_state_trims_the_repartition_topic(place):
 
 
 @test(slow=True)
+def cluster_state_passes_over_what_other_programs_write(place):
+    job = Counting(place, broker.shared())
+    job.run("a")
+    for topic in job.topics():
+        job.kafka.send(topic, [{"partition": 0, "key": "hello", "value": "world"}])
+    job.run("b").says(*(f"{topic}-0, offset .*: ignoring" for topic in job.topics("changelog")))
+    job.run("a").says_not("rebuilding")
+
+
+@test(slow=True)
+def cluster_state_is_missed_when_a_changelog_has_lost_its_beginning(place):
+    job = Counting(place, broker.shared())
+    job.run("a")
+    changelog, = job.topics("changelog")
+    configure(job, changelog, {"cleanup.policy": "delete"})
+    place.write("cut.json", json.dumps(
+        {"version": 1, "partitions": [{"topic": changelog, "partition": 3, "offset": 5}]}))
+    broker.run_tool("org.apache.kafka.tools.DeleteRecordsCommand", "--offset-json-file",
+                    place / "cut.json", "--bootstrap-server", job.kafka.address)
+    configure(job, changelog, {"cleanup.policy": "compact"})
+    job.start("b").wait().exits(3).says("has lost its first messages")
+
+
+@test(slow=True)
 def cluster_state_stays_whole_when_an_instance_stops_without_brokers(place):
     with Proxy(broker.shared()) as proxy:
         job = Counting(place, broker.shared(), address=proxy.address)

@@ -5,7 +5,8 @@
 
 #define KEY SLICE("LINE\1\0\0k")
 
-static bool apply(struct replica *r, int64_t offset, struct slice key, struct slice value)
+static enum replica_verdict apply(struct replica *r, int64_t offset, struct slice key,
+                                  struct slice value)
 {
     OWNED_BUFFER room = {.max = KIB};
     OWNED_BATCH *batch = store_batch_create();
@@ -31,7 +32,7 @@ static void one_that_is_behind_rolls_forward(void **state)
 {
     (void)state;
     struct replica r = aimed(20, 1499);
-    assert_true(apply(&r, 10, KEY, SLICE("v")));
+    assert_int_equal(apply(&r, 10, KEY, SLICE("v")), REPLICA_FINE);
     replica_reach(&r, 19, 1499);
     assert_true(r.is_behind);
     replica_reach(&r, 20, 1499);
@@ -54,25 +55,46 @@ static void another_history_is_a_flaw(void **state)
 {
     (void)state;
     struct replica all[] = {aimed(10, 1000), aimed(20, 1000), aimed(20, 1000), aimed(20, 1000)};
-    assert_true(apply(&all[1], 10, KEY, SLICE("other")));
-    assert_true(apply(&all[2], 11, SLICE("ELSE\1\0\0k"), SLICE("v")));
+    assert_int_equal(apply(&all[1], 10, KEY, SLICE("other")), REPLICA_FINE);
+    assert_int_equal(apply(&all[2], 11, SLICE("ELSE\1\0\0k"), SLICE("v")), REPLICA_FINE);
     replica_reach(&all[3], 20, 1499);
     for (int i = 0; i < 4; i++) {
         assert_non_null(all[i].flaw);
     }
 }
 
+static void expect_verdict(struct slice key, enum replica_verdict verdict)
+{
+    struct replica r = aimed(20, 1000);
+    assert_int_equal(apply(&r, 10, KEY, SLICE("v")), REPLICA_FINE);
+    assert_int_equal(apply(&r, 11, key, SLICE("v")), verdict);
+    assert_true(r.flaw == NULL && r.last == 10);
+}
+
 static void foreign_messages_are_not_applied(void **state)
 {
     (void)state;
-    const struct slice keys[] = {{NULL, 0},           SLICE("LINE"),        SLICE("LINE\4\0\0k"),
-                                 SLICE("LINE\1\0"),   SLICE("LINE\3\0\0k"), SLICE("LINE\1\1\0k"),
-                                 SLICE("ELSE\1\0\0k")};
-    for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
-        struct replica r = aimed(20, 1000);
-        assert_true(apply(&r, 10, KEY, SLICE("v")));
-        assert_false(apply(&r, 11, keys[i], SLICE("v")));
+    const struct slice foreign[] = {
+        {NULL, 0}, SLICE("LINE"), SLICE("ELSE\0"), SLICE("ELSE\1\0\0k")};
+    const struct slice unreadable[] = {SLICE("LINE\4\0\0k"), SLICE("LINE\1\0"),
+                                       SLICE("LINE\0\0\0k"), SLICE("LINE\3\0\0k"),
+                                       SLICE("LINE\1\1\0k")};
+    for (size_t i = 0; i < sizeof foreign / sizeof *foreign; i++) {
+        expect_verdict(foreign[i], REPLICA_FOREIGN);
     }
+    for (size_t i = 0; i < sizeof unreadable / sizeof *unreadable; i++) {
+        expect_verdict(unreadable[i], REPLICA_UNREADABLE);
+    }
+}
+
+static void an_empty_one_takes_nothing_before_the_first_message(void **state)
+{
+    (void)state;
+    struct replica r = {.operator_number = STATE_NUMBER};
+    assert_int_equal(apply(&r, 10, KEY, SLICE("v")), REPLICA_FINE);
+    assert_int_equal(r.lineage, 0);
+    assert_int_equal(apply(&r, 11, SLICE("LINE\0"), SLICE("")), REPLICA_FINE);
+    assert_int_equal(r.lineage, bytes_get_u32("LINE"));
 }
 
 static void one_that_is_half_cleared_is_not_trusted(void **state)
@@ -95,6 +117,7 @@ int main(void)
         cmocka_unit_test(age_is_a_flaw_only_if_the_changelog_has_grown),
         cmocka_unit_test(another_history_is_a_flaw),
         cmocka_unit_test(foreign_messages_are_not_applied),
+        cmocka_unit_test(an_empty_one_takes_nothing_before_the_first_message),
         cmocka_unit_test(one_that_is_half_cleared_is_not_trusted),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -65,6 +65,31 @@ static void errors_are_judged_by_the_records_that_arrive(void **state)
     assert_int_equal(w->epochs->drive.commit.ratio.errors, 2);
 }
 
+static void messages_of_other_programs_are_passed_over(void **state)
+{
+    struct exchange_world *w = *state;
+    exchange_world_open(w, "messages" JOINING ":to_stdout()");
+    FOR_EACH_SHARD (shard, SHARDS_ALL) {
+        struct kafka_message m = {.partition = (int32_t)shard, .value = {"hello", shard % 6}};
+        struct slice topic = {w->share.repartition, strlen(w->share.repartition)};
+        assert_int_equal(kafka_producer_topic(w->kafka->producer, topic, &m.topic, NULL), 0);
+        assert_int_equal(kafka_producer_send(w->kafka->producer, &m, NULL), 0);
+    }
+    kafka_world_send(w->kafka, "in", 0, "1");
+    exchange_world_expect(w, "1\n");
+}
+
+static void a_message_of_a_newer_version_ends_the_instance(void **state)
+{
+    struct exchange_world *w = *state;
+    exchange_world_open(w, "messages:to_stdout()");
+    kafka_world_send(w->kafka, "shuffle", 3, "\xffmill\2");
+    while (epochs_step(w->epochs) == EPOCHS_COMMITTED) {
+        usleep(5000);
+    }
+    assert_non_null(strstr(w->epochs->error.message, "shuffle-3, offset 0: a newer version"));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, exchange_world_begin, exchange_world_end)
 
 int main(void)
@@ -74,6 +99,8 @@ int main(void)
         TEST(a_drain_holds_the_sources_until_it_ends),
         TEST(records_of_a_stage_that_is_gone_reach_no_other),
         TEST(errors_are_judged_by_the_records_that_arrive),
+        TEST(messages_of_other_programs_are_passed_over),
+        TEST(a_message_of_a_newer_version_ends_the_instance),
     };
     return cmocka_run_group_tests(tests, job_group_begin, job_group_end);
 }
