@@ -10,6 +10,7 @@
 #include "base/thread.h"
 #include "cluster/follower.h"
 #include "cluster/owners.h"
+#include "epoch/exchange.h"
 
 #define REST_MS         1000
 #define RETRY_US        200000
@@ -55,21 +56,20 @@ static bool is_time_to_report(struct keeper *k)
 
 /* --- during a turn --- */
 
-/* The group's offsets say what committed transactions have read. */
+/* It goes by the notes, since anyone may reset the group's offsets. */
 static int trim_repartition(const struct keeper *k, struct error *e)
 {
     rd_kafka_topic_partition_list_t *read = kafka.topic_partition_list_new(SHARD_COUNT);
+    int rc = 0;
     FOR_EACH_SHARD (shard, k->group.shards) {
-        kafka.topic_partition_list_add(read, k->share->repartition, (int32_t)shard);
+        int64_t offset = 0;
+        rc = rc == 0 ? exchange_find_offset(k->follower.store, shard, &offset, e) : rc;
+        if (offset > 0) {
+            kafka.topic_partition_list_add(read, k->share->repartition, (int32_t)shard)->offset =
+                offset;
+        }
     }
-    int rc = read->cnt > 0 ? group_read_offsets(&k->group, read, e) : 0;
-    bool has_any = false;
-    for (int i = 0; i < read->cnt; i++) {
-        int64_t *offset = &read->elems[i].offset;
-        *offset = *offset > 0 ? *offset : 0; /* a negative one would mean the end */
-        has_any = has_any || *offset > 0;
-    }
-    rc = rc == 0 && has_any ? topics_trim(&k->group.admin, read, e) : rc;
+    rc = rc == 0 && read->cnt > 0 ? topics_trim(&k->group.admin, read, e) : rc;
     kafka.topic_partition_list_destroy(read);
     return rc;
 }

@@ -91,6 +91,14 @@ static void forget_taken(struct exchange *x)
     x->bytes = 0;
 }
 
+int exchange_find_offset(struct store *s, uint32_t shard, int64_t *offset, struct error *e)
+{
+    OWNED_BUFFER note = {.max = SIZE_MAX};
+    int rc = shard_note_find(s, shard, NOTE, &note, e);
+    *offset = rc == 1 && note.size >= sizeof *offset ? (int64_t)bytes_get_u64(note.data) : 0;
+    return rc < 0 ? rc : 0;
+}
+
 static int load_note(struct exchange *x, uint32_t shard, struct error *e)
 {
     OWNED_BUFFER note = {.max = SIZE_MAX};

@@ -27,6 +27,9 @@ void exchange_close(struct exchange *x);
 /** Forget all that was not committed, and go on from the notes of the share's shards.
  *  @return 0, MILL_ECORRUPT, MILL_EIO */
 int exchange_reassign(struct exchange *x, struct error *e);
+/** How far committed epochs have read a shard's partition, as the store knows it.
+ *  @return 0, or as store_get. @thread any */
+int exchange_find_offset(struct store *s, uint32_t shard, int64_t *offset, struct error *e);
 /** Valid until exchange_close. */
 struct promises *exchange_promises(struct exchange *x);
 

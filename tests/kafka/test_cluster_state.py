@@ -158,6 +158,21 @@ def cluster_state_trims_the_repartition_topic(place):
 
 
 @test(slow=True)
+def cluster_state_trims_nothing_for_offsets_that_were_reset(place):
+    job = Counting(place, broker.shared())
+    job.run("a")
+    topic, = job.topics("repartition")
+    job.kafka.send(topic, [{"partition": 0, "value": "unread"}])
+    with job.kafka.consumer({"group.id": f"tidemill-{job.name}"}) as consumer:
+        _, end = consumer.get_watermark_offsets(TopicPartition(topic, 0), WAIT_S)
+        consumer.commit(offsets=[TopicPartition(topic, 0, end)], asynchronous=False)
+    job.start("a", "--option", "batch=2s", TIDEMILL_TEST_CHORES_MS="1",
+              TIDEMILL_FAILPOINT="kafka_after_messages:kill@1")
+    job.ended("a")
+    job.run("a").says(f"repartition-0, offset {end - 1}: ignoring")
+
+
+@test(slow=True)
 def cluster_state_passes_over_what_other_programs_write(place):
     job = Counting(place, broker.shared())
     job.run("a")
