@@ -8,6 +8,7 @@
 
 #define LEAVE_US      2000000
 #define LEAVE_STEP_MS 10
+#define REBALANCE_MS  300000 /* how long the others wait for an instance's last epoch */
 
 static void ask_for_events(void *context, rd_kafka_conf_t *conf)
 {
@@ -17,13 +18,17 @@ static void ask_for_events(void *context, rd_kafka_conf_t *conf)
 
 int group_open(struct group *g, const struct share *share, struct error *e)
 {
-    OWNED char *session = text_format("%" PRIu64, settings_count(&share->settings, "session_ms"));
+    uint64_t session_ms = settings_count(&share->settings, "session_ms");
+    OWNED char *session = text_format("%" PRIu64, session_ms);
+    OWNED char *rebalance =
+        text_format("%" PRIu64, session_ms > REBALANCE_MS ? session_ms : REBALANCE_MS);
     const struct kafka_option fixed[] = {
         {"client.id", share->instance},
         {"enable.auto.commit", "false"},
         {"group.id", share->prefix},
         {"heartbeat.interval.ms", "200"}, /* their answers announce a rebalance */
         {"isolation.level", "read_uncommitted"},
+        {"max.poll.interval.ms", rebalance}, /* the library refuses less than the session */
         {"partition.assignment.strategy", "roundrobin"},
         {"session.timeout.ms", session},
         {NULL, NULL},

@@ -16,10 +16,20 @@ static void a_session_that_the_brokers_refuse_is_explained(void **state)
     group_close(&g);
 }
 
+static void a_session_may_be_longer_than_the_library_expects(void **state)
+{
+    struct cluster_world *w = *state;
+    struct group g;
+    w->settings[1].number = 600000;
+    assert_int_equal(group_open(&g, &w->share, &w->error), 0);
+    group_close(&g);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         CLUSTER_TEST(a_session_that_the_brokers_refuse_is_explained),
+        CLUSTER_TEST(a_session_may_be_longer_than_the_library_expects),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
