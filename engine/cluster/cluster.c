@@ -19,6 +19,7 @@ struct cluster {
     struct keeper *keeper;
     uint64_t asked; /* turns; the drive that has asked last has this number */
     uint64_t begun;
+    uint64_t checked; /* the last of those whose rosters were in order */
 };
 
 /* --- opening --- */
@@ -161,6 +162,18 @@ int cluster_settle(struct cluster *c, struct drive *d, struct error *e)
         rc = *turn != NULL ? begin_turn(c, d, e) : rc;
     }
     return rc != 0 ? rc : *turn != NULL;
+}
+
+int cluster_check_states(struct cluster *c, struct store *s, struct error *e)
+{
+    struct turn *t = c->transaction.turn;
+    FOR_EACH_SHARD (shard, c->checked == c->begun ? 0 : t->shards) {
+        if (changelogs_check_roster(t->logs, s, shard, e) != 0) {
+            return error_prefix(e, "%s: ", c->share.label);
+        }
+    }
+    c->checked = c->begun;
+    return 1;
 }
 
 bool cluster_is_restless(struct cluster *c)

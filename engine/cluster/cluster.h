@@ -30,6 +30,10 @@ void cluster_close(struct cluster *c);
 /** No epoch runs: end the turn if it is over, and begin the next one if it is ready.
  *  @return 1: an epoch may begin; 0: not before the bell rings; or why the job cannot go on */
 int cluster_settle(struct cluster *c, struct drive *d, struct error *e);
+/** An epoch may begin, and its script is the cluster's: check that the shards have that script's
+ *  states. An outdated script would take a new state for a dropped one.
+ *  @return 1, or as changelogs_check_roster */
+int cluster_check_states(struct cluster *c, struct store *s, struct error *e);
 /** Other instances wait for the end of the running epoch. */
 bool cluster_is_restless(struct cluster *c);
 /** How many turns have begun. */

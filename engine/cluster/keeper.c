@@ -128,9 +128,6 @@ static int claim(struct keeper *k, struct error *e)
 {
     int rc = follower_stop(&k->follower, e);
     rc = rc == 0 ? owners_claim(&k->group, k->turn.logs->items, e) : rc;
-    FOR_EACH_SHARD (shard, k->group.shards) {
-        rc = rc == 0 ? changelogs_check_roster(k->turn.logs, k->follower.store, shard, e) : rc;
-    }
     if (rc == 0) {
         offer_turn(k);
     }

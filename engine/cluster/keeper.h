@@ -3,7 +3,7 @@
  * prepares each turn in the same way, whether the instance starts, the group has rebalanced, a
  * transaction has failed, or another script takes over:
  *
- *     topics ─► producer ─► assignment ─► fence the dead ─► catch up ─► rosters ─► claim
+ *     topics ─► producer ─► assignment ─► fence the dead ─► catch up ─► claim
  *
  * During a turn it listens to the group, trims the repartition topic, and, for a standby, follows
  * the shards of the others.

@@ -109,6 +109,7 @@ static bool settle(struct runner *r)
     int rc = r->cluster == NULL ? 1 : cluster_settle(r->cluster, &r->now->drive, &e);
     if (rc == 1 && r->cluster != NULL) {
         rc = agreement_admit(r->agreement, &r->now->drive, cluster_turn(r->cluster), &e);
+        rc = rc == 1 ? cluster_check_states(r->cluster, r->data.store, &e) : rc;
     }
     r->lacks_turn = rc != 1;
     if (rc < 0) {

@@ -196,6 +196,32 @@ def cluster_state_is_missed_when_a_changelog_has_lost_its_beginning(place):
     job.start("b").wait().exits(3).says("has lost its first messages")
 
 
+# With GATE, an instance loads this script only when that file exists.
+GATED = """local gate = os.getenv("GATE")
+while gate and not io.open(gate) do os.execute("sleep 0.05") end"""
+
+
+@test(slow=True)
+def cluster_state_is_not_judged_by_an_instance_with_an_old_script(place):
+    job = Counting(place, broker.shared())
+    job.start("a", "--allow", "io", "--allow", "os")
+    old = job.start("b", "--allow", "io", "--allow", "os", GATE="gate")
+    job.wait_for_shares()
+    job.send().check()
+    old.signal(signal.SIGSTOP)
+    job.write(state_name="others", more=GATED)
+    place.run("reload", "job.lua", "--data", "a", "--drop-state", "counts").exits(0)
+    job.counts.clear()
+    job.send().check()
+    before = len(old.err())
+    old.signal(signal.SIGCONT)
+    job.wait_until(lambda: re.search("of 16|delete that topic", old.err()[before:]),
+                   "it gets shards with the old script")
+    place.write("gate", "")
+    job.send().check()
+    job.stop("b").says_not("changelog-others.*delete that topic")
+
+
 @test(slow=True)
 def cluster_state_stays_whole_when_an_instance_stops_without_brokers(place):
     with Proxy(broker.shared()) as proxy:
