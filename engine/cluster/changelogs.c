@@ -171,6 +171,12 @@ int changelogs_check_roster(struct changelogs *all, struct store *s, uint32_t sh
     OWNED uint32_t *listed = memory_zero(all->count + 1, sizeof *listed);
     OWNED_BUFFER roster = {.max = UINT32_MAX};
     int rc = shard_note_find(s, shard, ROSTER_NOTE, &roster, e);
+    if (rc == 0 && shards_have(all->begun, shard)) {
+        return error_set(e, MILL_EREFUSED,
+                         "the topic %s was deleted or has lost its first messages, so the job does "
+                         "not know what it has read; start over with a new id and --fresh",
+                         all->items[0].topic);
+    }
     rc = rc == 1 ? read_roster(all, buffer_slice(&roster), listed, e) : rc;
     bool is_outdated = listed[all->count] != 0;
     for (uint32_t i = 0; i < all->count && rc == 0; i++) {

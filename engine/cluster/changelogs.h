@@ -4,7 +4,7 @@
  * A shard's *roster* is a note that lists the changelogs which its states are in. So an instance
  * with an empty store can tell a new state from one whose topic was deleted.
  *
- * Owner: the keeper (cluster/keeper.h).
+ * Owner: that of the turn (cluster/turn.h).
  */
 #pragma once
 
@@ -23,6 +23,7 @@ struct changelog {
 
 struct changelogs {
     uint32_t outdated; /**< shards whose roster lists others */
+    uint32_t begun;    /**< shards that have had a transaction, and so must have a roster */
     uint32_t count;
     struct changelog items[]; /**< the notes' is the first */
 };

@@ -158,6 +158,8 @@ static int await_shards(struct keeper *k, struct error *e)
     k->step = catch_up;
     k->report_us = k->has_trouble ? k->report_us : clock_elapsed_us() + PATIENCE_US;
     int rc = owners_fence_gone(&k->group, e);
+    /* Before the ends are found, so that the notes of those transactions lie before them. */
+    rc = rc == 0 ? owners_find_begun(&k->group, &k->turn.logs->begun, e) : rc;
     return rc == 0 ? follower_start(&k->follower, k->turn.logs, k->group.shards, e) : rc;
 }
 

@@ -74,6 +74,22 @@ int owners_fence_gone(const struct group *g, struct error *e)
     return rc;
 }
 
+/* Each transaction has an offset in the repartition topic for each of its shards. */
+int owners_find_begun(const struct group *g, uint32_t *shards, struct error *e)
+{
+    rd_kafka_topic_partition_list_t *list = kafka.topic_partition_list_new(SHARD_COUNT);
+    FOR_EACH_SHARD (shard, SHARDS_ALL) {
+        kafka.topic_partition_list_add(list, g->share->repartition, (int32_t)shard);
+    }
+    int rc = group_read_offsets(g, list, e);
+    *shards = 0;
+    FOR_EACH_SHARD (shard, SHARDS_ALL) {
+        *shards |= (uint32_t)(list->elems[shard].offset >= 0) << shard;
+    }
+    kafka.topic_partition_list_destroy(list);
+    return rc;
+}
+
 rd_kafka_topic_partition_list_t *owners_list(const struct share *share,
                                              const struct changelog *notes, uint32_t shards)
 {

@@ -21,6 +21,8 @@ int owners_fence(const struct group *g, const char *instance, struct kafka_produ
                  struct kafka_producer **producer, struct error *e);
 /** Fence the instances that have left the group, and whose first shard is ours now. */
 int owners_fence_gone(const struct group *g, struct error *e);
+/** The shards for which the group remembers a committed transaction. */
+int owners_find_begun(const struct group *g, uint32_t *shards, struct error *e);
 
 /** Offsets that name this instance as the owner of these shards. @owns the caller. @thread any */
 rd_kafka_topic_partition_list_t *owners_list(const struct share *share,

@@ -196,6 +196,17 @@ def cluster_state_is_missed_when_a_changelog_has_lost_its_beginning(place):
     job.start("b").wait().exits(3).says("has lost its first messages")
 
 
+@test(slow=True)
+def cluster_state_without_its_positions_reads_nothing_again(place):
+    job = Counting(place, broker.shared())
+    job.run("a")
+    for topic in [*job.topics("shards"), *job.topics("changelog")]:
+        job.kafka.delete_topic(topic)
+    job.start("b")
+    job.ended("b").exits(3).says("-shards was deleted", "new id")
+    job.check()
+
+
 # With GATE, an instance loads this script only when that file exists.
 GATED = """local gate = os.getenv("GATE")
 while gate and not io.open(gate) do os.execute("sleep 0.05") end"""

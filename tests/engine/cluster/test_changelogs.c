@@ -30,11 +30,20 @@ static void a_listed_state_must_have_its_lineage(void **state)
     assert_non_null(strstr(w->error.message, "c-changelog was deleted"));
 }
 
+static void a_shard_that_has_begun_must_have_a_roster(void **state)
+{
+    struct cluster_world *w = *state;
+    w->turn.logs->begun = 1 << 2;
+    assert_int_equal(check_roster(w, 0), MILL_EREFUSED);
+    assert_non_null(strstr(w->error.message, "c-shards was deleted"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         CLUSTER_TEST(a_state_without_a_roster_must_be_empty),
         CLUSTER_TEST(a_listed_state_must_have_its_lineage),
+        CLUSTER_TEST(a_shard_that_has_begun_must_have_a_roster),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
