@@ -98,6 +98,16 @@ static void set_shards(const struct job *job, struct watermark *w)
     }
 }
 
+static bool has_own_partitions(const struct watermark *w)
+{
+    for (uint32_t i = 0; i < w->count; i++) {
+        if (w->partitions[i].source != WATERMARK_OTHER_SHARD && w->partitions[i].was_found) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool has_entries_by_time(const struct job *job, uint32_t stage)
 {
     struct stage_task t = {
@@ -120,8 +130,8 @@ void shard_times_promise(const struct job *job, struct exchange *x, struct water
     }
     for (uint32_t i = 0; i < g->event_count; i++) {
         set_shards(job, &marks[i]);
-        if (exchange_holds_sources(x)) { /* a partition that was idle may have records by now */
-            marks[i].next_ms = marks[i].now_ms;
+        if (exchange_holds_sources(x) && has_own_partitions(&marks[i])) {
+            marks[i].next_ms = marks[i].now_ms; /* one that was idle may have records by now */
         }
     }
     promises_make(exchange_promises(x), marks, waits);

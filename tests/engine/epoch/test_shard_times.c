@@ -2,9 +2,9 @@
  * Method: exchange_world.h. */
 #include "exchange_world.h"
 
-#define COUNTING \
-    "messages:event_time(function(v) return tonumber(v) end, {unit = 'ms', idle = '1d'})" \
-    ":map_to_pair(function() return 'k', 1 end):tumbling('10ms'):count()" \
+#define COUNTING                                                                                   \
+    "messages:event_time(function(v) return tonumber(v) end, {unit = 'ms', idle = '1d'})"          \
+    ":map_to_pair(function() return 'k', 1 end):tumbling('10ms'):count()"                          \
     ":map(function(_, n, window) return {window.start_ms, n} end):to_stdout()"
 
 static void a_quiet_partition_still_holds_the_watermark_after_it_has_moved(void **state)
@@ -26,36 +26,39 @@ static void a_quiet_partition_still_holds_the_watermark_after_it_has_moved(void 
     exchange_world_expect(w, "[10,2]\n");
 }
 
-/* The last shard is another instance's, and has a partition that has come to this time. */
+/* Each shard of another instance reports a partition that has come to this time. */
 static void hear_report(struct exchange *x, int64_t time_ms)
 {
-    const uint32_t last = SHARD_COUNT - 1;
     struct promises *p = exchange_promises(x);
+    struct bulletin *heard = &p->heard[shards_next(p->shards, 0)].next;
     struct promises other;
     struct watermark mark;
     char *names[] = {(char[]){"any"}};
+    promises_init(&other, p->graph, SHARDS_ALL & ~p->shards, names, names);
     watermark_init(&mark, &(struct watermark_options){0});
     watermark_saw(&mark, 1, 0, time_ms);
     watermark_found(&mark, 1, 0, PARTITION_IS_OPEN);
-    mark.partitions[0].shards = 1u << last;
-    promises_init(&other, p->graph, 1u << last, names, names);
+    mark.partitions[0].shards = other.shards;
     promises_make(&other, &mark, false);
-    for (uint32_t row = 0; row < other.told.next.row_count; row++) {
-        p->heard[0].next.rows[row][last] = other.told.next.rows[row][last];
+    FOR_EACH_SHARD (shard, other.shards) {
+        for (uint32_t row = 0; row < heard->row_count; row++) {
+            heard->rows[row][shard] = other.told.next.rows[row][shard];
+        }
     }
     promises_deinit(&other);
     watermark_deinit(&mark);
 }
 
-static void the_watermark_waits_while_a_backlog_holds_the_sources(void **state)
+/* The instance has heard of time 10. It hears of 90 in an epoch that has no room for its sources.
+ * @return its watermark after that epoch */
+static int64_t hear_with_backlog(struct exchange_world *w, uint32_t shards)
 {
-    struct exchange_world *w = *state;
     struct drive *d = &w->epochs->drive;
     w->options = "batch_bytes = '4KiB'"; /* less than the promises of one epoch take */
     exchange_world_open(w, COUNTING);
-    exchange_world_assign(w, SHARDS_ALL >> 1);
+    exchange_world_assign(w, shards);
     hear_report(d->commit.exchange, 10);
-    while (times_in_force(&d->commit.times, 0) != 10) { /* its own partitions are empty */
+    while (times_in_force(&d->commit.times, 0) != 10) { /* the topic is empty so far */
         exchange_world_step(w);
     }
     kafka_world_send(w->kafka, "in", 0, "20");
@@ -65,10 +68,21 @@ static void the_watermark_waits_while_a_backlog_holds_the_sources(void **state)
     hear_report(d->commit.exchange, 90);
     exchange_world_step(w);
     assert_int_equal(d->total_records, 0);
-    assert_int_equal(times_in_force(&d->commit.times, 0), 10);
-    while (times_in_force(&d->commit.times, 0) == 10) {
+    return times_in_force(&d->commit.times, 0);
+}
+
+static void the_watermark_waits_while_a_backlog_holds_the_sources(void **state)
+{
+    struct exchange_world *w = *state;
+    assert_int_equal(hear_with_backlog(w, 0x00ff), 10);
+    while (times_in_force(&w->epochs->drive.commit.times, 0) == 10) {
         exchange_world_step(w);
     }
+}
+
+static void a_backlog_holds_no_watermark_without_source_partitions(void **state)
+{
+    assert_int_equal(hear_with_backlog(*state, 0xff00), 90);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, exchange_world_begin, exchange_world_end)
@@ -78,6 +92,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(a_quiet_partition_still_holds_the_watermark_after_it_has_moved),
         TEST(the_watermark_waits_while_a_backlog_holds_the_sources),
+        TEST(a_backlog_holds_no_watermark_without_source_partitions),
     };
     return cmocka_run_group_tests(tests, job_group_begin, job_group_end);
 }
