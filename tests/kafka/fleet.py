@@ -37,6 +37,14 @@ class Fleet(contextlib.ExitStack):
                                         "message.timeout.ms": 0})
         self.consumer = self.enter_context(kafka.consumer({"fetch.wait.max.ms": 200}))
         self.consumer.assign([TopicPartition(output, 0, OFFSET_BEGINNING)])
+        self.fill_partitions()
+
+    def fill_partitions(self):
+        """An empty partition holds no watermark, so its first event could come too late."""
+        self.producer.list_topics(self.input, WAIT_S)  # otherwise it asks only after a second
+        while len({event["partition"] for event in self.events.all}) < clicks.PARTITIONS:
+            self.producer.produce(self.input, **self.events.next())
+        check(self.producer.flush(WAIT_S) == 0, "the first events were not sent")
 
     # --- instances ---
 
