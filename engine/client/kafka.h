@@ -100,6 +100,7 @@
     X(p, outq_len)                                                                                 \
     X(p, poll)                                                                                     \
     X(p, poll_set_consumer)                                                                        \
+    X(p, position)                                                                                 \
     X(p, produce)                                                                                  \
     X(p, produce_batch)                                                                            \
     X(p, producev)                                                                                 \

@@ -146,6 +146,16 @@ int kafka_inbox_take(struct kafka_inbox *in, const rd_kafka_message_t **message,
     return rc;
 }
 
+int64_t kafka_inbox_position(const struct kafka_inbox *in, int32_t partition)
+{
+    rd_kafka_topic_partition_list_t *list = kafka.topic_partition_list_new(1);
+    kafka.topic_partition_list_add(list, in->spec.topic, partition);
+    (void)kafka.position(kafka_client_handle(in->client), list);
+    int64_t offset = list->elems[0].offset;
+    kafka.topic_partition_list_destroy(list);
+    return offset;
+}
+
 void kafka_inbox_release(struct kafka_inbox *in)
 {
     while (in->taken_count > 0) {

@@ -34,5 +34,8 @@ void kafka_inbox_reset(struct kafka_inbox *in);
 /** @param message  out: borrowed until kafka_inbox_release
  *  @return 1; 0: there is none now; MILL_EREFUSED: messages are lost; MILL_EFAILED */
 int kafka_inbox_take(struct kafka_inbox *in, const rd_kafka_message_t **message, struct error *e);
+/** The offset after all that was taken or passed over, such as the ends of transactions.
+ *  @return negative: there was nothing yet */
+int64_t kafka_inbox_position(const struct kafka_inbox *in, int32_t partition);
 /** Free the messages that were taken. */
 void kafka_inbox_release(struct kafka_inbox *in);

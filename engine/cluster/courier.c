@@ -243,5 +243,9 @@ void courier_catch_up(struct courier *c)
 bool courier_has_caught_up(struct courier *c)
 {
     LOCKED(&c->lock);
+    if (c->next >= 0 && c->next < c->end) { /* another program's transaction ends with no message */
+        int64_t position = kafka_inbox_position(c->inbox, 0);
+        c->next = position > c->next ? position : c->next;
+    }
     return c->answered == c->asked && c->next >= c->end;
 }

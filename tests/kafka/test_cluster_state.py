@@ -176,8 +176,12 @@ def cluster_state_trims_nothing_for_offsets_that_were_reset(place):
 def cluster_state_passes_over_what_other_programs_write(place):
     job = Counting(place, broker.shared())
     job.run("a")
+    stranger = job.kafka.producer({"transactional.id": job.name})
+    stranger.init_transactions(WAIT_S)
+    stranger.begin_transaction()
     for topic in job.topics():
-        job.kafka.send(topic, [{"partition": 0, "key": "hello", "value": "world"}])
+        stranger.produce(topic, partition=0, key="hello", value="world")
+    stranger.commit_transaction(WAIT_S)
     job.run("b").says(*(f"{topic}-0, offset .*: ignoring" for topic in job.topics("changelog")))
     job.run("a").says_not("rebuilding")
 
