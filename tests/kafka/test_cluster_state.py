@@ -1,10 +1,11 @@
 """A cluster's changelogs and transactions: one fault at a time, at the worst moment."""
+import contextlib
 import json
 import re
 import shutil
 import signal
 
-from confluent_kafka import TopicPartition, admin
+from confluent_kafka import KafkaException, TopicPartition, admin
 
 import broker
 from harness import WAIT_S, check_equal, test, wait_until
@@ -165,7 +166,11 @@ def cluster_state_trims_nothing_for_offsets_that_were_reset(place):
     job.kafka.send(topic, [{"partition": 0, "value": "unread"}])
     with job.kafka.consumer({"group.id": f"tidemill-{job.name}"}) as consumer:
         _, end = consumer.get_watermark_offsets(TopicPartition(topic, 0), WAIT_S)
-        consumer.commit(offsets=[TopicPartition(topic, 0, end)], asynchronous=False)
+
+        def is_reset():  # only a group without members allows it
+            with contextlib.suppress(KafkaException):
+                return consumer.commit(offsets=[TopicPartition(topic, 0, end)], asynchronous=False)
+        wait_until(is_reset, "the group's offset is reset")
     job.start("a", "--option", "batch=2s", TIDEMILL_TEST_CHORES_MS="1",
               TIDEMILL_FAILPOINT="kafka_after_messages:kill@1")
     job.ended("a")
