@@ -18,7 +18,7 @@ struct exchange_world {
     struct kafka_world *kafka;
     struct share share;
     const char *options; /**< of the job */
-    struct buffer rows; /**< of output 0, since exchange_world_expect */
+    struct buffer rows;  /**< of output 0, since exchange_world_expect */
 };
 
 static inline enum commit_result exchange_world_write(struct commit *c, struct store_batch *batch)
