@@ -4,8 +4,9 @@
  *
  *     workers' shuffles ─merge─► exchange_send ─► partition N ─► exchange_take ─► shard N
  *
- * A message is: u8 version; u32 count; string channel; so many entries (flow/packed_run.h). The
- * channel names the stage. If it is empty, a bulletin follows instead (flow/promises.h).
+ * A message is: "\xffmill"; u8 version; u32 count; string channel; so many entries
+ * (flow/packed_run.h). The channel names the stage. If it is empty, a bulletin follows instead
+ * (flow/promises.h). A message that begins otherwise is another program's, and is ignored.
  *
  * Owner: the coordinator. exchange_commit_into and exchange_send may run aside.
  */
@@ -26,6 +27,9 @@ void exchange_close(struct exchange *x);
 /** Forget all that was not committed, and go on from the notes of the share's shards.
  *  @return 0, MILL_ECORRUPT, MILL_EIO */
 int exchange_reassign(struct exchange *x, struct error *e);
+/** How far committed epochs have read a shard's partition, as the store knows it.
+ *  @return 0, or as store_get. @thread any */
+int exchange_find_offset(struct store *s, uint32_t shard, int64_t *offset, struct error *e);
 /** Valid until exchange_close. */
 struct promises *exchange_promises(struct exchange *x);
 
@@ -34,6 +38,8 @@ void exchange_begin(struct exchange *x, struct host_epoch *of);
 /** Take what has come. The pool's `notify` is called when there is more.
  *  @return 0; 1: the epoch has enough; MILL_ECORRUPT; as kafka_inbox_take */
 int exchange_take(struct exchange *x, struct error *e);
+/** Whether the running epoch has had no chance to see what is new in the sources. */
+bool exchange_holds_sources(const struct exchange *x);
 /** The most records that it has taken for one stage. */
 uint64_t exchange_count(const struct exchange *x);
 /** The shards for which a stage runs in this epoch. */

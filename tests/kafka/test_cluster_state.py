@@ -1,10 +1,11 @@
 """A cluster's changelogs and transactions: one fault at a time, at the worst moment."""
+import contextlib
 import json
 import re
 import shutil
 import signal
 
-from confluent_kafka import TopicPartition, admin
+from confluent_kafka import KafkaException, TopicPartition, admin
 
 import broker
 from harness import WAIT_S, check_equal, test, wait_until
@@ -155,6 +156,90 @@ def cluster_state_trims_the_repartition_topic(place):
         job.wait_until(lambda: consumer.get_watermark_offsets(first, WAIT_S)[0] > 0, "it trims")
     job.stop("a")
     job.run("b")
+
+
+@test(slow=True)
+def cluster_state_trims_nothing_for_offsets_that_were_reset(place):
+    job = Counting(place, broker.shared())
+    job.run("a")
+    topic, = job.topics("repartition")
+    job.kafka.send(topic, [{"partition": 0, "value": "unread"}])
+    with job.kafka.consumer({"group.id": f"tidemill-{job.name}"}) as consumer:
+        _, end = consumer.get_watermark_offsets(TopicPartition(topic, 0), WAIT_S)
+
+        def is_reset():  # only a group without members allows it
+            with contextlib.suppress(KafkaException):
+                return consumer.commit(offsets=[TopicPartition(topic, 0, end)], asynchronous=False)
+        wait_until(is_reset, "the group's offset is reset")
+    job.start("a", "--option", "batch=2s", TIDEMILL_TEST_CHORES_MS="1",
+              TIDEMILL_FAILPOINT="kafka_after_messages:kill@1")
+    job.ended("a")
+    job.run("a").says(f"repartition-0, offset {end - 1}: ignoring")
+
+
+@test(slow=True)
+def cluster_state_passes_over_what_other_programs_write(place):
+    job = Counting(place, broker.shared())
+    job.run("a")
+    stranger = job.kafka.producer({"transactional.id": job.name})
+    stranger.init_transactions(WAIT_S)
+    stranger.begin_transaction()
+    for topic in job.topics():
+        stranger.produce(topic, partition=0, key="hello", value="world")
+    stranger.commit_transaction(WAIT_S)
+    job.run("b").says(*(f"{topic}-0, offset .*: ignoring" for topic in job.topics("changelog")))
+    job.run("a").says_not("rebuilding")
+
+
+@test(slow=True)
+def cluster_state_is_missed_when_a_changelog_has_lost_its_beginning(place):
+    job = Counting(place, broker.shared())
+    job.run("a")
+    changelog, = job.topics("changelog")
+    configure(job, changelog, {"cleanup.policy": "delete"})
+    place.write("cut.json", json.dumps(
+        {"version": 1, "partitions": [{"topic": changelog, "partition": 3, "offset": 5}]}))
+    broker.run_tool("org.apache.kafka.tools.DeleteRecordsCommand", "--offset-json-file",
+                    place / "cut.json", "--bootstrap-server", job.kafka.address)
+    configure(job, changelog, {"cleanup.policy": "compact"})
+    job.start("b").wait().exits(3).says("has lost its first messages")
+
+
+@test(slow=True)
+def cluster_state_without_its_positions_reads_nothing_again(place):
+    job = Counting(place, broker.shared())
+    job.run("a")
+    for topic in [*job.topics("shards"), *job.topics("changelog")]:
+        job.kafka.delete_topic(topic)
+    job.start("b")
+    job.ended("b").exits(3).says("-shards was deleted", "new id")
+    job.check()
+
+
+# With GATE, an instance loads this script only when that file exists.
+GATED = """local gate = os.getenv("GATE")
+while gate and not io.open(gate) do os.execute("sleep 0.05") end"""
+
+
+@test(slow=True)
+def cluster_state_is_not_judged_by_an_instance_with_an_old_script(place):
+    job = Counting(place, broker.shared())
+    job.start("a", "--allow", "io", "--allow", "os")
+    old = job.start("b", "--allow", "io", "--allow", "os", GATE="gate")
+    job.wait_for_shares()
+    job.send().check()
+    old.signal(signal.SIGSTOP)
+    job.write(state_name="others", more=GATED)
+    place.run("reload", "job.lua", "--data", "a", "--drop-state", "counts").exits(0)
+    job.counts.clear()
+    job.send().check()
+    before = len(old.err())
+    old.signal(signal.SIGCONT)
+    job.wait_until(lambda: re.search("of 16|delete that topic", old.err()[before:]),
+                   "it gets shards with the old script")
+    place.write("gate", "")
+    job.send().check()
+    job.stop("b").says_not("changelog-others.*delete that topic")
 
 
 @test(slow=True)
