@@ -56,40 +56,20 @@ static void grow(struct buffer *b, size_t needed)
     b->data = memory_grow(b->data, b->capacity + 1); /* buffer_printf ends its text with a NUL */
 }
 
-int buffer_reserve(struct buffer *b, size_t more)
+int buffer_grow(struct buffer *b, size_t more)
 {
     check(b->size <= b->max);
     if (more > b->max - b->size) {
         b->failed = true;
         return MILL_ELIMIT;
     }
-    if (b->size + more > b->capacity) {
-        grow(b, b->size + more);
-    }
-    return 0;
-}
-
-int buffer_append(struct buffer *b, const void *bytes, size_t size)
-{
-    int rc = buffer_reserve(b, size);
-    if (rc != 0) {
-        return rc;
-    }
-    if (size > 0) {
-        memcpy(b->data + b->size, bytes, size);
-    }
-    b->size += size;
+    grow(b, b->size + more);
     return 0;
 }
 
 int buffer_append_text(struct buffer *b, const char *text)
 {
     return buffer_append(b, text, strlen(text));
-}
-
-int buffer_append_byte(struct buffer *b, uint8_t byte)
-{
-    return buffer_append(b, &byte, 1);
 }
 
 int buffer_printf(struct buffer *b, const char *format, ...)

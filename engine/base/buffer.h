@@ -12,6 +12,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 
 struct buffer {
     char *data;      /**< NULL until the first byte */
@@ -32,13 +33,35 @@ void buffer_drop(struct buffer *b, size_t size);
 /** Forget the bytes, and give the memory back if it is more than so many bytes. */
 void buffer_trim(struct buffer *b, size_t kept_max);
 
-/** Make room for `more` bytes behind the end. @return 0, or MILL_ELIMIT (nothing changed). */
-int buffer_reserve(struct buffer *b, size_t more) __attribute__((warn_unused_result));
+/** The rare part of buffer_reserve: there is too little room. */
+int buffer_grow(struct buffer *b, size_t more) __attribute__((warn_unused_result));
+
+/** Make room for `more` bytes after the end. @return 0, or MILL_ELIMIT (nothing changed). */
+__attribute__((warn_unused_result)) static inline int buffer_reserve(struct buffer *b, size_t more)
+{
+    size_t room = b->capacity < b->max ? b->capacity : b->max;
+    return b->size <= room && more <= room - b->size ? 0 : buffer_grow(b, more);
+}
+
 /** @return 0, or MILL_ELIMIT (nothing changed). */
-int buffer_append(struct buffer *b, const void *bytes, size_t size)
-    __attribute__((warn_unused_result));
+__attribute__((warn_unused_result)) static inline int buffer_append(struct buffer *b,
+                                                                    const void *bytes, size_t size)
+{
+    int rc = buffer_reserve(b, size);
+    if (rc == 0 && size > 0) {
+        memcpy(b->data + b->size, bytes, size);
+        b->size += size;
+    }
+    return rc;
+}
+
+__attribute__((warn_unused_result)) static inline int buffer_append_byte(struct buffer *b,
+                                                                         uint8_t byte)
+{
+    return buffer_append(b, &byte, 1);
+}
+
 int buffer_append_text(struct buffer *b, const char *text) __attribute__((warn_unused_result));
-int buffer_append_byte(struct buffer *b, uint8_t byte) __attribute__((warn_unused_result));
 /** Append formatted text. @return 0, or MILL_ELIMIT. */
 int buffer_printf(struct buffer *b, const char *format, ...)
     __attribute__((format(printf, 2, 3), warn_unused_result));

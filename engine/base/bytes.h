@@ -88,12 +88,58 @@ int bytes_add_u64(struct buffer *b, uint64_t v) __attribute__((warn_unused_resul
 int bytes_add_string(struct buffer *b, const void *bytes, size_t size)
     __attribute__((warn_unused_result));
 
-void reader_init(struct reader *r, const void *bytes, size_t size);
-size_t reader_left(const struct reader *r);
-uint8_t reader_u8(struct reader *r);
-uint16_t reader_u16(struct reader *r);
-uint32_t reader_u32(struct reader *r);
-uint64_t reader_u64(struct reader *r);
+static inline void reader_init(struct reader *r, const void *bytes, size_t size)
+{
+    r->at = (const uint8_t *)bytes;
+    r->end = r->at + size;
+    r->failed = false;
+}
+
+static inline size_t reader_left(const struct reader *r)
+{
+    return (size_t)(r->end - r->at);
+}
+
 /** @return borrowed from what is read; empty after a failure. */
-struct slice reader_string(struct reader *r);
-struct slice reader_bytes(struct reader *r, size_t size);
+static inline struct slice reader_bytes(struct reader *r, size_t size)
+{
+    if (r->failed || size > reader_left(r)) {
+        r->failed = true;
+        struct slice none = {"", 0};
+        return none;
+    }
+    struct slice s = {(const char *)r->at, size};
+    r->at += size;
+    return s;
+}
+
+static inline uint8_t reader_u8(struct reader *r)
+{
+    struct slice s = reader_bytes(r, 1);
+    return r->failed ? 0 : (uint8_t)s.data[0];
+}
+
+static inline uint16_t reader_u16(struct reader *r)
+{
+    struct slice s = reader_bytes(r, sizeof(uint16_t));
+    return r->failed ? 0 : bytes_get_u16(s.data);
+}
+
+static inline uint32_t reader_u32(struct reader *r)
+{
+    struct slice s = reader_bytes(r, sizeof(uint32_t));
+    return r->failed ? 0 : bytes_get_u32(s.data);
+}
+
+static inline uint64_t reader_u64(struct reader *r)
+{
+    struct slice s = reader_bytes(r, sizeof(uint64_t));
+    return r->failed ? 0 : bytes_get_u64(s.data);
+}
+
+/** u32 length, then the bytes, as reader_bytes gives them. */
+static inline struct slice reader_string(struct reader *r)
+{
+    uint32_t size = reader_u32(r);
+    return reader_bytes(r, size);
+}

@@ -112,7 +112,7 @@ static uint64_t read_size(struct reader *r, unsigned width)
     return width == 1 ? reader_u8(r) : width == 2 ? reader_u16(r) : reader_u32(r);
 }
 
-static struct head read_wide_head(struct reader *r, uint8_t byte)
+static inline struct head read_wide_head(struct reader *r, uint8_t byte)
 {
     unsigned width = widths[byte - 0xc0];
     uint64_t size = width == 0 ? contents[byte - 0xc0] : read_size(r, width);
@@ -127,7 +127,7 @@ static struct head read_wide_head(struct reader *r, uint8_t byte)
     return h;
 }
 
-static struct head read_head(struct reader *r)
+static inline struct head read_head(struct reader *r)
 {
     uint8_t byte = reader_u8(r);
     if (byte >= 0xc0 && byte < 0xe0) {
