@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 
 #include "base/check.h"
 #include "base/clock.h"
@@ -18,6 +19,8 @@
 #define SPARE_BYTES  ((int)(8 * MIB))
 #define GIVE_BACK_US (60 * 1000000ll)
 #define ARENAS_MAX   4 /* workers, commits, RocksDB's threads: each would get its own */
+
+#define HUGE_PAGE_BYTES ((uintptr_t)(2 * MIB))
 
 static _Thread_local uint64_t allocation_count;
 
@@ -43,6 +46,16 @@ void memory_give_back(int64_t *last_us)
     if (*last_us == 0 || now_us - *last_us >= GIVE_BACK_US) {
         malloc_trim(0);
         *last_us = now_us;
+    }
+}
+
+void memory_will_fill(const void *block, size_t size)
+{
+    uintptr_t from = ((uintptr_t)block + HUGE_PAGE_BYTES - 1) & ~(HUGE_PAGE_BYTES - 1);
+    uintptr_t to = ((uintptr_t)block + size) & ~(HUGE_PAGE_BYTES - 1);
+    if (from < to) {
+        (void)madvise((void *)from, to - from,
+                      MADV_HUGEPAGE); /* NOLINT(performance-no-int-to-ptr) */
     }
 }
 

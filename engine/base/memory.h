@@ -44,6 +44,10 @@ char *memory_copy(const void *bytes, size_t size) __attribute__((returns_nonnull
 /** A copy of a C string; NULL stays NULL. */
 char *memory_text(const char *text);
 
+/** All of a large, new block is about to be written: ask for huge pages, which take fewer faults.
+ */
+void memory_will_fill(const void *block, size_t size);
+
 /** The machine has no memory left: say so and end the process. What was committed is safe. */
 void memory_end(size_t size) __attribute__((noreturn));
 

@@ -10,6 +10,9 @@
 /* Far above what an epoch writes (LIMIT_DELTA_BYTES and its rows): reaching it is a mistake. */
 #define BATCH_BYTES_MAX ((size_t)(1 * GIB))
 
+/* A large batch is a list of buffers of this size. A single one would be copied as it grows. */
+#define PIECE_BYTES (256 * KIB)
+
 /* One change in the buffer; the key's bytes and then the value's follow it. */
 struct change {
     uint32_t key_size;
@@ -20,7 +23,7 @@ struct change {
 };
 
 struct store_batch {
-    struct buffer *earlier; /* changes that store_batch_move has put before... */
+    struct buffer *earlier; /* changes that come before... */
     uint32_t earlier_count;
     uint32_t earlier_capacity;
     size_t earlier_bytes;
@@ -83,7 +86,12 @@ static void append(struct store_batch *b, const struct change *change, struct sl
     struct change header = *change;
     header.key_size = (uint32_t)key.size;
     header.value_size = (uint32_t)value.size;
-    int rc = buffer_reserve(&b->changes, sizeof header + key.size + value.size);
+    size_t size = sizeof header + key.size + value.size;
+    bool is_full = b->changes.size + size > PIECE_BYTES;
+    if (is_full) {
+        take_changes(b, &b->changes);
+    }
+    int rc = buffer_reserve(&b->changes, is_full && size < PIECE_BYTES ? PIECE_BYTES : size);
     check(rc == 0);
     rc = buffer_append(&b->changes, &header, sizeof header) +
          buffer_append(&b->changes, key.data, key.size) +

@@ -22,6 +22,7 @@
 #define MEMTABLE_BLOOM_SHARE 0.03
 #define PARTS_FILE_BYTES     (64 * MIB)
 #define PARTS_LEVEL1_BYTES   (1 * GIB)
+#define PARTS_LEVEL0_FILES   24
 #define SMALL_FILE_BYTES     (8 * MIB)
 #define BACKGROUND_JOBS      2
 #define OPEN_FILES_MAX       256
@@ -83,7 +84,9 @@ rocksdb_options_t *store_state_options(rocksdb_cache_t *cache)
     rocksdb_options_t *o = rocksdb_options_create();
     rocksdb_options_set_write_buffer_size(o, STATE_MEMTABLE_BYTES);
     rocksdb_options_set_max_write_buffer_number(o, STATE_MEMTABLE_COUNT);
-    rocksdb_options_set_compression(o, rocksdb_lz4_compression);
+    /* Files of level 0 are soon written again. The last kind counts for all deeper levels. */
+    int compression[] = {rocksdb_no_compression, rocksdb_lz4_compression};
+    rocksdb_options_set_compression_per_level(o, compression, 2);
     rocksdb_options_set_target_file_size_base(o, STATE_FILE_BYTES);
     rocksdb_options_set_target_file_size_multiplier(o, 2);
     rocksdb_options_set_max_bytes_for_level_base(o, STATE_LEVEL1_BYTES);
@@ -116,11 +119,14 @@ rocksdb_options_t *store_small_options(rocksdb_cache_t *cache)
     return o;
 }
 
-/* Keys ascend from epoch to epoch, so files do not overlap: RocksDB moves them to the next level as
- * they are. Compressing them would take longer than all else that is done with them. */
+/* Keys ascend from epoch to epoch, so files overlap only by their removals. Then a compaction
+ * writes again all that is left of those epochs: it waits until more of that is gone. Compressing
+ * parts would take longer than all else that is done with them. */
 rocksdb_options_t *store_parts_options(rocksdb_cache_t *cache)
 {
     rocksdb_options_t *o = plain_options(cache, STATE_MEMTABLE_BYTES, STATE_MEMTABLE_COUNT);
+    configure_tables(o, cache, true);
+    rocksdb_options_set_level0_file_num_compaction_trigger(o, PARTS_LEVEL0_FILES);
     rocksdb_options_set_target_file_size_base(o, PARTS_FILE_BYTES);
     rocksdb_options_set_max_bytes_for_level_base(o, PARTS_LEVEL1_BYTES);
     rocksdb_options_set_level0_slowdown_writes_trigger(o, LEVEL0_SLOW);
