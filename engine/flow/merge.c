@@ -3,8 +3,6 @@
 #include "base/check.h"
 #include "base/memory.h"
 
-#define AHEAD 8 /* entries */
-
 /* @return 1 when the cursor has an entry, 0 at its end, or as merge_next */
 static int advance(struct merge_cursor *c, struct error *e)
 {
@@ -16,13 +14,7 @@ static int advance(struct merge_cursor *c, struct error *e)
     }
     const struct mill_shuffle *s = c->shuffle;
     c->entry = s->entries[s->sorted[c->at++]];
-    /* The order of keys is not that of memory, so each entry would wait for three cache lines. */
-    if (c->at + 2 * AHEAD < c->end) {
-        const struct shuffle_entry *next = &s->entries[s->sorted[c->at + AHEAD]];
-        __builtin_prefetch(&s->entries[s->sorted[c->at + 2 * AHEAD]]);
-        __builtin_prefetch(next->key);
-        __builtin_prefetch(next->cell.kind == MILL_NUMBER ? next->key : next->cell.ptr);
-    }
+    shuffle_entries_prefetch(s->entries, s->sorted + c->at, c->end - c->at);
     return 1;
 }
 

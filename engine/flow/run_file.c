@@ -63,6 +63,7 @@ int run_file_write(struct spill *spill, const struct shuffle_entry *entries, con
     for (uint32_t shard = 0; shard < SHARD_COUNT; shard++) {
         run->shard_offset[shard] = spill->size + b.size;
         for (uint32_t i = shard_start[shard]; i < shard_start[shard + 1] && rc == 0; i++) {
+            shuffle_entries_prefetch(entries, sorted + i, shard_start[SHARD_COUNT] - i);
             append_entry(&b, &entries[sorted[i]]);
             rc = b.size >= WRITE_BYTES ? write_out(spill, &b, e) : 0;
         }

@@ -27,6 +27,25 @@ struct shuffle_entry {
     struct mill_cell cell; /**< NUMBER (len: values in it), STRING, PACKED or RECORD */
 };
 
+/** The order of keys is not that of memory, so each entry would wait for several cache lines: ask
+ *  for those of the entries that come some steps later. @param sorted, left  indexes from here on
+ */
+static inline void shuffle_entries_prefetch(const struct shuffle_entry *entries,
+                                            const uint32_t *sorted, uint32_t left)
+{
+    enum { AHEAD = 8, LINE = 64, LINES_MAX = 6 };
+    if (left <= 2 * AHEAD) {
+        return;
+    }
+    const struct shuffle_entry *next = &entries[sorted[AHEAD]];
+    uint32_t size = next->cell.kind == MILL_NUMBER ? 0 : next->cell.len;
+    __builtin_prefetch(&entries[sorted[2 * AHEAD]]);
+    __builtin_prefetch(next->key);
+    for (uint32_t at = 0; at < size && at < LINES_MAX * LINE; at += LINE) {
+        __builtin_prefetch(next->cell.ptr + at);
+    }
+}
+
 /** What was written at once, sorted. */
 struct shuffle_run {
     uint64_t shard_offset[SHARD_COUNT + 1]; /**< in the spill file; the last is the end */

@@ -11,23 +11,34 @@
 /* Sorting moves these instead of entries. 64 bits of the key decide nearly every comparison. */
 struct shuffle_key {
     uint64_t prefix;
-    const struct shuffle_entry *entry;
+    uint32_t input;
+    uint32_t index; /* of the entry */
+};
+
+/* What the entries of one sort have in common. */
+struct survey {
+    const struct shuffle_entry *entries;
+    uint32_t places[sizeof(uint64_t)]; /* of the first bytes in which keys differ: the prefix */
+    bool is_enough; /* equal prefixes are equal keys, and each input's entries came in order */
 };
 
 #define INSERTION_SORT_MAX 24
-#define COMMON_BYTES_MAX   32
+#define SURVEYED_BYTES     40 /* of a key */
+#define SURVEYED_INPUTS    2
 #define CAPACITY_MIN       1024 /* entries */
 #define JUDGED_AFTER       100  /* epochs; then unused memory is given back */
 
 void shuffle_init(struct mill_shuffle *s, const char *spill_folder, size_t bytes_max)
 {
     *s = (struct mill_shuffle){.spill_folder = spill_folder, .bytes_max = bytes_max};
+    arena_init(&s->keys);
     arena_init(&s->arena);
     spill_init(&s->spill);
 }
 
 void shuffle_deinit(struct mill_shuffle *s)
 {
+    arena_deinit(&s->keys);
     arena_deinit(&s->arena);
     spill_close(&s->spill);
     memory_free(s->entries);
@@ -50,7 +61,7 @@ static struct shuffle_entry *append(struct mill_shuffle *s)
 size_t shuffle_memory(const struct mill_shuffle *s)
 {
     size_t entry = sizeof *s->entries + sizeof *s->sort_keys + sizeof *s->sorted;
-    return s->arena.bytes + (size_t)s->count * entry;
+    return s->keys.bytes + s->arena.bytes + (size_t)s->count * entry;
 }
 
 static uint64_t origin_of(const struct shuffle_origin *o, uint32_t index)
@@ -82,7 +93,7 @@ int shuffle_add_entry(struct mill_shuffle *s, const struct shuffle_entry *given)
     }
     struct shuffle_entry *entry = append(s);
     *entry = *given;
-    entry->key = arena_copy(&s->arena, given->key, given->key_size);
+    entry->key = arena_copy(&s->keys, given->key, given->key_size);
     if (cell->kind != MILL_NUMBER) {
         entry->cell.ptr = arena_copy(&s->arena, cell->ptr, cell->len);
     }
@@ -246,70 +257,104 @@ int shuffle_compare(const struct shuffle_entry *a, const struct shuffle_entry *b
     return a->origin < b->origin ? -1 : a->origin > b->origin;
 }
 
-/* How many bytes all keys begin with: a window's pane, the type of numbers. */
-static uint32_t common_size(const struct mill_shuffle *s)
+static bool comes_later(const struct shuffle_entry *a, const struct shuffle_entry *b)
+{
+    return a->order != b->order ? a->order > b->order : a->origin > b->origin;
+}
+
+/* A worker gets its blocks in order, so the records of an input mostly are in order already. */
+static bool came_in_order(const struct mill_shuffle *s)
+{
+    const struct shuffle_entry *last[SURVEYED_INPUTS] = {NULL};
+    for (const struct shuffle_entry *entry = s->entries; entry < s->entries + s->count; entry++) {
+        if (entry->input >= SURVEYED_INPUTS ||
+            (last[entry->input] != NULL && comes_later(last[entry->input], entry))) {
+            return false;
+        }
+        last[entry->input] = entry;
+    }
+    return true;
+}
+
+/* Many bytes are the same in all keys: a window's pane, the type and both ends of a number. */
+static struct survey survey_entries(const struct mill_shuffle *s)
 {
     const struct shuffle_entry *first = &s->entries[0];
-    uint32_t size = first->key_size < COMMON_BYTES_MAX ? first->key_size : COMMON_BYTES_MAX;
-    for (uint32_t i = 1; i < s->count && size > 0; i++) {
-        const struct shuffle_entry *entry = &s->entries[i];
-        uint32_t same = 0;
+    uint32_t size = first->key_size < SURVEYED_BYTES ? first->key_size : SURVEYED_BYTES;
+    uint8_t differs[SURVEYED_BYTES] = {0};
+    bool is_surveyed = true; /* all of each key */
+    for (const struct shuffle_entry *entry = first; entry < first + s->count; entry++) {
+        is_surveyed = is_surveyed && entry->key_size == size;
         size = entry->key_size < size ? entry->key_size : size;
-        while (same < size && entry->key[same] == first->key[same]) {
-            same++;
+        for (uint32_t at = 0; at < size; at++) {
+            differs[at] |= (uint8_t)(entry->key[at] ^ first->key[at]);
         }
-        size = same;
     }
-    return size;
+    struct survey survey = {.entries = s->entries};
+    uint32_t at = 0;
+    for (uint32_t i = 0; i < sizeof(uint64_t); i++) {
+        while (at < size && differs[at] == 0) {
+            at++;
+        }
+        survey.places[i] = at++;
+    }
+    while (at < size && differs[at] == 0) {
+        at++;
+    }
+    survey.is_enough = is_surveyed && at >= size && came_in_order(s);
+    return survey;
 }
 
-/* The eight bytes of a key behind those that all have, as a number that sorts like them. */
-static uint64_t prefix_of(const struct shuffle_entry *entry, uint32_t common)
+/* A number that sorts like the key, as far as it goes. */
+static uint64_t prefix_of(const struct shuffle_entry *entry, const struct survey *survey)
 {
-    uint8_t first[8] = {0};
-    uint32_t size = entry->key_size - common;
-    memcpy(first, entry->key + common, size < 8 ? size : 8);
-    return bytes_get_u64(first);
+    uint64_t prefix = 0;
+    for (uint32_t i = 0; i < sizeof prefix; i++) {
+        uint32_t at = survey->places[i];
+        prefix = prefix << 8 | (at < entry->key_size ? (uint8_t)entry->key[at] : 0);
+    }
+    return prefix;
 }
 
-/* Entries are in memory in the order in which they were added, so addresses make the sort stable.
- */
-static int compare_keys(const void *left, const void *right)
+/* Entries are in memory in the order in which they were added, so indexes make the sort stable. */
+static inline int compare_keys(const void *left, const void *right, void *context)
 {
+    const struct survey *survey = context;
     const struct shuffle_key *a = left;
     const struct shuffle_key *b = right;
     if (a->prefix != b->prefix) {
         return a->prefix < b->prefix ? -1 : 1;
     }
-    int order = shuffle_compare(a->entry, b->entry);
+    int order = survey->is_enough
+                    ? (int)a->input - (int)b->input
+                    : shuffle_compare(&survey->entries[a->index], &survey->entries[b->index]);
     if (order != 0) {
         return order;
     }
-    return a->entry < b->entry ? -1 : a->entry > b->entry;
+    return a->index < b->index ? -1 : a->index > b->index;
 }
 
-/* A worker gets its blocks in order, so records with one key are in order already. */
-static bool is_in_order(const struct shuffle_key *keys, uint32_t count)
+static bool is_in_order(const struct shuffle_key *keys, uint32_t count, struct survey *survey)
 {
     uint32_t i = 1;
-    while (i < count && compare_keys(&keys[i - 1], &keys[i]) <= 0) {
+    while (i < count && compare_keys(&keys[i - 1], &keys[i], survey) <= 0) {
         i++;
     }
     return i == count;
 }
 
-static void sort_group(struct shuffle_key *keys, uint32_t count)
+static void sort_group(struct shuffle_key *keys, uint32_t count, struct survey *survey)
 {
     if (count > INSERTION_SORT_MAX) {
-        if (!is_in_order(keys, count)) {
-            qsort(keys, count, sizeof *keys, compare_keys);
+        if (!is_in_order(keys, count, survey)) {
+            qsort_r(keys, count, sizeof *keys, compare_keys, survey);
         }
         return;
     }
     for (uint32_t i = 1; i < count; i++) {
         struct shuffle_key key = keys[i];
         uint32_t at = i;
-        while (at > 0 && compare_keys(&key, &keys[at - 1]) < 0) {
+        while (at > 0 && compare_keys(&key, &keys[at - 1], survey) < 0) {
             keys[at] = keys[at - 1];
             at--;
         }
@@ -335,19 +380,19 @@ static void sort(struct mill_shuffle *s)
     for (uint32_t shard = 0; shard <= SHARD_COUNT; shard++) {
         s->shard_start[shard] = start[first_group_of_shard(shard)];
     }
-    uint32_t common = common_size(s);
+    struct survey survey = survey_entries(s);
     for (uint32_t i = 0; i < s->count; i++) {
         const struct shuffle_entry *entry = &s->entries[i];
         s->sort_keys[start[entry->key_group]++] =
-            (struct shuffle_key){prefix_of(entry, common), entry};
+            (struct shuffle_key){prefix_of(entry, &survey), entry->input, i};
     }
     uint32_t from = 0;
     for (uint32_t g = 0; g < KEY_GROUP_COUNT; g++) {
-        sort_group(s->sort_keys + from, start[g] - from);
+        sort_group(s->sort_keys + from, start[g] - from, &survey);
         from = start[g];
     }
     for (uint32_t i = 0; i < s->count; i++) {
-        s->sorted[i] = (uint32_t)(s->sort_keys[i].entry - s->entries);
+        s->sorted[i] = s->sort_keys[i].index;
     }
 }
 
@@ -387,6 +432,7 @@ static void forget_entries(struct mill_shuffle *s)
 {
     s->peak = s->count > s->peak ? s->count : s->peak;
     s->count = 0;
+    arena_reset(&s->keys);
     arena_reset(&s->arena);
 }
 

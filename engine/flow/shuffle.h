@@ -56,7 +56,8 @@ struct mill_shuffle {
     uint32_t capacity;
     uint32_t peak;                         /**< the most entries in memory lately */
     uint32_t clear_count;                  /**< epochs since then */
-    struct arena arena;                    /**< keys and values of the entries */
+    struct arena keys;                     /**< of the entries; apart, as sorting reads only them */
+    struct arena arena;                    /**< their values */
     uint64_t order;                        /**< of the block that runs; the host sets it */
     uint64_t epoch;                        /**< that runs; the host sets it */
     uint16_t input;                        /**< that the running segment feeds; segment.c sets it */

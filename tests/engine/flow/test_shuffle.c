@@ -484,6 +484,41 @@ static void a_place_tells_records_apart(void **state)
     shuffle_deinit(&s);
 }
 
+/* With few such bytes, and records that come in order, the sort never looks at an entry. */
+static void keys_of_one_size_are_sorted_however_many_bytes_differ(void **state)
+{
+    (void)state;
+    struct chance c = {7};
+    for (uint32_t round = 0; round < rounds(300); round++) {
+        struct mill_shuffle s;
+        char key[50] = {0};
+        uint32_t size = 1 + chance_below(&c, sizeof key);
+        uint32_t places[12];
+        uint32_t place_count = 1 + chance_below(&c, 12);
+        bool is_in_order = chance_below(&c, 2) == 0;
+        for (uint32_t i = 0; i < place_count; i++) {
+            places[i] = chance_below(&c, size);
+        }
+        shuffle_init(&s, "/no/such/folder", ROOMY);
+        for (uint32_t n = 0; n < 200; n++) {
+            key[places[chance_below(&c, place_count)]] ^= (char)0x81;
+            struct shuffle_entry entry = {.key = key,
+                                          .key_size = size,
+                                          .key_group = (uint16_t)chance_below(&c, 4),
+                                          .input = (uint16_t)chance_below(&c, 2 + round % 2),
+                                          .origin = is_in_order ? n / 2 : chance_below(&c, 9),
+                                          .cell = {.kind = MILL_NUMBER}};
+            assert_int_equal(shuffle_add_entry(&s, &entry), 0);
+        }
+        shuffle_seal(&s);
+        for (uint32_t i = 1; i < s.count; i++) {
+            int order = shuffle_compare(sorted(&s, i - 1), sorted(&s, i));
+            assert_true(order < 0 || (order == 0 && s.sorted[i - 1] < s.sorted[i]));
+        }
+        shuffle_deinit(&s);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -504,6 +539,7 @@ int main(void)
         cmocka_unit_test(panes_are_sorted_by_time),
         cmocka_unit_test(spans_are_sorted_by_key_then_by_their_first_time),
         cmocka_unit_test(a_place_tells_records_apart),
+        cmocka_unit_test(keys_of_one_size_are_sorted_however_many_bytes_differ),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
