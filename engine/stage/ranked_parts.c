@@ -106,7 +106,8 @@ int ranked_parts_finish(struct stage_chunk *c, struct mill_group *g, struct erro
     }
     struct items items = {0};
     int rc = collect(c, g, &items, e);
-    c->cell_count = g->first;
+    bool is_last = g->first + g->count == c->cell_count;
+    g->first = c->cell_count = is_last ? g->first : c->cell_count;
     for (uint32_t i = 0; i < items.count && rc == 0; i++) {
         struct mill_cell value = ranked_value(&items.list[i].rank);
         stage_chunk_add_cell(c, &value, false);

@@ -14,6 +14,6 @@
 bool ranked_parts_are(const struct stage_chunk *c);
 /** Merge the parts of each group of the chunk into its `after`. @return 0, MILL_ECORRUPT */
 int ranked_parts_merge(struct stage_chunk *c, struct error *e);
-/** The group is the last one of the chunk: its values become those that its parts keep, best first.
+/** The values of a group become those that its parts keep, best first. They are the chunk's last.
  * @return 0, MILL_ECORRUPT */
 int ranked_parts_finish(struct stage_chunk *c, struct mill_group *g, struct error *e);

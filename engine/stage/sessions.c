@@ -177,8 +177,8 @@ static int part_sessions(struct session_run *w, struct error *e)
             rc = open_sessions_add(&w->open, &s->span, &g.after, e);
         } else {
             h->chunk.cells[g.first] = g.after;
-            combine_finish(w->c->stage->combine, &h->chunk.cells[g.first]);
             g.count = 1;
+            rc = window_part_finish(w->c, &g, e);
             g.ordinal |= 1;
             h->chunk.groups[closed++] = g;
         }

@@ -32,6 +32,6 @@ int window_part_get(const struct stage_chunk *c, struct slice bytes, struct mill
  * @return as stage_ops.run
  */
 int window_part_merge(struct stage_chunk *c, struct error *e);
-/** Make a result of the parts of a window, the last group of the chunk, as far as C does that.
+/** Make a result of the parts of a window, as far as C does that.
  * @return 0, MILL_ECORRUPT */
 int window_part_finish(struct stage_chunk *c, struct mill_group *g, struct error *e);

@@ -206,11 +206,9 @@ local TOP_OPTIONS = migration.options { ties = { type = "boolean" } }
 function Windows:top(n, f, given)
    options.check_count("top", "how many", n)
    local checked = options.check("top", TOP_OPTIONS, given)
-   local is_plain = not checked.ties and self.window.kind ~= "session"
    return aggregate(self, "top", migration.add("top", {
       combine = "lua", gathers = true, built_in = "top", n = n, fn = check_optional("top", f),
-      ranked = is_plain,
-      ties = checked.ties,
+      ranked = not checked.ties, ties = checked.ties,
    }, checked))
 end
 

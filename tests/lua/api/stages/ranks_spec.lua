@@ -14,9 +14,10 @@ it("a record goes to C if its score is not below those of a full list", function
    has("top(3)", "if type(z) ~= 'number' or z ~= z then z = to_score(z) end")
 end)
 
-it("with ties, and in sessions, Lua keeps them", function()
-   for _, call in ipairs { "running():top(3, print, {ties = true})", "session('1s'):top(3)" } do
-      local text = half.loop("values:event_time(print):map_to_pair(print):" .. call .. ":print()")
-      assert.falsy(text:find("rank", 1, true), text)
+it("with ties Lua keeps them, and in sessions C does", function()
+   local function loop_of(call)
+      return half.loop("values:event_time(print):map_to_pair(print):" .. call .. ":print()")
    end
+   assert.falsy(loop_of("running():top(3, print, {ties = true})"):find("rank", 1, true))
+   assert.truthy(loop_of("session('1s'):top(3)"):find("rank", 1, true))
 end)
