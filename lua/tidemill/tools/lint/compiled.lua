@@ -26,6 +26,7 @@ local function look_at(f)
       local mark = MARKS[band(ins, 0xff)]
       if mark == "J" then
          local trace = jutil.traceinfo(rshift(ins, 16))
+         if trace and trace.linktype == "root" then trace = jutil.traceinfo(trace.link) end
          if trace and trace.linktype ~= "stitch" then return COMPILED end
          found = IN_PIECES
       elseif mark == "I" and found == UNKNOWN then

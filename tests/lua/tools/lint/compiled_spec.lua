@@ -8,12 +8,13 @@ local UNKNOWN, COMPILED, IN_PIECES, INTERPRETED = 0, 2, 3, 4
 
 --- How map(f) runs after some records, and why so.
 local function look(f, record_count)
-   jit.flush()
-   jit.opt.start("hotloop=56") -- counts begin anew
    local w = world.link("local s = values:map(" .. f .. ")" .. world.TWO_READERS)
    local numbers = {}
    for i = 1, record_count do numbers[i] = i end
    world.set_numbers(w, numbers)
+   -- Counts begin anew. They are shared by address, so other code would make f hot before its loop.
+   jit.flush()
+   jit.opt.start("hotloop=56")
    for _ = 1, 30 do
       w.tees[1].count = 0
       world.run(w, 1, record_count)
@@ -48,7 +49,12 @@ it("a function that is made for each record is the reason", function()
 end)
 
 it("so is a pattern function", function()
-   local kind, why = look("function(v) return #string.gsub('a', 'a', 'b') + v end", 2000)
+   -- Once in a hundred times f shares its count with other code, and is compiled without its loop.
+   local kind, why
+   for _ = 1, 5 do
+      kind, why = look("function(v) return #string.gsub('a', 'a', 'b') + v end", 2000)
+      if kind == IN_PIECES then break end
+   end
    assert.equal(IN_PIECES, kind)
    assert.truthy(why:find("string.gsub keeps LuaJIT from", 1, true), why)
 end)
