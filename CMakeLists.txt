@@ -88,7 +88,7 @@ set(EMBEDDED ${CMAKE_CURRENT_BINARY_DIR}/embedded_lua.c)
 add_custom_command(OUTPUT ${EMBEDDED}
    COMMAND ${LUAJIT_FOLDER}/bin/luajit ${CMAKE_CURRENT_SOURCE_DIR}/tools/embed.lua
            ${CMAKE_CURRENT_SOURCE_DIR} ${LUAJIT_FOLDER} ${EMBEDDED} ${LUA_MODULES} ${EXAMPLES}
-   DEPENDS tools/embed.lua engine/base/members_ffi.h engine/base/message_ffi.h
+   DEPENDS tools/embed.lua engine/base/key_ffi.h engine/base/members_ffi.h engine/base/message_ffi.h
            engine/base/summary_ffi.h engine/base/tidemill_ffi.h
            ${LUA_MODULES} ${EXAMPLES} ${REFERENCE} ${DASHBOARD}
    COMMENT "Embedding the Lua half" VERBATIM)

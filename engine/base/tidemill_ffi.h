@@ -196,7 +196,7 @@ struct mill_table {
 };
 
 /* Where a stream has several readers, a chunk's records wait here; the records themselves are in
- * two Lua lists, values (or keys) and the values of pairs. */
+ * two Lua lists, values (or keys) and the values of pairs. A source's own records need no list. */
 struct mill_tee {
     uint32_t count;
     uint32_t origin[8192]; /* record of the source's chunk that each came from */
@@ -277,16 +277,6 @@ void mill_buffer_clear(struct buffer *b);
 const char *mill_buffer_data(const struct buffer *b);
 uint32_t mill_buffer_size(const struct buffer *b);
 bool mill_buffer_failed(const struct buffer *b); /* its maximum was met since it was cleared */
-
-/* --- keys: appends one encoded key, or one part of an array key --- */
-void mill_key_boolean(struct buffer *b, bool v);
-bool mill_key_number(struct buffer *b, double v); /* false: NaN */
-void mill_key_int64(struct buffer *b, int64_t v);
-void mill_key_uint64(struct buffer *b, uint64_t v);
-void mill_key_string(struct buffer *b, const char *s, size_t size);
-void mill_key_part_string(struct buffer *b, const char *s, size_t size);
-void mill_key_array_begin(struct buffer *b);
-void mill_key_array_end(struct buffer *b);
 
 /* --- texts of scripts: data/strings.c --- */
 /* A part of a text: from is the offset of its first byte, to that behind its last. */

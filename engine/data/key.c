@@ -149,6 +149,15 @@ static bool read_number(struct reader *r, struct key_part *part)
     return true;
 }
 
+double mill_key_as_number(const char *key, size_t size)
+{
+    if (size != KEY_NUMBER_BYTES || key[0] != KEY_NUMBER || bytes_get_u16(key + 9) != 0) {
+        return NAN;
+    }
+    double number = number_of(bytes_get_u64(key + 1));
+    return is_canonical(number, 0) ? number : (double)NAN;
+}
+
 static bool read_part_string(struct reader *r, struct key_part *part)
 {
     const uint8_t *start = r->at;

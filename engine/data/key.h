@@ -14,7 +14,7 @@
  *
  * Stored in every data directory: changing it is a new format version.
  *
- * Keys are written with mill_key_* of base/tidemill_ffi.h, as the Lua half does.
+ * Keys are written with mill_key_* of base/key_ffi.h, as the Lua half does.
  */
 #pragma once
 

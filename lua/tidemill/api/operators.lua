@@ -5,6 +5,7 @@
 ---     role        "flat": gives a list for each record; "union": reads several streams;
 ---                 without a role: gives one record for each, or none
 ---     is_hidden   whether only other operators add it: streams have no such method
+---     keeps       whether the record that it gives is the one that it got
 ---     gives_time  whether it gives records their event time
 ---     method      function(stream, ...): checks the arguments and returns the new node's fields,
 ---                 and the stream that it reads, if that is another one; or nil and the stream to

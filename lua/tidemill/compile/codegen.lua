@@ -11,6 +11,7 @@
 ---
 --- The function returns nothing at the end of the chunk, and 1 when a tee or table is full. Then C
 --- empties it and calls again, for the elements that follow.
+local constructors = require "tidemill.compile.constructors"
 local messages = require "tidemill.values.messages"
 local objects = require "tidemill.compile.objects"
 local operators = require "tidemill.api.operators"
@@ -33,13 +34,20 @@ function input.lines(w)
    w.value = "r"
 end
 
-function input.records(w, segment)
+--- Begin with a view of the record from which the element in hand came.
+---@return string expression that makes the view
+local function read_view(w, source)
    w:upvalue("view", { kind = "view" })
    w:upvalue("open_records", { kind = "runtime" })
-   w.before_loop = ("local generation = open_records(%d)"):format(segment.input.from)
-   w.new_view = "view(i, generation)"
-   w:add("local r = %s", w.new_view)
+   w.before_loop = ("local generation = open_records(%d)"):format(source)
+   local view = ("view(%s, generation)"):format(w.origin)
+   w:add("local r = %s", view)
    w.value = "r"
+   return view
+end
+
+function input.records(w, segment)
+   w.new_view = read_view(w, segment.input.from)
 end
 
 function input.words(w, segment)
@@ -83,7 +91,7 @@ local function read_time(w, from, pointer)
    end
 end
 
-function input.tee(w, segment)
+local function read_lists(w, segment)
    local index = segment.input.from
    local names = segment.input.keyed and { "k", "v" } or { "r" }
    for n, name in ipairs(names) do
@@ -95,7 +103,12 @@ function input.tee(w, segment)
       end
    end
    w.keyed, w.key, w.value = segment.input.keyed, names[2] and "k", names[2] and "v" or "r"
-   read_time(w, segment.input, tee_part(w, index, "pointer"))
+end
+
+function input.tee(w, segment)
+   local source = segment.input.views_of
+   if source then read_view(w, source) else read_lists(w, segment) end
+   read_time(w, segment.input, tee_part(w, segment.input.from, "pointer"))
 end
 
 function input.groups(w, segment)
@@ -126,14 +139,15 @@ end
 --- Where a loop puts its results, by the kind of the segment's end.
 local terminal = {}
 
-function terminal.stage(w, plan, index, number)
-   local node = plan.stages[index].node
+function terminal.stage(w, plan, ending)
+   local node = plan.stages[ending.to].node
    w:arrive(node)
    local gather = stages.of(node).gather or shuffle
-   gather(w, node, index, number)
+   gather(w, node, ending.to, ending.input)
 end
 
-function terminal.output(w, plan, index)
+function terminal.output(w, plan, ending)
+   local index = ending.to
    local node = plan.outputs[index].node
    w:arrive(node)
    if w.object then return objects.write_output(w, index) end
@@ -146,14 +160,15 @@ end
 
 function terminal.state() end -- the head has kept the result
 
-function terminal.tee(w, _, index)
+function terminal.tee(w, _, ending)
+   local index = ending.to
    local pointer = tee_part(w, index, "pointer")
    w:end_reading()
    w:add("local c = %s.count", pointer)
    if w.keyed then
       w:add("%s[c], %s[c] = %s, %s", tee_part(w, index, "a"), tee_part(w, index, "b"), w.key,
          w.value)
-   else
+   elseif not ending.views_of then
       w:add("%s[c] = %s", tee_part(w, index, "a"), w.value)
    end
    w:add("%s.origin[c] = %s", pointer, w.origin)
@@ -187,6 +202,14 @@ local function write_operators(w, segment)
          if flat_left > 0 then w:begin_element() end
       end
    end
+end
+
+--- Whether the last operator of a segment makes each key with a constructor `{a, b}`.
+local function makes_keys_of_two(segment)
+   local last = segment.operators[#segment.operators]
+   local kind = last and last.node.kind
+   return (kind == "key_by" or kind == "map_to_pair")
+      and constructors.returns_list_of_two(last.node.fn)
 end
 
 --- Put the loop around what was written.
@@ -234,8 +257,9 @@ function M.generate(plan, segment, checked)
    w.after = after_input(plan, segment)
    w.has_slices = passes_slices(segment, w.after.node)
    write_operators(w, segment)
+   w.key_of_two = makes_keys_of_two(segment) and w.key
    if segment.terminal.node then w:follow(segment.terminal.node) end
-   terminal[segment.terminal.kind](w, plan, segment.terminal.to, segment.terminal.input)
+   terminal[segment.terminal.kind](w, plan, segment.terminal)
    return assemble(w)
 end
 

@@ -216,11 +216,17 @@ function Finder:return_values(first)
    return more
 end
 
+--- The place of the last instruction that gives a register a value; 0 if there is none.
+function Finder:find_writer(register)
+   local list, pc = self.list, #self.list
+   repeat pc = pc - 1 until pc < 1 or list[pc].a == register and bytecode.writes(list[pc])
+   return pc
+end
+
 --- `return { ... }`
 function Finder:read_table()
-   local list, register, first = self.list, self.list[#self.list].a, #self.list
-   repeat first = first - 1 until first < 1 or list[first].a == register
-      and bytecode.writes(list[first])
+   local list = self.list
+   local first = self:find_writer(list[#list].a)
    self.jumped = first > 0 and find_jumped(list, first)
    if not self.jumped or not self:read_constructor(first) or #self.members == 0 then return nil end
    return self:return_values(first)
@@ -286,6 +292,23 @@ function M.fields_only(f)
       end
    end
    return names
+end
+
+--- Whether the first result of a function is always a new table `{a, b}`, which nothing else sees.
+function M.returns_list_of_two(f)
+   if debug.getinfo(f, "S").what ~= "Lua" then return false end
+   local list = bytecode.instructions(f)
+   local self, last = setmetatable({ f = f, list = list }, Finder), list[#list]
+   local first = self:find_writer(last.a)
+   local made = is_fit(list) and (last.op == "RET1" or last.op == "RET") and list[first]
+   if not made or made.op ~= "TNEW" or not find_jumped(list, first) then return false end
+   for pc = first + 1, #list - 1 do
+      local ins = list[pc]
+      local sets = ins.op == "TSETB" and ins.b == made.a and ins.a ~= made.a
+         and (ins.c == 1 or ins.c == 2)
+      if not sets and self:is_other_use(pc, ins, made.a) then return false end
+   end
+   return true
 end
 
 --- @param of_view boolean whether the first argument is a view of the running chunk

@@ -104,13 +104,23 @@ function Planner:extend(segment, from, reader)
    end
 end
 
+--- The source whose records a segment gives as they are; nil if it gives anything else. A tee needs
+--- only the numbers of such records, where it would else allocate a view for each.
+local function source_of_views(segment)
+   local input = segment.input
+   for _, operator in ipairs(segment.operators) do
+      if not operators.of(operator.node).keeps then return nil end
+   end
+   return input.kind == "records" and not input.keyed and input.from or input.views_of
+end
+
 function Planner:end_in_tee(segment, node, readers)
-   local tee = self.plan.tee_count + 1
+   local tee, views_of = self.plan.tee_count + 1, source_of_views(segment)
    self.plan.tee_count = tee
-   segment.terminal = { kind = "tee", to = tee, node = node }
+   segment.terminal = { kind = "tee", to = tee, node = node, views_of = views_of }
    self:segments_from({
       kind = "tee", from = tee, keyed = node.keyed or false, timed = node.event ~= nil,
-      windowed = node.windowed,
+      windowed = node.windowed, views_of = views_of,
    }, node, readers)
 end
 

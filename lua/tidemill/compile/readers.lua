@@ -104,7 +104,10 @@ function M.make(rt, host, linker)
    local ctl, read_key = linker.control, host.read_key
    rt.value_of = make_value_of(ctl, host.unpack)
 
+   -- A trace ends at a function of Lua's C interface, so numbers do not go through it.
    function rt.key_of(g)
+      local number = C.mill_key_as_number(g.key, g.key_len)
+      if number == number then return number end
       ctl.arg_ptr, ctl.arg_len = g.key, g.key_len
       return read_key()
    end

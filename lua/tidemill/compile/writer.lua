@@ -5,6 +5,7 @@
 ---
 ---     keyed        whether it is a pair
 ---     key, value   names of variables; a record that is not a pair has no key
+---     key_of_two   the variable of the key, if a constructor `{a, b}` has just made it
 ---     window       {first=, last=}: the variables with its window's bounds, or nil
 ---     time         the variable with its event time, or nil
 ---     origin       an expression: the number of the input record from which it came

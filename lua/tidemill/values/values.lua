@@ -388,4 +388,20 @@ function M.key(b, v)
    if C.mill_buffer_failed(b) then error("the key is longer than 64 KiB", 0) end
 end
 
+--- The same for a table that a constructor `{a, b}` made. It has no loop and no call of next, so
+--- LuaJIT need not allocate the table.
+function M.key_of_two(b, t)
+   local first, second = t[1], t[2]
+   if type(first) == "nil" or type(second) == "nil" or type(t[3]) ~= "nil" then
+      M.key(b, t)
+      return
+   end
+   C.mill_buffer_clear(b)
+   C.mill_key_array_begin(b)
+   key_part(b, first, 2)
+   key_part(b, second, 2)
+   C.mill_key_array_end(b)
+   if C.mill_buffer_failed(b) then error("the key is longer than 64 KiB", 0) end
+end
+
 return M

@@ -67,6 +67,9 @@ static void reads_back(long double v)
 {
     struct buffer b = encode(v);
     struct key_part part = read_whole(&b);
+    double number = mill_key_as_number(b.data, b.size);
+    assert_true(part.type == KEY_IS_NUMBER ? number == part.number : isnan(number));
+    assert_true(isnan(mill_key_as_number(b.data, b.size - 1)));
     buffer_deinit(&b);
     long double got = 0;
     switch (part.type) {

@@ -122,3 +122,25 @@ it("a function that only reads fields is told from others", function()
       assert.is_nil(only(compile(text)), text)
    end
 end)
+
+it("a function that always returns a new list of two is told from others", function()
+   local function is_one(body)
+      return constructors.returns_list_of_two(compile("function(e) " .. body .. " end"))
+   end
+   for _, body in ipairs {
+      "return { e.a, e.b }", "return { e.a or 0, (mill.twice(e.b)) }, e.c",
+      "local a = e.a * 2 return { a, e.b }",
+   } do
+      assert.is_true(is_one(body), body)
+   end
+   for _, body in ipairs {
+      "return e.a", "return side", "return { e.a, e.b, e.c }", "return { e.a, e.b, x = e.c }",
+      "return { e.a, mill.twice(e.b) }", "return e.c or { e.a, e.b }",
+      "if e.c then return e.c end return { e.a, e.b }",
+      "local t = { e.a, e.b } t[e.c] = 1 return t", "local t = { e.a, e.b } mill.twice(t) return t",
+      "local t = { e.a, e.b } if e.c then t = side end return t",
+   } do
+      assert.is_false(is_one(body), body)
+   end
+   assert.is_false(constructors.returns_list_of_two(print))
+end)

@@ -162,4 +162,4 @@ local function write(w, node)
    w.time = time
 end
 
-return { gives = "same", gives_time = true, method = method, write = write }
+return { gives = "same", keeps = true, gives_time = true, method = method, write = write }

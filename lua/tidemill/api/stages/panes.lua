@@ -16,7 +16,7 @@ local CACHE_MAX, PANES_MAX = 65536, 64
 --- Make the functions that find slots by pane and key, or by pane, key and value.
 function M.make_slots(linker, node)
    local t, key_buffer = linker:table(linker.plan.stage_of[node]).pointer, linker.key
-   local write_key, element = values.key, linker.value
+   local write_key, write_two, element = values.key, values.key_of_two, linker.value
    local caches, cached, pane_count = {}, 0, 0
    local made = { caches = caches }
 
@@ -48,6 +48,13 @@ function M.make_slots(linker, node)
          cache[k] = q
          cached = cached + 1
       end
+      return q
+   end
+
+   function made.slot_of_two(p, k)
+      write_two(key_buffer, k)
+      local q = C.mill_pane_key(t, p, key_buffer)
+      if q == 0 then error("the key is longer than 64 KiB", 0) end
       return q
    end
 
@@ -166,8 +173,13 @@ end
 
 --- Find the slot of the key in its pane: s, whose number is q.
 function M.find_slot(w, node, t)
-   open_cache(w, node, t)
-   w:add("local q = cache[%s] or %s(cache, p, %s)", w.key, slots(w, node, t, "pane_slot"), w.key)
+   if w.key == w.key_of_two then
+      w:add("local q = %s(p, %s)", slots(w, node, t, "slot_of_two"), w.key)
+   else
+      open_cache(w, node, t)
+      w:add("local q = cache[%s] or %s(cache, p, %s)", w.key, slots(w, node, t, "pane_slot"),
+         w.key)
+   end
    w:add("local s = %s.slots[q]", w:table(t, "pointer"))
 end
 
