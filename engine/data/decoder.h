@@ -37,6 +37,19 @@ enum decoder_result {
     DECODER_LATER
 };
 
+/* In mill_slice.reserved of a row. */
+#define ROW_IS_ABSENT   1 /* it counts as a record, but has no value, and is never decoded */
+#define ROW_IS_READABLE 2 /* read_usual has seen that all its values can be read */
+
+/** Rows that follow each other, and where their fields go. */
+struct decoder_rows {
+    struct mill_slice *items;
+    uint32_t count;
+    struct mill_cell *const *columns; /**< one for each name that is wanted */
+    uint32_t column_count;
+    uint32_t at; /**< in each column: the cell of the first row */
+};
+
 struct decoder_ops {
     /**
      * A piece of a partition's text comes next. NULL: nothing to be done.
@@ -73,6 +86,11 @@ struct decoder_ops {
      */
     enum decoder_result (*read)(struct decoder *d, struct slice row,
                                 struct mill_cell *const *columns, uint32_t at, struct arena *arena);
+
+    /** Read rows at once, as long as each is one good record of the usual kind, and set all their
+     *  cells. The first other row goes to read(). NULL: all rows do. @return how many it has read
+     */
+    uint32_t (*read_usual)(struct decoder *d, struct decoder_rows rows);
 
     /** A good record as the text of a JSON object. NULL: that is what it is. */
     void (*to_json)(struct decoder *d, struct slice row, struct buffer *into);

@@ -9,9 +9,10 @@
 #include "base/error.h"
 #include "base/limits.h"
 #include "base/text.h"
-#include "data/json_walk.h"
 #include "data/key.h"
 #include "data/number_text.h"
+#include "data/scan.h"
+#include "data/utf8.h"
 
 #define EXACT_INTEGER_MAX 9007199254740992.0 /* 2^53 */
 #define SHOWN_BYTES       5                  /* in a string a backslash is two: \\xe9 */
@@ -36,14 +37,18 @@ void mill_json_boolean(struct buffer *b, bool v)
     json_add_text(b, v ? "true" : "false");
 }
 
+/* Two digits at a time: each division waits for the one before. */
 void mill_json_uint64(struct buffer *b, uint64_t v)
 {
     char digits[20];
     size_t at = sizeof digits;
     do {
-        digits[--at] = (char)('0' + v % 10);
-        v /= 10;
+        unsigned two = (unsigned)(v % 100);
+        v /= 100;
+        digits[--at] = (char)('0' + two % 10);
+        digits[--at] = (char)('0' + two / 10);
     } while (v > 0);
+    at += digits[at] == '0';
     mill_json_raw(b, digits + at, sizeof digits - at);
 }
 
@@ -90,22 +95,15 @@ static bool needs_escape(uint8_t c)
     return c < 0x20 || c == '"' || c == '\\';
 }
 
-/* For each byte: whether it is 0, in its highest bit. Right up to the first that is. */
-static uint64_t zero_bytes(uint64_t word)
-{
-    return (word - 0x0101010101010101u) & ~word & 0x8080808080808080u;
-}
-
-/* How many bytes at the beginning need no escape: 8 at a time. */
+/* How many bytes at the beginning need no escape. */
 static size_t plain_size(const char *s, size_t size)
 {
     size_t at = 0;
-    for (uint64_t word = 0; at + sizeof word <= size; at += sizeof word) {
-        memcpy(&word, s + at, sizeof word);
-        uint64_t below_space = (word - 0x2020202020202020u) & ~word & 0x8080808080808080u;
-        if ((below_space | zero_bytes(word ^ 0x2222222222222222u) |
-             zero_bytes(word ^ 0x5c5c5c5c5c5c5c5cu)) != 0) {
-            break;
+    for (; at + sizeof(bytes16) <= size; at += sizeof(bytes16)) {
+        bytes16 bytes = scan_load(s + at);
+        uint32_t found = scan_bits(((bytes & ~0x1f) == 0) | (bytes == '"') | (bytes == '\\'));
+        if (found != 0) {
+            return at + (size_t)__builtin_ctz(found);
         }
     }
     while (at < size && !needs_escape((uint8_t)s[at])) {
@@ -243,19 +241,18 @@ void json_add_base64(struct buffer *b, const void *bytes, size_t size)
     add_byte(b, '"');
 }
 
-/* Most rows are ASCII, and short: 8 bytes at a time, without a call. */
+/* Most rows are ASCII, and short: no call for them. */
 static bool is_ascii(const char *s, size_t size)
 {
-    uint64_t word = 0;
-    uint64_t seen = 0;
-    for (; size >= sizeof word; s += sizeof word, size -= sizeof word) {
-        memcpy(&word, s, sizeof word);
-        seen |= word;
+    bytes16 seen = {0};
+    if (size < sizeof seen) {
+        memcpy(&seen, s, size);
+        return scan_bits(seen) == 0;
     }
-    for (; size > 0; s++, size--) {
-        seen |= (uint8_t)*s;
+    for (size_t at = 0; at + sizeof seen < size; at += sizeof seen) {
+        seen |= scan_load(s + at);
     }
-    return (seen & 0x8080808080808080u) == 0;
+    return scan_bits(seen | scan_load(s + size - sizeof seen)) == 0;
 }
 
 static size_t count_wrong(const char *s, size_t size)
@@ -307,7 +304,7 @@ static void show_wrong(struct buffer *b, size_t from)
 bool json_make_utf8(struct buffer *b, size_t from)
 {
     size_t size = b->size - from;
-    if (size == 0 || is_ascii(b->data + from, size) || json_is_utf8(b->data + from, size)) {
+    if (size == 0 || is_ascii(b->data + from, size) || utf8_is_valid(b->data + from, size)) {
         return false;
     }
     show_wrong(b, from);

@@ -9,6 +9,7 @@
 #include "data/decoder.h"
 #include "data/json_check.h"
 #include "data/json_cut.h"
+#include "data/json_layout.h"
 #include "data/json_read.h"
 #include "data/json_walk.h"
 #include "data/words.h"
@@ -259,6 +260,27 @@ static enum decoder_result read_row(struct decoder *d, struct slice row,
                         : read_line(d, row, columns, at, arena);
 }
 
+static const char *end_of(struct mill_slice row)
+{
+    return row.ptr + row.len;
+}
+
+/* The rows of a text are in its order, so only the last ones may lack padding. */
+static uint32_t read_usual(struct decoder *d, struct decoder_rows rows)
+{
+    struct json_decoder *j = of(d);
+    if (j->is_strict || j->only.size > 0 || end_of(rows.items[0]) == j->shared) {
+        return 0;
+    }
+    while (rows.count > 0 &&
+           d->readable_end - end_of(rows.items[rows.count - 1]) < (ptrdiff_t)LIMIT_TEXT_PADDING) {
+        rows.count--;
+    }
+    uint32_t count = json_layouts_fill(json_walk_layouts(j->walk), &rows);
+    j->in_list = j->in_list && count == 0;
+    return count;
+}
+
 /* What stands in a record that is too large looks like records of its own, so the file cannot be
  * read on after it. */
 static void refuse_large(struct decoder *d, struct slice text)
@@ -296,8 +318,12 @@ static void destroy(struct decoder *d)
 
 struct decoder *json_decoder_create(bool is_strict)
 {
-    static const struct decoder_ops ops = {
-        .begin = begin, .cut = cut, .want = want, .read = read_row, .destroy = destroy};
+    static const struct decoder_ops ops = {.begin = begin,
+                                           .cut = cut,
+                                           .want = want,
+                                           .read = read_row,
+                                           .read_usual = read_usual,
+                                           .destroy = destroy};
     struct json_decoder *j = memory_zero(1, sizeof *j);
     j->base.ops = &ops;
     j->walk = json_walk_create();

@@ -3,113 +3,46 @@
 #include <string.h>
 
 #include "base/limits.h"
+#include "data/decoder.h"
+#include "data/json_plain.h"
 
 #define JUDGED_AFTER 256
 #define MISSED_MAX   (JUDGED_AFTER / 4)
 #define RESTS_FOR    8192
 
-/* --- plain values --- */
-
-typedef int8_t bytes16 __attribute__((vector_size(16)));
-
-_Static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__, "the first byte is the lowest");
-_Static_assert(JSON_PLACE_BYTES + sizeof(bytes16) <= LIMIT_TEXT_PADDING, "read behind a line");
-
-static inline bytes16 load(const char *at)
-{
-    bytes16 bytes;
-    memcpy(&bytes, at, sizeof bytes);
-    return bytes;
-}
-
-/* @param found  0xff for the bytes that are looked for. @return 16: there is none */
-static inline uint32_t first_of(bytes16 found)
-{
-    uint64_t half[2];
-    memcpy(half, &found, sizeof half);
-    return half[0] != 0   ? (uint32_t)__builtin_ctzll(half[0]) / 8
-           : half[1] != 0 ? 8 + (uint32_t)__builtin_ctzll(half[1]) / 8
-                          : 16;
-}
-
-/* Bytes from 0x80 are negative, so less than a blank: a string with them is not plain.
- * @param at  behind the opening quote. @return behind the closing one, or NULL */
-static inline const char *end_of_string(const char *at, const char *end)
-{
-    for (; at < end; at += sizeof(bytes16)) {
-        bytes16 bytes = load(at);
-        uint32_t first = first_of((bytes < ' ') | (bytes == '"') | (bytes == '\\'));
-        if (first < sizeof bytes) {
-            at += first;
-            return at < end && *at == '"' ? at + 1 : NULL;
-        }
-    }
-    return NULL;
-}
-
-/* As the walk sees it, a scalar goes on to the next blank, quote, or sign of the structure. In 0x20
- * alone [ differs from {, and ] from }. */
-static inline const char *end_of_scalar(const char *at, const char *end)
-{
-    for (; at < end; at += sizeof(bytes16)) {
-        bytes16 bytes = load(at);
-        bytes16 folded = bytes | 0x20;
-        uint32_t first = first_of((bytes <= ' ') | (bytes == '"') | (bytes == ',') |
-                                  (bytes == ':') | (folded == '{') | (folded == '}'));
-        if (first < sizeof bytes) {
-            return at + first <= end ? at + first : NULL;
-        }
-    }
-    return NULL;
-}
-
-static inline bool begins_scalar(char c)
-{
-    return (c >= '0' && c <= '9') || c == '-' || ((c | 0x20) >= 'a' && (c | 0x20) <= 'z');
-}
-
-/* @return behind the value, or NULL if it is not plain */
-static inline const char *end_of_value(const char *at, const char *end)
-{
-    if (at >= end) {
-        return NULL;
-    }
-    return *at == '"'           ? end_of_string(at + 1, end)
-           : begins_scalar(*at) ? end_of_scalar(at, end)
-                                : NULL;
-}
-
 /* --- reading --- */
 
-static bool read_line(const struct json_layout *layout, struct slice line, struct slice *tokens)
+/* @param values  out: all of the line's */
+static bool read_line(const struct json_layout *layout, struct slice line, struct slice *values)
 {
     const char *at = line.data;
     const char *end = line.data + line.size;
     const struct json_place *gap = layout->gaps;
-    for (const struct json_place *last = gap + layout->value_count; gap < last; gap++) {
-        if (!json_place_has(gap, at)) {
-            return false;
-        }
+    for (uint32_t i = 0; i < layout->value_count; i++, gap++) {
+        bool is_sure = false;
         const char *value = at + gap->size;
-        at = end_of_value(value, end);
+        at = json_place_has(gap, at) ? plain_end_of_value(value, end, &is_sure) : NULL;
         if (at == NULL) {
             return false;
         }
-        if (gap->field >= 0) {
-            tokens[gap->field] = (struct slice){value, (size_t)(at - value)};
-        }
+        values[i] = (struct slice){value, (size_t)(at - value)};
     }
     return (size_t)(end - at) == gap->size && json_place_has(gap, at);
 }
 
-static void judge(struct json_layouts *l, bool fits)
+static void judge(struct json_layouts *l, uint32_t fitted, uint32_t missed)
 {
-    l->tried++;
-    l->missed += !fits;
-    if (l->tried == JUDGED_AFTER) {
+    l->tried += fitted + missed;
+    l->missed += missed;
+    if (l->tried >= JUDGED_AFTER) {
         l->rest = l->missed > MISSED_MAX ? RESTS_FOR : 0;
         l->tried = l->missed = 0;
     }
+}
+
+static void try_next(struct json_layouts *l)
+{
+    l->newest = l->newest + 1 < l->count ? l->newest + 1 : 0;
 }
 
 bool json_layouts_read(struct json_layouts *l, struct slice line, struct slice *tokens,
@@ -119,18 +52,43 @@ bool json_layouts_read(struct json_layouts *l, struct slice line, struct slice *
         l->rest--;
         return false;
     }
+    struct slice values[JSON_LAYOUT_VALUES_MAX];
+    uint32_t left = l->count;
+    for (; left > 0 && !read_line(&l->items[l->newest], line, values); left--) {
+        try_next(l);
+    }
+    judge(l, left > 0, left == 0);
+    if (left == 0) {
+        return false;
+    }
+    struct json_layout *layout = &l->items[l->newest];
     for (uint32_t i = 0; i < count; i++) {
         tokens[i].data = NULL;
     }
-    bool fits = l->count > 0 && read_line(&l->items[l->newest], line, tokens);
-    for (uint32_t i = 0; i < l->count && !fits; i++) {
-        if (i != l->newest && read_line(&l->items[i], line, tokens)) {
-            l->newest = i;
-            fits = true;
+    for (uint32_t i = 0; i < layout->value_count; i++) {
+        if (layout->gaps[i].field >= 0) {
+            tokens[layout->gaps[i].field] = values[i];
         }
     }
-    judge(l, fits);
-    return fits;
+    json_stencil_adapt(&l->stencils[l->newest], layout->gaps, values, layout->value_count);
+    return true;
+}
+
+uint32_t json_layouts_fill(struct json_layouts *l, const struct decoder_rows *given)
+{
+    struct decoder_rows rows = *given;
+    for (uint32_t left = l->rest == 0 ? l->count : 0; left > 0 && rows.count > 0;) {
+        uint32_t read = json_stencil_fill(&l->stencils[l->newest], &rows);
+        rows.items += read;
+        rows.count -= read;
+        rows.at += read;
+        left = read > 0 ? l->count - 1 : left - 1;
+        if (rows.count > 0) {
+            try_next(l);
+        }
+    }
+    judge(l, given->count - rows.count, 0);
+    return given->count - rows.count;
 }
 
 /* --- learning --- */
@@ -150,7 +108,7 @@ static int32_t field_at(const char *value, const struct slice *tokens, uint32_t 
 static const char *find_value(const char *at, const char *end)
 {
     const char *key = memchr(at, '"', (size_t)(end - at));
-    const char *value = key == NULL ? NULL : end_of_string(key + 1, end);
+    const char *value = key == NULL ? NULL : plain_end_of_string(key + 1, end);
     while (value != NULL && (*value == ':' || *value == ' ' || *value == '\t')) {
         value++;
     }
@@ -170,8 +128,9 @@ static bool learn(struct json_layout *layout, struct slice line, const struct sl
     const char *end = line.data + line.size;
     layout->value_count = 0;
     while (memchr(at, '"', (size_t)(end - at)) != NULL) {
+        bool is_sure = false;
         const char *value = find_value(at, end);
-        const char *next = value == NULL ? NULL : end_of_value(value, end);
+        const char *next = value == NULL ? NULL : plain_end_of_value(value, end, &is_sure);
         if (next == NULL || !is_end_of_value(*next) || value - at > JSON_PLACE_BYTES ||
             layout->value_count == JSON_LAYOUT_VALUES_MAX) {
             return false;
@@ -195,6 +154,7 @@ void json_layouts_learn(struct json_layouts *l, struct slice line, const struct 
         return;
     }
     l->items[l->oldest] = learned;
+    json_stencil_clear(&l->stencils[l->oldest]);
     l->newest = l->oldest;
     l->oldest = (l->oldest + 1) % JSON_LAYOUTS_MAX;
     l->count += l->count < JSON_LAYOUTS_MAX;

@@ -5,9 +5,10 @@
  *     {"type":"bid","price":12}       gaps  {"type":   ,"price":   }
  *
  * A line that fits is known to be good JSON, and where its values are, without a parser: that takes
- * a third of the time (docs/internals/records.md). A plain value is a scalar of ASCII without a
- * backslash. A line with anything else, or of another layout, is for the walk (json_walk.h), from
- * whose good lines layouts are learned.
+ * a third of the time (docs/internals/records.md). A line with a value that is not plain
+ * (json_plain.h), or of another layout, is for the walk (json_walk.h), from whose good lines
+ * layouts are learned. From the lines that fit a layout, its stencil is learned, which is faster
+ * still.
  *
  * Owner: a walk.
  */
@@ -18,9 +19,10 @@
 
 #include "base/bytes.h"
 #include "data/json_place.h"
+#include "data/json_stencil.h"
 
 #define JSON_LAYOUTS_MAX       4
-#define JSON_LAYOUT_VALUES_MAX 31
+#define JSON_LAYOUT_VALUES_MAX JSON_STENCIL_VALUES_MAX
 
 struct json_layout {
     uint32_t value_count;
@@ -31,6 +33,7 @@ struct json_layout {
 /** All zero: none is known. */
 struct json_layouts {
     struct json_layout items[JSON_LAYOUTS_MAX];
+    struct json_stencil stencils[JSON_LAYOUTS_MAX]; /**< of each */
     uint32_t count;
     uint32_t newest; /**< the one that fitted last */
     uint32_t oldest; /**< the one that is learned over next */
@@ -52,6 +55,9 @@ static inline bool json_layouts_are_tried(const struct json_layouts *l)
  */
 bool json_layouts_read(struct json_layouts *l, struct slice line, struct slice *tokens,
                        uint32_t count);
+/** Read rows into their columns, up to the first that fits no stencil. @return how many were read
+ */
+uint32_t json_layouts_fill(struct json_layouts *l, const struct decoder_rows *given);
 /** @param tokens  what the walk found in the line, which is good */
 void json_layouts_learn(struct json_layouts *l, struct slice line, const struct slice *tokens,
                         uint32_t count);

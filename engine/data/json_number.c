@@ -145,14 +145,32 @@ static bool exact_number(const struct decimal *d, double *v)
     return true;
 }
 
+/* The value of 8 digits, by three multiplications. @return -1 if they are not all digits */
+static int64_t eight_digits(const char *at)
+{
+    uint64_t word = 0;
+    memcpy(&word, at, sizeof word);
+    if ((((word + 0x4646464646464646u) | (word - 0x3030303030303030u)) & 0x8080808080808080u) !=
+        0) {
+        return -1;
+    }
+    word = (word & 0x0f0f0f0f0f0f0f0fu) * (10 << 8 | 1) >> 8;
+    word = (word & 0x00ff00ff00ff00ffu) * (100 << 16 | 1) >> 16;
+    return (int64_t)((word & 0x0000ffff0000ffffu) * (10000ull << 32 | 1) >> 32);
+}
+
 /* Most numbers are ids, counts and times: digits only, and too few to overflow. */
 static bool plain_number(struct slice token, double *v)
 {
     if (token.size == 0 || token.size > EXACT_DIGITS_MAX || token.data[0] == '0') {
         return false;
     }
-    int64_t number = 0;
-    for (size_t i = 0; i < token.size; i++) {
+    size_t i = token.size < 8 ? 0 : 8;
+    int64_t number = i == 0 ? 0 : eight_digits(token.data);
+    if (number < 0) {
+        return false;
+    }
+    for (; i < token.size; i++) {
         unsigned digit = (unsigned)(token.data[i] - '0');
         if (digit > 9) {
             return false;

@@ -8,6 +8,7 @@
 #include "data/json_check.h"
 #include "data/json_escape.h"
 #include "data/json_number.h"
+#include "data/scan.h"
 
 static inline bool is_blank(char c)
 {
@@ -113,24 +114,14 @@ static struct mill_cell cell_in(struct slice token, struct buffer *scratch)
 
 /* --- going through --- */
 
-/* @param start  behind the quote that opens it @return behind the quote that ends it, or the end */
-static const char *skip_string(const char *start, const char *end)
+/* @param at  after the quote that opens it @return after the quote that ends it, or the end */
+static const char *skip_string(const char *at, const char *end)
 {
-    for (const char *at = start; at < end;) {
-        const char *quote = memchr(at, '"', (size_t)(end - at));
-        if (quote == NULL) {
-            return end;
-        }
-        const char *before = quote;
-        while (before > start && before[-1] == '\\') {
-            before--;
-        }
-        if ((quote - before) % 2 == 0) {
-            return quote + 1;
-        }
-        at = quote + 1;
+    at = scan_to_quote(at, end);
+    while (end - at > 2 && *at == '\\') {
+        at = scan_to_quote(at + 2, end);
     }
-    return end;
+    return at < end && *at == '"' ? at + 1 : end;
 }
 
 static const char *skip_container(const char *at, const char *end)

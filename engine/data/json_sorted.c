@@ -14,6 +14,7 @@
 #include "data/json_escape.h"
 #include "data/json_number.h"
 #include "data/json_read.h"
+#include "data/scan.h"
 
 #define MEMBERS_MAX  64 /* of an object; with more, a table is made */
 #define DEPTH_MAX    32 /* of tables that are written */
@@ -55,18 +56,21 @@ static const char *skip_word(const char *at, const char *end)
     return NULL;
 }
 
+/* After a string without escapes; or NULL. */
+static inline const char *skip_plain_string(const char *at, const char *end)
+{
+    const char *quote = scan_to_quote(at + 1, end);
+    return quote < end && *quote == '"' ? quote + 1 : NULL;
+}
+
 bool mill_json_is_plain(const char *text, size_t size)
 {
     const char *end = text + size;
     const char *at = text;
-    if (memchr(text, '\\', size) != NULL) {
-        return false;
-    }
     while (at != NULL && at < end) {
         char c = *at;
         if (c == '"') {
-            const char *quote = memchr(at + 1, '"', (size_t)(end - at - 1));
-            at = quote == NULL ? NULL : quote + 1;
+            at = skip_plain_string(at, end);
         } else if (c == ',' || c == ':' || c == '{' || c == '}' || c == '[' || c == ']' ||
                    is_blank(c)) {
             at++;
@@ -83,6 +87,7 @@ bool mill_json_is_plain(const char *text, size_t size)
 struct member {
     struct slice name; /* without quotes */
     struct slice value;
+    bool is_plain; /* the value is written as it stands */
 };
 
 static const char *skip_blanks(const char *at, const char *end)
@@ -110,68 +115,107 @@ static struct slice take_element(const char **at, const char *end)
     return element;
 }
 
-static int compare(struct slice a, struct slice b)
+/* Most names differ in their first byte. An empty one has its closing quote there. */
+static inline int compare(struct slice a, struct slice b)
 {
+    if (a.data[0] != b.data[0] && a.size > 0 && b.size > 0) {
+        return (uint8_t)a.data[0] - (uint8_t)b.data[0];
+    }
     int order = memcmp(a.data, b.data, a.size < b.size ? a.size : b.size);
     return order != 0 ? order : (a.size > b.size) - (a.size < b.size);
 }
 
-/* Put a member to its place. Of several with one name, the first counts. */
-static void insert(struct member *members, uint32_t *count, const struct member *m)
+/* The members of an object as they come, and their order by name. */
+struct members {
+    struct member items[MEMBERS_MAX];
+    uint8_t order[MEMBERS_MAX];
+    uint32_t count;
+};
+
+/* Give the next item its place. Of several with one name, the first counts. */
+static void insert(struct members *all)
 {
-    uint32_t at = *count;
+    struct slice name = all->items[all->count].name;
+    uint32_t at = all->count;
     int order = 1;
-    while (at > 0 && (order = compare(members[at - 1].name, m->name)) > 0) {
+    while (at > 0 && (order = compare(all->items[all->order[at - 1]].name, name)) > 0) {
         at--;
     }
     if (at > 0 && order == 0) {
         return;
     }
-    memmove(&members[at + 1], &members[at], (*count - at) * sizeof *members);
-    members[at] = *m;
-    (*count)++;
+    uint8_t moved = (uint8_t)all->count++;
+    for (; at < all->count; at++) {
+        uint8_t next = all->order[at];
+        all->order[at] = moved;
+        moved = next;
+    }
+}
+
+/* @return after the value */
+static const char *read_value(const char *at, const char *end, struct member *m)
+{
+    const char *after =
+        at < end && *at == '"' ? skip_plain_string(at, end) : skip_whole_number(at, end);
+    m->is_plain = after != NULL;
+    after = m->is_plain ? after : json_skip(at, end);
+    m->value = (struct slice){at, (size_t)(after - at)};
+    return after;
+}
+
+/* Past a sign, and the blanks around it. */
+static inline const char *skip_sign(const char *at, const char *end, char sign)
+{
+    at = skip_blanks(at, end);
+    return skip_blanks(at + (at < end && *at == sign), end);
 }
 
 /* @return false: it has too many members, or a name with an escape */
-static bool read_members(struct slice text, struct member *members, uint32_t *count)
+static bool read_members(struct slice text, struct members *all)
 {
     const char *end = text.data + text.size - 1; /* its brace */
     const char *at = skip_blanks(text.data + 1, end);
+    all->count = 0;
+    memset(all->order, 0, sizeof all->order);
     while (at < end) {
-        struct slice name = take(&at, end);
-        at += at < end && *at == ':';
-        struct member m = {.value = take(&at, end)};
-        if (name.size < 2 || *count == MEMBERS_MAX || memchr(name.data, '\\', name.size) != NULL) {
+        const char *after = *at == '"' ? skip_plain_string(at, end) : NULL;
+        if (after == NULL || all->count == MEMBERS_MAX) {
             return false;
         }
-        m.name = (struct slice){name.data + 1, name.size - 2};
-        insert(members, count, &m);
-        at += at < end && *at == ',';
-        at = skip_blanks(at, end);
+        struct member *m = &all->items[all->count];
+        m->name = (struct slice){at + 1, (size_t)(after - at) - 2};
+        at = skip_sign(read_value(skip_sign(after, end, ':'), end, m), end, ',');
+        insert(all);
     }
     return true;
+}
+
+static bool is_null(const struct member *m)
+{
+    return !m->is_plain && slice_is(m->value, "null");
 }
 
 static bool add_value(struct buffer *b, struct slice value, uint32_t depth);
 
 static bool add_object(struct buffer *b, struct slice text, uint32_t depth)
 {
-    struct member members[MEMBERS_MAX + 1];
-    uint32_t count = 0;
-    char before = '{';
-    if (depth > DEPTH_MAX || !read_members(text, members, &count)) {
+    struct members all;
+    uint8_t before = '{';
+    if (depth > DEPTH_MAX || !read_members(text, &all)) {
         return false;
     }
-    for (uint32_t i = 0; i < count; i++) {
-        const struct member *m = &members[i];
-        if (slice_is(m->value, "null")) {
+    for (uint32_t i = 0; i < all.count; i++) {
+        const struct member *m = &all.items[all.order[i]];
+        if (is_null(m)) {
             continue;
         }
-        mill_json_raw(b, &before, 1);
+        (void)!buffer_append_byte(b, before);
         before = ',';
-        mill_json_raw(b, m->name.data - 1, m->name.size + 2);
-        mill_json_raw(b, ":", 1);
-        if (!add_value(b, m->value, depth + 1)) {
+        (void)!buffer_append(b, m->name.data - 1, m->name.size + 2);
+        (void)!buffer_append_byte(b, ':');
+        if (m->is_plain) {
+            (void)!buffer_append(b, m->value.data, m->value.size);
+        } else if (!add_value(b, m->value, depth + 1)) {
             return false;
         }
     }
@@ -240,8 +284,7 @@ static bool add_value(struct buffer *b, struct slice value, uint32_t depth)
 bool mill_json_sorted(struct buffer *b, const char *text, size_t size, uint32_t depth)
 {
     size_t before = b->size;
-    const char *at = text;
-    bool is_written = add_object(b, take(&at, text + size), depth);
+    bool is_written = add_object(b, json_trim((struct slice){text, size}), depth);
     b->size = is_written ? b->size : before;
     return is_written;
 }
@@ -252,21 +295,21 @@ static bool pack_value(struct buffer *b, struct slice value, uint32_t depth);
 
 static bool pack_object(struct buffer *b, struct slice text, uint32_t depth)
 {
-    struct member members[MEMBERS_MAX + 1];
-    uint32_t count = 0;
+    struct members all;
     uint32_t kept = 0;
-    if (depth > DEPTH_MAX || !read_members(text, members, &count)) {
+    if (depth > DEPTH_MAX || !read_members(text, &all)) {
         return false;
     }
-    for (uint32_t i = 0; i < count; i++) {
-        members[kept] = members[i];
-        kept += slice_is(members[i].value, "null") ? 0 : 1;
+    for (uint32_t i = 0; i < all.count; i++) {
+        all.order[kept] = all.order[i];
+        kept += is_null(&all.items[all.order[i]]) ? 0 : 1;
     }
     mill_pack_map(b, kept);
     bool is_packed = true;
     for (uint32_t i = 0; i < kept && is_packed; i++) {
-        mill_pack_string(b, members[i].name.data, members[i].name.size);
-        is_packed = pack_value(b, members[i].value, depth + 1);
+        const struct member *m = &all.items[all.order[i]];
+        mill_pack_string(b, m->name.data, m->name.size);
+        is_packed = pack_value(b, m->value, depth + 1);
     }
     return is_packed;
 }
@@ -326,8 +369,7 @@ static bool pack_value(struct buffer *b, struct slice value, uint32_t depth)
 bool mill_json_pack(struct buffer *b, const char *text, size_t size, uint32_t depth)
 {
     size_t before = b->size;
-    const char *at = text;
-    bool is_packed = pack_object(b, take(&at, text + size), depth);
+    bool is_packed = pack_object(b, json_trim((struct slice){text, size}), depth);
     b->size = is_packed ? b->size : before;
     return is_packed;
 }

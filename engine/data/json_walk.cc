@@ -484,7 +484,7 @@ const char *json_walk_line(struct json_walk *w, struct slice line, struct slice 
     return reason;
 }
 
-bool json_is_utf8(const char *text, size_t size)
+struct json_layouts *json_walk_layouts(struct json_walk *w)
 {
-    return simdjson::validate_utf8(text, size);
+    return &w->layouts;
 }

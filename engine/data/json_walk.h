@@ -1,7 +1,7 @@
 /*
  * One walk over a line of JSON, from its opening brace to its closing one: finds the values of the
  * wanted members as they are spelled, and holds the rest to JSON's structure. By simdjson
- * On-Demand; json_walk.cc is the only file that knows it, and C++.
+ * On-Demand; json_walk.cc is C++ for it.
  *
  * Every key is compared first with the one that stood at its place in the line before, since
  * records of one source mostly look alike (measured in docs/internals/records.md). The first of
@@ -52,8 +52,8 @@ void json_walk_begin(struct json_walk *w, struct slice text);
  */
 const char *json_walk_line(struct json_walk *w, struct slice line, struct slice *tokens);
 
-/** Whether a text is UTF-8, at the speed of memory. @thread any */
-bool json_is_utf8(const char *text, size_t size);
+/** The layouts of the lines that were walked: json_layout.h. */
+struct json_layouts *json_walk_layouts(struct json_walk *w);
 
 #ifdef __cplusplus
 }

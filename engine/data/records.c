@@ -85,6 +85,22 @@ static bool read_row(struct mill_records *r, struct slice row, struct slice *res
     return result != DECODER_LATER;
 }
 
+/* Let the decoder read at once as many of the rows as it can. @return how many */
+static uint32_t read_usual(struct mill_records *r, struct mill_slice *rows, uint32_t count)
+{
+    struct decoder *d = r->decoder;
+    uint32_t room = LIMIT_CHUNK_RECORDS_MAX - r->count;
+    if (d->ops->read_usual == NULL || count == 0 || room == 0) {
+        return 0;
+    }
+    struct decoder_rows usual = {rows, count < room ? count : room, r->columns, r->field_count,
+                                 r->count};
+    uint32_t read = d->ops->read_usual(d, usual);
+    memcpy(r->rows + r->count, rows, read * sizeof *rows);
+    r->count += read;
+    return read;
+}
+
 /* Read what was cut: the good rows move together, and into the columns. Where rows have several
  * records, the chunk may be full before all are read.
  * @return where the first that was not read begins; NULL: there is none */
@@ -92,7 +108,7 @@ static const char *read_rows(struct mill_records *r, uint32_t cut_count)
 {
     r->count = 0;
     r->fault_count = 0;
-    for (uint32_t i = 0; i < cut_count; i++) {
+    for (uint32_t i = 0; (i += read_usual(r, r->cut + i, cut_count - i)) < cut_count; i++) {
         struct slice row = {r->cut[i].ptr, r->cut[i].len};
         struct slice rest = row;
         do {
@@ -161,7 +177,10 @@ uint32_t records_take(struct mill_records *r, struct slice text, const struct mi
     arena_reset(&r->arena);
     r->count = r->fault_count = 0;
     for (uint32_t i = 0; i < count; i++) {
-        take_row(r, r->decoder->is_binary ? rows[i] : without_line_end(rows[i]));
+        r->cut[i] = r->decoder->is_binary ? rows[i] : without_line_end(rows[i]);
+    }
+    for (uint32_t i = 0; (i += read_usual(r, r->cut + i, count - i)) < count; i++) {
+        take_row(r, r->cut[i]);
     }
     for (uint32_t f = 0; f < r->field_count; f++) {
         number_strings(r, f);

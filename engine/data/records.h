@@ -66,9 +66,6 @@ void records_begin(struct mill_records *r, struct slice text, uint64_t offset, s
  */
 size_t records_next(struct mill_records *r, struct slice text, uint64_t offset);
 
-/** In mill_slice.reserved: the row counts as a record, but has no value, and is never decoded. */
-#define ROW_IS_ABSENT 1
-
 /** A chunk whose rows are cut already, as messages are: each is one record, or a fault.
  *  @param text  has the rows, and LIMIT_TEXT_PADDING after it. @return r->count */
 uint32_t records_take(struct mill_records *r, struct slice text, const struct mill_slice *rows,

@@ -9,8 +9,8 @@
 #include "base/ffi.h"
 #include "base/text.h"
 #include "data/field.h"
-#include "data/json_walk.h"
 #include "data/timestamp.h"
+#include "data/utf8.h"
 
 static bool is_blank(char c)
 {
@@ -149,7 +149,7 @@ static size_t put_latin1(uint8_t byte, char *into)
 
 bool mill_text_latin1(const char *s, size_t size, struct buffer *into)
 {
-    if (json_is_utf8(s, size)) {
+    if (utf8_is_valid(s, size)) {
         return false;
     }
     buffer_clear(into);

@@ -6,7 +6,7 @@
 #include "base/clock.h"
 #include "base/memory.h"
 #include "data/json.h"
-#include "data/json_walk.h"
+#include "data/utf8.h"
 #include "data/words.h"
 #include "source/reader.h"
 
@@ -219,7 +219,7 @@ void record_place_count_bytes(struct host *h, uint32_t count)
     for (uint32_t i = 0; i < count; i++) {
         struct record_place place = record_place_find(h, i);
         struct slice text = place.key.size > 0 ? place.key : place.record;
-        if (text.size > 0 && !json_is_utf8(text.data, text.size)) {
+        if (text.size > 0 && !utf8_is_valid(text.data, text.size)) {
             record_place_count(h, REASON_BYTES, 0, "its text is not UTF-8", &place);
         }
     }

@@ -6,7 +6,7 @@
 #include "base/buffer.h"
 #include "base/log.h"
 #include "base/memory.h"
-#include "data/json_walk.h"
+#include "data/utf8.h"
 #include "flow/graph.h"
 #include "script/side_query.h"
 #include "source/files/whole_file.h"
@@ -58,10 +58,10 @@ static void set_newest(struct side_tables *t, struct side_table *table, struct m
 static void warn_of_encoding(const struct graph_side *g, struct slice text)
 {
     uint64_t line = 1;
-    while (text.size > 0 && !json_is_utf8(text.data, text.size)) {
+    while (text.size > 0 && !utf8_is_valid(text.data, text.size)) {
         const char *end = memchr(text.data, '\n', text.size);
         size_t size = end == NULL ? text.size : (size_t)(end + 1 - text.data);
-        if (!json_is_utf8(text.data, size)) {
+        if (!utf8_is_valid(text.data, size)) {
             log_warn("%s: %s:%llu is not UTF-8; encoding = \"windows-1252\" reads many older files",
                      g->label, g->path, (unsigned long long)line);
             return;

@@ -6,7 +6,7 @@
 
 #include "base/check.h"
 #include "base/memory.h"
-#include "data/json_walk.h"
+#include "data/utf8.h"
 #include "fuzz/fuzz.h"
 #include "source/files/text_stream.h"
 
@@ -39,7 +39,7 @@ static void check_file(const struct input_file *file, size_t step)
     check(size + step > TEXT_MAX || (rc == rc_of_parts && size == whole_size));
     bool is_whole = rc == 0 && whole_size < TEXT_MAX;
     check(text_stream_form(s)->kind != FILE_ENCODED || !is_whole ||
-          json_is_utf8(whole, whole_size));
+          utf8_is_valid(whole, whole_size));
     text_stream_destroy(s);
     memory_free(whole);
     memory_free(parts);

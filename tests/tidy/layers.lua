@@ -30,7 +30,7 @@ local HOMES = {
    { header = "^histedit", home = "^engine/command/line_editor%.c$",
       says = "only command/line_editor.c knows libedit" },
    { header = "^simdjson", home = "^engine/data/json_walk%.cc$",
-      says = "only data/json_walk.cc knows simdjson, and C++" },
+      also = { "^engine/data/utf8%.cc$" }, says = "only two files of data/ know simdjson" },
    { header = "^librdkafka/", home = "^engine/client/kafka",
       says = "librdkafka is used through client/kafka.h" },
    { header = "^curl/", home = "^engine/client/http%.c$",

@@ -21,6 +21,7 @@ local null, OBJECT = marks.null, marks.OBJECT
 local M = {}
 
 local OF_CHUNK, OF_TABLE, OF_ROWS = 0, 1, 2 -- enum mill_life
+local ROW_IS_READABLE = 2 -- of data/decoder.h
 local SCRATCH_MAX = 32 * 2 ^ 20 -- a member's name and value, each up to the size of a record
 
 -- A script reads a record's fields by name, so the structs' own fields have names that no record
@@ -73,9 +74,7 @@ local IS_GATHERED = {
 -- Views of texts that belong to Lua keep their texts alive.
 local owners = setmetatable({}, { __mode = "k" })
 
-local function stale()
-   error("view used after its call; keep mill.copy(e)", 3)
-end
+local function stale() error("view used after its call; keep mill.copy(e)", 3) end
 
 local function bad_name(name)
    error(("a view's fields have names, which are strings, not %s"):format(type(name)), 4)
@@ -463,7 +462,8 @@ end
 --- Whether to_table() would succeed.
 function M.is_readable(v)
    local text, size = text_of(v)
-   return C.mill_json_is_plain(text, size) or is_readable(text, size, 1, false)
+   return istype(view_type, v) and text_slice.reserved == ROW_IS_READABLE
+      or C.mill_json_is_plain(text, size) or is_readable(text, size, 1, false)
 end
 
 --- A view as a string, which takes less memory than a table; nil if to_table() would fail.

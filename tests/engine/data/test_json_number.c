@@ -137,6 +137,22 @@ static void a_long_number_is_read_too(void **state)
     memory_free(text);
 }
 
+static void any_other_byte_among_many_digits_is_noticed(void **state)
+{
+    (void)state;
+    for (size_t at = 1; at < 10; at++) {
+        for (int byte = 1; byte <= UINT8_MAX; byte++) {
+            char text[] = "1234567890";
+            text[at] = (char)byte;
+            if (byte >= '0' && byte <= '9') {
+                is_number(text, strtod(text, NULL));
+            } else if (strchr(".eE", byte) == NULL) {
+                is_bad(text);
+            }
+        }
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -148,6 +164,7 @@ int main(void)
         cmocka_unit_test(a_double_reads_back_as_it_was),
         cmocka_unit_test(decimals_are_what_strtod_says),
         cmocka_unit_test(a_long_number_is_read_too),
+        cmocka_unit_test(any_other_byte_among_many_digits_is_noticed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

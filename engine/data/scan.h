@@ -1,0 +1,68 @@
+/*
+ * Looking for bytes in a text, 16 at a time. Comparisons of `bytes16` give 0xff for each byte that
+ * meets them, and scan_bits makes a bit of each:
+ *
+ *     bytes16 bytes = scan_load(at);
+ *     uint32_t found = scan_bits((bytes == '"') | (bytes == '\\'));
+ *     if (found != 0) at += __builtin_ctz(found);
+ *
+ * Bytes are signed: those from 0x80 on are less than a blank.
+ */
+#pragma once
+
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+#ifdef __SSE2__
+#include <emmintrin.h>
+#endif
+
+typedef int8_t bytes16 __attribute__((vector_size(16)));
+
+_Static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__, "the first byte is the lowest");
+
+/** @param at  has 16 bytes that can be read */
+static inline bytes16 scan_load(const char *at)
+{
+    bytes16 bytes;
+    memcpy(&bytes, at, sizeof bytes);
+    return bytes;
+}
+
+/** The highest bit of each byte, on any processor; the first byte's is bit 0. */
+static inline uint32_t scan_bits_portable(bytes16 found)
+{
+    uint64_t half[2];
+    memcpy(half, &found, sizeof half);
+    for (size_t i = 0; i < 2; i++) {
+        half[i] = (half[i] & 0x8080808080808080u) * 0x0002040810204081u >> 56;
+    }
+    return (uint32_t)(half[0] | half[1] << 8);
+}
+
+/** The same, by one instruction where there is one. */
+static inline uint32_t scan_bits(bytes16 found)
+{
+#ifdef __SSE2__
+    return (uint32_t)_mm_movemask_epi8((__m128i)found);
+#else
+    return scan_bits_portable(found);
+#endif
+}
+
+/** The first quote or backslash, or `end`. Nothing is read from `end` on. */
+static inline const char *scan_to_quote(const char *at, const char *end)
+{
+    for (; end - at >= (ptrdiff_t)sizeof(bytes16); at += sizeof(bytes16)) {
+        bytes16 bytes = scan_load(at);
+        uint32_t found = scan_bits((bytes == '"') | (bytes == '\\'));
+        if (found != 0) {
+            return at + __builtin_ctz(found);
+        }
+    }
+    while (at < end && *at != '"' && *at != '\\') {
+        at++;
+    }
+    return at;
+}
