@@ -42,7 +42,7 @@ local function read_view(w, source)
    w.before_loop = ("local generation = open_records(%d)"):format(source)
    local view = ("view(%s, generation)"):format(w.origin)
    w:add("local r = %s", view)
-   w.value = "r"
+   w.value, w.own_view = "r", "r"
    return view
 end
 

@@ -11,6 +11,7 @@
 ---     origin       an expression: the number of the input record from which it came
 ---     word         while the record is a word: the variable with the word's number
 ---     new_view     an expression that makes a new view of the input record; nil if it has none
+---     own_view     the variable that holds a view of the input record, if there is one
 ---     has_slices   key and value are not strings, but each a struct mill_slice, or nil
 ---     depth        how many lists the loop is in
 ---     after        {operators =, node =}: what comes after the input; the node is a stage or an

@@ -50,6 +50,7 @@ M.key_by = {
       w:add("if %s == nil or %s ~= nil then bad_key(%s) end", k, extra, k)
       w:unmark(k)
       w:add("local %s = %s", v, value)
+      w.own_view = value == w.own_view and v or nil
       w:set_pair(k, v)
    end,
 }

@@ -51,7 +51,7 @@ KINDS.distinct = {
    result = "R.num",
 }
 KINDS.first = {
-   read = "if X ~= nil then X = pack(X, I, q, is_new) end",
+   read = "if X ~= nil then X = pack(X, I, q, is_new, i, OWN) end",
    add = "if X then C.mill_summary_keep(S, q, I, place, X) end",
    result = "value_of(R)",
 }
@@ -65,6 +65,7 @@ local function generate(parts)
       local kind = KINDS[part.kind]
       local replaced = {
          X = "x" .. i, A = ("a[%d]"):format(i - 1), I = i - 1, BIT = ("%.0f"):format(bit),
+         OWN = part.fn and "nil" or "generation",
       }
       local function fill(code) return (code:gsub("%f[%w]%u+%f[%W]", replaced)) end
       read[i] = ("local x%d = %s %s"):format(i, part.fn and ("f%d(v, k)"):format(i) or "v",
@@ -76,7 +77,7 @@ local function generate(parts)
       has_places = has_places or kind == KINDS.first
    end
    return ([[
-      return function(q, v, k, time, i)
+      return function(q, v, k, time, i, generation)
          local s = T.slots[q]
          local is_new = s.kind == 0
          %s %s
@@ -117,10 +118,13 @@ local function make_tools(linker, node)
          C.mill_place(shuffle, i, place + 1)
       end,
       -- The value of `first` or `last` as bytes; nil if another record is that.
-      pack = function(v, part, q, is_new)
+      -- With a generation, v is record i of the chunk. It gets a new view: LuaJIT would allocate
+      -- the old one, as C was called since.
+      pack = function(v, part, q, is_new, i, generation)
          if not is_new and not C.mill_summary_wants(summaries, q, part, place) then return nil end
          local buffer = packed[part]
          C.mill_buffer_clear(buffer)
+         if generation then v = views.view(i, generation) end
          pack_value(buffer, v)
          if C.mill_buffer_failed(buffer) then error("the value is larger than 16 MiB", 0) end
          return buffer
@@ -145,8 +149,8 @@ end
 
 --- Add the value in hand to slot q of table t.
 function M.add(w, t, node)
-   w:add("%s(q, %s, %s, %s, %s)", w:made(("t%d_summarize"):format(t), node, make_add, "add"),
-      w.value, w.key, w.time or "0", w.origin)
+   w:add("%s(q, %s, %s, %s, %s%s)", w:made(("t%d_summarize"):format(t), node, make_add, "add"),
+      w.value, w.key, w.time or "0", w.origin, w.value == w.own_view and ", generation" or "")
    w:add("if %s.full ~= 0 then %s.full = 1 end",
       w:made(("t%d_summaries"):format(t), node, make_add, "full"), w:table(t, "pointer"))
    folds.end_when_full(w, t)
