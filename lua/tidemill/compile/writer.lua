@@ -16,6 +16,7 @@
 ---     depth        how many lists the loop is in
 ---     after        {operators =, node =}: what comes after the input; the node is a stage or an
 ---                  output, or nil
+local marks = require "tidemill.values.marks"
 local results = require "tidemill.api.results"
 
 local M = {}
@@ -134,9 +135,8 @@ end
 --- Turn mill.null into nil, for a variable that holds a whole value; only lists and tables contain
 --- mill.null. This costs nothing in a trace, which knows the value's type.
 function Writer:unmark(name)
-   self:upvalue("rawequal", { kind = "runtime" })
-   self:upvalue("null", { kind = "runtime" })
-   self:add("if rawequal(%s, null) then %s = nil end", name, name)
+   self:constant("is_null", marks.is_null)
+   self:add("if type(%s) == 'table' and is_null(%s) then %s = nil end", name, name, name)
 end
 
 --- The statement that leaves the element in hand and goes on with the next one.

@@ -113,6 +113,23 @@ it("what a call emitted is not held until as much is emitted again", function()
    assert.is_true(collectgarbage("count") - before < 2048)
 end)
 
+it("a table that the next operator only reads is not allocated", function()
+   local w = link("local s = values:map(function(v) return { n = v } end)"
+      .. ":map(function(t) return t.n end)" .. TWO_READERS)
+   set_numbers(w, range(8000))
+   jit.flush()
+   jit.opt.start("hotloop=56") -- counts begin anew
+   collectgarbage "stop"
+   local before
+   for _ = 1, 10 do
+      before, w.tees[1].count = collectgarbage "count", 0
+      run(w, 1, 8000)
+   end
+   local kib = collectgarbage "count" - before
+   collectgarbage "restart"
+   assert.is_true(kib < 100, kib)
+end)
+
 describe("an error", function()
    local function failing(body)
       local w = link("local s = values:map(function(v) if v ~= 2 then return v end "

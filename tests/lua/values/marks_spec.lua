@@ -9,6 +9,12 @@ it("null is itself, says so, and cannot be changed", function()
    assert.truthy(half.failure(function() marks.null.x = 1 end):find("mill.null cannot be changed"))
 end)
 
+it("no other table is null", function()
+   assert.is_true(marks.is_null(marks.null))
+   assert.is_false(marks.is_null {})
+   assert.is_false(marks.is_null(setmetatable({}, marks.OBJECT)))
+end)
+
 it("a marked table keeps its mark to itself", function()
    assert.is_false(getmetatable(setmetatable({}, marks.OBJECT)))
 end)
