@@ -4,7 +4,6 @@ project(tidemill VERSION 0.1.0 LANGUAGES C CXX)
 option(TIDEMILL_WERROR "warnings are errors" OFF)
 option(TIDEMILL_FAILPOINTS "compile the failpoints in: test builds only" OFF)
 option(TIDEMILL_TESTS "build the unit tests" ON)
-option(TIDEMILL_BENCH_NO_COMMIT "bench/ only: sync nothing, store nothing" OFF)
 set(TIDEMILL_SANITIZE "" CACHE STRING "sanitizers, e.g. address,undefined or thread")
 
 if(NOT CMAKE_BUILD_TYPE)
@@ -55,9 +54,6 @@ target_compile_options(tidemill_flags INTERFACE
 if(TIDEMILL_FAILPOINTS)
    target_compile_definitions(tidemill_flags INTERFACE TIDEMILL_FAILPOINTS)
 endif()
-if(TIDEMILL_BENCH_NO_COMMIT)
-   target_compile_definitions(tidemill_flags INTERFACE TIDEMILL_BENCH_NO_COMMIT)
-endif()
 if(TIDEMILL_SANITIZE)
    target_compile_options(tidemill_flags INTERFACE -fsanitize=${TIDEMILL_SANITIZE}
       -fno-omit-frame-pointer -fno-sanitize-recover=all)
@@ -99,15 +95,25 @@ target_link_libraries(embedded PRIVATE tidemill_flags)
 add_executable(tidemill engine/main.c $<TARGET_OBJECTS:embedded>)
 target_link_libraries(tidemill PRIVATE
    -Wl,--whole-archive engine -Wl,--no-whole-archive)
-set_target_properties(tidemill PROPERTIES ENABLE_EXPORTS ON)
+
+# For bench/: the same program, but it syncs nothing and stores nothing.
+add_executable(tidemill_no_commit EXCLUDE_FROM_ALL engine/main.c $<TARGET_OBJECTS:embedded>
+   engine/base/disk.c engine/state/store_rocksdb.c
+   "$<FILTER:$<TARGET_OBJECTS:engine>,EXCLUDE,/(disk|store_rocksdb)\\.c\\.o$>")
+target_compile_definitions(tidemill_no_commit PRIVATE TIDEMILL_BENCH_NO_COMMIT)
+add_dependencies(tidemill_no_commit engine)
+set_target_properties(tidemill tidemill_no_commit PROPERTIES ENABLE_EXPORTS ON)
 
 # As a shared library, RocksDB looks up a thread's counters for each comparison of keys, and its
 # symbols at each start (docs/internals/store.md). Debian's archive needs only these two others.
 find_library(ROCKSDB_ARCHIVE librocksdb.a)
 if(ROCKSDB_ARCHIVE AND EXISTS /etc/debian_version AND CMAKE_BUILD_TYPE STREQUAL Release)
-   target_link_libraries(tidemill PRIVATE ${ROCKSDB_ARCHIVE} lz4 snappy)
-   target_link_options(tidemill PRIVATE LINKER:--as-needed,--exclude-libs=librocksdb.a)
+   foreach(program tidemill tidemill_no_commit)
+      target_link_libraries(${program} PRIVATE ${ROCKSDB_ARCHIVE} lz4 snappy)
+      target_link_options(${program} PRIVATE LINKER:--as-needed,--exclude-libs=librocksdb.a)
+   endforeach()
 endif()
+target_link_libraries(tidemill_no_commit PRIVATE tidemill_flags) # after the archive, as above
 
 # --- what is installed ------------------------------------------------------------------------
 include(GNUInstallDirs)

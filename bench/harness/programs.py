@@ -84,12 +84,10 @@ class Build:
 
     def no_commit(self):
         """The same engine, but nothing is synced and nothing goes into the store."""
-        folder = BUILD / "no_commit"
-        say("building build/bench/no_commit/tidemill")
-        call(["cmake", "-S", ROOT, "-B", folder, "-DCMAKE_BUILD_TYPE=Release",
-              "-DTIDEMILL_TESTS=OFF", "-DTIDEMILL_BENCH_NO_COMMIT=ON"])
-        call(["cmake", "--build", folder, "--target", "tidemill", "-j", os.cpu_count()])
-        return folder / "tidemill"
+        say("building build/tidemill_no_commit")
+        call(["cmake", "--preset", "release"])
+        call(["cmake", "--build", "build", "--target", "tidemill_no_commit", "-j", os.cpu_count()])
+        return ROOT / "build" / "tidemill_no_commit"
 
 
 def say(text):
