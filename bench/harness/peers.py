@@ -52,7 +52,7 @@ def run_peer(arguments, settings, folder):
               "records": theirs["records"], "wall_rps": theirs["wall_rps"],
               "cpu_s_per_m": theirs["cpu_s_per_m"], "version": theirs["version"],
               "setting": theirs["variant"]}
-    if theirs["equal"] == "no" or theirs["note"] not in (None, "", "no oracle"):
+    if theirs["equal"] != "yes" and theirs["note"] not in (None, "", "no oracle"):
         result["note"] = theirs["note"]
     return result
 
