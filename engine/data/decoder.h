@@ -41,10 +41,13 @@ enum decoder_result {
 #define ROW_IS_ABSENT   1 /* it counts as a record, but has no value, and is never decoded */
 #define ROW_IS_READABLE 2 /* read_usual has seen that all its values can be read */
 
-/** Rows that follow each other, and where their fields go. */
+/** Rows that follow each other, and where their fields go. Reading takes rows off its front. */
 struct decoder_rows {
     struct mill_slice *items;
     uint32_t count;
+    /** NULL: the items are cut already. Else they are to be set to the lines of this text, which
+     *  saves looking at each byte twice. */
+    struct slice text;
     struct mill_cell *const *columns; /**< one for each name that is wanted */
     uint32_t column_count;
     uint32_t at; /**< in each column: the cell of the first row */
@@ -88,9 +91,8 @@ struct decoder_ops {
                                 struct mill_cell *const *columns, uint32_t at, struct arena *arena);
 
     /** Read rows at once, as long as each is one good record of the usual kind, and set all their
-     *  cells. The first other row goes to read(). NULL: all rows do. @return how many it has read
-     */
-    uint32_t (*read_usual)(struct decoder *d, struct decoder_rows rows);
+     *  cells. The first other row goes to read(). NULL: all rows do. */
+    void (*read_usual)(struct decoder *d, struct decoder_rows *rows);
 
     /** A good record as the text of a JSON object. NULL: that is what it is. */
     void (*to_json)(struct decoder *d, struct slice row, struct buffer *into);

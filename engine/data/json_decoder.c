@@ -265,20 +265,33 @@ static const char *end_of(struct mill_slice row)
     return row.ptr + row.len;
 }
 
-/* The rows of a text are in its order, so only the last ones may lack padding. */
-static uint32_t read_usual(struct decoder *d, struct decoder_rows rows)
+/* Leave out what has too little padding: the end of the text, and so the last of its rows. */
+static void keep_padded(const struct decoder *d, struct decoder_rows *rows)
+{
+    if (rows->text.data != NULL) {
+        size_t readable = (size_t)(d->readable_end - rows->text.data);
+        size_t padded = readable < LIMIT_TEXT_PADDING ? 0 : readable - LIMIT_TEXT_PADDING;
+        rows->text.size = padded < rows->text.size ? padded : rows->text.size;
+        return;
+    }
+    while (rows->count > 0 &&
+           d->readable_end - end_of(rows->items[rows->count - 1]) < (ptrdiff_t)LIMIT_TEXT_PADDING) {
+        rows->count--;
+    }
+}
+
+static void read_usual(struct decoder *d, struct decoder_rows *rows)
 {
     struct json_decoder *j = of(d);
-    if (j->is_strict || j->only.size > 0 || end_of(rows.items[0]) == j->shared) {
-        return 0;
+    bool is_unfit = rows->text.data != NULL ? d->is_stream || j->shared != NULL
+                                            : end_of(rows->items[0]) == j->shared;
+    if (is_unfit || j->is_strict || j->only.size > 0) {
+        return;
     }
-    while (rows.count > 0 &&
-           d->readable_end - end_of(rows.items[rows.count - 1]) < (ptrdiff_t)LIMIT_TEXT_PADDING) {
-        rows.count--;
-    }
-    uint32_t count = json_layouts_fill(json_walk_layouts(j->walk), &rows);
-    j->in_list = j->in_list && count == 0;
-    return count;
+    uint32_t first = rows->at;
+    keep_padded(d, rows);
+    json_layouts_fill(json_walk_layouts(j->walk), rows);
+    j->in_list = j->in_list && rows->at == first;
 }
 
 /* What stands in a record that is too large looks like records of its own, so the file cannot be

@@ -74,21 +74,16 @@ bool json_layouts_read(struct json_layouts *l, struct slice line, struct slice *
     return true;
 }
 
-uint32_t json_layouts_fill(struct json_layouts *l, const struct decoder_rows *given)
+void json_layouts_fill(struct json_layouts *l, struct decoder_rows *rows)
 {
-    struct decoder_rows rows = *given;
-    for (uint32_t left = l->rest == 0 ? l->count : 0; left > 0 && rows.count > 0;) {
-        uint32_t read = json_stencil_fill(&l->stencils[l->newest], &rows);
-        rows.items += read;
-        rows.count -= read;
-        rows.at += read;
+    for (uint32_t left = l->rest == 0 ? l->count : 0; left > 0 && rows->count > 0;) {
+        uint32_t read = json_stencil_fill(&l->stencils[l->newest], rows);
+        judge(l, read, 0);
         left = read > 0 ? l->count - 1 : left - 1;
-        if (rows.count > 0) {
+        if (rows->count > 0) {
             try_next(l);
         }
     }
-    judge(l, given->count - rows.count, 0);
-    return given->count - rows.count;
 }
 
 /* --- learning --- */

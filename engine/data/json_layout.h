@@ -55,9 +55,8 @@ static inline bool json_layouts_are_tried(const struct json_layouts *l)
  */
 bool json_layouts_read(struct json_layouts *l, struct slice line, struct slice *tokens,
                        uint32_t count);
-/** Read rows into their columns, up to the first that fits no stencil. @return how many were read
- */
-uint32_t json_layouts_fill(struct json_layouts *l, const struct decoder_rows *given);
+/** Read rows into their columns, up to the first that fits no stencil. */
+void json_layouts_fill(struct json_layouts *l, struct decoder_rows *rows);
 /** @param tokens  what the walk found in the line, which is good */
 void json_layouts_learn(struct json_layouts *l, struct slice line, const struct slice *tokens,
                         uint32_t count);

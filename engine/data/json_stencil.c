@@ -55,6 +55,7 @@ static void add_gap(struct pen *p, const struct json_place *gap)
 {
     for (uint32_t i = 0; i < gap->size; i++) {
         add_range(p, 1, (uint8_t)gap->key[i], (uint8_t)gap->key[i]);
+        p->s->has_line_ends |= gap->key[i] == '\n' || gap->key[i] == '\r';
     }
     p->run->size = (uint16_t)(p->run->size + gap->size);
 }
@@ -87,6 +88,7 @@ static void draw(struct json_stencil *s, const struct json_place *gaps, uint32_t
 {
     struct pen p = {.s = s, .run = s->runs};
     memset(s->runs, 0, sizeof s->runs);
+    s->has_line_ends = false;
     for (uint32_t i = 0; i < count; i++) {
         add_gap(&p, &gaps[i]);
         if (s->shapes[i].size > 0) {
@@ -137,58 +139,77 @@ static inline bool has_run(const struct json_stencil *s, size_t *place, const ch
     return scan_bits(wrong) == 0;
 }
 
-static inline struct mill_cell cell_of_string(const char *at, size_t size)
+static inline struct mill_cell cell_of_string(struct slice value)
 {
-    return cell_bytes(MILL_STRING, (struct slice){at + 1, size - 2});
+    return cell_bytes(MILL_STRING, (struct slice){value.data + 1, value.size - 2});
 }
 
-static inline bool read_row(const struct json_stencil *s, struct mill_slice *row,
-                            struct mill_cell *const *columns, uint32_t cell)
+/* Read the record that a text begins with. @return where it ends; NULL: it does not fit */
+static inline const char *read_record(const struct json_stencil *s, const char *at, const char *end,
+                                      const struct decoder_rows *into, bool *is_sure)
 {
-    const char *at = row->ptr;
-    const char *end = at + row->len;
     const struct json_run *last = &s->runs[s->run_count - 1];
     const struct json_fixed *fixed = s->fixed;
     size_t place = 0;
-    bool is_sure = true;
+    for (uint32_t i = 0; i < into->column_count; i++) {
+        into->columns[i][into->at] = (struct mill_cell){.kind = MILL_EMPTY};
+    }
     for (const struct json_run *run = s->runs;; run++) {
         if (run->size > end - at || !has_run(s, &place, at, run->size)) {
-            return false;
+            return NULL;
         }
         for (const struct json_fixed *stop = fixed + run->fixed_count; fixed < stop; fixed++) {
             struct slice value = {at + fixed->offset, fixed->shape.size};
-            columns[fixed->field][cell] = fixed->shape.is_string
-                                              ? cell_of_string(value.data, value.size)
-                                              : json_number_cell(value);
+            into->columns[fixed->field][into->at] =
+                fixed->shape.is_string ? cell_of_string(value) : json_number_cell(value);
         }
-        const char *value = at + run->size;
+        const char *start = at + run->size;
         if (run == last) {
-            row->reserved = value == end && is_sure ? ROW_IS_READABLE : row->reserved;
-            return value == end;
+            return start;
         }
-        at = plain_end_of_value(value, end, &is_sure);
+        at = plain_end_of_value(start, end, is_sure);
         if (at == NULL) {
-            return false;
+            return NULL;
         }
         if (run->field >= 0) {
-            size_t size = (size_t)(at - value);
-            columns[run->field][cell] = *value == '"'
-                                            ? cell_of_string(value, size)
-                                            : json_plain_cell((struct slice){value, size});
+            struct slice value = {start, (size_t)(at - start)};
+            into->columns[run->field][into->at] =
+                *start == '"' ? cell_of_string(value) : json_plain_cell(value);
         }
     }
 }
 
-uint32_t json_stencil_fill(const struct json_stencil *s, const struct decoder_rows *rows)
+/* Take the line of a record off the text. @return false: the line does not end with the record */
+static inline bool take_line(struct slice *text, const char *after)
 {
-    uint32_t n = 0;
-    for (; n < rows->count && s->run_count > 0; n++) {
-        for (uint32_t i = 0; i < rows->column_count; i++) {
-            rows->columns[i][rows->at + n] = (struct mill_cell){.kind = MILL_EMPTY};
-        }
-        if (!read_row(s, &rows->items[n], rows->columns, rows->at + n)) {
+    const char *end = text->data + text->size;
+    const char *newline = after + (after < end && *after == '\r');
+    if (newline >= end || *newline != '\n') {
+        return false;
+    }
+    *text = (struct slice){newline + 1, (size_t)(end - newline - 1)};
+    return true;
+}
+
+uint32_t json_stencil_fill(const struct json_stencil *s, struct decoder_rows *given)
+{
+    struct decoder_rows rows = *given;
+    bool cuts = rows.text.data != NULL;
+    if (s->run_count == 0 || (cuts && s->has_line_ends)) {
+        return 0;
+    }
+    for (; rows.count > 0; rows.count--, rows.items++, rows.at++) {
+        struct slice text = cuts ? rows.text : (struct slice){rows.items->ptr, rows.items->len};
+        const char *end = text.data + text.size;
+        bool is_sure = true;
+        const char *after = read_record(s, text.data, end, &rows, &is_sure);
+        if (after == NULL || (cuts ? !take_line(&rows.text, after) : after != end)) {
             break;
         }
+        *rows.items = (struct mill_slice){text.data, (uint32_t)(after - text.data),
+                                          is_sure ? ROW_IS_READABLE : 0};
     }
-    return n;
+    uint32_t read = given->count - rows.count;
+    *given = rows;
+    return read;
 }

@@ -47,6 +47,7 @@ struct json_run {
 
 struct json_stencil {
     uint32_t run_count;
+    bool has_line_ends; /**< in its gaps: then it cannot tell where a line ends */
     struct json_run runs[JSON_STENCIL_VALUES_MAX + 1];
     struct json_fixed fixed[JSON_STENCIL_VALUES_MAX];
     struct json_shape shapes[JSON_STENCIL_VALUES_MAX];
@@ -68,4 +69,4 @@ void json_stencil_adapt(struct json_stencil *s, const struct json_place *gaps,
 
 /** Read rows into their columns, up to the first that does not fit; its cells may have changed.
  *  LIMIT_TEXT_PADDING bytes after each row must be readable. @return how many were read */
-uint32_t json_stencil_fill(const struct json_stencil *s, const struct decoder_rows *rows);
+uint32_t json_stencil_fill(const struct json_stencil *s, struct decoder_rows *rows);

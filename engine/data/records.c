@@ -88,17 +88,30 @@ static bool read_row(struct mill_records *r, struct slice row, struct slice *res
 /* Let the decoder read at once as many of the rows as it can. @return how many */
 static uint32_t read_usual(struct mill_records *r, struct mill_slice *rows, uint32_t count)
 {
-    struct decoder *d = r->decoder;
     uint32_t room = LIMIT_CHUNK_RECORDS_MAX - r->count;
-    if (d->ops->read_usual == NULL || count == 0 || room == 0) {
+    if (r->decoder->ops->read_usual == NULL || count == 0 || room == 0) {
         return 0;
     }
-    struct decoder_rows usual = {rows, count < room ? count : room, r->columns, r->field_count,
-                                 r->count};
-    uint32_t read = d->ops->read_usual(d, usual);
+    struct decoder_rows usual = {
+        rows, count < room ? count : room, {NULL, 0}, r->columns, r->field_count, r->count};
+    r->decoder->ops->read_usual(r->decoder, &usual);
+    uint32_t read = usual.at - r->count;
     memcpy(r->rows + r->count, rows, read * sizeof *rows);
-    r->count += read;
+    r->count = usual.at;
     return read;
+}
+
+/* Begin the chunk with the usual lines that a text begins with. @return their bytes */
+static size_t read_usual_lines(struct mill_records *r, struct slice text)
+{
+    struct decoder_rows usual = {r->rows,    LIMIT_CHUNK_RECORDS_MAX, text,
+                                 r->columns, r->field_count,          0};
+    if (r->decoder->ops->read_usual != NULL && text.size > 0) {
+        r->decoder->ops->read_usual(r->decoder, &usual);
+    }
+    r->count = usual.at;
+    r->fault_count = 0;
+    return (size_t)(usual.text.data - text.data);
 }
 
 /* Read what was cut: the good rows move together, and into the columns. Where rows have several
@@ -106,8 +119,6 @@ static uint32_t read_usual(struct mill_records *r, struct mill_slice *rows, uint
  * @return where the first that was not read begins; NULL: there is none */
 static const char *read_rows(struct mill_records *r, uint32_t cut_count)
 {
-    r->count = 0;
-    r->fault_count = 0;
     for (uint32_t i = 0; (i += read_usual(r, r->cut + i, cut_count - i)) < cut_count; i++) {
         struct slice row = {r->cut[i].ptr, r->cut[i].len};
         struct slice rest = row;
@@ -131,15 +142,16 @@ static void number_strings(struct mill_records *r, uint32_t field)
 
 size_t records_next(struct mill_records *r, struct slice text, uint64_t offset)
 {
-    size_t skipped = offset == 0 ? text_mark_size(text) : 0;
-    size_t size = text.size - skipped;
+    size_t done = offset == 0 ? text_mark_size(text) : 0;
     arena_reset(&r->arena);
-    uint32_t count = size == 0 ? 0 : cut(r, text.data + skipped, &size);
+    done += read_usual_lines(r, (struct slice){text.data + done, text.size - done});
+    size_t size = r->count == LIMIT_CHUNK_RECORDS_MAX ? 0 : text.size - done;
+    uint32_t count = size == 0 ? 0 : cut(r, text.data + done, &size);
     const char *unread = read_rows(r, count);
     for (uint32_t f = 0; f < r->field_count; f++) {
         number_strings(r, f);
     }
-    return unread == NULL ? skipped + size : (size_t)(unread - text.data);
+    return unread == NULL ? done + size : (size_t)(unread - text.data);
 }
 
 static void take_row(struct mill_records *r, struct mill_slice given)

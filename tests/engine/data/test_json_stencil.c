@@ -94,11 +94,12 @@ static void a_value_that_changes_its_size_becomes_free(void **state)
 /* @param other  is taught, too: values in which it differs are free */
 static void change_each_byte(const char *other)
 {
-    static const char bytes[] = "\t \"#,-019:A\\ex{}\x7f\x80\xff";
+    static const char bytes[] = "\t\n\r \"#,-019:A\\ex{}\x7f\x80\xff";
     for (size_t at = 0; at < sizeof LINE - 1; at++) {
         for (const char *byte = bytes; *byte != '\0'; byte++) {
-            char line[] = LINE;
+            char line[] = LINE "\n";
             line[at] = *byte;
+            line[sizeof LINE - 1] = (at + (size_t)(byte - bytes)) % 2 == 0 ? '\n' : '\0';
             struct reading taught;
             struct reading fresh;
             begin(&taught);
@@ -108,7 +109,7 @@ static void change_each_byte(const char *other)
             bool is_readable = read_line(&taught, line);
             assert_false(read_line(&fresh, line));
             are_same(taught.records, fresh.records);
-            assert_true(!is_readable || mill_json_is_plain(line, strlen(line)));
+            assert_true(!is_readable || mill_json_is_plain(line, sizeof LINE - 1));
             end(&taught);
             end(&fresh);
         }
@@ -135,6 +136,37 @@ static void a_line_that_is_cut_or_goes_on_does_not_fit(void **state)
         assert_int_equal(r.records->count, 0);
     }
     assert_false(read_line(&r, LINE "x"));
+    assert_int_equal(r.records->count, 0);
+    end(&r);
+}
+
+static void lines_are_cut_where_their_records_end(void **state)
+{
+    (void)state;
+    struct reading r;
+    begin(&r);
+    teach(&r, LINE);
+    (void)read_line(&r, LINE "\n" LINE "\r\n" LINE " \n" LINE LINE "\n" LINE "\r");
+    assert_int_equal(r.records->count, 6);
+    for (uint32_t i = 0; i < 6; i++) {
+        assert_int_equal(r.records->rows[i].len, sizeof LINE - 1 + (i == 2 || i == 5));
+        assert_true(r.records->columns[2][i].num == 7);
+    }
+    assert_int_equal(r.records->rows[1].reserved, ROW_IS_READABLE);
+    end(&r);
+}
+
+/* One source may have files of both kinds. */
+static void a_stencil_of_several_lines_reads_no_file_of_lines(void **state)
+{
+    (void)state;
+    struct reading r;
+    begin(&r);
+    r.records->decoder->is_stream = r.records->decoder->is_whole = true;
+    teach(&r, "{\n\"n\":7\n}");
+    assert_true(read_line(&r, "{\n\"n\":7\n}"));
+    r.records->decoder->is_stream = false;
+    (void)read_line(&r, "{\n\"n\":7\n}\n");
     assert_int_equal(r.records->count, 0);
     end(&r);
 }
@@ -178,6 +210,8 @@ int main(void)
         cmocka_unit_test(a_value_that_changes_its_size_becomes_free),
         cmocka_unit_test(a_changed_line_is_read_as_the_walk_reads_it),
         cmocka_unit_test(a_line_that_is_cut_or_goes_on_does_not_fit),
+        cmocka_unit_test(lines_are_cut_where_their_records_end),
+        cmocka_unit_test(a_stencil_of_several_lines_reads_no_file_of_lines),
         cmocka_unit_test(the_widest_layout_has_room),
         cmocka_unit_test(processors_without_sse2_find_the_same_bytes),
     };
