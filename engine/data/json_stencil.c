@@ -129,14 +129,17 @@ void json_stencil_adapt(struct json_stencil *s, const struct json_place *gaps,
  * @param place  in the stencil's bytes; moves to the next run */
 static inline bool has_run(const struct json_stencil *s, size_t *place, const char *at, size_t size)
 {
-    bytes16 wrong = {0};
-    for (const char *end = at + size; at < end; at += sizeof wrong, *place += sizeof wrong) {
-        bytes16 bytes = scan_load(at);
-        unsigned16 above =
-            (unsigned16)bytes - (unsigned16)scan_load((const char *)s->least + *place);
-        wrong |= ((bytes16)above > scan_load((const char *)s->span + *place)) | (bytes == '\\');
+    const char *least = (const char *)s->least + *place;
+    const char *span = (const char *)s->span + *place;
+    unsigned16 wrong = {0};
+    size_t i = 0;
+    for (; i < size; i += sizeof wrong) {
+        bytes16 bytes = scan_load(at + i);
+        bytes16 above = (bytes16)((unsigned16)bytes - (unsigned16)scan_load(least + i));
+        wrong |= (unsigned16)(above > scan_load(span + i)) | (unsigned16)(bytes == '\\');
     }
-    return scan_bits(wrong) == 0;
+    *place += i;
+    return scan_bits((bytes16)wrong) == 0;
 }
 
 static inline struct mill_cell cell_of_string(struct slice value)
