@@ -54,8 +54,8 @@ void memory_will_fill(const void *block, size_t size)
     uintptr_t from = ((uintptr_t)block + HUGE_PAGE_BYTES - 1) & ~(HUGE_PAGE_BYTES - 1);
     uintptr_t to = ((uintptr_t)block + size) & ~(HUGE_PAGE_BYTES - 1);
     if (from < to) {
-        (void)madvise((void *)from, to - from,
-                      MADV_HUGEPAGE); /* NOLINT(performance-no-int-to-ptr) */
+        /* NOLINTNEXTLINE(performance-no-int-to-ptr) */
+        (void)madvise((void *)from, to - from, MADV_HUGEPAGE);
     }
 }
 

@@ -69,4 +69,4 @@ void json_stencil_adapt(struct json_stencil *s, const struct json_place *gaps,
 
 /** Read rows into their columns, up to the first that does not fit; its cells may have changed.
  *  LIMIT_TEXT_PADDING bytes after each row must be readable. @return how many were read */
-uint32_t json_stencil_fill(const struct json_stencil *s, struct decoder_rows *rows);
+uint32_t json_stencil_fill(const struct json_stencil *s, struct decoder_rows *given);

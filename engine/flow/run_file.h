@@ -33,13 +33,13 @@ struct shuffle_entry {
 static inline void shuffle_entries_prefetch(const struct shuffle_entry *entries,
                                             const uint32_t *sorted, uint32_t left)
 {
-    enum { AHEAD = 8, LINE = 64, LINES_MAX = 6 };
-    if (left <= 2 * AHEAD) {
+    enum { AHEAD = 8, FAR = 2 * AHEAD, LINE = 64, LINES_MAX = 6 };
+    if (left <= FAR) {
         return;
     }
     const struct shuffle_entry *next = &entries[sorted[AHEAD]];
     uint32_t size = next->cell.kind == MILL_NUMBER ? 0 : next->cell.len;
-    __builtin_prefetch(&entries[sorted[2 * AHEAD]]);
+    __builtin_prefetch(&entries[sorted[FAR]]);
     __builtin_prefetch(next->key);
     for (uint32_t at = 0; at < size && at < LINES_MAX * LINE; at += LINE) {
         __builtin_prefetch(next->cell.ptr + at);

@@ -10,8 +10,8 @@ M.null = setmetatable({}, {
    __metatable = false,
 })
 
---- Whether a table is null. LuaJIT must allocate a table to compare it with another one, but it knows
---- that a new one has no metatable.
+--- Whether a table is null. LuaJIT must allocate a table to compare it with another one, but it
+--- knows that a new one has no metatable.
 function M.is_null(t) return getmetatable(t) == false and rawequal(t, M.null) end
 
 --- The metatable of a table that is an object: without it, an empty table is an array.
