@@ -34,6 +34,7 @@ void commit_close(struct commit *c)
 {
     for (uint32_t i = 0; i < GRAPH_OUTPUTS_MAX; i++) {
         buffer_deinit(&c->manifests[i]);
+        piece_file_destroy(c->outlets[i]);
     }
     if (c->delta.batches != NULL) {
         delta_deinit(&c->delta);
@@ -58,6 +59,14 @@ int commit_leave_out(struct commit *c, const struct epoch *epoch, const struct h
     return note(c, skips_save(&c->skips, c->job, epoch->number, e));
 }
 
+static void open_outlets(struct commit *c, uint64_t epoch)
+{
+    for (uint32_t i = 0; i < c->job->output_count && !c->job->options.capture; i++) {
+        piece_file_destroy(c->outlets[i]);
+        c->outlets[i] = outbox_begin(c->job->outputs[i], epoch);
+    }
+}
+
 int commit_begin(struct commit *c, const struct epoch *epoch, bool is_replay, struct error *e)
 {
     int rc = is_replay ? skips_save(&c->skips, c->job, epoch->number, e) : 0;
@@ -74,10 +83,12 @@ int commit_begin(struct commit *c, const struct epoch *epoch, bool is_replay, st
         .skip_count = c->skips.now.count,
         .latest_ms = c->job->options.virtual_clock ? WATERMARK_END : epoch->clock_ms,
         .is_trial = c->ratio.on_probation || c->job->changes.has_graph,
+        .outlets = c->outlets,
     };
     if (c->exchange != NULL) {
         exchange_begin(c->exchange, &of);
     }
+    open_outlets(c, epoch->number);
     c->is_replay = is_replay;
     left_out_begin(&c->left_out);
     times_begin(&c->times, epoch, &of);

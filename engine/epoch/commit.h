@@ -64,7 +64,8 @@ struct commit {
     struct error_ratio ratio;
 
     /* Of the running epoch. */
-    struct buffer manifests[GRAPH_OUTPUTS_MAX]; /**< by output; empty: nothing to publish */
+    struct buffer manifests[GRAPH_OUTPUTS_MAX];     /**< by output; empty: nothing to publish */
+    struct rows_outlet *outlets[GRAPH_OUTPUTS_MAX]; /**< by output; most are NULL */
     struct epoch_record record;
     struct commit_totals totals;
     bool is_replay;            /**< it runs again */

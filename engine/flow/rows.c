@@ -11,6 +11,9 @@
 #define READ_BYTES ((size_t)256 * 1024)
 /* After a row that was much larger than others, memory beyond this is given back. */
 #define KEPT_BYTES_MIN ((size_t)64 * 1024)
+/* An outlet gets rows while they are in the processor's cache; if possible, whole pieces. */
+#define OUTLET_BYTES_MIN ((size_t)128 * 1024)
+#define OUTLET_BYTES_MAX ((size_t)1536 * 1024)
 
 void rows_init(struct mill_rows *r, enum rows_framing framing, const char *spill_folder,
                size_t bytes_max)
@@ -41,6 +44,7 @@ void rows_clear(struct mill_rows *r)
     buffer_trim(&r->data, 2 * r->bytes_max + KEPT_BYTES_MIN);
     r->row_start = 0;
     r->piece_count = 0;
+    r->written = 0;
     error_clear(&r->error);
     if (r->spill.fd >= 0) {
         spill_reset(&r->spill);
@@ -60,10 +64,39 @@ static int drop_row(struct mill_rows *r, int rc)
     return rc;
 }
 
+static int spill(struct mill_rows *r)
+{
+    int rc = r->spill.fd >= 0 ? 0 : spill_open(&r->spill, r->spill_folder, &r->error);
+    return rc == 0 ? spill_write(&r->spill, r->data.data, r->data.size, &r->error) : rc;
+}
+
+/* Move the rows out of memory. No row is being written. */
+static int write_out(struct mill_rows *r)
+{
+    if (r->error.code != 0) {
+        return r->error.code;
+    }
+    int rc = r->outlet != NULL ? r->outlet->take(r->outlet, r, &r->error) : spill(r);
+    if (rc == 0) {
+        r->written += r->data.size;
+        buffer_trim(&r->data, 2 * r->bytes_max + KEPT_BYTES_MIN);
+        r->row_start = 0;
+    }
+    return rc;
+}
+
+static bool begins_piece(const struct mill_rows *r)
+{
+    return r->piece_count == 0 || r->pieces[r->piece_count - 1].order != r->order;
+}
+
 struct buffer *mill_row_begin(struct mill_rows *r)
 {
     static const char zeros[sizeof(uint32_t)];
     drop_row(r, 0); /* one that was begun and never ended: its writer raised an error */
+    if (r->outlet != NULL && r->data.size > OUTLET_BYTES_MIN && begins_piece(r)) {
+        (void)write_out(r); /* r->error keeps a failure */
+    }
     (void)!buffer_append(&r->data, zeros, head_bytes(r));
     return &r->data;
 }
@@ -77,31 +110,15 @@ void mill_row_add_text(struct mill_rows *r, struct buffer *text, bool is_json)
 
 static void extend_piece(struct mill_rows *r, size_t size)
 {
-    struct rows_piece *last = r->piece_count > 0 ? &r->pieces[r->piece_count - 1] : NULL;
-    if (last == NULL || last->order != r->order) {
+    if (begins_piece(r)) {
         r->pieces = memory_room(r->pieces, r->piece_count, &r->piece_capacity, sizeof *r->pieces);
         check(r->pieces != NULL);
-        last = &r->pieces[r->piece_count++];
-        *last = (struct rows_piece){.order = r->order, .offset = r->spill.size + r->row_start};
+        r->pieces[r->piece_count++] =
+            (struct rows_piece){.order = r->order, .offset = r->written + r->row_start};
     }
+    struct rows_piece *last = &r->pieces[r->piece_count - 1];
     last->size += size;
     last->row_count++;
-}
-
-static int spill(struct mill_rows *r)
-{
-    if (r->error.code != 0) {
-        return r->error.code;
-    }
-    if (r->spill.fd < 0 && spill_open(&r->spill, r->spill_folder, &r->error) != 0) {
-        return r->error.code;
-    }
-    if (spill_write(&r->spill, r->data.data, r->data.size, &r->error) != 0) {
-        return r->error.code;
-    }
-    buffer_trim(&r->data, 2 * r->bytes_max + KEPT_BYTES_MIN);
-    r->row_start = 0;
-    return 0;
 }
 
 /* Add the key and the sizes to the row that begins at row_start. */
@@ -145,7 +162,9 @@ int mill_row_end(struct mill_rows *r, const struct buffer *key)
     }
     extend_piece(r, r->data.size - r->row_start);
     r->row_start = r->data.size;
-    return r->data.size > r->bytes_max ? spill(r) : 0;
+    bool is_full =
+        r->data.size > r->bytes_max || (r->outlet != NULL && r->data.size > OUTLET_BYTES_MAX);
+    return is_full ? write_out(r) : 0;
 }
 
 int rows_add(struct mill_rows *r, const void *bytes, size_t size)
@@ -217,13 +236,14 @@ int rows_reader_bytes(struct rows_reader *r, struct slice *bytes, struct error *
     uint64_t from = piece->offset + r->offset;
     uint64_t left = piece->size - r->offset;
     size_t size = left < READ_BYTES ? (size_t)left : READ_BYTES;
-    if (from >= rows->spill.size) {
-        *bytes = (struct slice){rows->data.data + (from - rows->spill.size), size};
+    if (from >= rows->written) {
+        *bytes = (struct slice){rows->data.data + (from - rows->written), size};
         r->offset += size;
         return 1;
     }
-    if (size > rows->spill.size - from) {
-        size = (size_t)(rows->spill.size - from);
+    check(rows->outlet == NULL);
+    if (size > rows->written - from) {
+        size = (size_t)(rows->written - from);
     }
     buffer_clear(&r->window);
     int rc = buffer_reserve(&r->window, size);

@@ -1,7 +1,8 @@
 /*
  * Rows of one output, as one worker made them: bytes in the output's format, in pieces that each
  * came from one block (or shard). Beyond the budget they go to a spill file. At the end of the
- * epoch rows_reader gives all workers' pieces in order of position.
+ * epoch rows_reader gives all workers' pieces in order of position. If the output has an outlet,
+ * the rows go there instead, and there is no spill file.
  *
  *     order 7: rows...  order 9: rows...  order 12: rows...      worker 0
  *     order 8: rows...  order 10: rows...                        worker 1
@@ -28,9 +29,15 @@ enum rows_framing {
 
 struct rows_piece {
     uint64_t order;  /**< position of its block */
-    uint64_t offset; /**< in the sequence spill file, memory */
+    uint64_t offset; /**< among the worker's bytes: those written, then those in memory */
     uint64_t size;   /**< bytes */
     uint64_t row_count;
+};
+
+/** Takes the rows of all workers while the epoch runs (output/piece_file.h). */
+struct rows_outlet {
+    /** Copy rows->data up to rows->row_start. @return 0, MILL_ENOSPC, MILL_EIO */
+    int (*take)(struct rows_outlet *outlet, const struct mill_rows *rows, struct error *e);
 };
 
 struct mill_rows {
@@ -46,6 +53,8 @@ struct mill_rows {
     uint32_t piece_capacity;
     const char *spill_folder; /**< borrowed */
     struct spill spill;
+    struct rows_outlet *outlet; /**< or NULL; the host sets it after rows_clear */
+    uint64_t written;           /**< bytes in the spill file, or that the outlet took */
     uint64_t
         mended; /**< JSON rows with bytes that were not UTF-8; whoever reports them clears it */
     struct error error; /**< of the first write that failed, until rows_clear */
@@ -81,8 +90,8 @@ void rows_reader_open(struct rows_reader *r, struct mill_rows *const *rows, uint
 /** Leave out the first pieces, until the rest has no more bytes. Before the first are read. */
 void rows_reader_limit(struct rows_reader *r, uint64_t bytes_max);
 void rows_reader_close(struct rows_reader *r);
-/** The next bytes of the sequence, at most 256 KiB; rows may be cut anywhere.
- *  @return 1, 0 at the end, or MILL_EIO */
+/** The next bytes of the sequence, at most 256 KiB; rows may be cut anywhere. It cannot read
+ *  what an outlet took. @return 1, 0 at the end, or MILL_EIO */
 int rows_reader_bytes(struct rows_reader *r, struct slice *bytes, struct error *e);
 
 /* Row by row, for framings with sizes. */

@@ -132,8 +132,10 @@ static int keep_rows(struct give_up *g, const struct manifest *m, const char *pa
     }
     OWNED char *name = kept_name(m, damage != 0);
     bool as_json = manifest_ops_of(m)->framing == ROWS_FRAMED && damage == 0;
+    struct manifest kept = *m;
+    kept.piece_count = damage == 0 ? m->piece_count : 0; /* a damaged file is copied as it is */
     int rc = disk_make_folder_safe(g->place->disk, g->folder, e);
-    return rc == 0 ? keep(g, m, path, name, as_json ? keep_as_json : keep_as_it_is, e) : rc;
+    return rc == 0 ? keep(g, &kept, path, name, as_json ? keep_as_json : keep_as_it_is, e) : rc;
 }
 
 /* --- the batch --- */

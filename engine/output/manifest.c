@@ -5,11 +5,11 @@
 #include "base/hash.h"
 #include "base/memory.h"
 
-#define MANIFEST_VERSION 1
+enum { VERSION_PLAIN = 1, VERSION_PIECES = 2 /* it ends with piece_count */ };
 
 int manifest_encode(const struct manifest *m, struct buffer *into)
 {
-    int rc = bytes_add_u8(into, MANIFEST_VERSION);
+    int rc = bytes_add_u8(into, m->piece_count == 0 ? VERSION_PLAIN : VERSION_PIECES);
     rc = rc == 0 ? bytes_add_u8(into, m->kind) : rc;
     rc = rc == 0 ? bytes_add_u16(into, m->output) : rc;
     const uint64_t numbers[] = {m->epoch,     (uint64_t)m->time_ms, m->is_keyed,
@@ -21,14 +21,14 @@ int manifest_encode(const struct manifest *m, struct buffer *into)
     for (size_t i = 0; i < sizeof strings / sizeof *strings && rc == 0; i++) {
         rc = bytes_add_string(into, strings[i].data, strings[i].size);
     }
-    return rc;
+    return rc == 0 && m->piece_count > 0 ? bytes_add_u32(into, m->piece_count) : rc;
 }
 
 int manifest_decode(struct slice bytes, struct manifest *m, struct error *e)
 {
     struct reader in;
     reader_init(&in, bytes.data, bytes.size);
-    bool known = reader_u8(&in) == MANIFEST_VERSION;
+    uint8_t version = reader_u8(&in);
     m->kind = reader_u8(&in);
     m->output = reader_u16(&in);
     m->epoch = reader_u64(&in);
@@ -43,17 +43,35 @@ int manifest_decode(struct slice bytes, struct manifest *m, struct error *e)
     m->name = reader_string(&in);
     m->part = reader_string(&in);
     m->label = reader_string(&in);
+    m->piece_count = version == VERSION_PIECES ? reader_u32(&in) : 0;
+    bool known = version == VERSION_PLAIN || version == VERSION_PIECES;
     bool good = known && !in.failed && reader_left(&in) == 0;
     return good ? 0 : error_set(e, MILL_ECORRUPT, "a manifest in the store is damaged");
 }
 
 #define PIECE_BYTES ((size_t)256 * 1024)
 
+static int each_listed_piece(const struct disk *disk, const struct manifest *m, const char *path,
+                             manifest_rows_fn fn, void *context, struct error *e)
+{
+    struct slice piece;
+    struct piece_reader reader;
+    int rc = piece_reader_open(&reader, disk, path, manifest_index(m), e);
+    while (rc == 0 && (rc = piece_reader_next(&reader, &piece, e)) == 1) {
+        rc = fn == NULL ? 0 : fn(context, piece, e);
+    }
+    piece_reader_close(&reader);
+    return rc;
+}
+
 int manifest_rows_each(const struct disk *disk, const struct manifest *m, const char *path,
                        manifest_rows_fn fn, void *context, struct error *e)
 {
     if (path == NULL) {
         return m->rows.size == 0 ? 0 : fn(context, m->rows, e);
+    }
+    if (m->piece_count > 0) {
+        return each_listed_piece(disk, m, path, fn, context, e);
     }
     struct disk_file file;
     int rc = disk_open(disk, path, DISK_READ, &file, e);
@@ -76,16 +94,25 @@ static int add_to_sum(void *context, struct slice bytes, struct error *e)
     return 0;
 }
 
-int manifest_rows_check(const struct disk *disk, const struct manifest *m, const char *path,
-                        struct error *e)
+static int check_sum(const struct disk *disk, const struct manifest *m, const char *path,
+                     struct error *e)
 {
     XXH3_state_t *state = hash_sum_create();
     int rc = manifest_rows_each(disk, m, path, add_to_sum, state, e);
-    if (rc == 0 && XXH3_64bits_digest(state) != m->checksum) {
+    rc = rc == 0 && XXH3_64bits_digest(state) != m->checksum ? MILL_ECORRUPT : rc;
+    XXH3_freeState(state);
+    return rc;
+}
+
+int manifest_rows_check(const struct disk *disk, const struct manifest *m, const char *path,
+                        struct error *e)
+{
+    int rc = m->piece_count > 0 ? each_listed_piece(disk, m, path, NULL, NULL, e)
+                                : check_sum(disk, m, path, e);
+    if (rc == MILL_ECORRUPT) {
         rc = error_set(e, MILL_ECORRUPT, "%.*s: the rows of epoch %" PRIu64 " are damaged (%s)",
                        (int)m->label.size, m->label.data, m->epoch,
                        path != NULL ? path : "in the store");
     }
-    XXH3_freeState(state);
     return rc;
 }

@@ -19,6 +19,7 @@
 #include "base/disk.h"
 #include "base/error.h"
 #include "base/limits.h"
+#include "output/piece_file.h"
 
 #define MANIFEST_BYTES_MAX ((size_t)(2 * LIMIT_INLINE_ROWS_BYTES))
 
@@ -29,15 +30,16 @@ struct manifest {
     int64_t time_ms;
     bool is_keyed; /**< rows are pairs */
     uint64_t row_count;
-    uint64_t byte_count; /**< of the file, or of the inline rows */
-    uint64_t checksum;   /**< of them, XXH3 */
-    struct slice rows;   /**< inline, when `file` is empty */
-    struct slice file;   /**< name of the file with the rows, in outbox/ or in a folder of the
-                              output's */
-    struct slice folder; /**< what `name` is in: for files, a folder */
-    struct slice name;   /**< that the rows get: of a file, or of a new folder */
-    struct slice part;   /**< the file's name in the new folder; else empty */
-    struct slice label;  /**< of the output, for messages */
+    uint64_t byte_count;  /**< of the rows, in the file or inline */
+    uint64_t checksum;    /**< XXH3 of them, or of the index of their pieces */
+    uint32_t piece_count; /**< 0: the file has the rows in order; else see output/piece_file.h */
+    struct slice rows;    /**< inline, when `file` is empty */
+    struct slice file;    /**< name of the file with the rows, in outbox/ or in a folder of the
+                               output's */
+    struct slice folder;  /**< what `name` is in: for files, a folder */
+    struct slice name;    /**< that the rows get: of a file, or of a new folder */
+    struct slice part;    /**< the file's name in the new folder; else empty */
+    struct slice label;   /**< of the output, for messages */
 };
 
 int manifest_encode(const struct manifest *m, struct buffer *into)
@@ -47,10 +49,15 @@ int manifest_encode(const struct manifest *m, struct buffer *into)
 int manifest_decode(struct slice bytes, struct manifest *m, struct error *e)
     __attribute__((warn_unused_result));
 
+static inline struct piece_index manifest_index(const struct manifest *m)
+{
+    return (struct piece_index){m->byte_count, m->piece_count, m->checksum};
+}
+
 typedef int (*manifest_rows_fn)(void *context, struct slice bytes, struct error *e);
 
 /** Give all bytes of the rows to a function, piece by piece. @param path  the file, or NULL: inline
- *  @return 0, what the disk says, or what fn returned */
+ *  @return 0, what the disk says, or what fn returned; for a file of pieces also MILL_ECORRUPT */
 int manifest_rows_each(const struct disk *disk, const struct manifest *m, const char *path,
                        manifest_rows_fn fn, void *context, struct error *e);
 

@@ -11,6 +11,10 @@ int outbox_rows_open(struct outbox_rows *r, const struct publication *p, struct 
         r->rest = p->manifest->rows;
         return 0;
     }
+    r->has_pieces = p->manifest->piece_count > 0;
+    if (r->has_pieces) {
+        return piece_reader_open(&r->pieces, r->disk, p->path, manifest_index(p->manifest), e);
+    }
     return disk_open(r->disk, p->path, DISK_READ, &r->file, e);
 }
 
@@ -19,12 +23,18 @@ void outbox_rows_close(struct outbox_rows *r)
     if (r->file.fd >= 0) {
         disk_close(r->disk, &r->file);
     }
+    if (r->has_pieces) {
+        piece_reader_close(&r->pieces);
+    }
     buffer_deinit(&r->window);
 }
 
 /* @return 1; 0: there is no more, or no room for it; what the disk says */
 static int read_more(struct outbox_rows *r, struct error *e)
 {
+    if (r->has_pieces) {
+        return r->rest.size > 0 ? 0 : piece_reader_next(&r->pieces, &r->rest, e);
+    }
     if (r->file.fd < 0) {
         return 0;
     }

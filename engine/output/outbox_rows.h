@@ -9,8 +9,10 @@
 
 struct outbox_rows {
     const struct disk *disk;
-    struct disk_file file; /**< not open if the rows are inline */
+    struct disk_file file; /**< not open if the rows are inline, or in pieces */
     uint64_t offset;       /**< of the next read */
+    bool has_pieces;
+    struct piece_reader pieces;
     struct buffer window;
     struct slice rest; /**< bytes that were read, but not returned yet */
 };

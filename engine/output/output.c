@@ -1,7 +1,6 @@
 #include "output/output.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "base/failpoint.h"
@@ -60,6 +59,22 @@ int output_add_manifest(const struct output *o, const struct manifest *m, struct
     return rc == 0 ? 0 : error_set(e, rc, "%s: its manifest is too large", o->graph->label);
 }
 
+/* @owns the caller */
+static char *name_file(const struct output *o, uint64_t epoch)
+{
+    return text_format("%010" PRIu64 "-%" PRIu16, epoch, o->number);
+}
+
+struct rows_outlet *outbox_begin(const struct output *o, uint64_t epoch)
+{
+    if (!o->ops->writes_pieces) {
+        return NULL;
+    }
+    OWNED char *name = name_file(o, epoch);
+    OWNED char *path = text_path(o->place->outbox, name);
+    return piece_file_create(o->place->disk, path);
+}
+
 static int write_file(const struct output_place *place, const char *name, struct rows_reader *rows,
                       struct rows_sum *sum, struct error *e)
 {
@@ -73,7 +88,23 @@ static int write_file(const struct output_place *place, const char *name, struct
     rc = rc == 0 ? FAILPOINT_RESULT(outbox_before_sync, e) : rc;
     rc = rc == 0 ? disk_sync(disk, &file, e) : rc;
     disk_close(disk, &file);
-    rc = rc == 0 ? disk_sync_folder(disk, place->outbox, e) : rc;
+    return rc;
+}
+
+/* Write the file, or finish the one that the workers have begun. */
+static int prepare_file(const struct output_place *place, struct manifest *m,
+                        struct rows_reader *rows, struct rows_sum *sum, struct error *e)
+{
+    int rc = 0;
+    if (!piece_file_is_begun(rows)) {
+        rc = write_file(place, m->file.data, rows, sum, e);
+    } else {
+        struct piece_index index = {0};
+        rc = piece_file_finish(rows, &index, e);
+        *sum = (struct rows_sum){rows->row_count, index.offset, index.checksum};
+        m->piece_count = index.count;
+    }
+    rc = rc == 0 ? disk_sync_folder(place->disk, place->outbox, e) : rc;
     return rc == 0 ? FAILPOINT_RESULT(outbox_after_sync, e) : rc;
 }
 
@@ -81,16 +112,16 @@ int outbox_prepare(const struct output *o, struct manifest *m, struct rows_reade
                    struct buffer *manifest, struct error *e)
 {
     OWNED_BUFFER inline_rows = {.max = LIMIT_INLINE_ROWS_BYTES};
+    OWNED char *name = NULL;
     struct rows_sum sum = {0};
-    char name[64];
     int rc = 0;
     if (rows->byte_count <= LIMIT_INLINE_ROWS_BYTES) {
         rc = rows_file_collect(rows, &inline_rows, &sum, e);
         m->rows = buffer_slice(&inline_rows);
     } else {
-        snprintf(name, sizeof name, "%010" PRIu64 "-%" PRIu16, m->epoch, m->output);
-        rc = write_file(o->place, name, rows, &sum, e);
+        name = name_file(o, m->epoch);
         m->file = (struct slice){name, strlen(name)};
+        rc = prepare_file(o->place, m, rows, &sum, e);
     }
     m->row_count = sum.row_count;
     m->byte_count = sum.byte_count;

@@ -27,6 +27,7 @@
 #include "flow/rows.h"
 #include "flow/share.h"
 #include "output/manifest.h"
+#include "output/piece_file.h"
 #include "state/store.h"
 
 struct kafka_producer;
@@ -86,8 +87,8 @@ struct manifest_ops {
      *  @owns the caller */
     char *(*find_file)(const struct output_place *place, const struct manifest *m);
     /** Publish it. Doing so twice gives the same as once, or is documented as "at least once". Rows
-     *  in outbox/ were compared with their checksum. NULL: nothing is published, and the manifest
-     *  of a later epoch counts the rows. */
+     *  in outbox/ were compared with their checksum, or are as they are read. NULL: nothing is
+     *  published, and the manifest of a later epoch counts the rows. */
     int (*publish)(const struct publication *p, struct error *e);
 };
 
@@ -104,6 +105,7 @@ struct output_ops {
     size_t size;               /**< of its struct, whose first member is a struct output */
     enum rows_framing framing; /**< of the rows that workers make */
     bool owns_folder;          /**< its target is a folder, and all parts in it are its own */
+    bool writes_pieces;        /**< workers write its file of outbox/: output/piece_file.h */
     const struct manifest_ops *manifests[2]; /**< that it makes; NULL: one */
     const struct remote_ops *remote;         /**< its target is a server: output/remote.h */
     const struct output_ops *in_cluster; /**< the kind that it is in a cluster; NULL: the same */
@@ -175,6 +177,10 @@ struct manifest output_manifest(const struct output *o, const struct output_epoc
 /** Append it. */
 int output_add_manifest(const struct output *o, const struct manifest *m, struct buffer *manifest,
                         struct error *e);
+
+/** The file for the workers' rows of an epoch; NULL: the kind has none.
+ *  @owns the caller, until piece_file_destroy */
+struct rows_outlet *outbox_begin(const struct output *o, uint64_t epoch);
 
 /**
  * Prepare rows that are handed to somebody when they are published: standard output, a function, a

@@ -144,7 +144,9 @@ static int publish_one(const struct publisher *p, const struct publisher_item *i
     }
     OWNED char *path = manifest_find_file(p->place, m);
     const struct publication publication = {p->place, m, path, find_output(p, m), item->is_old};
-    int rc = ops->find_file == NULL ? manifest_rows_check(p->place->disk, m, path, e) : 0;
+    /* Pieces are checked as they are read. Of an old file, nothing goes out unless all is good. */
+    bool must_check = ops->find_file == NULL && (m->piece_count == 0 || item->is_old);
+    int rc = must_check ? manifest_rows_check(p->place->disk, m, path, e) : 0;
     return rc == 0 ? ops->publish(&publication, e) : rc;
 }
 

@@ -95,6 +95,7 @@ struct host_epoch {
     const int64_t *watermarks; /**< by stage, in force; borrowed like skips; NULL: none */
     int64_t latest_ms;         /**< later event times are errors; WATERMARK_END: none is */
     bool is_trial;             /**< the script's first epoch: an error in `migrate` ends it */
+    struct rows_outlet *const *outlets; /**< by output; borrowed like skips; NULL: none */
 };
 
 /** A segment in the Lua state: functions in the registry. */

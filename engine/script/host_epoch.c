@@ -128,6 +128,7 @@ void host_begin(struct host *h, const struct host_epoch *epoch)
     begin_times(h);
     for (uint32_t i = 0; i < h->graph->output_count; i++) {
         rows_clear(&h->rows[i]);
+        h->rows[i].outlet = epoch->outlets == NULL ? NULL : epoch->outlets[i];
     }
     for (uint32_t i = 0; i < h->graph->tee_count; i++) {
         h->tees[i].count = 0; /* an abandoned run may have left records in it */

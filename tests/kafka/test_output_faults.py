@@ -20,6 +20,37 @@ def to_kafka_goes_on_in_the_middle_of_an_epoch_after_each_failpoint(place):
     job.check()
 
 
+def add_megabytes(job):
+    """So many that the workers write the file of the outbox."""
+    return job.write(*(b"%01000d" % (len(job.lines) + n) for n in range(9000)))
+
+
+@test
+def to_kafka_sends_a_large_epoch_once_after_kills_and_a_full_disk(place):
+    job = add_megabytes(Copy(place).script('format = "text", transaction_max = "3MiB"'))
+    for failpoint in "outbox_write:kill@3", "outbox_after_sync:kill@1", "kafka_after_commit:kill@3":
+        job.crash(failpoint)
+    job.once().exits(0)
+    running = job.start(program=DEBUG, env={"TIDEMILL_FAILPOINT": "outbox_write:enospc@2"})
+    add_megabytes(job).wait_for_lines(running)
+    running.signal(signal.SIGINT).wait().exits(0).says("No space")
+    job.check()
+
+
+@test
+def to_kafka_sends_nothing_of_a_large_epoch_that_was_damaged(place):
+    job = add_megabytes(Copy(place).script('format = "text", transaction_max = "1MiB"'))
+    job.crash("commit_after_write:kill@1")
+    waiting, = (place / "data/outbox").iterdir()
+    damaged = waiting.read_bytes().replace(b"08999", b"08990")
+    waiting.write_bytes(damaged)
+    job.once().exits(3).says("the rows of epoch 1 are damaged")
+    job.once("--skip-epoch", 1).exits(0)
+    kept, = (place / "data/given_up").iterdir()
+    check_equal(kept.read_bytes() == damaged, True, "the file is kept as it is")
+    check_equal(job.values(), [], "the topic")
+
+
 @test(each=["before", "after"])
 def to_kafka_finds_out_whether_a_commit_without_an_answer_was_applied(place, lost):
     job = Copy(place).add()

@@ -194,6 +194,7 @@ const struct output_ops output_to_kafka = {
     .name = "to_kafka",
     .size = sizeof(struct kafka_output),
     .framing = ROWS_FRAMED,
+    .writes_pieces = true,
     .manifests = {&messages},
     .remote = &brokers,
     .in_cluster = &output_to_kafka_in_cluster,

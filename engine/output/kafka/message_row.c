@@ -2,7 +2,13 @@
 
 #include "data/msgpack.h"
 
-enum tag { TAG_SHORT_STRING = 0xa0, TAG_NIL = 0xc0, TAG_STRING_8 = 0xd9, TAG_STRING_32 = 0xdb };
+enum tag {
+    TAG_LIST_OF_3 = 0x93,
+    TAG_SHORT_STRING = 0xa0,
+    TAG_NIL = 0xc0,
+    TAG_STRING_8 = 0xd9,
+    TAG_STRING_32 = 0xdb
+};
 
 /* Take a string or a nil from the start of `rest`. */
 static inline bool take_text(struct slice *rest, struct slice *text)
@@ -32,7 +38,8 @@ static inline bool take_text(struct slice *rest, struct slice *text)
 bool message_row_read(struct slice bytes, struct message_row *row)
 {
     uint32_t count = 0;
-    size_t head = msgpack_array_head(bytes.data, bytes.size, &count);
+    bool has_no_headers = bytes.size > 0 && (uint8_t)bytes.data[0] == TAG_LIST_OF_3;
+    size_t head = has_no_headers ? 1 : msgpack_array_head(bytes.data, bytes.size, &count);
     struct slice *rest = &row->headers;
     *rest = (struct slice){bytes.data + head, bytes.size - head};
     return head > 0 && take_text(rest, &row->topic) && take_text(rest, &row->key) &&
