@@ -80,6 +80,7 @@
     X(p, headers_destroy)                                                                          \
     X(p, headers_new)                                                                              \
     X(p, init_transactions)                                                                        \
+    X(p, interceptor_add_on_request_sent)                                                          \
     X(p, interceptor_add_on_response_received)                                                     \
     X(p, last_error)                                                                               \
     X(p, list_groups)                                                                              \

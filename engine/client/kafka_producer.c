@@ -11,12 +11,14 @@
 #define OFFSETS_MS     5000 /* this call cannot be resumed after a time-out */
 #define LINGER_MS      30000
 #define PUSH_MS        1
+#define SLOW_MS        200  /* without a reply */
 #define UNREACHABLE_MS 1500 /* connections fail: say so early */
 #define NEW_TOPIC_MS   3000 /* until all brokers know a topic that was just created */
 
-/* The protocol's numbers of the requests that belong to a transaction. */
-#define API_ADD_PARTITIONS_TO_TXN 24
-#define API_TXN_OFFSET_COMMIT     28
+/* The protocol's numbers of requests. */
+#define API_PRODUCE               0
+#define API_ADD_PARTITIONS_TO_TXN 24 /* the first that belongs to a transaction... */
+#define API_TXN_OFFSET_COMMIT     28 /* ...and the last */
 
 struct known_topic {
     struct slice name; /* borrowed from the handle */
@@ -49,6 +51,7 @@ struct kafka_producer {
     char *failed_action;         /* ...with its topic */
     bool may_abort;              /* a transaction is open, and nobody has asked to commit it */
     atomic_bool has_lost_reply;  /* set by the library's threads */
+    atomic_int batches_out;      /* that await a reply; after failures it may be too low */
     struct tray tray;
 };
 
@@ -77,6 +80,18 @@ static void on_delivery(void *context, const rd_kafka_message_t *message)
     }
 }
 
+/* NOLINTNEXTLINE(readability-function-size): the library chooses the parameters */
+static rd_kafka_resp_err_t on_request(rd_kafka_t *handle, int socket, const char *broker,
+                                      int32_t id, int16_t api, int16_t version, int32_t number,
+                                      size_t size, void *context)
+{
+    (void)handle, (void)socket, (void)broker, (void)id;
+    (void)version, (void)number, (void)size;
+    struct kafka_producer *p = context;
+    p->batches_out += api == API_PRODUCE;
+    return 0;
+}
+
 /* When a connection breaks, the library repeats the request and reports success. Only this hook
  * learns that the first request may still arrive. */
 /* NOLINTNEXTLINE(readability-function-size): the library chooses the parameters */
@@ -87,6 +102,7 @@ static rd_kafka_resp_err_t on_reply(rd_kafka_t *handle, int socket, const char *
     (void)handle, (void)socket, (void)broker, (void)id;
     (void)version, (void)number, (void)size, (void)round_trip;
     struct kafka_producer *p = context;
+    p->batches_out -= api == API_PRODUCE;
     if (code != 0 && api >= API_ADD_PARTITIONS_TO_TXN && api <= API_TXN_OFFSET_COMMIT) {
         atomic_store(&p->has_lost_reply, true);
     }
@@ -98,6 +114,7 @@ static rd_kafka_resp_err_t on_new(rd_kafka_t *handle, const rd_kafka_conf_t *con
 {
     (void)conf, (void)reason_size;
     *reason = '\0';
+    kafka.interceptor_add_on_request_sent(handle, "tidemill", on_request, context);
     return kafka.interceptor_add_on_response_received(handle, "tidemill", on_reply, context);
 }
 
@@ -115,7 +132,7 @@ static rd_kafka_resp_err_t take_code(rd_kafka_error_t *error)
 
 /* --- opening and closing --- */
 
-/* As long as possible, so that only full batches go out by themselves: see push(). */
+/* As long as possible, so that only full batches go out by themselves: see advance(). */
 static char *choose_linger_ms(const struct settings *settings)
 {
     const char *timeout_ms = settings_text(settings, "kafka.transaction.timeout.ms");
@@ -279,24 +296,24 @@ static int end_sending(struct kafka_producer *p, struct kafka_wait *w, rd_kafka_
     return kafka_wait_end(w, p->failure != 0 ? p->failure : code, e);
 }
 
-/* Wait a little for the queue to become shorter; longer while the brokers are silent. */
-static void await_reply(struct kafka_producer *p, const struct kafka_wait *w, int waiting)
+/* Wait a little for the queue to become shorter; longer while the brokers are silent.
+ *
+ * Only a flush sends the batches that are not full. It makes all batches due, and librdkafka's
+ * thread spins as long as one is due but must wait for a reply. So flushes are brief, and come
+ * only when no reply is expected soon.
+ * @return whether the queue has become shorter */
+static bool advance(struct kafka_producer *p, const struct kafka_wait *w)
 {
+    int waiting = kafka.outq_len(p->handle);
     int64_t silent_ms = kafka_wait_elapsed_ms(w);
-    int step_ms = silent_ms < 200 ? 2 + (int)silent_ms / 10 : 22;
+    if (p->batches_out <= 0 || silent_ms >= SLOW_MS) {
+        kafka.flush(p->handle, PUSH_MS);
+    }
+    int step_ms = 2 + (int)(silent_ms < SLOW_MS ? silent_ms : SLOW_MS) / 10;
     for (int i = 0; i < 8 && waiting > 0 && kafka.outq_len(p->handle) >= waiting; i++) {
         kafka.poll(p->handle, step_ms);
     }
-}
-
-/* Send the batches that are not full, too. librdkafka's thread spins as long as a batch is due but
- * must wait for a reply, and a flush makes all batches due. So flushes are brief. */
-static rd_kafka_resp_err_t push(struct kafka_producer *p, const struct kafka_wait *w)
-{
-    int waiting = kafka.outq_len(p->handle);
-    rd_kafka_resp_err_t code = kafka.flush(p->handle, PUSH_MS);
-    await_reply(p, w, waiting);
-    return code;
+    return kafka.outq_len(p->handle) < waiting;
 }
 
 /* @return whether the queue was full, and it is worth another try */
@@ -306,11 +323,7 @@ static bool make_room(struct kafka_producer *p, const struct kafka_wait *w,
     if (code != RD_KAFKA_RESP_ERR__QUEUE_FULL || p->failure != 0) {
         return false;
     }
-    int waiting = kafka.outq_len(p->handle);
-    await_reply(p, w, waiting);
-    if (kafka.outq_len(p->handle) >= waiting) { /* with many partitions, no batch gets full */
-        push(p, w);
-    }
+    advance(p, w);
     return kafka_wait_again(w, RD_KAFKA_RESP_ERR__TIMED_OUT);
 }
 
@@ -400,9 +413,8 @@ int kafka_producer_flush(struct kafka_producer *p, struct error *e)
     struct kafka_wait w = kafka_wait_begin(p->client, p->is_stopped, "send messages");
     rd_kafka_resp_err_t code = 0;
     do {
-        int waiting = kafka.outq_len(p->handle);
-        code = push(p, &w);
-        w.since_us = kafka.outq_len(p->handle) < waiting ? clock_elapsed_us() : w.since_us;
+        w.since_us = advance(p, &w) ? clock_elapsed_us() : w.since_us;
+        code = kafka.outq_len(p->handle) == 0 ? 0 : RD_KAFKA_RESP_ERR__TIMED_OUT;
     } while (p->failure == 0 && kafka_wait_again(&w, code));
     return end_sending(p, &w, code, e);
 }
