@@ -132,27 +132,30 @@ static rd_kafka_resp_err_t take_code(rd_kafka_error_t *error)
 
 /* --- opening and closing --- */
 
-/* As long as possible, so that only full batches go out by themselves: see advance(). */
-static char *choose_linger_ms(const struct settings *settings)
+/* A time for an option that must stay below the time-out of transactions. @owns the caller */
+static char *within_transaction_ms(const struct settings *settings, long ms)
 {
     const char *timeout_ms = settings_text(settings, "kafka.transaction.timeout.ms");
-    long most_ms = timeout_ms == NULL ? LINGER_MS : strtol(timeout_ms, NULL, 10) / 2;
-    return text_format("%ld", most_ms < LINGER_MS ? most_ms : LINGER_MS);
+    long most_ms = timeout_ms == NULL ? ms : strtol(timeout_ms, NULL, 10) / 2;
+    return text_format("%ld", most_ms < ms ? most_ms : ms);
 }
 
 static int open_client(struct kafka_producer *p, const struct kafka_producer_spec *spec,
                        struct error *e)
 {
-    OWNED char *linger_ms = choose_linger_ms(spec->settings);
-    const struct kafka_option defaults[] =
-        {
-            {"partitioner", "murmur2_random"}, /* the Java client's */
-            {"linger.ms", linger_ms},
-            {"queue.buffering.max.kbytes", "17408"}, /* room for the largest row */
-            {"retry.backoff.ms", "20"},
-            {"sticky.partitioning.linger.ms", "10"},
-            {NULL, NULL},
-        };
+    /* Only full batches are to go out by themselves: see advance(). */
+    OWNED char *linger_ms = within_transaction_ms(spec->settings, LINGER_MS);
+    /* Nothing else ends the wait for an answer to the offsets. */
+    OWNED char *request_ms = within_transaction_ms(spec->settings, (long)kafka_silence_ms());
+    const struct kafka_option defaults[] = {
+        {"partitioner", "murmur2_random"}, /* the Java client's */
+        {"linger.ms", linger_ms},
+        {"queue.buffering.max.kbytes", "17408"}, /* room for the largest row */
+        {"retry.backoff.ms", "20"},
+        {"socket.timeout.ms", request_ms},
+        {"sticky.partitioning.linger.ms", "10"},
+        {NULL, NULL},
+    };
     const struct kafka_option fixed[] = {
         {"enable.idempotence", "true"},
         {"delivery.report.only.error", spec->on_delivered == NULL ? "true" : "false"},

@@ -36,6 +36,11 @@ static const struct {
     {RD_KAFKA_RESP_ERR_UNSUPPORTED_VERSION, MILL_EFAILED, ""},
 };
 
+int64_t kafka_silence_ms(void)
+{
+    return (int64_t)failpoint_limit("TIDEMILL_TEST_KAFKA_SILENCE_MS", LIMIT_KAFKA_SILENCE_MS);
+}
+
 struct kafka_wait kafka_wait_begin(struct kafka_client *client, const atomic_bool *is_stopped,
                                    const char *action)
 {
@@ -55,9 +60,8 @@ int kafka_wait_request_ms(const struct kafka_wait *w)
 
 bool kafka_wait_again(const struct kafka_wait *w, rd_kafka_resp_err_t code)
 {
-    uint64_t silence_ms = failpoint_limit("TIDEMILL_TEST_KAFKA_SILENCE_MS", LIMIT_KAFKA_SILENCE_MS);
     bool is_worth_it = kafka_error_is_temporary(code) && !atomic_load(w->is_stopped) &&
-                       (uint64_t)kafka_wait_elapsed_ms(w) < silence_ms &&
+                       kafka_wait_elapsed_ms(w) < kafka_silence_ms() &&
                        kafka_client_check(w->client, NULL) == 0;
     if (is_worth_it && code != RD_KAFKA_RESP_ERR__TIMED_OUT) {
         poll(NULL, 0, PAUSE_MS);

@@ -25,6 +25,9 @@ struct kafka_wait {
     int64_t since_us;   /**< the last progress; the caller may set it */
 };
 
+/** LIMIT_KAFKA_SILENCE_MS, or what a test has set. */
+int64_t kafka_silence_ms(void);
+
 struct kafka_wait kafka_wait_begin(struct kafka_client *client, const atomic_bool *is_stopped,
                                    const char *action);
 int64_t kafka_wait_elapsed_ms(const struct kafka_wait *w);

@@ -20,7 +20,8 @@ import time
 from harness import WAIT_S, check
 
 HOST = "127.0.0.1"
-PRODUCE, METADATA, FIND_COORDINATOR, END_TXN, TXN_OFFSET_COMMIT = 0, 3, 10, 26, 28
+PRODUCE, METADATA, FIND_COORDINATOR = 0, 3, 10
+ADD_OFFSETS_TO_TXN, END_TXN, TXN_OFFSET_COMMIT = 25, 26, 28
 
 
 def in_background(function, *arguments):

@@ -3,7 +3,7 @@ import signal
 
 from copying import Copy
 from harness import DEBUG, check_equal, test, wait_until
-from proxy import END_TXN, PRODUCE, TXN_OFFSET_COMMIT, Proxy
+from proxy import ADD_OFFSETS_TO_TXN, END_TXN, PRODUCE, TXN_OFFSET_COMMIT, Proxy
 
 IMPATIENT = {"program": DEBUG, "env": {"TIDEMILL_TEST_KAFKA_SILENCE_MS": "3000"}}
 
@@ -62,6 +62,25 @@ def to_kafka_finds_out_whether_a_commit_without_an_answer_was_applied(place, los
         trap.wait()
         job.add().wait_for_lines(running)
         running.signal(signal.SIGINT).wait().exits(0).says("the job waits", "works again")
+    job.check()
+
+
+OFFSETS = {"AddOffsetsToTxn": ADD_OFFSETS_TO_TXN, "TxnOffsetCommit": TXN_OFFSET_COMMIT}
+
+
+@test(each=OFFSETS)
+def to_kafka_does_not_wait_long_for_a_lost_answer_to_its_offsets(place, request):
+    """The time-out of transactions is longer than the test waits."""
+    job = Copy(place).add()
+    options = 'format = "text", options = { ["transaction.timeout.ms"] = 600000 }'
+    with Proxy(job.kafka) as proxy:
+        running = job.script(options, via=proxy).start(**IMPATIENT)
+        job.wait_for_lines(running)
+        trap = proxy.trap(OFFSETS[request], is_applied=True, hangs_up=False)
+        job.add()
+        trap.wait()
+        job.add().wait_for_lines(running)
+        running.signal(signal.SIGINT).wait().exits(0)
     job.check()
 
 
