@@ -218,3 +218,14 @@ void confluent_reader_close(struct confluent_reader *r)
     memory_free(r->schemas);
     memory_free(r);
 }
+
+int confluent_reader_probe(const struct settings *s, struct error *e)
+{
+    struct confluent_reader *r = NULL;
+    int rc = confluent_reader_open(&r, s, NULL, e);
+    if (rc == 0 && r != NULL && (r->key.is_avro || r->value.is_avro)) {
+        rc = registry_check(&r->registry, e);
+    }
+    confluent_reader_close(r);
+    return rc;
+}

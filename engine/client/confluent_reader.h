@@ -23,6 +23,9 @@ int confluent_reader_open(struct confluent_reader **reader, const struct setting
 /** @param r  may be NULL */
 void confluent_reader_close(struct confluent_reader *r);
 
+/** Ask the registry, if these settings need one, whether it accepts them. @return as http_send */
+int confluent_reader_probe(const struct settings *s, struct error *e);
+
 /** Replace a message's key and value, or give it a fault. These are valid until the next call.
  *  The call blocks while it asks the registry for a new schema.
  *  @return 0, or as http_send; then the message has not changed */

@@ -59,6 +59,11 @@ void confluent_writer_close(struct confluent_writer *w)
     memory_free(w);
 }
 
+int confluent_writer_probe(struct confluent_writer *w, struct error *e)
+{
+    return registry_check(&w->registry, e);
+}
+
 static int add_topic(struct confluent_writer *w, struct slice topic, struct error *e)
 {
     OWNED char *of_topic = text_format("%.*s-%s", (int)topic.size, topic.data, w->part);

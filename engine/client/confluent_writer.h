@@ -23,6 +23,10 @@ int confluent_writer_open(struct confluent_writer **writer, const struct setting
 /** @param w  may be NULL */
 void confluent_writer_close(struct confluent_writer *w);
 
+/** For a writer whose topics are not known yet: ask the registry whether it accepts the login.
+ *  @return as http_send */
+int confluent_writer_probe(struct confluent_writer *w, struct error *e);
+
 /** Choose the topic of what is written next. The call blocks while it asks the registry for the
  *  schema's id in a new topic. @return as http_send */
 int confluent_writer_choose(struct confluent_writer *w, struct slice topic, struct error *e);

@@ -6,6 +6,8 @@
 #include "data/json_read.h"
 
 #define TIMEOUT_MS       30000
+#define CHECK_MS         10000 /* a reload waits for it */
+#define FORBIDDEN        403
 #define SCHEMA_NOT_FOUND "40403" /* a status of 404 alone may mean that the URL is wrong */
 
 int registry_open(struct registry *r, const struct settings *s, const atomic_bool *stop,
@@ -61,6 +63,27 @@ static int32_t number_member(struct slice object, const char *name)
 static int refuse_answer(struct error *e)
 {
     return error_set(e, MILL_EFAILED, "the answer is not that of a schema registry; check the URL");
+}
+
+static bool lacks_schema(const struct buffer *answer)
+{
+    return slice_is(json_member_text(buffer_slice(answer), "error_code"), SCHEMA_NOT_FOUND);
+}
+
+/* Ids begin at 1. A user with few rights may be forbidden to ask for this one, but has logged in.
+ */
+int registry_check(struct registry *r, struct error *e)
+{
+    OWNED_BUFFER answer = {.max = LIMIT_RESPONSE_BYTES};
+    const struct http_request request = {
+        .path = "/schemas/ids/0", .timeout_ms = CHECK_MS, .stop = r->stop};
+    struct http_response response = {.body = &answer};
+    struct error why;
+    int rc = http_send(r->http, &request, &response, &why);
+    if (rc == 0 || response.status == FORBIDDEN || lacks_schema(&answer)) {
+        return 0;
+    }
+    return error_set(e, rc, "cannot ask for schemas in the registry %s: %s", r->url, why.message);
 }
 
 /* --- from an id to a schema --- */
@@ -130,7 +153,7 @@ static int fetch(struct fetching *f, const char *path, struct error *e)
 {
     OWNED_BUFFER answer = {.max = LIMIT_RESPONSE_BYTES};
     int rc = ask(f->registry, path, (struct slice){NULL, 0}, &answer, e);
-    if (slice_is(json_member_text(buffer_slice(&answer), "error_code"), SCHEMA_NOT_FOUND)) {
+    if (lacks_schema(&answer)) {
         return error_set(e, MILL_ENOENT, "there is no such schema");
     }
     return rc != 0 ? rc : add_answer(f, buffer_slice(&answer), e);

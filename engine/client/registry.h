@@ -28,6 +28,9 @@ int registry_open(struct registry *r, const struct settings *s, const atomic_boo
 /** Also for one that is all zero, or that could not be opened. */
 void registry_close(struct registry *r);
 
+/** Find out whether the registry answers, and accepts the login. */
+int registry_check(struct registry *r, struct error *e);
+
 /** Add the Avro schema with an id to `schema`, after those that it refers to.
  *  @return also MILL_ENOENT: there is no such schema, or it is not one that we can read */
 int registry_fetch(struct registry *r, uint32_t id, struct avro_schema *schema, struct error *e);

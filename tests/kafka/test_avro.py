@@ -152,6 +152,28 @@ def avro_takes_a_new_schema_and_registry_at_a_reload(place):
         check_equal(job.written(), [{"n": 1}, {"note": None, "n": 2}], "values")
 
 
+LOGINS = {
+    "a source": "write(read { registry = given }, { registry = good })",
+    "an output": """write(read { registry = good },
+        { registry = given, id = target, topic = function() return target end })""",
+}
+
+
+@test(each=LOGINS)
+def avro_refuses_a_reload_with_a_wrong_password(place, name):
+    body = """local good = { url = url, user = "ann", password = "sesame" }
+        local given = mill.with(good, { password = "%s" }) """ + LOGINS[name]
+    with web.Registry(login="ann:sesame") as registry:
+        job = Job(place, registry)
+        job.send([b"a message that needs no registry"])
+        running = job.start(body % "sesame")
+        wait_until(lambda: jobs.letters_of(place), "the job runs")
+        job.start(body % "barley", command="reload").wait().exits(1).says("status 401", "goes on")
+        job.send_orders(1)
+        wait_until(job.written, "the job goes on")
+        running.signal(signal.SIGTERM).wait().exits(0)
+
+
 @test
 def avro_rows_that_do_not_fit_are_dead_letters(place):
     with web.Registry() as registry:

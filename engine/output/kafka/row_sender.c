@@ -7,10 +7,12 @@ static int open_writer(const struct settings *settings, const atomic_bool *is_st
 {
     const char *topic = settings_text(settings, "topic");
     int rc = confluent_writer_open(writer, settings, part, is_stopped, e);
-    if (rc == 0 && *writer != NULL && topic != NULL) {
-        rc = confluent_writer_choose(*writer, (struct slice){topic, strlen(topic)}, e);
+    if (rc != 0 || *writer == NULL) {
+        return rc;
     }
-    return rc;
+    return topic == NULL
+               ? confluent_writer_probe(*writer, e)
+               : confluent_writer_choose(*writer, (struct slice){topic, strlen(topic)}, e);
 }
 
 int row_sender_open(struct row_sender *s, const struct settings *settings,

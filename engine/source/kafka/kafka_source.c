@@ -14,6 +14,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/text.h"
+#include "client/confluent_reader.h"
 #include "source/kafka/feed.h"
 #include "source/kafka/surveyor.h"
 #include "state/keys.h"
@@ -383,6 +384,15 @@ static bool keep(struct source *base, const struct source_options *o)
     return true;
 }
 
+static int probe(const struct source_options *o, bool is_new, struct error *e)
+{
+    int rc = confluent_reader_probe(&o->graph->settings, e);
+    if (rc != 0) {
+        error_prefix(e, "%s: ", o->label);
+    }
+    return rc == 0 ? surveyor_probe(o, is_new, e) : rc;
+}
+
 static void close_source(struct source *base)
 {
     struct kafka_source *s = of(base);
@@ -454,6 +464,6 @@ const struct source_ops kafka_source = {
     .name_partition = name_partition,
     .choose = choose,
     .keep = keep,
-    .probe = surveyor_probe,
+    .probe = probe,
     .close = close_source,
 };
