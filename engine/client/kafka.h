@@ -60,6 +60,7 @@
     X(p, consumer_group_metadata)                                                                  \
     X(p, consumer_group_metadata_destroy)                                                          \
     X(p, consumer_group_metadata_new)                                                              \
+    X(p, default_topic_conf_dup)                                                                   \
     X(p, destroy_flags)                                                                            \
     X(p, err2name)                                                                                 \
     X(p, err2str)                                                                                  \
@@ -93,6 +94,8 @@
     X(p, message_timestamp)                                                                        \
     X(p, metadata)                                                                                 \
     X(p, metadata_destroy)                                                                         \
+    X(p, msg_partitioner_murmur2)                                                                  \
+    X(p, msg_partitioner_murmur2_random)                                                           \
     X(p, new)                                                                                      \
     X(p, oauthbearer_set_token)                                                                    \
     X(p, oauthbearer_set_token_failure)                                                            \
@@ -116,9 +119,12 @@
     X(p, sasl_background_callbacks_enable)                                                         \
     X(p, send_offsets_to_transaction)                                                              \
     X(p, subscribe)                                                                                \
+    X(p, topic_conf_set_opaque)                                                                    \
+    X(p, topic_conf_set_partitioner_cb)                                                            \
     X(p, topic_destroy)                                                                            \
     X(p, topic_name)                                                                               \
     X(p, topic_new)                                                                                \
+    X(p, topic_opaque)                                                                             \
     X(p, topic_partition_list_add)                                                                 \
     X(p, topic_partition_list_destroy)                                                             \
     X(p, topic_partition_list_find)                                                                \

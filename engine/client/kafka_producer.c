@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/failpoint.h"
 #include "base/text.h"
+#include "client/kafka_tray.h"
 #include "client/kafka_wait.h"
 
 #define ABORT_MS       1000
@@ -25,19 +26,6 @@ struct known_topic {
     rd_kafka_topic_t *handle;
 };
 
-#define TRAY_MESSAGES      64
-#define TRAY_MESSAGE_BYTES 2048
-
-/* Small messages of one topic. The library gets them in one call, since each call reads two clocks
- * and takes several locks. */
-struct tray {
-    rd_kafka_topic_t *topic;
-    int count;
-    size_t size;
-    rd_kafka_message_t messages[TRAY_MESSAGES];
-    char bytes[TRAY_MESSAGES * TRAY_MESSAGE_BYTES];
-};
-
 struct kafka_producer {
     struct kafka_client *client;
     rd_kafka_t *handle;
@@ -52,7 +40,10 @@ struct kafka_producer {
     bool may_abort;              /* a transaction is open, and nobody has asked to commit it */
     atomic_bool has_lost_reply;  /* set by the library's threads */
     atomic_int batches_out;      /* that await a reply; after failures it may be too low */
-    struct tray tray;
+    bool has_own_partitioner;    /* the script has chosen one */
+    struct arena arena;
+    rd_kafka_topic_t *tray_topic;
+    struct kafka_tray tray;
 };
 
 /* --- what the library reports --- */
@@ -186,6 +177,8 @@ int kafka_producer_open(struct kafka_producer **producer, const struct kafka_pro
         return rc;
     }
     p->handle = kafka_client_handle(p->client);
+    p->has_own_partitioner = settings_text(spec->settings, "kafka.partitioner") != NULL;
+    arena_init(&p->arena);
     p->is_stopped = spec->is_stopped;
     p->on_delivered = spec->on_delivered;
     p->context = spec->context;
@@ -208,6 +201,7 @@ void kafka_producer_close(struct kafka_producer *p)
         kafka.topic_destroy(p->topics[i].handle);
     }
     kafka_client_close(p->client);
+    arena_deinit(&p->arena);
     memory_free(p->topics);
     memory_free(p->failed_action);
     memory_free(p);
@@ -262,7 +256,11 @@ static int add_topic(struct kafka_producer *p, struct slice name, rd_kafka_topic
                      struct error *e)
 {
     OWNED char *text = memory_copy(name.data, name.size);
-    *topic = kafka.topic_new(p->handle, text, NULL);
+    rd_kafka_topic_conf_t *conf = kafka.default_topic_conf_dup(p->handle);
+    if (!p->has_own_partitioner) {
+        kafka_tray_watch(conf, &p->arena);
+    }
+    *topic = kafka.topic_new(p->handle, text, conf);
     if (*topic == NULL) {
         return error_set(e, MILL_EINVAL, "cannot use the topic %s with these options: %s", text,
                          kafka.err2str(kafka.last_error()));
@@ -353,51 +351,43 @@ static int send_alone(struct kafka_producer *p, const struct kafka_message *m, s
 }
 
 /* Once the queue is full, the library refuses all further messages of a call. */
-static int send_tray(struct kafka_producer *p, struct error *e)
+static int send_run(struct kafka_producer *p, rd_kafka_message_t *run, int count, struct error *e)
 {
-    struct tray *t = &p->tray;
-    if (t->count == 0) {
-        return 0;
-    }
     struct kafka_wait w = kafka_wait_begin(p->client, p->is_stopped, "send messages");
     rd_kafka_resp_err_t code = 0;
     int at = 0;
     do {
-        kafka.produce_batch(t->topic, RD_KAFKA_PARTITION_UA, RD_KAFKA_MSG_F_COPY, &t->messages[at],
-                            t->count - at);
-        while (at < t->count && (code = t->messages[at].err) == 0) {
+        kafka.produce_batch(p->tray_topic, run->partition, RD_KAFKA_MSG_F_COPY, &run[at],
+                            count - at);
+        while (at < count && (code = run[at].err) == 0) {
             at++;
         }
     } while (make_room(p, &w, code));
-    t->count = 0;
-    t->size = 0;
     return end_sending(p, &w, code, e);
 }
 
-static void *copy_to_tray(struct tray *t, struct slice bytes)
+static int send_tray(struct kafka_producer *p, struct error *e)
 {
-    t->size += bytes.size;
-    return bytes.data == NULL ? NULL
-                              : memcpy(t->bytes + t->size - bytes.size, bytes.data, bytes.size);
-}
-
-static void add_to_tray(struct tray *t, const struct kafka_message *m)
-{
-    rd_kafka_message_t *added = &t->messages[t->count++];
-    *added = (rd_kafka_message_t){.key_len = m->key.size, .len = m->value.size};
-    added->key = copy_to_tray(t, m->key);
-    added->payload = copy_to_tray(t, m->value);
-    t->topic = m->topic;
+    struct kafka_tray *t = &p->tray;
+    kafka_tray_sort(t, t->count == 0 ? 0 : kafka_tray_partitions(p->tray_topic));
+    int rc = 0;
+    for (int at = 0, count = 0; at < t->count && rc == 0; at += count) {
+        count = kafka_tray_run(t, at);
+        rc = send_run(p, &t->messages[at], count, e);
+    }
+    kafka_tray_clear(t);
+    return rc;
 }
 
 int kafka_producer_send(struct kafka_producer *p, const struct kafka_message *m, struct error *e)
 {
     bool fits_tray = m->headers == NULL && m->partition == RD_KAFKA_PARTITION_UA &&
                      m->key.size + m->value.size <= TRAY_MESSAGE_BYTES;
-    bool has_room = p->tray.topic == m->topic && p->tray.count < TRAY_MESSAGES;
+    bool has_room = p->tray_topic == m->topic && kafka_tray_has_room(&p->tray);
     int rc = fits_tray && has_room ? 0 : send_tray(p, e);
     if (rc == 0 && fits_tray) {
-        add_to_tray(&p->tray, m);
+        p->tray_topic = m->topic;
+        kafka_tray_add(&p->tray, m->key, m->value);
         return 0;
     }
     rc = rc == 0 ? send_alone(p, m, e) : rc;

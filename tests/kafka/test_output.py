@@ -3,7 +3,7 @@ import json
 import signal
 
 from copying import Copy
-from harness import REPOSITORY, check, check_equal, test
+from harness import REPOSITORY, check, check_equal, test, wait_until
 from proxy import Proxy
 
 
@@ -44,6 +44,36 @@ def to_kafka_partitions_keys_like_the_Java_client(place):
     job.once().exits(0)
     check_equal({one.key(): one.partition() for one in job.messages()},
                 {key: (number & 0x7fffffff) % 7 for key, number in hashes.items()}, "partitions")
+
+
+@test(each=["murmur2_random", "fnv1a"])
+def to_kafka_partitions_many_keys_like_librdkafka(place, partitioner):
+    options = "" if partitioner == "murmur2_random" else f'partitioner = "{partitioner}"'
+    job = Copy(place, partitions=5).add(2000).script(
+        f'format = "text", key = function(line) return line end, options = {{ {options} }}')
+    job.once().exits(0)
+    other = job.kafka.topic(5)
+    job.kafka.send(other, [{"key": line} for line in job.lines], {"partitioner": partitioner})
+
+    def places(topic):
+        by_partition = sorted(job.messages(topic), key=lambda one: one.partition())
+        return [(one.partition(), one.key()) for one in by_partition]
+    check_equal(places(job.topic), places(other), "partitions and order")
+
+
+@test
+def to_kafka_uses_partitions_that_are_added(place):
+    job = Copy(place).add(600).script('''format = "text", key = function(line) return line end,
+        options = { ["topic.metadata.refresh.interval.ms"] = 200, ["metadata.max.age.ms"] = 90000 }''')
+    running = job.start()
+    job.wait_for_lines(running)
+    job.kafka.grow_topic(job.topic, 2)
+
+    def is_used():
+        job.add(600).wait_for_lines(running)
+        return sum(one.partition() for one in job.kafka.read(job.topic)) > 200
+    wait_until(is_used, "the new partition gets its share")
+    running.signal(signal.SIGINT).wait().exits(0)
 
 
 @test
