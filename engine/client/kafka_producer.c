@@ -5,35 +5,25 @@
 #include "base/clock.h"
 #include "base/failpoint.h"
 #include "base/text.h"
+#include "client/kafka_tray.h"
 #include "client/kafka_wait.h"
 
 #define ABORT_MS       1000
 #define OFFSETS_MS     5000 /* this call cannot be resumed after a time-out */
 #define LINGER_MS      30000
 #define PUSH_MS        1
+#define SLOW_MS        200  /* without a reply */
 #define UNREACHABLE_MS 1500 /* connections fail: say so early */
 #define NEW_TOPIC_MS   3000 /* until all brokers know a topic that was just created */
 
-/* The protocol's numbers of the requests that belong to a transaction. */
-#define API_ADD_PARTITIONS_TO_TXN 24
-#define API_TXN_OFFSET_COMMIT     28
+/* The protocol's numbers of requests. */
+#define API_PRODUCE               0
+#define API_ADD_PARTITIONS_TO_TXN 24 /* the first that belongs to a transaction... */
+#define API_TXN_OFFSET_COMMIT     28 /* ...and the last */
 
 struct known_topic {
     struct slice name; /* borrowed from the handle */
     rd_kafka_topic_t *handle;
-};
-
-#define TRAY_MESSAGES      64
-#define TRAY_MESSAGE_BYTES 2048
-
-/* Small messages of one topic. The library gets them in one call, since each call reads two clocks
- * and takes several locks. */
-struct tray {
-    rd_kafka_topic_t *topic;
-    int count;
-    size_t size;
-    rd_kafka_message_t messages[TRAY_MESSAGES];
-    char bytes[TRAY_MESSAGES * TRAY_MESSAGE_BYTES];
 };
 
 struct kafka_producer {
@@ -49,7 +39,11 @@ struct kafka_producer {
     char *failed_action;         /* ...with its topic */
     bool may_abort;              /* a transaction is open, and nobody has asked to commit it */
     atomic_bool has_lost_reply;  /* set by the library's threads */
-    struct tray tray;
+    atomic_int batches_out;      /* that await a reply; after failures it may be too low */
+    bool has_own_partitioner;    /* the script has chosen one */
+    struct arena arena;
+    rd_kafka_topic_t *tray_topic;
+    struct kafka_tray tray;
 };
 
 /* --- what the library reports --- */
@@ -77,6 +71,18 @@ static void on_delivery(void *context, const rd_kafka_message_t *message)
     }
 }
 
+/* NOLINTNEXTLINE(readability-function-size): the library chooses the parameters */
+static rd_kafka_resp_err_t on_request(rd_kafka_t *handle, int socket, const char *broker,
+                                      int32_t id, int16_t api, int16_t version, int32_t number,
+                                      size_t size, void *context)
+{
+    (void)handle, (void)socket, (void)broker, (void)id;
+    (void)version, (void)number, (void)size;
+    struct kafka_producer *p = context;
+    p->batches_out += api == API_PRODUCE;
+    return 0;
+}
+
 /* When a connection breaks, the library repeats the request and reports success. Only this hook
  * learns that the first request may still arrive. */
 /* NOLINTNEXTLINE(readability-function-size): the library chooses the parameters */
@@ -87,6 +93,7 @@ static rd_kafka_resp_err_t on_reply(rd_kafka_t *handle, int socket, const char *
     (void)handle, (void)socket, (void)broker, (void)id;
     (void)version, (void)number, (void)size, (void)round_trip;
     struct kafka_producer *p = context;
+    p->batches_out -= api == API_PRODUCE;
     if (code != 0 && api >= API_ADD_PARTITIONS_TO_TXN && api <= API_TXN_OFFSET_COMMIT) {
         atomic_store(&p->has_lost_reply, true);
     }
@@ -98,6 +105,7 @@ static rd_kafka_resp_err_t on_new(rd_kafka_t *handle, const rd_kafka_conf_t *con
 {
     (void)conf, (void)reason_size;
     *reason = '\0';
+    kafka.interceptor_add_on_request_sent(handle, "tidemill", on_request, context);
     return kafka.interceptor_add_on_response_received(handle, "tidemill", on_reply, context);
 }
 
@@ -115,27 +123,30 @@ static rd_kafka_resp_err_t take_code(rd_kafka_error_t *error)
 
 /* --- opening and closing --- */
 
-/* As long as possible, so that only full batches go out by themselves: see push(). */
-static char *choose_linger_ms(const struct settings *settings)
+/* A time for an option that must stay below the time-out of transactions. @owns the caller */
+static char *within_transaction_ms(const struct settings *settings, long ms)
 {
     const char *timeout_ms = settings_text(settings, "kafka.transaction.timeout.ms");
-    long most_ms = timeout_ms == NULL ? LINGER_MS : strtol(timeout_ms, NULL, 10) / 2;
-    return text_format("%ld", most_ms < LINGER_MS ? most_ms : LINGER_MS);
+    long most_ms = timeout_ms == NULL ? ms : strtol(timeout_ms, NULL, 10) / 2;
+    return text_format("%ld", most_ms < ms ? most_ms : ms);
 }
 
 static int open_client(struct kafka_producer *p, const struct kafka_producer_spec *spec,
                        struct error *e)
 {
-    OWNED char *linger_ms = choose_linger_ms(spec->settings);
-    const struct kafka_option defaults[] =
-        {
-            {"partitioner", "murmur2_random"}, /* the Java client's */
-            {"linger.ms", linger_ms},
-            {"queue.buffering.max.kbytes", "17408"}, /* room for the largest row */
-            {"retry.backoff.ms", "20"},
-            {"sticky.partitioning.linger.ms", "10"},
-            {NULL, NULL},
-        };
+    /* Only full batches are to go out by themselves: see advance(). */
+    OWNED char *linger_ms = within_transaction_ms(spec->settings, LINGER_MS);
+    /* Nothing else ends the wait for an answer to the offsets. */
+    OWNED char *request_ms = within_transaction_ms(spec->settings, (long)kafka_silence_ms());
+    const struct kafka_option defaults[] = {
+        {"partitioner", "murmur2_random"}, /* the Java client's */
+        {"linger.ms", linger_ms},
+        {"queue.buffering.max.kbytes", "17408"}, /* room for the largest row */
+        {"retry.backoff.ms", "20"},
+        {"socket.timeout.ms", request_ms},
+        {"sticky.partitioning.linger.ms", "10"},
+        {NULL, NULL},
+    };
     const struct kafka_option fixed[] = {
         {"enable.idempotence", "true"},
         {"delivery.report.only.error", spec->on_delivered == NULL ? "true" : "false"},
@@ -166,6 +177,8 @@ int kafka_producer_open(struct kafka_producer **producer, const struct kafka_pro
         return rc;
     }
     p->handle = kafka_client_handle(p->client);
+    p->has_own_partitioner = settings_text(spec->settings, "kafka.partitioner") != NULL;
+    arena_init(&p->arena);
     p->is_stopped = spec->is_stopped;
     p->on_delivered = spec->on_delivered;
     p->context = spec->context;
@@ -188,6 +201,7 @@ void kafka_producer_close(struct kafka_producer *p)
         kafka.topic_destroy(p->topics[i].handle);
     }
     kafka_client_close(p->client);
+    arena_deinit(&p->arena);
     memory_free(p->topics);
     memory_free(p->failed_action);
     memory_free(p);
@@ -242,7 +256,11 @@ static int add_topic(struct kafka_producer *p, struct slice name, rd_kafka_topic
                      struct error *e)
 {
     OWNED char *text = memory_copy(name.data, name.size);
-    *topic = kafka.topic_new(p->handle, text, NULL);
+    rd_kafka_topic_conf_t *conf = kafka.default_topic_conf_dup(p->handle);
+    if (!p->has_own_partitioner) {
+        kafka_tray_watch(conf, &p->arena);
+    }
+    *topic = kafka.topic_new(p->handle, text, conf);
     if (*topic == NULL) {
         return error_set(e, MILL_EINVAL, "cannot use the topic %s with these options: %s", text,
                          kafka.err2str(kafka.last_error()));
@@ -279,24 +297,24 @@ static int end_sending(struct kafka_producer *p, struct kafka_wait *w, rd_kafka_
     return kafka_wait_end(w, p->failure != 0 ? p->failure : code, e);
 }
 
-/* Wait a little for the queue to become shorter; longer while the brokers are silent. */
-static void await_reply(struct kafka_producer *p, const struct kafka_wait *w, int waiting)
+/* Wait a little for the queue to become shorter; longer while the brokers are silent.
+ *
+ * Only a flush sends the batches that are not full. It makes all batches due, and librdkafka's
+ * thread spins as long as one is due but must wait for a reply. So flushes are brief, and come
+ * only when no reply is expected soon.
+ * @return whether the queue has become shorter */
+static bool advance(struct kafka_producer *p, const struct kafka_wait *w)
 {
+    int waiting = kafka.outq_len(p->handle);
     int64_t silent_ms = kafka_wait_elapsed_ms(w);
-    int step_ms = silent_ms < 200 ? 2 + (int)silent_ms / 10 : 22;
+    if (p->batches_out <= 0 || silent_ms >= SLOW_MS) {
+        kafka.flush(p->handle, PUSH_MS);
+    }
+    int step_ms = 2 + (int)(silent_ms < SLOW_MS ? silent_ms : SLOW_MS) / 10;
     for (int i = 0; i < 8 && waiting > 0 && kafka.outq_len(p->handle) >= waiting; i++) {
         kafka.poll(p->handle, step_ms);
     }
-}
-
-/* Send the batches that are not full, too. librdkafka's thread spins as long as a batch is due but
- * must wait for a reply, and a flush makes all batches due. So flushes are brief. */
-static rd_kafka_resp_err_t push(struct kafka_producer *p, const struct kafka_wait *w)
-{
-    int waiting = kafka.outq_len(p->handle);
-    rd_kafka_resp_err_t code = kafka.flush(p->handle, PUSH_MS);
-    await_reply(p, w, waiting);
-    return code;
+    return kafka.outq_len(p->handle) < waiting;
 }
 
 /* @return whether the queue was full, and it is worth another try */
@@ -306,11 +324,7 @@ static bool make_room(struct kafka_producer *p, const struct kafka_wait *w,
     if (code != RD_KAFKA_RESP_ERR__QUEUE_FULL || p->failure != 0) {
         return false;
     }
-    int waiting = kafka.outq_len(p->handle);
-    await_reply(p, w, waiting);
-    if (kafka.outq_len(p->handle) >= waiting) { /* with many partitions, no batch gets full */
-        push(p, w);
-    }
+    advance(p, w);
     return kafka_wait_again(w, RD_KAFKA_RESP_ERR__TIMED_OUT);
 }
 
@@ -337,51 +351,43 @@ static int send_alone(struct kafka_producer *p, const struct kafka_message *m, s
 }
 
 /* Once the queue is full, the library refuses all further messages of a call. */
-static int send_tray(struct kafka_producer *p, struct error *e)
+static int send_run(struct kafka_producer *p, rd_kafka_message_t *run, int count, struct error *e)
 {
-    struct tray *t = &p->tray;
-    if (t->count == 0) {
-        return 0;
-    }
     struct kafka_wait w = kafka_wait_begin(p->client, p->is_stopped, "send messages");
     rd_kafka_resp_err_t code = 0;
     int at = 0;
     do {
-        kafka.produce_batch(t->topic, RD_KAFKA_PARTITION_UA, RD_KAFKA_MSG_F_COPY, &t->messages[at],
-                            t->count - at);
-        while (at < t->count && (code = t->messages[at].err) == 0) {
+        kafka.produce_batch(p->tray_topic, run->partition, RD_KAFKA_MSG_F_COPY, &run[at],
+                            count - at);
+        while (at < count && (code = run[at].err) == 0) {
             at++;
         }
     } while (make_room(p, &w, code));
-    t->count = 0;
-    t->size = 0;
     return end_sending(p, &w, code, e);
 }
 
-static void *copy_to_tray(struct tray *t, struct slice bytes)
+static int send_tray(struct kafka_producer *p, struct error *e)
 {
-    t->size += bytes.size;
-    return bytes.data == NULL ? NULL
-                              : memcpy(t->bytes + t->size - bytes.size, bytes.data, bytes.size);
-}
-
-static void add_to_tray(struct tray *t, const struct kafka_message *m)
-{
-    rd_kafka_message_t *added = &t->messages[t->count++];
-    *added = (rd_kafka_message_t){.key_len = m->key.size, .len = m->value.size};
-    added->key = copy_to_tray(t, m->key);
-    added->payload = copy_to_tray(t, m->value);
-    t->topic = m->topic;
+    struct kafka_tray *t = &p->tray;
+    kafka_tray_sort(t, t->count == 0 ? 0 : kafka_tray_partitions(p->tray_topic));
+    int rc = 0;
+    for (int at = 0, count = 0; at < t->count && rc == 0; at += count) {
+        count = kafka_tray_run(t, at);
+        rc = send_run(p, &t->messages[at], count, e);
+    }
+    kafka_tray_clear(t);
+    return rc;
 }
 
 int kafka_producer_send(struct kafka_producer *p, const struct kafka_message *m, struct error *e)
 {
     bool fits_tray = m->headers == NULL && m->partition == RD_KAFKA_PARTITION_UA &&
                      m->key.size + m->value.size <= TRAY_MESSAGE_BYTES;
-    bool has_room = p->tray.topic == m->topic && p->tray.count < TRAY_MESSAGES;
+    bool has_room = p->tray_topic == m->topic && kafka_tray_has_room(&p->tray);
     int rc = fits_tray && has_room ? 0 : send_tray(p, e);
     if (rc == 0 && fits_tray) {
-        add_to_tray(&p->tray, m);
+        p->tray_topic = m->topic;
+        kafka_tray_add(&p->tray, m->key, m->value);
         return 0;
     }
     rc = rc == 0 ? send_alone(p, m, e) : rc;
@@ -400,9 +406,8 @@ int kafka_producer_flush(struct kafka_producer *p, struct error *e)
     struct kafka_wait w = kafka_wait_begin(p->client, p->is_stopped, "send messages");
     rd_kafka_resp_err_t code = 0;
     do {
-        int waiting = kafka.outq_len(p->handle);
-        code = push(p, &w);
-        w.since_us = kafka.outq_len(p->handle) < waiting ? clock_elapsed_us() : w.since_us;
+        w.since_us = advance(p, &w) ? clock_elapsed_us() : w.since_us;
+        code = kafka.outq_len(p->handle) == 0 ? 0 : RD_KAFKA_RESP_ERR__TIMED_OUT;
     } while (p->failure == 0 && kafka_wait_again(&w, code));
     return end_sending(p, &w, code, e);
 }
