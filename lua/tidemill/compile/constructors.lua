@@ -294,6 +294,18 @@ function M.fields_only(f)
    return names
 end
 
+--- Whether nothing is done with the table that an instruction makes, but to set [1] and [2].
+function Finder:sets_only_two(first)
+   local register = self.list[first].a
+   for pc = first + 1, #self.list - 1 do
+      local ins = self.list[pc]
+      local sets = ins.op == "TSETB" and ins.b == register and ins.a ~= register
+         and (ins.c == 1 or ins.c == 2)
+      if not sets and self:is_other_use(pc, ins, register) then return false end
+   end
+   return true
+end
+
 --- Whether the first result of a function is always a new table `{a, b}`, which nothing else sees.
 function M.returns_list_of_two(f)
    if debug.getinfo(f, "S").what ~= "Lua" then return false end
@@ -302,13 +314,7 @@ function M.returns_list_of_two(f)
    local first = self:find_writer(last.a)
    local made = is_fit(list) and (last.op == "RET1" or last.op == "RET") and list[first]
    if not made or made.op ~= "TNEW" or not find_jumped(list, first) then return false end
-   for pc = first + 1, #list - 1 do
-      local ins = list[pc]
-      local sets = ins.op == "TSETB" and ins.b == made.a and ins.a ~= made.a
-         and (ins.c == 1 or ins.c == 2)
-      if not sets and self:is_other_use(pc, ins, made.a) then return false end
-   end
-   return true
+   return self:sets_only_two(first)
 end
 
 --- @param of_view boolean whether the first argument is a view of the running chunk

@@ -57,16 +57,21 @@ KINDS.first = {
 }
 KINDS.last = KINDS.first
 
+--- What the capital letters in the code of aggregate i stand for.
+local function names_of(part, i, bit)
+   return {
+      X = "x" .. i, A = ("a[%d]"):format(i - 1), I = i - 1, BIT = ("%.0f"):format(bit),
+      OWN = part.fn and "nil" or "generation", -- X may be the view of the record in hand
+   }
+end
+
 --- The text that makes the function which adds a record to slot q. f has the script's functions, by
 --- number.
 local function generate(parts)
    local read, add, bit, has_places = {}, {}, 1, false
    for i, part in ipairs(parts) do
       local kind = KINDS[part.kind]
-      local replaced = {
-         X = "x" .. i, A = ("a[%d]"):format(i - 1), I = i - 1, BIT = ("%.0f"):format(bit),
-         OWN = part.fn and "nil" or "generation",
-      }
+      local replaced = names_of(part, i, bit)
       local function fill(code) return (code:gsub("%f[%w]%u+%f[%W]", replaced)) end
       read[i] = ("local x%d = %s %s"):format(i, part.fn and ("f%d(v, k)"):format(i) or "v",
          fill(kind.read or ""))
