@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/log.h"
 #include "script/dead_letter.h"
 #include "script/host_epoch.h"
 #include "script/host_lua.h"
@@ -90,12 +91,26 @@ static void free_caches(struct host *h, uint32_t segment, uint32_t depth)
     h->control = saved;
 }
 
+/* Running values stay in the tables, with what the stopped function has done to them. */
+static void warn_of_repeat(const struct host *h, const struct graph_segment *s, uint32_t id)
+{
+    if (s->terminal == TERMINAL_STAGE) {
+        const char *label = dead_letter_label(h, id);
+        log_warn_once(label,
+                      "%s: a call was stopped for want of memory, and is repeated. If it had "
+                      "changed its running value in place, the record counts twice; raise "
+                      "memory_max",
+                      label);
+    }
+}
+
 /* Try the element once more, with the whole heap for itself. */
 static int retry_with_memory(struct host *h, uint32_t segment, const struct graph_place *at,
                              struct error *e)
 {
     const struct graph_segment *s = &h->graph->segments[segment];
     if (at->doing == DOING_OPERATOR && at->operator_id == graph_terminal_operator(h->graph, s)) {
+        warn_of_repeat(h, s, at->operator_id);
         h->counts.operators[at->operator_id].elements--; /* it will arrive there once more */
     }
     if (s->input == INPUT_GROUPS && at->depth == 0) {

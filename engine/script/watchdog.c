@@ -134,6 +134,31 @@ static void settle(lua_State *L, const struct watch *w)
     lua_call(L, 0, 0);
 }
 
+/* Whether the element that runs may go on to its end, although the heap is over its limit. */
+static bool has_grace(lua_State *L, struct watch *w)
+{
+    int heap_kib = lua_gc(L, LUA_GCCOUNT, 0);
+    if (w->grace.heap_kib == 0) {
+        /* A compiled loop would run past the end of the element without calling the hook. */
+        settle(L, w);
+        luaJIT_setmode(L, 0, LUAJIT_MODE_ENGINE | LUAJIT_MODE_FLUSH);
+        w->grace = (struct watch_grace){WATCH_GRACE_STEPS, heap_kib + heap_kib / 4};
+    }
+    if (w->has_stopped || w->grace.steps == 0 || heap_kib > w->grace.heap_kib) {
+        return false;
+    }
+    w->grace.steps--;
+    return true;
+}
+
+static bool may_stop_for_memory(lua_State *L, struct watch *w)
+{
+    if ((w->control->op & MILL_READING) != 0 || has_stopped_here(w)) {
+        return true;
+    }
+    return !has_grace(L, w) && in_script(L);
+}
+
 static void note_place(lua_State *L, struct watch *w)
 {
     lua_Debug frame;
@@ -157,8 +182,7 @@ static void stop(lua_State *L, lua_Debug *frame)
         rearm(w, WATCH_ACTIVE);
         return;
     }
-    if (watch_expired_for_memory(w) && (w->control->op & MILL_READING) == 0 &&
-        !has_stopped_here(w) && !in_script(L)) {
+    if (watch_expired_for_memory(w) && !may_stop_for_memory(L, w)) {
         return;
     }
     if (!w->has_stopped) {
@@ -181,6 +205,7 @@ static void expire(struct watch *w, bool for_memory)
         return; /* the call has just ended */
     }
     w->has_stopped = false;
+    w->grace = (struct watch_grace){0};
     dog.stopping_one = w;
     lua_sethook(w->L, stop, LUA_MASKCALL | LUA_MASKRET | LUA_MASKCOUNT, 1);
     luaJIT_profile_stop(dog.owner);

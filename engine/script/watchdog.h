@@ -15,8 +15,9 @@
  *
  * Memory: a call whose heap is over the limit is stopped in the same way (watchdog_hurry). But then
  * the epoch does not run again: the loop continues with the same record. So the call is stopped
- * only inside a function of the script, or where the loop has not begun to process a record or
- * element (MILL_READING).
+ * where the loop has not begun to process a record or element (MILL_READING). A function of the
+ * script may have changed an accumulator, so it is stopped only if it does not get there: it runs
+ * WATCH_GRACE_STEPS more instructions, or the heap grows by another quarter.
  *
  * A C function that does not return cannot be stopped. Then on_stuck is called, which ends the
  * process.
@@ -39,12 +40,19 @@
 #define WATCH_WAIT_FACTOR 20
 #define WATCH_WAIT_MS     60000
 
+#define WATCH_GRACE_STEPS 200000
 #define WATCH_PLACE_BYTES 128
 
 enum watch_state {
     WATCH_IDLE,
     WATCH_ACTIVE, /**< the owner is inside a call */
     WATCH_EXPIRED /**< the watchdog has stopped the call, or is about to */
+};
+
+/** What a call may still take after it has expired for memory. */
+struct watch_grace {
+    int steps;    /**< instructions */
+    int heap_kib; /**< the size that the heap may reach; 0: the hook has not run yet */
 };
 
 /** A watched state. */
@@ -59,6 +67,7 @@ struct watch {
     atomic_bool hurry;        /**< stop the call, whatever the deadline */
     atomic_bool for_memory;   /**< it was stopped for memory, and its deadline has not passed */
     struct mill_control late; /**< the element whose deadline passed */
+    struct watch_grace grace;
     bool has_stopped;         /**< the hook has raised an error... */
     struct mill_control at;   /**< ...here */
     char place[WATCH_PLACE_BYTES]; /**< the line that was stopped, "job.lua:7: "; or "" */
