@@ -98,12 +98,19 @@ class Nexmark(Workload):
 JVM = "-XX:+UseParallelGC -XX:+UseTransparentHugePages -Dpeers.repeat=3"
 FLINK_QUERIES = [query for query in QUERIES if query != "q6"]  # its SQL has none
 
+# Its file sink refuses the queries that update their rows: these never have an output.
+UPDATING = {"q4", "q9", "q15", "q16", "q17", "q18", "q19"}
+SETTINGS = {"flink": "hashmap", "blackhole": "hashmap:blackhole"}
+THEIRS = [(query, kind) for query in FLINK_QUERIES for kind in SETTINGS
+          if kind == "flink" or query not in UPDATING]
+
 
 class NexmarkPeers(Workload):
     name = "nexmark_peers"
     title = "CPU seconds for a million events; ours with 2 workers, Flink SQL in a warm JVM"
-    variants = [name for query in FLINK_QUERIES for name in (query, f"{query}-flink")]
-    base = {f"{query}-flink": query for query in FLINK_QUERIES}
+    variants = [name for query in FLINK_QUERIES
+                for name in (query, *(f"{q}-{kind}" for q, kind in THEIRS if q == query))]
+    base = {f"{query}-{kind}": query for query, kind in THEIRS}
     measures = [CPU, MEMORY]
 
     def prepare(self):
@@ -129,12 +136,12 @@ class NexmarkPeers(Workload):
         (data / "nexmark-side.csv").write_text(rows.partition("\n")[2], encoding="ascii")
 
     def run(self, variant):
-        query, _, flink = variant.partition("-")
-        if not flink:
+        query, _, kind = variant.partition("-")
+        if not kind:
             return run_query(self.measure, self.build.tidemill, self.events, query,
                              os.cpu_count())
         folder = scratch(self.name)
-        result = run_peer(["flink-sql", f"nexmark:{query}", "hashmap"],
+        result = run_peer(["flink-sql", f"nexmark:{query}", SETTINGS[kind]],
                           {"PEERS_JVM": JVM, "PEERS_HOME": str(self.home)}, folder)
         if "note" in result:
             return result
@@ -144,7 +151,7 @@ class NexmarkPeers(Workload):
         return result
 
     def notes(self, records):
-        found = {query: ratios(records, f"{query}-flink", query, "cpu_s_per_m")
-                 for query in FLINK_QUERIES}
-        return [f"{query}: Flink SQL takes {quantile(ratio, 0.5):.1f} times the CPU of ours"
-                for query, ratio in found.items() if ratio]
+        found = {name: ratios(records, name, query, "cpu_s_per_m")
+                 for name, query in self.base.items()}
+        return [f"{name} takes {quantile(ratio, 0.5):.1f} times the CPU of ours"
+                for name, ratio in found.items() if ratio]
