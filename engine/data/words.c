@@ -3,17 +3,10 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "base/hash.h"
 #include "base/memory.h"
-#include "data/key.h"
+#include "data/scan.h"
 
-/* Words whose buckets are loaded ahead of being looked up. */
-#define AHEAD 16
-
-struct span {
-    const char *start;
-    size_t size;
-};
+#define STRETCH_BYTES 64 /* are searched for words at once: a bit for each */
 
 size_t text_mark_size(struct slice text)
 {
@@ -56,27 +49,26 @@ void splitter_init(struct mill_splitter *s, const char *separator, size_t separa
     if (separator_size > 0) {
         memcpy(s->separator, separator, separator_size);
     }
-    keyset_init(&s->dictionary, LIMIT_DICTIONARY_ENTRIES_MAX, LIMIT_DICTIONARY_BYTES_MAX);
+    dictionary_init(&s->dictionary);
     s->word_capacity = LIMIT_CHUNK_RECORDS_MAX;
     s->words = memory_alloc(s->word_capacity * sizeof *s->words);
 }
 
 void splitter_deinit(struct mill_splitter *s)
 {
-    keyset_deinit(&s->dictionary);
+    dictionary_deinit(&s->dictionary);
     memory_free(s->words);
     *s = (struct mill_splitter){0};
 }
 
 bool splitter_is_full(const struct mill_splitter *s)
 {
-    const struct keyset *d = &s->dictionary;
-    return d->count == d->count_max || d->arena.bytes + LIMIT_DICTIONARY_WORD_BYTES > d->bytes_max;
+    return dictionary_is_full(&s->dictionary);
 }
 
 void splitter_clear(struct mill_splitter *s)
 {
-    keyset_clear(&s->dictionary);
+    dictionary_clear(&s->dictionary);
 }
 
 static const char *find_blank(const char *at, const char *end)
@@ -87,7 +79,7 @@ static const char *find_blank(const char *at, const char *end)
     return at;
 }
 
-static uint32_t find_words(const char **from, const char *end, struct span *spans,
+static uint32_t find_words(const char **from, const char *end, struct slice *spans,
                            uint32_t count_max)
 {
     const char *at = *from;
@@ -100,11 +92,47 @@ static uint32_t find_words(const char **from, const char *end, struct span *span
             break;
         }
         const char *stop = find_blank(at, end);
-        spans[count++] = (struct span){at, (size_t)(stop - at)};
+        spans[count++] = (struct slice){at, (size_t)(stop - at)};
         at = stop;
     }
     *from = at;
     return count;
+}
+
+/* A bit for each byte of a stretch that is no blank. */
+static inline uint64_t word_bits(const char *at)
+{
+    uint64_t blanks = 0;
+    for (size_t i = 0; i < STRETCH_BYTES; i += sizeof(bytes16)) {
+        bytes16 bytes = scan_load(at + i);
+        blanks |= (uint64_t)scan_bits((bytes == ' ') | ((bytes >= '\t') & (bytes <= '\r'))) << i;
+    }
+    return ~blanks;
+}
+
+/* Like find_words for DICTIONARY_BATCH, but it may find fewer. It takes no branch at the end of a
+ * word, which the processor could not predict. */
+static uint32_t find_many_words(const char **from, const char *end, struct slice *spans)
+{
+    const char *edges[2 * DICTIONARY_BATCH]; /* where words begin and end, in turn */
+    const char *at = *from;
+    uint32_t count = 0;
+    while (end - at >= STRETCH_BYTES && count + STRETCH_BYTES <= 2 * DICTIONARY_BATCH) {
+        uint64_t inside = word_bits(at);
+        for (uint64_t bits = inside ^ (inside << 1 | count % 2); bits != 0; bits &= bits - 1) {
+            edges[count++] = at + __builtin_ctzll(bits);
+        }
+        at += STRETCH_BYTES;
+    }
+    if (count % 2 == 1) {
+        at = find_blank(at, end);
+        edges[count++] = at;
+    }
+    for (uint32_t i = 0; i < count; i += 2) {
+        spans[i / 2] = (struct slice){edges[i], (size_t)(edges[i + 1] - edges[i])};
+    }
+    *from = at;
+    return count > 0 ? count / 2 : find_words(from, end, spans, DICTIONARY_BATCH);
 }
 
 /* The end of the field that begins at `at`; *next is where to go on. */
@@ -125,38 +153,25 @@ static const char *find_field_end(struct mill_splitter *s, const char *at, const
     return line_end;
 }
 
-static uint32_t find_fields(struct mill_splitter *s, struct span *spans, uint32_t count_max)
+static uint32_t find_fields(struct mill_splitter *s, struct slice *spans, uint32_t count_max)
 {
     uint32_t count = 0;
     while (count < count_max && s->field_begins) {
         const char *next = NULL;
         const char *stop = find_field_end(s, s->at, &next);
-        spans[count++] = (struct span){s->at, (size_t)(stop - s->at)};
+        spans[count++] = (struct slice){s->at, (size_t)(stop - s->at)};
         s->at = next;
     }
     return count;
 }
 
-static void look_up(struct mill_splitter *s, const struct span *spans, uint32_t count,
+static void look_up(struct mill_splitter *s, const struct slice *spans, uint32_t count,
                     struct mill_word *words)
 {
-    uint64_t hashes[AHEAD];
+    uint32_t numbers[DICTIONARY_BATCH];
+    dictionary_look_up(&s->dictionary, spans, count, s->end, numbers);
     for (uint32_t k = 0; k < count; k++) {
-        hashes[k] = hash_tagged(KEY_STRING, spans[k].start, spans[k].size);
-        keyset_prefetch(&s->dictionary, hashes[k]);
-    }
-    for (uint32_t k = 0; k < count; k++) {
-        keyset_prefetch_key(&s->dictionary, hashes[k]);
-    }
-    for (uint32_t k = 0; k < count; k++) {
-        keyset_prefetch_bytes(&s->dictionary, hashes[k]);
-    }
-    for (uint32_t k = 0; k < count; k++) {
-        words[k].offset = (uint32_t)(spans[k].start - s->text);
-        words[k].id =
-            spans[k].size > LIMIT_DICTIONARY_WORD_BYTES
-                ? 0
-                : keyset_add(&s->dictionary, hashes[k], KEY_STRING, spans[k].start, spans[k].size);
+        words[k] = (struct mill_word){numbers[k], (uint32_t)(spans[k].data - s->text)};
     }
 }
 
@@ -171,16 +186,16 @@ void splitter_begin(struct mill_splitter *s, const char *text, size_t size, bool
     s->word_count = 0;
 }
 
-static uint32_t find(struct mill_splitter *s, struct span *spans)
+static uint32_t find(struct mill_splitter *s, struct slice *spans)
 {
-    return s->separator_size == 0 ? find_words(&s->at, s->end, spans, AHEAD)
-                                  : find_fields(s, spans, AHEAD);
+    return s->separator_size == 0 ? find_many_words(&s->at, s->end, spans)
+                                  : find_fields(s, spans, DICTIONARY_BATCH);
 }
 
 static void split_up_to(struct mill_splitter *s, uint32_t count_max)
 {
-    struct span spans[AHEAD];
-    while (s->word_count + AHEAD <= count_max) {
+    struct slice spans[DICTIONARY_BATCH];
+    while (s->word_count + DICTIONARY_BATCH <= count_max) {
         uint32_t count = find(s, spans);
         if (count == 0) {
             return;
@@ -204,7 +219,7 @@ uint32_t mill_split(struct mill_splitter *s, const char *text, size_t size)
     for (;;) {
         uint32_t before = s->word_count;
         split_up_to(s, s->word_capacity);
-        if (s->word_count + AHEAD <= s->word_capacity || s->word_count == before) {
+        if (s->word_count + DICTIONARY_BATCH <= s->word_capacity || s->word_count == before) {
             return s->word_count;
         }
         s->word_capacity *= 2;
@@ -244,12 +259,12 @@ struct slice splitter_line(const struct mill_splitter *s, uint32_t i, uint32_t *
     struct mill_splitter copy = *s;
     copy.at = start;
     copy.field_begins = true;
-    struct span span;
+    struct slice span;
     *ordinal = 0;
     while (copy.at < word &&
            (s->separator_size == 0 ? find_words(&copy.at, s->end, &span, 1)
                                    : find_fields(&copy, &span, 1)) == 1 &&
-           span.start < word) {
+           span.data < word) {
         ++*ordinal;
     }
     return (struct slice){line.ptr, line.len};

@@ -3,9 +3,8 @@
  * `mill.split(sep)` do before any Lua runs.
  *
  * A word that was seen before is known by its number in a dictionary, so that its Lua string is
- * made once and then fetched from a list (measured: 18.7 M words/s for word count with user
- * functions on 100,000 distinct words, against 4.2 M when each word becomes a Lua string anew;
- * hand-written C: 35 M). Long words and those beyond the dictionary's limits have number 0.
+ * made once and then fetched from a list: making it for each word takes four times as long.
+ * Long words and those beyond the dictionary's limits have number 0.
  *
  * Positions are lazy: a word knows its offset in the text; the line that it stands in, and its
  * place among the line's words, are found by looking back when someone asks (a dead letter).
@@ -21,7 +20,7 @@
 #include "base/bytes.h"
 #include "base/ffi.h"
 #include "base/limits.h"
-#include "data/keyset.h"
+#include "data/dictionary.h"
 
 /** Bytes of a byte order mark at the beginning of a text: 0 or 3. */
 size_t text_mark_size(struct slice text);
@@ -35,12 +34,12 @@ size_t text_mark_size(struct slice text);
 uint32_t lines_split(const char *text, size_t *size, struct mill_slice *lines, uint32_t count_max);
 
 struct mill_splitter {
-    struct keyset dictionary; /**< of the words; numbers are mill_word.id */
-    char separator[256];      /**< between words; empty: runs of blanks, as awk does */
-    uint32_t separator_size;  /**< bytes; 0: blanks */
-    bool is_one_record;       /**< line ends are bytes like others */
-    bool field_begins;        /**< a field begins at `at`, be it empty */
-    const char *at;           /**< where to go on, borrowed */
+    struct dictionary dictionary; /**< of the words; numbers are mill_word.id */
+    char separator[256];          /**< between words; empty: runs of blanks, as awk does */
+    uint32_t separator_size;      /**< bytes; 0: blanks */
+    bool is_one_record;           /**< line ends are bytes like others */
+    bool field_begins;            /**< a field begins at `at`, be it empty */
+    const char *at;               /**< where to go on, borrowed */
     const char *end;
     const char *text;        /**< what mill_word.offset counts from */
     struct mill_word *words; /**< of the last splitter_next */

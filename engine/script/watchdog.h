@@ -68,8 +68,8 @@ struct watch {
     atomic_bool for_memory;   /**< it was stopped for memory, and its deadline has not passed */
     struct mill_control late; /**< the element whose deadline passed */
     struct watch_grace grace;
-    bool has_stopped;         /**< the hook has raised an error... */
-    struct mill_control at;   /**< ...here */
+    bool has_stopped;              /**< the hook has raised an error... */
+    struct mill_control at;        /**< ...here */
     char place[WATCH_PLACE_BYTES]; /**< the line that was stopped, "job.lua:7: "; or "" */
     struct watch *next;            /**< the watchdog's list */
     struct mill_control seen;      /**< by the watchdog, at its last check */

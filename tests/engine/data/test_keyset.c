@@ -149,7 +149,6 @@ static void its_memory_is_counted(void **state)
     }
     /* buckets, list and bytes of each */
     assert_in_range(keyset_memory(&s) - empty, 10000 * 32, 10000 * 200);
-    keyset_prefetch(&s, UINT64_MAX);
     keyset_deinit(&s);
 }
 

@@ -130,6 +130,25 @@ static void words_stand_between_blanks_of_all_kinds(void **state)
     random_texts_split_alike("", "a\xa0\x85 \xff", 42); /* blanks of other encodings are none */
 }
 
+static void words_are_found_across_stretches_and_batches(void **state)
+{
+    (void)state;
+    static const char *const alphabets[] = {"a ", "abc\x08\x0e\xa0!\t\n\v\f\r ", "a           "};
+    struct chance c = {39};
+    struct mill_splitter s;
+    splitter_init(&s, "", 0);
+    for (uint32_t i = 0; i < rounds(300); i++) {
+        char text[1500];
+        size_t size = chance_below(&c, sizeof text + 1);
+        for (size_t k = 0; k < size; k++) {
+            text[k] = chance_of(&c, alphabets[i % 3]);
+        }
+        memset(text + chance_below(&c, 1000), i % 2 == 0 ? 'x' : ' ', chance_below(&c, 300));
+        splits_as_the_plain_one(&s, text, size, false);
+    }
+    splitter_deinit(&s);
+}
+
 static void fields_stand_between_separators(void **state)
 {
     (void)state;
@@ -319,7 +338,7 @@ static void a_dictionary_with_all_its_bytes_is_full(void **state)
         assert_int_equal(id_of(&s, text, LIMIT_DICTIONARY_WORD_BYTES), ++count);
     }
     assert_in_range(count, 60000, 70000);
-    assert_true(s.dictionary.arena.bytes <= LIMIT_DICTIONARY_BYTES_MAX);
+    assert_true(s.dictionary.long_words.size <= LIMIT_DICTIONARY_BYTES_MAX);
     splitter_deinit(&s);
 }
 
@@ -351,6 +370,7 @@ int main(void)
         cmocka_unit_test(lines_keep_nul_bytes),
         cmocka_unit_test(it_stops_after_as_many_lines_as_it_may_cut),
         cmocka_unit_test(words_stand_between_blanks_of_all_kinds),
+        cmocka_unit_test(words_are_found_across_stretches_and_batches),
         cmocka_unit_test(fields_stand_between_separators),
         cmocka_unit_test(separators_made_of_line_ends_do_not_reach_into_them),
         cmocka_unit_test(empty_fields_are_fields_and_empty_words_are_none),
