@@ -4,6 +4,7 @@
  *     kafka_by_hand BROKERS PARTITIONS copy FROM TO           a transaction a second, with offsets
  *     kafka_by_hand BROKERS PARTITIONS create|delete TOPIC
  *     kafka_by_hand BROKERS PARTITIONS fill TOPIC COUNT BYTES
+ *     kafka_by_hand BROKERS PARTITIONS count TOPIC            reads it, and does nothing else
  *     kafka_by_hand BROKERS PARTITIONS digest TOPIC           of each partition's keys and values
  *
  * The producer has the engine's options, and the consumer takes messages in batches.
@@ -233,6 +234,41 @@ static void digest(const char *topic)
     printf("\n");
 }
 
+struct tally {
+    long messages;
+    int finished; /* partitions */
+};
+
+static void count_message(rd_kafka_message_t *m, void *context)
+{
+    struct tally *t = context;
+    if (m->err != 0 && m->err != RD_KAFKA_RESP_ERR__PARTITION_EOF) {
+        fail(rd_kafka_message_errstr(m));
+    }
+    t->messages += m->err == 0;
+    t->finished += m->err != 0;
+}
+
+/* The least that any reader pays to librdkafka: by its cheapest call, with the engine's fetches. */
+static void count_topic(const char *name)
+{
+    const char *options[][2] = {{"check.crcs", "true"},
+                                {"enable.partition.eof", "true"},
+                                {"fetch.max.bytes", "4194304"},
+                                {NULL, NULL}};
+    rd_kafka_t *client = open_client(RD_KAFKA_CONSUMER, options);
+    rd_kafka_topic_t *topic = rd_kafka_topic_new(client, name, NULL);
+    rd_kafka_queue_t *queue = rd_kafka_queue_new(client);
+    for (int i = 0; i < partitions; i++) {
+        rd_kafka_consume_start_queue(topic, i, 0, queue);
+    }
+    struct tally t = {0, 0};
+    while (t.finished < partitions) {
+        rd_kafka_consume_callback_queue(queue, 50, count_message, &t);
+    }
+    printf("%ld\n", t.messages);
+}
+
 int main(int argc, char **argv)
 {
     partitions = argc < 5 ? 0 : (int)strtol(argv[2], NULL, 10);
@@ -242,6 +278,8 @@ int main(int argc, char **argv)
         copy(argv[4], argv[5]);
     } else if (argc == 7 && strcmp(command, "fill") == 0) {
         fill(argv[4], strtol(argv[5], NULL, 10), strtoul(argv[6], NULL, 10));
+    } else if (argc == 5 && strcmp(command, "count") == 0) {
+        count_topic(argv[4]);
     } else if (argc == 5 && strcmp(command, "digest") == 0) {
         digest(argv[4]);
     } else if (argc == 5 && (strcmp(command, "create") == 0 || strcmp(command, "delete") == 0)) {

@@ -46,8 +46,8 @@ def compile_streams():
 class KafkaYsb(Workload):
     name = "kafka_ysb"
     title = "topic to topic, 2 workers or threads, a transaction a second; without the broker's CPU"
-    variants = ["ads", "kstreams"]
-    base = {"kstreams": "ads"}
+    variants = ["ads", "kstreams", "reading"]
+    base = {"kstreams": "ads", "reading": "ads"}
     measures = [CPU, RATE, MEMORY]
 
     def prepare(self):
@@ -74,7 +74,17 @@ class KafkaYsb(Workload):
                 "--set", f"from={self.source}", "--set", f"to={application}-out",
                 BENCH / "kafka_ysb.lua"]
 
+    def only_read(self):
+        folder = scratch(self.name)
+        result = run(self.measure, folder, broker.by_hand(self.build, "count", self.source))
+        add_rates(result, self.events.count)
+        if "note" not in result and int((folder / "output").read_bytes()) != self.events.count:
+            result["note"] = "it did not read all events"
+        return result
+
     def run(self, variant):
+        if variant == "reading":
+            return self.only_read()
         folder, application = scratch(self.name), f"bench-{uuid.uuid4().hex[:12]}"
         call(broker.by_hand(self.build, "create", f"{application}-out"))
         result = run(self.measure, folder, self.command(variant, folder, application))
@@ -84,5 +94,6 @@ class KafkaYsb(Workload):
         return result
 
     def notes(self, records):
-        found = ratios(records, "kstreams", "ads", CPU.key)
-        return [f"Kafka Streams takes {median(found):.1f} times the CPU of ours"] if found else []
+        found = {name: ratios(records, "kstreams", name, CPU.key) for name in ("ads", "reading")}
+        return [f"Kafka Streams takes {median(ratio):.1f} times the CPU of {name}"
+                for name, ratio in found.items() if ratio]
