@@ -15,7 +15,7 @@
 
 struct identity *identity_set_add(struct identity_set *set)
 {
-    set->items = memory_grow(set->items, (set->count + 1) * sizeof *set->items);
+    set->items = memory_room(set->items, set->count, &set->capacity, sizeof *set->items);
     struct identity *i = &set->items[set->count++];
     *i = (struct identity){0};
     return i;

@@ -56,6 +56,7 @@ struct identity {
 struct identity_set {
     struct identity *items;
     uint32_t count;
+    uint32_t capacity;
     uint16_t next_number; /**< the first that was never given; beyond LIMIT_NUMBERS_MAX: none */
 };
 

@@ -14,7 +14,8 @@ static struct identity identity = {.category = IDENTITY_STATE, .is_present = tru
 static bool has_changed(void)
 {
     static char before[100];
-    OWNED char *name = channel_name(&graph, &(struct identity_set){&identity, 1, 2}, 0);
+    struct identity_set set = {.items = &identity, .count = 1, .next_number = 2};
+    OWNED char *name = channel_name(&graph, &set, 0);
     bool differs = strcmp(name, before) != 0;
     memcpy(before, name, strlen(name) + 1);
     return differs;
