@@ -101,10 +101,17 @@ end
 
 local function object() return setmetatable({}, values.OBJECT) end
 
-local function read_value(case, section, line, variable, value)
+local HELPERS = { null = values.null, object = object } -- `mill` in the line of a section
+
+---@return function chunk takes HELPERS and the value of the variable
+local function load_line(case, section, line, variable)
    local chunk, err = loadstring(("local mill, %s = ... return %s"):format(variable or "_", line))
    if not chunk then fail(case, "line %d: %s", section.line, err) end
-   return chunk({ null = values.null, object = object }, value)
+   return chunk
+end
+
+local function read_value(case, section, line)
+   return load_line(case, section, line)(HELPERS)
 end
 
 --- Evaluate the expressions of a section whose head ends with "for NAME = FIRST, LAST".
@@ -112,11 +119,10 @@ end
 local function expand(case, section)
    local head, variable, first, last = section.head:match("^(.-)%s*for (%w+) = (%d+), (%d+)$")
    if not head then return section end
-   local list = {}
+   local chunks, list = {}, {}
+   for n, line in ipairs(section) do chunks[n] = load_line(case, section, line, variable) end
    for i = tonumber(first), tonumber(last) do
-      for _, line in ipairs(section) do
-         list[#list + 1] = read_value(case, section, line, variable, i)
-      end
+      for _, chunk in ipairs(chunks) do list[#list + 1] = chunk(HELPERS, i) end
    end
    return { head = head, line = section.line, values = list }
 end
