@@ -100,20 +100,20 @@ rocksdb_options_t *store_state_options(rocksdb_cache_t *cache)
 }
 
 static rocksdb_options_t *plain_options(rocksdb_cache_t *cache, size_t memtable_bytes,
-                                        int memtable_count)
+                                        int memtable_count, bool has_parts)
 {
     rocksdb_options_t *o = rocksdb_options_create();
     rocksdb_options_set_write_buffer_size(o, memtable_bytes);
     rocksdb_options_set_max_write_buffer_number(o, memtable_count);
     rocksdb_options_set_compression(o, rocksdb_no_compression);
-    rocksdb_options_set_target_file_size_base(o, SMALL_FILE_BYTES);
-    configure_tables(o, cache, false);
+    rocksdb_options_set_target_file_size_base(o, has_parts ? PARTS_FILE_BYTES : SMALL_FILE_BYTES);
+    configure_tables(o, cache, has_parts);
     return o;
 }
 
 rocksdb_options_t *store_small_options(rocksdb_cache_t *cache)
 {
-    rocksdb_options_t *o = plain_options(cache, SMALL_MEMTABLE_BYTES, SMALL_MEMTABLE_COUNT);
+    rocksdb_options_t *o = plain_options(cache, SMALL_MEMTABLE_BYTES, SMALL_MEMTABLE_COUNT, false);
     rocksdb_options_set_level0_slowdown_writes_trigger(o, SMALL_LEVEL0_SLOW);
     rocksdb_options_set_level0_stop_writes_trigger(o, SMALL_LEVEL0_STOP);
     return o;
@@ -124,10 +124,8 @@ rocksdb_options_t *store_small_options(rocksdb_cache_t *cache)
  * parts would take longer than all else that is done with them. */
 rocksdb_options_t *store_parts_options(rocksdb_cache_t *cache)
 {
-    rocksdb_options_t *o = plain_options(cache, STATE_MEMTABLE_BYTES, STATE_MEMTABLE_COUNT);
-    configure_tables(o, cache, true);
+    rocksdb_options_t *o = plain_options(cache, STATE_MEMTABLE_BYTES, STATE_MEMTABLE_COUNT, true);
     rocksdb_options_set_level0_file_num_compaction_trigger(o, PARTS_LEVEL0_FILES);
-    rocksdb_options_set_target_file_size_base(o, PARTS_FILE_BYTES);
     rocksdb_options_set_max_bytes_for_level_base(o, PARTS_LEVEL1_BYTES);
     rocksdb_options_set_level0_slowdown_writes_trigger(o, LEVEL0_SLOW);
     rocksdb_options_set_level0_stop_writes_trigger(o, LEVEL0_STOP);
@@ -136,7 +134,7 @@ rocksdb_options_t *store_parts_options(rocksdb_cache_t *cache)
 
 rocksdb_options_t *store_redo_options(rocksdb_cache_t *cache)
 {
-    return plain_options(cache, REDO_MEMTABLE_BYTES, REDO_MEMTABLE_COUNT);
+    return plain_options(cache, REDO_MEMTABLE_BYTES, REDO_MEMTABLE_COUNT, false);
 }
 
 rocksdb_options_t *store_database_options(bool create)
