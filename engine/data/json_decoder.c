@@ -49,15 +49,21 @@ static struct slice find_only(struct slice text)
     return is_one ? text : (struct slice){NULL, 0};
 }
 
+/* As much of a text as has padding after it. */
+static struct slice padded_part(const struct decoder *d, struct slice text)
+{
+    size_t readable = (size_t)(d->readable_end - text.data);
+    size_t padded = readable < LIMIT_TEXT_PADDING ? 0 : readable - LIMIT_TEXT_PADDING;
+    return (struct slice){text.data, padded < text.size ? padded : text.size};
+}
+
 static void begin(struct decoder *d, struct slice text, uint64_t offset)
 {
     of(d)->has_field = false;
     of(d)->only = offset == 0 ? find_only(text) : (struct slice){NULL, 0};
     of(d)->plain = (struct slice){text.data, 0};
     of(d)->shared = NULL;
-    size_t readable = (size_t)(d->readable_end - text.data);
-    size_t padded = readable < LIMIT_TEXT_PADDING ? 0 : readable - LIMIT_TEXT_PADDING;
-    struct slice walked = {text.data, padded < text.size ? padded : text.size};
+    struct slice walked = padded_part(d, text);
     if (d->is_stream) {
         walked.size = 0; /* only lines are walked together */
     }
@@ -269,9 +275,7 @@ static const char *end_of(struct mill_slice row)
 static void keep_padded(const struct decoder *d, struct decoder_rows *rows)
 {
     if (rows->text.data != NULL) {
-        size_t readable = (size_t)(d->readable_end - rows->text.data);
-        size_t padded = readable < LIMIT_TEXT_PADDING ? 0 : readable - LIMIT_TEXT_PADDING;
-        rows->text.size = padded < rows->text.size ? padded : rows->text.size;
+        rows->text = padded_part(d, rows->text);
         return;
     }
     while (rows->count > 0 &&
