@@ -34,8 +34,8 @@ static void a_server_that_is_not_there_is_nothing_new(void **state)
     server_end(&s);
     expect_run(x, "batch = '300ms'", script_for(&s));
     assert_int_equal(x->epochs, 0);
-    expect_run(x, "batch = '100ms'",
-               "job:socket_text_stream('no-such-host.invalid', 1):to_stdout()");
+    /* No name has an empty label, so no name server is asked. */
+    expect_run(x, "batch = '100ms'", "job:socket_text_stream('no..such', 1):to_stdout()");
     assert_int_equal(x->epochs, 0);
 }
 
