@@ -56,7 +56,7 @@ if(TIDEMILL_FAILPOINTS)
 endif()
 if(TIDEMILL_SANITIZE)
    target_compile_options(tidemill_flags INTERFACE -fsanitize=${TIDEMILL_SANITIZE}
-      -fno-omit-frame-pointer -fno-sanitize-recover=all)
+      -fno-omit-frame-pointer -fno-sanitize-recover=all -g1) # reports need only the lines
    target_link_options(tidemill_flags INTERFACE -fsanitize=${TIDEMILL_SANITIZE})
 endif()
 target_link_libraries(tidemill_flags INTERFACE luajit PkgConfig::DEPENDENCIES BZip2::BZip2 ${CCTZ}

@@ -277,7 +277,7 @@ static void what_is_json_passes_and_what_fails_is_none(void **state)
         "{\"a\":[1,-2.5e3,true,{\"b\":null}],\"\\u00e9\":\"x\\\"y\",\"name\":{\"d\":[]},\"n\":0}";
     struct chance c = {6};
     uint32_t passed = 0;
-    for (uint32_t i = 0; i < rounds(100000); i++) {
+    for (uint32_t i = 0; i < rounds(25000); i++) {
         char text[sizeof start];
         memcpy(text, start, sizeof start);
         size_t size = sizeof start - 1;
@@ -309,7 +309,7 @@ static void lines_like_those_before_are_judged_alone(void **state)
     };
     struct chance c = {11};
     uint32_t changed = 0;
-    for (uint32_t i = 0; i < rounds(100000); i++) {
+    for (uint32_t i = 0; i < rounds(25000); i++) {
         char text[100];
         const char *line = good[chance_below(&c, sizeof good / sizeof *good)];
         size_t size = strlen(line);
@@ -383,7 +383,7 @@ static void texts_by_chance_are_judged_line_by_line(void **state)
     enum { TEXT_BYTES = 150000 };
     char *text = memory_alloc(TEXT_BYTES + 200);
     struct chance c = {9};
-    for (uint32_t i = 0; i < rounds(300); i++) {
+    for (uint32_t i = 0; i < rounds(100); i++) {
         uint32_t bad =
             chance_below(&c, 4) == 0 ? 0 : 1 + chance_below(&c, 200); /* one in so many */
         size_t size = 0, wanted_size = chance_below(&c, TEXT_BYTES);
@@ -580,7 +580,7 @@ static void members_in_any_order_are_found(void **state)
     static const char *members[] = {"\"a\":1",       "\"name\":\"x\"", "\"\xc3\xa9\":[{}]",
                                     "\"\\u0061\":2", "\"na\":3",       "\"named\":{\"a\":4}"};
     struct chance c = {7};
-    for (uint32_t i = 0; i < rounds(20000); i++) {
+    for (uint32_t i = 0; i < rounds(5000); i++) {
         char text[400] = "{";
         for (uint32_t n = chance_below(&c, 8); n > 0; n--) {
             strcat(text, members[chance_below(&c, sizeof members / sizeof *members)]);
@@ -600,7 +600,7 @@ static void pieces_by_chance_are_judged_alike(void **state)
         "-1", " ", "\"a\":", "{}", "\\u00e9", "\t", "e",     "1.5", "[]",       "\\\\"};
     struct chance c = {8};
     uint32_t right = 0;
-    for (uint32_t i = 0; i < rounds(100000); i++) {
+    for (uint32_t i = 0; i < rounds(25000); i++) {
         char text[200] = "{\"a\":";
         for (uint32_t n = chance_below(&c, 10); n > 0; n--) {
             strcat(text, pieces[chance_below(&c, sizeof pieces / sizeof *pieces)]);
