@@ -609,7 +609,7 @@ static void pieces_by_chance_are_judged_alike(void **state)
         agrees(w, text, strlen(text));
         right += json_shape(text, strlen(text)) == SHAPE_RIGHT;
     }
-    assert_true(right > 1000);
+    assert_true(right > rounds(250));
 }
 
 int main(void)
