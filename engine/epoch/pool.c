@@ -1,11 +1,11 @@
 #include "epoch/pool.h"
 
 #include <sched.h>
-#include <signal.h>
 
 #include "base/check.h"
 #include "base/lock.h"
 #include "base/memory.h"
+#include "base/thread.h"
 #include "script/block_run.h"
 #include "script/host_epoch.h"
 #include "script/host_lua.h"
@@ -132,17 +132,9 @@ static void *work(void *context)
 
 static void start_threads(struct pool *p)
 {
-    /* Signals are the coordinator's. */
-    sigset_t all;
-    sigset_t before;
-    sigfillset(&all);
-    sigdelset(&all, SIGPROF);
-    pthread_sigmask(SIG_SETMASK, &all, &before);
     for (uint32_t i = 0; i < p->worker_count; i++) {
-        int rc = pthread_create(&p->workers[i].thread, NULL, work, &p->workers[i]);
-        check(rc == 0);
+        thread_start(&p->workers[i].thread, work, &p->workers[i]);
     }
-    pthread_sigmask(SIG_SETMASK, &before, NULL);
     pthread_mutex_lock(&p->lock);
     while (p->creating > 0) {
         pthread_cond_wait(&p->wake, &p->lock);

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
+#include <unistd.h>
 
 #include <lauxlib.h>
 #include <luajit.h>
@@ -43,10 +44,26 @@ static void ignore_sample(void *data, lua_State *L, int samples, int vm_state)
     (void)vm_state;
 }
 
-/* The timer practically never fires: only having the profiler matters. */
-static void own_profiler(void)
+/* Its timer practically never fires: the ticks come from tick(). */
+static void give_profiler_to(lua_State *L)
 {
-    luaJIT_profile_start(dog.owner, "i1000000000", ignore_sample, NULL);
+    luaJIT_profile_start(L, "i1000000000", ignore_sample, NULL);
+}
+
+/* LuaJIT forgets the state before it removes its handler, which would crash between the two. */
+static void take_profiler_from(lua_State *L)
+{
+    signal(SIGPROF, SIG_IGN);
+    luaJIT_profile_stop(L);
+}
+
+/* The handler changes the state without a lock, so it must run on the thread of the call. */
+static void tick(const struct watch *w)
+{
+    pid_t thread = atomic_load_explicit(&w->thread, memory_order_relaxed);
+    if (thread != 0) {
+        tgkill(getpid(), thread, SIGPROF);
+    }
 }
 
 /* Whether a function of the script runs, or something that it called. */
@@ -101,8 +118,8 @@ static bool has_stopped_here(const struct watch *w)
 static void disarm(struct watch *w)
 {
     if (dog.stopping_one == w) {
-        luaJIT_profile_stop(w->L);
-        own_profiler();
+        take_profiler_from(w->L);
+        give_profiler_to(dog.owner);
         dog.stopping_one = NULL;
     }
     lua_sethook(w->L, NULL, 0, 0);
@@ -208,8 +225,8 @@ static void expire(struct watch *w, bool for_memory)
     w->grace = (struct watch_grace){0};
     dog.stopping_one = w;
     lua_sethook(w->L, stop, LUA_MASKCALL | LUA_MASKRET | LUA_MASKCOUNT, 1);
-    luaJIT_profile_stop(dog.owner);
-    luaJIT_profile_start(w->L, "i2", ignore_sample, NULL);
+    take_profiler_from(dog.owner);
+    give_profiler_to(w->L);
 }
 
 /* Processor time of the thread that is inside the call. */
@@ -266,6 +283,9 @@ static void look_at_all(int64_t now_us)
         w->since_us += lost_us;
         look_at(w, now_us);
     }
+    if (dog.stopping_one != NULL) {
+        tick(dog.stopping_one);
+    }
 }
 
 static bool all_are_idle(void)
@@ -294,8 +314,28 @@ static void sleep_while_idle(void)
     }
 }
 
-void watchdog_wake(void)
+/* Threads begin with all signals blocked (base/thread.h). @return the id of this one */
+static pid_t accept_ticks(void)
 {
+    static _Thread_local pid_t thread;
+    if (thread == 0) {
+        sigset_t ticks;
+        sigemptyset(&ticks);
+        sigaddset(&ticks, SIGPROF);
+        pthread_sigmask(SIG_UNBLOCK, &ticks, NULL);
+        thread = gettid();
+    }
+    return thread;
+}
+
+void watch_enter(struct watch *w)
+{
+    clockid_t clock = CLOCK_MONOTONIC;
+    (void)!pthread_getcpuclockid(pthread_self(), &clock);
+    atomic_store_explicit(&w->clock, (int)clock, memory_order_relaxed);
+    atomic_store_explicit(&w->thread, accept_ticks(), memory_order_relaxed);
+    atomic_store_explicit(&w->hurry, false, memory_order_relaxed);
+    atomic_store(&w->state, WATCH_ACTIVE); /* seq_cst: `sleeps` must be read after it */
     if (atomic_load(&dog.sleeps)) {
         pthread_mutex_lock(&dog.lock);
         pthread_cond_signal(&dog.wake);
@@ -342,7 +382,7 @@ void watchdog_start(watchdog_stuck_fn on_stuck, void *context)
     dog.stopping = false;
     dog.owner = luaL_newstate();
     check(dog.owner != NULL);
-    own_profiler();
+    give_profiler_to(dog.owner);
     int rc = pthread_create(&dog.thread, NULL, run, NULL);
     check(rc == 0);
     dog.running = true;
@@ -357,7 +397,7 @@ void watchdog_stop(void)
     pthread_cond_signal(&dog.wake);
     pthread_mutex_unlock(&dog.lock);
     pthread_join(dog.thread, NULL);
-    luaJIT_profile_stop(dog.owner);
+    take_profiler_from(dog.owner);
     lua_close(dog.owner);
     dog.owner = NULL;
     dog.running = false;
@@ -369,6 +409,7 @@ void watchdog_add(struct watch *w, lua_State *L, const struct mill_control *cont
     *w = (struct watch){.L = L, .control = control};
     watch_allow(w, deadline_ms);
     atomic_init(&w->clock, (int)CLOCK_MONOTONIC);
+    atomic_init(&w->thread, 0);
     atomic_init(&w->state, WATCH_IDLE);
     atomic_init(&w->hurry, false);
     atomic_init(&w->for_memory, false);

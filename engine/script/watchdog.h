@@ -8,8 +8,8 @@
  * the monotonic clock, and at least WATCH_WAIT_MS.
  *
  * Stop: compiled loops do not check hooks, unless line profiling was on when they were compiled. So
- * it is on in each watched state. The watchdog sets a hook and starts the profiler's timer, and the
- * loop ends within a few ms. The hook stays, so a pcall in the script cannot catch the error for
+ * it is on in each watched state. The watchdog sets a hook and sends the profiler's signal to the
+ * thread, and the loop ends. The hook stays, so a pcall in the script cannot catch the error for
  * good. The price is a check wherever the line changes in a trace, so generated code is one line
  * (docs/internals/compiler.md has measurements).
  *
@@ -26,11 +26,9 @@
  */
 #pragma once
 
-#include <pthread.h>
 #include <stdatomic.h>
 #include <stdbool.h>
 #include <stdint.h>
-#include <time.h>
 
 #include <lua.h>
 
@@ -63,6 +61,7 @@ struct watch {
     atomic_llong deadline_us; /**< processor time; see watch_allow */
     atomic_llong wait_us;     /**< the same by the monotonic clock */
     atomic_int clock;         /**< processor time of the thread that is inside the call */
+    atomic_int thread;        /**< its id; 0 between calls */
     atomic_int state;         /**< enum watch_state */
     atomic_bool hurry;        /**< stop the call, whatever the deadline */
     atomic_bool for_memory;   /**< it was stopped for memory, and its deadline has not passed */
@@ -113,23 +112,13 @@ static inline void watch_allow_all(struct watch *w)
     atomic_store_explicit(&w->wait_us, INT64_MAX / 2, memory_order_relaxed);
 }
 
-/** A call has begun: wake the thread if it sleeps. */
-void watchdog_wake(void);
-
 /** Call these before and after a call into Lua. @thread the state's owner */
-static inline void watch_enter(struct watch *w)
-{
-    clockid_t clock = CLOCK_MONOTONIC;
-    (void)!pthread_getcpuclockid(pthread_self(), &clock);
-    atomic_store_explicit(&w->clock, (int)clock, memory_order_relaxed);
-    atomic_store_explicit(&w->hurry, false, memory_order_relaxed);
-    atomic_store(&w->state, WATCH_ACTIVE); /* seq_cst: watchdog_wake must look after it */
-    watchdog_wake();
-}
+void watch_enter(struct watch *w);
 
 static inline void watch_leave(struct watch *w)
 {
     int active = WATCH_ACTIVE;
+    atomic_store_explicit(&w->thread, 0, memory_order_relaxed);
     atomic_compare_exchange_strong(&w->state, &active, WATCH_IDLE);
 }
 

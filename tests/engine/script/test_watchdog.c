@@ -413,6 +413,45 @@ static void time_when_the_process_is_stopped_counts_for_no_call(void **state)
     assert_false(watch_expired(&w->watch));
 }
 
+struct ticker {
+    pthread_t target;
+    atomic_bool ends;
+};
+
+static void *tick_often(void *context)
+{
+    struct ticker *t = context;
+    while (!t->ends) {
+        pthread_kill(t->target, SIGPROF);
+        usleep(1);
+    }
+    return NULL;
+}
+
+/* LuaJIT's handler of the tick reads a pointer that the profiler clears before it removes it. */
+static void a_tick_may_come_while_a_state_is_forgiven(void **state)
+{
+    struct watched *w = *state;
+    open_state(w, 60000);
+    for (int round = 0; round < 300; round++) {
+        struct ticker t = {.target = pthread_self()};
+        pthread_t thread;
+        watch_enter(&w->watch);
+        while (lua_gethookmask(w->L) == 0) {
+            watchdog_hurry(&w->watch);
+        }
+        watch_leave(&w->watch);
+        assert_int_equal(pthread_create(&thread, NULL, tick_often, &t), 0);
+        usleep(200);
+        for (int64_t until = clock_elapsed_us() + round % 100; clock_elapsed_us() < until;) {
+        }
+        watchdog_forgive(&w->watch);
+        t.ends = true;
+        pthread_join(thread, NULL);
+    }
+    assert_false(watch_expired(&w->watch));
+}
+
 #define CASE(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -433,6 +472,7 @@ int main(void)
         CASE(what_begins_before_the_stop_is_not_stopped),
         CASE(a_call_behind_one_in_a_hurry_is_not_stopped),
         CASE(time_when_the_process_is_stopped_counts_for_no_call),
+        CASE(a_tick_may_come_while_a_state_is_forgiven),
     };
     /* Its states compile, and what it measures is when the signal comes. */
     return UNDER_TSAN ? 0 : cmocka_run_group_tests(tests, job_group_begin, job_group_end);
