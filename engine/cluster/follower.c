@@ -262,3 +262,17 @@ uint64_t follower_behind(const struct follower *f)
     }
     return offsets;
 }
+
+char *follower_first_behind(const struct follower *f)
+{
+    for (uint32_t i = 0; i < f->logs->count; i++) {
+        const struct changelog *log = &f->logs->items[i];
+        FOR_EACH_SHARD (shard, f->shards) {
+            if (log->replicas[shard].is_behind) {
+                return text_format("%s-%" PRIu32 ", offset %" PRId64, log->topic, shard,
+                                   f->topics[i].next[shard]);
+            }
+        }
+    }
+    return NULL;
+}

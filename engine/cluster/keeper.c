@@ -15,7 +15,7 @@
 #define REST_MS         1000
 #define RETRY_US        200000
 #define PATIENCE_US     3000000 /* until a wait is worth a line in the log */
-#define REPORT_EVERY_US 30000000
+#define REPORT_EVERY_MS 30000
 #define CHORES_EVERY_MS 30000
 
 enum phase { PHASE_PREPARING, PHASE_READY, PHASE_TAKEN };
@@ -43,6 +43,7 @@ struct keeper {
     step_fn step;      /* NULL: it waits for the coordinator */
     int64_t step_us;   /* when the step is due */
     int64_t report_us; /* when to say why the turn is not ready */
+    uint64_t behind;   /* offsets left at the last report on this restore */
     bool has_trouble;  /* a step has failed since it started over */
     int64_t chores_us;
 };
@@ -50,7 +51,10 @@ struct keeper {
 static bool is_time_to_report(struct keeper *k)
 {
     bool is_time = clock_elapsed_us() >= k->report_us;
-    k->report_us = is_time ? clock_elapsed_us() + REPORT_EVERY_US : k->report_us;
+    if (is_time) {
+        uint64_t every_ms = failpoint_limit("TIDEMILL_TEST_REPORT_MS", REPORT_EVERY_MS);
+        k->report_us = clock_elapsed_us() + (int64_t)every_ms * 1000;
+    }
     return is_time;
 }
 
@@ -134,6 +138,21 @@ static int claim(struct keeper *k, struct error *e)
     return rc;
 }
 
+static void report_restore(struct keeper *k, uint64_t behind)
+{
+    if (behind != k->behind) {
+        log_info("%s: restoring states; %" PRIu64 " offsets of changelogs are left",
+                 k->share->label, behind);
+    } else {
+        OWNED char *place = follower_first_behind(&k->follower);
+        log_warn("%s: restoring states has stopped at %s: its broker is away, or a transaction is "
+                 "open there. If this outlasts transaction.timeout.ms, look for one with "
+                 "`kafka-transactions.sh find-hanging`",
+                 k->share->label, place);
+    }
+    k->behind = behind;
+}
+
 static int catch_up(struct keeper *k, struct error *e)
 {
     uint64_t behind = follower_behind(&k->follower);
@@ -141,8 +160,7 @@ static int catch_up(struct keeper *k, struct error *e)
         return claim(k, e);
     }
     if (is_time_to_report(k)) {
-        log_info("%s: restoring states; %" PRIu64 " offsets of changelogs are left",
-                 k->share->label, behind);
+        report_restore(k, behind);
     }
     return follower_read(&k->follower, e);
 }
@@ -156,6 +174,7 @@ static int await_shards(struct keeper *k, struct error *e)
         return group_poll(&k->group, REST_MS, e);
     }
     k->step = catch_up;
+    k->behind = 0;
     k->report_us = k->has_trouble ? k->report_us : clock_elapsed_us() + PATIENCE_US;
     int rc = owners_fence_gone(&k->group, e);
     /* Before the ends are found, so that the notes of those transactions lie before them. */

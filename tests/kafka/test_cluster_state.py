@@ -42,6 +42,22 @@ def cluster_state_is_restored_rolled_forward_and_missed(place):
 
 
 @test(slow=True)
+def cluster_state_behind_an_open_transaction_is_waited_for_with_a_warning(place):
+    job = Counting(place, broker.shared())
+    job.run("a")
+    changelog, = job.topics("changelog")
+    other = job.kafka.producer({"transactional.id": job.name, "transaction.timeout.ms": 900000})
+    other.init_transactions(WAIT_S)
+    other.begin_transaction()
+    other.produce(changelog, key="never", value="committed", partition=5)
+    other.flush(WAIT_S)
+    job.start("b", TIDEMILL_TEST_REPORT_MS="500").wait_for_text(f"has stopped at {changelog}-5, ")
+    other.abort_transaction(WAIT_S)
+    job.send().check()
+    job.stop("b").says("find-hanging")
+
+
+@test(slow=True)
 def cluster_state_is_rebuilt_when_removals_were_compacted_away(place):
     job = Counting(place, broker.shared())
     job.run("a")
