@@ -53,6 +53,10 @@ PROPERTIES = {
     "auto.create.topics.enable": "false",
 }
 
+# For tests that kill the broker among transactions. After its restart, Kafka 4.3 may leave out the
+# markers of a committed one (KAFKA-20734), and readers wait there for ever.
+KILLABLE = "pom_3.xml"
+
 # The system kills a broker when the thread that started it ends. This one ends with the program.
 PARENT = concurrent.futures.ThreadPoolExecutor(1)
 LOCK = threading.RLock()

@@ -1,4 +1,5 @@
-<!-- Kafka 3, for the slow test of SCRAM: Debian 12's librdkafka cannot use that with Kafka 4. -->
+<!-- Kafka 3, for tests that kill the broker (see broker.py), and for SCRAM: Debian 12's librdkafka
+     cannot use that with Kafka 4. -->
 <project>
   <modelVersion>4.0.0</modelVersion>
   <groupId>tidemill</groupId>

@@ -120,7 +120,8 @@ class Chaos:
 @test(slow=True, each=["with standby", "without standby"])
 def a_cluster_is_exact_after_twenty_minutes_of_chaos(place, kind):
     seed = random.randrange(1 << 32)
-    with broker.Broker() as kafka, Fleet(place, kafka, seed, kind == "with standby") as fleet:
+    with (broker.Broker(pom=broker.KILLABLE) as kafka,
+          Fleet(place, kafka, seed, kind == "with standby") as fleet):
         for name in "abc":
             fleet.start(name)
         fleet.wait_for_shares("abc")
