@@ -3,7 +3,7 @@
  * until the set is cleared. What belongs to a key lives in arrays indexed by its number.
  *
  * Why this shape: a lookup touches one 8-byte bucket (32 bits of the hash, the number) and, when
- * those agree, the key's bytes. 100,000 words make buckets of 2 MiB, and a miss of the cache on
+ * those agree, the key's bytes. 100,000 keys make buckets of 2 MiB, and a miss of the cache on
  * the way to the bucket is the cost that counts.
  *
  *     buckets    [ tag | number ]  open addressing, linear, at most half full
