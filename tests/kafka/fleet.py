@@ -82,7 +82,8 @@ class Fleet(contextlib.ExitStack):
 
     def describe(self):
         said = (f"--- {name}\n{one.err()[-1500:]}" for name, one in self.running.items())
-        return "\n".join([self.diary[0], *self.diary[1:][-12:], *said])
+        log = [f"--- the broker\n{self.kafka.log()[-3000:]}"] if hasattr(self.kafka, "log") else []
+        return "\n".join([self.diary[0], *self.diary[1:][-12:], *said, *log])
 
     def step(self):
         for name, one in self.running.items():
