@@ -3,16 +3,15 @@
 Every output of ours is compared with SQLite's answer (nexmark_answers.py)."""
 import hashlib
 import os
-import re
-import shutil
 
 from nexmark_answers import SQL, ask, difference, load, rows_of
 
 from . import machine
-from .peers import prepared, run_peer
-from .places import DATA, PEERS_HOME, ROOT
+from .peers import prepared
+from .places import DATA, ROOT
 from .programs import call, run, say, scratch
 from .report import Measure, quantile, ratios
+from .warm_flink import WarmFlink
 from .words import Folder, replace_whole
 from .workloads import MEMORY, Workload
 from .ysb import CPU, add_rates
@@ -94,8 +93,6 @@ class Nexmark(Workload):
         return run_query(self.measure, self.build.tidemill, self.events, query, workers)
 
 
-# Flink runs a query three times in one JVM; the figure is the last one's, without the JVM's start.
-JVM = "-XX:+UseParallelGC -XX:+UseTransparentHugePages -Dpeers.repeat=3"
 FLINK_QUERIES = [query for query in QUERIES if query != "q6"]  # its SQL has none
 
 # Its file sink refuses the queries that update their rows: these never have an output.
@@ -119,34 +116,26 @@ class NexmarkPeers(Workload):
             return left_out
         self.measure = self.build.measure()
         self.events = generated(self.build, self.sizes.auction_events)
-        self.home = DATA / "nexmark-peers"
-        self._furnish()
+        self.flinks = {}
         return None
 
-    def _furnish(self):
-        """Their programs with our events, in the places where run.sh looks."""
-        shutil.rmtree(self.home, ignore_errors=True)
-        (self.home / "data").mkdir(parents=True)
-        for name in ("build", "venv"):
-            (self.home / name).symlink_to(PEERS_HOME / name)
-        data = self.home / "data"
-        (data / "nexmark").symlink_to(self.events.folder)
-        (data / "nexmark.records").write_text(str(self.events.count), encoding="ascii")
-        rows = self.events.side.read_text(encoding="ascii")
-        (data / "nexmark-side.csv").write_text(rows.partition("\n")[2], encoding="ascii")
+    def groups(self):
+        """A query at a time, since each of its JVMs holds gigabytes."""
+        for query in FLINK_QUERIES:
+            try:
+                yield [name for name in self.variants if name.partition("-")[0] == query]
+            finally:
+                while self.flinks:
+                    self.flinks.popitem()[1].close()
 
     def run(self, variant):
         query, _, kind = variant.partition("-")
         if not kind:
             return run_query(self.measure, self.build.tidemill, self.events, query,
                              os.cpu_count())
-        folder = scratch(self.name)
-        result = run_peer(["flink-sql", f"nexmark:{query}", SETTINGS[kind]],
-                          {"PEERS_JVM": JVM, "PEERS_HOME": str(self.home)}, folder)
-        if "note" in result:
-            return result
-        log = (self.home / "run" / f"flink-sql-nexmark-{query}" / "log").read_text(errors="replace")
-        result["cpu_s"] = float(re.findall(r"PEERS_MARK cpu_s ([\d.]+)", log)[-1])
+        if variant not in self.flinks:
+            self.flinks[variant] = WarmFlink(query, SETTINGS[kind], self.events, self.runs)
+        result = self.flinks[variant].run()
         add_rates(result, self.events.count)
         return result
 

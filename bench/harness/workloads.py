@@ -36,6 +36,10 @@ class Workload:
     def prepare(self):
         """Build and make what is needed. @return why it is left out; None when it is not"""
 
+    def groups(self):
+        """The variants that take turns. A group has all its rounds before the next begins."""
+        yield self.variants
+
     def run(self, variant):
         raise NotImplementedError
 
