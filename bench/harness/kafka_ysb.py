@@ -10,11 +10,12 @@ import uuid
 from statistics import median
 
 from . import broker
+from .peers import JVM
 from .places import BENCH, BUILD, PEERS, ROOT
 from .programs import call, run, say, scratch
 from .report import ratios
 from .workloads import MEMORY, Workload
-from .ysb import CPU, JVM, RATE, add_rates, generated
+from .ysb import CPU, RATE, add_rates, generated
 
 STREAMS = PEERS / "kstreams" / "Streams.java"
 

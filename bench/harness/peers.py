@@ -13,9 +13,9 @@ from .workloads import (MEMORY, NATIVE_SCRIPT, RATE, USER_SCRIPT, Workload, coun
                         tidemill)
 
 # Their best settings: ../shared/peers/results.md.
+JVM = "-XX:+UseParallelGC -XX:+UseTransparentHugePages"
 ENGINES = {
-    "flink": (["flink", "wordcount", "hashmap"],
-              {"PEERS_JVM": "-XX:+UseParallelGC -XX:+UseTransparentHugePages"}),
+    "flink": (["flink", "wordcount", "hashmap"], {"PEERS_JVM": JVM}),
     "spark": (["spark", "wordcount", "default:all"], {}),
     "duckdb": (["duckdb", "wordcount"], {}),
 }

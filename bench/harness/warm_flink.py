@@ -10,10 +10,10 @@ import subprocess
 import time
 
 from . import machine
+from .peers import JVM
 from .places import PEERS, PEERS_HOME
 from .programs import TIMEOUT_S, scratch
 
-JVM = "-XX:+UseParallelGC -XX:+UseTransparentHugePages"
 WARMING_JOBS = 2
 LOOK_S = 0.02
 

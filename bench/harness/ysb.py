@@ -8,7 +8,7 @@ import os
 from collections import Counter
 
 from . import machine
-from .peers import prepared, run_peer
+from .peers import JVM, prepared, run_peer
 from .places import DATA, EVENT_FILES, PEERS_HOME, ROOT
 from .programs import call, run, say, scratch
 from .report import Measure, quantile, ratios
@@ -150,7 +150,6 @@ class Ysb(Workload):
 
 
 # Their best settings: ../shared/peers/results.md.
-JVM = "-XX:+UseParallelGC -XX:+UseTransparentHugePages"
 ENGINES = {
     "flink": (["flink", "ysb", "hashmap"], {"PEERS_JVM": JVM}),
     "spark": (["spark", "ysb", "default:all"], {}),
