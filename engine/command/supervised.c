@@ -8,7 +8,7 @@
 #include <sys/prctl.h>
 #include <unistd.h>
 
-#include "base/check.h"
+#include "base/thread.h"
 
 /* A job may still be in a function that runs for long, and nobody is left to kill it. */
 #define END_WAIT_MS 10000
@@ -25,20 +25,6 @@ static void *end_after_parent(void *nothing)
     return nothing;
 }
 
-/* It blocks all signals: they are for the other threads. */
-static void start_thread(void)
-{
-    pthread_t thread;
-    sigset_t all;
-    sigset_t before;
-    sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &before);
-    int rc = pthread_create(&thread, NULL, end_after_parent, NULL);
-    check(rc == 0);
-    pthread_sigmask(SIG_SETMASK, &before, NULL);
-    pthread_detach(thread);
-}
-
 void supervised_begin(int64_t parent)
 {
     prctl(PR_SET_PDEATHSIG, SIGTERM);
@@ -47,6 +33,8 @@ void supervised_begin(int64_t parent)
         _exit(1);
     }
     if (parent_fd >= 0) {
-        start_thread();
+        pthread_t thread;
+        thread_start(&thread, end_after_parent, NULL);
+        pthread_detach(thread);
     }
 }
