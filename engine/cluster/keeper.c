@@ -138,7 +138,7 @@ static int claim(struct keeper *k, struct error *e)
     return rc;
 }
 
-static void report_restore(struct keeper *k, uint64_t behind)
+static void log_progress(struct keeper *k, uint64_t behind)
 {
     if (behind != k->behind) {
         log_info("%s: restoring states; %" PRIu64 " offsets of changelogs are left",
@@ -160,7 +160,7 @@ static int catch_up(struct keeper *k, struct error *e)
         return claim(k, e);
     }
     if (is_time_to_report(k)) {
-        report_restore(k, behind);
+        log_progress(k, behind);
     }
     return follower_read(&k->follower, e);
 }
