@@ -41,6 +41,18 @@ function M.load_again(name)
    return search(name)(name)
 end
 
+--- Call `run` with a compiler that other specs have no hold on. Its counts begin anew: they are
+--- shared by address, so other code would make a function hot before its loop. The collector rests:
+--- a finalizer ends the recording of a trace.
+function M.compile_afresh(run)
+   jit.flush()
+   jit.opt.start("hotloop=56")
+   collectgarbage "stop"
+   local is_done, problem = pcall(run)
+   collectgarbage "restart"
+   assert(is_done, problem)
+end
+
 --- The text of a file of the repository.
 function M.read(path)
    local file = assert(io.open(path, "rb"))

@@ -105,13 +105,13 @@ it("a loop that asks all of it is compiled whole", function()
    local list = {}
    for i = 1, 1000 do list[i] = ("k=%d; |2000-10-10T00:00:%02dZ"):format(i, i % 60) end
    world.set_lines(w, list)
-   jit.flush()
-   jit.opt.start("hotloop=56")
-   tracing.start { segments = { w.plan.segments[1] }, operators = w.plan.operators }
-   for _ = 1, 20 do
-      world.run(w, 1, 500)
-      w.tees[1].count = 0
-   end
+   half.compile_afresh(function()
+      tracing.start { segments = { w.plan.segments[1] }, operators = w.plan.operators }
+      for _ = 1, 20 do
+         world.run(w, 1, 500)
+         w.tees[1].count = 0
+      end
+   end)
    local report = tracing.report()
    -- A trace that began in a helper may be given up when it comes around: that is no fall-back.
    assert.is_not_nil(report:match("^segment 1: compiled %(%d+ traces%)\n"), report)

@@ -56,16 +56,14 @@ describe("the loop of", function()
       it(name .. " is compiled whole", function()
          local w = link(text)
          set(w)
-         jit.flush()
-         jit.opt.start("hotloop=56") -- counts begin anew
-         tracing.start { segments = { w.plan.segments[id] }, operators = w.plan.operators }
-         collectgarbage "stop" -- a finalizer of another spec would end the recording of a trace
-         for _ = 1, 20 do
-            w.slots[1].kind = abi.NUMBER
-            run(w, id, 500)
-            if w.tees[1] then w.tees[1].count = 0 end
-         end
-         collectgarbage "restart"
+         half.compile_afresh(function()
+            tracing.start { segments = { w.plan.segments[id] }, operators = w.plan.operators }
+            for _ = 1, 20 do
+               w.slots[1].kind = abi.NUMBER
+               run(w, id, 500)
+               if w.tees[1] then w.tees[1].count = 0 end
+            end
+         end)
          local report = tracing.report()
          assert.is_not_nil(report:match("^segment %d: compiled %(%d+ traces%)\n$"), report)
       end)
@@ -117,16 +115,15 @@ it("a table that the next operator only reads is not allocated", function()
    local w = link("local s = values:map(function(v) return { n = v } end)"
       .. ":map(function(t) return t.n end)" .. TWO_READERS)
    set_numbers(w, range(8000))
-   jit.flush()
-   jit.opt.start("hotloop=56") -- counts begin anew
-   collectgarbage "stop"
-   local before
-   for _ = 1, 10 do
-      before, w.tees[1].count = collectgarbage "count", 0
-      run(w, 1, 8000)
-   end
-   local kib = collectgarbage "count" - before
-   collectgarbage "restart"
+   local kib
+   half.compile_afresh(function()
+      for _ = 1, 10 do
+         local before = collectgarbage "count"
+         w.tees[1].count = 0
+         run(w, 1, 8000)
+         kib = collectgarbage "count" - before
+      end
+   end)
    assert.is_true(kib < 100, kib)
 end)
 

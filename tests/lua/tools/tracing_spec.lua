@@ -12,12 +12,12 @@ end
 --- What is reported of segments that run while it is watched. The runner of the specs is traced
 --- like all else: what LuaJIT gives up in it is left out.
 local function report(plan, run)
-   jit.flush()
-   jit.opt.start("hotloop=56") -- counts begin anew
-   tracing.start {
-      segments = plan.segments or {}, operators = plan.operators or {}, sources = plan.sources,
-   }
-   run()
+   half.compile_afresh(function()
+      tracing.start {
+         segments = plan.segments or {}, operators = plan.operators or {}, sources = plan.sources,
+      }
+      run()
+   end)
    return (tracing.report():gsub("gave up at [^\n]*busted[^\n]*\n", ""))
 end
 
@@ -33,6 +33,19 @@ describe("a segment", function()
    it("that ran often is compiled", function()
       assert.equal("segment 1: compiled (1 traces)\n",
          report({ segments = segments(false) }, function() run_often(SUM, "=segment1") end))
+   end)
+
+   it("is compiled at once, whatever garbage other specs have left", function()
+      local finalized = 0
+      local first = newproxy(true)
+      getmetatable(first).__gc = function() finalized = finalized + 1 end
+      collectgarbage "stop"
+      for _ = 1, 100000 do newproxy(first) end
+      repeat collectgarbage "step" until finalized > 0 -- the other finalizers are still to come
+      for _ = 1, 50 do
+         assert.equal("segment 1: compiled (1 traces)\n",
+            report({ segments = segments(false) }, function() run_often(SUM, "=segment1") end))
+      end
    end)
 
    it("that ran too little, or not at all, is not", function()

@@ -203,13 +203,13 @@ describe("a view of a row", function()
 
    it("is never made by a loop that is compiled", function()
       local loop, counts, columns = make_loop()
-      for _ = 1, 20 do loop(ROWS) end
-      collectgarbage()
-      collectgarbage "stop"
-      local before = collectgarbage "count"
-      for _ = 1, 20 do loop(ROWS) end
-      local grown = collectgarbage "count" - before
-      collectgarbage "restart"
+      local grown
+      half.compile_afresh(function()
+         for _ = 1, 20 do loop(ROWS) end
+         local before = collectgarbage "count"
+         for _ = 1, 20 do loop(ROWS) end
+         grown = collectgarbage "count" - before
+      end)
       assert.same({ 40 * ROWS / 2, 0 }, { counts[0], counts[1] })
       assert.is_true(grown < 16, grown .. " KiB for 200,000 records")
       assert.is_not_nil(columns)

@@ -62,11 +62,13 @@ it("the loop of an event time is compiled whole", function()
    for i = 1, 2000 do numbers[i] = i end
    world.set_numbers(w, numbers)
    w.events[1].limit_ms = math.huge
-   tracing.start(w.plan)
-   for _ = 1, 20 do
-      w.tees[1].count = 0
-      world.run(w, 1, 2000)
-   end
+   half.compile_afresh(function()
+      tracing.start(w.plan)
+      for _ = 1, 20 do
+         w.tees[1].count = 0
+         world.run(w, 1, 2000)
+      end
+   end)
    assert.equal(2000, w.events[1].seen_ms)
    local report = tracing.report()
    assert.falsy(report:find("segment 1: not"), report)

@@ -1,6 +1,6 @@
 -- Goal: one learns how each operator's code runs, and what keeps LuaJIT from compiling it.
 -- Method: loops over numbers, run often.
-require "half"
+local half = require "half"
 local compiled = require "tidemill.tools.lint.compiled"
 local world = require "segment_world"
 
@@ -12,13 +12,12 @@ local function look(f, record_count)
    local numbers = {}
    for i = 1, record_count do numbers[i] = i end
    world.set_numbers(w, numbers)
-   -- Counts begin anew. They are shared by address, so other code would make f hot before its loop.
-   jit.flush()
-   jit.opt.start("hotloop=56")
-   for _ = 1, 30 do
-      w.tees[1].count = 0
-      world.run(w, 1, record_count)
-   end
+   half.compile_afresh(function()
+      for _ = 1, 30 do
+         w.tees[1].count = 0
+         world.run(w, 1, record_count)
+      end
+   end)
    local kinds, why = compiled.look(w.linked)
    for i, operator in ipairs(w.plan.operators) do
       if operator.kind == "map" then return kinds[i], why[i] end
