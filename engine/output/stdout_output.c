@@ -77,6 +77,7 @@ const struct output_ops output_to_stdout = {
     .size = sizeof(struct output),
     .framing = ROWS_LINES,
     .manifests = {&stream_ops},
+    .writes_pieces = true,
     .prepare = prepare_all,
     .rests = rests,
 };
