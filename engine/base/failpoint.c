@@ -83,6 +83,7 @@ static int configure_one(const char *text, size_t length, struct error *e)
     points[point].action = action;
     points[point].at_hit = hit;
     points[point].and_later = and_later;
+    atomic_store(&points[point].hits, 0);
     return 0;
 }
 

@@ -16,6 +16,9 @@
 #include <stdint.h>
 
 #define FAILPOINTS(X)                                                                              \
+    X(bulk_after_file)                                                                             \
+    X(bulk_after_ingest)                                                                           \
+    X(bulk_before_ingest)                                                                          \
     X(cluster_after_drain)                                                                         \
     X(cluster_before_swap)                                                                         \
     X(commit_after_write)                                                                          \
@@ -90,5 +93,6 @@ const char *failpoint_name(int index);
  * it. */
 uint64_t failpoint_limit(const char *variable, uint64_t limit);
 
-/** Read TIDEMILL_FAILPOINT. @return 0, or MILL_EINVAL with the part that is not understood. */
+/** Read TIDEMILL_FAILPOINT. Hits count from now on.
+ *  @return 0, or MILL_EINVAL with the part that is not understood. */
 int failpoint_configure(const char *text, struct error *e);

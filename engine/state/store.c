@@ -26,8 +26,8 @@ struct store_batch {
     struct buffer *earlier; /* changes that come before... */
     uint32_t earlier_count;
     uint32_t earlier_capacity;
-    size_t earlier_bytes;
     struct buffer changes; /* ...these, to which new ones are added */
+    size_t bytes[STORE_FAMILY_COUNT];
 };
 
 struct store_batch *store_batch_create(void)
@@ -52,7 +52,7 @@ void store_batch_clear(struct store_batch *b)
     while (b->earlier_count > 0) {
         buffer_deinit(&b->earlier[--b->earlier_count]);
     }
-    b->earlier_bytes = 0;
+    memset(b->bytes, 0, sizeof b->bytes);
     buffer_clear(&b->changes);
 }
 
@@ -64,7 +64,6 @@ static void take_changes(struct store_batch *b, struct buffer *changes)
     b->earlier =
         memory_room(b->earlier, b->earlier_count, &b->earlier_capacity, sizeof *b->earlier);
     b->earlier[b->earlier_count++] = *changes;
-    b->earlier_bytes += changes->size;
     buffer_init(changes, BATCH_BYTES_MAX);
 }
 
@@ -75,6 +74,9 @@ void store_batch_move(struct store_batch *b, struct store_batch *from)
         take_changes(b, &from->earlier[i]);
     }
     take_changes(b, &from->changes);
+    for (enum store_family f = 0; f < STORE_FAMILY_COUNT; f++) {
+        b->bytes[f] += from->bytes[f];
+    }
     store_batch_clear(from);
 }
 
@@ -87,6 +89,7 @@ static void append(struct store_batch *b, const struct change *change, struct sl
     header.key_size = (uint32_t)key.size;
     header.value_size = (uint32_t)value.size;
     size_t size = sizeof header + key.size + value.size;
+    b->bytes[change->family] += size;
     bool is_full = b->changes.size + size > PIECE_BYTES;
     if (is_full) {
         take_changes(b, &b->changes);
@@ -122,7 +125,16 @@ void store_batch_remove_range(struct store_batch *b, enum store_family f, struct
 
 size_t store_batch_bytes(const struct store_batch *b)
 {
-    return b->earlier_bytes + b->changes.size;
+    size_t bytes = 0;
+    for (enum store_family f = 0; f < STORE_FAMILY_COUNT; f++) {
+        bytes += b->bytes[f];
+    }
+    return bytes;
+}
+
+size_t store_batch_bytes_of(const struct store_batch *b, enum store_family f)
+{
+    return b->bytes[f];
 }
 
 static void each_change(const struct buffer *changes, store_batch_fn fn, void *context)

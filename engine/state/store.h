@@ -122,8 +122,8 @@ int store_get_many(struct store *s, struct store_lookup *l, struct error *e);
 
 /**
  * @param sync  true: on return 0 this and all earlier writes are on disk
- * @return 0, MILL_ENOSPC (nothing changed, but the store may have to be opened anew), MILL_ESYNC
- *         or MILL_EIO (what is on disk is not known)
+ * @return 0; MILL_ENOSPC (the store may have to be opened anew; then nothing has changed, or, by a
+ *         batch of some MiB, all); MILL_ESYNC or MILL_EIO (what is on disk is not known)
  */
 int store_write(struct store *s, const struct store_batch *b, bool sync, struct error *e);
 
@@ -169,6 +169,7 @@ void store_batch_remove_range(struct store_batch *b, enum store_family f, struct
                               struct slice to);
 /** Bytes of memory that its changes take. */
 size_t store_batch_bytes(const struct store_batch *b);
+size_t store_batch_bytes_of(const struct store_batch *b, enum store_family f);
 
 enum store_change { STORE_PUT, STORE_REMOVE, STORE_REMOVE_RANGE };
 /** For implementations: called for each change, in order. `value` is the range's end for

@@ -1,6 +1,7 @@
 #include "state/store_options.h"
 
 #include "base/check.h"
+#include "state/store_ingest.h"
 #include "state/store_logger.h"
 
 /* Smaller memtables than limits.h names, and more: a sorted batch that falls into an empty one
@@ -68,6 +69,14 @@ static void configure_tables(rocksdb_options_t *o, rocksdb_cache_t *cache, bool 
     rocksdb_block_based_options_destroy(t);
 }
 
+/* Levels fill from the last one up, because that is where RocksDB puts a file of ours that overlaps
+ * no other (store_bulk.h). */
+static void set_levels(rocksdb_options_t *o, uint64_t first_bytes)
+{
+    rocksdb_options_set_level_compaction_dynamic_level_bytes(o, 1);
+    rocksdb_options_set_max_bytes_for_level_base(o, first_bytes);
+}
+
 /* The C interface has no functions for some options. Takes `base`. */
 static rocksdb_options_t *with_option(rocksdb_options_t *base, const char *option)
 {
@@ -89,7 +98,7 @@ rocksdb_options_t *store_state_options(rocksdb_cache_t *cache)
     rocksdb_options_set_compression_per_level(o, compression, 2);
     rocksdb_options_set_target_file_size_base(o, STATE_FILE_BYTES);
     rocksdb_options_set_target_file_size_multiplier(o, 2);
-    rocksdb_options_set_max_bytes_for_level_base(o, STATE_LEVEL1_BYTES);
+    set_levels(o, STATE_LEVEL1_BYTES);
     rocksdb_options_set_level0_slowdown_writes_trigger(o, LEVEL0_SLOW);
     rocksdb_options_set_level0_stop_writes_trigger(o, LEVEL0_STOP);
     configure_tables(o, cache, true);
@@ -126,7 +135,7 @@ rocksdb_options_t *store_parts_options(rocksdb_cache_t *cache)
 {
     rocksdb_options_t *o = plain_options(cache, STATE_MEMTABLE_BYTES, STATE_MEMTABLE_COUNT, true);
     rocksdb_options_set_level0_file_num_compaction_trigger(o, PARTS_LEVEL0_FILES);
-    rocksdb_options_set_max_bytes_for_level_base(o, PARTS_LEVEL1_BYTES);
+    set_levels(o, PARTS_LEVEL1_BYTES);
     rocksdb_options_set_level0_slowdown_writes_trigger(o, LEVEL0_SLOW);
     rocksdb_options_set_level0_stop_writes_trigger(o, LEVEL0_STOP);
     return o;
@@ -153,6 +162,7 @@ rocksdb_options_t *store_database_options(bool create)
     rocksdb_options_set_max_open_files(o, OPEN_FILES_MAX);
     rocksdb_options_set_max_manifest_file_size(o, MANIFEST_BYTES);
     store_logger_set(o);
+    store_ingest_allow(o);
     rocksdb_options_set_stats_dump_period_sec(o, 0);
     rocksdb_options_set_stats_persist_period_sec(o, 0);
     rocksdb_options_set_skip_stats_update_on_db_open(o, 1);

@@ -1,15 +1,14 @@
-#include <pthread.h>
-#include <rocksdb/c.h>
-#include <stdatomic.h>
 #include <string.h>
 
 #include "base/check.h"
 #include "base/failpoint.h"
+#include "base/lock.h"
 #include "base/memory.h"
-#include "state/store.h"
+#include "state/store_bulk.h"
+#include "state/store_database.h"
 #include "state/store_folder.h"
 #include "state/store_log.h"
-#include "state/store_manifest.h"
+#include "state/store_manifest_note.h"
 #include "state/store_options.h"
 #include "state/store_reserve.h"
 #include "state/store_status.h"
@@ -19,24 +18,8 @@
 /* An unusually large batch gives its memory back. */
 #define BATCH_BYTES_KEPT (16 * MIB)
 
-#define HANDLE_COUNT (STORE_FAMILY_COUNT + 1)
-static const char *const names[HANDLE_COUNT] = {"default", "meta", "state",
-                                                "outbox",  "redo", "parts"};
-
-struct rocksdb_store {
-    struct store base;
-    char *path;
-    rocksdb_t *db;
-    rocksdb_column_family_handle_t *handles[HANDLE_COUNT];
-    rocksdb_cache_t *cache;
-    rocksdb_readoptions_t *read;
-    rocksdb_writeoptions_t *write;
-    rocksdb_flushoptions_t *flush;
-    pthread_mutex_t writing;     /* over the batch, from its filling until it is written */
-    rocksdb_writebatch_t *batch; /* reused by each write */
-    atomic_uint iterators;       /* open ones */
-    bool is_written;             /* since it was opened, and never in vain */
-};
+static const char *const names[STORE_HANDLE_COUNT] = {"default", "meta", "state",
+                                                      "outbox",  "redo", "parts"};
 
 struct rocksdb_store_iterator {
     struct store_iterator base;
@@ -47,19 +30,6 @@ struct rocksdb_store_iterator {
     bool started;
 };
 
-static rocksdb_column_family_handle_t *handle_of(const struct rocksdb_store *s, enum store_family f)
-{
-    return s->handles[f + 1];
-}
-
-/* Takes RocksDB's text. */
-static int fail(const char *path, int code, char *text, struct error *e)
-{
-    error_set(e, code, "store %s: %s (%s)", path, store_status_advice(code), text);
-    rocksdb_free(text);
-    return code;
-}
-
 /* --- opening and closing --- */
 
 static int open_database(struct rocksdb_store *s, bool create, struct error *e)
@@ -69,15 +39,15 @@ static int open_database(struct rocksdb_store *s, bool create, struct error *e)
     rocksdb_options_t *state = store_state_options(s->cache);
     rocksdb_options_t *redo = store_redo_options(s->cache);
     rocksdb_options_t *parts = store_parts_options(s->cache);
-    const rocksdb_options_t *options[HANDLE_COUNT];
-    for (int i = 0; i < HANDLE_COUNT; i++) {
+    const rocksdb_options_t *options[STORE_HANDLE_COUNT];
+    for (int i = 0; i < STORE_HANDLE_COUNT; i++) {
         options[i] = i == STORE_STATE + 1   ? state
                      : i == STORE_REDO + 1  ? redo
                      : i == STORE_PARTS + 1 ? parts
                                             : small;
     }
     char *text = NULL;
-    s->db = rocksdb_open_column_families(database, s->path, HANDLE_COUNT, names, options,
+    s->db = rocksdb_open_column_families(database, s->path, STORE_HANDLE_COUNT, names, options,
                                          s->handles, &text);
     rocksdb_options_destroy(database);
     rocksdb_options_destroy(small);
@@ -94,7 +64,7 @@ static int open_database(struct rocksdb_store *s, bool create, struct error *e)
         rocksdb_free(text);
         return MILL_EREFUSED;
     }
-    return fail(s->path, store_status_of_open(text), text, e);
+    return store_status_fail(s->path, store_status_of_open(text), text, e);
 }
 
 static int open_and_mend(struct rocksdb_store *s, bool create, struct error *e)
@@ -111,74 +81,12 @@ static int open_and_mend(struct rocksdb_store *s, bool create, struct error *e)
     return open_database(s, create, e);
 }
 
-/* @return whether a flush or a compaction is writing, or about to sync, the MANIFEST */
-static bool works_in_background(struct rocksdb_store *s)
-{
-    static const char *const kinds[] = {"rocksdb.num-running-flushes",
-                                        "rocksdb.num-running-compactions"};
-    for (size_t i = 0; i < 2; i++) {
-        uint64_t running = 1;
-        if (rocksdb_property_int_cf(s->db, s->handles[0], kinds[i], &running) != 0 || running > 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* Only what is surely synced is noted: what a power cut takes from the MANIFEST's end was not. So
- * first look, then ask: work that begins behind the look is not in what was seen. */
-static void add_manifest(struct rocksdb_store *s)
-{
-    struct store_manifest now;
-    char value[STORE_MANIFEST_BYTES];
-    if (store_manifest_look(s->path, &now, NULL) != 0 || works_in_background(s)) {
-        return; /* what was noted before stays: the file is no shorter now */
-    }
-    store_manifest_encode(&now, value);
-    rocksdb_writebatch_put_cf(s->batch, s->handles[0], STORE_MANIFEST_KEY,
-                              strlen(STORE_MANIFEST_KEY), value, sizeof value);
-}
-
-/* RocksDB has removed the files that it did not know, and its next MANIFEST is a whole one: so
- * that later starts are refused too, the note is made one that no file can meet. */
-static void refuse_for_ever(struct rocksdb_store *s)
-{
-    struct store_manifest never = {UINT64_MAX, UINT64_MAX};
-    char value[STORE_MANIFEST_BYTES];
-    char *text = NULL;
-    store_manifest_encode(&never, value);
-    rocksdb_put_cf(s->db, s->write, s->handles[0], STORE_MANIFEST_KEY, strlen(STORE_MANIFEST_KEY),
-                   value, sizeof value, &text);
-    rocksdb_free(text);
-}
-
-static int check_manifest(struct rocksdb_store *s, const struct store_manifest *found,
-                          struct error *e)
-{
-    size_t size = 0;
-    char *text = NULL;
-    char *noted = rocksdb_get_cf(s->db, s->read, s->handles[0], STORE_MANIFEST_KEY,
-                                 strlen(STORE_MANIFEST_KEY), &size, &text);
-    if (text != NULL) {
-        return fail(s->path, store_status_of(text), text, e);
-    }
-    if (noted == NULL) {
-        return 0; /* nothing was ever written */
-    }
-    int rc = store_manifest_check(s->path, found, (struct slice){noted, size}, e);
-    rocksdb_free(noted);
-    if (rc == MILL_ECORRUPT) {
-        refuse_for_ever(s);
-    }
-    return rc;
-}
-
 static int open_and_check(struct rocksdb_store *s, bool create, struct error *e)
 {
     struct store_manifest found;
     int rc = store_manifest_look(s->path, &found, e);
     rc = rc == 0 ? open_and_mend(s, create, e) : rc;
-    return rc == 0 ? check_manifest(s, &found, e) : rc;
+    return rc == 0 ? store_manifest_note_check(s, &found, e) : rc;
 }
 
 /* For those of its records that came behind the last write. */
@@ -186,7 +94,7 @@ static void note_manifest(struct rocksdb_store *s)
 {
     char *text = NULL;
     rocksdb_cancel_all_background_work(s->db, 1);
-    add_manifest(s);
+    store_manifest_note_add(s);
     rocksdb_write(s->db, s->write, s->batch, &text);
     rocksdb_free(text); /* not noted is no harm */
 }
@@ -199,7 +107,7 @@ static void rocksdb_store_close(struct store *base)
         note_manifest(s);
     }
     if (s->db != NULL) {
-        for (int i = 0; i < HANDLE_COUNT; i++) {
+        for (int i = 0; i < STORE_HANDLE_COUNT; i++) {
             rocksdb_column_family_handle_destroy(s->handles[i]);
         }
         rocksdb_close(s->db);
@@ -222,9 +130,9 @@ static int rocksdb_store_get(struct store *base, enum store_family f, struct sli
     struct rocksdb_store *s = (struct rocksdb_store *)base;
     char *text = NULL;
     rocksdb_pinnableslice_t *found =
-        rocksdb_get_pinned_cf(s->db, s->read, handle_of(s, f), key.data, key.size, &text);
+        rocksdb_get_pinned_cf(s->db, s->read, store_handle(s, f), key.data, key.size, &text);
     if (text != NULL) {
-        return fail(s->path, store_status_of(text), text, e);
+        return store_status_fail(s->path, store_status_of(text), text, e);
     }
     if (found == NULL) {
         return error_set(e, MILL_ENOENT, "store: no such key");
@@ -266,7 +174,8 @@ static int take_values(struct rocksdb_store *s, struct store_lookup *l,
     for (uint32_t i = 0; i < l->count; i++) {
         l->found[i] = (struct slice){0};
         if (errors[i] != NULL) {
-            rc = fail(s->path, store_status_of(errors[i]), errors[i], rc == 0 ? e : NULL);
+            rc = store_status_fail(s->path, store_status_of(errors[i]), errors[i],
+                                   rc == 0 ? e : NULL);
         }
         if (values[i] != NULL && rc == 0) {
             l->found[i] = take_value(l->values, values[i]);
@@ -287,7 +196,7 @@ static int rocksdb_store_get_many(struct store *base, struct store_lookup *l, st
         keys[i] = l->keys[i].data;
         sizes[i] = l->keys[i].size;
     }
-    rocksdb_batched_multi_get_cf(s->db, s->read, handle_of(s, l->family), l->count, keys, sizes,
+    rocksdb_batched_multi_get_cf(s->db, s->read, store_handle(s, l->family), l->count, keys, sizes,
                                  values, errors, true);
     return take_values(s, l, values, errors, e);
 }
@@ -304,7 +213,7 @@ static struct store_iterator *rocksdb_store_iterate(struct store *base, enum sto
         i->to = memory_copy(to.data, to.size);
         rocksdb_readoptions_set_iterate_upper_bound(i->read, i->to, to.size);
     }
-    i->at = rocksdb_create_iterator_cf(s->db, i->read, handle_of(s, f));
+    i->at = rocksdb_create_iterator_cf(s->db, i->read, store_handle(s, f));
     rocksdb_iter_seek(i->at, from.size > 0 ? from.data : "", from.size);
     atomic_fetch_add(&s->iterators, 1);
     return &i->base;
@@ -325,7 +234,7 @@ static int rocksdb_store_next(struct store_iterator *base, struct slice *key, st
     }
     char *text = NULL;
     rocksdb_iter_get_error(i->at, &text);
-    return text == NULL ? 0 : fail(i->store->path, store_status_of(text), text, e);
+    return text == NULL ? 0 : store_status_fail(i->store->path, store_status_of(text), text, e);
 }
 
 static void rocksdb_store_iterate_end(struct store_iterator *base)
@@ -340,11 +249,20 @@ static void rocksdb_store_iterate_end(struct store_iterator *base)
 
 /* --- writing --- */
 
+struct logging {
+    struct rocksdb_store *store;
+    const struct store_bulk *bulk;
+};
+
 static void add_change(void *context, enum store_change change, enum store_family f,
                        struct slice key, struct slice value)
 {
-    struct rocksdb_store *s = context;
-    rocksdb_column_family_handle_t *handle = handle_of(s, f);
+    const struct logging *l = context;
+    struct rocksdb_store *s = l->store;
+    if (l->bulk->numbers[f] != 0) {
+        return;
+    }
+    rocksdb_column_family_handle_t *handle = store_handle(s, f);
     switch (change) {
     case STORE_PUT:
         rocksdb_writebatch_put_cf(s->batch, handle, key.data, key.size, value.data, value.size);
@@ -367,41 +285,86 @@ static char *keep_memtables_small(struct rocksdb_store *s, size_t batch_bytes)
     uint64_t in_use[2] = {0, 0};
     char *text = NULL;
     for (size_t i = 0; i < 2; i++) {
-        int rc = rocksdb_property_int_cf(s->db, handle_of(s, large[i]),
+        int rc = rocksdb_property_int_cf(s->db, store_handle(s, large[i]),
                                          "rocksdb.cur-size-all-mem-tables", &in_use[i]);
         check(rc == 0);
     }
     size_t larger = in_use[1] > in_use[0] ? 1 : 0;
     if (in_use[0] + in_use[1] + batch_bytes * MEMTABLE_OVERHEAD > STORE_MEMTABLES_BYTES) {
-        rocksdb_flush_cf(s->db, s->flush, handle_of(s, large[larger]), &text);
+        rocksdb_flush_cf(s->db, s->flush, store_handle(s, large[larger]), &text);
     }
     return text;
 }
 
+static int result_of_write(const struct rocksdb_store *s, char *text, struct error *e)
+{
+    return text == NULL ? 0 : store_status_fail(s->path, store_status_of_write(text), text, e);
+}
+
 /* Synced whether asked for or not: few writes are not to be (parts of a large delta), it costs
  * them little, and so only the last record of a log can be torn (store_log.h). */
-static char *write_batch(struct rocksdb_store *s, const struct store_batch *b)
+static int write_to_log(struct rocksdb_store *s, struct error *e)
 {
-    pthread_mutex_lock(&s->writing);
-    char *text = keep_memtables_small(s, store_batch_bytes(b));
-    if (text != NULL) {
-        pthread_mutex_unlock(&s->writing);
-        return text;
-    }
-    bool is_large = store_batch_bytes(b) > BATCH_BYTES_KEPT;
-    if (is_large) {
-        store_reserve(s->batch, store_batch_bytes(b) + KIB); /* with the note of the MANIFEST */
-    }
-    store_batch_each(b, add_change, s);
-    add_manifest(s);
+    char *text = NULL;
+    store_manifest_note_add(s);
     rocksdb_write(s->db, s->write, s->batch, &text);
     s->is_written = text == NULL;
     rocksdb_writebatch_clear(s->batch);
+    return result_of_write(s, text, e);
+}
+
+/* What is in no file. */
+static int write_rest(struct rocksdb_store *s, const struct store_batch *b,
+                      const struct store_bulk *bulk, struct error *e)
+{
+    int rc = result_of_write(s, keep_memtables_small(s, bulk->rest_bytes), e);
+    if (rc != 0) {
+        return rc;
+    }
+    bool is_large = bulk->rest_bytes > BATCH_BYTES_KEPT;
+    if (is_large) {
+        store_reserve(s->batch, bulk->rest_bytes + KIB); /* with the store's own notes */
+    }
+    store_batch_each(b, add_change, &(struct logging){s, bulk});
+    store_bulk_note(bulk, s);
+    rc = write_to_log(s, e);
     if (is_large) {
         store_reserve(s->batch, 0);
     }
-    pthread_mutex_unlock(&s->writing);
-    return text;
+    return rc;
+}
+
+static int finish_bulk(struct rocksdb_store *s, const struct store_bulk *bulk, struct error *e)
+{
+    if (bulk->count == 0) {
+        return 0;
+    }
+    int rc = store_bulk_ingest(bulk, s, e);
+    rc = rc == 0 ? write_to_log(s, e) : rc;
+    if (rc == 0) {
+        store_bulk_remove(bulk, s);
+    }
+    return rc;
+}
+
+static int refuse_if_unfinished(const struct rocksdb_store *s, struct error *e)
+{
+    int code = s->unfinished.code;
+    return code == 0 ? 0 : error_set(e, code, "%s", s->unfinished.message);
+}
+
+static int write_batch(struct rocksdb_store *s, const struct store_batch *b,
+                       const struct store_bulk *bulk, struct error *e)
+{
+    LOCKED(&s->writing);
+    if (s->unfinished.code != 0) {
+        store_bulk_remove(bulk, s);
+    } else if (bulk->count == 0) {
+        return write_rest(s, b, bulk, e);
+    } else if (store_bulk_is_all(bulk) || write_rest(s, b, bulk, &s->unfinished) == 0) {
+        s->is_written = finish_bulk(s, bulk, &s->unfinished) == 0;
+    }
+    return refuse_if_unfinished(s, e);
 }
 
 static int fail_when_told(struct error *e)
@@ -418,11 +381,9 @@ static int rocksdb_store_write(struct store *base, const struct store_batch *b, 
 #endif
     struct rocksdb_store *s = (struct rocksdb_store *)base;
     int rc = sync ? fail_when_told(e) : 0;
-    if (rc != 0) {
-        return rc;
-    }
-    char *text = write_batch(s, b);
-    return text == NULL ? 0 : fail(s->path, store_status_of_write(text), text, e);
+    struct store_bulk bulk;
+    rc = rc == 0 ? store_bulk_write(&bulk, s, b, e) : rc;
+    return rc == 0 ? write_batch(s, b, &bulk, e) : rc;
 }
 
 static void rocksdb_store_set_cache(struct store *base, size_t bytes)
@@ -434,13 +395,18 @@ static void rocksdb_store_set_cache(struct store *base, size_t bytes)
 static int rocksdb_store_copy(struct store *base, const char *path, struct error *e)
 {
     struct rocksdb_store *s = (struct rocksdb_store *)base;
+    LOCKED(&s->writing); /* a copy would have the note of a large write, but not its files */
+    int rc = refuse_if_unfinished(s, e);
+    if (rc != 0) {
+        return rc;
+    }
     char *text = NULL;
     rocksdb_checkpoint_t *checkpoint = rocksdb_checkpoint_object_create(s->db, &text);
     if (text == NULL) {
         rocksdb_checkpoint_create(checkpoint, path, UINT64_MAX, &text);
         rocksdb_checkpoint_object_destroy(checkpoint);
     }
-    return text == NULL ? 0 : fail(path, store_status_of(text), text, e);
+    return text == NULL ? 0 : store_status_fail(path, store_status_of(text), text, e);
 }
 
 static const struct store_ops rocksdb_store_ops = {
@@ -472,7 +438,10 @@ int store_open_rocksdb(const char *path, bool create, struct store **result, str
     pthread_mutex_init(&s->writing, NULL);
     s->write = rocksdb_writeoptions_create();
     rocksdb_writeoptions_set_sync(s->write, 1);
+    struct store_bulk bulk;
     rc = open_and_check(s, create, e);
+    rc = rc == 0 ? store_bulk_find(&bulk, s, e) : rc;
+    rc = rc == 0 ? finish_bulk(s, &bulk, e) : rc;
     if (rc != 0) {
         rocksdb_store_close(&s->base);
         return rc;

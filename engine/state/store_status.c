@@ -1,9 +1,9 @@
 #include "state/store_status.h"
 
+#include <rocksdb/c.h>
 #include <stdbool.h>
 #include <string.h>
 
-#include "base/error.h"
 #include "base/text.h"
 
 static bool has(const char *text, const char *part)
@@ -51,4 +51,11 @@ const char *store_status_advice(int code)
     default:
         return "cannot read or write it; look at the disk and at the folder's permissions";
     }
+}
+
+int store_status_fail(const char *path, int code, char *text, struct error *e)
+{
+    error_set(e, code, "store %s: %s (%s)", path, store_status_advice(code), text);
+    rocksdb_free(text);
+    return code;
 }

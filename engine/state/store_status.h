@@ -3,6 +3,8 @@
  */
 #pragma once
 
+#include "base/error.h"
+
 /** Of a read. @return MILL_ENOSPC, MILL_ECORRUPT, MILL_EIO */
 int store_status_of(const char *text);
 /** Of opening: MILL_EREFUSED too, when another process has it open. */
@@ -13,3 +15,5 @@ int store_status_of_write(const char *text);
 
 /** What a person can do. */
 const char *store_status_advice(int code);
+/** Set an error with that advice. @param text  RocksDB's; it is freed. @return code */
+int store_status_fail(const char *path, int code, char *text, struct error *e);

@@ -191,6 +191,11 @@ class Totals(Scenario):
         return [(f[0], int(f[1])) for f in fields if len(f) == 2]
 
 
+class BulkTotals(Totals):
+    """The same, with state changes that go into the store as files."""
+    environment = {"TIDEMILL_TEST_BULK_BYTES": "1024"}
+
+
 class ArrayTotals(Totals):
     """The same from arrays of JSON, in which epochs begin and end: a file is one block."""
     arguments = (*Scenario.arguments, "format=json")
@@ -406,6 +411,11 @@ class Joins(Scenario):
         came = collections.Counter(map(repr, oracle.part_rows(self.out)))
         oracle.check_same_counts(came, wanted, "pairs")
         check_equal(oracle.dead_letters(self.data), [], "dead letters")
+
+
+class BulkJoins(Joins):
+    """The same, with redo parts and parts that go into the store as files."""
+    environment = {**Joins.environment, "TIDEMILL_TEST_BULK_BYTES": "256"}
 
 
 class Migrating(Scenario):

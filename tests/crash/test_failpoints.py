@@ -9,15 +9,16 @@ import oracle
 import scenarios
 from harness import DEBUG, Place, check, check_equal, test
 from receiving import Printed, Received, TornReceived
-from scenarios import (ArrayTotals, Batches, BigBatches, Folders, Fresh, GivingUp,
-                       InterruptedTotals, Joins, Migrating, Spilling, SpillingTotals, Stdout,
-                       Totals, Windows, WordCount)
+from scenarios import (ArrayTotals, Batches, BigBatches, BulkJoins, BulkTotals, Folders, Fresh,
+                       GivingUp, InterruptedTotals, Joins, Migrating, Spilling, SpillingTotals,
+                       Stdout, Totals, Windows, WordCount)
 
 EPOCH = ("commit_after_write", "commit_before_write", "commit_write", "epochs_after_sync",
          "epochs_before_write", "publish_after", "publish_before")
 FILES = ("file_output_after_rename", "file_output_after_sync", "file_output_before_rename",
          "file_output_before_sync", "file_output_write")
 REDO = ("redo_after_apply", "redo_after_delete", "redo_after_part", "redo_before_apply")
+BULK = ("bulk_after_file", "bulk_after_ingest", "bulk_before_ingest")
 RECEIVED = ("received_after_remove", "received_after_roll", "received_after_sync",
             "received_before_sync", "received_write")
 OPENING = ("store_after_create", "store_before_create", "marker_after_sync", "open_before_redo",
@@ -39,6 +40,8 @@ TABLE = {
     WordCount: (*EPOCH, *FILES, "stop_before_marks"),
     Windows: (*EPOCH, *FILES, *REDO, "stop_before_marks"),
     Joins: (*EPOCH, *REDO),
+    BulkTotals: BULK,
+    BulkJoins: BULK,
     Migrating: (*EPOCH, *REDO),
     Spilling: ("spill_write",),
     SpillingTotals: ("spill_write", "redo_after_part"),

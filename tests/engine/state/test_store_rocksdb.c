@@ -415,7 +415,7 @@ static void write_into_table(struct fixture *x, const char *key, const char *val
     assert_null(find_table(x));
     size_t size = LIMIT_MEMTABLE_BYTES * LIMIT_MEMTABLE_COUNT / 2;
     char *large = memory_zero(1, size);
-    store_batch_put(x->batch, STORE_STATE, text("large"), (struct slice){large, size});
+    store_batch_put(x->batch, STORE_REDO, text("large"), (struct slice){large, size});
     assert_int_equal(store_write(x->store, x->batch, true, NULL), 0);
     memory_free(large);
 }
@@ -609,6 +609,8 @@ static void more_than_the_memtables_hold_is_kept(void **state)
             store_batch_put(x->batch, STORE_STATE, (struct slice){(const char *)&key, sizeof key},
                             (struct slice){bytes, 1u << 20});
         }
+        /* With this, it cannot be a file (state/store_bulk.h). */
+        store_batch_remove_range(x->batch, STORE_STATE, text("\xfe"), text("\xff"));
         store_batch_put(x->batch, STORE_META, text("epoch"), text("n"));
         assert_int_equal(store_write(x->store, x->batch, false, NULL), 0);
     }

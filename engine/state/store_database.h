@@ -1,0 +1,36 @@
+/*
+ * The store on disk, as the files store_*.c share it. All others use state/store.h.
+ */
+#pragma once
+
+#include <pthread.h>
+#include <rocksdb/c.h>
+#include <stdatomic.h>
+
+#include "state/store.h"
+
+/** RocksDB requires a family "default". It is the first, and has the store's own notes. */
+#define STORE_HANDLE_COUNT (STORE_FAMILY_COUNT + 1)
+
+struct rocksdb_store {
+    struct store base;
+    char *path;
+    rocksdb_t *db;
+    rocksdb_column_family_handle_t *handles[STORE_HANDLE_COUNT];
+    rocksdb_cache_t *cache;
+    rocksdb_readoptions_t *read;
+    rocksdb_writeoptions_t *write;
+    rocksdb_flushoptions_t *flush;
+    atomic_uint iterators;       /**< open ones */
+    atomic_ullong bulk_count;    /**< files that were begun since it was opened */
+    pthread_mutex_t writing;     /**< over what follows */
+    rocksdb_writebatch_t *batch; /**< reused by each write */
+    bool is_written;             /**< since it was opened, and never in vain */
+    struct error unfinished;     /**< why a write is half done; opening it again finishes that */
+};
+
+static inline rocksdb_column_family_handle_t *store_handle(const struct rocksdb_store *s,
+                                                           enum store_family f)
+{
+    return s->handles[f + 1];
+}

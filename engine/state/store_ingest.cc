@@ -1,0 +1,75 @@
+#include "state/store_ingest.h"
+
+#include <rocksdb/file_system.h>
+#include <rocksdb/options.h>
+#include <rocksdb/sst_file_writer.h>
+
+/* As RocksDB's db/c.cc defines them. */
+struct rocksdb_options_t {
+    rocksdb::Options rep;
+};
+struct rocksdb_sstfilewriter_t {
+    rocksdb::SstFileWriter *rep;
+};
+struct rocksdb_ingestexternalfileoptions_t {
+    rocksdb::IngestExternalFileOptions rep;
+};
+
+namespace
+{
+
+thread_local bool is_ingesting;
+
+/* RocksDB removes our name of a file that it has taken in, which we need until that is noted. After
+ * a failure it removes its own name, even if only the sync of the MANIFEST failed: that then names
+ * a file that is gone, and the database never opens again. */
+class keeper : public rocksdb::FileSystemWrapper
+{
+  public:
+    keeper() : FileSystemWrapper(rocksdb::FileSystem::Default())
+    {
+    }
+    const char *Name() const override
+    {
+        return "keeper";
+    }
+    rocksdb::IOStatus DeleteFile(const std::string &path, const rocksdb::IOOptions &options,
+                                 rocksdb::IODebugContext *context) override
+    {
+        return is_ingesting ? rocksdb::IOStatus::OK()
+                            : target()->DeleteFile(path, options, context);
+    }
+};
+
+} // namespace
+
+void store_ingest_allow(rocksdb_options_t *database)
+{
+    static rocksdb::Env *const env = rocksdb::NewCompositeEnv(std::make_shared<keeper>()).release();
+    database->rep.env = env;
+}
+
+rocksdb_sstfilewriter_t *store_ingest_writer(const rocksdb_options_t *family)
+{
+    rocksdb::Options options = family->rep;
+    options.compression = rocksdb::kNoCompression; /* as all new files: they are written again */
+    options.compression_per_level.clear();
+    const bool invalidate_page_cache = false;
+    return new rocksdb_sstfilewriter_t{
+        new rocksdb::SstFileWriter(rocksdb::EnvOptions(), options, nullptr, invalidate_page_cache)};
+}
+
+char *store_ingest(rocksdb_t *db, rocksdb_column_family_handle_t *family, const char *path)
+{
+    rocksdb_ingestexternalfileoptions_t options;
+    options.rep.move_files = true;
+    options.rep.write_global_seqno = false; /* a file that it has written to, it takes no more */
+    char *text = nullptr;
+    /* With a snapshot the file gets the next sequence number, also where it overlaps nothing. */
+    const rocksdb_snapshot_t *snapshot = rocksdb_create_snapshot(db);
+    is_ingesting = true;
+    rocksdb_ingest_external_file_cf(db, family, &path, 1, &options, &text);
+    is_ingesting = false;
+    rocksdb_release_snapshot(db, snapshot);
+    return text;
+}

@@ -1,0 +1,28 @@
+/*
+ * Files that we write and RocksDB takes in ("ingests"): what its C interface cannot set for them.
+ */
+#pragma once
+
+#include <rocksdb/c.h>
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+/** A database must have been opened with options that went through this. */
+void store_ingest_allow(rocksdb_options_t *database);
+
+/** A writer that leaves its file in the page cache, where the next epoch looks for it.
+ *  @owns the caller */
+rocksdb_sstfilewriter_t *store_ingest_writer(const rocksdb_options_t *family);
+
+/**
+ * Make a finished file the newest of a family. The file keeps its name and its bytes: RocksDB gives
+ * it a second name, or copies it. Nobody may write to the database meanwhile.
+ * @return NULL, or RocksDB's text; then the database may have the file when it is opened again
+ */
+char *store_ingest(rocksdb_t *db, rocksdb_column_family_handle_t *family, const char *path);
+
+#ifdef __cplusplus
+}
+#endif
