@@ -394,7 +394,8 @@ void commit_write(struct commit *c, const struct epoch *epoch)
 
 int commit_ask(struct commit *c, uint64_t epoch, struct error *e)
 {
-    return c->result == COMMIT_UNKNOWN ? committer_of(c)->ask(c, epoch, e) : 0;
+    bool is_unknown = c->result == COMMIT_UNKNOWN || c->delta.has_failed;
+    return is_unknown ? committer_of(c)->ask(c, epoch, e) : 0;
 }
 
 static void publish(struct commit *c)

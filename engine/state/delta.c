@@ -56,6 +56,7 @@ int delta_begin(struct delta *d, uint64_t epoch, struct error *e)
     int rc = d->part_count > 0 ? remove_parts(d->store, d->epoch + 1, e) : 0;
     rc = rc == 0 && d->is_ahead ? parts_forget(d->store, epoch - 1, e) : rc;
     d->is_ahead = d->is_ahead && rc != 0;
+    d->has_failed = false;
     d->epoch = epoch;
     d->part_count = 0;
     d->checksum = 0;
@@ -125,10 +126,10 @@ int delta_write_ahead(struct delta *d, struct store_batch *parts, struct error *
 {
     int rc = 0;
     if (!d->forgets) {
-        pthread_mutex_lock(&d->lock);
-        d->is_ahead = true;
-        pthread_mutex_unlock(&d->lock);
         rc = store_write(d->store, parts, false, e);
+        LOCKED(&d->lock);
+        d->is_ahead = true;
+        d->has_failed = d->has_failed || rc != 0;
     }
     store_batch_clear(parts);
     return rc;

@@ -34,6 +34,7 @@ struct delta {
     uint32_t part_count;  /**< written to REDO */
     uint64_t checksum;    /**< over the parts' checksums, in order */
     bool is_ahead;        /**< delta_write_ahead has written something */
+    bool has_failed;      /**< ...in vain: the store must be opened again before delta_begin */
 };
 
 void delta_init(struct delta *d, struct store *store, uint32_t stage_count, size_t bytes_max);

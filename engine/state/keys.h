@@ -54,8 +54,9 @@
 /* 1   lists and sets of windows are one value for each pane and key: stage/element_old.h
  * 2   their elements have places of their own; joins keep one value for each key: stage/join_old.h
  * 3   joins keep records in parts
- * 4   summarize{} keeps columns: data/summary.h */
-#define STORE_FORMAT_VERSION 4
+ * 4   summarize{} keeps columns: data/summary.h
+ * 5   a write may be half in the log and half in files: state/store_bulk.h */
+#define STORE_FORMAT_VERSION 5
 
 /** Room for any key of META, OUTBOX or REDO but "t". */
 #define STORE_KEY_BYTES 32

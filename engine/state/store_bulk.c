@@ -18,6 +18,8 @@
 #define NOTE_ENTRY_BYTES 9
 #define FILE_PREFIX      "bulk-"
 #define LAST_LEVEL       6
+/* Nothing joins our files on that level, and each new one costs RocksDB a look at all others. */
+#define LAST_LEVEL_FILES_MAX 2000
 
 /* A file costs up to eight syncs, and the log one. */
 static const struct family {
@@ -43,7 +45,7 @@ static int result_of(const struct rocksdb_store *s, char *text, struct error *e)
 /* RocksDB puts a file on the deepest level that has room for it. Our levels fill from the last one
  * up, but earlier versions filled them from the first one down. In a store of theirs the file would
  * lie so far below all others that no removal ever reached it. */
-static bool reaches_last_level(const struct rocksdb_store *s, enum store_family f)
+static bool last_level_has_room(const struct rocksdb_store *s, enum store_family f)
 {
     uint64_t first = 0;
     int rc = rocksdb_property_int_cf(s->db, store_handle(s, f), "rocksdb.base-level", &first);
@@ -51,16 +53,16 @@ static bool reaches_last_level(const struct rocksdb_store *s, enum store_family 
     OWNED char *name = text_format("rocksdb.num-files-at-level%d", LAST_LEVEL);
     char *count = rocksdb_property_value_cf(s->db, store_handle(s, f), name);
     check(count != NULL);
-    bool has_files = strcmp(count, "0") != 0;
+    uint64_t files = strtoull(count, NULL, 10);
     rocksdb_free(count);
-    return first == LAST_LEVEL || has_files;
+    return (first == LAST_LEVEL || files > 0) && files < LAST_LEVEL_FILES_MAX;
 }
 
 static bool is_worth_a_file(const struct rocksdb_store *s, enum store_family f, size_t bytes)
 {
     return families[f].options != NULL && bytes > 0 &&
            bytes >= failpoint_limit("TIDEMILL_TEST_BULK_BYTES", families[f].bytes_min) &&
-           reaches_last_level(s, f);
+           last_level_has_room(s, f);
 }
 
 /* @return NULL, or RocksDB's text */
@@ -159,8 +161,7 @@ static int ingest_file(struct rocksdb_store *s, enum store_family f, uint64_t nu
 int store_bulk_ingest(const struct store_bulk *bulk, struct rocksdb_store *s, struct error *e)
 {
     int rc = FAILPOINT_RESULT(bulk_before_ingest, e);
-    /* From the last family to the first: parts are there before a state names them. */
-    for (enum store_family f = STORE_FAMILY_COUNT; f-- > 0 && rc == 0;) {
+    for (enum store_family f = 0; f < STORE_FAMILY_COUNT && rc == 0; f++) {
         rc = bulk->numbers[f] == 0 ? 0 : ingest_file(s, f, bulk->numbers[f], e);
     }
     if (rc == 0) {

@@ -23,6 +23,7 @@ struct rocksdb_store {
     rocksdb_flushoptions_t *flush;
     atomic_uint iterators;       /**< open ones */
     atomic_ullong bulk_count;    /**< files that were begun since it was opened */
+    atomic_bool is_half_written; /**< the log has the rest of a batch, and files are to come */
     pthread_mutex_t writing;     /**< over what follows */
     rocksdb_writebatch_t *batch; /**< reused by each write */
     bool is_written;             /**< since it was opened, and never in vain */

@@ -52,7 +52,7 @@ void store_ingest_allow(rocksdb_options_t *database)
 rocksdb_sstfilewriter_t *store_ingest_writer(const rocksdb_options_t *family)
 {
     rocksdb::Options options = family->rep;
-    options.compression = rocksdb::kNoCompression; /* as all new files: they are written again */
+    options.compression = rocksdb::kNoCompression; /* as RocksDB's own new files */
     options.compression_per_level.clear();
     const bool invalidate_page_cache = false;
     return new rocksdb_sstfilewriter_t{

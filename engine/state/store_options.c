@@ -22,7 +22,7 @@
 #define STATE_BLOOM_BITS     10.0
 #define MEMTABLE_BLOOM_SHARE 0.03
 #define PARTS_FILE_BYTES     (64 * MIB)
-#define PARTS_LEVEL1_BYTES   (1 * GIB)
+#define PARTS_LEVEL1_BYTES   (512 * MIB)
 #define PARTS_LEVEL0_FILES   24
 #define SMALL_FILE_BYTES     (8 * MIB)
 #define BACKGROUND_JOBS      2

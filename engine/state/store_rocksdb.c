@@ -124,10 +124,21 @@ static void rocksdb_store_close(struct store *base)
 
 /* --- reading --- */
 
+/* What is in the log may name what is in the files. Workers do not read during a commit. */
+static struct rocksdb_store *when_whole(struct store *base)
+{
+    struct rocksdb_store *s = (struct rocksdb_store *)base;
+    if (atomic_load(&s->is_half_written)) {
+        pthread_mutex_lock(&s->writing);
+        pthread_mutex_unlock(&s->writing);
+    }
+    return s;
+}
+
 static int rocksdb_store_get(struct store *base, enum store_family f, struct slice key,
                              struct buffer *value, struct error *e)
 {
-    struct rocksdb_store *s = (struct rocksdb_store *)base;
+    struct rocksdb_store *s = when_whole(base);
     char *text = NULL;
     rocksdb_pinnableslice_t *found =
         rocksdb_get_pinned_cf(s->db, s->read, store_handle(s, f), key.data, key.size, &text);
@@ -187,7 +198,7 @@ static int take_values(struct rocksdb_store *s, struct store_lookup *l,
 
 static int rocksdb_store_get_many(struct store *base, struct store_lookup *l, struct error *e)
 {
-    struct rocksdb_store *s = (struct rocksdb_store *)base;
+    struct rocksdb_store *s = when_whole(base);
     OWNED const char **keys = memory_alloc(l->count * sizeof *keys);
     OWNED size_t *sizes = memory_alloc(l->count * sizeof *sizes);
     OWNED rocksdb_pinnableslice_t **values = memory_zero(l->count, sizeof(void *));
@@ -204,7 +215,7 @@ static int rocksdb_store_get_many(struct store *base, struct store_lookup *l, st
 static struct store_iterator *rocksdb_store_iterate(struct store *base, enum store_family f,
                                                     struct slice from, struct slice to)
 {
-    struct rocksdb_store *s = (struct rocksdb_store *)base;
+    struct rocksdb_store *s = when_whole(base);
     struct rocksdb_store_iterator *i = memory_zero(1, sizeof *i);
     i->base.ops = base->ops;
     i->store = s;
@@ -361,8 +372,12 @@ static int write_batch(struct rocksdb_store *s, const struct store_batch *b,
         store_bulk_remove(bulk, s);
     } else if (bulk->count == 0) {
         return write_rest(s, b, bulk, e);
-    } else if (store_bulk_is_all(bulk) || write_rest(s, b, bulk, &s->unfinished) == 0) {
-        s->is_written = finish_bulk(s, bulk, &s->unfinished) == 0;
+    } else {
+        bool is_all = store_bulk_is_all(bulk);
+        atomic_store(&s->is_half_written, !is_all);
+        s->is_written = (is_all || write_rest(s, b, bulk, &s->unfinished) == 0) &&
+                        finish_bulk(s, bulk, &s->unfinished) == 0;
+        atomic_store(&s->is_half_written, false);
     }
     return refuse_if_unfinished(s, e);
 }

@@ -59,6 +59,9 @@ static int write_state(struct lookup *l, struct slice key, const char *separator
                                 .key = key,
                                 .value = buffer_slice(&stored)};
     look_state_value(l->ops, &shown, &value);
+    if (value.failed) {
+        return error_set(&l->error, MILL_EIO, "a state is too large, or changed while it was read");
+    }
     (void)!buffer_printf(&l->json, "%s{\"key\":", separator);
     (void)!json_add_key(&l->json, key.data, key.size);
     (void)!buffer_append_text(&l->json, ",\"value\":");

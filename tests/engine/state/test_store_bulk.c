@@ -1,6 +1,7 @@
 /* Goal: a large batch bypasses the log, and still takes effect whole or not at all.
  * Method: batches whose values all begin with the batch's number. Failpoints stop a write at each
  * of its steps; random batches go to this store and to the one in memory. */
+#include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -218,6 +219,37 @@ static void a_file_without_a_note_is_removed(void **state)
     assert_number(x->store, 1);
 }
 
+static void *write_second(void *context)
+{
+    return write_numbered(context, 2, LARGE_BYTES) == 0 ? context : NULL;
+}
+
+static uint32_t number_of(struct store *s, enum store_family f)
+{
+    uint32_t key = 1;
+    uint32_t number = 0;
+    OWNED_BUFFER value = {.max = LARGE_BYTES};
+    assert_int_equal(store_get(s, f, (struct slice){(char *)&key, sizeof key}, &value, NULL), 0);
+    memcpy(&number, value.data, sizeof number);
+    return number;
+}
+
+static void who_has_seen_the_rest_of_a_batch_finds_its_files(void **state)
+{
+    struct fixture *x = *state;
+    pthread_t writer;
+    void *is_written = NULL;
+    assert_int_equal(write_numbered(x, 1, SMALL_BYTES), 0);
+    assert_int_equal(failpoint_configure("bulk_before_ingest:delay@1", NULL), 0);
+    assert_int_equal(pthread_create(&writer, NULL, write_second, x), 0);
+    while (number_of(x->store, STORE_META) == 1) {
+    }
+    uint32_t found = number_of(x->store, STORE_PARTS);
+    pthread_join(writer, &is_written);
+    assert_non_null(is_written);
+    assert_int_equal(found, 2);
+}
+
 /* Keys lie near each other, so that files overlap some others and not all. */
 static void add_random(struct store_batch *b, struct chance *c, enum store_family f)
 {
@@ -287,6 +319,7 @@ int main(void)
         TEST(opening_finishes_a_write_that_has_its_note),
         TEST(a_file_that_a_note_names_must_be_there),
         TEST(a_file_without_a_note_is_removed),
+        TEST(who_has_seen_the_rest_of_a_batch_finds_its_files),
         TEST(random_batches_do_what_they_do_in_memory),
 #endif
     };
