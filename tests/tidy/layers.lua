@@ -16,8 +16,11 @@ local HOMES = {
    { header = "^uv%.h", home = "^engine/run/",
       also = { "^engine/receive/", "^engine/control/", "^engine/web/", "^engine/command/" },
       says = "only receive/, control/, run/, web/ and command/ have an event loop" },
-   { header = "^rocksdb/", home = "^engine/state/store_",
-      says = "only the files state/store_* know the database" },
+   { header = "^rocksdb/", home = "^engine/state/store_rocksdb%.c$",
+      also = { "^engine/state/store_options%.[ch]$", "^engine/state/store_logger%.%w+$",
+         "^engine/state/store_reserve%.%w+$", "^engine/state/store_ingest%.%w+$",
+         "^engine/state/store_database%.h$", "^engine/state/store_status%.c$" },
+      says = "only state/store_rocksdb.c and its helpers know the database" },
    -- command/ is the engine as the command line sees it; launch.c has the scripts that it loads.
    { header = "^lua", home = "^engine/script/",
       also = { "^engine/main%.c$", "^engine/command/", "^engine/run/launch%." },
