@@ -44,7 +44,7 @@ int follower_aim(struct follower *f, struct error *e);
 int follower_read(struct follower *f, struct error *e);
 /** How many offsets the replicas lack, of those that they aim at. */
 uint64_t follower_behind(const struct follower *f);
-/** "TOPIC-5, offset 12" for the first replica that is behind, or NULL. @owns the caller */
+/** "TOPIC-5, offset 12" for the first replica that lacks offsets, or NULL. @owns the caller */
 char *follower_first_behind(const struct follower *f);
 /** Write what was read, and follow no shard any more, even if that fails. */
 int follower_stop(struct follower *f, struct error *e);

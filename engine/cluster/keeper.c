@@ -138,11 +138,11 @@ static int claim(struct keeper *k, struct error *e)
     return rc;
 }
 
-static void log_progress(struct keeper *k, uint64_t behind)
+static void log_progress(struct keeper *k, uint64_t offsets_left)
 {
-    if (behind != k->behind) {
+    if (offsets_left != k->behind) {
         log_info("%s: restoring states; %" PRIu64 " offsets of changelogs are left",
-                 k->share->label, behind);
+                 k->share->label, offsets_left);
     } else {
         OWNED char *place = follower_first_behind(&k->follower);
         log_warn("%s: restoring states has stopped at %s: its broker is away, or a transaction is "
@@ -150,7 +150,7 @@ static void log_progress(struct keeper *k, uint64_t behind)
                  "`kafka-transactions.sh find-hanging`",
                  k->share->label, place);
     }
-    k->behind = behind;
+    k->behind = offsets_left;
 }
 
 static int catch_up(struct keeper *k, struct error *e)

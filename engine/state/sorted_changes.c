@@ -72,7 +72,7 @@ static bool ascends(const struct sorted_change *pile, uint32_t count)
     return i >= count;
 }
 
-/* The pile is in c->items, at or behind their end. */
+/* Works in place: the pile is part of c->items, and starts at c->count or later. */
 static void add_pile(struct sorted_changes *c, struct sorted_change *pile, uint32_t count)
 {
     bool is_ready = ascends(pile, count);

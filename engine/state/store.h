@@ -122,8 +122,8 @@ int store_get_many(struct store *s, struct store_lookup *l, struct error *e);
 
 /**
  * @param sync  true: on return 0 this and all earlier writes are on disk
- * @return 0; MILL_ENOSPC (the store may have to be opened anew; then nothing has changed, or, by a
- *         batch of some MiB, all); MILL_ESYNC or MILL_EIO (what is on disk is not known)
+ * @return 0; MILL_ESYNC or MILL_EIO (what is on disk is not known); MILL_ENOSPC (the store may have
+ *         to be opened again. A small batch was not written; a large one fully or not at all)
  */
 int store_write(struct store *s, const struct store_batch *b, bool sync, struct error *e);
 

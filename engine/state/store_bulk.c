@@ -35,11 +35,6 @@ static char *path_of(const struct rocksdb_store *s, uint64_t number)
     return text_format("%s/" FILE_PREFIX "%" PRIu64, s->path, number);
 }
 
-static int result_of(const struct rocksdb_store *s, char *text, struct error *e)
-{
-    return text == NULL ? 0 : store_status_fail(s->path, store_status_of_write(text), text, e);
-}
-
 /* --- writing --- */
 
 /* RocksDB puts a file on the deepest level that has room for it. Our levels fill from the last one
@@ -100,7 +95,7 @@ static int write_file(struct store_bulk *bulk, struct rocksdb_store *s, enum sto
     text = text == NULL ? write_changes(writer, changes) : text;
     rocksdb_sstfilewriter_destroy(writer);
     rocksdb_options_destroy(options);
-    rc = result_of(s, text, e);
+    rc = store_result_of_write(s, text, e);
     return rc == 0 ? FAILPOINT_RESULT(bulk_after_file, e) : rc;
 }
 
@@ -154,7 +149,7 @@ static int ingest_file(struct rocksdb_store *s, enum store_family f, uint64_t nu
     char *text = NULL;
     rocksdb_flush_cf(s->db, s->flush, store_handle(s, f), &text);
     text = text == NULL ? store_ingest(s->db, store_handle(s, f), path) : text;
-    int rc = result_of(s, text, e);
+    int rc = store_result_of_write(s, text, e);
     return rc == 0 ? FAILPOINT_RESULT(bulk_after_ingest, e) : rc;
 }
 

@@ -8,6 +8,7 @@
 #include <stdatomic.h>
 
 #include "state/store.h"
+#include "state/store_status.h"
 
 /** RocksDB requires a family "default". It is the first, and has the store's own notes. */
 #define STORE_HANDLE_COUNT (STORE_FAMILY_COUNT + 1)
@@ -34,4 +35,10 @@ static inline rocksdb_column_family_handle_t *store_handle(const struct rocksdb_
                                                            enum store_family f)
 {
     return s->handles[f + 1];
+}
+
+/** @param text  RocksDB's, which is freed; NULL if the write succeeded. @return as store_write */
+static inline int store_result_of_write(const struct rocksdb_store *s, char *text, struct error *e)
+{
+    return text == NULL ? 0 : store_status_fail(s->path, store_status_of_write(text), text, e);
 }

@@ -18,8 +18,8 @@ static bool works_in_background(struct rocksdb_store *s)
     return false;
 }
 
-/* Only what is surely synced is noted: what a power cut takes from the MANIFEST's end was not. So
- * first look, then ask: work that begins behind the look is not in what was seen. */
+/* Note only a length that is synced: a power cut can remove the rest. So read the length first, and
+ * then check for background work. Work that starts after the read is not part of that length. */
 void store_manifest_note_add(struct rocksdb_store *s)
 {
     struct store_manifest now;

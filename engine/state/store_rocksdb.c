@@ -307,11 +307,6 @@ static char *keep_memtables_small(struct rocksdb_store *s, size_t batch_bytes)
     return text;
 }
 
-static int result_of_write(const struct rocksdb_store *s, char *text, struct error *e)
-{
-    return text == NULL ? 0 : store_status_fail(s->path, store_status_of_write(text), text, e);
-}
-
 /* Synced whether asked for or not: few writes are not to be (parts of a large delta), it costs
  * them little, and so only the last record of a log can be torn (store_log.h). */
 static int write_to_log(struct rocksdb_store *s, struct error *e)
@@ -321,14 +316,14 @@ static int write_to_log(struct rocksdb_store *s, struct error *e)
     rocksdb_write(s->db, s->write, s->batch, &text);
     s->is_written = text == NULL;
     rocksdb_writebatch_clear(s->batch);
-    return result_of_write(s, text, e);
+    return store_result_of_write(s, text, e);
 }
 
 /* What is in no file. */
 static int write_rest(struct rocksdb_store *s, const struct store_batch *b,
                       const struct store_bulk *bulk, struct error *e)
 {
-    int rc = result_of_write(s, keep_memtables_small(s, bulk->rest_bytes), e);
+    int rc = store_result_of_write(s, keep_memtables_small(s, bulk->rest_bytes), e);
     if (rc != 0) {
         return rc;
     }

@@ -41,9 +41,9 @@ function M.load_again(name)
    return search(name)(name)
 end
 
---- Call `run` with a compiler that other specs have no hold on. Its counts begin anew: they are
---- shared by address, so other code would make a function hot before its loop. The collector rests:
---- a finalizer ends the recording of a trace.
+--- Call `run` so that other specs cannot affect what is compiled. The hot counters are reset: they
+--- are shared by address, so other code would make a function hot before its loop. The collector is
+--- stopped, because a finalizer ends the recording of a trace.
 function M.compile_afresh(run)
    jit.flush()
    jit.opt.start("hotloop=56")
