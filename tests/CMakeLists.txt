@@ -1,5 +1,5 @@
-# One program for each tests/engine/FOLDER/test_*.c; found by their names, listed nowhere. Target
-# units_FOLDER builds those of one folder; source/files is source_files.
+# One program, units_FOLDER, for all test_*.c below each tests/engine/FOLDER. They are found by
+# their names, and listed nowhere.
 pkg_check_modules(CMOCKA REQUIRED IMPORTED_TARGET cmocka)
 
 # What they share: chance, folders, a disk that fails.
@@ -8,38 +8,35 @@ add_library(testing STATIC ${TEST_SUPPORT})
 target_include_directories(testing PUBLIC engine)
 target_link_libraries(testing PUBLIC engine PkgConfig::CMOCKA)
 
-# There are hundreds of programs, and most have the whole engine in them.
+# Each program has the whole engine in it.
 find_program(MOLD mold)
 if(MOLD)
    add_link_options(-fuse-ld=mold)
 endif()
 
 file(GLOB_RECURSE UNIT_TESTS CONFIGURE_DEPENDS engine/test_*.c)
+list(APPEND UNIT_TESTS ${CMAKE_CURRENT_SOURCE_DIR}/engine/state/failing_calls.c)
 # librdkafka makes its threads with thrd_create, and ThreadSanitizer crashes in those.
 if(TIDEMILL_SANITIZE STREQUAL "thread")
    list(FILTER UNIT_TESTS EXCLUDE REGEX "/(kafka/test_|cluster/test_|test_kafka)[a-z_]*\\.c$")
-   list(FILTER UNIT_TESTS EXCLUDE REGEX "/(epoch|run)/test_(exchange|instance|shard_times)\\.c$")
+   list(FILTER UNIT_TESTS EXCLUDE REGEX "/test_(exchange|cluster_instance|shard_times)\\.c$")
 endif()
+add_library(units_main OBJECT units/main.c)
+target_link_libraries(units_main PRIVATE testing)
+add_custom_target(units)
 foreach(source ${UNIT_TESTS})
-   get_filename_component(folder ${source} DIRECTORY)
-   file(RELATIVE_PATH folder ${CMAKE_CURRENT_SOURCE_DIR}/engine ${folder})
-   string(REPLACE "/" "_" folder ${folder})
-   get_filename_component(name ${source} NAME_WE)
-   string(REPLACE "test_" "" name ${name})
-   set(target unit_${folder}_${name})
-   add_executable(${target} ${source})
-   target_link_libraries(${target} PRIVATE testing)
-   # They run jobs, as the program does: engine/job_world.h
-   if(folder MATCHES "^(script|receive|stage|start|epoch|cluster|control|run|web|command)$")
-      target_sources(${target} PRIVATE $<TARGET_OBJECTS:embedded>)
-      target_link_libraries(${target} PRIVATE -Wl,--whole-archive engine -Wl,--no-whole-archive)
+   file(RELATIVE_PATH path ${CMAKE_CURRENT_SOURCE_DIR}/engine ${source})
+   string(REGEX MATCH "^[a-z]+" folder ${path})
+   set(target units_${folder})
+   if(NOT TARGET ${target})
+      # With the Lua half and the exports, a test can run jobs: engine/job_world.h
+      add_executable(${target} $<TARGET_OBJECTS:units_main> $<TARGET_OBJECTS:embedded>)
+      target_link_libraries(${target} PRIVATE testing
+         -Wl,--whole-archive engine -Wl,--no-whole-archive)
       set_target_properties(${target} PROPERTIES ENABLE_EXPORTS ON)
+      add_dependencies(units ${target})
    endif()
-   add_test(NAME ${folder}/${name} COMMAND ${target})
-   if(NOT TARGET units_${folder})
-      add_custom_target(units_${folder})
-   endif()
-   add_dependencies(units_${folder} ${target})
+   target_sources(${target} PRIVATE ${source})
 endforeach()
 
 # Fuzzed functions: by default with a main that runs the corpus; with libFuzzer for tools/fuzz.

@@ -37,9 +37,9 @@
     X(fresh_before_unmark)                                                                         \
     X(give_up_after_write)                                                                         \
     X(give_up_before_write)                                                                        \
-    X(hand_over_after_marks)                                                                       \
-    X(hand_over_after_open)                                                                        \
-    X(hand_over_before_close)                                                                      \
+    X(handover_after_marks)                                                                        \
+    X(handover_after_open)                                                                         \
+    X(handover_before_close)                                                                       \
     X(kafka_after_commit)                                                                          \
     X(kafka_after_messages)                                                                        \
     X(kafka_before_commit)                                                                         \

@@ -46,11 +46,11 @@
 #define LIMIT_REASON_BYTES        400         /* shown of one */
 #define LIMIT_LINE_COUNT_BYTES    (64 * MIB)  /* read of a file to tell the line of an offset */
 #define LIMIT_UNPUBLISHED_EPOCHS  16          /* per output; then the sources pause */
-#define LIMIT_SWEEP_PER_MS        4           /* states of a worker that get a new form: sweep.h */
-#define LIMIT_EPOCHS_KEPT         1000        /* records of past epochs in the store */
-#define LIMIT_LOAD_MS             5000        /* a script, in each Lua state; then an error */
-#define LIMIT_DEADLINE_MS_DEFAULT 5000        /* per record; option deadline */
-#define LIMIT_STRIKES_DEFAULT     3           /* deadlines in one epoch; then the job fails */
+#define LIMIT_MIGRATION_PER_MS    4    /* states of a worker that get a new form: migration.h */
+#define LIMIT_EPOCHS_KEPT         1000 /* records of past epochs in the store */
+#define LIMIT_LOAD_MS             5000 /* a script, in each Lua state; then an error */
+#define LIMIT_DEADLINE_MS_DEFAULT 5000 /* per record; option deadline */
+#define LIMIT_STRIKES_DEFAULT     3    /* deadlines in one epoch; then the job fails */
 
 /* The web, syslog and Flume */
 #define LIMIT_POST_BYTES_MAX    (64 * MIB) /* of a request of to_http, and of its answer */
@@ -68,7 +68,8 @@
 /* A Kafka source */
 #define LIMIT_KAFKA_PARTITIONS_MAX 16384  /* that it has ever met; more: the job stops */
 #define LIMIT_KAFKA_BLOCKS_MAX     262144 /* of an epoch; more wait for the next one */
-#define LIMIT_KAFKA_PARCELS_READY  16     /* chunks that wait for a worker; then fetching pauses */
+#define LIMIT_KAFKA_MESSAGE_BATCHES_READY                                                          \
+    16 /* chunks that wait for a worker; then fetching pauses */
 #define LIMIT_EXCHANGE_BYTES       (128 * MIB) /* of the repartition topic; then the epoch ends */
 #define LIMIT_KAFKA_ONCE_WAIT_MS   60000       /* --once without an answer; then the job fails */
 #define LIMIT_KAFKA_SAMPLE_WAIT_MS 5000        /* the same for the prompt and explain */
@@ -112,7 +113,7 @@
 /* A cluster */
 #define LIMIT_CLUSTER_MESSAGE_BYTES 67108864  /* in its own topics; more: the instance stops */
 #define LIMIT_CLUSTER_SCRIPT_BYTES  (8 * MIB) /* with its modules; more: it is refused */
-#define LIMIT_CLUSTER_BALLOT_MS     120000    /* besides the drain; then a reload is refused */
+#define LIMIT_CLUSTER_VOTE_MS       120000    /* besides the drain; then a reload is refused */
 
 /* Counts that are array sizes */
 #define KEY_GROUP_COUNT         4096 /* fixed for ever: state lives by key group */

@@ -166,7 +166,7 @@ struct mill_event {
     double limit_ms; /* a time beyond it lies too far ahead of the clock */
 };
 
-/* A day, week or month of a calendar: data/calendar.h. */
+/* A day, week or month of a calendar: data/time/calendar.h. */
 struct mill_period {
     double place_ms; /* on the even scale */
     double from_ms;
@@ -236,18 +236,19 @@ void mill_json_int64(struct buffer *b, int64_t v);
 void mill_json_uint64(struct buffer *b, uint64_t v);
 void mill_json_string(struct buffer *b, const char *s, size_t size);
 void mill_json_raw(struct buffer *b, const char *s, size_t size);
-/* The buffer's JSON is whole, and leaves the engine: data/json.h. Rows do this by themselves. */
+/* The buffer's JSON is whole, and leaves the engine: data/json/json.h. Rows do this by themselves.
+ */
 void mill_json_end(struct buffer *b);
 
-/* --- records as columns: data/records.h --- */
+/* --- records as columns: format/records.h --- */
 /* The cells of a field: those of the running chunk now, and of every chunk from now on. NULL when
  * there are as many columns as there may be. */
 const struct mill_cell *mill_records_field(struct mill_records *r, const char *name, size_t size);
 /* A record as JSON, borrowed until the next chunk. */
 void mill_records_text(struct mill_records *r, uint32_t row, struct mill_slice *text);
 
-/* --- reading JSON text: data/json_read.h. Where escapes are undone, the scratch buffer has the
- * bytes. --- */
+/* --- reading JSON text: data/json/json_read.h. Where escapes are undone, the scratch buffer has
+ * the bytes. --- */
 /* Stand in front of the first member or element. @return false: neither an object nor an array */
 bool mill_json_begin(struct mill_cursor *c, const char *text, size_t size);
 /* The next member or element; a key that is NULL is none, or has a wrong escape.
@@ -260,7 +261,7 @@ bool mill_json_find(struct mill_cursor *c, const char *text, size_t size, const 
 const char *mill_json_value(struct mill_cursor *c, const char *text, size_t size,
                             struct buffer *scratch);
 
-/* --- records as the tables that scripts make of them: data/json_sorted.c --- */
+/* --- records as the tables that scripts make of them: data/json/json_sorted.c --- */
 /* Whether a record surely has no value that cannot be read. */
 bool mill_json_is_plain(const char *text, size_t size);
 /* Append a record as its table would be written, as JSON or msgpack. @param depth  of the table,
@@ -278,7 +279,7 @@ const char *mill_buffer_data(const struct buffer *b);
 uint32_t mill_buffer_size(const struct buffer *b);
 bool mill_buffer_failed(const struct buffer *b); /* its maximum was met since it was cleared */
 
-/* --- texts of scripts: data/strings.c --- */
+/* --- texts of scripts: format/strings.c --- */
 /* A part of a text: from is the offset of its first byte, to that behind its last. */
 struct mill_part {
     uint32_t from;
@@ -296,9 +297,9 @@ bool mill_text_field(const char *s, size_t size, uint32_t i, const char *separat
                      size_t separator_size, struct mill_part *found);
 /* The text without the blanks at both ends. */
 void mill_text_trim(const char *s, size_t size, struct mill_part *found);
-/* How times are written, as options of the script say it: data/timestamp.h. All zero: none. */
+/* How times are written, as options of the script say it: data/time/timestamp.h. All zero: none. */
 struct mill_time_form {
-    const char *format; /* data/time_format.h; NULL: none */
+    const char *format; /* data/time/time_format.h; NULL: none */
     const void *zone;   /* of times that have none: struct time_zone; NULL: UTC */
     uint8_t order;      /* enum date_order, by the format or by other dates of a file */
     uint8_t unit;       /* enum time_unit */
@@ -318,7 +319,7 @@ double mill_text_number(const char *s, size_t size);
  * @return false: it is UTF-8 as it is, and nothing was written */
 bool mill_text_latin1(const char *s, size_t size, struct buffer *into);
 
-/* Whether a text is a pattern (data/pattern.h). Else the message says why not. */
+/* Whether a text is a pattern (format/logs/pattern.h). Else the message says why not. */
 bool mill_pattern_check(const char *text, size_t size, char *message, size_t message_size);
 
 /* The columns of a CSV file that have nothing but numbers in its first rows. @param text  its first
@@ -435,7 +436,7 @@ void mill_state_follow(struct mill_group *groups, uint32_t i);
 /* What was made of a group's state is the same state in its present form. */
 void mill_state_renew(struct mill_group *g);
 
-/* --- side tables: data/side.h --- */
+/* --- side tables: format/side.h --- */
 /* What mill.table gives a script: the number of a table. */
 struct mill_lookup {
     const uint32_t tidemill_index_; /* from 0 */

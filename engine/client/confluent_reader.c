@@ -3,9 +3,9 @@
 #include "base/clock.h"
 #include "base/limits.h"
 #include "client/registry.h"
-#include "data/avro_read.h"
-#include "data/json.h"
-#include "data/json_check.h"
+#include "data/json/json.h"
+#include "data/json/json_check.h"
+#include "format/avro/avro_read.h"
 
 /* A schema that is missing may be imported later, but not each message should ask for it. */
 #define ASK_AGAIN_US 1000000

@@ -3,7 +3,7 @@
 #include "base/limits.h"
 #include "base/text.h"
 #include "client/registry.h"
-#include "data/avro_write.h"
+#include "format/avro/avro_write.h"
 
 struct confluent_writer {
     const char *part;

@@ -5,8 +5,8 @@
 #include "base/clock.h"
 #include "base/failpoint.h"
 #include "base/text.h"
-#include "client/kafka_tray.h"
 #include "client/kafka_wait.h"
+#include "client/produce_batch.h"
 
 #define ABORT_MS       1000
 #define OFFSETS_MS     5000 /* this call cannot be resumed after a time-out */
@@ -42,8 +42,8 @@ struct kafka_producer {
     atomic_int batches_out;      /* that await a reply; after failures it may be too low */
     bool has_own_partitioner;    /* the script has chosen one */
     struct arena arena;
-    rd_kafka_topic_t *tray_topic;
-    struct kafka_tray tray;
+    rd_kafka_topic_t *produce_batch_topic;
+    struct produce_batch produce_batch;
 };
 
 /* --- what the library reports --- */
@@ -258,7 +258,7 @@ static int add_topic(struct kafka_producer *p, struct slice name, rd_kafka_topic
     OWNED char *text = memory_copy(name.data, name.size);
     rd_kafka_topic_conf_t *conf = kafka.default_topic_conf_dup(p->handle);
     if (!p->has_own_partitioner) {
-        kafka_tray_watch(conf, &p->arena);
+        produce_batch_watch(conf, &p->arena);
     }
     *topic = kafka.topic_new(p->handle, text, conf);
     if (*topic == NULL) {
@@ -357,7 +357,7 @@ static int send_run(struct kafka_producer *p, rd_kafka_message_t *run, int count
     rd_kafka_resp_err_t code = 0;
     int at = 0;
     do {
-        kafka.produce_batch(p->tray_topic, run->partition, RD_KAFKA_MSG_F_COPY, &run[at],
+        kafka.produce_batch(p->produce_batch_topic, run->partition, RD_KAFKA_MSG_F_COPY, &run[at],
                             count - at);
         while (at < count && (code = run[at].err) == 0) {
             at++;
@@ -366,28 +366,28 @@ static int send_run(struct kafka_producer *p, rd_kafka_message_t *run, int count
     return end_sending(p, &w, code, e);
 }
 
-static int send_tray(struct kafka_producer *p, struct error *e)
+static int send_produce_batch(struct kafka_producer *p, struct error *e)
 {
-    struct kafka_tray *t = &p->tray;
-    kafka_tray_sort(t, t->count == 0 ? 0 : kafka_tray_partitions(p->tray_topic));
+    struct produce_batch *t = &p->produce_batch;
+    produce_batch_sort(t, t->count == 0 ? 0 : produce_batch_partitions(p->produce_batch_topic));
     int rc = 0;
     for (int at = 0, count = 0; at < t->count && rc == 0; at += count) {
-        count = kafka_tray_run(t, at);
+        count = produce_batch_run(t, at);
         rc = send_run(p, &t->messages[at], count, e);
     }
-    kafka_tray_clear(t);
+    produce_batch_clear(t);
     return rc;
 }
 
 int kafka_producer_send(struct kafka_producer *p, const struct kafka_message *m, struct error *e)
 {
-    bool fits_tray = m->headers == NULL && m->partition == RD_KAFKA_PARTITION_UA &&
-                     m->key.size + m->value.size <= TRAY_MESSAGE_BYTES;
-    bool has_room = p->tray_topic == m->topic && kafka_tray_has_room(&p->tray);
-    int rc = fits_tray && has_room ? 0 : send_tray(p, e);
-    if (rc == 0 && fits_tray) {
-        p->tray_topic = m->topic;
-        kafka_tray_add(&p->tray, m->key, m->value);
+    bool fits_produce_batch = m->headers == NULL && m->partition == RD_KAFKA_PARTITION_UA &&
+                              m->key.size + m->value.size <= PRODUCE_BATCH_MESSAGE_BYTES;
+    bool has_room = p->produce_batch_topic == m->topic && produce_batch_has_room(&p->produce_batch);
+    int rc = fits_produce_batch && has_room ? 0 : send_produce_batch(p, e);
+    if (rc == 0 && fits_produce_batch) {
+        p->produce_batch_topic = m->topic;
+        produce_batch_add(&p->produce_batch, m->key, m->value);
         return 0;
     }
     rc = rc == 0 ? send_alone(p, m, e) : rc;
@@ -399,7 +399,7 @@ int kafka_producer_send(struct kafka_producer *p, const struct kafka_message *m,
 
 int kafka_producer_flush(struct kafka_producer *p, struct error *e)
 {
-    int rc = send_tray(p, e);
+    int rc = send_produce_batch(p, e);
     if (rc != 0) {
         return rc;
     }

@@ -2,7 +2,7 @@
 
 #include "base/limits.h"
 #include "base/text.h"
-#include "data/json_read.h"
+#include "data/json/json_read.h"
 
 #define TIMEOUT_MS         30000
 #define LIFETIME_S_DEFAULT 60 /* servers need not say it; asking too often does no harm */

@@ -26,7 +26,7 @@ static struct library library = {
 
 struct postgres {
     PGconn *connection;
-    struct patience patience;
+    struct timeout timeout;
     bool is_broken;       /* something could not be sent */
     uint32_t open_groups; /* of the pipeline */
 };
@@ -107,8 +107,8 @@ static int log_in(struct postgres *p, struct error *e)
         if (step == PGRES_POLLING_FAILED || pq.status(p->connection) == CONNECTION_BAD) {
             return fail_login(p, e);
         }
-        int rc = patience_wait(&p->patience, pq.socket(p->connection),
-                               step == PGRES_POLLING_READING ? POLLIN : POLLOUT, e);
+        int rc = timeout_wait(&p->timeout, pq.socket(p->connection),
+                              step == PGRES_POLLING_READING ? POLLIN : POLLOUT, e);
         if (rc != 0) {
             return rc;
         }
@@ -136,7 +136,7 @@ int postgres_open(struct postgres **result, const struct settings *settings,
                   const atomic_bool *is_stopped, struct error *e)
 {
     struct postgres *p = *result = memory_zero(1, sizeof *p);
-    p->patience = (struct patience){(int64_t)settings_count(settings, "timeout"), is_stopped};
+    p->timeout = (struct timeout){(int64_t)settings_count(settings, "timeout"), is_stopped};
     OWNED char *url = NULL;
     OWNED char *password = NULL;
     int rc = library_load(&library, e);
@@ -179,8 +179,8 @@ static int exchange(struct postgres *p, bool needs_result, struct error *e)
         if (unsent == 0 && !(needs_result && pq.isBusy(p->connection))) {
             return 0;
         }
-        int rc = patience_wait(&p->patience, pq.socket(p->connection),
-                               unsent == 0 ? POLLIN : POLLIN | POLLOUT, e);
+        int rc = timeout_wait(&p->timeout, pq.socket(p->connection),
+                              unsent == 0 ? POLLIN : POLLIN | POLLOUT, e);
         if (rc != 0) {
             return rc;
         }

@@ -1,5 +1,5 @@
 /*
- * A connection to PostgreSQL, on libpq. Every wait ends when its patience does. Functions return 0,
+ * A connection to PostgreSQL, on libpq. Every wait ends when its timeout does. Functions return 0,
  * MILL_ESTOPPED, or an error with the server's words:
  *
  *     MILL_EDOWN      waiting may help: the connection broke, a lock is held, the disk is full
@@ -12,7 +12,7 @@
 
 #include "base/bytes.h"
 #include "base/text.h"
-#include "client/patience.h"
+#include "client/timeout.h"
 #include "flow/settings.h"
 
 struct postgres; /* opaque */

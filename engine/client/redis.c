@@ -33,7 +33,7 @@ static struct library library = {.file = FILE_OF(HIREDIS_SONAME),
 struct redis {
     redisContext *context;
     char *address; /* for messages */
-    struct patience patience;
+    struct timeout timeout;
     size_t unsent_bytes;
     uint32_t awaited; /* replies */
     redisReply *last;
@@ -85,7 +85,7 @@ static int read_reply(struct redis *r, struct error *e)
         if (reply != NULL) {
             return take_reply(r, reply, e);
         }
-        rc = rc == 0 ? patience_wait(&r->patience, r->context->fd, POLLIN, e) : rc;
+        rc = rc == 0 ? timeout_wait(&r->timeout, r->context->fd, POLLIN, e) : rc;
         rc = rc == 0 ? check_outcome(r, hiredis.BufferRead(r->context), e) : rc;
         if (rc != 0) {
             return rc;
@@ -98,7 +98,7 @@ static int exchange(struct redis *r, struct error *e)
 {
     int rc = 0;
     for (int is_sent = 0; rc == 0 && !is_sent;) {
-        rc = patience_wait(&r->patience, r->context->fd, POLLOUT, e);
+        rc = timeout_wait(&r->timeout, r->context->fd, POLLOUT, e);
         rc = rc == 0 ? check_outcome(r, hiredis.BufferWrite(r->context, &is_sent), e) : rc;
     }
     r->unsent_bytes = 0;
@@ -164,15 +164,15 @@ static int log_in(struct redis *r, const struct redis_url *url, struct error *e)
     if (url->user != NULL || url->password != NULL) {
         rc = redis_ask(r, url->user == NULL ? without : with_user, NULL, e);
     }
-    const char *choice[] = {"SELECT", url->database, NULL};
-    return rc == 0 && url->database != NULL ? redis_ask(r, choice, NULL, e) : rc;
+    const char *override[] = {"SELECT", url->database, NULL};
+    return rc == 0 && url->database != NULL ? redis_ask(r, override, NULL, e) : rc;
 }
 
 int redis_open(struct redis **result, const struct settings *settings,
                const atomic_bool *is_stopped, struct error *e)
 {
     struct redis *r = *result = memory_zero(1, sizeof *r);
-    r->patience = (struct patience){(int64_t)settings_count(settings, "timeout"), is_stopped};
+    r->timeout = (struct timeout){(int64_t)settings_count(settings, "timeout"), is_stopped};
     OWNED char *text = NULL;
     OWNED char *password = NULL;
     int rc = library_load(&library, e);

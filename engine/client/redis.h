@@ -11,7 +11,7 @@
 #pragma once
 
 #include "base/bytes.h"
-#include "client/patience.h"
+#include "client/timeout.h"
 #include "flow/settings.h"
 
 #define REDIS_WORDS_MAX 8

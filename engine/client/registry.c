@@ -2,8 +2,8 @@
 
 #include "base/limits.h"
 #include "base/text.h"
-#include "data/json.h"
-#include "data/json_read.h"
+#include "data/json/json.h"
+#include "data/json/json_read.h"
 
 #define TIMEOUT_MS       30000
 #define CHECK_MS         10000 /* a reload waits for it */

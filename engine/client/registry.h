@@ -9,8 +9,8 @@
 #pragma once
 
 #include "client/http.h"
-#include "data/avro_schema.h"
 #include "flow/settings.h"
+#include "format/avro/avro_schema.h"
 
 /** A key or value with a schema begins with a byte 0 and the schema's id, big-endian. */
 #define CONFLUENT_HEADER_BYTES 5

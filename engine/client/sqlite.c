@@ -7,7 +7,7 @@
 #include "base/clock.h"
 #include "base/library.h"
 #include "data/cell.h"
-#include "data/json.h"
+#include "data/json/json.h"
 
 /* clang-format off */
 #define SQLITE_FUNCTIONS(X, p)                                                                     \
@@ -31,14 +31,14 @@ static struct library library = {
 struct sqlite {
     sqlite3 *database;
     const char *file;
-    struct patience patience;
+    struct timeout timeout;
     int64_t since_us; /* when the last statement began */
 };
 
 static int fail(const struct sqlite *s, struct error *e)
 {
     int cause = lite.errcode(s->database);
-    if (cause == SQLITE_INTERRUPT && patience_check(&s->patience, s->since_us, e) != 0) {
+    if (cause == SQLITE_INTERRUPT && timeout_check(&s->timeout, s->since_us, e) != 0) {
         return e->code;
     }
     bool may_pass = cause == SQLITE_BUSY || cause == SQLITE_FULL || cause == SQLITE_IOERR;
@@ -51,7 +51,7 @@ static int fail(const struct sqlite *s, struct error *e)
 static int must_give_up(void *context)
 {
     const struct sqlite *s = context;
-    return patience_check(&s->patience, s->since_us, NULL) != 0;
+    return timeout_check(&s->timeout, s->since_us, NULL) != 0;
 }
 
 static int wait_for_lock(void *context, int attempts)
@@ -66,7 +66,7 @@ static int open_file(struct sqlite **result, const struct settings *settings,
 {
     struct sqlite *s = *result = memory_zero(1, sizeof *s);
     s->file = settings_text(settings, "file");
-    s->patience = (struct patience){(int64_t)settings_count(settings, "timeout"), is_stopped};
+    s->timeout = (struct timeout){(int64_t)settings_count(settings, "timeout"), is_stopped};
     int rc = library_load(&library, e);
     if (rc != 0) {
         return rc;

@@ -1,13 +1,13 @@
 /*
  * A database of SQLite. Functions return the codes of client/postgres.h: a lock that outlasts the
- * patience, or a full disk, is MILL_EDOWN. Statements name their parameters $1, $2 and so on.
+ * timeout, or a full disk, is MILL_EDOWN. Statements name their parameters $1, $2 and so on.
  * @thread one at a time
  */
 #pragma once
 
 #include "base/ffi.h"
 #include "base/text.h"
-#include "client/patience.h"
+#include "client/timeout.h"
 #include "flow/settings.h"
 
 struct sqlite;       /* opaque */

@@ -7,7 +7,7 @@
 #include "base/failpoint.h"
 #include "base/log.h"
 #include "base/text.h"
-#include "cluster/courier.h"
+#include "cluster/control_topic.h"
 #include "epoch/exchange.h"
 
 /* What this instance has done in one round. */
@@ -22,8 +22,8 @@ struct part {
 struct agreement {
     const struct share *share;
     struct agreement_calls calls;
-    struct courier *courier;
-    struct ballot ballot;
+    struct control_topic *control_topic;
+    struct vote vote;
     struct part part;
     struct error failure;
 
@@ -34,10 +34,10 @@ struct agreement {
 
     struct offer offer; /* script NULL: there is none */
     uint64_t offer_hash;
-    uint64_t offer_round;         /* in which it is, or will be; 0: it is not proposed yet */
-    struct ballot_script loading; /* round 0: `load` is not at work */
+    uint64_t offer_round;       /* in which it is, or will be; 0: it is not proposed yet */
+    struct vote_script loading; /* round 0: `load` is not at work */
 
-    uint64_t turn;
+    uint64_t assignment;
     uint64_t hold_token; /* of a drain that only this instance is in; or 0 */
     int64_t drain_ms;    /* how long a drain may take */
     bool is_waiting;
@@ -45,16 +45,15 @@ struct agreement {
 
 /* --- speaking --- */
 
-static void say(const struct agreement *a, enum ballot_kind kind, uint32_t shards,
-                struct slice body)
+static void say(const struct agreement *a, enum vote_kind kind, uint32_t shards, struct slice body)
 {
     OWNED_BUFFER bytes = {.max = LIMIT_CLUSTER_MESSAGE_BYTES};
-    int rc = ballot_encode(&(struct ballot_message){kind, a->ballot.round, shards, body}, &bytes);
+    int rc = vote_encode(&(struct vote_message){kind, a->vote.round, shards, body}, &bytes);
     check(rc == 0);
-    courier_send(a->courier, buffer_slice(&bytes));
+    control_topic_send(a->control_topic, buffer_slice(&bytes));
 }
 
-static int say_script(const struct agreement *a, enum ballot_kind kind,
+static int say_script(const struct agreement *a, enum vote_kind kind,
                       const struct source_text *script, struct error *e)
 {
     OWNED_BUFFER bytes = {.max = LIMIT_CLUSTER_SCRIPT_BYTES};
@@ -68,7 +67,7 @@ static int say_script(const struct agreement *a, enum ballot_kind kind,
     return 0;
 }
 
-static void vote(const struct agreement *a, enum ballot_kind kind, uint32_t *voted)
+static void vote(const struct agreement *a, enum vote_kind kind, uint32_t *voted)
 {
     if ((a->share->shards & ~*voted) != 0) {
         *voted |= a->share->shards;
@@ -81,20 +80,20 @@ static void refuse(struct agreement *a, const char *why)
     if (!a->part.has_refused) {
         OWNED char *reason = text_format("the instance %s refuses: %s", a->share->instance, why);
         a->part.has_refused = true;
-        say(a, BALLOT_REFUSE, 0, (struct slice){reason, strlen(reason)});
+        say(a, VOTE_REFUSE, 0, (struct slice){reason, strlen(reason)});
     }
 }
 
 static void ring(const struct agreement *a)
 {
-    a->calls.bell.ring(a->calls.bell.context);
+    a->calls.wakeup.ring(a->calls.wakeup.context);
 }
 
 /* --- offers --- */
 
 static bool is_outdated(const struct agreement *a)
 {
-    return a->round != a->ballot.current.round;
+    return a->round != a->vote.current.round;
 }
 
 static void fail(struct agreement *a, const struct error *e)
@@ -118,19 +117,19 @@ static void turn_down(struct agreement *a, const char *why)
     decide(a, &e);
 }
 
-/* The ballot may drop its script at any time, so `load` gets a copy. */
-static void load(struct agreement *a, const struct ballot_script *wanted)
+/* The vote may drop its script at any time, so `load` gets a copy. */
+static void load(struct agreement *a, const struct vote_script *wanted)
 {
     OWNED_BUFFER bytes = {.max = UINT32_MAX};
     int rc = source_text_encode(&wanted->text, &bytes);
     rc = rc == 0 ? source_text_decode(buffer_slice(&bytes), &a->loading.text, NULL) : rc;
     check(rc == 0);
     a->loading.round = wanted->round;
-    a->calls.load(a->calls.bell.context, &a->loading.text, wanted == &a->ballot.current);
+    a->calls.load(a->calls.wakeup.context, &a->loading.text, wanted == &a->vote.current);
 }
 
 /* @return whether the script is on offer; if not, it will be */
-static bool obtain(struct agreement *a, const struct ballot_script *wanted)
+static bool obtain(struct agreement *a, const struct vote_script *wanted)
 {
     if (a->offer.script != NULL && a->offer_hash != wanted->hash) {
         turn_down(a, "the cluster is going over to another script; try again");
@@ -143,16 +142,16 @@ static bool obtain(struct agreement *a, const struct ballot_script *wanted)
 void agreement_offer(struct agreement *a, struct offer offer)
 {
     a->offer = offer;
-    a->offer_hash = ballot_hash(offer.script);
+    a->offer_hash = vote_hash(offer.script);
     a->offer_round = offer.is_foreign ? a->loading.round : 0;
     ring(a);
 }
 
 void agreement_loaded(struct agreement *a, const struct error *e)
 {
-    if (e != NULL && a->loading.round == a->ballot.proposed.round) {
+    if (e != NULL && a->loading.round == a->vote.proposed.round) {
         refuse(a, e->message);
-    } else if (e != NULL && a->loading.round == a->ballot.current.round && is_outdated(a)) {
+    } else if (e != NULL && a->loading.round == a->vote.current.round && is_outdated(a)) {
         fail(a, e);
     }
     source_text_deinit(&a->loading.text);
@@ -169,14 +168,14 @@ void agreement_swapped(struct agreement *a, const struct error *e)
     ring(a);
 }
 
-/* --- following the ballot --- */
+/* --- following the vote --- */
 
 static void catch_up(struct agreement *a)
 {
-    if (obtain(a, &a->ballot.current)) {
+    if (obtain(a, &a->vote.current)) {
         (void)FAILPOINT(cluster_before_swap);
         a->script = a->offer.script;
-        a->round = a->ballot.current.round;
+        a->round = a->vote.current.round;
         a->is_swapping = true;
         decide(a, NULL);
     }
@@ -184,30 +183,30 @@ static void catch_up(struct agreement *a)
 
 static void take_part(struct agreement *a)
 {
-    const struct ballot *b = &a->ballot;
-    int64_t patience_ms = (int64_t)failpoint_limit("TIDEMILL_TEST_BALLOT_MS",
-                                                   LIMIT_CLUSTER_BALLOT_MS + (uint64_t)a->drain_ms);
-    if (clock_elapsed_us() - a->part.since_us > patience_ms * 1000) {
-        uint32_t ready = ballot_is_draining(b) ? b->drained : b->loaded;
+    const struct vote *b = &a->vote;
+    int64_t timeout_ms = (int64_t)failpoint_limit("TIDEMILL_TEST_VOTE_MS",
+                                                  LIMIT_CLUSTER_VOTE_MS + (uint64_t)a->drain_ms);
+    if (clock_elapsed_us() - a->part.since_us > timeout_ms * 1000) {
+        uint32_t ready = vote_is_draining(b) ? b->drained : b->loaded;
         OWNED char *why = text_format("after %" PRId64 " s, only %d of %d shards are ready for the "
                                       "script; see `tidemill jobs --cluster`, and try again",
-                                      patience_ms / 1000, __builtin_popcount(ready), SHARD_COUNT);
+                                      timeout_ms / 1000, __builtin_popcount(ready), SHARD_COUNT);
         refuse(a, why);
     }
     if (!a->part.has_refused && obtain(a, &b->proposed)) {
         a->offer_round = b->round;
-        vote(a, BALLOT_LOADED, &a->part.loaded);
+        vote(a, VOTE_LOADED, &a->part.loaded);
     }
 }
 
 /* No round is open: the offer's is to come, or it is over. */
 static void propose(struct agreement *a)
 {
-    const struct ballot *b = &a->ballot;
+    const struct vote *b = &a->vote;
     struct error e;
     if (a->offer_round == 0) {
         a->offer_round = b->round + 1;
-        if (say_script(a, BALLOT_PROPOSE, a->offer.script, &e) != 0) {
+        if (say_script(a, VOTE_PROPOSE, a->offer.script, &e) != 0) {
             decide(a, &e);
         }
     } else if (a->offer_round <= b->round) {
@@ -217,13 +216,13 @@ static void propose(struct agreement *a)
 
 static void follow(struct agreement *a)
 {
-    const struct ballot *b = &a->ballot;
-    if (a->round == 0 && b->current.hash == ballot_hash(a->script)) {
+    const struct vote *b = &a->vote;
+    if (a->round == 0 && b->current.hash == vote_hash(a->script)) {
         a->round = b->current.round;
     }
     if (is_outdated(a)) {
         catch_up(a);
-    } else if (ballot_is_open(b)) {
+    } else if (vote_is_open(b)) {
         take_part(a);
     } else if (a->offer.script != NULL) {
         propose(a);
@@ -234,14 +233,14 @@ static int read_messages(struct agreement *a, struct error *e)
 {
     struct slice message;
     int rc = 0;
-    while ((rc = courier_take(a->courier, &message, e)) == 1) {
-        if (!ballot_apply(&a->ballot, message)) {
+    while ((rc = control_topic_take(a->control_topic, &message, e)) == 1) {
+        if (!vote_apply(&a->vote, message)) {
             log_warn_once("ballot", "%s: ignoring what another program wrote to its control topic",
                           a->share->label);
         }
     }
-    if (a->part.round != a->ballot.round) {
-        a->part = (struct part){a->ballot.round, .since_us = clock_elapsed_us()};
+    if (a->part.round != a->vote.round) {
+        a->part = (struct part){a->vote.round, .since_us = clock_elapsed_us()};
     }
     return rc;
 }
@@ -253,15 +252,15 @@ int agreement_hear(struct agreement *a, struct error *e)
         return e->code;
     }
     int rc = read_messages(a, e);
-    if (rc == 0 && a->script != NULL && a->ballot.round >= a->awaited_round) {
+    if (rc == 0 && a->script != NULL && a->vote.round >= a->awaited_round) {
         follow(a);
     }
     return rc;
 }
 
-const struct ballot *agreement_ballot(struct agreement *a)
+const struct vote *agreement_vote(struct agreement *a)
 {
-    return courier_has_caught_up(a->courier) ? &a->ballot : NULL;
+    return control_topic_has_caught_up(a->control_topic) ? &a->vote : NULL;
 }
 
 /* --- epochs --- */
@@ -269,14 +268,14 @@ const struct ballot *agreement_ballot(struct agreement *a)
 /* @return whether the shards are drained, and so wait for the end of the round */
 static bool drain(struct agreement *a, struct exchange *x)
 {
-    bool is_draining = ballot_is_draining(&a->ballot);
-    exchange_drain(x, is_draining ? a->ballot.round : a->hold_token);
+    bool is_draining = vote_is_draining(&a->vote);
+    exchange_drain(x, is_draining ? a->vote.round : a->hold_token);
     if (!is_draining || !exchange_is_drained(x)) {
         return false;
     }
-    if (a->offer.script != NULL && a->offer_hash == a->ballot.proposed.hash) {
+    if (a->offer.script != NULL && a->offer_hash == a->vote.proposed.hash) {
         (void)FAILPOINT(cluster_after_drain);
-        vote(a, BALLOT_DRAINED, &a->part.drained);
+        vote(a, VOTE_DRAINED, &a->part.drained);
     }
     return true;
 }
@@ -288,19 +287,19 @@ static int64_t longest_drain_ms(const struct agreement *a, const struct graph *g
            (int64_t)settings_count(&a->share->settings, "session_ms");
 }
 
-int agreement_admit(struct agreement *a, struct drive *d, uint64_t turn, struct error *e)
+int agreement_admit(struct agreement *a, struct driver *d, uint64_t assignment, struct error *e)
 {
     bool is_its_script = d->job->options.source == a->script;
-    if (turn != a->turn) { /* the shards' last owners may know more */
-        a->turn = turn;
+    if (assignment != a->assignment) { /* the shards' last owners may know more */
+        a->assignment = assignment;
         a->drain_ms = longest_drain_ms(a, d->job->graph);
-        courier_catch_up(a->courier);
+        control_topic_catch_up(a->control_topic);
     }
     if (is_its_script && a->is_swapping && is_outdated(a)) {
         return error_set(e, MILL_EREFUSED, "the cluster has a newer script already");
     }
     a->is_waiting = false;
-    if (agreement_ballot(a) == NULL || a->ballot.round < a->awaited_round) {
+    if (agreement_vote(a) == NULL || a->vote.round < a->awaited_round) {
         return 0;
     }
     a->is_waiting = !is_its_script || is_outdated(a) || drain(a, d->commit.exchange);
@@ -309,7 +308,7 @@ int agreement_admit(struct agreement *a, struct drive *d, uint64_t turn, struct 
 
 bool agreement_is_draining(const struct agreement *a)
 {
-    return a != NULL && ballot_is_draining(&a->ballot);
+    return a != NULL && vote_is_draining(&a->vote);
 }
 
 bool agreement_is_waiting(const struct agreement *a)
@@ -331,16 +330,16 @@ int agreement_open(struct agreement **result, const struct share *share,
     struct agreement *a = *result = memory_zero(1, sizeof *a);
     a->share = share;
     a->calls = calls;
-    return courier_open(&a->courier, share, calls.bell, e);
+    return control_topic_open(&a->control_topic, share, calls.wakeup, e);
 }
 
 int agreement_begin(struct agreement *a, const struct job *job, bool imposes, struct error *e)
 {
     a->script = job->options.source;
     a->drain_ms = longest_drain_ms(a, job->graph);
-    a->round = imposes ? 0 : a->ballot.current.round;
-    a->awaited_round = a->ballot.round + imposes;
-    return imposes ? say_script(a, BALLOT_IMPOSE, a->script, e) : 0;
+    a->round = imposes ? 0 : a->vote.current.round;
+    a->awaited_round = a->vote.round + imposes;
+    return imposes ? say_script(a, VOTE_IMPOSE, a->script, e) : 0;
 }
 
 void agreement_close(struct agreement *a)
@@ -351,8 +350,8 @@ void agreement_close(struct agreement *a)
     if (a->offer.script != NULL) {
         turn_down(a, "this instance has ended; the others may still go over to the script");
     }
-    courier_close(a->courier);
+    control_topic_close(a->control_topic);
     source_text_deinit(&a->loading.text);
-    ballot_deinit(&a->ballot);
+    vote_deinit(&a->vote);
     memory_free(a);
 }

@@ -1,5 +1,5 @@
 /*
- * An instance's part in keeping the whole cluster on one script (cluster/ballot.h). It has scripts
+ * An instance's part in keeping the whole cluster on one script (cluster/vote.h). It has scripts
  * of other instances loaded, proposes those that were loaded here, votes, and holds epochs back.
  *
  * docs/internals/agreement.md says why no two scripts run at once. @thread the coordinator, which
@@ -7,13 +7,13 @@
  */
 #pragma once
 
-#include "cluster/ballot.h"
-#include "epoch/drive.h"
+#include "cluster/vote.h"
+#include "epoch/driver.h"
 
 struct agreement;
 
 struct agreement_calls {
-    struct source_bell bell; /**< call agreement_hear. Its context is that of `load`, too */
+    struct source_wakeup wakeup; /**< call agreement_hear. Its context is that of `load`, too */
     /** Load a script and offer it. It is borrowed until agreement_loaded.
      *  @param is_current  the cluster has accepted it already */
     void (*load)(void *context, const struct source_text *script, bool is_current);
@@ -36,8 +36,9 @@ void agreement_close(struct agreement *a);
 
 /** Read the control topic, and act on it. @return 0, or why the instance cannot go on */
 int agreement_hear(struct agreement *a, struct error *e);
-/** @return NULL: it has not read all that the topic had when the instance or its turn began */
-const struct ballot *agreement_ballot(struct agreement *a);
+/** @return NULL: it has not read all that the topic had when the instance or its assignment began
+ */
+const struct vote *agreement_vote(struct agreement *a);
 
 /** The instance has opened its job.
  *  @param imposes  make its script the cluster's, without a vote. @return 0, MILL_ELIMIT */
@@ -52,9 +53,9 @@ void agreement_loaded(struct agreement *a, const struct error *e);
 /** @param e  why the script that was accepted has committed no epoch; or NULL: it has */
 void agreement_swapped(struct agreement *a, const struct error *e);
 
-/** No epoch runs, and the instance has a turn.
- *  @return 1: an epoch may begin; 0: not before the bell rings; or why the script cannot go on */
-int agreement_admit(struct agreement *a, struct drive *d, uint64_t turn, struct error *e);
+/** No epoch runs, and the instance has an assignment.
+ *  @return 1: an epoch may begin; 0: not before the wakeup rings; or why the script cannot go on */
+int agreement_admit(struct agreement *a, struct driver *d, uint64_t assignment, struct error *e);
 /** Other instances wait for its epochs, even if it is paused. @param a  may be NULL */
 bool agreement_is_draining(const struct agreement *a);
 /** No epoch begins until a script is accepted or refused. @param a  may be NULL */

@@ -4,7 +4,7 @@
  * A shard's *roster* is a note that lists the changelogs which its states are in. So an instance
  * with an empty store can tell a new state from one whose topic was deleted.
  *
- * Owner: that of the turn (cluster/turn.h).
+ * Owner: that of the assignment (cluster/assignment.h).
  */
 #pragma once
 

@@ -7,7 +7,7 @@
 
 #include "base/log.h"
 #include "base/text.h"
-#include "cluster/keeper.h"
+#include "cluster/rebalancer.h"
 #include "cluster/transaction.h"
 #include "state/keys.h"
 
@@ -16,8 +16,8 @@ struct cluster {
     struct share share;
     atomic_bool is_stopped;
     struct transaction transaction;
-    struct keeper *keeper;
-    uint64_t asked; /* turns; the drive that has asked last has this number */
+    struct rebalancer *rebalancer;
+    uint64_t asked; /* turns; the driver that has asked last has this number */
     uint64_t begun;
     uint64_t checked; /* the last of those whose rosters were in order */
 };
@@ -69,7 +69,7 @@ static const char *keep(struct cluster *c, char *text)
 }
 
 int cluster_open(struct cluster **result, struct data_folder *data, struct job_options *options,
-                 struct source_bell bell, struct error *e)
+                 struct source_wakeup wakeup, struct error *e)
 {
     const struct settings *settings = &options->graph->cluster;
     const char *id = settings_text(settings, "id");
@@ -89,7 +89,7 @@ int cluster_open(struct cluster **result, struct data_folder *data, struct job_o
     transaction_init(&c->transaction, &c->share);
     options->share = &c->share;
     options->committer = &c->transaction.base;
-    return keeper_open(&c->keeper, &c->share, data->store, bell, e);
+    return rebalancer_open(&c->rebalancer, &c->share, data->store, wakeup, e);
 }
 
 void cluster_stop(struct cluster *c)
@@ -103,7 +103,7 @@ void cluster_leave(struct cluster *c)
 {
     if (c != NULL) {
         cluster_stop(c);
-        keeper_close(c->keeper);
+        rebalancer_close(c->rebalancer);
     }
 }
 
@@ -117,19 +117,19 @@ void cluster_close(struct cluster *c)
 
 /* --- turns --- */
 
-static int ask_for_turn(struct cluster *c, struct drive *d, struct error *e)
+static int ask_for_assignment(struct cluster *c, struct driver *d, struct error *e)
 {
     struct changelogs *logs = NULL;
-    d->turn = ++c->asked;
+    d->assignment = ++c->asked;
     int rc = changelogs_create(d->job, &logs, e);
     if (rc == 0) {
-        c->transaction.turn = NULL;
-        keeper_ask(c->keeper, logs);
+        c->transaction.assignment = NULL;
+        rebalancer_ask(c->rebalancer, logs);
     }
     return rc;
 }
 
-static void take_shards(struct share *share, const struct turn *t)
+static void take_shards(struct share *share, const struct assignment *t)
 {
     share->shards = t->shards;
     memset(share->new_shards, 0, sizeof share->new_shards);
@@ -141,32 +141,35 @@ static void take_shards(struct share *share, const struct turn *t)
     }
 }
 
-static int begin_turn(struct cluster *c, struct drive *d, struct error *e)
+static int begin_turn(struct cluster *c, struct driver *d, struct error *e)
 {
-    const struct turn *t = c->transaction.turn;
+    const struct assignment *t = c->transaction.assignment;
     c->begun++;
     take_shards(&c->share, t);
     log_info("%s: %s has %d of %d shards", c->share.label, c->share.instance,
              __builtin_popcount(t->shards), SHARD_COUNT);
-    int rc = turn_raise_epoch(t, d->job->data->store, &d->last, e);
-    return rc == 0 ? drive_reassign(d, e) : rc;
+    int rc = assignment_raise_epoch(t, d->job->data->store, &d->last, e);
+    return rc == 0 ? driver_reassign(d, e) : rc;
 }
 
-int cluster_settle(struct cluster *c, struct drive *d, struct error *e)
+int cluster_settle(struct cluster *c, struct driver *d, struct error *e)
 {
-    struct turn **turn = &c->transaction.turn;
-    bool is_over = *turn != NULL && ((*turn)->is_broken || keeper_is_restless(c->keeper));
-    int rc = is_over || d->turn == 0 || d->turn != c->asked ? ask_for_turn(c, d, e) : 0;
-    if (rc == 0 && *turn == NULL) {
-        rc = keeper_take(c->keeper, turn, e);
-        rc = *turn != NULL ? begin_turn(c, d, e) : rc;
+    struct assignment **assignment = &c->transaction.assignment;
+    bool is_over =
+        *assignment != NULL && ((*assignment)->is_broken || rebalancer_is_restless(c->rebalancer));
+    int rc = is_over || d->assignment == 0 || d->assignment != c->asked
+                 ? ask_for_assignment(c, d, e)
+                 : 0;
+    if (rc == 0 && *assignment == NULL) {
+        rc = rebalancer_take(c->rebalancer, assignment, e);
+        rc = *assignment != NULL ? begin_turn(c, d, e) : rc;
     }
-    return rc != 0 ? rc : *turn != NULL;
+    return rc != 0 ? rc : *assignment != NULL;
 }
 
 int cluster_check_states(struct cluster *c, struct store *s, struct error *e)
 {
-    struct turn *t = c->transaction.turn;
+    struct assignment *t = c->transaction.assignment;
     FOR_EACH_SHARD (shard, c->checked == c->begun ? 0 : t->shards) {
         if (changelogs_check_roster(t->logs, s, shard, e) != 0) {
             return error_prefix(e, "%s: ", c->share.label);
@@ -178,10 +181,10 @@ int cluster_check_states(struct cluster *c, struct store *s, struct error *e)
 
 bool cluster_is_restless(struct cluster *c)
 {
-    return keeper_is_restless(c->keeper);
+    return rebalancer_is_restless(c->rebalancer);
 }
 
-uint64_t cluster_turn(const struct cluster *c)
+uint64_t cluster_assignment(const struct cluster *c)
 {
     return c->begun;
 }

@@ -1,6 +1,6 @@
 /*
  * One instance of a job that runs in a cluster, as the runner sees it. Epochs run in *turns*.
- * During a turn the instance has the same shards, the same script and the same producer:
+ * During an assignment the instance has the same shards, the same script and the same producer:
  *
  *     cluster_settle ─► 0 ... ring ─► cluster_settle ─► 1 ─► epoch ─► cluster_settle ─► 1 ─► ...
  *           ▲─────────── a rebalance, a transaction that failed, a reload ──────┘
@@ -10,16 +10,16 @@
  */
 #pragma once
 
-#include "epoch/drive.h"
+#include "epoch/driver.h"
 
 struct cluster;
 
 /** Make the instance, before its job opens: `options` gets its share and its committer.
  *  @param result  out: NULL if the job runs alone
- *  @param bell    rings when cluster_settle or cluster_is_restless have news
+ *  @param wakeup    rings when cluster_settle or cluster_is_restless have news
  *  @return 0; MILL_EREFUSED: the data directory is not this cluster's; as kafka_client_open */
 int cluster_open(struct cluster **result, struct data_folder *data, struct job_options *options,
-                 struct source_bell bell, struct error *e);
+                 struct source_wakeup wakeup, struct error *e);
 /** The job is ending: a transaction stops waiting for the brokers. @param c  may be NULL */
 void cluster_stop(struct cluster *c);
 /** Leave the group. No transaction runs. @param c  may be NULL */
@@ -27,9 +27,9 @@ void cluster_leave(struct cluster *c);
 /** It has left, and no job has its share any more. @param c  may be NULL */
 void cluster_close(struct cluster *c);
 
-/** No epoch runs: end the turn if it is over, and begin the next one if it is ready.
- *  @return 1: an epoch may begin; 0: not before the bell rings; or why the job cannot go on */
-int cluster_settle(struct cluster *c, struct drive *d, struct error *e);
+/** No epoch runs: end the assignment if it is over, and begin the next one if it is ready.
+ *  @return 1: an epoch may begin; 0: not before the wakeup rings; or why the job cannot go on */
+int cluster_settle(struct cluster *c, struct driver *d, struct error *e);
 /** An epoch may begin, and its script is the cluster's: check that the shards have that script's
  *  states. An outdated script would take a new state for a dropped one.
  *  @return 1, or as changelogs_check_roster */
@@ -37,4 +37,4 @@ int cluster_check_states(struct cluster *c, struct store *s, struct error *e);
 /** Other instances wait for the end of the running epoch. */
 bool cluster_is_restless(struct cluster *c);
 /** How many turns have begun. */
-uint64_t cluster_turn(const struct cluster *c);
+uint64_t cluster_assignment(const struct cluster *c);

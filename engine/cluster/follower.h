@@ -2,7 +2,7 @@
  * The follower reads changelogs into the local store. It restores the shards that the instance is
  * about to own, and for a standby it keeps up with all others.
  *
- * Functions return what kafka_wait_end and the store do.  @thread the keeper's
+ * Functions return what kafka_wait_end and the store do.  @thread the rebalancer's
  */
 #pragma once
 

@@ -6,7 +6,7 @@
  *
  * The other instances wait while this one is in REVOKED, so it can commit its epoch first.
  *
- * Functions block, and return what kafka_wait_end does.  @thread the keeper's
+ * Functions block, and return what kafka_wait_end does.  @thread the rebalancer's
  */
 #pragma once
 

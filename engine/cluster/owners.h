@@ -6,7 +6,7 @@
  * until it times out. So a successor ends it, by taking its transactional id. This only saves time:
  * it is the group's generation that keeps a former owner from committing.
  *
- * Functions block, and return what kafka_wait_end does.  @thread the keeper's
+ * Functions block, and return what kafka_wait_end does.  @thread the rebalancer's
  */
 #pragma once
 

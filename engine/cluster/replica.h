@@ -14,7 +14,7 @@
  * Reading goes on at the last message that the store has, not after it. That shows whether the
  * partition is still the same. Applying a message twice does no harm.
  *
- * Knows no broker and no clock. Owner: the transaction if the turn has the shard; else the
+ * Knows no broker and no clock. Owner: the transaction if the assignment has the shard; else the
  * follower.
  */
 #pragma once

@@ -16,7 +16,8 @@ uint32_t shard_keys_shard(enum store_family family, struct slice key)
         return shard_of_group(bytes_get_u16(key.data + PART_KEY_HEAD_BYTES - sizeof(uint16_t)));
     }
     uint16_t second = bytes_get_u16(key.data + sizeof(uint16_t));
-    bool is_group = bytes_get_u16(key.data) < STORE_DEADLINE_OPERATOR && second < STORE_SWEEP_GROUP;
+    bool is_group =
+        bytes_get_u16(key.data) < STORE_DEADLINE_OPERATOR && second < STORE_MIGRATION_GROUP;
     return is_group ? shard_of_group(second) : second % SHARD_COUNT;
 }
 
@@ -63,7 +64,7 @@ int shard_keys_remove(struct store *s, uint16_t operator_number, uint32_t shard,
     const uint32_t parts[3] = {operator_number, 0, UINT16_MAX}; /* sorted by epoch, not by shard */
     const uint32_t states[][3] = {
         {operator_number, first_group_of_shard(shard), first_group_of_shard(shard + 1)},
-        {operator_number, STORE_SWEEP_GROUP + shard, STORE_SWEEP_GROUP + shard + 1},
+        {operator_number, STORE_MIGRATION_GROUP + shard, STORE_MIGRATION_GROUP + shard + 1},
         {operator_number, STORE_IDLE_GROUP + shard, STORE_IDLE_GROUP + shard + 1},
         {operator_number | STORE_DEADLINE_OPERATOR, shard, shard + 1},
     };

@@ -11,7 +11,7 @@ static void find_change(void *found, enum store_change change, enum store_family
 {
     (void)key;
     (void)value;
-    *(bool *)found = *(bool *)found || turn_sends(change, family);
+    *(bool *)found = *(bool *)found || assignment_sends(change, family);
 }
 
 static bool has_rows_to_send(const struct commit *c, uint32_t output)
@@ -61,24 +61,24 @@ static int send_rows(struct commit *c, struct kafka_producer *producer)
     return rc;
 }
 
-static int send_changes(struct turn *t, struct commit *c, struct store_batch *batch)
+static int send_changes(struct assignment *t, struct commit *c, struct store_batch *batch)
 {
-    int rc = turn_send(t, batch, &c->error);
+    int rc = assignment_send(t, batch, &c->error);
     for (uint32_t part = 0; part < c->record.redo_parts && rc == 0; part++) {
         OWNED_BATCH *changes = store_batch_create();
         rc = delta_read_part(c->job->data->store, c->record.number, part, changes, &c->error);
-        rc = rc == 0 ? turn_send(t, changes, &c->error) : rc;
+        rc = rc == 0 ? assignment_send(t, changes, &c->error) : rc;
     }
-    return rc == 0 ? turn_send_notes(t, &c->record, batch, &c->error) : rc;
+    return rc == 0 ? assignment_send_notes(t, &c->record, batch, &c->error) : rc;
 }
 
 /* The offsets come last: when the brokers accept our generation, they have all messages. So the
  * ends that a successor finds lie after them. */
 static int send_all(const struct transaction *x, struct commit *c, struct store_batch *batch)
 {
-    struct turn *t = x->turn;
+    struct assignment *t = x->assignment;
     rd_kafka_topic_partition_list_t *offsets = owners_list(x->share, t->logs->items, t->shards);
-    int rc = turn_begin(t, c->record.seed ^ (uint64_t)c->record.clock_ms, &c->error);
+    int rc = assignment_begin(t, c->record.seed ^ (uint64_t)c->record.clock_ms, &c->error);
     rc = rc == 0 ? send_rows(c, t->producer) : rc;
     rc = rc == 0 && c->exchange != NULL
              ? exchange_send(c->exchange, t->producer, offsets, &c->error)
@@ -94,7 +94,7 @@ static int send_all(const struct transaction *x, struct commit *c, struct store_
 static void copy_local(void *into, enum store_change change, enum store_family family,
                        struct slice key, struct slice value)
 {
-    if (turn_sends(change, family)) {
+    if (assignment_sends(change, family)) {
         return;
     }
     if (change == STORE_PUT) {
@@ -119,11 +119,12 @@ static int keep_local_rows(struct commit *c, const struct store_batch *batch)
 
 /* --- the commit --- */
 
-/* End the turn. @param result  COMMIT_DONE: the store has the epoch, with its local rows only */
+/* End the assignment. @param result  COMMIT_DONE: the store has the epoch, with its local rows only
+ */
 static enum commit_result give_up(const struct transaction *x, struct commit *c,
                                   enum commit_result result)
 {
-    x->turn->is_broken = true;
+    x->assignment->is_broken = true;
     error_prefix(&c->error, "%s: ", x->share->label);
     if (c->error.code != MILL_EDOWN) {
         return result == COMMIT_DONE ? COMMIT_UNKNOWN : result;
@@ -141,11 +142,11 @@ static enum commit_result transact(const struct transaction *x, struct commit *c
     if (has_local_rows(c) && keep_local_rows(c, batch) != 0) {
         return give_up(x, c, COMMIT_UNKNOWN);
     }
-    if (kafka_producer_end(x->turn->producer, &c->error) != KAFKA_DONE) {
+    if (kafka_producer_end(x->assignment->producer, &c->error) != KAFKA_DONE) {
         return give_up(x, c, has_local_rows(c) ? COMMIT_DONE : COMMIT_UNKNOWN);
     }
     memset(x->share->new_shards, 0, sizeof x->share->new_shards);
-    changelogs_save(x->turn->logs, x->turn->shards, batch);
+    changelogs_save(x->assignment->logs, x->assignment->shards, batch);
     return commit_locally.write(c, batch) == COMMIT_DONE ? COMMIT_DONE
                                                          : give_up(x, c, COMMIT_UNKNOWN);
 }
@@ -156,8 +157,8 @@ static enum commit_result write_epoch(struct commit *c, struct store_batch *batc
     return needs_transaction(c, batch) ? transact(x, c, batch) : commit_locally.write(c, batch);
 }
 
-/* The store does not have an epoch whose transaction is in doubt. If the brokers do, the next turn
- * gets it like an epoch of another instance. */
+/* The store does not have an epoch whose transaction is in doubt. If the brokers do, the next
+ * assignment gets it like an epoch of another instance. */
 static int ask(struct commit *c, uint64_t epoch, struct error *e)
 {
     (void)epoch;

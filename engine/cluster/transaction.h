@@ -4,7 +4,7 @@
  *     rows of to_kafka, shuffled rows, changes of states and notes ─► offsets ─► commit ─► store
  *
  * If the transaction fails, or its outcome is unknown, the store gets none of its changes and the
- * turn ends. The next turn reads the changelogs, which have the changes or do not.
+ * turn ends. The next assignment reads the changelogs, which have the changes or do not.
  *
  * Rows of other outputs wait in the local outbox. They are written just before the commit, and are
  * published even if that fails. So they go out at least once.
@@ -13,13 +13,13 @@
  */
 #pragma once
 
-#include "cluster/turn.h"
+#include "cluster/assignment.h"
 #include "epoch/commit.h"
 
 struct transaction {
     struct committer base;
     struct share *share;
-    struct turn *turn; /**< NULL: between turns */
+    struct assignment *assignment; /**< NULL: between assignments */
 };
 
 void transaction_init(struct transaction *x, struct share *share);

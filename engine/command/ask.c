@@ -7,14 +7,14 @@
 #include "base/limits.h"
 #include "control/frame.h"
 #include "control/history.h"
-#include "control/reach.h"
+#include "control/job_request.h"
 #include "data/msgpack.h"
 #include "script/values.h"
 
 #define ANSWER_BYTES_MAX ((size_t)1 << 30) /* of a data directory; a job's are smaller */
 
 /* The Lua half packs the fields. @return 0, or MILL_ELIMIT */
-static int add_request(lua_State *L, const char *verb, struct buffer *request)
+static int add_request(lua_State *L, const char *method, struct buffer *request)
 {
     size_t size = 0;
     uint32_t count = 0;
@@ -27,7 +27,7 @@ static int add_request(lua_State *L, const char *verb, struct buffer *request)
     lua_call(L, 1, 1);
     const char *fields = lua_tolstring(L, -1, &size);
     size_t head = msgpack_map_head(fields, size, &count); /* 0: without names it is a list */
-    control_request_begin(request, verb, count);
+    control_request_begin(request, method, count);
     return head == 0 ? 0 : buffer_append(request, fields + head, size - head);
 }
 
@@ -48,12 +48,12 @@ int ask_from_lua(lua_State *L)
     OWNED_BUFFER answer = {.max = ANSWER_BYTES_MAX};
     struct control_watcher watcher = {.progress = on_progress, .context = L};
     const char *data = luaL_checkstring(L, 1);
-    const char *verb = luaL_checkstring(L, 2);
-    reach_reader read = strcmp(verb, "history") == 0 ? history_answer : NULL;
+    const char *method = luaL_checkstring(L, 2);
+    job_request_reader read = strcmp(method, "history") == 0 ? history_answer : NULL;
     luaL_checktype(L, 3, LUA_TTABLE);
     lua_settop(L, 4);
-    int rc = add_request(L, verb, &request) == 0
-                 ? reach_job(data, &request, &watcher, read, &answer, &e)
+    int rc = add_request(L, method, &request) == 0
+                 ? job_request(data, &request, &watcher, read, &answer, &e)
                  : error_set(&e, MILL_ELIMIT, "the request is too large");
     if (rc == 0 && values_push_msgpack(L, buffer_slice(&answer), NULL) == 0) {
         return 1;

@@ -1,10 +1,10 @@
 /*
- * Asks a job something, for the command line (control/reach.h):
+ * Asks a job something, for the command line (control/job_request.h):
  *
- *     engine.ask(data, verb, fields, on_progress)   -> the answer as a Lua value; or
+ *     engine.ask(data, method, fields, on_progress)   -> the answer as a Lua value; or
  *                                                      nil, message, exit code
  *
- * `fields` is a table of what the verb needs. `on_progress` is called with each text that the job
+ * `fields` is a table of what the method needs. `on_progress` is called with each text that the job
  * sends before its answer.
  *
  * @thread the main thread

@@ -3,17 +3,17 @@
 #include <lauxlib.h>
 
 #include "base/memory.h"
-#include "command/auto_reload.h"
+#include "command/cluster_instance.h"
 #include "command/prompt.h"
 #include "command/tools.h"
-#include "run/instance.h"
+#include "inspect/methods.h"
+#include "inspect/state.h"
+#include "reload/auto_reload.h"
 #include "run/launch.h"
-#include "run/look_state.h"
 #include "run/runner.h"
 #include "run/space_wait.h"
 #include "run/standard_output.h"
 #include "run/status.h"
-#include "run/verbs.h"
 #include "script/host_lua.h"
 #include "web/web.h"
 
@@ -97,7 +97,7 @@ static bool get_flag(lua_State *L, const char *field)
 static void read_options(lua_State *L, struct launch *l, struct runner_options *o)
 {
     luaL_checktype(L, 2, LUA_TTABLE);
-    launch_read_choices(L, 2, &l->choices);
+    launch_read_overrides(L, 2, &l->overrides);
     lua_getfield(L, 2, "data");
     *o = (struct runner_options){
         .job =
@@ -115,7 +115,7 @@ static void read_options(lua_State *L, struct launch *l, struct runner_options *
         .data_folder = lua_tostring(L, -1),
         .fresh = get_flag(L, "fresh"),
         .is_supervised = get_flag(L, "supervised"),
-        .verbs = verbs,
+        .methods = inspect_methods,
         .open_instance = instance_open,
         .on_epoch = on_epoch,
     };
@@ -259,7 +259,7 @@ static int launch_step(lua_State *L)
         lua_pushstring(L, e.message);
         return 2;
     }
-    lua_pushnumber(L, (double)run->runner.now->drive.last.time_ms);
+    lua_pushnumber(L, (double)run->runner.now->driver.last.time_ms);
     lua_pushstring(L, ends[run->runner.ending.end]);
     return 3;
 }
@@ -282,7 +282,7 @@ static int launch_state(lua_State *L)
     const struct command_run *run = check_run(l, L);
     struct error e = {0};
     OWNED_BUFFER answer = {.max = LIMIT_CONTROL_ANSWER_BYTES};
-    if (look_state(&run->runner.now->job, buffer_slice(&l->value), &answer, &e) != 0) {
+    if (inspect_state(&run->runner.now->job, buffer_slice(&l->value), &answer, &e) != 0) {
         lua_pushnil(L);
         lua_pushstring(L, e.message);
         return 2;
@@ -298,7 +298,7 @@ static int launch_trace_report(lua_State *L)
     const struct command_run *run = check_run(l, L);
     struct error e = {0};
     buffer_clear(&l->value);
-    if (host_trace_report(run->runner.now->drive.pool.workers[0].host, &l->value, &e) != 0) {
+    if (host_trace_report(run->runner.now->driver.pool.workers[0].host, &l->value, &e) != 0) {
         return luaL_error(L, "%s", e.message);
     }
     return launch_value_text(L);

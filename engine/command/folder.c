@@ -10,7 +10,7 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "command/child.h"
-#include "command/watch.h"
+#include "reload/watch.h"
 #include "run/loop.h"
 
 struct script {

@@ -12,7 +12,7 @@
 #include "base/text.h"
 #include "control/client.h"
 #include "control/frame.h"
-#include "output/floor.h"
+#include "output/published_epoch.h"
 #include "script/values.h"
 #include "start/lock_file.h"
 
@@ -75,7 +75,7 @@ static int64_t since_ms(const struct listed_job *job)
         return changed_ms(job->data, "LOCK");
     }
     int64_t ended_ms = changed_ms(job->data, ".");
-    int64_t published_ms = changed_ms(job->data, FLOOR_FILE);
+    int64_t published_ms = changed_ms(job->data, PUBLISHED_EPOCH);
     return ended_ms > published_ms ? ended_ms : published_ms;
 }
 
@@ -126,7 +126,8 @@ static void push_job(lua_State *L, struct listed_job *job, int64_t deadline_us)
     if (job->lock.pid != 0) {
         set_number(L, "pid", job->lock.pid);
     }
-    uint64_t epoch = job->lock.epoch > 0 ? job->lock.epoch : floor_look(&disk_real, job->data);
+    uint64_t epoch =
+        job->lock.epoch > 0 ? job->lock.epoch : published_epoch_read(&disk_real, job->data);
     set_number(L, "epoch", (double)epoch);
     set_number(L, "since", (double)since_ms(job));
     set_status(L, job, deadline_us);

@@ -10,7 +10,7 @@
  *     script       that runs or ran last
  *     epoch        the newest that has published anything
  *     since        ms since 1970: its start; if it is not held, when it last did something
- *     status       what a running job answers (run/verbs.h)
+ *     status       what a running job answers (inspect/methods.h)
  *
  * @thread any
  */

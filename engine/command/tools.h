@@ -18,10 +18,10 @@
  *     engine.supervise(parent, folder)
  *                                    from now on this is such a process (command/supervised.h)
  *     engine.is_terminal()           -> whether standard output is one
- *     engine.ask(data, verb, fields, on_progress)
+ *     engine.ask(data, method, fields, on_progress)
  *                                    the answer of a running job (command/ask.h)
  *     engine.now_ms()                -> the machine's time
- *     engine.wait_for_save(paths, read_ms)   -> true, or false: a signal came (command/watch.h)
+ *     engine.wait_for_save(paths, read_ms)   -> true, or false: a signal came (reload/watch.h)
  *     engine.failpoints()            -> their names; none but in test builds
  *
  * @thread the main thread

@@ -1,9 +1,9 @@
 #include "control/backup.h"
 
 #include "control/frame.h"
-#include "control/reach.h"
+#include "control/job_request.h"
 #include "data/cell.h"
-#include "start/backup.h"
+#include "start/backup_copy.h"
 
 #define MESSAGE_BYTES 256
 
@@ -32,7 +32,7 @@ int backup_job(const char *data_folder, const char *to, uint64_t *epoch, struct 
     OWNED_BUFFER answer = {.max = MESSAGE_BYTES};
     control_request_begin(&request, "backup", 0);
     int rc = backup_begin(&b, data_folder, to, e);
-    rc = rc == 0 ? reach_job(data_folder, &request, &nobody, take, &answer, e) : rc;
+    rc = rc == 0 ? job_request(data_folder, &request, &nobody, take, &answer, e) : rc;
     rc = rc == 0 ? backup_finish(&b, e) : rc;
     backup_end(&b);
     *epoch = rc == 0 ? (uint64_t)cell_of_msgpack(buffer_slice(&answer)).num : 0;

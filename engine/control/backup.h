@@ -1,6 +1,6 @@
 /*
- * `tidemill backup`: asks the job for what start/backup.h describes, or does the job's part itself
- * where no job runs.
+ * `tidemill backup`: asks the job for what start/backup_copy.h describes, or does the job's part
+ * itself where no job runs.
  *
  * @thread backup_job: any; backup_serve: the loop's
  */
@@ -16,5 +16,5 @@
  *  @return 0; MILL_EINVAL: `to` is not empty, or there is no store; or why there is no backup */
 int backup_job(const char *data_folder, const char *to, uint64_t *epoch, struct error *e);
 
-/** The verb: answer a call, while nothing is being committed. */
+/** The method: answer a call, while nothing is being committed. */
 void backup_serve(const struct data_folder *d, struct control_call *call);

@@ -56,10 +56,10 @@ int control_frame_end(struct buffer *b)
     return 0;
 }
 
-void control_request_begin(struct buffer *b, const char *verb, uint32_t name_count)
+void control_request_begin(struct buffer *b, const char *method, uint32_t name_count)
 {
     control_frame_begin(b);
     mill_pack_map(b, name_count + 1);
     mill_pack_string(b, "verb", strlen("verb"));
-    mill_pack_string(b, verb, strlen(verb));
+    mill_pack_string(b, method, strlen(method));
 }

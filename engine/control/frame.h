@@ -4,7 +4,7 @@
  *
  *     u32    bytes after this one, big-endian
  *     u8     CONTROL_VERSION
- *     map    {verb = "status", ...}            a request, with what the verb needs
+ *     map    {method = "status", ...}            a request, with what the method needs
  *            {progress = "reading"}            the job works on it; any number of these, then
  *            {answer = value}                  the end of a request, or
  *            {error = "text", exit = 3}        why there is no answer, and the exit code for it
@@ -42,4 +42,4 @@ void control_frame_begin(struct buffer *b);
 int control_frame_end(struct buffer *b);
 
 /** Begin the frame of a request; the caller adds as many names with their values. */
-void control_request_begin(struct buffer *b, const char *verb, uint32_t name_count);
+void control_request_begin(struct buffer *b, const char *method, uint32_t name_count);

@@ -1,7 +1,7 @@
 #include "control/history.h"
 
-#include "control/pack.h"
 #include "data/cell.h"
+#include "data/pack.h"
 #include "start/versions.h"
 
 static void add_values(struct buffer *b, const char *name, const struct named_texts *list)

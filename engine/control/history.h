@@ -15,7 +15,7 @@
 #include "start/data_folder.h"
 
 /** Append the version that the request's `number` names; without one the list of all, the newest
- *  first. A reach_reader.
+ *  first. A job_request_reader.
  *  @return 0; MILL_EINVAL: there is no such version; MILL_ENOSPC: the store is closed until the
  *          disk has room; MILL_ECORRUPT, MILL_EIO. The buffer may have failed */
 int history_answer(const struct data_folder *d, struct slice request, struct buffer *into,

@@ -9,9 +9,9 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "control/frame.h"
-#include "control/pack.h"
 #include "control/socket.h"
 #include "data/cell.h"
+#include "data/pack.h"
 
 #define READ_BYTES ((size_t)16 << 10)
 #define BACKLOG    128
@@ -196,37 +196,37 @@ static void reject(struct control_call *c, const char *why)
     hang_up(c);
 }
 
-static void reply(struct control_call *c, const struct control_verb *verb, struct slice request)
+static void reply(struct control_call *c, const struct control_method *method, struct slice request)
 {
     struct error e;
     OWNED_BUFFER answer = {.max = LIMIT_CONTROL_ANSWER_BYTES};
-    int rc = verb->reply(c->server->options.context, request, &answer, &e);
+    int rc = method->reply(c->server->options.context, request, &answer, &e);
     control_answer(c, &answer, rc == 0 ? NULL : &e);
 }
 
-static void run_verb(struct control_call *c, struct slice request)
+static void run_method(struct control_call *c, struct slice request)
 {
     const struct control_options *o = &c->server->options;
     struct mill_cell name = cell_of_msgpack(cell_find(request, "verb"));
     struct slice wanted =
         name.kind == MILL_STRING ? (struct slice){name.ptr, name.len} : (struct slice){"", 0};
-    const struct control_verb *verb = o->verbs;
-    while (verb->name != NULL && !slice_is(wanted, verb->name)) {
-        verb++;
+    const struct control_method *method = o->methods;
+    while (method->name != NULL && !slice_is(wanted, method->name)) {
+        method++;
     }
     c->is_asked = c->has_asked = true;
-    if (verb->name == NULL) {
+    if (method->name == NULL) {
         struct error e;
         error_set(&e, MILL_EINVAL, "the job does not know the request \"%.*s\"",
                   (int)(wanted.size < 64 ? wanted.size : 64), wanted.data);
         control_answer(c, NULL, &e);
         return;
     }
-    if (verb->reply != NULL) {
-        reply(c, verb, request);
+    if (method->reply != NULL) {
+        reply(c, method, request);
         return;
     }
-    verb->run(o->context, c, request);
+    method->run(o->context, c, request);
     if (c->is_asked) {
         control_progress(c, ""); /* the client need not wonder whether anybody is there */
     }
@@ -248,7 +248,7 @@ static void take_request(struct control_call *c)
     } else if (frame.size < c->in.size) {
         reject(c, "send one request at a time");
     } else {
-        run_verb(c, frame.map);
+        run_method(c, frame.map);
         buffer_clear(&c->in);
     }
 }

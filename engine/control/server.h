@@ -1,7 +1,7 @@
 /*
- * The control socket of a running job: clients on its loop ask verbs, one at a time each.
+ * The control socket of a running job: clients on its loop ask methods, one at a time each.
  *
- *     client ──frame──► the verb's function ──► control_answer, now or later
+ *     client ──frame──► the method's function ──► control_answer, now or later
  *                                          └──► control_progress, until then
  *
  * Nothing here waits, so a client that is slow or sends garbage does not delay an epoch. Sizes,
@@ -25,7 +25,7 @@ struct control_server;
  *  also if the client goes away meanwhile. */
 struct control_call;
 
-struct control_verb {
+struct control_method {
     const char *name; /**< NULL ends a table */
     /** Append the answer, one msgpack value. @return 0, or why there is none. NULL: see `run` */
     int (*reply)(void *context, struct slice request, struct buffer *answer, struct error *e);
@@ -36,9 +36,9 @@ struct control_verb {
 
 struct control_options {
     uv_loop_t *loop;
-    const struct control_verb *verbs; /**< borrowed */
-    void *context;                    /**< of the verbs */
-    uint64_t wait_ms;                 /**< LIMIT_CONTROL_WAIT_MS, but in tests */
+    const struct control_method *methods; /**< borrowed */
+    void *context;                        /**< of the methods */
+    uint64_t wait_ms;                     /**< LIMIT_CONTROL_WAIT_MS, but in tests */
 };
 
 /** Listen in a data directory, whose lock the caller has. @return NULL: it has no sockets, which is

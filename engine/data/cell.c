@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "data/json.h"
+#include "data/json/json.h"
 #include "data/msgpack.h"
 
 #define EXACT_INTEGER_MAX ((uint64_t)1 << 53)

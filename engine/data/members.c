@@ -6,7 +6,7 @@
 #include "base/buffer.h"
 #include "base/ffi.h"
 #include "data/cell.h"
-#include "data/json.h"
+#include "data/json/json.h"
 
 static bool is_plain(const struct mill_cell *cell, bool is_copying)
 {

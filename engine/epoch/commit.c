@@ -7,7 +7,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "epoch/exchange.h"
-#include "flow/conservation.h"
+#include "flow/accounting.h"
 #include "output/output.h"
 #include "stage/stage.h"
 #include "state/keys.h"
@@ -24,7 +24,7 @@ int commit_open(struct commit *c, struct job *job, struct pool *pool, struct err
                failpoint_limit("TIDEMILL_TEST_DELTA_BYTES", LIMIT_DELTA_BYTES));
     c->delta.is_logged = job->options.share != NULL;
     error_ratio_open(&c->ratio, &job->data->last, job->changes.is_new_text);
-    int rc = left_out_open(&c->left_out, job, e);
+    int rc = rejects_open(&c->rejects, job, e);
     rc = rc == 0 ? skips_load(&c->skips, job, e) : rc;
     rc = rc == 0 && job->options.share != NULL ? exchange_open(&c->exchange, job, pool, e) : rc;
     return rc == 0 ? times_open(&c->times, job, e) : rc;
@@ -39,7 +39,7 @@ void commit_close(struct commit *c)
     if (c->delta.batches != NULL) {
         delta_deinit(&c->delta);
     }
-    left_out_close(&c->left_out);
+    rejects_close(&c->rejects);
     skips_clear(&c->skips);
     times_close(&c->times);
     exchange_close(c->exchange);
@@ -90,7 +90,7 @@ int commit_begin(struct commit *c, const struct epoch *epoch, bool is_replay, st
     }
     open_outlets(c, epoch->number);
     c->is_replay = is_replay;
-    left_out_begin(&c->left_out);
+    rejects_begin(&c->rejects);
     times_begin(&c->times, epoch, &of);
     pool_begin_epoch(c->pool, &of);
     return 0;
@@ -164,7 +164,7 @@ static void add_host(struct commit *c, const struct host *h)
 }
 
 /* Debug builds check at every commit whether a record got lost between two operators. */
-static void check_conservation(const struct commit *c, struct host *const *hosts, uint32_t count)
+static void check_accounting(const struct commit *c, struct host *const *hosts, uint32_t count)
 {
 #ifdef TIDEMILL_DEBUG
     uint32_t operators = c->job->graph->operator_count + 1;
@@ -172,11 +172,11 @@ static void check_conservation(const struct commit *c, struct host *const *hosts
     OWNED struct mill_counter *counters = memory_zero(operators, sizeof *counters);
     OWNED struct mill_counter *heads = memory_zero(stages, sizeof *heads);
     for (uint32_t w = 0; w < count; w++) {
-        conservation_add(counters, hosts[w]->counts.operators, operators);
-        conservation_add(heads, hosts[w]->counts.heads, stages);
+        accounting_add(counters, hosts[w]->counts.operators, operators);
+        accounting_add(heads, hosts[w]->counts.heads, stages);
     }
     struct error e = {0};
-    if (conservation_check(c->job->graph, counters, heads, &e) != 0) {
+    if (accounting_check(c->job->graph, counters, heads, &e) != 0) {
         log_error("epoch %" PRIu64 ": %s", c->record.number, e.message);
         check(false);
     }
@@ -205,13 +205,13 @@ int commit_sum_up(struct commit *c, const struct epoch *epoch, const struct rang
     for (uint32_t w = 0; w < count; w++) {
         add_host(c, hosts[w]);
     }
-    left_out_sum_up(&c->left_out, c->pool);
-    check_conservation(c, hosts, count);
+    rejects_sum_up(&c->rejects, c->pool);
+    check_accounting(c, hosts, count);
     uint64_t arrived = c->exchange == NULL ? 0 : exchange_count(c->exchange);
     error_ratio_add(&c->ratio, &c->record, arrived, c->totals.errors);
     int rc = error_ratio_check_probation(&c->ratio, &c->record, c->totals.errors, e);
     if (rc != 0) {
-        left_out_add_main(&c->left_out, e);
+        rejects_add_main(&c->rejects, e);
     }
     return rc;
 }
@@ -261,7 +261,7 @@ static int add_changes(struct commit *c, struct store_batch *batch, struct error
         exchange_commit_into(c->exchange, batch);
     }
     skips_commit_into(&c->skips, batch);
-    left_out_commit_into(&c->left_out, batch);
+    rejects_commit_into(&c->rejects, batch);
     return rc;
 }
 
@@ -315,7 +315,7 @@ static bool is_unstored(struct commit *c, const struct epoch *epoch,
 static bool has_no_changes(struct commit *c)
 {
     OWNED_BATCH *changes = store_batch_create();
-    left_out_sum_up(&c->left_out, c->pool);
+    rejects_sum_up(&c->rejects, c->pool);
     int rc = add_changes(c, changes, NULL);
     publisher_commit_into(&c->job->publisher, changes);
     return rc == 0 && store_batch_bytes(changes) == 0;
@@ -420,7 +420,7 @@ int commit_done(struct commit *c, struct error *e)
         exchange_committed(c->exchange);
     }
     skips_clear(&c->skips);
-    left_out_committed(&c->left_out, c->totals.dead_bytes);
+    rejects_committed(&c->rejects, c->totals.dead_bytes);
     error_ratio_committed(&c->ratio, &c->record);
     if (c->job->publisher_open) {
         publish(c);
@@ -429,7 +429,7 @@ int commit_done(struct commit *c, struct error *e)
     int rc = error_ratio_check(&c->record, c->totals.errors, c->job->graph->options.max_error_ratio,
                                c->job->data->dead_letters, e);
     if (rc != 0) {
-        left_out_add_main(&c->left_out, e);
+        rejects_add_main(&c->rejects, e);
     }
     return rc;
 }

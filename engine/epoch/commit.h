@@ -19,8 +19,8 @@
 
 #include "epoch/epoch.h"
 #include "epoch/error_ratio.h"
-#include "epoch/left_out.h"
 #include "epoch/pool.h"
+#include "epoch/rejects.h"
 #include "epoch/skips.h"
 #include "epoch/times.h"
 #include "start/job.h"
@@ -60,7 +60,7 @@ struct commit {
     struct times times;
     struct exchange *exchange; /**< NULL: the job runs alone */
     struct skips skips;
-    struct left_out left_out;
+    struct rejects rejects;
     struct error_ratio ratio;
 
     /* Of the running epoch. */

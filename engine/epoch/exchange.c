@@ -13,8 +13,8 @@
 #define MESSAGE_VERSION 1
 #define MESSAGE_BYTES   (512 * KIB) /* a message ends with the record that passes this */
 #define MESSAGE_COST    KIB         /* of memory, besides its bytes */
-#define BULLETINS       ""          /* their channel */
-#define NOTE            "exchange"  /* u64 offset, then promises_save */
+#define SHARD_TABLES    ""          /* their channel */
+#define NOTE            "exchange"  /* u64 offset, then watermark_exchange_save */
 
 struct exchange {
     const struct job *job;
@@ -36,14 +36,14 @@ struct exchange {
 
 /* --- opening --- */
 
-static void renew_promises(struct exchange *x, uint32_t shards)
+static void renew_watermarks(struct exchange *x, uint32_t shards)
 {
     char *events[LIMIT_EVENT_TIMES_MAX] = {NULL};
     for (uint32_t i = 0; i < x->job->graph->event_count; i++) {
         events[i] = identity_find(&x->job->identities, IDENTITY_EVENT, i)->identity;
     }
-    promises_deinit(&x->promises);
-    promises_init(&x->promises, x->job->graph, shards, x->channels, events);
+    watermark_exchange_deinit(&x->promises);
+    watermark_exchange_init(&x->promises, x->job->graph, shards, x->channels, events);
 }
 
 int exchange_open(struct exchange **result, const struct job *job, const struct pool *pool,
@@ -59,7 +59,7 @@ int exchange_open(struct exchange **result, const struct job *job, const struct 
         x->arrived[i] = memory_alloc(sizeof *x->arrived[i]);
         shuffle_init(x->arrived[i], NULL, 0);
     }
-    renew_promises(x, 0);
+    renew_watermarks(x, 0);
     struct kafka_inbox_spec spec = {share->label, &share->settings, share->repartition,
                                     pool->notify, pool->context};
     return kafka_inbox_open(&x->inbox, &spec, e);
@@ -76,7 +76,7 @@ void exchange_close(struct exchange *x)
         memory_free(x->arrived[i]);
         memory_free(x->channels[i]);
     }
-    promises_deinit(&x->promises);
+    watermark_exchange_deinit(&x->promises);
     memory_free(x);
 }
 
@@ -111,7 +111,7 @@ static int load_note(struct exchange *x, uint32_t shard, struct error *e)
     reader_init(&r, note.data, note.size);
     x->offsets[shard] = (int64_t)reader_u64(&r);
     if (r.failed || x->offsets[shard] < 0 ||
-        !promises_load(&x->promises, shard, reader_bytes(&r, reader_left(&r)))) {
+        !watermark_exchange_load(&x->promises, shard, reader_bytes(&r, reader_left(&r)))) {
         return error_set(e, MILL_ECORRUPT, "%s: a note of shard %u is damaged", x->share->label,
                          shard);
     }
@@ -122,7 +122,7 @@ int exchange_reassign(struct exchange *x, struct error *e)
 {
     forget_taken(x);
     kafka_inbox_reset(x->inbox);
-    renew_promises(x, x->share->shards);
+    renew_watermarks(x, x->share->shards);
     FOR_EACH_SHARD (shard, x->share->shards) {
         int rc = load_note(x, shard, e);
         if (rc != 0) {
@@ -133,7 +133,7 @@ int exchange_reassign(struct exchange *x, struct error *e)
     return 0;
 }
 
-struct promises *exchange_promises(struct exchange *x)
+struct promises *exchange_watermarks(struct exchange *x)
 {
     return &x->promises;
 }
@@ -173,8 +173,8 @@ static bool read_message(struct exchange *x, uint32_t shard, struct slice bytes)
     if (r.failed || version != MESSAGE_VERSION) {
         return false;
     }
-    if (slice_is(channel, BULLETINS)) {
-        return bulletin_apply(&x->promises.heard[shard].next, body);
+    if (slice_is(channel, SHARD_TABLES)) {
+        return shard_table_apply(&x->promises.heard[shard].next, body);
     }
     deliver(x, channel, (struct packed_run){shard, body}, count);
     return true;
@@ -229,7 +229,7 @@ uint64_t exchange_count(const struct exchange *x)
 
 uint32_t exchange_shards(const struct exchange *x, uint32_t stage)
 {
-    uint32_t shards = promises_running(&x->promises, stage);
+    uint32_t shards = watermark_exchange_running(&x->promises, stage);
     for (uint32_t i = 0; i < x->arrived[stage]->packed_count; i++) {
         shards |= 1u << x->arrived[stage]->packed[i].shard;
     }
@@ -328,11 +328,11 @@ static int send_to_shard(struct sender *s, struct error *e)
     for (uint32_t i = 0; i < p->graph->stage_count && rc == 0; i++) {
         rc = send_records(s, i, e);
     }
-    if (rc != 0 || !promises_have_news(p)) {
+    if (rc != 0 || !watermark_exchange_have_news(p)) {
         return rc;
     }
-    begin_message(s, BULLETINS);
-    bulletin_encode(&p->told.next, p->shards, &s->message);
+    begin_message(s, SHARD_TABLES);
+    shard_table_encode(&p->told.next, p->shards, &s->message);
     return send_message(s, e);
 }
 
@@ -389,7 +389,7 @@ static bool has_messages(const struct exchange *x)
             return true;
         }
     }
-    return promises_have_news(&x->promises);
+    return watermark_exchange_have_news(&x->promises);
 }
 
 void exchange_commit_into(const struct exchange *x, struct store_batch *batch)
@@ -399,14 +399,14 @@ void exchange_commit_into(const struct exchange *x, struct store_batch *batch)
     FOR_EACH_SHARD (shard, changed) {
         buffer_clear(&note);
         (void)!bytes_add_u64(&note, (uint64_t)x->offsets[shard]);
-        promises_save(&x->promises, shard, &note);
+        watermark_exchange_save(&x->promises, shard, &note);
         shard_note_put(batch, shard, NOTE, buffer_slice(&note));
     }
 }
 
 void exchange_committed(struct exchange *x)
 {
-    promises_committed(&x->promises);
+    watermark_exchange_committed(&x->promises);
     forget_taken(x);
 }
 
@@ -424,5 +424,5 @@ bool exchange_is_draining(const struct exchange *x)
 
 bool exchange_is_drained(const struct exchange *x)
 {
-    return exchange_is_draining(x) && promises_are_drained(&x->promises);
+    return exchange_is_draining(x) && watermark_exchange_are_drained(&x->promises);
 }

@@ -5,8 +5,9 @@
  *     workers' shuffles ─merge─► exchange_send ─► partition N ─► exchange_take ─► shard N
  *
  * A message is: "\xffmill"; u8 version; u32 count; string channel; so many entries
- * (flow/packed_run.h). The channel names the stage. If it is empty, a bulletin follows instead
- * (flow/promises.h). A message that begins otherwise is another program's, and is ignored.
+ * (flow/packed_run.h). The channel names the stage. If it is empty, a shard table follows instead
+ * (flow/watermark_exchange.h). A message that begins otherwise is another program's, and is
+ * ignored.
  *
  * Owner: the coordinator. exchange_commit_into and exchange_send may run aside.
  */
@@ -14,7 +15,7 @@
 
 #include "client/kafka_producer.h"
 #include "epoch/pool.h"
-#include "flow/promises.h"
+#include "flow/watermark_exchange.h"
 #include "start/job.h"
 
 struct exchange;
@@ -31,7 +32,7 @@ int exchange_reassign(struct exchange *x, struct error *e);
  *  @return 0, or as store_get. @thread any */
 int exchange_find_offset(struct store *s, uint32_t shard, int64_t *offset, struct error *e);
 /** Valid until exchange_close. */
-struct promises *exchange_promises(struct exchange *x);
+struct promises *exchange_watermarks(struct exchange *x);
 
 /** A run of an epoch begins. One that runs again keeps what it has taken. */
 void exchange_begin(struct exchange *x, struct host_epoch *of);

@@ -57,11 +57,11 @@ static int plan(struct input *in, struct error *e)
 }
 
 /* A source may have gone to another script. */
-static void set_bells(const struct input *in, struct source_bell bell)
+static void set_wakeups(const struct input *in, struct source_wakeup wakeup)
 {
     for (uint32_t i = 0; i < LIMIT_SOURCES_MAX; i++) {
         if (in->job->sources[i] != NULL) {
-            source_set_bell(in->job->sources[i], bell);
+            source_set_wakeup(in->job->sources[i], wakeup);
         }
     }
 }
@@ -69,7 +69,7 @@ static void set_bells(const struct input *in, struct source_bell bell)
 int input_plan(struct input *in, int64_t now_ms, bool must_reach, struct error *e)
 {
     struct job *job = in->job;
-    set_bells(in, in->bell);
+    set_wakeups(in, in->wakeup);
     for (uint32_t i = 0; i < job->graph->source_count; i++) {
         struct error missed;
         int rc = source_poll(job->sources[i], now_ms, &missed);
@@ -95,8 +95,8 @@ void input_begin(struct input *in)
 
 void input_close(struct input *in)
 {
-    if (in->bell.ring != NULL) {
-        set_bells(in, (struct source_bell){NULL, NULL});
+    if (in->wakeup.ring != NULL) {
+        set_wakeups(in, (struct source_wakeup){NULL, NULL});
     }
     memory_free(in->read.items);
     in->read = (struct range_list){.items = NULL};

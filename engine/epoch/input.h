@@ -30,13 +30,13 @@ enum input_state {
 };
 
 struct input {
-    struct job *job;         /**< borrowed */
-    struct source_bell bell; /**< for the sources, until input_close */
-    uint64_t planned_bytes;  /**< of the running epoch */
-    uint64_t handed_bytes;   /**< of them: workers have got them... */
-    uint64_t handed_blocks;  /**< ...in so many blocks */
-    uint32_t next_source;    /**< whose turn it is to give a block */
-    struct range_list read;  /**< by partition */
+    struct job *job;             /**< borrowed */
+    struct source_wakeup wakeup; /**< for the sources, until input_close */
+    uint64_t planned_bytes;      /**< of the running epoch */
+    uint64_t handed_bytes;       /**< of them: workers have got them... */
+    uint64_t handed_blocks;      /**< ...in so many blocks */
+    uint32_t next_source;        /**< whose turn it is to give a block */
+    struct range_list read;      /**< by partition */
     uint64_t bytes_done; /**< read by workers since the start, also in runs that did not count */
 };
 

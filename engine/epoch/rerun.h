@@ -17,7 +17,7 @@
 
 struct rerun {
     bool is_wanted;       /**< the epoch is abandoned */
-    bool waits_for_space; /**< until the surroundings wake the drive */
+    bool waits_for_space; /**< until the surroundings wake the driver */
     bool is_replay;       /**< it runs again: only what was handed out before */
     bool said_full;       /**< that was logged; until the next commit */
     uint32_t strikes;     /**< elements that ran past their deadline */

@@ -64,7 +64,7 @@ int shard_times_load(const struct job *job, struct exchange *x, uint32_t event, 
         l.source = job->sources[g->sources[i]];
         l.source->ops->each_partition(l.source, load_partition, &l);
     }
-    promises_resume(exchange_promises(x), event, w);
+    watermark_exchange_resume(exchange_watermarks(x), event, w);
     return l.rc;
 }
 
@@ -134,5 +134,5 @@ void shard_times_promise(const struct job *job, struct exchange *x, struct water
             marks[i].next_ms = marks[i].now_ms; /* one that was idle may have records by now */
         }
     }
-    promises_make(exchange_promises(x), marks, waits);
+    watermark_exchange_make(exchange_watermarks(x), marks, waits);
 }

@@ -3,8 +3,8 @@
 #include "base/failpoint.h"
 #include "base/log.h"
 #include "epoch/exchange.h"
+#include "stage/migration.h"
 #include "stage/stage.h"
-#include "stage/sweep.h"
 #include "state/keys.h"
 
 /* What a stage's task says whatever the shard. */
@@ -40,31 +40,31 @@ static void report_end(const struct graph_operator *o, uint16_t version, uint64_
 /* Whether some states may still have another form. */
 static bool has_old_states(struct stages *s, const struct stage_task *t)
 {
-    enum stages_sweep *sweep = &s->sweeps[t->stage];
+    enum stages_migration *migration = &s->migrations[t->stage];
     bool has_state = s->job->graph->stages[t->stage].has_state;
-    if (!has_state || t->version_before == 0 || *sweep == SWEEP_OVER) {
+    if (!has_state || t->version_before == 0 || *migration == MIGRATION_OVER) {
         return false;
     }
     const struct graph *g = s->job->graph;
     uint16_t version = g->stages[t->stage].version;
-    struct sweep_progress p =
-        sweep_look(t->store, t->operator_number, version, s->job->script_hash);
-    if (p.is_over && *sweep == SWEEP_ON && !s->job->options.capture) {
+    struct migration_progress p =
+        migration_look(t->store, t->operator_number, version, s->job->script_hash);
+    if (p.is_over && *migration == MIGRATION_ON && !s->job->options.capture) {
         report_end(&g->operators[g->stages[t->stage].operator_id], version, p.failed);
     }
-    *sweep = p.is_over ? SWEEP_OVER : SWEEP_ON;
+    *migration = p.is_over ? MIGRATION_OVER : MIGRATION_ON;
     return !p.is_over;
 }
 
 /* With `once`, nobody waits for the epoch, and there may not be another one. */
-static struct stage_sweep sweep_of(struct stages *s, const struct stage_task *t)
+static struct stage_migration migration_of(struct stages *s, const struct stage_task *t)
 {
     if (!has_old_states(s, t) || t->initial_count > 0) { /* those are not in the store yet */
-        return (struct stage_sweep){0};
+        return (struct stage_migration){0};
     }
     uint64_t per_epoch = (uint64_t)s->job->graph->options.batch_ms * t->worker_count *
-                         LIMIT_SWEEP_PER_MS / SHARD_COUNT;
-    return (struct stage_sweep){
+                         LIMIT_MIGRATION_PER_MS / SHARD_COUNT;
+    return (struct stage_migration){
         .max = failpoint_limit("TIDEMILL_TEST_SWEEP",
                                s->job->options.once ? UINT64_MAX : per_epoch + 1),
         .script = s->job->script_hash,
@@ -129,7 +129,7 @@ static uint32_t run(struct stages *s, uint32_t stage, int64_t clock_ms)
     common.shuffles = s->shuffles;
     common.tops = s->tops;
     common.delta = s->delta;
-    common.sweep = sweep_of(s, &common);
+    common.migration = migration_of(s, &common);
     if (s->exchange != NULL) {
         exchange_fill_task(s->exchange, &common);
     }

@@ -22,8 +22,13 @@ struct stages {
     struct delta *delta; /**< ...and this: where stages add changes of state */
     struct mill_shuffle *shuffles[LIMIT_WORKERS_MAX]; /**< of the stage that runs, by worker */
     struct mill_top *tops[LIMIT_WORKERS_MAX];
-    /** By stage, whether some of its states have another form than the script's: stage/sweep.h. */
-    enum stages_sweep { SWEEP_UNKNOWN, SWEEP_ON, SWEEP_OVER } sweeps[LIMIT_STAGES_MAX];
+    /** By stage, whether some of its states have another form than the script's: stage/migration.h.
+     */
+    enum stages_migration {
+        MIGRATION_UNKNOWN,
+        MIGRATION_ON,
+        MIGRATION_OVER
+    } migrations[LIMIT_STAGES_MAX];
     struct exchange *exchange; /**< borrowed; NULL: the job runs alone */
 };
 

@@ -137,10 +137,10 @@ static int64_t mark_of(const struct times *t, const struct stage_task *task, uin
     if (t->exchange == NULL) {
         return which == MARK_NEXT ? t->marks[event].next_ms : t->marks[event].now_ms;
     }
-    const struct promises *p = exchange_promises(t->exchange);
+    const struct promises *p = exchange_watermarks(t->exchange);
     return which == MARK_FOR_LATENESS
-               ? promises_made(p, task->stage, event)
-               : promises_heard(p, task->shard, task->stage, event, which == MARK_NEXT);
+               ? watermark_exchange_made(p, task->stage, event)
+               : watermark_exchange_heard(p, task->shard, task->stage, event, which == MARK_NEXT);
 }
 
 /* The minimum over what the task's stage goes by. */
@@ -201,7 +201,7 @@ static void find_partitions(struct times *t, uint32_t event, const struct range_
         s->ops->each_partition(s, on_partition, &f);
     }
     if (t->exchange != NULL) {
-        promises_inform(exchange_promises(t->exchange), event, &t->marks[event]);
+        watermark_exchange_inform(exchange_watermarks(t->exchange), event, &t->marks[event]);
     }
 }
 

@@ -4,8 +4,8 @@
 
 #include "base/check.h"
 #include "base/hash.h"
-#include "data/json_cut.h"
-#include "data/pattern.h"
+#include "format/json/json_cut.h"
+#include "format/logs/pattern.h"
 
 uint32_t graph_stage_of(const struct graph *g, uint32_t operator_id)
 {

@@ -17,12 +17,12 @@
 #include "base/bytes.h"
 #include "base/ffi.h"
 #include "base/limits.h"
-#include "data/csv_decoder.h"
-#include "data/decoder.h"
-#include "data/summary.h"
+#include "data/aggregate/summary.h"
 #include "flow/settings.h"
 #include "flow/spread.h"
 #include "flow/window.h"
+#include "format/csv/csv_decoder.h"
+#include "format/decoder.h"
 
 /** What an operator does to the number of records. */
 enum graph_role {
@@ -55,7 +55,7 @@ enum graph_combine {
     COMBINE_MIN,
     COMBINE_MAX,
     COMBINE_AVG,
-    COMBINE_SUMMARY /**< several aggregates in one value: data/summary.h */
+    COMBINE_SUMMARY /**< several aggregates in one value: data/aggregate/summary.h */
 };
 
 /** Whether values are numbers, which combine_cells folds. */
@@ -99,10 +99,10 @@ struct graph_source {
     uint64_t bytes_max;   /**< that an epoch takes of it; 0: no limit */
     uint64_t records_max; /**< the same, lines or values */
     enum graph_record_format format;
-    bool is_strict;           /**< of RECORDS_JSON: check values that no one reads, too */
-    struct csv_options csv;   /**< of RECORDS_CSV */
-    struct field_form form;   /**< how values are written */
-    const char *layout;       /**< of RECORDS_PATTERN: the pattern (data/pattern.h); it is right */
+    bool is_strict;         /**< of RECORDS_JSON: check values that no one reads, too */
+    struct csv_options csv; /**< of RECORDS_CSV */
+    struct field_form form; /**< how values are written */
+    const char *layout; /**< of RECORDS_PATTERN: the pattern (format/logs/pattern.h); it is right */
     struct settings settings; /**< what only its kind knows */
 };
 
@@ -203,7 +203,7 @@ struct graph_output {
     const char *format;       /**< of its rows: "json", "text", "print" or "rows" */
     const char *target;       /**< a folder or the like, "stdout", or "" */
     const char *detail;       /**< what tells two outputs with one target apart */
-    uint32_t operator_id;     /**< 0: it is the engine's own (flow/letters.h) */
+    uint32_t operator_id;     /**< 0: it is the engine's own (flow/reject_outputs.h) */
     uint16_t number;          /**< in the store; 0: its identity has it */
     bool is_keyed;            /**< rows are pairs */
     bool any_order;           /**< of two with one target, it does not matter which is which */

@@ -1,6 +1,7 @@
 /*
  * Slots of a worker's table that keep the best records of their key, for top(n) of windows
- * (data/ranked.h). C keeps the records: neither a new one nor sealing the table needs the Lua heap.
+ * (data/aggregate/ranked.h). C keeps the records: neither a new one nor sealing the table needs the
+ * Lua heap.
  *
  * The loop calls mill_table_rank only for a record whose score is at or above the slot's `num`: a
  * lower one cannot be among those that are kept.
@@ -12,7 +13,7 @@
  */
 #pragma once
 
-#include "data/ranked.h"
+#include "data/aggregate/ranked.h"
 #include "state/table.h"
 
 /** Make lists of entries values as msgpack: from then on the table is as if it was sealed. */

@@ -6,7 +6,7 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "base/memory.h"
-#include "data/json.h"
+#include "data/json/json.h"
 
 #define READ_BYTES ((size_t)256 * 1024)
 /* After a row that was much larger than others, memory beyond this is given back. */

@@ -16,15 +16,15 @@ struct shuffle_key {
 };
 
 /* What the entries of one sort have in common. */
-struct survey {
+struct partition_list {
     const struct shuffle_entry *entries;
     uint32_t places[sizeof(uint64_t)]; /* of the first bytes in which keys differ: the prefix */
     bool is_enough; /* equal prefixes are equal keys, and each input's entries came in order */
 };
 
 #define INSERTION_SORT_MAX 24
-#define SURVEYED_BYTES     40 /* of a key */
-#define SURVEYED_INPUTS    2
+#define DISCOVERED_BYTES   40 /* of a key */
+#define DISCOVERED_INPUTS  2
 #define CAPACITY_MIN       1024 /* entries */
 #define JUDGED_AFTER       100  /* epochs; then unused memory is given back */
 
@@ -265,9 +265,9 @@ static bool comes_later(const struct shuffle_entry *a, const struct shuffle_entr
 /* A worker gets its blocks in order, so the records of an input mostly are in order already. */
 static bool came_in_order(const struct mill_shuffle *s)
 {
-    const struct shuffle_entry *last[SURVEYED_INPUTS] = {NULL};
+    const struct shuffle_entry *last[DISCOVERED_INPUTS] = {NULL};
     for (const struct shuffle_entry *entry = s->entries; entry < s->entries + s->count; entry++) {
-        if (entry->input >= SURVEYED_INPUTS ||
+        if (entry->input >= DISCOVERED_INPUTS ||
             (last[entry->input] != NULL && comes_later(last[entry->input], entry))) {
             return false;
         }
@@ -277,40 +277,41 @@ static bool came_in_order(const struct mill_shuffle *s)
 }
 
 /* Many bytes are the same in all keys: a window's pane, the type and both ends of a number. */
-static struct survey survey_entries(const struct mill_shuffle *s)
+static struct partition_list partition_list_entries(const struct mill_shuffle *s)
 {
     const struct shuffle_entry *first = &s->entries[0];
-    uint32_t size = first->key_size < SURVEYED_BYTES ? first->key_size : SURVEYED_BYTES;
-    uint8_t differs[SURVEYED_BYTES] = {0};
-    bool is_surveyed = true; /* all of each key */
+    uint32_t size = first->key_size < DISCOVERED_BYTES ? first->key_size : DISCOVERED_BYTES;
+    uint8_t differs[DISCOVERED_BYTES] = {0};
+    bool is_discovered = true; /* all of each key */
     for (const struct shuffle_entry *entry = first; entry < first + s->count; entry++) {
-        is_surveyed = is_surveyed && entry->key_size == size;
+        is_discovered = is_discovered && entry->key_size == size;
         size = entry->key_size < size ? entry->key_size : size;
         for (uint32_t at = 0; at < size; at++) {
             differs[at] |= (uint8_t)(entry->key[at] ^ first->key[at]);
         }
     }
-    struct survey survey = {.entries = s->entries};
+    struct partition_list partition_list = {.entries = s->entries};
     uint32_t at = 0;
     for (uint32_t i = 0; i < sizeof(uint64_t); i++) {
         while (at < size && differs[at] == 0) {
             at++;
         }
-        survey.places[i] = at++;
+        partition_list.places[i] = at++;
     }
     while (at < size && differs[at] == 0) {
         at++;
     }
-    survey.is_enough = is_surveyed && at >= size && came_in_order(s);
-    return survey;
+    partition_list.is_enough = is_discovered && at >= size && came_in_order(s);
+    return partition_list;
 }
 
 /* A number that sorts like the key, as far as it goes. */
-static uint64_t prefix_of(const struct shuffle_entry *entry, const struct survey *survey)
+static uint64_t prefix_of(const struct shuffle_entry *entry,
+                          const struct partition_list *partition_list)
 {
     uint64_t prefix = 0;
     for (uint32_t i = 0; i < sizeof prefix; i++) {
-        uint32_t at = survey->places[i];
+        uint32_t at = partition_list->places[i];
         prefix = prefix << 8 | (at < entry->key_size ? (uint8_t)entry->key[at] : 0);
     }
     return prefix;
@@ -319,42 +320,44 @@ static uint64_t prefix_of(const struct shuffle_entry *entry, const struct survey
 /* Entries are in memory in the order in which they were added, so indexes make the sort stable. */
 static inline int compare_keys(const void *left, const void *right, void *context)
 {
-    const struct survey *survey = context;
+    const struct partition_list *partition_list = context;
     const struct shuffle_key *a = left;
     const struct shuffle_key *b = right;
     if (a->prefix != b->prefix) {
         return a->prefix < b->prefix ? -1 : 1;
     }
-    int order = survey->is_enough
-                    ? (int)a->input - (int)b->input
-                    : shuffle_compare(&survey->entries[a->index], &survey->entries[b->index]);
+    int order = partition_list->is_enough ? (int)a->input - (int)b->input
+                                          : shuffle_compare(&partition_list->entries[a->index],
+                                                            &partition_list->entries[b->index]);
     if (order != 0) {
         return order;
     }
     return a->index < b->index ? -1 : a->index > b->index;
 }
 
-static bool is_in_order(const struct shuffle_key *keys, uint32_t count, struct survey *survey)
+static bool is_in_order(const struct shuffle_key *keys, uint32_t count,
+                        struct partition_list *partition_list)
 {
     uint32_t i = 1;
-    while (i < count && compare_keys(&keys[i - 1], &keys[i], survey) <= 0) {
+    while (i < count && compare_keys(&keys[i - 1], &keys[i], partition_list) <= 0) {
         i++;
     }
     return i == count;
 }
 
-static void sort_group(struct shuffle_key *keys, uint32_t count, struct survey *survey)
+static void sort_group(struct shuffle_key *keys, uint32_t count,
+                       struct partition_list *partition_list)
 {
     if (count > INSERTION_SORT_MAX) {
-        if (!is_in_order(keys, count, survey)) {
-            qsort_r(keys, count, sizeof *keys, compare_keys, survey);
+        if (!is_in_order(keys, count, partition_list)) {
+            qsort_r(keys, count, sizeof *keys, compare_keys, partition_list);
         }
         return;
     }
     for (uint32_t i = 1; i < count; i++) {
         struct shuffle_key key = keys[i];
         uint32_t at = i;
-        while (at > 0 && compare_keys(&key, &keys[at - 1], survey) < 0) {
+        while (at > 0 && compare_keys(&key, &keys[at - 1], partition_list) < 0) {
             keys[at] = keys[at - 1];
             at--;
         }
@@ -380,15 +383,15 @@ static void sort(struct mill_shuffle *s)
     for (uint32_t shard = 0; shard <= SHARD_COUNT; shard++) {
         s->shard_start[shard] = start[first_group_of_shard(shard)];
     }
-    struct survey survey = survey_entries(s);
+    struct partition_list partition_list = partition_list_entries(s);
     for (uint32_t i = 0; i < s->count; i++) {
         const struct shuffle_entry *entry = &s->entries[i];
         s->sort_keys[start[entry->key_group]++] =
-            (struct shuffle_key){prefix_of(entry, &survey), entry->input, i};
+            (struct shuffle_key){prefix_of(entry, &partition_list), entry->input, i};
     }
     uint32_t from = 0;
     for (uint32_t g = 0; g < KEY_GROUP_COUNT; g++) {
-        sort_group(s->sort_keys + from, start[g] - from, &survey);
+        sort_group(s->sort_keys + from, start[g] - from, &partition_list);
         from = start[g];
     }
     for (uint32_t i = 0; i < s->count; i++) {

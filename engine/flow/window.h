@@ -13,7 +13,7 @@
  * Times are ms since 1970, 0 and above. Pure. @thread any
  *
  * Tumbling windows can be days, weeks or months of a place. Then panes, starts and watermarks are
- * on the even scale of their calendar (data/calendar.h): window_scaled brings a time there,
+ * on the even scale of their calendar (data/time/calendar.h): window_scaled brings a time there,
  * window_time back.
  */
 #pragma once
@@ -21,7 +21,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "data/calendar.h"
+#include "data/time/calendar.h"
 
 /** Before any watermark: nothing is late, nothing closes. */
 #define WATERMARK_NONE INT64_MIN

@@ -5,7 +5,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
-#include "data/json.h"
+#include "data/json/json.h"
 #include "output/row_parts.h"
 
 #define WARNING_PAUSE_US (60 * INT64_C(1000000))

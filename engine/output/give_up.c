@@ -7,7 +7,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "data/cell.h"
-#include "data/json.h"
+#include "data/json/json.h"
 #include "state/keys.h"
 
 #define FLUSH_BYTES ((size_t)256 * 1024)

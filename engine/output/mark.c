@@ -19,12 +19,12 @@ enum mark_verdict mark_judge(const struct mark *found, const struct mark_bounds 
     return found->epoch < ours->published ? MARK_BEHIND : MARK_GOOD;
 }
 
-bool mark_is_settled_by(enum mark_verdict verdict, enum choice_kind choice)
+bool mark_is_settled_by(enum mark_verdict verdict, enum override_kind override)
 {
     bool is_lost = verdict == MARK_MISSING || verdict == MARK_BEHIND;
-    return (choice == CHOICE_ADOPT && (verdict == MARK_FOREIGN || verdict == MARK_AHEAD)) ||
-           (choice == CHOICE_PUBLISH_AGAIN && (is_lost || verdict == MARK_AHEAD)) ||
-           (choice == CHOICE_ASSUME_PUBLISHED && is_lost);
+    return (override == OVERRIDE_ADOPT && (verdict == MARK_FOREIGN || verdict == MARK_AHEAD)) ||
+           (override == OVERRIDE_PUBLISH_AGAIN && (is_lost || verdict == MARK_AHEAD)) ||
+           (override == OVERRIDE_ASSUME_PUBLISHED && is_lost);
 }
 
 static int refuse_lost(const struct mark *found, const struct mark_bounds *ours, const char *target,

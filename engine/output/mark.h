@@ -10,8 +10,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/choices.h"
 #include "base/error.h"
+#include "base/overrides.h"
 
 #define MARK_ALL_ROWS UINT64_MAX
 
@@ -41,7 +41,7 @@ enum mark_verdict {
 enum mark_verdict mark_judge(const struct mark *found, const struct mark_bounds *ours);
 
 /** Whether an option of the command line lets a job go on despite a verdict. */
-bool mark_is_settled_by(enum mark_verdict verdict, enum choice_kind choice);
+bool mark_is_settled_by(enum mark_verdict verdict, enum override_kind override);
 
 /** Explain a mark that is neither good nor unused, and name the options that settle it.
  *  @return MILL_EREFUSED */

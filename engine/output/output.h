@@ -19,10 +19,10 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/choices.h"
 #include "base/disk.h"
 #include "base/error.h"
 #include "base/hash.h"
+#include "base/overrides.h"
 #include "flow/graph.h"
 #include "flow/rows.h"
 #include "flow/share.h"
@@ -55,9 +55,9 @@ struct output_place {
     const char *outbox; /**< folder in it for rows that are not inline */
     uint64_t store_id;
     struct store *store;
-    uint64_t epoch;                /**< newest committed epoch, when opening */
-    const struct choices *choices; /**< about refusals; or NULL */
-    const struct share *share;     /**< of a cluster; or NULL */
+    uint64_t epoch;                    /**< newest committed epoch, when opening */
+    const struct overrides *overrides; /**< about refusals; or NULL */
+    const struct share *share;         /**< of a cluster; or NULL */
     struct output_sinks sinks;
 };
 

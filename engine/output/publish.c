@@ -54,25 +54,26 @@ static int load(struct publisher *p, struct error *e)
     return rc;
 }
 
-static int check_floor(const struct floor_file *floor, const char *data_folder, uint64_t epoch,
-                       struct error *e)
+static int check_published(const struct published_epoch *published, const char *data_folder,
+                           uint64_t epoch, struct error *e)
 {
-    if (floor->epoch <= epoch) {
+    if (published->epoch <= epoch) {
         return 0;
     }
     return error_set(e, MILL_EREFUSED,
                      "%s: epoch %" PRIu64 " was published, but the store ends at %" PRIu64
                      ": it was rewound (an old copy, or a damaged log); start over with --fresh",
-                     data_folder, floor->epoch, epoch);
+                     data_folder, published->epoch, epoch);
 }
 
 int publisher_check(const struct disk *disk, const char *data_folder, uint64_t store_id,
                     uint64_t epoch, struct error *e)
 {
-    struct floor_file floor;
-    int rc = floor_open(&floor, disk, data_folder, (struct floor_store){store_id, epoch}, e);
-    rc = rc == 0 ? check_floor(&floor, data_folder, epoch, e) : rc;
-    floor_close(&floor);
+    struct published_epoch published;
+    int rc = published_epoch_open(&published, disk, data_folder,
+                                  (struct published_epoch_store){store_id, epoch}, e);
+    rc = rc == 0 ? check_published(&published, data_folder, epoch, e) : rc;
+    published_epoch_close(&published);
     return rc;
 }
 
@@ -92,9 +93,9 @@ int publisher_open(struct publisher *p, const struct output_place *place,
     *p = (struct publisher){.place = place, .outputs = outputs, .output_count = output_count};
     pthread_mutex_init(&p->lock, NULL);
     remotes_open(&p->remotes, outputs, output_count, &p->is_stopped);
-    struct floor_store store = {place->store_id, place->epoch};
-    int rc = floor_open(&p->floor, place->disk, place->data_folder, store, e);
-    rc = rc == 0 ? check_floor(&p->floor, place->data_folder, place->epoch, e) : rc;
+    struct published_epoch_store store = {place->store_id, place->epoch};
+    int rc = published_epoch_open(&p->published, place->disk, place->data_folder, store, e);
+    rc = rc == 0 ? check_published(&p->published, place->data_folder, place->epoch, e) : rc;
     rc = rc == 0 ? finish_gone(p, e) : rc;
     return rc == 0 ? load(p, e) : rc;
 }
@@ -114,7 +115,7 @@ void publisher_close(struct publisher *p)
     free_items(p->head);
     free_items(p->done);
     remotes_close(&p->remotes);
-    floor_close(&p->floor);
+    published_epoch_close(&p->published);
     pthread_mutex_destroy(&p->lock);
     *p = (struct publisher){0};
 }
@@ -177,7 +178,7 @@ int publisher_step(struct publisher *p, struct error *e)
     }
     const struct manifest *m = &item->manifest;
     bool uses_number = manifest_ops_of(m)->publish != NULL && !item->is_unstored;
-    int rc = uses_number ? floor_raise(&p->floor, m->epoch, e) : 0;
+    int rc = uses_number ? published_epoch_raise(&p->published, m->epoch, e) : 0;
     rc = rc == 0 ? FAILPOINT_RESULT(publish_before, e) : rc;
     rc = rc == 0 ? publish_one(p, item, e) : rc;
     rc = rc == 0 ? FAILPOINT_RESULT(publish_after, e) : rc;

@@ -18,9 +18,9 @@
 
 #include "base/disk.h"
 #include "base/error.h"
-#include "output/floor.h"
 #include "output/manifest.h"
 #include "output/output.h"
+#include "output/published_epoch.h"
 #include "output/remotes.h"
 #include "state/store.h"
 
@@ -31,7 +31,7 @@ struct publisher {
     struct output *const *outputs; /**< of the job, all open; borrowed */
     uint32_t output_count;
     struct remotes remotes;
-    struct floor_file floor;
+    struct published_epoch published;
     pthread_mutex_t lock;        /**< over what follows */
     struct publisher_item *head; /**< oldest that waits */
     struct publisher_item *tail;

@@ -7,7 +7,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/text.h"
-#include "output/floor.h"
+#include "output/published_epoch.h"
 
 /* A manifest has room for inline rows, these, and some names. */
 #define SETTINGS_BYTES_MAX (MANIFEST_BYTES_MAX - LIMIT_INLINE_ROWS_BYTES - 8 * KIB)
@@ -16,11 +16,11 @@
 
 /* A choice is used once. An output that is opened again, after a reload has failed, must not take
  * its target back from a store that has adopted it since. */
-static void take_choice(struct remote *r, enum choice_kind kind)
+static void take_override(struct remote *r, enum override_kind kind)
 {
-    struct choice *c = choices_find_path(r->base.place->choices, kind, r->base.graph->target);
+    struct override *c = overrides_find_path(r->base.place->overrides, kind, r->base.graph->target);
     if (c != NULL && !c->is_taken) {
-        c->is_taken = r->choices[kind] = true;
+        c->is_taken = r->overrides[kind] = true;
     }
 }
 
@@ -28,11 +28,11 @@ static int read_notes(struct remote *r, struct error *e)
 {
     const struct output_place *place = r->base.place;
     int rc = remote_notes_open(place->store, r->base.graph->target, &r->stored, e);
-    uint64_t floor = floor_look(place->disk, place->data_folder);
+    uint64_t published = published_epoch_read(place->disk, place->data_folder);
     r->in_batch = r->stored;
     r->published = r->stored.published;
     r->prepared = r->stored.prepared < place->epoch ? r->stored.prepared : place->epoch;
-    r->sent = r->prepared < floor ? r->prepared : floor;
+    r->sent = r->prepared < published ? r->prepared : published;
     r->sent = r->sent < r->stored.published ? r->stored.published : r->sent;
     return rc;
 }
@@ -43,9 +43,9 @@ int remote_open(struct output *o, struct error *e)
     r->name = text_format("%s/%s", o->place->job_name, o->graph->target);
     r->has_marks = o->ops->remote->put_mark != NULL;
     r->renew_us = INT64_MAX;
-    take_choice(r, CHOICE_ADOPT);
-    take_choice(r, CHOICE_ASSUME_PUBLISHED);
-    take_choice(r, CHOICE_PUBLISH_AGAIN);
+    take_override(r, OVERRIDE_ADOPT);
+    take_override(r, OVERRIDE_ASSUME_PUBLISHED);
+    take_override(r, OVERRIDE_PUBLISH_AGAIN);
     buffer_init(&r->settings, SETTINGS_BYTES_MAX);
     if (settings_encode(&o->graph->settings, &r->settings) != 0) {
         return error_set(e, MILL_ESCRIPT, "%s: its options are larger than %zu bytes",
@@ -102,11 +102,12 @@ static enum mark_verdict verdict_of(const struct remote *r)
     return mark_judge(&r->mark, &ours);
 }
 
-/* The choice that settles the mark; CHOICE_COUNT: none does. */
-static enum choice_kind find_choice(const struct remote *r)
+/* The choice that settles the mark; OVERRIDE_COUNT: none does. */
+static enum override_kind find_override(const struct remote *r)
 {
-    enum choice_kind kind = 0;
-    while (kind < CHOICE_COUNT && !(r->choices[kind] && mark_is_settled_by(verdict_of(r), kind))) {
+    enum override_kind kind = 0;
+    while (kind < OVERRIDE_COUNT &&
+           !(r->overrides[kind] && mark_is_settled_by(verdict_of(r), kind))) {
         kind++;
     }
     return kind;
@@ -125,16 +126,16 @@ static int check_mark(struct remote *r, struct error *e)
     enum mark_verdict verdict = verdict_of(r);
     struct mark_bounds ours = bounds_of(r);
     bool is_refused = verdict != MARK_GOOD && verdict != MARK_UNUSED &&
-                      find_choice(r) == CHOICE_COUNT && !is_inherited(r);
+                      find_override(r) == OVERRIDE_COUNT && !is_inherited(r);
     return is_refused ? mark_refuse(&r->mark, &ours, r->base.graph->target, e) : 0;
 }
 
-static void report_replacement(const struct remote *r, enum choice_kind choice, uint64_t epoch)
+static void report_replacement(const struct remote *r, enum override_kind override, uint64_t epoch)
 {
     const struct graph_output *g = r->base.graph;
-    if (choice != CHOICE_COUNT) {
+    if (override != OVERRIDE_COUNT) {
         log_warn("%s: %s %s: it keeps the rows that it has, and gets those after epoch %" PRIu64,
-                 g->label, choice_option(choice), g->target, epoch);
+                 g->label, override_option(override), g->target, epoch);
     } else if (r->mark.epoch > 0) {
         log_warn("%s: %s keeps the rows that it got before --fresh", g->label, g->target);
     }
@@ -142,17 +143,17 @@ static void report_replacement(const struct remote *r, enum choice_kind choice, 
 
 static int replace_mark(struct remote *r, struct error *e)
 {
-    enum choice_kind choice = find_choice(r);
-    uint64_t epoch = choice == CHOICE_ASSUME_PUBLISHED ? r->sent : r->published;
+    enum override_kind override = find_override(r);
+    uint64_t epoch = override == OVERRIDE_ASSUME_PUBLISHED ? r->sent : r->published;
     struct mark ours = {r->base.place->store_id, epoch, MARK_ALL_ROWS};
     int rc = r->base.ops->remote->put_mark(r, &ours, e);
     if (rc != 0) {
         return rc;
     }
-    report_replacement(r, choice, epoch);
+    report_replacement(r, override, epoch);
     r->mark = ours;
-    if (choice != CHOICE_COUNT) {
-        r->choices[choice] = false;
+    if (override != OVERRIDE_COUNT) {
+        r->overrides[override] = false;
     }
     return 0;
 }
@@ -174,13 +175,13 @@ static int claim(struct remote *r, struct error *e)
 
 /* --- talking to the target --- */
 
-static void drop_choices(struct remote *r)
+static void drop_overrides(struct remote *r)
 {
-    for (enum choice_kind kind = 0; kind < CHOICE_COUNT; kind++) {
-        if (r->choices[kind]) {
-            choice_report_idle(kind, r->base.graph->target);
+    for (enum override_kind kind = 0; kind < OVERRIDE_COUNT; kind++) {
+        if (r->overrides[kind]) {
+            override_report_idle(kind, r->base.graph->target);
         }
-        r->choices[kind] = false;
+        r->overrides[kind] = false;
     }
 }
 
@@ -195,7 +196,7 @@ static int ensure_connected(struct remote *r, struct error *e)
     rc = rc == 0 && r->has_marks ? claim(r, e) : rc;
     if (rc == 0) {
         r->was_reached = true;
-        drop_choices(r);
+        drop_overrides(r);
     }
     return rc;
 }

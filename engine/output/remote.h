@@ -63,7 +63,7 @@ struct remote {
 
     struct buffer settings; /**< encoded, for manifests */
     const atomic_bool *is_stopped;
-    bool choices[CHOICE_COUNT]; /**< given for this target; they count for the first contact */
+    bool overrides[OVERRIDE_COUNT]; /**< given for this target; they count for the first contact */
     bool is_connected;
     bool was_reached;
     bool is_refused;            /**< the last failure was MILL_EREFUSED */

@@ -2,8 +2,8 @@
 
 #include <string.h>
 
-#include "base/choices.h"
 #include "base/memory.h"
+#include "base/overrides.h"
 #include "base/text.h"
 
 #define NOTES_BYTES      16
@@ -52,7 +52,7 @@ bool remote_notes_have(struct store *store, const char *target, struct buffer *n
     bool is_found = false;
     while (store_next(i, &key, &value, NULL) == 1) {
         OWNED char *name = memory_copy(key.data + 1, key.size - 1);
-        choice_add_name(names, name);
+        override_add_name(names, name);
         is_found = is_found || text_same_path(name, target);
     }
     return is_found;

@@ -26,7 +26,7 @@ int remote_notes_open(struct store *store, const char *target, struct remote_not
 void remote_notes_put(struct store_batch *batch, const char *target,
                       const struct remote_notes *notes);
 /** Whether the store has notes of a target that a choice names.
- *  @param names  gets the names of all such targets, as choice_refuse takes them */
+ *  @param names  gets the names of all such targets, as override_refuse takes them */
 bool remote_notes_have(struct store *store, const char *target, struct buffer *names);
 
 /** --fresh is about to remove a store. Does nothing unless the store has notes. */

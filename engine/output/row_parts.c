@@ -2,7 +2,7 @@
 
 #include <math.h>
 
-#include "data/json.h"
+#include "data/json/json.h"
 #include "data/msgpack.h"
 
 struct row_parts row_parts_read(struct slice row, bool is_keyed)

@@ -1,13 +1,13 @@
 /*
- * flume{}: Flume's avro sink sends batches of events (data/flume.h). The answer is OK once a batch
- * is safe (receipts.h). After FAILED or a closed connection, Flume keeps it and sends it again.
+ * flume{}: Flume's avro sink sends batches of events (receive/flume.h). The answer is OK once a
+ * batch is safe (acks.h). After FAILED or a closed connection, Flume keeps it and sends it again.
  */
-#include "data/flume.h"
+#include "receive/acks.h"
+#include "receive/flume.h"
 #include "receive/http_guard.h"
-#include "receive/receipts.h"
 #include "receive/receive_listen.h"
 
-#define TAG_HANDSHAKE ((uint64_t)1 << 32) /* the rest of a receipt's tag is the call's serial */
+#define TAG_HANDSHAKE ((uint64_t)1 << 32) /* the rest of an ack's tag is the call's serial */
 
 static const char too_large[] = "a batch has more than 16 MiB; lower the sink's batch-size";
 static const char no_flume[] =
@@ -15,7 +15,7 @@ static const char no_flume[] =
 
 struct receive_flume {
     struct receive_listen listen;
-    struct receipts receipts;
+    struct acks acks;
     enum flume_form form;
 };
 
@@ -40,9 +40,9 @@ static void answer(struct stream_peer *p, uint64_t tag, bool is_ok)
     }
 }
 
-static void give_receipt(const struct receipt *receipt)
+static void give_ack(const struct ack *ack)
 {
-    answer(receipt->peer, receipt->tag, true);
+    answer(ack->peer, ack->tag, true);
 }
 
 /* @return NULL, or why the call is refused */
@@ -68,7 +68,7 @@ static void serve(struct receive_flume *f, struct stream_peer *p)
     struct sink *sink = p->state;
     OWNED_BUFFER lines = {.max = LIMIT_REQUEST_BYTES_MAX};
     uint64_t tag = sink->frames.serial | (sink->has_greeted ? 0 : TAG_HANDSHAKE);
-    struct receipt receipt = {.peer = p, .tag = tag, .client = p->number};
+    struct ack ack = {.peer = p, .tag = tag, .client = p->number};
     const char *wrong = read_call(f, sink, &lines);
     sink->has_greeted = true;
     buffer_trim(&sink->frames.call, LIMIT_RECEIVE_BYTES);
@@ -77,7 +77,7 @@ static void serve(struct receive_flume *f, struct stream_peer *p)
     } else {
         p->is_admitted = true;
     }
-    if (wrong != NULL || !receipts_store(&f->receipts, buffer_slice(&lines), receipt)) {
+    if (wrong != NULL || !acks_store(&f->acks, buffer_slice(&lines), ack)) {
         answer(p, tag, false);
     }
 }
@@ -123,7 +123,7 @@ static void begin_sink(struct stream_peer *p)
 static void end_sink(struct stream_peer *p)
 {
     struct sink *sink = p->state;
-    receipts_forget(&of(p->set->x)->receipts, p);
+    acks_forget(&of(p->set->x)->acks, p);
     buffer_deinit(&sink->frames.call);
 }
 
@@ -137,7 +137,7 @@ static int start(struct receiver *base, struct error *e)
               : strcmp(format, "json") == 0 ? FLUME_JSON_BODY
                                             : FLUME_BODY;
     int rc = listen_start(base, &protocol, e);
-    rc = rc != 0 ? rc : receipts_start(&f->receipts, base, give_receipt, e);
+    rc = rc != 0 ? rc : acks_start(&f->acks, base, give_ack, e);
     if (rc == 0) {
         listen_announce(base);
     }
@@ -146,18 +146,18 @@ static int start(struct receiver *base, struct error *e)
 
 static void update(struct receiver *base)
 {
-    receipts_update(&of(base)->receipts);
+    acks_update(&of(base)->acks);
     listen_update(base);
 }
 
 static void heard(struct receiver *base)
 {
-    receipts_give(&of(base)->receipts);
+    acks_give(&of(base)->acks);
 }
 
 static void stop(struct receiver *base)
 {
-    receipts_stop(&of(base)->receipts);
+    acks_stop(&of(base)->acks);
     listen_stop(base);
 }
 

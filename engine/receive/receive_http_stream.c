@@ -1,6 +1,7 @@
 /*
  * http_stream: a response without an end, of lines or of server-sent events. A thread reads it, and
- * asks again whenever it ends (backoff.h). Trouble is logged when it changes, not at each attempt.
+ * asks again whenever it ends (http_stream_wait.h). Trouble is logged when it changes, not at each
+ * attempt.
  *
  * With --once there is one request, which is read for one interval at most.
  */
@@ -8,9 +9,9 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "client/http_settings.h"
-#include "data/sse.h"
-#include "receive/backoff.h"
+#include "receive/http_stream_wait.h"
 #include "receive/receive_thread.h"
+#include "receive/sse.h"
 
 #define NO_TROUBLE (-1)
 

@@ -1,6 +1,6 @@
 /*
  * listen("syslog://..."): messages over TCP and UDP, on one port. Each becomes a line of JSON
- * before it goes into the log, because its time may depend on when it came (data/syslog.h).
+ * before it goes into the log, because its time may depend on when it came (format/logs/syslog.h).
  *
  * UDP cannot make a sender wait. While the log has no room, datagrams stay in the kernel's buffer;
  * the kernel counts those that it drops, and we report them.
@@ -12,8 +12,8 @@
 
 #include "base/clock.h"
 #include "base/log.h"
-#include "data/syslog.h"
-#include "data/syslog_frames.h"
+#include "format/logs/syslog.h"
+#include "format/logs/syslog_frames.h"
 #include "receive/http_guard.h"
 #include "receive/receive_listen.h"
 

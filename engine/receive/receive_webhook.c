@@ -1,22 +1,22 @@
 /*
  * listen("http://..."): the body of each POST has records. The answer is 200 once they are safe
- * (receipts.h); after any other answer, none of them counts.
+ * (acks.h); after any other answer, none of them counts.
  */
 #include <stdlib.h>
 #include <strings.h>
 
 #include "base/secret.h"
-#include "data/json_lines.h"
+#include "data/json/json_lines.h"
 #include "data/url_text.h"
+#include "receive/acks.h"
 #include "receive/http_guard.h"
 #include "receive/http_serve.h"
-#include "receive/receipts.h"
 #include "receive/receive_listen.h"
 
 struct receive_webhook {
     struct receiver base;
     struct http_listener *listener;
-    struct receipts receipts;
+    struct acks acks;
     char *token; /* NULL: none */
     uint64_t requests;
 };
@@ -107,18 +107,17 @@ static void serve(void *context, struct http_call *call)
 {
     struct receive_webhook *w = context;
     OWNED_BUFFER lines = {.max = LIMIT_REQUEST_BYTES_MAX + 1};
-    struct receipt receipt = {.peer = call, .client = ++w->requests};
-    if (read_body(w, call, &lines) &&
-        !receipts_store(&w->receipts, buffer_slice(&lines), receipt)) {
+    struct ack ack = {.peer = call, .client = ++w->requests};
+    if (read_body(w, call, &lines) && !acks_store(&w->acks, buffer_slice(&lines), ack)) {
         http_answer_header(call, "Retry-After", "1");
         http_answer_line(call, 503, "the job cannot take records now; try again later");
         receiver_received(&w->base); /* with --once, an epoch must end to make room */
     }
 }
 
-static void give_receipt(const struct receipt *receipt)
+static void give_ack(const struct ack *ack)
 {
-    http_answer_line(receipt->peer, 200, "ok");
+    http_answer_line(ack->peer, 200, "ok");
 }
 
 static int start(struct receiver *base, struct error *e)
@@ -136,7 +135,7 @@ static int start(struct receiver *base, struct error *e)
     };
     int rc = secret_resolve(settings_text(&base->settings, "token"), &w->token, e);
     rc = rc != 0 ? rc : http_listen(&w->listener, &options, e);
-    rc = rc != 0 ? rc : receipts_start(&w->receipts, base, give_receipt, e);
+    rc = rc != 0 ? rc : acks_start(&w->acks, base, give_ack, e);
     if (rc == 0) {
         listen_say_where(base, http_listener_port(w->listener),
                          settings_text(&base->settings, "route"));
@@ -146,17 +145,17 @@ static int start(struct receiver *base, struct error *e)
 
 static void update(struct receiver *base)
 {
-    receipts_update(&of(base)->receipts);
+    acks_update(&of(base)->acks);
 }
 
 static void heard(struct receiver *base)
 {
-    receipts_give(&of(base)->receipts);
+    acks_give(&of(base)->acks);
 }
 
 static void stop(struct receiver *base)
 {
-    receipts_stop(&of(base)->receipts);
+    acks_stop(&of(base)->acks);
     http_listener_stop(of(base)->listener);
 }
 

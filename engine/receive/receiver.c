@@ -5,7 +5,7 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "base/text.h"
-#include "data/json.h"
+#include "data/json/json.h"
 #include "source/received/receiver_source.h"
 
 static void on_heard(uv_async_t *handle)

@@ -147,7 +147,7 @@ bool receiver_is_full(const struct receiver *x);
 /** Append whole lines, up to RECEIVED_BYTES_MAX, as one record.
  *  @return false: nothing was appended, and the reason was reported */
 bool receiver_append(struct receiver *x, uint64_t connection, struct slice lines);
-/** Make lines of JSON valid UTF-8 (data/json.h). Logged once if they were not. */
+/** Make lines of JSON valid UTF-8 (data/json/json.h). Logged once if they were not. */
 void receiver_make_utf8(const struct receiver *x, struct buffer *lines);
 /** Input was not taken. Each reason is logged once, and the count at the stop. @param why  constant
  */

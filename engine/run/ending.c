@@ -1,6 +1,6 @@
 #include "run/ending.h"
 
-#include "run/left_out_print.h"
+#include "run/rejects_print.h"
 
 #define STOP_WAIT_MS 5000
 
@@ -29,13 +29,13 @@ void ending_fail(struct ending *x, const struct error *e)
 
 bool ending_has_fault(const struct ending *x)
 {
-    return (*x->now)->drive.fault.code != 0;
+    return (*x->now)->driver.fault.code != 0;
 }
 
 static void end_with_fault(struct ending *x, enum runner_end otherwise)
 {
     if (ending_has_fault(x)) {
-        x->error = (*x->now)->drive.fault;
+        x->error = (*x->now)->driver.fault;
     }
     finish(x, ending_has_fault(x) ? RUNNER_FAILED : otherwise);
 }
@@ -84,7 +84,7 @@ static int save_marks(struct ending *x, struct error *e)
     if (!s->job.publisher_open) {
         return 0;
     }
-    int rc = commit_ask(&s->drive.commit, s->drive.epoch.number, e);
+    int rc = commit_ask(&s->driver.commit, s->driver.epoch.number, e);
     return rc == 0 ? publishing_sync(x->publishing, e) : rc;
 }
 
@@ -92,13 +92,13 @@ int ending_finish(struct ending *x, struct error *e)
 {
     static const char *const reasons[] = {"", "finished", "stopped", "failed"};
     struct script_run *s = *x->now;
-    struct commit *c = &s->drive.commit;
+    struct commit *c = &s->driver.commit;
     bool has_failed = x->end == RUNNER_FAILED;
-    left_out_print_rest(&c->left_out);
+    rejects_print_rest(&c->rejects);
     if (c->result != COMMIT_UNKNOWN) {
-        left_out_forget(&c->left_out);
+        rejects_forget(&c->rejects);
     }
-    events_ended(&s->events, &s->drive.last, reasons[x->end], has_failed ? &x->error : NULL);
+    events_ended(&s->events, &s->driver.last, reasons[x->end], has_failed ? &x->error : NULL);
     int rc = !has_failed || ending_has_fault(x) ? save_marks(x, e) : 0;
     if (has_failed) {
         *e = x->error;

@@ -1,10 +1,10 @@
 #include "run/events.h"
 
 #include "base/log.h"
-#include "run/errors.h"
+#include "epoch/rejects_pack.h"
 #include "script/values.h"
 
-#define LEFT_OUT_BYTES_MAX ((size_t)16 << 20)
+#define REJECTS_BYTES_MAX ((size_t)16 << 20)
 
 void events_open(struct events *x, const struct job *job)
 {
@@ -42,7 +42,7 @@ struct event {
     enum graph_happening kind;
     uint64_t epoch;
     const struct epoch_report *report; /* of EVENT_BATCH_COMPLETED, as is... */
-    const struct reasons *left_out;    /* ...this */
+    const struct reasons *rejects;     /* ...this */
     int64_t time_ms;                   /* of EVENT_BATCH_STARTED and -COMPLETED */
     const char *text;                  /* of EVENT_ERROR: message; of EVENT_STOPPED: reason */
 };
@@ -56,9 +56,9 @@ static void set_number(lua_State *L, const char *name, double value)
 /* Why records of the batch, and files since the one before, were left out; where any were. */
 static void set_left_out(const struct job *job, const struct reasons *reasons, lua_State *L)
 {
-    OWNED_BUFFER list = {.max = LEFT_OUT_BYTES_MAX};
+    OWNED_BUFFER list = {.max = REJECTS_BYTES_MAX};
     if (reasons->count > 0) {
-        errors_pack(job, reasons, &list);
+        rejects_pack(job, reasons, &list);
         (void)values_push_msgpack(L, buffer_slice(&list), NULL);
         lua_setfield(L, -2, "left_out");
     }
@@ -87,7 +87,7 @@ static void push_info(const struct events *x, lua_State *L, const struct event *
     set_number(L, "scheduling_delay", (double)report->scheduling_us / 1e3);
     set_number(L, "processing_delay", (double)report->processing_us / 1e3);
     set_number(L, "total_delay", (double)(report->scheduling_us + report->processing_us) / 1e3);
-    set_left_out(x->job, event->left_out, L);
+    set_left_out(x->job, event->rejects, L);
 }
 
 static void call(struct events *x, uint32_t index, const struct event *event)
@@ -131,12 +131,12 @@ void events_started(struct events *x, const struct epoch *epoch)
 }
 
 void events_completed(struct events *x, const struct epoch_report *report,
-                      const struct reasons *left_out)
+                      const struct reasons *rejects)
 {
     struct event event = {.kind = EVENT_BATCH_COMPLETED,
                           .epoch = report->epoch,
                           .report = report,
-                          .left_out = left_out,
+                          .rejects = rejects,
                           .time_ms = report->time_ms};
     tell(x, &event);
 }

@@ -7,7 +7,7 @@
  */
 #pragma once
 
-#include "epoch/drive.h"
+#include "epoch/driver.h"
 
 struct events {
     const struct job *job;            /**< borrowed */
@@ -25,9 +25,9 @@ void events_close(struct events *x);
 
 /** An epoch begins. */
 void events_started(struct events *x, const struct epoch *epoch);
-/** An epoch was committed. @param left_out  what was left out of it */
+/** An epoch was committed. @param rejects  what was left out of it */
 void events_completed(struct events *x, const struct epoch_report *report,
-                      const struct reasons *left_out);
+                      const struct reasons *rejects);
 /** The job ends. @param reason  "finished", "stopped" or "failed" @param e  why it failed; or NULL
  */
 void events_ended(struct events *x, const struct epoch_last *last, const char *reason,

@@ -105,7 +105,7 @@ static int launch_gc(lua_State *L)
     }
     memory_free(l->queues);
     memory_free(l->initials);
-    memory_free(l->choices.items);
+    memory_free(l->overrides.items);
     buffer_deinit(&l->key);
     buffer_deinit(&l->value);
     arena_deinit(&l->arena);
@@ -219,11 +219,11 @@ void launch_set_options(struct launch *l, struct job_options *o)
     o->graph = &l->graph;
     o->queues = l->queues;
     o->initials = l->initials;
-    o->choices = &l->choices;
+    o->overrides = &l->overrides;
 }
 
 /* A list of {option, name}. The table keeps the texts as long as the run lasts. */
-void launch_read_choices(lua_State *L, int table, struct choices *list)
+void launch_read_overrides(lua_State *L, int table, struct overrides *list)
 {
     lua_getfield(L, table, "choices");
     uint32_t count = lua_istable(L, -1) ? (uint32_t)lua_objlen(L, -1) : 0;
@@ -234,9 +234,9 @@ void launch_read_choices(lua_State *L, int table, struct choices *list)
         luaL_checktype(L, -1, LUA_TTABLE);
         lua_rawgeti(L, -1, 1);
         lua_rawgeti(L, -2, 2);
-        enum choice_kind kind = choice_of_option(luaL_checkstring(L, -2));
-        luaL_argcheck(L, kind < CHOICE_COUNT, table, "no such choice");
-        list->items[list->count++] = (struct choice){kind, luaL_checkstring(L, -1), false};
+        enum override_kind kind = override_of_option(luaL_checkstring(L, -2));
+        luaL_argcheck(L, kind < OVERRIDE_COUNT, table, "no such choice");
+        list->items[list->count++] = (struct override){kind, luaL_checkstring(L, -1), false};
         lua_pop(L, 3);
     }
     lua_pop(L, 1);

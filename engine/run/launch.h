@@ -41,7 +41,7 @@ struct launch {
     struct buffer value;
     struct job_queue *queues;     /**< by source */
     struct job_initial *initials; /**< by stage */
-    struct choices choices;
+    struct overrides overrides;
     struct command_run *run;           /**< while the command line runs it (command/command.c)... */
     void (*end_run)(struct launch *l); /**< ...what ends that */
 };
@@ -64,6 +64,6 @@ struct launch *launch_check(lua_State *L, int index);
 int launch_value_text(lua_State *L);
 
 /** Read a list of {option, name} from a table's field `choices`. The table keeps the texts. */
-void launch_read_choices(lua_State *L, int table, struct choices *list);
+void launch_read_overrides(lua_State *L, int table, struct overrides *list);
 /** All is added: set what a job takes from it. */
 void launch_set_options(struct launch *l, struct job_options *o);

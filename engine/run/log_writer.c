@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
-#include "data/json.h"
+#include "data/json/json.h"
 
 #define LINE_BYTES_MAX ((size_t)1 << 20)
 

@@ -84,7 +84,7 @@ static void on_worked(uv_work_t *work, int status)
     l->calls.worked(l->calls.context);
 }
 
-void loop_run_aside(struct loop *l)
+void loop_run_in_background(struct loop *l)
 {
     int rc = uv_queue_work(&l->uv, &l->aside, work, on_worked);
     check(rc == 0);

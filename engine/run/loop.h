@@ -14,7 +14,7 @@
  * `signalled`, these end uv_run. */
 struct loop_calls {
     void *context;
-    void (*work)(void *context);   /**< on another thread, after loop_run_aside... */
+    void (*work)(void *context);   /**< on another thread, after loop_run_in_background... */
     void (*worked)(void *context); /**< ...and then this */
     void (*notified)(void *context);
     void (*woken)(void *context);
@@ -43,6 +43,6 @@ void loop_hear_signals(struct loop *l);
 /** @thread any */
 void loop_notify(struct loop *l);
 /** Call `work`. It must have ended since the last time. */
-void loop_run_aside(struct loop *l);
+void loop_run_in_background(struct loop *l);
 /** Call `woken` at a time of clock_elapsed_us, and not at the one of before. */
 void loop_wake_at(struct loop *l, int64_t at_us);

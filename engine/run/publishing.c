@@ -72,7 +72,7 @@ static void advise(struct publishing *p)
     }
     uint64_t epoch = publisher_oldest(&p->job->publisher);
     OWNED char *name = job_output_name(p->job, publisher_oldest_output(&p->job->publisher));
-    OWNED char *choice =
+    OWNED char *override =
         name == NULL ? text_format("%" PRIu64, epoch) : text_format("%s=%" PRIu64, name, epoch);
     error_prefix(e,
                  e->code == MILL_EFAILED
@@ -80,7 +80,7 @@ static void advise(struct publishing *p)
                        "rows up with --skip-epoch %s): "
                      : "epoch %" PRIu64 " cannot be published (give its rows up with "
                        "--skip-epoch %s): ",
-                 epoch, choice);
+                 epoch, override);
 }
 
 /* Somebody may mend the script meanwhile. */

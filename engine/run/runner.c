@@ -7,7 +7,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "control/backup.h"
-#include "run/left_out_print.h"
+#include "run/rejects_print.h"
 #include "start/data_open.h"
 
 /* Whatever script runs. */
@@ -20,7 +20,7 @@ static void fail_job(void *context, const struct error *e)
                   e->message);
         _exit(1);
     }
-    drive_drop(&r->now->drive);
+    driver_drop(&r->now->driver);
     if (r->ending.end == RUNNER_RUNS) {
         ending_fail(&r->ending, e);
     }
@@ -30,10 +30,10 @@ static void fail(void *context, const struct error *e)
 {
     struct runner *r = context;
     /* Whether an epoch is committed is not known after some failures: only a start finds out. */
-    bool is_known = r->now->drive.commit.result != COMMIT_UNKNOWN;
-    if (hand_over_is_on_probation(&r->hand_over) && is_known && !error_is_fatal(e->code)) {
-        drive_drop(&r->now->drive);
-        hand_over_fail(&r->hand_over, e);
+    bool is_known = r->now->driver.commit.result != COMMIT_UNKNOWN;
+    if (handover_is_on_probation(&r->handover) && is_known && !error_is_fatal(e->code)) {
+        driver_drop(&r->now->driver);
+        handover_fail(&r->handover, e);
         loop_notify(&r->loop);
     } else {
         fail_job(r, e);
@@ -44,58 +44,59 @@ static void fail(void *context, const struct error *e)
 
 static bool is_behind(struct runner *r)
 {
-    return publishing_behind(&r->publishing, r->now->drive.last.number) >= LIMIT_UNPUBLISHED_EPOCHS;
+    return publishing_behind(&r->publishing, r->now->driver.last.number) >=
+           LIMIT_UNPUBLISHED_EPOCHS;
 }
 
 static bool must_wait(struct runner *r)
 {
     bool is_paused = r->is_paused && !agreement_is_draining(r->agreement);
     bool is_held = is_behind(r) || (is_paused && !r->ending.stop_wanted);
-    return r->lacks_turn || publishing_is_reaching(&r->publishing) ||
-           (is_held && !hand_over_is_on_probation(&r->hand_over));
+    return r->lacks_assignment || publishing_is_reaching(&r->publishing) ||
+           (is_held && !handover_is_on_probation(&r->handover));
 }
 
 static void wait_to_begin(struct runner *r)
 {
     r->waits_to_begin = true;
-    r->now->drive.was_held = true;
+    r->now->driver.was_held = true;
     publishing_start(&r->publishing);
     if (is_behind(r) && !r->said_behind) {
         r->said_behind = true;
         log_warn("%" PRIu64 " epochs are not published yet; no input is taken until one is",
-                 publishing_behind(&r->publishing, r->now->drive.last.number));
+                 publishing_behind(&r->publishing, r->now->driver.last.number));
     }
     if (r->ending.stop_wanted) {
         ending_limit_publishing(&r->ending);
     }
 }
 
-/* The drive has done what it could: there may be room for what peers send. */
+/* The driver has done what it could: there may be room for what peers send. */
 static void update_receivers(struct runner *r)
 {
-    receivers_update(&r->receivers, r->now->drive.last.number);
+    receivers_update(&r->receivers, r->now->driver.last.number);
 }
 
 static void finish(struct runner *r, enum runner_end end)
 {
     if (end == RUNNER_FINISHED) {
-        receivers_judge(&r->receivers, &r->now->drive.fault);
+        receivers_judge(&r->receivers, &r->now->driver.fault);
     }
     ending_begin(&r->ending, end);
 }
 
 /* Let the next script take over, when nothing is being published. @return whether an epoch may
  * begin */
-static bool hand_over(struct runner *r)
+static bool handover(struct runner *r)
 {
     struct error e;
     if (r->publishing.is_running) {
         atomic_store(&r->publishing.must_pause, true);
         r->waits_to_begin = true;
-        r->now->drive.was_held = true;
+        r->now->driver.was_held = true;
         return false;
     }
-    if (hand_over_begin(&r->hand_over, &e) != 0) {
+    if (handover_begin(&r->handover, &e) != 0) {
         fail(r, &e);
         return false;
     }
@@ -106,12 +107,12 @@ static bool hand_over(struct runner *r)
 static bool settle(struct runner *r)
 {
     struct error e;
-    int rc = r->cluster == NULL ? 1 : cluster_settle(r->cluster, &r->now->drive, &e);
+    int rc = r->cluster == NULL ? 1 : cluster_settle(r->cluster, &r->now->driver, &e);
     if (rc == 1 && r->cluster != NULL) {
-        rc = agreement_admit(r->agreement, &r->now->drive, cluster_turn(r->cluster), &e);
+        rc = agreement_admit(r->agreement, &r->now->driver, cluster_assignment(r->cluster), &e);
         rc = rc == 1 ? cluster_check_states(r->cluster, r->data.store, &e) : rc;
     }
-    r->lacks_turn = rc != 1;
+    r->lacks_assignment = rc != 1;
     if (rc < 0) {
         r->waits_to_begin = false;
         fail(r, &e);
@@ -123,8 +124,8 @@ void runner_begin_next(struct runner *r)
 {
     struct error e;
     r->waits_to_begin = false;
-    left_out_print_due(&r->now->drive.commit.left_out, r->begun_us);
-    if (r->hand_over.next != NULL && !r->ending.stop_wanted && !hand_over(r)) {
+    rejects_print_due(&r->now->driver.commit.rejects, r->begun_us);
+    if (r->handover.next != NULL && !r->ending.stop_wanted && !handover(r)) {
         return;
     }
     if (!settle(r)) {
@@ -134,14 +135,14 @@ void runner_begin_next(struct runner *r)
         wait_to_begin(r);
         return;
     }
-    int rc = drive_begin(&r->now->drive, &e);
+    int rc = driver_begin(&r->now->driver, &e);
     if (rc < 0) {
         fail(r, &e);
     } else if (rc == 0) {
         finish(r, RUNNER_FINISHED);
     } else {
-        events_started(&r->now->events, &r->now->drive.epoch);
-        drive_on(&r->now->drive);
+        events_started(&r->now->events, &r->now->driver.epoch);
+        driver_on(&r->now->driver);
         update_receivers(r);
     }
 }
@@ -149,7 +150,7 @@ void runner_begin_next(struct runner *r)
 /* Begin the next epoch if one waits, and may begin now. */
 static void go_on(struct runner *r)
 {
-    bool takes_over = r->hand_over.next != NULL && !r->ending.stop_wanted;
+    bool takes_over = r->handover.next != NULL && !r->ending.stop_wanted;
     if (r->waits_to_begin && (takes_over || !must_wait(r))) {
         ending_put_off(&r->ending); /* a signal's, for the last epoch that is made now */
         runner_begin_next(r);
@@ -169,9 +170,9 @@ static void on_published(void *context)
 
 /* --- what the epochs ask for --- */
 
-static void run_aside(void *context)
+static void run_in_background(void *context)
 {
-    loop_run_aside(&((struct runner *)context)->loop);
+    loop_run_in_background(&((struct runner *)context)->loop);
 }
 
 static void wake_at(void *context, int64_t at_us)
@@ -212,47 +213,47 @@ static void on_committed(void *context, const struct epoch_report *report)
         backup_serve(&r->data, r->backup);
         r->backup = NULL;
     }
-    if (hand_over_is_on_probation(&r->hand_over)) {
-        hand_over_end(&r->hand_over);
+    if (handover_is_on_probation(&r->handover)) {
+        handover_end(&r->handover);
     }
     publishing_start(&r->publishing);
-    stats_add(&r->now->stats, &r->now->drive, report);
+    stats_add(&r->now->stats, &r->now->driver, report);
     if (r->now->job.options.capture) {
-        capture_rows(&r->now->drive.commit, r->options.on_rows, r->options.context);
+        capture_rows(&r->now->driver.commit, r->options.on_rows, r->options.context);
     }
     if (r->options.on_epoch != NULL) {
         r->options.on_epoch(r->options.context, report);
     }
-    events_completed(&r->now->events, report, &r->now->drive.commit.left_out.epoch);
+    events_completed(&r->now->events, report, &r->now->driver.commit.rejects.epoch);
     if (r->ending.end == RUNNER_RUNS) {
         after_epoch(r);
     }
 }
 
-static void on_idle(void *context, enum drive_end why)
+static void on_idle(void *context, enum driver_end why)
 {
     struct runner *r = context;
-    if (hand_over_is_on_probation(&r->hand_over) && ending_has_fault(&r->ending)) {
-        fail(r, &r->now->drive.fault);
+    if (handover_is_on_probation(&r->handover) && ending_has_fault(&r->ending)) {
+        fail(r, &r->now->driver.fault);
         return;
     }
-    if (why == DRIVE_LOST && !r->ending.stop_wanted && r->ending.end == RUNNER_RUNS) {
+    if (why == DRIVER_LOST && !r->ending.stop_wanted && r->ending.end == RUNNER_RUNS) {
         runner_begin_next(r);
         return;
     }
-    finish(r, why == DRIVE_FINISHED ? RUNNER_FINISHED : RUNNER_STOPPED);
+    finish(r, why == DRIVER_FINISHED ? RUNNER_FINISHED : RUNNER_STOPPED);
 }
 
 /* The script that took over has failed: the one of before goes on, when no task runs. */
 static void go_back(struct runner *r)
 {
     struct error e;
-    int rc = hand_over_go_back(&r->hand_over, &e);
+    int rc = handover_go_back(&r->handover, &e);
     if (rc < 0) {
         fail(r, &e);
     } else if (rc > 0) {
         if (r->ending.stop_wanted) {
-            drive_stop(&r->now->drive);
+            driver_stop(&r->now->driver);
         }
         after_epoch(r);
     }
@@ -263,16 +264,16 @@ static void go_back(struct runner *r)
 static void work(void *context)
 {
     struct runner *r = context;
-    drive_work(&r->now->drive);
+    driver_work(&r->now->driver);
     memory_give_back(&r->gave_back_us);
 }
 
 static void on_worked(void *context)
 {
     struct runner *r = context;
-    drive_worked(&r->now->drive);
+    driver_worked(&r->now->driver);
     update_receivers(r);
-    if (hand_over_has_failed(&r->hand_over)) {
+    if (handover_has_failed(&r->handover)) {
         go_back(r);
     }
 }
@@ -284,7 +285,7 @@ static void hear_cluster(struct runner *r)
     if (!runner_is_ending(r) && agreement_hear(r->agreement, &e) != 0) {
         fail_job(r, &e);
     } else if (!r->waits_to_begin && cluster_is_restless(r->cluster)) {
-        drive_wake(&r->now->drive);
+        driver_wake(&r->now->driver);
     } else if (r->waits_to_begin && settle(r)) {
         go_on(r);
     }
@@ -295,16 +296,15 @@ static void on_news(void *context)
 {
     struct runner *r = context;
     if (r->ending.end == RUNNER_RUNS) {
-        drive_on(&r->now->drive);
+        driver_on(&r->now->driver);
         update_receivers(r);
     }
-    if (r->cluster != NULL && r->ending.end == RUNNER_RUNS &&
-        !hand_over_has_failed(&r->hand_over)) {
+    if (r->cluster != NULL && r->ending.end == RUNNER_RUNS && !handover_has_failed(&r->handover)) {
         hear_cluster(r);
     }
-    if (hand_over_has_failed(&r->hand_over)) {
+    if (handover_has_failed(&r->handover)) {
         go_back(r);
-    } else if (r->hand_over.next != NULL) {
+    } else if (r->handover.next != NULL) {
         go_on(r);
     }
 }
@@ -313,18 +313,18 @@ static void on_wake(void *context)
 {
     struct runner *r = context;
     if (r->ending.end == RUNNER_RUNS) {
-        drive_wake(&r->now->drive);
+        driver_wake(&r->now->driver);
         update_receivers(r);
     }
 }
 
-int runner_hand_over(struct runner *r, struct script_run *next, hand_over_fn ended, void *context,
-                     struct error *e)
+int runner_handover(struct runner *r, struct script_run *next, handover_fn ended, void *context,
+                    struct error *e)
 {
     if (runner_is_ending(r)) {
         return error_set(e, MILL_EREFUSED, "the job is ending");
     }
-    int rc = hand_over_offer(&r->hand_over, next, ended, context, e);
+    int rc = handover_offer(&r->handover, next, ended, context, e);
     if (rc == 0) {
         loop_notify(&r->loop);
     }
@@ -349,7 +349,7 @@ void runner_stop(struct runner *r)
     if (r->cluster != NULL) { /* its last transaction may find the brokers down */
         ending_limit_publishing(&r->ending);
     }
-    drive_stop(&r->now->drive);
+    driver_stop(&r->now->driver);
     if (r->ending.end != RUNNER_RUNS) {
         return;
     }
@@ -399,8 +399,8 @@ static void open_loop(struct runner *r)
     publishing_init(&r->publishing);
     r->ending = (struct ending){.now = &r->now, .publishing = &r->publishing, .loop = &r->loop.uv};
     ending_init(&r->ending);
-    r->hand_over = (struct hand_over){
-        .now = &r->now, .receivers = &r->receivers, .publishing = &r->publishing};
+    r->handover =
+        (struct handover){.now = &r->now, .receivers = &r->receivers, .publishing = &r->publishing};
 }
 
 static void open_receivers(struct runner *r)
@@ -415,11 +415,11 @@ static void open_receivers(struct runner *r)
     receivers_open(&r->receivers, &options, r->now->job.graph, r->now->job.sources);
 }
 
-struct drive_around runner_around(struct runner *r)
+struct driver_callbacks runner_callbacks(struct runner *r)
 {
-    return (struct drive_around){
+    return (struct driver_callbacks){
         .context = r,
-        .run_aside = run_aside,
+        .run_in_background = run_in_background,
         .wake_at = wake_at,
         .notify = notify,
         .save_input = save_input,
@@ -434,7 +434,7 @@ int runner_open(struct runner *r, const struct runner_options *options, struct e
     int64_t now_us = clock_elapsed_us();
     *r = (struct runner){.options = *options, .begun_us = now_us, .gave_back_us = now_us};
     r->now = memory_zero(1, sizeof *r->now);
-    latest_init(&r->latest);
+    recent_records_init(&r->latest);
     trials_init(&r->trials);
     open_loop(r);
     int rc = options->data_folder == NULL
@@ -444,14 +444,14 @@ int runner_open(struct runner *r, const struct runner_options *options, struct e
     if (rc == 0) {
         data_folder_set_cache(&r->data, (size_t)options->job.graph->options.state_cache);
     }
-    struct drive_around around = runner_around(r);
+    struct driver_callbacks callbacks = runner_callbacks(r);
     struct job_options job = options->job;
     job.latest = job.once || job.capture ? NULL : &r->latest;
-    struct source_bell bell = {notify, r};
-    rc = rc == 0 ? cluster_open(&r->cluster, &r->data, &job, bell, e) : rc;
+    struct source_wakeup wakeup = {notify, r};
+    rc = rc == 0 ? cluster_open(&r->cluster, &r->data, &job, wakeup, e) : rc;
     if (rc == 0) {
         rc = r->cluster != NULL ? options->open_instance(r, &job, e)
-                                : script_run_open(r->now, &r->data, &job, &around, e);
+                                : script_run_open(r->now, &r->data, &job, &callbacks, e);
     }
     if (rc == 0 && !options->job.capture) {
         open_receivers(r);

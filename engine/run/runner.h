@@ -1,12 +1,12 @@
 /*
  * The runner: a job from its start to its end, with one libuv loop on the coordinator's thread. It
- * is what the epochs ask for time and threads (epoch/drive.h), and what hears of signals.
+ * is what the epochs ask for time and threads (epoch/driver.h), and what hears of signals.
  *
  *     runner.c       one epoch after the other, signals
  *     runner_run.c   runs the loop, and closes everything in order
  *     script_run.c   the job with its epochs
  *     ending.c       how a job ends
- *     hand_over.c    another script takes over
+ *     handover.c    another script takes over
  *     loop.c         the event loop
  *     publishing.c   what was committed goes out, beside the epochs
  *     events.c       the functions of job:on
@@ -26,11 +26,11 @@
 #include "receive/receiver.h"
 #include "run/capture.h"
 #include "run/ending.h"
-#include "run/hand_over.h"
+#include "run/handover.h"
 #include "run/loop.h"
 #include "run/publishing.h"
 #include "run/script_run.h"
-#include "run/trial.h"
+#include "run/trials.h"
 #include "start/data_folder.h"
 
 struct runner;
@@ -40,9 +40,9 @@ struct runner_options {
     const char *data_folder; /**< NULL: a store in memory */
     bool fresh;
     bool is_supervised; /**< signals after the first change nothing (command/supervised.h) */
-    const struct control_verb *verbs; /**< of its control socket; NULL: it has none */
-    capture_fn on_rows;               /**< with job.capture */
-    /** Opens a job that has a cluster (run/instance.h). */
+    const struct control_method *methods; /**< of its control socket; NULL: it has none */
+    capture_fn on_rows;                   /**< with job.capture */
+    /** Opens a job that has a cluster (command/cluster_instance.h). */
     int (*open_instance)(struct runner *r, const struct job_options *options, struct error *e);
     void (*on_epoch)(void *context, const struct epoch_report *report);
     void (*on_tick)(void *context); /**< some times a second while the job runs; or NULL */
@@ -52,30 +52,30 @@ struct runner_options {
 struct runner {
     struct runner_options options;
     struct data_folder data;
-    struct latest latest;        /**< records, for trying out a script */
-    struct script_run *now;      /**< the script that runs */
-    struct cluster *cluster;     /**< NULL: the job runs alone */
-    struct agreement *agreement; /**< likewise */
-    struct hand_over hand_over;
-    struct reload *reloads; /**< the first runs, others wait (run/reload.c) */
+    struct recent_records latest; /**< records, for trying out a script */
+    struct script_run *now;       /**< the script that runs */
+    struct cluster *cluster;      /**< NULL: the job runs alone */
+    struct agreement *agreement;  /**< likewise */
+    struct handover handover;
+    struct reload *reloads; /**< the first runs, others wait (reload/reload.c) */
     struct trials trials;
     struct receivers receivers;
     struct publishing publishing;
     struct ending ending;
     struct control_server *control; /**< NULL: no other program can ask the job */
     struct control_call *backup;    /**< waits for a copy of the data directory; or NULL */
-    uint32_t census_count;          /**< that are being taken (run/look_cluster.h) */
+    uint32_t cluster_status_count;  /**< that are being taken (inspect/cluster.h) */
 
     struct loop loop;
     uv_timer_t tick_timer; /**< on_tick */
 
     int64_t begun_us;
-    int64_t gave_back_us; /**< when free memory went back to the system */
-    bool waits_to_begin;  /**< no epoch runs: too many are unpublished, or it is paused */
-    bool lacks_turn;      /**< ...or its cluster is not ready */
-    bool said_behind;     /**< that was logged; until all is published */
-    bool is_paused;       /**< somebody wants no new epochs */
-    bool is_stepping;     /**< runner_step: stop after each epoch */
+    int64_t gave_back_us;  /**< when free memory went back to the system */
+    bool waits_to_begin;   /**< no epoch runs: too many are unpublished, or it is paused */
+    bool lacks_assignment; /**< ...or its cluster is not ready */
+    bool said_behind;      /**< that was logged; until all is published */
+    bool is_paused;        /**< somebody wants no new epochs */
+    bool is_stepping;      /**< runner_step: stop after each epoch */
 };
 
 static inline bool runner_is_ending(const struct runner *r)
@@ -91,13 +91,13 @@ int runner_run(struct runner *r, struct error *e);
 /** Begin the next epoch, or wait until it may begin. For runner_run.c. */
 void runner_begin_next(struct runner *r);
 /** Let another script take over at the end of the running epoch. It was prepared with
- *  runner_around (run/script_run.h), and belongs to the runner from now on.
+ *  runner_callbacks (run/script_run.h), and belongs to the runner from now on.
  *  @param ended  hears how it went, unless this fails
  *  @return 0; MILL_EREFUSED: another one does, or the job ends; then it stays the caller's */
-int runner_hand_over(struct runner *r, struct script_run *next, hand_over_fn ended, void *context,
-                     struct error *e);
+int runner_handover(struct runner *r, struct script_run *next, handover_fn ended, void *context,
+                    struct error *e);
 /** What epochs of this runner have around them. */
-struct drive_around runner_around(struct runner *r);
+struct driver_callbacks runner_callbacks(struct runner *r);
 /** End the job with the running epoch, as the first signal does. Called again: nothing */
 void runner_stop(struct runner *r);
 /** Begin no epoch after the running one, until this is called with false. The first epoch of a

@@ -22,22 +22,23 @@ static void end_background_work(struct runner *r)
         ending_limit_publishing(&r->ending);
     }
     cluster_stop(r->cluster);
-    while (r->now->drive.is_aside || r->publishing.is_running) {
+    while (r->now->driver.is_in_background || r->publishing.is_running) {
         uv_run(&r->loop.uv, UV_RUN_ONCE);
     }
-    if (r->now->drive.pool.workers != NULL) {
-        while (pool_stop(&r->now->drive.pool)) {
+    if (r->now->driver.pool.workers != NULL) {
+        while (pool_stop(&r->now->driver.pool)) {
             uv_run(&r->loop.uv, UV_RUN_ONCE); /* a second signal is heard */
         }
-        pool_close(&r->now->drive.pool);
+        pool_close(&r->now->driver.pool);
     }
 }
 
 int runner_run(struct runner *r, struct error *e)
 {
     loop_hear_signals(&r->loop);
-    if (r->options.verbs != NULL) {
-        struct control_options control = {&r->loop.uv, r->options.verbs, r, LIMIT_CONTROL_WAIT_MS};
+    if (r->options.methods != NULL) {
+        struct control_options control = {&r->loop.uv, r->options.methods, r,
+                                          LIMIT_CONTROL_WAIT_MS};
         r->control = control_server_create(r->data.path, &control);
     }
     if (r->options.on_tick != NULL) {
@@ -80,10 +81,10 @@ void runner_close(struct runner *r)
     trials_stop(&r->trials);
     end_background_work(r);
     receivers_stop(&r->receivers); /* before their sources go, with any script */
-    hand_over_close(&r->hand_over, &ended);
+    handover_close(&r->handover, &ended);
     agreement_close(r->agreement);
     control_server_stop(r->control);
-    drive_close(&r->now->drive); /* before the loop, which workers wake when they end a task */
+    driver_close(&r->now->driver); /* before the loop, which workers wake when they end a task */
     cluster_leave(r->cluster);
     loop_close(&r->loop);
     control_server_destroy(r->control);
@@ -92,7 +93,7 @@ void runner_close(struct runner *r)
     memory_free(r->now);
     r->now = NULL;
     cluster_close(r->cluster);
-    latest_deinit(&r->latest);
+    recent_records_deinit(&r->latest);
     pthread_mutex_destroy(&r->trials.lock);
     data_folder_close(&r->data);
 }

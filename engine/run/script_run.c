@@ -8,23 +8,24 @@ static struct clock clock_of(const struct job_options *options)
 }
 
 int script_run_open(struct script_run *s, struct data_folder *data,
-                    const struct job_options *options, const struct drive_around *around,
+                    const struct job_options *options, const struct driver_callbacks *callbacks,
                     struct error *e)
 {
     struct clock clock = clock_of(options);
     int rc = job_open(&s->job, data, options, e);
-    rc = rc == 0 ? drive_prepare(&s->drive, &s->job, &clock, around, e) : rc;
-    rc = rc == 0 ? drive_take_over(&s->drive, NULL, e) : rc;
+    rc = rc == 0 ? driver_prepare(&s->driver, &s->job, &clock, callbacks, e) : rc;
+    rc = rc == 0 ? driver_take_over(&s->driver, NULL, e) : rc;
     if (rc == 0) {
         events_open(&s->events, &s->job);
     }
     return rc;
 }
 
-int script_run_prepare(struct script_run *s, const struct drive_around *around, struct error *e)
+int script_run_prepare(struct script_run *s, const struct driver_callbacks *callbacks,
+                       struct error *e)
 {
     struct clock clock = clock_of(&s->job.options);
-    int rc = drive_prepare(&s->drive, &s->job, &clock, around, e);
+    int rc = driver_prepare(&s->driver, &s->job, &clock, callbacks, e);
     if (rc != 0) {
         return rc;
     }
@@ -35,29 +36,29 @@ int script_run_prepare(struct script_run *s, const struct drive_around *around, 
 int script_run_take_over(struct script_run *s, struct script_run *before, struct error *e)
 {
     int rc = job_take_over(&s->job, &before->job, e);
-    return rc == 0 ? drive_take_over(&s->drive, &before->drive, e) : rc;
+    return rc == 0 ? driver_take_over(&s->driver, &before->driver, e) : rc;
 }
 
 int script_run_resume(struct script_run *s, struct script_run *other, struct error *e)
 {
-    s->drive.commit.delta.store = s->job.data->store; /* it may have been opened again */
+    s->driver.commit.delta.store = s->job.data->store; /* it may have been opened again */
     return job_resume(&s->job, &other->job, e);
 }
 
 int script_run_restart(struct script_run *s, struct error *e)
 {
     struct job_options options = s->job.options;
-    struct drive_around around = s->drive.around;
+    struct driver_callbacks callbacks = s->driver.callbacks;
     struct data_folder *data = s->job.data;
     script_run_close(s);
     *s = (struct script_run){0};
     int rc = data_folder_reopen(data, e);
-    return rc == 0 ? script_run_open(s, data, &options, &around, e) : rc;
+    return rc == 0 ? script_run_open(s, data, &options, &callbacks, e) : rc;
 }
 
 void script_run_close(struct script_run *s)
 {
-    drive_close(&s->drive);
+    driver_close(&s->driver);
     events_close(&s->events);
     stats_deinit(&s->stats);
     job_close(&s->job);

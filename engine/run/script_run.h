@@ -9,14 +9,14 @@
  */
 #pragma once
 
-#include "epoch/drive.h"
+#include "epoch/driver.h"
 #include "run/events.h"
 #include "run/stats.h"
 #include "start/job.h"
 
 struct script_run {
     struct job job;
-    struct drive drive;
+    struct driver driver;
     struct events events;
     struct stats stats;
     /** Called last, for who brought the script; or NULL. */
@@ -28,12 +28,13 @@ struct script_run {
  *  @param options  copied; what it points to is borrowed until script_run_close
  *  @return 0, or why it cannot run. script_run_close is needed in any case */
 int script_run_open(struct script_run *s, struct data_folder *data,
-                    const struct job_options *options, const struct drive_around *around,
+                    const struct job_options *options, const struct driver_callbacks *callbacks,
                     struct error *e);
 
 /** Its job was prepared (job_prepare) and compared with the store, while another script runs on the
  * data folder: start its workers, and load its handlers. @thread any */
-int script_run_prepare(struct script_run *s, const struct drive_around *around, struct error *e);
+int script_run_prepare(struct script_run *s, const struct driver_callbacks *callbacks,
+                       struct error *e);
 /** Go on from the newest committed epoch. @param before  the script that has run it, between two
  *  epochs and with nothing being published */
 int script_run_take_over(struct script_run *s, struct script_run *before, struct error *e);

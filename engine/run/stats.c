@@ -5,8 +5,8 @@
 
 #include "base/memory.h"
 #include "base/text.h"
-#include "control/pack.h"
-#include "flow/conservation.h"
+#include "data/pack.h"
+#include "flow/accounting.h"
 #include "state/state_size.h"
 
 #define PARTITIONS_MAX 20 /* of a source, or an event time, that are shown */
@@ -39,7 +39,7 @@ static void add_loops(struct host_loop *sum, const struct host_loop *part, uint3
 }
 
 /* No task may be out. */
-static void look_at_code(struct stats *s, const struct drive *d)
+static void look_at_code(struct stats *s, const struct driver *d)
 {
     struct host *hosts[LIMIT_WORKERS_MAX];
     uint32_t count = pool_hosts(&d->pool, hosts);
@@ -52,7 +52,7 @@ static void look_at_code(struct stats *s, const struct drive *d)
     s->wants_code = false;
 }
 
-void stats_add(struct stats *s, const struct drive *d, const struct epoch_report *report)
+void stats_add(struct stats *s, const struct driver *d, const struct epoch_report *report)
 {
     uint32_t operators = d->job->graph->operator_count + 1;
     uint32_t stages = d->job->graph->stage_count + 1;
@@ -64,8 +64,8 @@ void stats_add(struct stats *s, const struct drive *d, const struct epoch_report
     }
     uint32_t count = pool_hosts(&d->pool, hosts);
     for (uint32_t w = 0; w < count; w++) {
-        conservation_add(s->operators, hosts[w]->counts.operators, operators);
-        conservation_add(s->heads, hosts[w]->counts.heads, stages);
+        accounting_add(s->operators, hosts[w]->counts.operators, operators);
+        accounting_add(s->heads, hosts[w]->counts.heads, stages);
         add_loops(s->loops, hosts[w]->counts.loops, d->job->graph->segment_count);
     }
     s->last = *report;
@@ -135,13 +135,13 @@ static void pack_code(const struct stats *s, uint32_t id, struct buffer *b)
     pack_text(b, "why_not_compiled", code == NULL || code->why == NULL ? "" : code->why);
 }
 
-static void pack_operator(const struct stats *s, const struct job *job,
-                          const struct conservation *c, uint32_t id, struct buffer *b)
+static void pack_operator(const struct stats *s, const struct job *job, const struct accounting *c,
+                          uint32_t id, struct buffer *b)
 {
     const struct graph *g = job->graph;
     const struct graph_operator *o = &g->operators[id];
     const struct identity *state = find_state(job, id);
-    struct mill_counter lost = conservation_lost(g, c, id);
+    struct mill_counter lost = accounting_lost(g, c, id);
     mill_pack_map(b, state == NULL ? 10 : 11);
     pack_text(b, "operator", o->label);
     pack_text(b, "name", o->name == NULL ? "" : o->name);
@@ -160,7 +160,7 @@ static void pack_operator(const struct stats *s, const struct job *job,
 static void pack_operators(const struct stats *s, const struct job *job, struct buffer *into)
 {
     const struct graph *g = job->graph;
-    struct conservation c = {.counters = s->operators, .heads = s->heads};
+    struct accounting c = {.counters = s->operators, .heads = s->heads};
     uint32_t count = 0;
     for (uint32_t id = 1; id <= g->operator_count && s->operators != NULL; id++) {
         count += g->operators[id].role != ROLE_UNUSED;
@@ -169,7 +169,7 @@ static void pack_operators(const struct stats *s, const struct job *job, struct 
     if (count == 0) {
         return;
     }
-    conservation_follow(g, &c);
+    accounting_follow(g, &c);
     for (uint32_t id = 1; id <= g->operator_count; id++) {
         if (g->operators[id].role != ROLE_UNUSED) {
             pack_operator(s, job, &c, id, into);
@@ -306,16 +306,16 @@ static void pack_event(const struct job *job, uint32_t index, const struct water
     }
 }
 
-void stats_pack(struct stats *s, const struct drive *d, struct buffer *into)
+void stats_pack(struct stats *s, const struct driver *d, struct buffer *into)
 {
     s->wants_code = true;
-    if (d->pool.out == 0 && !d->is_aside && s->epochs > 0) {
+    if (d->pool.out == 0 && !d->is_in_background && s->epochs > 0) {
         look_at_code(s, d);
     }
     stats_pack_figures(s, d, into);
 }
 
-void stats_pack_figures(const struct stats *s, const struct drive *d, struct buffer *into)
+void stats_pack_figures(const struct stats *s, const struct driver *d, struct buffer *into)
 {
     const struct graph *g = d->job->graph;
     mill_pack_map(into, 6);

@@ -9,7 +9,7 @@
  */
 #pragma once
 
-#include "epoch/drive.h"
+#include "epoch/driver.h"
 #include "script/host_code.h"
 
 struct stats {
@@ -25,13 +25,13 @@ struct stats {
 
 void stats_deinit(struct stats *s);
 /** An epoch was committed, and the next one has not begun. */
-void stats_add(struct stats *s, const struct drive *d, const struct epoch_report *report);
+void stats_add(struct stats *s, const struct driver *d, const struct epoch_report *report);
 
 /** Append a map: the batch, lists of operators, sources and event times (docs/reference/looking.md
  *  tells what people see). */
-void stats_pack(struct stats *s, const struct drive *d, struct buffer *into);
+void stats_pack(struct stats *s, const struct driver *d, struct buffer *into);
 /** The same for a caller that asks often: it does not look again at what LuaJIT compiled. */
-void stats_pack_figures(const struct stats *s, const struct drive *d, struct buffer *into);
+void stats_pack_figures(const struct stats *s, const struct driver *d, struct buffer *into);
 
 /** The file or client of which event time has heard, or else its source. @owns the caller */
 char *stats_name_partition(const struct job *job, const struct watermark_partition *p);

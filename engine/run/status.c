@@ -56,16 +56,16 @@ void status_add(struct status *s, const struct runner *r, const struct epoch_rep
         s->last = *report;
         s->last.total_records = before; /* these count with the next */
     }
-    s->bytes_reported = r->now->drive.input.bytes_done;
+    s->bytes_reported = r->now->driver.input.bytes_done;
 }
 
 static void measure(struct status *s, const struct runner *r)
 {
     int64_t now_us = clock_elapsed_us();
     if (now_us - s->measured_us >= MEASURE_US) {
-        s->bytes_per_second = (double)(r->now->drive.input.bytes_done - s->bytes_measured) * 1e6 /
+        s->bytes_per_second = (double)(r->now->driver.input.bytes_done - s->bytes_measured) * 1e6 /
                               (double)(now_us - s->measured_us);
-        s->bytes_measured = r->now->drive.input.bytes_done;
+        s->bytes_measured = r->now->driver.input.bytes_done;
         s->measured_us = now_us;
     }
 }
@@ -86,7 +86,7 @@ static int read_so_far(struct status *s, const struct runner *r)
     if (s->bytes_in_all == 0 || left > s->bytes_in_all) {
         return -1;
     }
-    uint64_t read = s->bytes_in_all - left + (r->now->drive.input.bytes_done - s->bytes_reported);
+    uint64_t read = s->bytes_in_all - left + (r->now->driver.input.bytes_done - s->bytes_reported);
     return read >= s->bytes_in_all ? 100 : (int)(read * 100 / s->bytes_in_all);
 }
 
@@ -95,14 +95,14 @@ const char *status_held_by(const struct runner *r)
     if (r->is_paused) {
         return "it was told to pause; `tidemill resume` ends that";
     }
-    if (r->waits_to_begin && r->lacks_turn) {
+    if (r->waits_to_begin && r->lacks_assignment) {
         return "it waits for its cluster";
     }
     if (r->waits_to_begin) {
         return publishing_is_reaching(&r->publishing) ? "an output's target has not answered yet"
                                                       : "outputs are behind";
     }
-    if (r->now->drive.rerun.waits_for_space) {
+    if (r->now->driver.rerun.waits_for_space) {
         return "the disk is full";
     }
     return receivers_are_blocked(&r->receivers) ? "a receiver log is full" : NULL;
@@ -148,7 +148,7 @@ void status_show(struct status *s, const struct runner *r)
     measure(s, r);
     const struct epoch_report *last = &s->last;
     OWNED_BUFFER line = {.max = LINE_BYTES};
-    (void)!buffer_printf(&line, CLEAR_LINE "epoch %" PRIu64, r->now->drive.epoch.number);
+    (void)!buffer_printf(&line, CLEAR_LINE "epoch %" PRIu64, r->now->driver.epoch.number);
     int share = read_so_far(s, r);
     if (share >= 0) {
         (void)!buffer_printf(&line, "  %d %%", share);
@@ -183,7 +183,7 @@ static const char *find_folder(const struct graph *g, uint32_t *count)
     return folder;
 }
 
-static char *describe_begin(const struct drive *d)
+static char *describe_begin(const struct driver *d)
 {
     uint64_t before = d->last.number - d->epochs_run;
     return before == 0
@@ -202,7 +202,7 @@ void status_greet(struct status *s, const struct runner *r)
     OWNED char *usual = text_path(".tidemill", g->name);
     bool is_usual = strcmp(usual, r->data.path) == 0;
     OWNED char *job = text_shell_word(is_usual ? g->name : r->data.path);
-    OWNED char *begun = describe_begin(&r->now->drive);
+    OWNED char *begun = describe_begin(&r->now->driver);
     log_info("%s %s%s%s%s; to look inside: tidemill attach %s%s", g->name, begun,
              folder == NULL ? "" : ", its rows go to ", folder == NULL ? "" : folder,
              count > 1 ? " and others" : "", is_usual ? "" : "--data ", job);
@@ -216,16 +216,16 @@ static void say_nothing_new(const struct runner *r)
     if ((r->receivers.count > 0 || count(r).has_messages) && files == 0) {
         log_info("nothing new: all that was received is done at epoch %" PRIu64
                  "; --fresh starts over",
-                 r->now->drive.last.number);
+                 r->now->driver.last.number);
         return;
     }
     log_info("nothing new: %" PRIu64 " files done at epoch %" PRIu64 "; --fresh starts over", files,
-             r->now->drive.last.number);
+             r->now->driver.last.number);
 }
 
 static void status_open_windows(struct runner *r)
 {
-    uint64_t count = stages_count_windows(&r->now->drive.stages);
+    uint64_t count = stages_count_windows(&r->now->driver.stages);
     if (count > 0) {
         log_info("%" PRIu64 " windows are open, and are left to the next run", count);
     }
@@ -252,7 +252,7 @@ void status_describe_end(struct runner *r, struct error *e)
         error_set(e, MILL_ESTOPPED,
                   "stopped at epoch %" PRIu64 "; %" PRIu64
                   " rows are not published yet. The next start publishes them",
-                  r->now->drive.last.number, publisher_waiting_rows(&r->now->job.publisher));
+                  r->now->driver.last.number, publisher_waiting_rows(&r->now->job.publisher));
     } else if (r->ending.end == RUNNER_STOPPED && r->now->job.options.once &&
                publishing_is_reaching(&r->publishing)) {
         error_set(e, MILL_ESTOPPED, "stopped before it read any input. Start again to go on");
@@ -260,8 +260,8 @@ void status_describe_end(struct runner *r, struct error *e)
         OWNED char *rest = describe_rest(count(r));
         error_set(e, MILL_ESTOPPED,
                   "stopped at epoch %" PRIu64 "; %s are left. Start again to go on",
-                  r->now->drive.last.number, rest);
-    } else if (r->now->job.options.once && r->now->drive.epochs_run == 0) {
+                  r->now->driver.last.number, rest);
+    } else if (r->now->job.options.once && r->now->driver.epochs_run == 0) {
         say_nothing_new(r);
     }
     if (r->ending.end == RUNNER_FINISHED && r->now->job.options.keep_open) {

@@ -7,8 +7,8 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "data/cell.h"
-#include "data/json_cut.h"
 #include "data/msgpack.h"
+#include "format/json/json_cut.h"
 #include "script/dead_letter.h"
 #include "script/host_epoch.h"
 #include "script/native_count.h"
@@ -260,8 +260,8 @@ static void note_latest(struct host *h, const struct source_piece *piece)
     size_t head_size = r == NULL || piece->offset > 0 ? 0 : r->decoder->head_size;
     head_size = head_size < text.size ? head_size : text.size;
     text = (struct slice){text.data + head_size, text.size - head_size};
-    if (!piece->is_stream || text.size <= LATEST_BYTES) {
-        latest_note(h->options.latest, source, text);
+    if (!piece->is_stream || text.size <= RECENT_RECORDS_BYTES) {
+        recent_records_note(h->options.latest, source, text);
     }
 }
 
@@ -368,7 +368,7 @@ static int run_messages(struct host *h, const struct source_piece *piece, struct
         print_notice(h, r->decoder);
     }
     if (h->options.latest != NULL) {
-        latest_note_messages(h->options.latest, h->position.source, piece->messages);
+        recent_records_note_messages(h->options.latest, h->position.source, piece->messages);
     }
     return rc;
 }
@@ -397,7 +397,7 @@ static int give_head(struct host *h, struct source_reader *reader, uint64_t star
     }
     if (rc == 0 && h->options.latest != NULL) {
         head.size = d->head_size < head.size ? d->head_size : head.size;
-        latest_note_head(h->options.latest, h->position.source, head);
+        recent_records_note_head(h->options.latest, h->position.source, head);
     }
     if (rc == 0 && start > 0 && d->head_mark != NULL) {
         rc = reader->ops->later_head(reader, d->head_mark, &later, e);

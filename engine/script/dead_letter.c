@@ -5,7 +5,7 @@
 #include "base/check.h"
 #include "base/text.h"
 #include "data/cell.h"
-#include "data/json.h"
+#include "data/json/json.h"
 #include "script/record_place.h"
 
 #define FRAME_START "\n\tat "

@@ -10,7 +10,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "data/cell.h"
-#include "data/time_zone.h"
+#include "data/time/time_zone.h"
 #include "source/files/text_stream.h"
 
 bool mill_print(const char *text)

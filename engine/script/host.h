@@ -24,7 +24,6 @@
 #include "base/error.h"
 #include "base/ffi.h"
 #include "base/memory.h"
-#include "data/records.h"
 #include "data/words.h"
 #include "flow/graph.h"
 #include "flow/identity.h"
@@ -32,9 +31,10 @@
 #include "flow/rows.h"
 #include "flow/shuffle.h"
 #include "flow/top.h"
+#include "format/records.h"
 #include "script/batch_reader.h"
-#include "script/latest.h"
 #include "script/lua_state.h"
+#include "script/recent_records.h"
 #include "script/side_tables.h"
 #include "script/source_text.h"
 #include "script/watchdog.h"
@@ -63,9 +63,9 @@ struct host_options {
     const struct identity_set *identities; /**< borrowed; NULL: no state has another form */
     const struct host_back *backs;         /**< borrowed */
     uint32_t back_count;
-    struct side_tables *sides;    /**< borrowed; NULL: their rows are not looked up */
-    struct letter_space *letters; /**< borrowed; NULL: there may be any number */
-    struct latest *latest;        /**< borrowed; NULL: nobody wants the latest records */
+    struct side_tables *sides;     /**< borrowed; NULL: their rows are not looked up */
+    struct letter_space *letters;  /**< borrowed; NULL: there may be any number */
+    struct recent_records *latest; /**< borrowed; NULL: nobody wants the latest records */
     const char *spill_folder;
     bool jit_off;
     bool trace;   /**< record what LuaJIT compiles, for host_trace_report */

@@ -3,7 +3,7 @@
 #include <lauxlib.h>
 
 #include "base/check.h"
-#include "data/json.h"
+#include "data/json/json.h"
 #include "script/loading.h"
 #include "script/values.h"
 

@@ -3,8 +3,8 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "data/time_zone.h"
-#include "flow/letters.h"
+#include "data/time/time_zone.h"
+#include "flow/reject_outputs.h"
 
 #define SETTINGS_MAX 128 /* of one source, output or stage */
 
@@ -490,7 +490,7 @@ int plan_read(lua_State *L, struct arena *arena, struct graph *graph, struct err
     graph->sides = read_list(L, arena, &lists[7], &graph->side_count, &rc, e);
     lua_pop(L, 1);
     if (rc == 0) {
-        letters_add(graph, arena);
+        reject_outputs_add(graph, arena);
     }
     return rc != 0 ? rc : read_calendars(graph, arena, e);
 }

@@ -5,7 +5,7 @@
 #include "base/buffer.h"
 #include "base/clock.h"
 #include "base/memory.h"
-#include "data/json.h"
+#include "data/json/json.h"
 #include "data/utf8.h"
 #include "data/words.h"
 #include "source/reader.h"
@@ -201,7 +201,7 @@ void record_place_count(struct host *h, enum reason_kind kind, uint32_t operator
 }
 
 /* Dead letters have another way to show bytes. */
-static uint64_t take_mended(struct host *h)
+static uint64_t take_repaired(struct host *h)
 {
     uint64_t mended = 0;
     for (uint32_t i = 0; i < h->graph->output_count; i++) {
@@ -213,7 +213,7 @@ static uint64_t take_mended(struct host *h)
 
 void record_place_count_bytes(struct host *h, uint32_t count)
 {
-    if (take_mended(h) == 0) {
+    if (take_repaired(h) == 0) {
         return;
     }
     for (uint32_t i = 0; i < count; i++) {

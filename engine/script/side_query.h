@@ -9,8 +9,8 @@
  */
 #pragma once
 
-#include "data/side.h"
 #include "flow/graph.h"
+#include "format/side.h"
 
 struct side_query; /* opaque */
 

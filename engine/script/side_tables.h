@@ -15,8 +15,8 @@
 #include <stdbool.h>
 
 #include "base/error.h"
-#include "data/side.h"
 #include "flow/graph.h"
+#include "format/side.h"
 
 struct side_tables; /* opaque */
 

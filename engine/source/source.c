@@ -7,10 +7,10 @@
 #include "base/text.h"
 #include "state/keys.h"
 
-void source_set_bell(struct source *s, struct source_bell bell)
+void source_set_wakeup(struct source *s, struct source_wakeup wakeup)
 {
-    if (s->ops->set_bell != NULL) {
-        s->ops->set_bell(s, bell);
+    if (s->ops->set_wakeup != NULL) {
+        s->ops->set_wakeup(s, wakeup);
     }
 }
 
@@ -115,15 +115,15 @@ void source_add_place(const struct source *s, const struct reason_place *at, str
     }
 }
 
-int source_choose(struct source *s, const struct choice *c)
+int source_choose(struct source *s, const struct override *c)
 {
     return s->ops->choose == NULL ? MILL_ENOENT : s->ops->choose(s, c);
 }
 
-void source_add_choices(struct source *s, struct buffer *names)
+void source_add_overrides(struct source *s, struct buffer *names)
 {
-    if (s->ops->add_choices != NULL) {
-        s->ops->add_choices(s, names);
+    if (s->ops->add_overrides != NULL) {
+        s->ops->add_overrides(s, names);
     }
 }
 

@@ -22,9 +22,9 @@
 
 #include "base/buffer.h"
 #include "base/bytes.h"
-#include "base/choices.h"
 #include "base/disk.h"
 #include "base/error.h"
+#include "base/overrides.h"
 #include "flow/graph.h"
 #include "flow/reasons.h"
 #include "flow/share.h"
@@ -87,7 +87,7 @@ struct source_options {
     uint64_t segment_bytes;      /**< of its segments */
     uint64_t key;                /**< the store's id, for checksums */
     int64_t batch_ms;            /**< the interval */
-    struct reasons *left_out;    /**< counts files that cannot be read; NULL: they are logged */
+    struct reasons *rejects;     /**< counts files that cannot be read; NULL: they are logged */
     const struct slice *batches; /**< of a queue, or of a test */
     uint32_t batch_count;
 
@@ -129,7 +129,7 @@ struct source_spot {
 };
 
 /** How a source's own thread tells the coordinator that next_block has news. */
-struct source_bell {
+struct source_wakeup {
     void (*ring)(void *context); /**< NULL: nobody listens. @thread any */
     void *context;
 };
@@ -143,7 +143,7 @@ typedef void (*source_partition_fn)(void *context, uint64_t partition, enum wate
 struct source_ops {
     int (*open)(const struct source_options *o, struct source **result, struct error *e);
     int (*poll)(struct source *s, int64_t now_ms, struct error *e); /* NULL: nothing to look for */
-    void (*set_bell)(struct source *s, struct source_bell bell);    /* NULL: it has no thread */
+    void (*set_wakeup)(struct source *s, struct source_wakeup wakeup); /* NULL: it has no thread */
 
     /**
      * Decide what of the input that the last poll saw belongs to this epoch.
@@ -194,8 +194,9 @@ struct source_ops {
     bool (*add_place)(const struct source *s, const struct reason_place *at,
                       struct buffer *b);                           /* false, or NULL: as text */
     char *(*name_partition)(struct source *s, uint64_t partition); /* NULL: it has one */
-    int (*choose)(struct source *s, const struct choice *c); /* NULL: there is nothing to decide */
-    void (*add_choices)(struct source *s, struct buffer *names); /* NULL: there are none */
+    int (*choose)(struct source *s,
+                  const struct override *c); /* NULL: there is nothing to decide */
+    void (*add_overrides)(struct source *s, struct buffer *names); /* NULL: there are none */
     /* Go on for another script. @return false, or NULL: it must be opened anew */
     bool (*keep)(struct source *s, const struct source_options *o);
     int (*probe)(const struct source_options *o, bool is_new, struct error *e); /* NULL: no need */
@@ -231,8 +232,8 @@ int source_probe(const struct source_options *o, const struct graph_source *runn
  *  @return false: it must be opened anew */
 bool source_keep(struct source *s, const struct source_options *o);
 
-/** After this call, the source does not ring the bell that it had before. */
-void source_set_bell(struct source *s, struct source_bell bell);
+/** After this call, the source does not ring the wakeup that it had before. */
+void source_set_wakeup(struct source *s, struct source_wakeup wakeup);
 
 /** Look for new input. @param now_ms the machine's time. @return 0; MILL_ENOENT and the like when
  * the source cannot be reached (the message says what is wanted) */
@@ -285,9 +286,9 @@ char *source_name_partition(struct source *s, uint64_t partition);
 
 /** Before the first poll: do what a person has decided about a part of the input, such as a file.
  *  @return 1: done; 0: there was nothing to decide; MILL_ENOENT: it is not this source's */
-int source_choose(struct source *s, const struct choice *c);
-/** Add the names of all parts about which a person may decide (choice_add_name). */
-void source_add_choices(struct source *s, struct buffer *names);
+int source_choose(struct source *s, const struct override *c);
+/** Add the names of all parts about which a person may decide (override_add_name). */
+void source_add_overrides(struct source *s, struct buffer *names);
 
 /**
  * Load how far committed epochs have read a source: some numbers in one record of the store, META

@@ -29,10 +29,10 @@
 #include "flow/merge.h"
 #include "stage/element_old.h"
 #include "stage/idle_keys.h"
+#include "stage/migration.h"
 #include "stage/panes.h"
 #include "stage/shard.h"
 #include "stage/stage_chunk.h"
-#include "stage/sweep.h"
 #include "state/keys.h"
 #include "state/value_version.h"
 
@@ -368,7 +368,7 @@ static int look_at_form(void *context, struct slice key, struct slice value, str
     reader_bytes(&in, ELEMENT_PLACE_BYTES);
     struct slice first = reader_string(&in);
     uint16_t version = is_part ? value_version_take(&first) : 1;
-    return version == w->c->stage->version ? 0 : SWEEP_WAITS;
+    return version == w->c->stage->version ? 0 : MIGRATION_WAITS;
 }
 
 /* --- windows --- */
@@ -469,9 +469,9 @@ static int run(struct stage_chunk *c, struct error *e)
     buffer_init(&w.key, KEY_BYTES_MAX);
     buffer_init(&w.part, PART_BYTES + LIMIT_RECORD_BYTES_MAX + KIB);
     shuffle_init(&w.closing, c->h->options.spill_folder, CLOSING_BYTES_MAX);
-    struct sweep sweep;
-    int rc = sweep_begin(&sweep, c, look_at_form, &w, e);
-    sweep_end(&sweep);
+    struct migration migration;
+    int rc = migration_begin(&migration, c, look_at_form, &w, e);
+    migration_end(&migration);
     rc = rc == 0 ? idle_keys_begin(&w.idle, c, true, e) : rc;
     w.delta_bytes = store_batch_bytes(shard_changes(c->task));
     rc = rc == 0 ? shard_read(c->task, NULL, read_touched, &w, e) : rc;

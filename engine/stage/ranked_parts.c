@@ -3,9 +3,9 @@
 #include <stdlib.h>
 
 #include "base/memory.h"
+#include "data/aggregate/ranked.h"
 #include "data/cell.h"
 #include "data/msgpack.h"
-#include "data/ranked.h"
 #include "stage/shard.h"
 
 struct item {

@@ -15,10 +15,10 @@
 
 #include "flow/graph.h"
 #include "flow/merge.h"
+#include "stage/migration.h"
 #include "stage/open_sessions.h"
 #include "stage/shard.h"
 #include "stage/state_lookup.h"
-#include "stage/sweep.h"
 #include "stage/window_part.h"
 #include "state/keys.h"
 
@@ -339,15 +339,15 @@ static int run(struct stage_chunk *c, struct error *e)
         .keys = memory_alloc(KEYS_MAX * sizeof *w.keys),
         .sessions = memory_alloc((STAGE_CHUNK_GROUPS_MAX + 1) * sizeof *w.sessions),
     };
-    struct sweep sweep;
+    struct migration migration;
     arena_init(&w.arena);
     state_lookup_init(&w.lookup, KEYS_MAX);
     open_sessions_init(&w.open, c);
     shuffle_init(&w.due, c->h->options.spill_folder, DUE_BYTES_MAX);
-    int rc = sweep_begin(&sweep, c, add_swept, &w, e);
+    int rc = migration_begin(&migration, c, add_swept, &w, e);
     rc = rc == 0 ? collect_due(&w, e) : rc;
     rc = rc == 0 ? shard_read(c->task, &w.due, run_entries, &w, e) : rc;
-    sweep_end(&sweep);
+    migration_end(&migration);
     shuffle_deinit(&w.due);
     state_lookup_deinit(&w.lookup);
     open_sessions_deinit(&w.open);

@@ -2,9 +2,9 @@
 
 #include "base/check.h"
 #include "base/hash.h"
+#include "data/aggregate/summary_adopt.h"
 #include "data/cell.h"
 #include "data/key.h"
-#include "data/summary_adopt.h"
 #include "stage/shard.h"
 #include "state/keys.h"
 

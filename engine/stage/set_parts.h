@@ -6,9 +6,9 @@
  *
  *     operator, shard, pane, key group + 0x8000, key as a part (data/key.h), u32 number -> value
  *
- * Values are those of data/summary.h, with a set only. A part whose number ends in 7 (in 77, ...)
- * to the base of 8 takes in those since the last such one. So an element is written again a few
- * times, and there are few parts however many batches a window has. Where they are united (a
+ * Values are those of data/aggregate/summary.h, with a set only. A part whose number ends in 7 (in
+ * 77, ...) to the base of 8 takes in those since the last such one. So an element is written again
+ * a few times, and there are few parts however many batches a window has. Where they are united (a
  * closing window), all parts and the pane's own value count.
  */
 #pragma once

@@ -37,8 +37,8 @@ struct stage_initial {
     uint32_t value_size;
 };
 
-/** What an epoch does for states whose form has changed: stage/sweep.h. */
-struct stage_sweep {
+/** What an epoch does for states whose form has changed: stage/migration.h. */
+struct stage_migration {
     uint64_t max;    /**< states of a shard in this epoch; 0: all have the present form */
     uint64_t script; /**< hash of its text */
 };
@@ -60,7 +60,7 @@ struct stage_task {
     /* Of stages with state. */
     uint16_t operator_number; /**< in the store */
     uint16_t version_before;  /**< some states may still have this version; 0: none has */
-    struct stage_sweep sweep;
+    struct stage_migration migration;
     struct store *store;
     struct delta *delta;
     const struct stage_initial *initial; /**< of an operator that is new, by key group and key */

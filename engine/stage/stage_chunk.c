@@ -4,7 +4,7 @@
 
 #include "base/hash.h"
 #include "data/cell.h"
-#include "data/json.h"
+#include "data/json/json.h"
 #include "script/dead_letter.h"
 #include "script/segment.h"
 #include "state/keys.h"

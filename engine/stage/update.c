@@ -9,10 +9,10 @@
  */
 #include "base/check.h"
 #include "data/cell.h"
+#include "stage/migration.h"
 #include "stage/shard.h"
 #include "stage/stage_chunk.h"
 #include "stage/state_scan.h"
-#include "stage/sweep.h"
 
 /* Write what the loop decided about the state of each group. */
 static int write_state(struct stage_chunk *c, struct error *e)
@@ -128,10 +128,10 @@ static int run(struct stage_chunk *c, struct error *e)
     if (!c->task->is_due) {
         return c->task->initial == NULL ? 0 : keep_initials(c, e);
     }
-    struct sweep sweep;
-    int rc = sweep_begin(&sweep, c, NULL, NULL, e);
+    struct migration migration;
+    int rc = migration_begin(&migration, c, NULL, NULL, e);
     rc = rc == 0 ? shard_read(c->task, NULL, run_records, c, e) : rc;
-    sweep_end(&sweep);
+    migration_end(&migration);
     return rc;
 }
 

@@ -1,8 +1,8 @@
 #include "stage/window_part.h"
 
+#include "data/aggregate/summary_adopt.h"
 #include "data/cell.h"
 #include "data/msgpack.h"
-#include "data/summary_adopt.h"
 #include "flow/graph.h"
 #include "script/dead_letter.h"
 #include "stage/ranked_parts.h"

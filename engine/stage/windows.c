@@ -22,11 +22,11 @@
 #include "flow/pane_queue.h"
 #include "script/dead_letter.h"
 #include "stage/idle_keys.h"
+#include "stage/migration.h"
 #include "stage/panes.h"
 #include "stage/set_parts.h"
 #include "stage/shard.h"
 #include "stage/state_lookup.h"
-#include "stage/sweep.h"
 #include "stage/window_part.h"
 #include "state/keys.h"
 #include "state/value_version.h"
@@ -467,8 +467,8 @@ static int run(struct stage_chunk *c, struct error *e)
     shuffle_init(&w.closing, c->h->options.spill_folder, CLOSING_BYTES_MAX);
     shuffle_init(&w.slid, c->h->options.spill_folder, CLOSING_BYTES_MAX);
     shuffle_init(&w.swept, c->h->options.spill_folder, CLOSING_BYTES_MAX);
-    struct sweep sweep;
-    int rc = sweep_begin(&sweep, c, add_swept, &w, e);
+    struct migration migration;
+    int rc = migration_begin(&migration, c, add_swept, &w, e);
     rc = rc == 0 ? idle_keys_begin(&w.idle, c, false, e) : rc;
     rc = rc == 0 ? shard_read(c->task, &w.swept, read_touched, &w, e) : rc;
     rc = rc == 0 ? scan_closing(&w, e) : rc;
@@ -477,7 +477,7 @@ static int run(struct stage_chunk *c, struct error *e)
     rc = rc == 0 ? shard_read_own(c->task, closed, run_windows, &w, e) : rc;
     rc = rc == 0 ? run_empty(&w, e) : rc;
     rc = idle_keys_end(&w.idle, rc, e);
-    sweep_end(&sweep);
+    migration_end(&migration);
     shuffle_deinit(&w.swept);
     shuffle_deinit(&w.closing);
     shuffle_deinit(&w.slid);

@@ -21,12 +21,12 @@
 #include "base/hash.h"
 #include "data/cell.h"
 #include "flow/merge.h"
+#include "stage/migration.h"
 #include "stage/shard.h"
 #include "stage/snapshots.h"
 #include "stage/stage_chunk.h"
 #include "stage/state_lookup.h"
 #include "stage/state_scan.h"
-#include "stage/sweep.h"
 #include "state/keys.h"
 #include "state/value_version.h"
 
@@ -61,7 +61,7 @@ struct with_state {
     struct buffer left_value;
     bool *initial_seen; /* by place in task->initial */
     uint32_t shown_by;  /* the stage that gives all states, or SNAPSHOTS_NONE */
-    struct sweep sweep;
+    struct migration migration;
 };
 
 /* --- keys and values of the store --- */
@@ -465,13 +465,13 @@ static int run(struct stage_chunk *c, struct error *e)
     buffer_init(&w.left_value, LIMIT_STATE_VALUE_BYTES_MAX + 64);
     shuffle_init(&w.expired, c->h->options.spill_folder, EXPIRED_BYTES_MAX);
     c->h->input.due_ms = (double)w.now_ms - 1;
-    int rc = sweep_begin(&w.sweep, c, add_swept, &w, e);
+    int rc = migration_begin(&w.migration, c, add_swept, &w, e);
     if (rc == 0 && (w.timeout_ms > 0 || w.has_timers)) {
         rc = shard_mark_due(c->task, w.now_ms, &w.expired, STORED_KEY, e);
     }
     rc = rc == 0 ? shard_read(c->task, &w.expired, run_entries, &w, e) : rc;
     rc = rc == 0 ? keep_initials(&w, e) : rc;
-    sweep_end(&w.sweep);
+    migration_end(&w.migration);
     shuffle_deinit(&w.expired);
     state_lookup_deinit(&w.lookup);
     buffer_deinit(&w.key);

@@ -47,11 +47,11 @@ static void describe_gone(const struct identity *b, struct buffer *into)
              is_source ? "is not read any more" : "gets no more rows");
 }
 
-static void describe_dropped(const struct choices *list, struct buffer *into)
+static void describe_dropped(const struct overrides *list, struct buffer *into)
 {
     for (uint32_t i = 0; list != NULL && i < list->count; i++) {
-        const struct choice *c = &list->items[i];
-        if (c->kind == CHOICE_DROP_STATE && c->is_taken) {
+        const struct override *c = &list->items[i];
+        if (c->kind == OVERRIDE_DROP_STATE && c->is_taken) {
             ADD_LINE(into, "- %s: its state is dropped", c->name);
         }
     }
@@ -108,6 +108,6 @@ void changes_describe(const struct job *job, const struct graph *before, struct 
             describe_gone(b, into);
         }
     }
-    describe_dropped(job->options.choices, into);
+    describe_dropped(job->options.overrides, into);
     describe_options(&before->options, &job->graph->options, into);
 }

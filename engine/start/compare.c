@@ -8,8 +8,8 @@
 #include "flow/state_versions.h"
 #include "output/output.h"
 #include "output/remote_notes.h"
-#include "stage/sweep.h"
-#include "start/gone.h"
+#include "stage/migration.h"
+#include "start/removed.h"
 #include "start/versions.h"
 #include "state/keys.h"
 
@@ -24,31 +24,31 @@ static bool is_script(const struct job *job, const char *path)
 }
 
 /* --adopt names the script, or an output's folder or remote target. */
-static int check_adopted(const struct job *job, const struct choice *c, struct error *e)
+static int check_adopted(const struct job *job, const struct override *c, struct error *e)
 {
-    OWNED_BUFFER names = {.max = CHOICE_NAMES_BYTES_MAX};
+    OWNED_BUFFER names = {.max = OVERRIDE_NAMES_BYTES_MAX};
     bool is_known = is_script(job, c->name) || text_same_path(job->data->dead_letters, c->name) ||
                     text_same_path(job->data->late, c->name);
-    choice_add_name(&names, job->options.source->path);
+    override_add_name(&names, job->options.source->path);
     for (uint32_t i = 0; i < job->graph->output_count; i++) {
         const struct graph_output *o = &job->graph->outputs[i];
         const struct output_ops *ops = output_ops_of(o);
         if (o->operator_id != 0 && (ops->owns_folder || ops->remote != NULL)) {
             is_known = is_known || text_same_path(o->target, c->name);
-            choice_add_name(&names, o->target);
+            override_add_name(&names, o->target);
         }
     }
-    OWNED_BUFFER former = {.max = CHOICE_NAMES_BYTES_MAX}; /* rows may still wait for one */
+    OWNED_BUFFER former = {.max = OVERRIDE_NAMES_BYTES_MAX}; /* rows may still wait for one */
     is_known = is_known || remote_notes_have(job->data->store, c->name, &former);
-    return is_known ? 0 : choice_refuse(c, "script or folder of an output", &names, e);
+    return is_known ? 0 : override_refuse(c, "script or folder of an output", &names, e);
 }
 
 static bool adopts_script(struct job *job)
 {
-    const struct choices *list = job->options.choices;
+    const struct overrides *list = job->options.overrides;
     for (uint32_t i = 0; list != NULL && i < list->count; i++) {
-        struct choice *c = &list->items[i];
-        if (c->kind == CHOICE_ADOPT && is_script(job, c->name)) {
+        struct override *c = &list->items[i];
+        if (c->kind == OVERRIDE_ADOPT && is_script(job, c->name)) {
             if (!c->is_taken) { /* a reload compares three times */
                 log_warn("%s goes over to the script %s", job->data->path,
                          job->options.source->canonical);
@@ -105,30 +105,30 @@ static int load_identities(struct job *job, struct error *e)
     return rc == 1 ? identity_set_decode(buffer_slice(&value), before, e) : rc;
 }
 
-static int check_state(const struct choice *c, const struct identity_set *before, struct error *e)
+static int check_state(const struct override *c, const struct identity_set *before, struct error *e)
 {
-    OWNED_BUFFER names = {.max = CHOICE_NAMES_BYTES_MAX};
+    OWNED_BUFFER names = {.max = OVERRIDE_NAMES_BYTES_MAX};
     bool is_known = false;
     for (uint32_t k = 0; k < before->count; k++) {
         const struct identity *i = &before->items[k];
         if (i->category == IDENTITY_STATE && i->is_present) {
             is_known = is_known || strcmp(i->identity, c->name) == 0;
-            choice_add_name(&names, i->identity);
+            override_add_name(&names, i->identity);
         }
     }
-    return is_known ? 0 : choice_refuse(c, "state in the store", &names, e);
+    return is_known ? 0 : override_refuse(c, "state in the store", &names, e);
 }
 
 /* A choice that names something unknown is an error, whether it is needed or not. */
-static int check_choices(const struct job *job, enum choice_kind kind, struct error *e)
+static int check_overrides(const struct job *job, enum override_kind kind, struct error *e)
 {
-    const struct choices *list = job->options.choices;
+    const struct overrides *list = job->options.overrides;
     int rc = 0;
     for (uint32_t i = 0; list != NULL && i < list->count && rc == 0; i++) {
-        const struct choice *c = &list->items[i];
+        const struct override *c = &list->items[i];
         if (c->kind == kind) {
-            rc = kind == CHOICE_ADOPT ? check_adopted(job, c, e)
-                                      : check_state(c, &job->changes.before, e);
+            rc = kind == OVERRIDE_ADOPT ? check_adopted(job, c, e)
+                                        : check_state(c, &job->changes.before, e);
         }
     }
     return rc;
@@ -141,7 +141,8 @@ static void look_at_sweeps(struct job *job)
     for (uint32_t k = 0; k < before->count; k++) {
         struct identity *i = &before->items[k];
         if (i->version_before > 0) {
-            struct sweep_progress p = sweep_look(job->data->store, i->number, i->version, 0);
+            struct migration_progress p =
+                migration_look(job->data->store, i->number, i->version, 0);
             i->changed_percent = (uint8_t)p.percent;
             i->has_failed = p.failed > 0;
         }
@@ -168,14 +169,14 @@ static int match_initials(struct job *job, struct error *e)
 }
 
 /* --was NAME=OLD: as if the script said named("NAME", {was = "OLD"}). */
-static int rename_member(struct identity_set *set, struct choice *c, struct error *e)
+static int rename_member(struct identity_set *set, struct override *c, struct error *e)
 {
     const char *old = strchr(c->name, '=');
     size_t size = old == NULL ? strlen(c->name) : (size_t)(old - c->name);
-    OWNED_BUFFER names = {.max = CHOICE_NAMES_BYTES_MAX};
+    OWNED_BUFFER names = {.max = OVERRIDE_NAMES_BYTES_MAX};
     for (uint32_t i = 0; i < set->count; i++) {
         struct identity *x = &set->items[i];
-        choice_add_name(&names, x->identity);
+        override_add_name(&names, x->identity);
         if (old != NULL && slice_is((struct slice){c->name, size}, x->identity)) {
             memory_free(x->was);
             x->was = memory_text(old + 1);
@@ -184,16 +185,16 @@ static int rename_member(struct identity_set *set, struct choice *c, struct erro
     }
     return old != NULL && c->is_taken
                ? 0
-               : choice_refuse(c, "source, operator or output in the script (write NAME=OLD)",
-                               &names, e);
+               : override_refuse(c, "source, operator or output in the script (write NAME=OLD)",
+                                 &names, e);
 }
 
 static int rename_members(struct job *job, struct error *e)
 {
-    const struct choices *list = job->options.choices;
+    const struct overrides *list = job->options.overrides;
     int rc = 0;
     for (uint32_t i = 0; list != NULL && i < list->count && rc == 0; i++) {
-        if (list->items[i].kind == CHOICE_WAS) {
+        if (list->items[i].kind == OVERRIDE_WAS) {
             rc = rename_member(&job->identities, &list->items[i], e);
         }
     }
@@ -209,7 +210,8 @@ static int match(struct job *job, struct error *e)
     rc = rc == 0 ? identity_match(before, &job->identities, e) : rc;
     rc = rc == 0 ? state_versions_match(before, &job->identities, e) : rc;
     rc = rc == 0 ? match_initials(job, e) : rc;
-    return rc == 0 ? way_back_find(&job->way_back, job->data->store, before, &job->identities, e)
+    return rc == 0 ? rollback_script_find(&job->rollback_script, job->data->store, before,
+                                          &job->identities, e)
                    : rc;
 }
 
@@ -217,11 +219,11 @@ static int match(struct job *job, struct error *e)
  * members. */
 static void drop_states(struct job *job)
 {
-    const struct choices *list = job->options.choices;
+    const struct overrides *list = job->options.overrides;
     struct job_changes *changes = &job->changes;
     for (uint32_t i = 0; list != NULL && i < list->count; i++) {
-        struct choice *c = &list->items[i];
-        if (c->kind != CHOICE_DROP_STATE ||
+        struct override *c = &list->items[i];
+        if (c->kind != OVERRIDE_DROP_STATE ||
             identity_is_used(&job->identities, IDENTITY_STATE, c->name)) {
             continue;
         }
@@ -264,8 +266,8 @@ static int compare_members(struct job *job, struct error *e)
     struct job_changes *changes = &job->changes;
     int rc = load_identities(job, e);
     look_at_sweeps(job);
-    rc = rc == 0 ? gone_forget(job->data->store, &changes->before, e) : rc;
-    rc = rc == 0 ? check_choices(job, CHOICE_DROP_STATE, e) : rc;
+    rc = rc == 0 ? removed_forget(job->data->store, &changes->before, e) : rc;
+    rc = rc == 0 ? check_overrides(job, OVERRIDE_DROP_STATE, e) : rc;
     rc = rc == 0 ? match(job, e) : rc;
     /* In a cluster, a state cannot go on under a new name, which the match would allow. */
     if (rc == MILL_EREFUSED || (rc == 0 && job->graph->cluster.count > 0)) {
@@ -274,7 +276,7 @@ static int compare_members(struct job *job, struct error *e)
         rc = changes->dropped_count > 0 ? match(job, e) : rc;
     }
     if (rc == 0) {
-        gone_logs_find(job->data, &job->identities, &changes->gone_logs);
+        removed_logs_find(job->data, &job->identities, &changes->removed_logs);
         changes->has_graph =
             changes->dropped_count > 0 || !same_graph(&changes->before, &job->identities);
     }
@@ -284,7 +286,7 @@ static int compare_members(struct job *job, struct error *e)
 int compare_with_store(struct job *job, struct error *e)
 {
     job->script_hash = source_text_hash(job->options.source);
-    int rc = check_choices(job, CHOICE_ADOPT, e);
+    int rc = check_overrides(job, OVERRIDE_ADOPT, e);
     rc = rc == 0 ? compare_script(job, e) : rc;
     return rc == 0 ? compare_members(job, e) : rc;
 }

@@ -4,7 +4,7 @@
  * text has changed.
  *
  * What cannot go on is refused. A person may have decided about that on the command line
- * (base/choices.h):
+ * (base/overrides.h):
  *
  *     --adopt SCRIPT       the data directory goes over to this script
  *     --drop-state NAME    the state of an operator that is gone from the script goes

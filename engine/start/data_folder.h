@@ -3,7 +3,7 @@
  *
  *     LOCK            held by the engine that runs the job; its process id and script, for messages
  *     store/          RocksDB
- *     EPOCHS          the newest published epoch (output/floor.h)
+ *     EPOCHS          the newest published epoch (output/published_epoch.h)
  *     received/       what was received and may still be read, by source (receiver_log.h)
  *     outbox/         rows that wait to be published and are too many for the store
  *     dead_letters/   records that could not be processed, exactly once
@@ -13,8 +13,8 @@
  *     FRESH           only while --fresh is at work
  *     FORMER          stores that --fresh has removed, for remote targets (output/remote_notes.h)
  *     waiting/        only of a backup: rows that waited elsewhere (output/files/waiting.h)
- *     backup/         only while a backup is made (backup.h); UNFINISHED: it is one, broken off
- *     http.token      opens the state and the script of a job with --http (web/token.h)
+ *     backup/         only while a backup is made (backup_copy.h); UNFINISHED: it is one, broken
+ * off http.token      opens the state and the script of a job with --http (web/token.h)
  *     control.sock    answers other programs while the job runs (control/server.h)
  *
  * A job without a directory (tests) has its store in memory, and only spill/ on disk.

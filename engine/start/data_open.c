@@ -1,6 +1,6 @@
 #include "start/data_open.h"
 
-#include "start/backup.h"
+#include "start/backup_copy.h"
 #include "start/fresh.h"
 #include "start/lock_file.h"
 

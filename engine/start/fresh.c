@@ -13,8 +13,8 @@
 #include "output/files/roll.h"
 #include "output/files/target.h"
 #include "output/files/waiting.h"
-#include "output/floor.h"
 #include "output/output.h"
+#include "output/published_epoch.h"
 #include "output/remote_notes.h"
 #include "source/received/receiver_source.h"
 #include "state/keys.h"
@@ -142,7 +142,7 @@ static int write_bare_marker(struct data_folder *d, const char *what, struct err
 /* A store that was removed by hand has left its number of epochs, which is no other store's. */
 static int look_for_rest(struct data_folder *d, struct error *e)
 {
-    OWNED char *path = text_path(d->path, FLOOR_FILE);
+    OWNED char *path = text_path(d->path, PUBLISHED_EPOCH);
     struct disk_entry entry;
     int rc = disk_look(&d->disk, path, &entry, e);
     return rc == 0 && entry.exists ? write_bare_marker(d, "is gone", e) : rc;
@@ -211,7 +211,7 @@ static int remove_letters(struct data_folder *d, const char *folder, struct erro
 
 static int remove_store(struct data_folder *d, struct error *e)
 {
-    static const char *const parts[] = {"store", FLOOR_FILE, "given_up", WAITING_FOLDER,
+    static const char *const parts[] = {"store", PUBLISHED_EPOCH, "given_up", WAITING_FOLDER,
                                         "received"};
     int rc = 0;
     for (size_t i = 0; i < sizeof parts / sizeof *parts && rc == 0; i++) {

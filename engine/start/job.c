@@ -18,8 +18,8 @@ struct host_options job_host_options(const struct job *job)
         .source = job->options.source,
         .graph = job->graph,
         .identities = &job->identities,
-        .backs = job->way_back.items,
-        .back_count = job->way_back.count,
+        .backs = job->rollback_script.items,
+        .back_count = job->rollback_script.count,
         .sides = job->sides,
         .latest = job->options.latest,
         .spill_folder = job->data->spill,
@@ -88,10 +88,11 @@ static int changes_into(const struct job *job, struct store_batch *batch, struct
         remove_state(batch, c->dropped[i]);
         remove_state(batch, (uint16_t)(c->dropped[i] | STORE_DEADLINE_OPERATOR));
     }
-    gone_logs_commit_into(&c->gone_logs, batch);
+    removed_logs_commit_into(&c->removed_logs, batch);
     int rc = c->has_script ? put_script(job, batch, e) : 0;
     if (rc == 0 && c->has_graph) {
-        rc = way_back_commit_into(&job->way_back, &c->before, &job->identities, batch, e);
+        rc = rollback_script_commit_into(&job->rollback_script, &c->before, &job->identities, batch,
+                                         e);
         rc = rc == 0 ? put_graph(job, batch) : rc;
     }
     return rc;
@@ -133,5 +134,5 @@ void job_committed(struct job *job, bool is_stored)
     c->has_values = c->has_values && !is_stored;
     c->is_decided = false;
     c->dropped_count = 0;
-    gone_logs_committed(&c->gone_logs, job->data);
+    removed_logs_committed(&c->removed_logs, job->data);
 }

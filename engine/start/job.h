@@ -18,12 +18,12 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/choices.h"
 #include "base/error.h"
+#include "base/overrides.h"
 #include "flow/graph.h"
 #include "flow/identity.h"
-#include "flow/letters.h"
 #include "flow/reasons.h"
+#include "flow/reject_outputs.h"
 #include "flow/share.h"
 #include "output/output.h"
 #include "output/publish.h"
@@ -35,8 +35,8 @@
 #include "source/source.h"
 #include "stage/stage.h"
 #include "start/data_folder.h"
-#include "start/gone.h"
-#include "start/way_back.h"
+#include "start/removed.h"
+#include "start/rollback_script.h"
 
 /** The input of a queue_stream: one msgpack array for each batch. */
 struct job_queue {
@@ -57,8 +57,8 @@ struct job_options {
     const struct graph *graph;
     const struct job_queue *queues;     /**< by source; only of queues */
     const struct job_initial *initials; /**< by stage */
-    const struct choices *choices;      /**< about refusals; taken ones are marked; or NULL */
-    struct latest *latest;              /**< where workers note their latest records; or NULL */
+    const struct overrides *overrides;  /**< about refusals; taken ones are marked; or NULL */
+    struct recent_records *latest;      /**< where workers note their latest records; or NULL */
     const struct share *share;          /**< of a cluster; NULL: the job runs alone */
     const struct committer *committer;  /**< epoch/commit.h; NULL: that of the local store */
     bool is_agreed; /**< by its cluster, and so is the loss of the states that it lacks */
@@ -85,7 +85,7 @@ struct job_changes {
     bool is_decided;            /**< a choice waits for the commit, which is made for it */
     uint16_t dropped[LIMIT_STAGES_MAX]; /**< numbers of states */
     uint32_t dropped_count;
-    struct gone_logs gone_logs;
+    struct removed_logs removed_logs;
 };
 
 struct job {
@@ -94,7 +94,7 @@ struct job {
     struct data_folder *data;
     uint64_t script_hash;
     struct identity_set identities;
-    struct way_back way_back;
+    struct rollback_script rollback_script;
     struct job_changes changes;
 
     struct side_tables *sides; /**< of mill.table */

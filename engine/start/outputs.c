@@ -44,7 +44,7 @@ int outputs_find_place(struct job *job, struct error *e)
         .store_id = d->store_id,
         .store = d->store,
         .epoch = d->last.number,
-        .choices = job->options.choices,
+        .overrides = job->options.overrides,
         .share = job->options.share,
         .sinks = {job, write_stdout, call_function,
                   job->options.show_rows == NULL ? NULL : show_rows},
@@ -175,12 +175,12 @@ static int refuse_orphan(void *context, const struct manifest *m)
 static void warn_of_repeats(struct job *job)
 {
     uint64_t oldest = publisher_oldest(&job->publisher);
-    OWNED_BUFFER names = {.max = CHOICE_NAMES_BYTES_MAX};
+    OWNED_BUFFER names = {.max = OVERRIDE_NAMES_BYTES_MAX};
     for (uint32_t i = 0; i < job->output_count; i++) {
         const struct output *o = job->outputs[i];
         bool has_marks = o->ops->remote != NULL && ((const struct remote *)o)->has_marks;
         if (o->folder == NULL && !has_marks && o->ops->send == NULL) {
-            choice_add_name(&names, o->graph->label);
+            override_add_name(&names, o->graph->label);
         }
     }
     if (names.size > 0) {

@@ -3,8 +3,8 @@
 #include "base/check.h"
 #include "base/failpoint.h"
 #include "source/source.h"
+#include "start/apply_overrides.h"
 #include "start/compare.h"
-#include "start/mend.h"
 #include "start/outputs.h"
 
 static struct source_options source_options_of(struct job *job, uint32_t index)
@@ -29,7 +29,7 @@ static struct source_options source_options_of(struct job *job, uint32_t index)
             failpoint_limit("TIDEMILL_TEST_SEGMENT_BYTES", LIMIT_RECEIVED_SEGMENT_BYTES),
         .key = job->data->store_id,
         .batch_ms = job->graph->options.batch_ms,
-        .left_out = job->options.capture ? NULL : &job->unread, /* else nobody prints it */
+        .rejects = job->options.capture ? NULL : &job->unread, /* else nobody prints it */
         .batches = queue == NULL ? NULL : queue->batches,
         .batch_count = queue == NULL ? 0 : queue->count,
         .once = job->options.once,
@@ -78,15 +78,15 @@ int job_take_over(struct job *job, struct job *before, struct error *e)
     if (before != NULL) { /* it is on probation, and needs an epoch to end that */
         job->changes.is_new_text = job->changes.is_decided = true;
     }
-    rc = rc == 0 ? gone_logs_sweep(job->data, &job->changes.before, e) : rc;
+    rc = rc == 0 ? removed_logs_sweep(job->data, &job->changes.before, e) : rc;
     for (uint32_t i = 0; i < job->graph->source_count && rc == 0; i++) {
         rc = open_source(job, i, before, e);
     }
     rc = rc == 0 && !job->options.capture ? outputs_find_place(job, e) : rc;
-    rc = rc == 0 ? mend(job, e) : rc;
+    rc = rc == 0 ? apply_overrides(job, e) : rc;
     rc = rc == 0 ? open_outputs(job, e) : rc;
     if (rc == 0) {
-        mend_report(job);
+        report_unused_overrides(job);
     }
     return rc;
 }
@@ -121,7 +121,7 @@ void job_close(struct job *job)
     outputs_close(job);
     side_tables_close(job->sides);
     reasons_deinit(&job->unread);
-    way_back_deinit(&job->way_back);
+    rollback_script_deinit(&job->rollback_script);
     identity_set_deinit(&job->identities);
     identity_set_deinit(&job->changes.before);
     *job = (struct job){.graph = NULL};

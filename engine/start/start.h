@@ -2,7 +2,7 @@
  * The start of a job on a data folder. Every start on an existing folder is a reload:
  *
  *     compare.h    the script and its members with the store's: refusals, decisions about them
- *     mend.h       decisions about input files, and about rows and folders of outputs
+ *     apply_overrides.h       decisions about input files, and about rows and folders of outputs
  *     outputs.h    opens outputs and the publisher, and removes what a crash left
  *
  * @thread the coordinator

@@ -34,7 +34,7 @@ struct store_key store_key_roll(uint16_t output)
     return with_u16('r', output);
 }
 
-struct store_key store_key_way_back(uint16_t state)
+struct store_key store_key_rollback_script(uint16_t state)
 {
     return with_u16('b', state);
 }
@@ -111,9 +111,9 @@ void store_state_head(char head[STATE_KEY_HEAD_BYTES], uint16_t operator_id, uin
     bytes_put_u16(head + 2, key_group);
 }
 
-void store_sweep_key(char key[STATE_KEY_HEAD_BYTES], uint16_t operator_id, uint32_t shard)
+void store_migration_key(char key[STATE_KEY_HEAD_BYTES], uint16_t operator_id, uint32_t shard)
 {
-    store_state_head(key, operator_id, (uint16_t)(STORE_SWEEP_GROUP | shard));
+    store_state_head(key, operator_id, (uint16_t)(STORE_MIGRATION_GROUP | shard));
 }
 
 void store_idle_head(char head[IDLE_KEY_HEAD_BYTES], uint16_t operator_id, uint32_t shard,

@@ -9,7 +9,7 @@
  *     "cluster"                     the id of the cluster whose cache the store is
  *     "c" u16, shard u16            how far a changelog was applied (cluster/replica.h)
  *     "epoch"                       newest epoch record
- *     "dashboard"                   the charts at the last stop (web/board.h)
+ *     "dashboard"                   the charts at the last stop (web/charts.h)
  *     "e" u64                       record of an epoch (history)
  *     "f" u16 u32                   files of a source (source/files/file_registry.h)
  *     "l" u16                       how far a receiver log was read (receiver_source.h)
@@ -18,7 +18,7 @@
  *     "p" u16                       how far another kind of source was read (kafka/positions.h)
  *     "w" u16                       a watermark (flow/watermark.h)
  *     "w" u16, source u16, u64      what it knows of a partition
- *     "b" u16                       the script that brings a state back (start/way_back.h)
+ *     "b" u16                       the script that brings a state back (start/rollback_script.h)
  *     "m" u16                       of earlier versions; nothing reads it
  *     "o" target                    how far a remote target has come (output/remote_notes.h)
  *     "r" u16                       an output's open file (roll)
@@ -27,7 +27,7 @@
  *     "t" path                      a folder of this store: "claiming" or "claimed"
  * STATE   operator u16, key group u16, encoded key
  *         0 u16, key group u16, name: a note of a shard (state/shard_notes.h)
- *         operator u16, shard u16 + 0x4000: where a sweep is (stage/sweep.h)
+ *         operator u16, shard u16 + 0x4000: where a sweep is (stage/migration.h)
  *         operator u16, shard u16 + 0x6000, time u64, encoded key: of running() that forgets keys,
  *             by their last record (stage/idle_keys.h)
  *         operator u16 + 0x8000, shard u16, time u64, 0x1000 u16, epoch u64, u32: keys at which a
@@ -54,7 +54,7 @@
 /* 1   lists and sets of windows are one value for each pane and key: stage/element_old.h
  * 2   their elements have places of their own; joins keep one value for each key: stage/join_old.h
  * 3   joins keep records in parts
- * 4   summarize{} keeps columns: data/summary.h
+ * 4   summarize{} keeps columns: data/aggregate/summary.h
  * 5   a write may be half in the log and half in files: state/store_bulk.h */
 #define STORE_FORMAT_VERSION 5
 
@@ -74,7 +74,7 @@ static inline struct slice store_key_slice(const struct store_key *k)
 struct store_key store_key_text(const char *text);
 struct store_key store_key_history(uint64_t epoch);
 struct store_key store_key_roll(uint16_t output);
-struct store_key store_key_way_back(uint16_t state);
+struct store_key store_key_rollback_script(uint16_t state);
 /** @param letter  'l', 'n' or 'q' as above; 'p' for any other kind of source */
 struct store_key store_key_position(char letter, uint16_t source);
 struct store_key store_key_watermark(uint16_t event);
@@ -94,8 +94,8 @@ void meta_remove(struct store_batch *b, struct store_key key);
 void store_state_head(char head[STATE_KEY_HEAD_BYTES], uint16_t operator_id, uint16_t key_group);
 
 /** Key groups are below: the others are shards. */
-#define STORE_SWEEP_GROUP 0x4000u
-void store_sweep_key(char key[STATE_KEY_HEAD_BYTES], uint16_t operator_id, uint32_t shard);
+#define STORE_MIGRATION_GROUP 0x4000u
+void store_migration_key(char key[STATE_KEY_HEAD_BYTES], uint16_t operator_id, uint32_t shard);
 
 #define STORE_IDLE_GROUP    0x6000u
 #define IDLE_KEY_HEAD_BYTES 12

@@ -106,7 +106,7 @@ int state_size_of_keys(struct store *s, uint16_t operator_id, struct state_size 
     char to[STATE_KEY_HEAD_BYTES];
     struct tally t;
     store_state_head(from, operator_id, 0);
-    store_state_head(to, operator_id, STORE_SWEEP_GROUP);
+    store_state_head(to, operator_id, STORE_MIGRATION_GROUP);
     const struct slice range[] = {{from, sizeof from}, {to, sizeof to}};
     *result = (struct state_size){.kind = SIZE_EXACT};
     int rc = count(s, range, GROUP_OF_KEY, COUNTED_MAX, &t, e);

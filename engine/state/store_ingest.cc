@@ -23,10 +23,10 @@ thread_local bool is_ingesting;
 /* RocksDB removes our name of a file that it has taken in, which we need until that is noted. After
  * a failure it removes its own name, even if only the sync of the MANIFEST failed: that then names
  * a file that is gone, and the database never opens again. */
-class keeper : public rocksdb::FileSystemWrapper
+class rebalancer : public rocksdb::FileSystemWrapper
 {
   public:
-    keeper() : FileSystemWrapper(rocksdb::FileSystem::Default())
+    rebalancer() : FileSystemWrapper(rocksdb::FileSystem::Default())
     {
     }
     const char *Name() const override
@@ -45,7 +45,8 @@ class keeper : public rocksdb::FileSystemWrapper
 
 void store_ingest_allow(rocksdb_options_t *database)
 {
-    static rocksdb::Env *const env = rocksdb::NewCompositeEnv(std::make_shared<keeper>()).release();
+    static rocksdb::Env *const env =
+        rocksdb::NewCompositeEnv(std::make_shared<rebalancer>()).release();
     database->rep.env = env;
 }
 

@@ -248,7 +248,7 @@ static int mend(const struct disk *d, const char *path, struct error *e)
     return rc;
 }
 
-int store_log_mend(const char *folder, struct error *e)
+int store_log_repair(const char *folder, struct error *e)
 {
     char *newest = NULL;
     int rc = disk_list(&disk_real, folder, keep_newest, &newest, e);

@@ -23,4 +23,4 @@
  * @return 1 when it was, and is gone; 0 when there is nothing torn (nothing changed); MILL_EIO,
  * MILL_ESYNC
  */
-int store_log_mend(const char *folder, struct error *e);
+int store_log_repair(const char *folder, struct error *e);

@@ -67,13 +67,13 @@ static int open_database(struct rocksdb_store *s, bool create, struct error *e)
     return store_status_fail(s->path, store_status_of_open(text), text, e);
 }
 
-static int open_and_mend(struct rocksdb_store *s, bool create, struct error *e)
+static int open_and_repair(struct rocksdb_store *s, bool create, struct error *e)
 {
     int rc = open_database(s, create, e);
     if (rc != MILL_ECORRUPT) {
         return rc;
     }
-    int mended = store_log_mend(s->path, e);
+    int mended = store_log_repair(s->path, e);
     if (mended != 1) {
         return mended == 0 ? rc : mended;
     }
@@ -85,7 +85,7 @@ static int open_and_check(struct rocksdb_store *s, bool create, struct error *e)
 {
     struct store_manifest found;
     int rc = store_manifest_look(s->path, &found, e);
-    rc = rc == 0 ? open_and_mend(s, create, e) : rc;
+    rc = rc == 0 ? open_and_repair(s, create, e) : rc;
     return rc == 0 ? store_manifest_note_check(s, &found, e) : rc;
 }
 

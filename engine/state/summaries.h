@@ -6,7 +6,7 @@
  *     entries      slot x aggregate -> place and value of `first` and `last`
  *
  * A record changes numbers in place, and a value that is new to its slot costs one element. When
- * the table is sealed, each touched slot gets its value as bytes (data/summary.h).
+ * the table is sealed, each touched slot gets its value as bytes (data/aggregate/summary.h).
  *
  * Owner: one worker. @thread owner only
  */
@@ -17,8 +17,8 @@
 #include "base/buffer.h"
 #include "base/ffi.h"
 #include "base/memory.h"
+#include "data/aggregate/summary.h"
 #include "data/keyset.h"
-#include "data/summary.h"
 #include "state/table.h"
 
 struct kept_entry; /* of `first` and `last` */

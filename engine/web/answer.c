@@ -2,7 +2,7 @@
 
 #include "base/limits.h"
 #include "data/cell.h"
-#include "data/json.h"
+#include "data/json/json.h"
 
 void answer_json(struct http_call *call, unsigned status, struct buffer *json)
 {

@@ -10,9 +10,9 @@
 
 #include "base/limits.h"
 #include "data/cell.h"
-#include "data/json.h"
-#include "data/json_check.h"
-#include "data/json_read.h"
+#include "data/json/json.h"
+#include "data/json/json_check.h"
+#include "data/json/json_read.h"
 #include "data/key.h"
 #include "data/msgpack.h"
 

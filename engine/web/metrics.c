@@ -4,7 +4,7 @@
 
 #include "base/text.h"
 #include "data/cell.h"
-#include "data/json.h"
+#include "data/json/json.h"
 #include "data/msgpack.h"
 
 /* A name that ends in _total is a counter. Others are gauges. */
@@ -130,12 +130,12 @@ static void write_items(struct buffer *b, const struct metric *m, const char *la
     }
 }
 
-static void write_histogram(struct buffer *b, const struct pulse *p)
+static void write_histogram(struct buffer *b, const struct time_series *p)
 {
     const char *name = "tidemill_processing_delay_seconds";
     write_head(b, name, "histogram", "Time from the end of a batch's input to its commit.");
-    for (size_t i = 0; i < PULSE_BUCKETS; i++) {
-        (void)!buffer_printf(b, "%s_bucket{le=\"%g\"} %" PRIu64 "\n", name, pulse_bounds[i],
+    for (size_t i = 0; i < TIME_SERIES_BUCKETS; i++) {
+        (void)!buffer_printf(b, "%s_bucket{le=\"%g\"} %" PRIu64 "\n", name, time_series_bounds[i],
                              p->buckets[i]);
     }
     (void)!buffer_printf(b, "%s_bucket{le=\"+Inf\"} %" PRIu64 "\n", name, p->sums.batches);
@@ -158,11 +158,11 @@ static void write_job(struct buffer *b, struct slice report)
     }
 }
 
-void metrics_write(struct slice report, const struct pulse *pulse, struct buffer *into)
+void metrics_write(struct slice report, const struct time_series *time_series, struct buffer *into)
 {
     size_t begin = into->size;
     write_job(into, report);
-    write_histogram(into, pulse);
+    write_histogram(into, time_series);
     for (size_t i = 0; i < sizeof lists / sizeof *lists; i++) {
         struct slice items = follow(report, lists[i].path);
         for (const struct metric *m = lists[i].metrics; m->name != NULL; m++) {

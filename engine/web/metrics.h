@@ -4,7 +4,7 @@
  */
 #pragma once
 
-#include "web/pulse.h"
+#include "web/time_series.h"
 
 /** @param report  from report_pack */
-void metrics_write(struct slice report, const struct pulse *pulse, struct buffer *into);
+void metrics_write(struct slice report, const struct time_series *time_series, struct buffer *into);

@@ -4,8 +4,8 @@
 #include <sys/resource.h>
 
 #include "base/clock.h"
-#include "control/pack.h"
-#include "run/errors.h"
+#include "data/pack.h"
+#include "epoch/rejects_pack.h"
 #include "run/status.h"
 
 #define LINE_SEARCH_BYTES (256 * KIB) /* beyond them, an error has only its offset */
@@ -25,7 +25,7 @@ const char *report_hindrance(const struct runner *r)
         return "the job is stopping";
     }
     bool only_reloads =
-        r->hand_over.next != NULL && r->waits_to_begin && !r->is_paused && !r->said_behind;
+        r->handover.next != NULL && r->waits_to_begin && !r->is_paused && !r->said_behind;
     if (status_held_by(r) != NULL && !only_reloads) {
         return status_held_by(r);
     }
@@ -43,14 +43,14 @@ static double lowest_watermark(const struct times *times)
     return lowest;
 }
 
-void report_sample(const struct runner *r, struct pulse *pulse)
+void report_sample(const struct runner *r, struct time_series *time_series)
 {
     struct source_count left = count_unread(&r->now->job);
-    pulse->now[PULSE_TIME_MS] = (double)clock_now_ms(&clock_machine);
-    pulse->now[PULSE_WATERMARK_MS] = lowest_watermark(&r->now->drive.commit.times);
-    pulse->now[PULSE_LAG_BYTES] = (double)(left.bytes + left.received_bytes);
-    pulse->now[PULSE_LAG_MESSAGES] = left.has_messages ? (double)left.lag : (double)NAN;
-    pulse_sample(pulse, report_hindrance(r) != NULL);
+    time_series->now[TIME_SERIES_TIME_MS] = (double)clock_now_ms(&clock_machine);
+    time_series->now[TIME_SERIES_WATERMARK_MS] = lowest_watermark(&r->now->driver.commit.times);
+    time_series->now[TIME_SERIES_LAG_BYTES] = (double)(left.bytes + left.received_bytes);
+    time_series->now[TIME_SERIES_LAG_MESSAGES] = left.has_messages ? (double)left.lag : (double)NAN;
+    time_series_sample(time_series, report_hindrance(r) != NULL);
 }
 
 static double seconds_of(struct timeval time)
@@ -75,7 +75,7 @@ static void pack_job(struct runner *r, struct buffer *b)
 {
     struct job *job = &r->now->job;
     const char *hindrance = report_hindrance(r);
-    uint64_t epoch = r->now->drive.last.number;
+    uint64_t epoch = r->now->driver.last.number;
     mill_pack_map(b, 7);
     pack_text(b, "name", job->graph->name);
     pack_text(b, "version", TIDEMILL_VERSION);
@@ -87,7 +87,7 @@ static void pack_job(struct runner *r, struct buffer *b)
                 job->publisher_open ? (double)publishing_behind(&r->publishing, epoch) : 0);
 }
 
-static void pack_sums(const struct pulse_sums *s, struct buffer *b)
+static void pack_sums(const struct time_series_sums *s, struct buffer *b)
 {
     mill_pack_map(b, 7);
     pack_number(b, "batches", (double)s->batches);
@@ -157,7 +157,7 @@ static void pack_charts(const struct graph *g, struct buffer *b)
     }
 }
 
-void report_pack(struct runner *r, const struct pulse *pulse, struct buffer *into)
+void report_pack(struct runner *r, const struct time_series *time_series, struct buffer *into)
 {
     const struct script_run *now = r->now;
     mill_pack_map(into, 8);
@@ -166,15 +166,15 @@ void report_pack(struct runner *r, const struct pulse *pulse, struct buffer *int
     pack_name(into, "process");
     pack_process(r, into);
     pack_name(into, "sums");
-    pack_sums(&pulse->sums, into);
+    pack_sums(&time_series->sums, into);
     pack_name(into, "stats");
-    stats_pack_figures(&now->stats, &now->drive, into);
+    stats_pack_figures(&now->stats, &now->driver, into);
     pack_name(into, "errors");
-    errors_pack_within(&now->job, &now->drive.commit.left_out.run, LINE_SEARCH_BYTES, into);
+    rejects_pack_within(&now->job, &now->driver.commit.rejects.run, LINE_SEARCH_BYTES, into);
     pack_name(into, "graph");
     pack_graph(now->job.graph, into);
     pack_name(into, "charts");
     pack_charts(now->job.graph, into);
     pack_name(into, "samples");
-    pulse_pack(pulse, into);
+    time_series_pack(time_series, into);
 }

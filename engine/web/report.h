@@ -7,12 +7,12 @@
 #pragma once
 
 #include "run/runner.h"
-#include "web/pulse.h"
+#include "web/time_series.h"
 
-void report_pack(struct runner *r, const struct pulse *pulse, struct buffer *into);
+void report_pack(struct runner *r, const struct time_series *time_series, struct buffer *into);
 
-/** Look at the job's watermarks and sources, and add a sample to the pulse. */
-void report_sample(const struct runner *r, struct pulse *pulse);
+/** Look at the job's watermarks and sources, and add a sample to the time series. */
+void report_sample(const struct runner *r, struct time_series *time_series);
 
 /** Why the job takes no input now. @return NULL if it does */
 const char *report_hindrance(const struct runner *r);

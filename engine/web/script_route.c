@@ -4,9 +4,9 @@
 
 #include "base/log.h"
 #include "control/history.h"
-#include "control/pack.h"
+#include "data/pack.h"
 #include "data/url_text.h"
-#include "run/reload.h"
+#include "reload/reload.h"
 #include "start/versions.h"
 #include "web/answer.h"
 

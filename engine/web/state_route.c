@@ -2,12 +2,12 @@
 
 #include "base/check.h"
 #include "base/hash.h"
-#include "control/pack.h"
 #include "data/cell.h"
-#include "data/json.h"
+#include "data/json/json.h"
 #include "data/key.h"
+#include "data/pack.h"
 #include "data/url_text.h"
-#include "run/look_state.h"
+#include "inspect/state.h"
 #include "state/key_range.h"
 #include "state/keys.h"
 #include "web/answer.h"
@@ -58,7 +58,7 @@ static int write_state(struct lookup *l, struct slice key, const char *separator
                                 .operator_number = l->number,
                                 .key = key,
                                 .value = buffer_slice(&stored)};
-    look_state_value(l->ops, &shown, &value);
+    inspect_state_value(l->ops, &shown, &value);
     if (value.failed) {
         return error_set(&l->error, MILL_EIO, "a state is too large, or changed while it was read");
     }
@@ -176,7 +176,7 @@ static int read_range(struct lookup *l, const struct http_call *call)
 static int find_operator(struct lookup *l, struct slice name)
 {
     const struct job *job = &l->route->runner->now->job;
-    const struct identity *found = look_state_operator(job, name, &l->error);
+    const struct identity *found = inspect_state_operator(job, name, &l->error);
     if (found == NULL) {
         return l->error.code = MILL_ENOENT;
     }
@@ -184,7 +184,7 @@ static int find_operator(struct lookup *l, struct slice name)
     l->number = found->number;
     l->store = job->data->store;
     /* A job that waits for space must open its store again, which lookups would prevent. */
-    bool is_open = l->store != NULL && !l->route->runner->now->drive.rerun.waits_for_space;
+    bool is_open = l->store != NULL && !l->route->runner->now->driver.rerun.waits_for_space;
     return is_open
                ? 0
                : error_set(&l->error, MILL_ENOSPC, "the store is closed until the disk has room");
@@ -261,7 +261,7 @@ static void list_operators(const struct job *job, struct http_call *call)
     (void)!buffer_append_text(&json, "{\"operators\":[");
     for (uint32_t i = 0; i < job->identities.count; i++) {
         const struct identity *member = &job->identities.items[i];
-        if (look_state_shows(job, member)) {
+        if (inspect_state_shows(job, member)) {
             (void)!buffer_append_text(&json, separator);
             mill_json_string(&json, member->identity, strlen(member->identity));
             separator = ",";

@@ -5,7 +5,7 @@
 #include "base/text.h"
 #include "receive/http_guard.h"
 #include "web/answer.h"
-#include "web/feed.h"
+#include "web/event_stream.h"
 #include "web/metrics.h"
 #include "web/report.h"
 #include "web/script_route.h"
@@ -36,8 +36,8 @@ struct web {
     char *token;
     struct runner *runner;
     struct http_listener *listener;
-    struct board board;
-    struct feed feed;
+    struct charts charts;
+    struct event_stream event_stream;
     struct state_route states;
     struct script_route script;
 };
@@ -66,7 +66,7 @@ static void page(struct web *w, struct http_call *call)
 
 static void events(struct web *w, struct http_call *call)
 {
-    feed_add_viewer(&w->feed, call);
+    event_stream_add_viewer(&w->event_stream, call);
 }
 
 static void health(struct web *w, struct http_call *call)
@@ -89,8 +89,8 @@ static void metrics(struct web *w, struct http_call *call)
 {
     OWNED_BUFFER report = {.max = LIMIT_CONTROL_ANSWER_BYTES};
     OWNED_BUFFER text = {.max = LIMIT_CONTROL_ANSWER_BYTES};
-    report_pack(w->runner, &w->feed.pulse, &report);
-    metrics_write(buffer_slice(&report), &w->feed.pulse, &text);
+    report_pack(w->runner, &w->event_stream.time_series, &report);
+    metrics_write(buffer_slice(&report), &w->event_stream.time_series, &text);
     http_answer(call, 200, "text/plain; version=0.0.4; charset=utf-8", buffer_slice(&text));
 }
 
@@ -193,7 +193,7 @@ int web_create(struct web **web, const struct web_options *options, struct error
     if (rc == 0) {
         *web = memory_alloc(sizeof **web);
         **web = (struct web){.options = *options, .is_exposed = is_exposed, .token = token};
-        board_init(&(*web)->board);
+        charts_init(&(*web)->charts);
     }
     return rc;
 }
@@ -233,12 +233,12 @@ int web_start(struct web *w, struct runner *r, struct error *e)
         .serve = serve,
         .context = w,
     };
-    if (board_restore(&w->board, r->data.store, r->data.last.number, e) != 0 ||
+    if (charts_restore(&w->charts, r->data.store, r->data.last.number, e) != 0 ||
         http_listen(&w->listener, &options, e) != 0) {
         return error_prefix(e, "--http: ");
     }
     w->runner = w->states.runner = w->script.runner = r;
-    feed_start(&w->feed, r, &w->board);
+    event_stream_start(&w->event_stream, r, &w->charts);
     invite(w);
     return 0;
 }
@@ -248,7 +248,7 @@ static void save_charts(struct web *w)
     const struct runner *r = w->runner;
     struct error e;
     if (r->ending.end != RUNNER_FAILED && r->data.store != NULL &&
-        board_save(&w->board, r->now->job.graph, r->data.store, r->data.last.number, &e) != 0) {
+        charts_save(&w->charts, r->now->job.graph, r->data.store, r->data.last.number, &e) != 0) {
         log_warn("%s; the charts will begin empty at the next start", e.message);
     }
 }
@@ -256,7 +256,7 @@ static void save_charts(struct web *w)
 void web_stop(struct web *w)
 {
     if (w != NULL && w->listener != NULL) {
-        feed_stop(&w->feed);
+        event_stream_stop(&w->event_stream);
         http_listener_stop(w->listener);
         w->states.count = 0;
         w->script.call = NULL;
@@ -268,7 +268,7 @@ void web_destroy(struct web *w)
 {
     if (w != NULL) {
         http_listener_destroy(w->listener);
-        board_deinit(&w->board);
+        charts_deinit(&w->charts);
         buffer_deinit(&w->script.json);
         memory_free(w->token);
         memory_free(w);
@@ -278,11 +278,11 @@ void web_destroy(struct web *w)
 void web_count_epoch(struct web *w, const struct epoch_report *report)
 {
     if (w != NULL) {
-        pulse_add(&w->feed.pulse, report, clock_elapsed_us());
+        time_series_add(&w->event_stream.time_series, report, clock_elapsed_us());
     }
 }
 
 int web_show_rows(struct web *w, const struct publication *p, struct error *e)
 {
-    return board_show(&w->board, p, e);
+    return charts_show(&w->charts, p, e);
 }

@@ -23,8 +23,8 @@ RECEIVED = ("received_after_remove", "received_after_roll", "received_after_sync
             "received_before_sync", "received_write")
 OPENING = ("store_after_create", "store_before_create", "marker_after_sync", "open_before_redo",
            "open_after_sweep")
-HAND_OVER = ("hand_over_after_marks", "hand_over_after_open",
-             "hand_over_before_close")  # test_taking_over.py reaches them
+HANDOVER = ("handover_after_marks", "handover_after_open",
+             "handover_before_close")  # test_taking_over.py reaches them
 
 # The first job of a failpoint is the one whose faults are tried too.
 TABLE = {
@@ -258,7 +258,7 @@ def every_failpoint_was_reached(place):
     names = place.run("failpoints", program=DEBUG).exits(0).out.decode().split()
     names = [n for n in names if not n.startswith(("cluster_", "kafka_"))]  # tests/kafka has those
     check(len(names) > 20, "the build lists only {} failpoints: {}", len(names), names)
-    check_equal(sorted(set(names) - {c.failpoint for c in CASES} - set(HAND_OVER)), [],
+    check_equal(sorted(set(names) - {c.failpoint for c in CASES} - set(HANDOVER)), [],
                 "failpoints that no job of TABLE is said to reach")
     reached = set(scenarios.REACHED.read_text().split())
     check_equal(sorted(set(names) - reached), [], "failpoints that no job has reached")

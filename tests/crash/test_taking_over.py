@@ -14,12 +14,12 @@ import reloading
 from harness import DEBUG, SLOW, check, check_equal, test, wait_until
 from reloading import STATES, Live, check_totals, check_windows
 from scenarios import Totals
-from test_failpoints import EPOCH, FILES, HAND_OVER, REDO
+from test_failpoints import EPOCH, FILES, HANDOVER, REDO
 
 OPENING = ("marker_after_sync", "open_after_sweep")
 OUTBOX = ("outbox_after_sync", "outbox_before_sync", "outbox_write")
 
-FAILPOINTS = (*HAND_OVER, *EPOCH, *FILES, *REDO, *OPENING, *OUTBOX, "roll_after_close",
+FAILPOINTS = (*HANDOVER, *EPOCH, *FILES, *REDO, *OPENING, *OUTBOX, "roll_after_close",
               "stop_before_marks")
 
 SOURCE = "job:text_file_stream(input)"
@@ -126,7 +126,7 @@ def a_kill_while_a_script_takes_over_does_not_either(place, case):
     kill_and_check(place, case)
 
 
-FAULTS = [name for name in FAILPOINTS if name not in HAND_OVER]
+FAULTS = [name for name in FAILPOINTS if name not in HANDOVER]
 
 
 def meet_a_fault(place, name, what):
@@ -164,7 +164,7 @@ def a_script_waits_until_the_store_is_open_again(place):
 
 # --- what peers send ------------------------------------------------------------------------------
 
-@test(each=HAND_OVER)
+@test(each=HANDOVER)
 def what_a_client_sent_counts_once_when_the_next_script_is_killed(place, name):
     environment = {"TIDEMILL_FAILPOINT": f"{name}:kill@1"}
     with Live(place, feed=reloading.Client, program=DEBUG, env=environment) as job:
@@ -187,7 +187,7 @@ def a_job_ends_when_it_cannot_keep_its_input_while_a_script_takes_over(place):
     return job"""
     place.write("job.lua", script)
     reached = place.write("reached", "")
-    faults = {"TIDEMILL_FAILPOINT": "hand_over_after_open:delay@1,received_write:eio@2",
+    faults = {"TIDEMILL_FAILPOINT": "handover_after_open:delay@1,received_write:eio@2",
               "TIDEMILL_FAILPOINT_LOG": str(reached)}
     running = place.start("run", "job.lua", program=DEBUG, env=faults, stdin=subprocess.PIPE)
     running.process.stdin.write(b"one\n")
@@ -195,7 +195,7 @@ def a_job_ends_when_it_cannot_keep_its_input_while_a_script_takes_over(place):
     wait_until(lambda: oracle.part_rows(place / "out") == [b"one"], "the first line")
     place.write("job.lua", script + " -- 2")
     place.start("reload", "job")
-    wait_until(lambda: "hand_over_after_open" in reached.read_text(), "the script takes over")
+    wait_until(lambda: "handover_after_open" in reached.read_text(), "the script takes over")
     running.process.stdin.write(b"two\n")
     running.process.stdin.flush()
     running.wait().exits(1).says("received_write")

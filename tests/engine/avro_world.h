@@ -3,7 +3,7 @@
  */
 #pragma once
 
-#include "data/avro_schema.h"
+#include "format/avro/avro_schema.h"
 #include "testing.h"
 
 #define BYTES(literal)                                                                             \

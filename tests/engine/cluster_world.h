@@ -5,7 +5,7 @@
  */
 #pragma once
 
-#include "cluster/turn.h"
+#include "cluster/assignment.h"
 #include "kafka_world.h"
 #include "state/keys.h"
 
@@ -18,7 +18,7 @@ struct cluster_world {
     struct share share;
     struct store *store;
     rd_kafka_consumer_group_metadata_t *generation;
-    struct turn turn; /**< has all shards */
+    struct assignment assignment; /**< has all shards */
     struct error error;
 };
 
@@ -51,7 +51,7 @@ static inline int cluster_world_begin(void **state)
         store_create_memory(),
         .generation = kafka.consumer_group_metadata_new("c"),
     };
-    w->turn = (struct turn){SHARDS_ALL, w->generation, .logs = cluster_world_logs()};
+    w->assignment = (struct assignment){SHARDS_ALL, w->generation, .logs = cluster_world_logs()};
     mock.topic_create(k->cluster, "c-shards", SHARD_COUNT, 1);
     mock.topic_create(k->cluster, "c-changelog", SHARD_COUNT, 1);
     return 0;
@@ -60,26 +60,27 @@ static inline int cluster_world_begin(void **state)
 static inline int cluster_world_end(void **state)
 {
     struct cluster_world *w = *state;
-    kafka_producer_close(w->turn.producer);
+    kafka_producer_close(w->assignment.producer);
     kafka.consumer_group_metadata_destroy(w->generation);
-    changelogs_destroy(w->turn.logs);
+    changelogs_destroy(w->assignment.logs);
     store_close(w->store);
     *state = w->kafka;
     memory_free(w);
     return kafka_world_end(state);
 }
 
-/** Give the turn its producer. */
+/** Give the assignment its producer. */
 static inline void cluster_world_connect(struct cluster_world *w)
 {
-    struct kafka_producer_spec spec = turn_producer_spec(&w->turn);
+    struct kafka_producer_spec spec = assignment_producer_spec(&w->assignment);
     rd_kafka_topic_t *unused = NULL;
     spec.label = spec.transactional_id = "me";
     spec.settings = &w->share.settings;
     spec.is_stopped = w->share.is_stopped;
-    assert_int_equal(kafka_producer_open(&w->turn.producer, &spec, &w->error), 0);
-    assert_int_equal(kafka_producer_topic(w->turn.producer, SLICE("t"), &unused, &w->error), 0);
-    assert_int_equal(kafka_producer_fence(w->turn.producer, &w->error), 0);
+    assert_int_equal(kafka_producer_open(&w->assignment.producer, &spec, &w->error), 0);
+    assert_int_equal(kafka_producer_topic(w->assignment.producer, SLICE("t"), &unused, &w->error),
+                     0);
+    assert_int_equal(kafka_producer_fence(w->assignment.producer, &w->error), 0);
 }
 
 static inline bool store_has(struct store *s, struct slice key)

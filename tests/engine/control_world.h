@@ -1,5 +1,5 @@
 /*
- * A control socket in a folder of its own, with verbs that only answer, and clients that the test
+ * A control socket in a folder of its own, with methods that only answer, and clients that the test
  * drives byte by byte. Nothing runs beside the test: the loop turns in control_turn.
  */
 #pragma once
@@ -28,11 +28,12 @@ struct control_world {
     struct control_server *server;
     struct control_call *kept[CONTROL_KEPT_MAX]; /* calls of "keep", which the test answers */
     uint32_t kept_count;
-    uint32_t runs; /* of any verb */
+    uint32_t runs; /* of any method */
 };
 
 /* Gives back the request's "value". */
-static inline void control_verb_echo(void *context, struct control_call *call, struct slice request)
+static inline void control_method_echo(void *context, struct control_call *call,
+                                       struct slice request)
 {
     struct control_world *w = context;
     struct slice value = cell_find(request, "value");
@@ -44,7 +45,8 @@ static inline void control_verb_echo(void *context, struct control_call *call, s
     buffer_deinit(&answer);
 }
 
-static inline void control_verb_keep(void *context, struct control_call *call, struct slice request)
+static inline void control_method_keep(void *context, struct control_call *call,
+                                       struct slice request)
 {
     struct control_world *w = context;
     (void)request;
@@ -56,11 +58,12 @@ static inline void control_verb_keep(void *context, struct control_call *call, s
 static inline void control_begin(struct control_world *w, uint64_t wait_ms)
 {
     signal(SIGPIPE, SIG_IGN); /* as run/standard_output.c has it in the program */
-    static const struct control_verb verbs[] = {
-        {"echo", NULL, control_verb_echo}, {"keep", NULL, control_verb_keep}, {NULL, NULL, NULL}};
+    static const struct control_method methods[] = {{"echo", NULL, control_method_echo},
+                                                    {"keep", NULL, control_method_keep},
+                                                    {NULL, NULL, NULL}};
     *w = (struct control_world){.folder = folder_create()};
     assert_int_equal(uv_loop_init(&w->loop), 0);
-    struct control_options options = {&w->loop, verbs, w, wait_ms};
+    struct control_options options = {&w->loop, methods, w, wait_ms};
     w->server = control_server_create(w->folder, &options);
     assert_non_null(w->server);
 }
@@ -98,13 +101,13 @@ static inline void control_send(struct control_world *w, int fd, const void *byt
     control_turn(w);
 }
 
-/** {verb = verb, value = value} */
-static inline void control_send_request(struct control_world *w, int fd, const char *verb,
+/** {method = method, value = value} */
+static inline void control_send_request(struct control_world *w, int fd, const char *method,
                                         const char *value)
 {
     struct buffer b;
     buffer_init(&b, LIMIT_CONTROL_REQUEST_BYTES);
-    control_request_begin(&b, verb, 1);
+    control_request_begin(&b, method, 1);
     mill_pack_string(&b, "value", 5);
     mill_pack_string(&b, value, strlen(value));
     assert_int_equal(control_frame_end(&b), 0);

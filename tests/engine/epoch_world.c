@@ -4,7 +4,7 @@
 
 #include "start/start.h"
 
-/* The clock of a drive is a copy, so it asks here. One test runs at a time. */
+/* The clock of a driver is a copy, so it asks here. One test runs at a time. */
 static struct epochs *world;
 
 static int64_t now_ms(const struct clock *c)
@@ -51,15 +51,15 @@ void epochs_plan(struct epochs *x, const char *options, const char *script)
 
 /* --- the surroundings --- */
 
-static void run_aside(void *context)
+static void run_in_background(void *context)
 {
     struct epochs *x = context;
     x->asides++;
     if (x->before_aside != NULL) {
         x->before_aside(x);
     }
-    drive_work(&x->drive);
-    drive_worked(&x->drive);
+    driver_work(&x->driver);
+    driver_worked(&x->driver);
 }
 
 static void wake_at(void *context, int64_t at_us)
@@ -86,9 +86,9 @@ static void on_committed(void *context, const struct epoch_report *report)
     }
 }
 
-static void on_idle(void *context, enum drive_end why)
+static void on_idle(void *context, enum driver_end why)
 {
-    ((struct epochs *)context)->state = why == DRIVE_FINISHED ? EPOCHS_FINISHED : EPOCHS_DROPPED;
+    ((struct epochs *)context)->state = why == DRIVER_FINISHED ? EPOCHS_FINISHED : EPOCHS_DROPPED;
 }
 
 static void on_failed(void *context, const struct error *e)
@@ -103,9 +103,9 @@ static void on_failed(void *context, const struct error *e)
 void epochs_open(struct epochs *x)
 {
     struct clock clock = {.now_ms = now_ms, .elapsed_us = elapsed_us};
-    struct drive_around around = {
+    struct driver_callbacks callbacks = {
         .context = x,
-        .run_aside = run_aside,
+        .run_in_background = run_in_background,
         .wake_at = wake_at,
         .save_input = save_input,
         .committed = on_committed,
@@ -121,8 +121,8 @@ void epochs_open(struct epochs *x)
         clock.now_ms = clock_virtual(0).now_ms;
     }
     if (job_open(&x->job, &x->data, &options, &x->error) != 0 ||
-        drive_prepare(&x->drive, &x->job, &clock, &around, &x->error) != 0 ||
-        drive_take_over(&x->drive, NULL, &x->error) != 0) {
+        driver_prepare(&x->driver, &x->job, &clock, &callbacks, &x->error) != 0 ||
+        driver_take_over(&x->driver, NULL, &x->error) != 0) {
         fail_msg("%s", x->error.message);
     }
 }
@@ -130,7 +130,7 @@ void epochs_open(struct epochs *x)
 void epochs_close(struct epochs *x)
 {
     if (x->is_open) {
-        drive_close(&x->drive);
+        driver_close(&x->driver);
         job_close(&x->job);
         x->is_open = false;
     }
@@ -146,25 +146,25 @@ void epochs_forget(struct epochs *x)
 /* Nothing can be done now: let the workers work, or time pass. */
 static void wait_for_more(struct epochs *x)
 {
-    if (x->drive.pool.out > 0) {
-        pool_work(&x->drive.pool);
-        drive_on(&x->drive);
+    if (x->driver.pool.out > 0) {
+        pool_work(&x->driver.pool);
+        driver_on(&x->driver);
         return;
     }
     assert_true(x->wake_us > x->elapsed_us); /* or it would wait for ever */
     x->elapsed_us = x->wake_us;
-    drive_wake(&x->drive);
+    driver_wake(&x->driver);
 }
 
 enum epochs_state epochs_step(struct epochs *x)
 {
     x->state = EPOCHS_RUN;
-    int rc = drive_begin(&x->drive, &x->error);
+    int rc = driver_begin(&x->driver, &x->error);
     if (rc <= 0) {
         x->state = rc == 0 ? EPOCHS_FINISHED : EPOCHS_FAILED;
         return x->state;
     }
-    drive_on(&x->drive);
+    driver_on(&x->driver);
     while (x->state == EPOCHS_RUN) {
         wait_for_more(x);
     }
@@ -186,7 +186,7 @@ const char *epochs_rows(struct epochs *x, uint32_t output)
     size_t size = 0;
     struct rows_reader reader;
     struct slice bytes;
-    commit_open_rows(&x->drive.commit, output, &reader);
+    commit_open_rows(&x->driver.commit, output, &reader);
     while (rows_reader_bytes(&reader, &bytes, NULL) == 1) {
         assert_true(size + bytes.size < sizeof texts[0]);
         memcpy(text + size, bytes.data, bytes.size);

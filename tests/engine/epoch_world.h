@@ -1,5 +1,5 @@
 /*
- * Epochs without a loop, threads or real time: the surroundings of a drive do at once what it asks
+ * Epochs without a loop, threads or real time: the surroundings of a driver do at once what it asks
  * for, and time passes only when there is nothing else to wait for.
  *
  *     epochs_plan(x, "", "values:count():to_stdout()");
@@ -10,7 +10,7 @@
  */
 #pragma once
 
-#include "epoch/drive.h"
+#include "epoch/driver.h"
 #include "run_world.h"
 
 enum epochs_state { EPOCHS_RUN, EPOCHS_COMMITTED, EPOCHS_FINISHED, EPOCHS_DROPPED, EPOCHS_FAILED };
@@ -19,7 +19,7 @@ struct epochs {
     struct run *run;
     struct data_folder data; /* in memory */
     struct job job;
-    struct drive drive;
+    struct driver driver;
     bool is_open;
     int64_t now_ms;     /* the machine's clock; set before epochs_open, then it goes on by itself */
     int64_t elapsed_us; /* since epochs_open */
@@ -38,7 +38,7 @@ int epochs_end_test(void **state);
 
 /** Plan a script; it must succeed. What the store has stays. */
 void epochs_plan(struct epochs *x, const char *options, const char *script);
-/** Open the job and the drive. It must succeed. */
+/** Open the job and the driver. It must succeed. */
 void epochs_open(struct epochs *x);
 void epochs_close(struct epochs *x);
 /** Close it, and begin with an empty store. */

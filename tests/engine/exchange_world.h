@@ -63,7 +63,7 @@ static inline int exchange_world_end(void **state)
 static inline void exchange_world_assign(struct exchange_world *w, uint32_t shards)
 {
     w->share.shards = shards;
-    assert_int_equal(drive_reassign(&w->epochs->drive, &w->epochs->error), 0);
+    assert_int_equal(driver_reassign(&w->epochs->driver, &w->epochs->error), 0);
 }
 
 /** It has all shards. */
@@ -90,7 +90,7 @@ static inline void exchange_world_step(struct exchange_world *w)
 /** Run epochs until the source has given so many records since the job opened. */
 static inline void exchange_world_read(struct exchange_world *w, uint64_t total)
 {
-    while (w->epochs->drive.total_records < total) {
+    while (w->epochs->driver.total_records < total) {
         exchange_world_step(w);
     }
 }

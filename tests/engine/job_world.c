@@ -262,7 +262,7 @@ static int run_shards(struct job_world *j, uint32_t stage)
             .clock_ms = j->epoch.time_ms,
             .operator_number = (uint16_t)(s->shows > 0 ? s->shows : stage + 1),
             .version_before = j->version_before,
-            .sweep = j->sweep,
+            .migration = j->migration,
             .store = j->store,
             .delta = &j->delta,
             .before_ms = j->before_ms,

@@ -47,10 +47,10 @@ struct job_world {
     int64_t before_ms;    /* the watermark of all windows: in force... */
     int64_t watermark_ms; /* ...and what the epoch closes by. job_commit puts it in force */
     int64_t watermarks[LIMIT_STAGES_MAX];
-    struct batch_times batch;   /* windows over batches go by it */
-    uint16_t version_before;    /* of all states that the store has; set before job_make */
-    struct stage_sweep sweep;   /* what an epoch does for them */
-    struct identity_set states; /* of the graph, for the hosts */
+    struct batch_times batch;         /* windows over batches go by it */
+    uint16_t version_before;          /* of all states that the store has; set before job_make */
+    struct stage_migration migration; /* what an epoch does for them */
+    struct identity_set states;       /* of the graph, for the hosts */
     struct host_skip skip;
     struct error error; /* of the last call */
     bool trace;         /* set before job_make_with */

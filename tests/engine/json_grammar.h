@@ -1,6 +1,6 @@
 /*
  * The grammar of JSON (RFC 8259), for tests that ask whether a text has it. Strings may hold any
- * bytes that JSON does not reserve, as data/json.h writes them.
+ * bytes that JSON does not reserve, as data/json/json.h writes them.
  */
 #pragma once
 

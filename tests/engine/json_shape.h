@@ -1,6 +1,6 @@
 /*
- * Another opinion on data/json_walk.h: the structure of a record in JSON, where values may be
- * spelled as they like, and where the walk must find its members.
+ * Another opinion on format/json/json_walk.h: the structure of a record in JSON, where values may
+ * be spelled as they like, and where the walk must find its members.
  */
 #pragma once
 
@@ -8,7 +8,7 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
-#include "data/json_walk.h"
+#include "format/json/json_walk.h"
 
 enum json_shape {
     SHAPE_WRONG,
@@ -20,7 +20,7 @@ enum json_shape json_shape(const char *text, size_t size);
 
 /**
  * Walk over a line with different bytes behind it, and compare: with the shape, with the whole
- * grammar (data/json_check.h), and what is found with what data/json_read.h finds.
+ * grammar (data/json/json_check.h), and what is found with what data/json/json_read.h finds.
  * @param names  those that the walk wants
  * @return NULL, or what differs
  */

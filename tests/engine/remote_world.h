@@ -67,23 +67,23 @@ static inline void fake_disconnect(struct remote *r)
     (void)r;
 }
 
-/** Open it, as a start does. @param choice  about the target; CHOICE_COUNT: none */
+/** Open it, as a start does. @param choice  about the target; OVERRIDE_COUNT: none */
 static inline void fake_open(struct fake_remote *f, struct output_world *w,
-                             struct fake_target *target, enum choice_kind choice)
+                             struct fake_target *target, enum override_kind override)
 {
     static const struct remote_ops remote = {fake_connect, fake_fence,      fake_put_mark,
                                              fake_send,    fake_disconnect, 60000};
     static const struct output_ops ops = {.remote = &remote};
-    struct choices choices = {&(struct choice){choice, "db:t", false}, 1};
+    struct overrides overrides = {&(struct override){override, "db:t", false}, 1};
     world_close(w);
     world_describe(w, "to_stdout", "rows", "db:t");
     assert_int_equal(world_open(w), 0);
     *f = (struct fake_remote){.remote.base = {.ops = &ops, .place = &w->place, .graph = &w->graph},
                               .target = target};
     struct output *o = &f->remote.base;
-    w->place.choices = &choices;
+    w->place.overrides = &overrides;
     assert_int_equal(remote_open(o, NULL), 0);
-    w->place.choices = NULL;
+    w->place.overrides = NULL;
     remotes_open(&f->all, &o, 1, &f->is_stopped);
 }
 
@@ -101,7 +101,7 @@ static inline int fake_publish(struct fake_remote *f, struct output_world *w, ui
     remotes_commit_into(&f->all, batch);
     assert_int_equal(store_write(w->store, batch, true, NULL), 0);
     remotes_committed(&f->all);
-    assert_int_equal(floor_raise(&w->publisher.floor, epoch, NULL), 0);
+    assert_int_equal(published_epoch_raise(&w->publisher.published, epoch, NULL), 0);
     struct manifest m = {.epoch = epoch, .row_count = 3};
     struct publication p = {.place = &w->place, .manifest = &m, .output = &f->remote.base};
     return remote_publish(&p, &w->error);

@@ -14,6 +14,26 @@
 #include <cmocka.h>
 /* clang-format on */
 
+/** The tests of one file. All suites of a folder are in one program (tests/units/main.c). */
+struct suite {
+    struct suite *next;
+    const char *file;
+    int (*run)(int argc, char **argv);
+};
+
+void suite_add(struct suite *s);
+
+/** Stands where a program has main(). `argc` and `argv` are for a test that starts its own program
+ * again: that process comes to the same suite. */
+#define TEST_SUITE()                                                                               \
+    static int run_suite(int argc, char **argv);                                                   \
+    __attribute__((constructor)) static void add_suite(void)                                       \
+    {                                                                                              \
+        static struct suite s = {.file = __FILE__, .run = run_suite};                              \
+        suite_add(&s);                                                                             \
+    }                                                                                              \
+    static int run_suite(__attribute__((unused)) int argc, __attribute__((unused)) char **argv)
+
 /** ThreadSanitizer holds a signal back until its thread calls into the C library, which a compiled
  * loop never does. So jobs run interpreted: their functions are stopped without one. */
 #ifdef __SANITIZE_THREAD__

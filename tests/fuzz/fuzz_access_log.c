@@ -1,5 +1,5 @@
 /* Goal: lines of any bytes are of an access log, or say where they stop being one. */
-#include "data/decoder.h"
+#include "format/decoder.h"
 #include "fuzz/fuzz.h"
 #include "fuzz/reading.h"
 

@@ -1,9 +1,9 @@
 /* Goal: no schema and no message breaks the reader or the writer. What is read is JSON, and what is
  * written can be read. The input is a schema, a line end, and a value in Avro or JSON. */
 #include "base/check.h"
-#include "data/avro_read.h"
-#include "data/avro_write.h"
-#include "data/json_check.h"
+#include "data/json/json_check.h"
+#include "format/avro/avro_read.h"
+#include "format/avro/avro_write.h"
 #include "fuzz/fuzz.h"
 
 #define BYTES_MAX 16384

@@ -19,8 +19,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     check(frame.size <= size && frame.map.size == frame.size - CONTROL_HEAD_BYTES);
     check(frame.map.size <= MAX);
-    struct slice verb = cell_find(frame.map, "verb");
-    check(verb.size < frame.size);
+    struct slice method = cell_find(frame.map, "verb");
+    check(method.size < frame.size);
     struct control_frame again;
     check(control_frame_find((struct slice){bytes.data, frame.size}, MAX, &again) == 1);
     check(again.size == frame.size);

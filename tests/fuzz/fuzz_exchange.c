@@ -1,6 +1,7 @@
-/* Goal: any bytes are a packed run or a bulletin, or are refused; what is read can be written. */
+/* Goal: any bytes are a packed run or a shard table, or are refused; what is read can be written.
+ */
 #include "base/check.h"
-#include "flow/bulletin.h"
+#include "flow/shard_table.h"
 #include "flow/shuffle.h"
 #include "fuzz/fuzz.h"
 
@@ -20,10 +21,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static const uint64_t names[] = {0, 1};
     struct slice bytes = {size > 0 ? (const char *)data : "", size};
-    struct bulletin b;
-    bulletin_init(&b, names, 2);
-    (void)bulletin_apply(&b, bytes);
-    bulletin_deinit(&b);
+    struct shard_table b;
+    shard_table_init(&b, names, 2);
+    (void)shard_table_apply(&b, bytes);
+    shard_table_deinit(&b);
     read_run((struct packed_run){0, bytes});
     return 0;
 }

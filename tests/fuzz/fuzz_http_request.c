@@ -2,7 +2,7 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "base/memory.h"
-#include "data/json.h"
+#include "data/json/json.h"
 #include "data/url_text.h"
 #include "fuzz/fuzz.h"
 #include "receive/http_guard.h"

@@ -7,7 +7,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "data/cell.h"
-#include "data/json.h"
+#include "data/json/json.h"
 #include "fuzz/fuzz.h"
 #include "json_grammar.h"
 

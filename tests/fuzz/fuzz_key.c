@@ -4,7 +4,7 @@
 
 #include "base/check.h"
 #include "base/limits.h"
-#include "data/json.h"
+#include "data/json/json.h"
 #include "data/key.h"
 #include "fuzz/fuzz.h"
 #include "json_grammar.h"

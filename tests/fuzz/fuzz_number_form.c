@@ -4,8 +4,8 @@
 
 #include "base/check.h"
 #include "base/memory.h"
-#include "data/json_number.h"
-#include "data/number_form.h"
+#include "data/json/json_number.h"
+#include "format/number_form.h"
 #include "fuzz/fuzz.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

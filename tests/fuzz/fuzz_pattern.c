@@ -1,7 +1,7 @@
 /* Goal: any text is a pattern or is refused; lines of any bytes match one or say where they stop.
  * Input: the pattern in the first line, then the text. */
-#include "data/decoder.h"
-#include "data/pattern.h"
+#include "format/decoder.h"
+#include "format/logs/pattern.h"
 #include "fuzz/fuzz.h"
 #include "fuzz/reading.h"
 

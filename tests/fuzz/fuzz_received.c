@@ -1,14 +1,14 @@
 /* Goal: whatever a peer sends as syslog, Flume, events or a webhook's body, only whole lines come
  * of it, in JSON where we write it, and the same ones however the bytes are divided. */
 #include "base/check.h"
-#include "data/flume.h"
-#include "data/json.h"
-#include "data/json_check.h"
-#include "data/json_lines.h"
-#include "data/sse.h"
-#include "data/syslog.h"
-#include "data/syslog_frames.h"
+#include "data/json/json.h"
+#include "data/json/json_check.h"
+#include "data/json/json_lines.h"
+#include "format/logs/syslog.h"
+#include "format/logs/syslog_frames.h"
 #include "fuzz/fuzz.h"
+#include "receive/flume.h"
+#include "receive/sse.h"
 
 #define MESSAGE_BYTES_MAX 200
 

@@ -5,7 +5,7 @@
 
 #include "base/check.h"
 #include "base/memory.h"
-#include "data/timestamp.h"
+#include "data/time/timestamp.h"
 #include "fuzz/fuzz.h"
 
 static const char *const units[] = {"", "s", "ms", "us", "ns", "serial"};

@@ -36,7 +36,7 @@ def a_cluster_refuses_a_script_that_it_could_not_go_on_with(place):
         fleet.finish()
 
 
-@test(slow=True, each=["cluster_after_drain", "cluster_before_swap", "hand_over_after_open"])
+@test(slow=True, each=["cluster_after_drain", "cluster_before_swap", "handover_after_open"])
 def a_cluster_completes_a_reload_whose_instance_dies(place, failpoint):
     with Fleet(place, broker.shared()) as fleet:
         start_two(fleet, program=DEBUG, env={"TIDEMILL_FAILPOINT": f"{failpoint}:kill@1"})
@@ -103,7 +103,7 @@ def a_cluster_reloads_while_paused_and_takes_one_of_two_scripts(place):
 @test(slow=True)
 def a_cluster_gives_up_a_reload_that_takes_too_long(place):
     with Fleet(place, broker.shared()) as fleet:
-        start_two(fleet, program=DEBUG, env={"TIDEMILL_TEST_BALLOT_MS": "1000"})
+        start_two(fleet, program=DEBUG, env={"TIDEMILL_TEST_VOTE_MS": "1000"})
         fleet.reload("a", version(2)).exits(3).says("shards are ready for the script")
         fleet.wait_for_results()
         fleet.finish()

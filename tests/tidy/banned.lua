@@ -9,7 +9,7 @@ local WORDS = {
 
 local function only(homes) return function(path) return homes[path] end end
 local function nowhere() return false end
-local PROGRAM = { control = true, run = true, command = true }
+local PROGRAM = { control = true, run = true, reload = true, inspect = true, command = true }
 local function words_or_run(path) return WORDS[path] or PROGRAM[path:match("^engine/(%w+)/")] end
 
 local RULES = {

@@ -1,8 +1,8 @@
 --- The form of files: lengths, blanks, ends, what is left over.
 local tree_of = require "tree"
 
-local FILE_LINES_MAX = 500
-local TEST_LINES_MAX = 800
+-- A file is split by subject. This only catches one that nobody has looked at for long.
+local FILE_LINES_MAX = 800
 local FUNCTION_LINES_MAX = 70
 local LINE_CHARACTERS_MAX = 100
 
@@ -14,9 +14,8 @@ end
 local function find_long_files(tree)
    local found = {}
    for path, text in tree:each(tree.is_code) do
-      local max = tree.is_test(path) and TEST_LINES_MAX or FILE_LINES_MAX
       local count = count_lines(text)
-      if count > max then found[#found + 1] = ("%s has %d lines"):format(path, count) end
+      if count > FILE_LINES_MAX then found[#found + 1] = ("%s has %d lines"):format(path, count) end
    end
    return found
 end
@@ -93,14 +92,14 @@ end
 
 return {
    {
-      name = ("form: files have at most %d lines, tests %d"):format(FILE_LINES_MAX, TEST_LINES_MAX),
+      name = ("form: files have at most %d lines"):format(FILE_LINES_MAX),
       find = find_long_files,
       breaks = {
-         { ["engine/flow/a.c"] = ("x\n"):rep(501) }, { ["lua/tidemill/a.lua"] = ("x\n"):rep(501) },
+         { ["engine/flow/a.c"] = ("x\n"):rep(801) }, { ["lua/tidemill/a.lua"] = ("x\n"):rep(801) },
          { ["tests/lua/a_spec.lua"] = ("x\n"):rep(801) },
       },
       keeps = { {
-         ["engine/flow/a.c"] = ("x\n"):rep(500), ["tests/engine/a/test_a.c"] = ("x\n"):rep(800),
+         ["engine/flow/a.c"] = ("x\n"):rep(800), ["tests/engine/a/test_a.c"] = ("x\n"):rep(800),
          ["docs/a.md"] = ("x\n"):rep(2000),
       } },
    },

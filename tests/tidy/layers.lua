@@ -1,21 +1,22 @@
 --- Dependencies point one way, and each library has its home.
 local tree_of = require "tree"
 
+local FOLDER_FILES_MAX = 50
+
 local RANK = {}
-for rank, folder in ipairs
-{
-    "base", "data", "state", "flow", "client", "output", "source", "script", "receive", "stage",
-        "start", "epoch", "cluster", "control", "run", "web", "command",
-}
-do
+for rank, folder in ipairs {
+   "base", "data", "format", "state", "flow", "client", "output", "source", "script", "receive",
+   "stage", "start", "epoch", "cluster", "control", "run", "reload", "inspect", "web", "command",
+} do
    RANK[folder] = rank
 end
 
 -- Library header -> who may include it. Headers of the C library are free.
 local HOMES = {
    { header = "^uv%.h", home = "^engine/run/",
-      also = { "^engine/receive/", "^engine/control/", "^engine/web/", "^engine/command/" },
-      says = "only receive/, control/, run/, web/ and command/ have an event loop" },
+      also = { "^engine/receive/", "^engine/control/", "^engine/reload/", "^engine/inspect/",
+         "^engine/web/", "^engine/command/" },
+      says = "only receive/, and the folders from control/ on, have an event loop" },
    { header = "^rocksdb/", home = "^engine/state/store_rocksdb%.c$",
       also = { "^engine/state/store_options%.[ch]$", "^engine/state/store_logger%.%w+$",
          "^engine/state/store_reserve%.%w+$", "^engine/state/store_ingest%.%w+$",
@@ -30,8 +31,8 @@ local HOMES = {
       says = "only script/ speaks to Lua" },
    { header = "^histedit", home = "^engine/command/line_editor%.c$",
       says = "only command/line_editor.c knows libedit" },
-   { header = "^simdjson", home = "^engine/data/json_walk%.cc$",
-      also = { "^engine/data/utf8%.cc$" }, says = "only two files of data/ know simdjson" },
+   { header = "^simdjson", home = "^engine/format/json/json_walk%.cc$",
+      also = { "^engine/data/utf8%.cc$" }, says = "only two files know simdjson" },
    { header = "^librdkafka/", home = "^engine/client/kafka",
       says = "librdkafka is used through client/kafka.h" },
    { header = "^curl/", home = "^engine/client/http%.c$",
@@ -44,8 +45,8 @@ local HOMES = {
       says = "only client/redis.c knows hiredis" },
    { header = "^microhttpd", home = "^engine/receive/http_serve%.c$",
       says = "only receive/http_serve.c knows libmicrohttpd" },
-   { header = "^msgpack", home = "^engine/data/", also = { "^engine/script/" },
-      says = "only data/ and script/ know msgpack" },
+   { header = "^msgpack", home = "^engine/data/", also = { "^engine/format/", "^engine/script/" },
+      says = "only data/, format/ and script/ know msgpack" },
 }
 
 local function each_include(text, fn)
@@ -72,8 +73,13 @@ local function find_back_edges(tree)
    return found
 end
 
---- A folder in a folder of the engine holds one kind of what the outer folder is about.
-local function room_of(path) return path:match("^(%w+/%w+)/") end
+--- The sub-folders of these sort them by subject, and may use each other.
+local BY_SUBJECT = { data = true, format = true }
+
+--- Any other sub-folder holds one kind of what the outer folder is about.
+local function room_of(path)
+   return not BY_SUBJECT[path:match("^%w+")] and path:match("^(%w+/%w+)/") or nil
+end
 
 --- The kinds use what they share, and only the table of kinds names them.
 local function find_wrong_rooms(tree)
@@ -90,6 +96,24 @@ local function find_wrong_rooms(tree)
       end)
    end
    return found
+end
+
+local function find_large_folders(tree)
+   local found, counts = {}, {}
+   for path in tree:each(tree.is_engine) do
+      local folder = path:match("^(.*)/")
+      counts[folder] = (counts[folder] or 0) + 1
+      if counts[folder] == FOLDER_FILES_MAX + 1 then
+         found[#found + 1] = folder .. " has too many files: sort it by subject"
+      end
+   end
+   return found
+end
+
+local function folder_of(count)
+   local files = {}
+   for i = 1, count do files[("engine/flow/a%d.c"):format(i)] = "" end
+   return files
 end
 
 local function is_at_home(rule, path)
@@ -113,54 +137,55 @@ local function find_strangers(tree)
    return found
 end
 
-return
+return {
    {
-       {
-           name = "layers: a folder of the engine includes itself and those before it",
-           find = find_back_edges,
-           breaks =
-               {
-                   {["engine/base/a.c"] = '#include "data/key.h"\n'},
-                   {["engine/output/a.h"] = '#include <stdio.h>\n#include "script/lua_state.h"\n'},
-                   {["engine/output/a.c"] = '#include "a.h"\n'},
-               },
-           keeps = {{
-               ["engine/flow/a.c"] = '#include "flow/a.h"\n#include "base/error.h"\n',
-               ["engine/main.c"] = '#include "run/job.h"\n',
-           }},
-       },
-           {
-               name = "layers: in its folder, only kinds.c includes the headers of a sub-folder",
-               find = find_wrong_rooms,
-               breaks =
-                   {
-                       {["engine/output/a.c"] = '#include "output/files/b.h"\n'},
-                       {["engine/output/kinds.h"] = '#include "output/files/b.h"\n'},
-                       {["engine/source/a/a.c"] = '#include "source/b/b.h"\n'},
-                   },
-               keeps = {{
-                   ["engine/output/kinds.c"] =
-                       '#include "output/files/b.h"\n#include "output/kinds.h"\n',
-                   ["engine/output/files/a.c"] =
-                       '#include "output/files/b.h"\n#include "output/a.h"\n',
-                   ["engine/source/a.c"] = '#include "output/files/b.h"\n',
-               }},
-           },
-           {
-               name = "layers: each library has its home",
-               find = find_strangers,
-               breaks =
-                   {
-                       {["engine/output/a.c"] = "#include <uv.h>\n"},
-                       {["engine/state/table.c"] = "#include <rocksdb/c.h>\n"},
-                       {["engine/run/a.c"] = "#include <lauxlib.h>\n"},
-                       {["engine/output/a.c"] = "#include <msgpack.h>\n"},
-                       {["engine/data/a.cc"] = "#include <simdjson.h>\n"},
-                   },
-               keeps = {{
-                   ["engine/run/loop.c"] = "#include <uv.h>\n#include <stdio.h>\n",
-                   ["engine/script/a.c"] = "#include <lua.h>\n#include <msgpack.h>\n",
-                   ["engine/main.c"] = "#include <lua.h>\n",
-               }},
-           },
-   }
+      name = "layers: a folder of the engine includes itself and those before it",
+      find = find_back_edges,
+      breaks = {
+         { ["engine/base/a.c"] = '#include "data/key.h"\n' },
+         { ["engine/output/a.h"] = '#include <stdio.h>\n#include "script/lua_state.h"\n' },
+         { ["engine/output/a.c"] = '#include "a.h"\n' },
+      },
+      keeps = { {
+         ["engine/flow/a.c"] = '#include "flow/a.h"\n#include "base/error.h"\n',
+         ["engine/main.c"] = '#include "run/job.h"\n',
+      } },
+   },
+   {
+      name = "layers: in its folder, only kinds.c includes the headers of a sub-folder",
+      find = find_wrong_rooms,
+      breaks = {
+         { ["engine/output/a.c"] = '#include "output/files/b.h"\n' },
+         { ["engine/output/kinds.h"] = '#include "output/files/b.h"\n' },
+         { ["engine/source/a/a.c"] = '#include "source/b/b.h"\n' },
+      },
+      keeps = { {
+         ["engine/output/kinds.c"] = '#include "output/files/b.h"\n#include "output/kinds.h"\n',
+         ["engine/output/files/a.c"] = '#include "output/files/b.h"\n#include "output/a.h"\n',
+         ["engine/source/a.c"] = '#include "output/files/b.h"\n',
+         ["engine/data/a.c"] = '#include "data/json/b.h"\n',
+      } },
+   },
+   {
+      name = ("layers: a folder of the engine has at most %d files"):format(FOLDER_FILES_MAX),
+      find = find_large_folders,
+      breaks = { folder_of(FOLDER_FILES_MAX + 1) },
+      keeps = { folder_of(FOLDER_FILES_MAX) },
+   },
+   {
+      name = "layers: each library has its home",
+      find = find_strangers,
+      breaks = {
+         { ["engine/output/a.c"] = "#include <uv.h>\n" },
+         { ["engine/state/table.c"] = "#include <rocksdb/c.h>\n" },
+         { ["engine/run/a.c"] = "#include <lauxlib.h>\n" },
+         { ["engine/output/a.c"] = "#include <msgpack.h>\n" },
+         { ["engine/data/a.cc"] = "#include <simdjson.h>\n" },
+      },
+      keeps = { {
+         ["engine/run/loop.c"] = "#include <uv.h>\n#include <stdio.h>\n",
+         ["engine/script/a.c"] = "#include <lua.h>\n#include <msgpack.h>\n",
+         ["engine/main.c"] = "#include <lua.h>\n",
+      } },
+   },
+}

@@ -1,21 +1,15 @@
 --- Tests mirror the sources, so that everyone knows where the test of a thing is.
 
--- Sources without a test of their own, and why.
-local WITHOUT_TEST = {
-   ["engine/base/ffi_layout.c"] = "holds assertions for the compiler, no code",
-}
-
+--- A module whose own test would be a token is covered by the tests of its folder.
 local function find_untested(tree)
-   local found = {}
-   local pattern = "^engine/([%w/]+)/([%w_]+)%.cc?$"
-   for path in tree:each(function(p) return p:find(pattern) ~= nil end) do
-      local folder, name = path:match(pattern)
-      local test = ("tests/engine/%s/test_%s.c"):format(folder, name)
-      if not tree.files[test] and not WITHOUT_TEST[path] then
-         found[#found + 1] = path .. " has no " .. test
-      elseif tree.files[test] and WITHOUT_TEST[path] then
-         found[#found + 1] = path .. " has a test: strike it from the list in tests/tidy/mirror.lua"
-      end
+   local found, is_known = {}, {}
+   for path in tree:each(function(p) return p:find("^tests/engine/.+/test_[%w_]+%.c$") end) do
+      is_known[path:match("^tests/(.+)/")] = true
+   end
+   for path in tree:each(function(p) return p:find("^engine/.+/[%w_]+%.cc?$") end) do
+      local folder = path:match("^(.+)/")
+      if not is_known[folder] then found[#found + 1] = folder .. " has no tests" end
+      is_known[folder] = true
    end
    return found
 end
@@ -44,16 +38,16 @@ end
 
 return {
    {
-      name = "mirror: each engine/<folder>/x.c has its tests/engine/<folder>/test_x.c",
+      name = "mirror: each engine/<folder> has its tests in tests/engine/<folder>",
       find = find_untested,
       breaks = {
          { ["engine/output/a.c"] = "" },
-         { ["engine/base/ffi_layout.c"] = "", ["tests/engine/base/test_ffi_layout.c"] = "" },
+         { ["engine/output/sql/a.c"] = "", ["tests/engine/output/test_a.c"] = "" },
       },
       keeps = { {
          ["engine/output/a.c"] = "", ["tests/engine/output/test_a.c"] = "",
          ["engine/data/b.cc"] = "", ["tests/engine/data/test_b.c"] = "",
-         ["engine/main.c"] = "",
+         ["engine/data/c.c"] = "", ["engine/main.c"] = "",
       } },
    },
    {

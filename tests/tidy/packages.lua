@@ -113,7 +113,7 @@ end
 local function libraries_of(build)
    local used = {}
    local find = ("find build/tidemill %s -maxdepth 2 -type f "):format(build)
-      .. "'(' -name 'unit_*' -o -name '*.so' -o -name tidemill ')' 2>/dev/null"
+      .. "'(' -name 'units_*' -o -name '*.so' -o -name tidemill ')' 2>/dev/null"
    for _, file in ipairs(tree_of.lines_of(find)) do
       for _, line in ipairs(tree_of.lines_of("ldd " .. file .. " 2>/dev/null")) do
          local path = line:match("(/%S+) %(0x%x+%)")

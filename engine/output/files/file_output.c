@@ -72,14 +72,14 @@ static int open_target(struct file_output *f, struct error *e)
     const struct output_place *place = f->base.place;
     const char *folder = f->target.folder;
     struct adoption adoption;
-    struct choice *choice = choices_find_path(place->choices, CHOICE_ADOPT, folder);
-    int rc = adoption_load(&adoption, place->store, folder, choice != NULL, e);
+    struct override *override = overrides_find_path(place->overrides, OVERRIDE_ADOPT, folder);
+    int rc = adoption_load(&adoption, place->store, folder, override != NULL, e);
     f->target.adoption = &adoption;
     rc = rc == 0 ? target_open(&f->target, place->store, place->epoch, NULL, e) : rc;
     f->target.adoption = NULL;
     if (rc == 0 && adoption.is_changed) {
-        check(choice != NULL);
-        choice->is_taken = true;
+        check(override != NULL);
+        override->is_taken = true;
         rc = adoption_save(&adoption, place->store, folder, e);
     }
     buffer_deinit(&adoption.stores);

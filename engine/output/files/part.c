@@ -7,7 +7,7 @@
 #include "base/failpoint.h"
 #include "base/memory.h"
 #include "base/text.h"
-#include "flow/letters.h"
+#include "flow/reject_outputs.h"
 #include "output/manifest.h"
 
 const char *part_extension(const char *format)
@@ -74,7 +74,7 @@ int part_write_epoch(const struct target *t, struct manifest *m, char name[PART_
 static char *find_folder(const struct output_place *place, const struct manifest *m)
 {
     char *folder = memory_copy(m->folder.data, m->folder.size);
-    if (m->output != LETTERS_DEAD_NUMBER && m->output != LETTERS_LATE_NUMBER) {
+    if (m->output != REJECT_OUTPUTS_DEAD_NUMBER && m->output != REJECT_OUTPUTS_LATE_NUMBER) {
         return folder;
     }
     const char *slash = strrchr(folder, '/');

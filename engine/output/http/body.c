@@ -4,8 +4,8 @@
 
 #include "base/check.h"
 #include "base/limits.h"
-#include "data/json_lines.h"
-#include "data/json_read.h"
+#include "data/json/json_lines.h"
+#include "data/json/json_read.h"
 
 #define NS_PER_MS 1000000
 /* The last row may pass the limit, and escapes may make it six times as long. */

@@ -1,7 +1,7 @@
 #include "output/http/bulk_answer.h"
 
-#include "data/json_check.h"
-#include "data/json_read.h"
+#include "data/json/json_check.h"
+#include "data/json/json_read.h"
 
 #define EXCERPT_BYTES 400
 

@@ -3,7 +3,7 @@
 #include <math.h>
 
 #include "base/hash.h"
-#include "data/json.h"
+#include "data/json/json.h"
 #include "output/row_parts.h"
 
 /* Placeholders in commands: the setting `key`, and the key and the value of a row. */

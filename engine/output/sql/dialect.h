@@ -6,7 +6,7 @@
 
 #include "base/text.h"
 #include "output/database.h"
-#include "output/sql/sheet.h"
+#include "output/sql/row_batch.h"
 
 struct sql_output;
 
@@ -20,7 +20,7 @@ struct dialect {
     /** Begin a transaction. */
     int (*begin)(struct sql_output *o, struct error *e);
     /** Write the rows that have no refusal. Those that the table does not take get one. */
-    int (*write)(struct sql_output *o, struct sheet *sheet, struct error *e);
+    int (*write)(struct sql_output *o, struct row_batch *row_batch, struct error *e);
 
     /** Returns a row for columns_learn for each column of the table $1, named as in the settings.
      */
@@ -30,7 +30,7 @@ struct dialect {
     /** Returns a row if the database's encoding lacks some characters. NULL: it never does. */
     const char *is_narrow;
     const char *types[COLUMN_LIST];
-    bool keeps_digits; /**< as in struct sheet */
+    bool keeps_digits; /**< as in struct row batch */
 };
 
 /** First member of an output to an SQL database. */

@@ -8,7 +8,7 @@
 #include <inttypes.h>
 
 #include "client/postgres.h"
-#include "data/json.h"
+#include "data/json/json.h"
 #include "output/sql/postgres_text.h"
 #include "output/sql/statement.h"
 #include "output/sql/transaction.h"
@@ -59,12 +59,12 @@ static int begin(struct sql_output *o, struct error *e)
     return run(o, statements, NULL, 0, NULL, e);
 }
 
-/* Some rows of a sheet. */
+/* Some rows of a row batch. */
 struct piece {
     struct postgres_output *output;
-    struct sheet *sheet;
-    struct sheet_row *first;
-    struct sheet_row *end;
+    struct row_batch *row_batch;
+    struct row_batch_row *first;
+    struct row_batch_row *end;
 };
 
 static int run_plain(const struct piece *p, const char *statements, struct error *e)
@@ -79,9 +79,9 @@ static int copy(const struct piece *p, const char *statements, bool is_staged, s
     OWNED_BUFFER text = {.max = 2 * ROW_TEXT_BYTES_MAX};
     OWNED_BUFFER scratch = {.max = ROW_TEXT_BYTES_MAX};
     int rc = run_plain(p, statements, e);
-    for (const struct sheet_row *row = p->first; rc == 0 && row < p->end; row++) {
+    for (const struct row_batch_row *row = p->first; rc == 0 && row < p->end; row++) {
         if (row->refusal == NULL) {
-            postgres_text_add_row(p->sheet->columns, row, &scratch, &text);
+            postgres_text_add_row(p->row_batch->columns, row, &scratch, &text);
             json_add_text(&text, !is_staged ? "\n" : row->deletes ? "\tt\n" : "\tf\n");
         }
         if (text.size >= COPY_BYTES || row + 1 == p->end) {
@@ -94,7 +94,7 @@ static int copy(const struct piece *p, const char *statements, bool is_staged, s
 
 static bool has_deletes(const struct piece *p)
 {
-    const struct sheet_row *row = p->first;
+    const struct row_batch_row *row = p->first;
     while (row < p->end && !row->deletes) {
         row++;
     }
@@ -108,7 +108,7 @@ static int delete_staged(const struct piece *p, const char *stage, struct error 
         "DELETE FROM %%t t USING %s s WHERE s.tidemill_deletes AND <k AND |t.%%n = s.%%n>;"
         "SELECT 1 FROM %s GROUP BY <k, |%%n> HAVING count(*) != 1 LIMIT 1",
         stage, stage);
-    OWNED char *statements = statement_build(p->sheet->columns, pattern);
+    OWNED char *statements = statement_build(p->row_batch->columns, pattern);
     OWNED_TEXTS repeated = {0};
     int rc = postgres_run(p->output->client, statements, NULL, 0, &repeated, e);
     return rc == 0 && repeated.count > 0 ? MILL_EREJECTED : rc;
@@ -121,7 +121,7 @@ static int insert_staged(const struct piece *p, const char *stage, struct error 
         "INSERT INTO %%t (<w, |%%n>) SELECT <w, |%%(%%n%%)> FROM %s WHERE NOT tidemill_deletes "
         "ORDER BY <k, |%%n>",
         stage);
-    OWNED char *statement = statement_upsert(p->sheet->columns, pattern);
+    OWNED char *statement = statement_upsert(p->row_batch->columns, pattern);
     return run_plain(p, statement, e);
 }
 
@@ -129,7 +129,7 @@ static int insert_staged(const struct piece *p, const char *stage, struct error 
  * epoch would bloat the server's catalog. */
 static int copy_through_stage(const struct piece *p, struct error *e)
 {
-    OWNED char *columns = statement_build(p->sheet->columns, "<w, |%n %y>");
+    OWNED char *columns = statement_build(p->row_batch->columns, "<w, |%n %y>");
     OWNED char *stage =
         text_format("pg_temp.tidemill_%016" PRIx64, hash_bytes(columns, strlen(columns)));
     OWNED char *emptying = text_format("TRUNCATE %s; ", stage);
@@ -146,7 +146,7 @@ static int copy_through_stage(const struct piece *p, struct error *e)
 /* Leaves the savepoint "piece" open. */
 static int write_at_once(const struct piece *p, struct error *e)
 {
-    const struct columns *c = p->sheet->columns;
+    const struct columns *c = p->row_batch->columns;
     for (const struct column *column = c->items; column < c->items + c->count; column++) {
         if (column->is_key || (column->is_written && *column->fallback != '\0')) {
             return copy_through_stage(p, e);
@@ -158,34 +158,35 @@ static int write_at_once(const struct piece *p, struct error *e)
 
 /* --- row by row --- */
 
-static void list_parameters(struct sheet *sheet, struct sheet_row *row, struct texts *parameters)
+static void list_parameters(struct row_batch *row_batch, struct row_batch_row *row,
+                            struct texts *parameters)
 {
     OWNED_BUFFER scratch = {.max = ROW_TEXT_BYTES_MAX};
-    for (uint32_t i = 0; i < sheet->columns->count; i++) {
-        const struct column *column = &sheet->columns->items[i];
-        if (!sheet_row_uses(row, column)) {
+    for (uint32_t i = 0; i < row_batch->columns->count; i++) {
+        const struct column *column = &row_batch->columns->items[i];
+        if (!row_batch_row_uses(row, column)) {
             continue;
         }
-        if (sheet_cell(row, i)->kind == MILL_EMPTY) {
+        if (row_batch_cell(row, i)->kind == MILL_EMPTY) {
             texts_add(parameters, NULL);
             continue;
         }
-        struct slice text = postgres_text_of(column, sheet_cell(row, i), &scratch);
+        struct slice text = postgres_text_of(column, row_batch_cell(row, i), &scratch);
         texts_add(parameters, memory_copy(text.data, text.size));
         if (!text_is_utf8(text.data, text.size)) { /* a NUL would cut the parameter short */
             OWNED char *why =
                 text_format("the value for \"%s\" is not UTF-8 text", column->name.data);
-            sheet_refuse(sheet, row, why, true);
+            row_batch_refuse(row_batch, row, why, true);
         }
     }
 }
 
 /* A row that succeeds moves the savepoint forward, so the next ROLLBACK undoes only failures. */
-static void queue_row(const struct piece *p, struct sheet_row *row, const char *statement)
+static void queue_row(const struct piece *p, struct row_batch_row *row, const char *statement)
 {
     struct postgres *client = p->output->client;
     OWNED_TEXTS parameters = {0};
-    list_parameters(p->sheet, row, &parameters);
+    list_parameters(p->row_batch, row, &parameters);
     if (row->refusal == NULL) {
         postgres_queue(client, "ROLLBACK TO piece", NULL, 0);
         postgres_queue(client, statement, (const char *const *)parameters.items, parameters.count);
@@ -197,17 +198,18 @@ static void queue_row(const struct piece *p, struct sheet_row *row, const char *
 
 static int write_one_by_one(const struct piece *p, struct error *e)
 {
-    const struct columns *c = p->sheet->columns;
+    const struct columns *c = p->row_batch->columns;
     OWNED char *insert =
         statement_upsert(c, "INSERT INTO %t (<w, |%n>) VALUES (<w, |%($%i::%y%)>)");
     OWNED char *removal = statement_build(c, "DELETE FROM %t WHERE <k AND |%n = $%i::%y>");
-    for (struct sheet_row *row = p->first; row < p->end; row++) {
+    for (struct row_batch_row *row = p->first; row < p->end; row++) {
         queue_row(p, row, row->deletes ? removal : insert);
     }
-    for (struct sheet_row *row = p->first; row < p->end; row++) {
+    for (struct row_batch_row *row = p->first; row < p->end; row++) {
         int rc = row->refusal == NULL ? postgres_collect(p->output->client, e) : 0;
         if (rc == MILL_EREJECTED) {
-            sheet_refuse(p->sheet, row, e->message, strstr(e->message, "(SQLSTATE 22") != NULL);
+            row_batch_refuse(p->row_batch, row, e->message,
+                             strstr(e->message, "(SQLSTATE 22") != NULL);
         } else if (rc != 0) {
             return rc;
         }
@@ -246,10 +248,10 @@ static int write_in_pieces(const struct piece *whole, ptrdiff_t rows, struct err
     return rc;
 }
 
-static int write_sheet(struct sql_output *o, struct sheet *sheet, struct error *e)
+static int write_row_batch(struct sql_output *o, struct row_batch *row_batch, struct error *e)
 {
-    struct piece all = {(struct postgres_output *)o, sheet, sheet->rows,
-                        sheet->rows + sheet->count};
+    struct piece all = {(struct postgres_output *)o, row_batch, row_batch->rows,
+                        row_batch->rows + row_batch->count};
     return write_in_pieces(&all, LARGE_PIECE_ROWS, e);
 }
 
@@ -259,7 +261,7 @@ static const struct dialect dialect = {
     .connect = connect_to,
     .disconnect = disconnect,
     .run = run,
-    .write = write_sheet,
+    .write = write_row_batch,
     .begin = begin,
     .describe = "SELECT attname, format_type(atttypid, -1), CASE"
                 " WHEN typoutput::text IN ('int2out', 'int4out', 'int8out') THEN 'integer'"

@@ -4,7 +4,7 @@
 #include <time.h>
 
 #include "base/check.h"
-#include "data/json.h"
+#include "data/json/json.h"
 
 #define TIME_MS_MAX 1e15 /* later than any year of four digits */
 
@@ -126,7 +126,7 @@ static void add_escaped(struct slice text, struct buffer *into)
     into->size = (size_t)(to - into->data);
 }
 
-void postgres_text_add_row(const struct columns *c, const struct sheet_row *row,
+void postgres_text_add_row(const struct columns *c, const struct row_batch_row *row,
                            struct buffer *scratch, struct buffer *into)
 {
     bool is_first = true;
@@ -136,10 +136,10 @@ void postgres_text_add_row(const struct columns *c, const struct sheet_row *row,
         }
         mill_json_raw(into, "\t", !is_first);
         is_first = false;
-        if (sheet_cell(row, i)->kind == MILL_EMPTY) {
+        if (row_batch_cell(row, i)->kind == MILL_EMPTY) {
             json_add_text(into, "\\N");
         } else {
-            add_escaped(postgres_text_of(&c->items[i], sheet_cell(row, i), scratch), into);
+            add_escaped(postgres_text_of(&c->items[i], row_batch_cell(row, i), scratch), into);
         }
     }
 }

@@ -76,18 +76,18 @@ static const char *find_misfit(const struct column *column, const struct mill_ce
     return is_numeric && cell_has_bytes(value) ? no_number : NULL;
 }
 
-static void bind_row(struct sheet *sheet, struct sheet_row *row, struct sqlite3_stmt *statement,
-                     struct buffer *scratch)
+static void bind_row(struct row_batch *row_batch, struct row_batch_row *row,
+                     struct sqlite3_stmt *statement, struct buffer *scratch)
 {
     int number = 0;
-    for (uint32_t i = 0; i < sheet->columns->count && row->refusal == NULL; i++) {
-        const struct column *column = &sheet->columns->items[i];
-        struct mill_cell value = *sheet_cell(row, i);
+    for (uint32_t i = 0; i < row_batch->columns->count && row->refusal == NULL; i++) {
+        const struct column *column = &row_batch->columns->items[i];
+        struct mill_cell value = *row_batch_cell(row, i);
         const char *misfit = find_misfit(column, &value, scratch);
         if (misfit != NULL) {
             OWNED char *reason = text_format("the value for \"%s\" %s", column->name.data, misfit);
-            sheet_refuse(sheet, row, reason, true);
-        } else if (sheet_row_uses(row, column)) {
+            row_batch_refuse(row_batch, row, reason, true);
+        } else if (row_batch_row_uses(row, column)) {
             bool is_text = cell_has_bytes(&value) || value.kind == MILL_UINT64 ||
                            (column->type == COLUMN_STRING && value.kind != MILL_EMPTY);
             value = is_text ? cell_bytes(MILL_STRING, row_parts_text(&value, scratch)) : value;
@@ -96,16 +96,17 @@ static void bind_row(struct sheet *sheet, struct sheet_row *row, struct sqlite3_
     }
 }
 
-static int write_rows(struct sqlite *client, struct sheet *sheet, struct sqlite3_stmt *insert,
-                      struct sqlite3_stmt *removal, struct error *e)
+static int write_rows(struct sqlite *client, struct row_batch *row_batch,
+                      struct sqlite3_stmt *insert, struct sqlite3_stmt *removal, struct error *e)
 {
     OWNED_BUFFER scratch = {.max = ROW_TEXT_BYTES_MAX};
-    for (struct sheet_row *row = sheet->rows; row < sheet->rows + sheet->count; row++) {
+    for (struct row_batch_row *row = row_batch->rows; row < row_batch->rows + row_batch->count;
+         row++) {
         struct sqlite3_stmt *statement = row->deletes ? removal : insert;
-        bind_row(sheet, row, statement, &scratch);
+        bind_row(row_batch, row, statement, &scratch);
         int rc = row->refusal == NULL ? sqlite_execute(client, statement, e) : 0;
         if (rc == MILL_EREJECTED) {
-            sheet_refuse(sheet, row, e->message, false);
+            row_batch_refuse(row_batch, row, e->message, false);
             error_clear(e);
         } else if (rc != 0) {
             return rc;
@@ -126,9 +127,9 @@ static int choose_verb(struct sql_output *o, const char **verb, struct error *e)
     return rc;
 }
 
-static int write_sheet(struct sql_output *o, struct sheet *sheet, struct error *e)
+static int write_row_batch(struct sql_output *o, struct row_batch *row_batch, struct error *e)
 {
-    const struct columns *c = sheet->columns;
+    const struct columns *c = row_batch->columns;
     const char *verb = NULL;
     int rc = choose_verb(o, &verb, e);
     OWNED char *pattern = text_format("%s %s", verb, "INTO %t (<w, |%n>) VALUES (<w, |%($%i%)>)");
@@ -138,7 +139,7 @@ static int write_sheet(struct sql_output *o, struct sheet *sheet, struct error *
     struct sqlite3_stmt *removal = NULL;
     rc = rc == 0 ? sqlite_prepare(client_of(o), inserting, &insert, e) : rc;
     rc = rc == 0 && c->key_count > 0 ? sqlite_prepare(client_of(o), removing, &removal, e) : rc;
-    rc = rc == 0 ? write_rows(client_of(o), sheet, insert, removal, e) : rc;
+    rc = rc == 0 ? write_rows(client_of(o), row_batch, insert, removal, e) : rc;
     sqlite_forget(insert);
     sqlite_forget(removal);
     return rc;
@@ -150,7 +151,7 @@ static const struct dialect dialect = {
     .connect = connect_to,
     .disconnect = disconnect,
     .run = run,
-    .write = write_sheet,
+    .write = write_row_batch,
     .begin = begin,
     .describe = "SELECT name, type, CASE"
                 " WHEN type LIKE '%int%' THEN 'integer'"

@@ -59,9 +59,9 @@ static const char *add_item(struct builder *b, const char *at, const struct colu
     return at;
 }
 
-static bool is_chosen(const struct column *column, char choice)
+static bool is_chosen(const struct column *column, char override)
 {
-    return column->is_written && (choice == 'w' || column->is_key == (choice == 'k'));
+    return column->is_written && (override == 'w' || column->is_key == (override == 'k'));
 }
 
 static void add_list(struct builder *b, const char *list)

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "base/log.h"
-#include "data/json.h"
+#include "data/json/json.h"
 #include "output/outbox_rows.h"
 #include "output/sql/schema.h"
 
@@ -85,7 +85,7 @@ struct transaction {
     struct sql_output *output;
     const struct publication *publication;
     struct columns columns;
-    struct sheet sheet;
+    struct row_batch row_batch;
     bool is_first; /* the output has never written a row */
 };
 
@@ -132,8 +132,8 @@ static int keep_refused(struct transaction *t, struct error *e)
 {
     OWNED_BUFFER list = {.max = ROW_TEXT_BYTES_MAX};
     int rc = 0;
-    for (uint32_t i = 0; rc == 0 && i < t->sheet.count; i++) {
-        const struct sheet_row *row = &t->sheet.rows[i];
+    for (uint32_t i = 0; rc == 0 && i < t->row_batch.count; i++) {
+        const struct row_batch_row *row = &t->row_batch.rows[i];
         if (row->refusal != NULL) {
             json_add_text(&list, list.size == 0 ? "[" : ",");
             database_refuse(&t->output->database, t->publication->manifest->epoch, row->bytes,
@@ -147,57 +147,57 @@ static int keep_refused(struct transaction *t, struct error *e)
 /* Lua has no types before there are rows. If none of the first fits, the script is wrong. */
 static int check_types(struct transaction *t, struct error *e)
 {
-    bool is_wrong = t->is_first && t->sheet.misfits == t->sheet.count;
+    bool is_wrong = t->is_first && t->row_batch.misfits == t->row_batch.count;
     t->is_first = false;
     return is_wrong ? error_set(e, MILL_EREJECTED,
                                 "none of the first rows fits the table; change the table or the "
                                 "options, and start again: %s",
-                                t->sheet.rows[0].refusal)
+                                t->row_batch.rows[0].refusal)
                     : 0;
 }
 
 static void report_contested(const struct transaction *t)
 {
     const char *label = t->output->database.remote.base.graph->label;
-    if (t->sheet.contested != NULL) {
+    if (t->row_batch.contested != NULL) {
         OWNED char *topic = text_format("two values in %s", label);
         log_warn_once(topic,
                       "%s: a row has two values for the column \"%s\", and only the first is "
                       "written; the key of a pair comes before the fields",
-                      label, t->sheet.contested->name.data);
+                      label, t->row_batch.contested->name.data);
     }
 }
 
-static int write_sheet(struct transaction *t, struct error *e)
+static int write_row_batch(struct transaction *t, struct error *e)
 {
     struct sql_output *o = t->output;
-    sheet_finish(&t->sheet);
+    row_batch_finish(&t->row_batch);
     report_contested(t);
-    bool has_rows = t->sheet.misfits < t->sheet.count;
+    bool has_rows = t->row_batch.misfits < t->row_batch.count;
     int rc = has_rows ? schema_provide(o, &t->columns, e) : 0;
     if (rc == 0 && has_rows) {
-        rc = database_judge_error(&o->database, o->dialect->write(o, &t->sheet, e), e);
+        rc = database_judge_error(&o->database, o->dialect->write(o, &t->row_batch, e), e);
     }
     rc = rc == 0 ? check_types(t, e) : rc;
     rc = rc == 0 ? keep_refused(t, e) : rc;
-    sheet_clear(&t->sheet);
+    row_batch_clear(&t->row_batch);
     return rc;
 }
 
-static int write_sheets(struct transaction *t, struct error *e)
+static int write_row_batches(struct transaction *t, struct error *e)
 {
     struct outbox_rows rows;
     struct slice row;
-    sheet_init(&t->sheet, &t->columns, t->publication->manifest->is_keyed);
-    t->sheet.keeps_digits = t->output->dialect->keeps_digits;
+    row_batch_init(&t->row_batch, &t->columns, t->publication->manifest->is_keyed);
+    t->row_batch.keeps_digits = t->output->dialect->keeps_digits;
     int rc = outbox_rows_open(&rows, t->publication, e);
     while (rc == 0 && (rc = outbox_rows_next(&rows, &row, e)) == 1) {
-        sheet_add(&t->sheet, row);
-        rc = sheet_is_full(&t->sheet) ? write_sheet(t, e) : 0;
+        row_batch_add(&t->row_batch, row);
+        rc = row_batch_is_full(&t->row_batch) ? write_row_batch(t, e) : 0;
     }
-    rc = rc == 0 && t->sheet.count > 0 ? write_sheet(t, e) : rc;
+    rc = rc == 0 && t->row_batch.count > 0 ? write_row_batch(t, e) : rc;
     outbox_rows_close(&rows);
-    sheet_deinit(&t->sheet);
+    row_batch_deinit(&t->row_batch);
     return rc;
 }
 
@@ -210,7 +210,7 @@ static int write_rows(struct sql_output *o, const struct publication *p, const c
     struct transaction t = {.output = o, .publication = p, .is_first = r->mark.epoch == 0};
     columns_init(&t.columns, &r->base.graph->settings);
     int rc = schema_read(o, &t.columns, written, e);
-    rc = rc == 0 ? write_sheets(&t, e) : rc;
+    rc = rc == 0 ? write_row_batches(&t, e) : rc;
     OWNED char *now = columns_written(&t.columns);
     columns_deinit(&t.columns);
     if (rc == 0 && strcmp(now, written) != 0) {

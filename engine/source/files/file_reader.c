@@ -11,7 +11,7 @@
 
 #include "base/check.h"
 #include "base/limits.h"
-#include "data/json_cut.h"
+#include "format/json/json_cut.h"
 #include "source/files/later_head.h"
 #include "source/files/line_counter.h"
 #include "source/files/text_window.h"

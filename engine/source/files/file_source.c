@@ -382,7 +382,7 @@ static void set_options(struct file_source *s, const struct source_options *o)
     if (s->kept != NULL) {
         s->kept->reading = s->watch.reading;
     }
-    s->watch.left_out = o->left_out;
+    s->watch.rejects = o->rejects;
     s->watch.operator_id = o->graph->operator_id;
     s->plan.graph = o->graph;
     s->plan.ranges_max = o->graph->records_max == 0 ? 0 : RANGES_MAX;
@@ -464,14 +464,14 @@ static char *name_partition(struct source *base, uint64_t partition)
     return f == NULL ? NULL : file_watch_path(w, f);
 }
 
-static int choose(struct source *base, const struct choice *c)
+static int choose(struct source *base, const struct override *c)
 {
-    return c->kind == CHOICE_ACCEPT_LOSS ? MILL_ENOENT : file_choose(&of(base)->watch, c);
+    return c->kind == OVERRIDE_ACCEPT_LOSS ? MILL_ENOENT : file_choose(&of(base)->watch, c);
 }
 
-static void add_choices(struct source *base, struct buffer *names)
+static void add_overrides(struct source *base, struct buffer *names)
 {
-    file_add_choices(&of(base)->watch, names);
+    file_add_overrides(&of(base)->watch, names);
 }
 
 const struct source_ops file_source = {
@@ -492,7 +492,7 @@ const struct source_ops file_source = {
     .add_place = add_place,
     .name_partition = name_partition,
     .choose = choose,
-    .add_choices = add_choices,
+    .add_overrides = add_overrides,
     .keep = keep,
     .close = close_source,
 };

@@ -67,12 +67,12 @@ void file_watch_say(struct file_watch *w, const char *path, const char *format, 
     va_start(args, format);
     vsnprintf(text.message, sizeof text.message, format, args);
     va_end(args);
-    if (w->left_out == NULL) {
+    if (w->rejects == NULL) {
         log_warn("%s", text.message);
         return;
     }
     struct reason *first =
-        reasons_count(w->left_out, REASON_FILE, w->operator_id, text.message, path);
+        reasons_count(w->rejects, REASON_FILE, w->operator_id, text.message, path);
     if (first != NULL) {
         first->first.name = memory_text(path);
     }
@@ -232,10 +232,10 @@ static int skip(struct file_watch *w, struct known_file *f, const char *path)
     return 1;
 }
 
-int file_choose(struct file_watch *w, const struct choice *c)
+int file_choose(struct file_watch *w, const struct override *c)
 {
     struct known_file *f = file_watch_find(w, c->name, NULL);
-    bool is_skip = c->kind == CHOICE_SKIP_FILE;
+    bool is_skip = c->kind == OVERRIDE_SKIP_FILE;
     if (f != NULL && !is_open(w, f) && !(is_skip && has_unread(f, c->name))) {
         return 0;
     }
@@ -253,12 +253,12 @@ void file_watch_skip_chosen(struct file_watch *w)
     clear_names(&w->skipped_names);
 }
 
-void file_add_choices(struct file_watch *w, struct buffer *names)
+void file_add_overrides(struct file_watch *w, struct buffer *names)
 {
     for (uint32_t i = 0; i < w->registry.count; i++) {
         if (is_open(w, &w->registry.files[i])) {
             char *path = file_watch_path(w, &w->registry.files[i]);
-            choice_add_name(names, path);
+            override_add_name(names, path);
             memory_free(path);
         }
     }

@@ -9,8 +9,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/choices.h"
 #include "base/error.h"
+#include "base/overrides.h"
 #include "flow/reasons.h"
 #include "source/files/file_list.h"
 #include "source/files/file_registry.h"
@@ -31,7 +31,7 @@ struct file_watch {
     struct file_list list;
     struct file_registry registry;
     struct reasons
-        *left_out;        /**< where files that are left out are counted; NULL: they are logged */
+        *rejects;         /**< where files that are left out are counted; NULL: they are logged */
     uint32_t operator_id; /**< the source, for that */
     struct name_list new_names;     /**< of file_watch_take_as_new */
     struct name_list skipped_names; /**< of files that the next listing leaves out for good */
@@ -82,10 +82,10 @@ void file_watch_say(struct file_watch *w, const char *path, const char *format, 
 /** Before the first poll: read a file again as a new one, or leave it out until it is written
  * again.
  *  @return 1: done; 0: there was nothing to decide; MILL_ENOENT: it is not a file of the folder */
-int file_choose(struct file_watch *w, const struct choice *c);
+int file_choose(struct file_watch *w, const struct override *c);
 
 /** After a listing: leave those files out that --skip-file named before they were known. */
 void file_watch_skip_chosen(struct file_watch *w);
 
 /** Add the paths of all files that are open to a decision. */
-void file_add_choices(struct file_watch *w, struct buffer *names);
+void file_add_overrides(struct file_watch *w, struct buffer *names);

@@ -8,7 +8,7 @@
 
 #include "base/file.h"
 #include "base/memory.h"
-#include "data/json_cut.h"
+#include "format/json/json_cut.h"
 #include "source/files/file_name.h"
 #include "source/source.h"
 

@@ -44,10 +44,10 @@ void client_thread_close(struct client_thread *t)
     pthread_mutex_destroy(&t->lock);
 }
 
-void client_thread_set_bell(struct client_thread *t, struct source_bell bell)
+void client_thread_set_wakeup(struct client_thread *t, struct source_wakeup wakeup)
 {
     LOCKED(&t->lock);
-    t->bell = bell;
+    t->wakeup = wakeup;
 }
 
 int client_thread_check(struct client_thread *t, struct error *e)
@@ -78,8 +78,8 @@ void client_thread_fail(struct client_thread *t, const struct error *e)
 
 void client_thread_ring(const struct client_thread *t)
 {
-    if (t->bell.ring != NULL) {
-        t->bell.ring(t->bell.context);
+    if (t->wakeup.ring != NULL) {
+        t->wakeup.ring(t->wakeup.context);
     }
 }
 

@@ -1,6 +1,6 @@
 /*
  * A thread with a client of Kafka. It waits for the network, so that the coordinator never does.
- * The fetcher and the surveyor each embed one, and guard what they share with its lock.
+ * The fetcher and the discovery thread each embed one, and guard what they share with its lock.
  *
  * Owner: the coordinator.
  */
@@ -21,7 +21,7 @@ struct client_thread {
 
     pthread_mutex_t lock;   /**< for the fields below */
     pthread_cond_t changed; /**< the coordinator has something for the thread */
-    struct source_bell bell;
+    struct source_wakeup wakeup;
     struct error failure;
     atomic_bool must_stop; /**< may be read without the lock */
 };
@@ -34,7 +34,7 @@ void client_thread_start(struct client_thread *t, void *(*run)(void *context), v
 void client_thread_stop(struct client_thread *t);
 void client_thread_close(struct client_thread *t);
 
-void client_thread_set_bell(struct client_thread *t, struct source_bell bell);
+void client_thread_set_wakeup(struct client_thread *t, struct source_wakeup wakeup);
 /** @return 0, or why the thread has given up */
 int client_thread_check(struct client_thread *t, struct error *e);
 

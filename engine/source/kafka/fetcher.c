@@ -12,13 +12,13 @@
 
 #define WAIT_MS    100
 #define ASK_MS     2000
-#define SPARES_MAX (4 * LIMIT_KAFKA_PARCELS_READY)
+#define SPARES_MAX (4 * LIMIT_KAFKA_MESSAGE_BATCHES_READY)
 /* After so long without a message, a topic may have been replaced unnoticed. */
 #define SILENCE_US (10 * 1000000LL)
 
-/* A track, and what librdkafka needs for it. */
+/* A cursor, and what librdkafka needs for it. */
 struct lane {
-    struct track track;
+    struct partition_cursor partition_cursor;
     rd_kafka_topic_t *topic;
     int32_t number;
     bool is_fetched;
@@ -39,16 +39,16 @@ struct fetcher {
 
     /* Under the lock. */
     struct range_set assigned; /* items NULL: the thread has taken them */
-    struct parcel *ready;
-    struct parcel **ready_end;
+    struct message_batch *ready;
+    struct message_batch **ready_end;
     uint32_t ready_count;
-    struct parcel *spares;
+    struct message_batch *spares;
     uint32_t spare_count;
 
     /* The thread's own. */
     struct range_set ranges;
     uint32_t ranges_begun;
-    struct track_parcels parcels;
+    struct partition_cursor_message_batches message_batches;
     struct lane *lanes;
     uint32_t lane_count;
     uint32_t lane_capacity;
@@ -59,21 +59,21 @@ struct fetcher {
     struct converter converter;
 };
 
-/* --- parcels --- */
+/* --- message batches --- */
 
-struct parcel *fetcher_lend(struct fetcher *f)
+struct message_batch *fetcher_lend(struct fetcher *f)
 {
     LOCKED(&f->thread.lock);
     f->spare_count -= f->spare_count > 0;
-    return parcel_create(&f->spares);
+    return message_batch_create(&f->spares);
 }
 
-void fetcher_give_back(struct fetcher *f, struct parcel *p)
+void fetcher_give_back(struct fetcher *f, struct message_batch *p)
 {
     LOCKED(&f->thread.lock);
     if (f->spare_count == SPARES_MAX) {
         p->next = NULL;
-        parcels_destroy(p);
+        message_batches_destroy(p);
         return;
     }
     p->next = f->spares;
@@ -81,17 +81,17 @@ void fetcher_give_back(struct fetcher *f, struct parcel *p)
     f->spare_count++;
 }
 
-static struct parcel *get_parcel(void *context)
+static struct message_batch *get_message_batch(void *context)
 {
     return fetcher_lend(context);
 }
 
-static void put_parcel(void *context, struct parcel *p)
+static void put_message_batch(void *context, struct message_batch *p)
 {
     struct fetcher *f = context;
     LOCKED(&f->thread.lock);
     if (f->assigned.items != NULL) {
-        parcels_destroy(p); /* it belongs to the ranges of before */
+        message_batches_destroy(p); /* it belongs to the ranges of before */
         return;
     }
     *f->ready_end = p;
@@ -101,17 +101,17 @@ static void put_parcel(void *context, struct parcel *p)
     }
 }
 
-struct parcel *fetcher_take(struct fetcher *f)
+struct message_batch *fetcher_take(struct fetcher *f)
 {
     LOCKED(&f->thread.lock);
-    struct parcel *p = f->ready;
+    struct message_batch *p = f->ready;
     if (p == NULL) {
         return NULL;
     }
     f->ready = p->next;
     f->ready_end = f->ready == NULL ? &f->ready : f->ready_end;
     p->next = NULL;
-    if (f->ready_count-- == LIMIT_KAFKA_PARCELS_READY) {
+    if (f->ready_count-- == LIMIT_KAFKA_MESSAGE_BATCHES_READY) {
         pthread_cond_signal(&f->thread.changed);
     }
     return p;
@@ -137,23 +137,23 @@ static struct slice pack_headers(struct buffer *b, const rd_kafka_message_t *m)
     return buffer_slice(b);
 }
 
-static void take_error(struct fetcher *f, struct track *t, const rd_kafka_message_t *m)
+static void take_error(struct fetcher *f, struct partition_cursor *t, const rd_kafka_message_t *m)
 {
     if (m->err == RD_KAFKA_RESP_ERR__PARTITION_EOF) {
-        track_end(t, (uint64_t)m->offset);
+        partition_cursor_end(t, (uint64_t)m->offset);
     } else if (m->err == RD_KAFKA_RESP_ERR__AUTO_OFFSET_RESET) {
-        track_out_of_range(t);
+        partition_cursor_out_of_range(t);
     } else if (!kafka_error_ends_reading(m->err)) {
         log_warn_once(kafka.err2name(m->err), "%s: %s-%d: %s; trying again", f->thread.label,
                       t->range->topic, m->partition, kafka.err2str(m->err));
-        track_suspect(t);
-    } else if (t->state == TRACK_READING) {
+        partition_cursor_suspect(t);
+    } else if (t->state == PARTITION_CURSOR_READING) {
         struct error e;
         error_set(&e, MILL_EFAILED, "%s: %s-%d cannot be read from offset %" PRIu64 ": %s",
                   f->thread.label, t->range->topic, m->partition, t->at.next,
                   kafka.message_errstr(m));
         client_thread_fail(&f->thread, &e);
-        t->state = TRACK_STOPPED;
+        t->state = PARTITION_CURSOR_STOPPED;
     }
 }
 
@@ -165,7 +165,7 @@ static bool is_of_lane(const rd_kafka_message_t *m, const struct lane *l)
 static void leave_lane(struct fetcher *f)
 {
     if (f->current != NULL) {
-        track_flush(&f->current->track);
+        partition_cursor_flush(&f->current->partition_cursor);
         f->current = NULL;
     }
 }
@@ -180,7 +180,7 @@ static void enter_lane(struct fetcher *f, const rd_kafka_message_t *m)
     if (f->current != NULL) {
         int64_t now_us = clock_elapsed_us();
         if (now_us - f->current->heard_us > SILENCE_US) {
-            track_suspect(&f->current->track);
+            partition_cursor_suspect(&f->current->partition_cursor);
         }
         f->current->heard_us = now_us;
     }
@@ -195,7 +195,7 @@ static void on_message(rd_kafka_message_t *m, void *context)
         enter_lane(f, m);
     }
     if (f->current != NULL && m->err != 0) {
-        take_error(f, &f->current->track, m);
+        take_error(f, &f->current->partition_cursor, m);
     } else if (f->current != NULL) {
         struct message message = {
             .offset = (uint64_t)m->offset,
@@ -205,9 +205,9 @@ static void on_message(rd_kafka_message_t *m, void *context)
             .headers = f->wants_headers ? pack_headers(&f->headers, m) : (struct slice){NULL, 0},
         };
         if (f->converter.reader != NULL && !converter_run(&f->converter, &message)) {
-            f->current->track.state = TRACK_STOPPED;
+            f->current->partition_cursor.state = PARTITION_CURSOR_STOPPED;
         }
-        track_message(&f->current->track, &message);
+        partition_cursor_message(&f->current->partition_cursor, &message);
     }
 }
 
@@ -218,7 +218,7 @@ static int64_t ask_beginning(struct fetcher *f, const struct lane *lanes, uint32
 {
     rd_kafka_topic_partition_list_t *list = kafka.topic_partition_list_new((int)count);
     for (uint32_t i = 0; i < count; i++) {
-        const struct kafka_range *r = lanes[i].track.range;
+        const struct kafka_range *r = lanes[i].partition_cursor.range;
         kafka.topic_partition_list_add(list, r->topic, r->number)->offset =
             RD_KAFKA_OFFSET_BEGINNING;
     }
@@ -239,7 +239,7 @@ static void stop_lane(struct lane *l)
 static void start_lane(struct fetcher *f, struct lane *l)
 {
     stop_lane(l);
-    int64_t offset = (int64_t)track_start(&l->track);
+    int64_t offset = (int64_t)partition_cursor_start(&l->partition_cursor);
     l->is_fetched = kafka.consume_start_queue(l->topic, l->number, offset, f->queue) == 0;
     check(l->is_fetched);
 }
@@ -250,7 +250,7 @@ static void skip_loss(struct fetcher *f, struct lane *l)
     struct error e;
     stop_lane(l);
     int64_t first = ask_beginning(f, l, 1, ASK_MS);
-    if (first >= 0 && track_skip(&l->track, (uint64_t)first, &e) == 0) {
+    if (first >= 0 && partition_cursor_skip(&l->partition_cursor, (uint64_t)first, &e) == 0) {
         log_warn("%s: %s", f->thread.label, e.message);
     } else if (first >= 0) {
         error_prefix(&e, "%s: ", f->thread.label);
@@ -263,7 +263,7 @@ static void close_lanes(struct fetcher *f)
     for (uint32_t i = 0; i < f->lane_count; i++) {
         stop_lane(&f->lanes[i]);
         kafka.topic_destroy(f->lanes[i].topic);
-        track_deinit(&f->lanes[i].track);
+        partition_cursor_deinit(&f->lanes[i].partition_cursor);
     }
     f->lane_count = 0;
 }
@@ -280,24 +280,26 @@ static void open_lanes(struct fetcher *f)
         *l = (struct lane){.topic = kafka.topic_new(f->thread.handle, r->topic, NULL),
                            .number = r->number};
         check(l->topic != NULL);
-        f->ranges_begun += track_init(&l->track, r, f->ranges.count - f->ranges_begun, &f->parcels);
+        f->ranges_begun += partition_cursor_init(
+            &l->partition_cursor, r, f->ranges.count - f->ranges_begun, &f->message_batches);
     }
 }
 
-/* Do what the tracks ask for. */
+/* Do what the cursors ask for. */
 static void tend_lanes(struct fetcher *f)
 {
-    if (f->lane_count == 1 && f->lanes[0].track.state == TRACK_DONE) {
+    if (f->lane_count == 1 && f->lanes[0].partition_cursor.state == PARTITION_CURSOR_DONE) {
         close_lanes(f);
     }
     open_lanes(f);
     for (uint32_t i = 0; i < f->lane_count; i++) {
         struct lane *l = &f->lanes[i];
-        bool is_lost = l->track.state == TRACK_LOST || l->track.state == TRACK_REPLACED;
+        bool is_lost = l->partition_cursor.state == PARTITION_CURSOR_LOST ||
+                       l->partition_cursor.state == PARTITION_CURSOR_REPLACED;
         if (is_lost && client_thread_goes_on(&f->thread)) {
             skip_loss(f, l);
         }
-        if (l->track.state == TRACK_STOPPED) {
+        if (l->partition_cursor.state == PARTITION_CURSOR_STOPPED) {
             start_lane(f, l);
         }
     }
@@ -323,7 +325,7 @@ static void take_assignment(struct fetcher *f)
 static bool rest(struct fetcher *f)
 {
     LOCKED(&f->thread.lock);
-    bool must_rest = f->lane_count == 0 || f->ready_count >= LIMIT_KAFKA_PARCELS_READY;
+    bool must_rest = f->lane_count == 0 || f->ready_count >= LIMIT_KAFKA_MESSAGE_BATCHES_READY;
     if (must_rest && f->assigned.items == NULL) {
         client_thread_wait(&f->thread, clock_elapsed_us() + 1000000);
     }
@@ -367,7 +369,7 @@ void fetcher_assign(struct fetcher *f, const struct kafka_range *ranges, uint32_
     LOCKED(&f->thread.lock);
     memory_free(f->assigned.items);
     f->assigned = copy;
-    parcels_destroy(f->ready);
+    message_batches_destroy(f->ready);
     f->ready = NULL;
     f->ready_end = &f->ready;
     f->ready_count = 0;
@@ -379,9 +381,9 @@ int fetcher_check(struct fetcher *f, struct error *e)
     return client_thread_check(&f->thread, e);
 }
 
-void fetcher_set_bell(struct fetcher *f, struct source_bell bell)
+void fetcher_set_wakeup(struct fetcher *f, struct source_wakeup wakeup)
 {
-    client_thread_set_bell(&f->thread, bell);
+    client_thread_set_wakeup(&f->thread, wakeup);
 }
 
 static uint64_t read_option(const struct fetcher *f, const char *name)
@@ -392,7 +394,7 @@ static uint64_t read_option(const struct fetcher *f, const char *name)
     return strtoull(text, NULL, 10);
 }
 
-/* It is quiet, since the surveyor's client warns of brokers that are down. */
+/* It is quiet, since the discovery thread's client warns of brokers that are down. */
 static int open_client(struct fetcher *f, const struct source_options *o, struct error *e)
 {
     const struct kafka_option defaults[] = {
@@ -432,7 +434,8 @@ int fetcher_open(const struct source_options *o, struct fetcher **result, struct
     f->queue_bytes_max = read_option(f, "queued.max.messages.kbytes") * 1000;
     f->wants_headers = settings_flag(&o->graph->settings, "wants_headers");
     f->ready_end = &f->ready;
-    f->parcels = (struct track_parcels){get_parcel, put_parcel, f};
+    f->message_batches =
+        (struct partition_cursor_message_batches){get_message_batch, put_message_batch, f};
     buffer_init(&f->headers, UINT32_MAX);
     client_thread_start(&f->thread, run, f);
     *result = f;
@@ -450,8 +453,8 @@ void fetcher_close(struct fetcher *f)
     }
     converter_close(&f->converter);
     client_thread_close(&f->thread);
-    parcels_destroy(f->ready);
-    parcels_destroy(f->spares);
+    message_batches_destroy(f->ready);
+    message_batches_destroy(f->spares);
     buffer_deinit(&f->headers);
     memory_free(f->assigned.items);
     memory_free(f->ranges.items);

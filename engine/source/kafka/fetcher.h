@@ -1,17 +1,17 @@
 /*
- * The fetcher reads the ranges of partitions that it is given, and makes parcels of their messages.
- * It does not decide what is read, and it belongs to no consumer group.
+ * The fetcher reads the ranges of partitions that it is given, and makes message batches of their
+ * messages. It does not decide what is read, and it belongs to no consumer group.
  *
- *     brokers ─► librdkafka's queue ─► tracks ─► parcels that are ready ─► fetcher_take
+ *     brokers ─► librdkafka's queue ─► cursors ─► message batches that are ready ─► fetcher_take
  *
- * It pauses while LIMIT_KAFKA_PARCELS_READY parcels wait. Then librdkafka's queue fills up, and
- * librdkafka stops fetching.
+ * It pauses while LIMIT_KAFKA_MESSAGE_BATCHES_READY message batches wait. Then librdkafka's queue
+ * fills up, and librdkafka stops fetching.
  *
  * Owner: the coordinator, which calls all of these functions. Only fetcher_close waits.
  */
 #pragma once
 
-#include "source/kafka/track.h"
+#include "source/kafka/partition_cursor.h"
 
 struct fetcher;
 
@@ -19,7 +19,7 @@ struct fetcher;
 int fetcher_open(const struct source_options *o, struct fetcher **result, struct error *e);
 /** @param f  may be NULL */
 void fetcher_close(struct fetcher *f);
-void fetcher_set_bell(struct fetcher *f, struct source_bell bell);
+void fetcher_set_wakeup(struct fetcher *f, struct source_wakeup wakeup);
 
 /** Forget all that was fetched, and read these ranges. Either all have an end, and are read one
  *  after the other, or none has, and they are read side by side. @param ranges  are copied */
@@ -27,8 +27,8 @@ void fetcher_assign(struct fetcher *f, const struct kafka_range *ranges, uint32_
 
 /** @return 0; MILL_EREFUSED: messages are lost; MILL_EFAILED: the brokers refuse to give them */
 int fetcher_check(struct fetcher *f, struct error *e);
-/** @return the next parcel, or NULL. @owns the caller, until fetcher_give_back */
-struct parcel *fetcher_take(struct fetcher *f);
-/** An empty parcel. @owns the caller, until fetcher_give_back */
-struct parcel *fetcher_lend(struct fetcher *f);
-void fetcher_give_back(struct fetcher *f, struct parcel *p);
+/** @return the next message batch, or NULL. @owns the caller, until fetcher_give_back */
+struct message_batch *fetcher_take(struct fetcher *f);
+/** An empty message batch. @owns the caller, until fetcher_give_back */
+struct message_batch *fetcher_lend(struct fetcher *f);
+void fetcher_give_back(struct fetcher *f, struct message_batch *p);

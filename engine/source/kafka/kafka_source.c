@@ -1,11 +1,11 @@
 /*
  * Topics of Kafka as a source: job:kafka.
  *
- *     surveyor ── which partitions, from where ──► positions ◄── the store
+ *     discovery thread ── which partitions, from where ──► positions ◄── the store
  *                                                      │
- *     fetcher ─────────── parcels ─────────────────► feed ──► blocks
+ *     fetcher ─────────── message batches ─────────────────► block queue ──► blocks
  *
- * The surveyor and the fetcher have threads of their own. This file joins the parts, on the
+ * The discovery thread and the fetcher have threads of their own. This file joins the parts, on the
  * coordinator's thread. Offsets are committed with the state, so each message counts once.
  * In a cluster, the source reads only the partitions of the instance's shards.
  */
@@ -15,13 +15,13 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "client/confluent_reader.h"
-#include "source/kafka/feed.h"
-#include "source/kafka/surveyor.h"
+#include "source/kafka/block_queue.h"
+#include "source/kafka/discovery.h"
 #include "state/keys.h"
 #include "state/shard_notes.h"
 
 #define RECORD_BYTES_MAX ((size_t)LIMIT_KAFKA_PARTITIONS_MAX * 512)
-/* Stands for the partitions that are not known before the first survey. */
+/* Stands for the partitions that are not known before the first partition list. */
 #define UNKNOWN_PARTITIONS LIMIT_KAFKA_PARTITIONS_MAX
 
 struct kafka_source {
@@ -31,11 +31,11 @@ struct kafka_source {
     struct graph_source kept; /* ...of its settings... */
     const char *label;        /* ...and of this */
     struct positions positions;
-    struct surveyor *surveyor;
-    struct feed feed;
-    bool reports;     /* offsets go to the consumer group */
-    bool is_surveyed; /* a survey has succeeded in this run */
-    bool is_cut_off;  /* the last one has failed */
+    struct discovery *discovery;
+    struct block_queue block_queue;
+    bool reports;       /* offsets go to the consumer group */
+    bool is_discovered; /* a partition list has succeeded in this run */
+    bool is_cut_off;    /* the last one has failed */
 
     /* Sets of shards. A job that runs alone has all of them. */
     uint32_t shards;
@@ -59,9 +59,11 @@ static const struct kafka_source *seen(const struct source *s)
 
 /* --- which partitions are read --- */
 
-/* If a survey has used `start` for other shards, a new partition's oldest offset is not known. */
-static struct kafka_partition *add_partition(struct kafka_source *s, const struct survey *found,
-                                             const struct survey_entry *from)
+/* If a partition list has used `start` for other shards, a new partition's oldest offset is not
+ * known. */
+static struct kafka_partition *add_partition(struct kafka_source *s,
+                                             const struct partition_list *found,
+                                             const struct partition_list_entry *from)
 {
     bool is_new = shards_have(s->begun, share_shard_of(from->topic, from->number));
     struct kafka_position at = {.next = is_new && found->uses_start ? 0 : from->start};
@@ -79,12 +81,13 @@ static struct kafka_partition *add_partition(struct kafka_source *s, const struc
 }
 
 /* @param is_listed  out, by partition */
-static int note_entries(struct kafka_source *s, const struct survey *found, bool *is_listed,
+static int note_entries(struct kafka_source *s, const struct partition_list *found, bool *is_listed,
                         struct error *e)
 {
-    bool is_fixed = s->feed.once && s->is_surveyed; /* --once keeps to the first survey */
+    bool is_fixed =
+        s->block_queue.once && s->is_discovered; /* --once keeps to the first partition list */
     for (uint32_t i = 0; i < found->count; i++) {
-        const struct survey_entry *entry = &found->entries[i];
+        const struct partition_list_entry *entry = &found->entries[i];
         struct slice topic = {entry->topic, strlen(entry->topic)};
         struct kafka_partition *p = positions_find(&s->positions, topic, entry->number);
         bool is_own = shards_have(s->shards, share_shard_of(entry->topic, entry->number));
@@ -108,7 +111,7 @@ static int note_entries(struct kafka_source *s, const struct survey *found, bool
 /* Its position stays, so the job notices if another topic gets its name. */
 static int note_gone(const struct kafka_source *s, const struct kafka_partition *p, struct error *e)
 {
-    if ((s->feed.once || s->feed.is_rerun) && !p->is_at_end) {
+    if ((s->block_queue.once || s->block_queue.is_rerun) && !p->is_at_end) {
         return error_set(e, MILL_EFAILED, "%s: the topic %s was deleted while the job read it",
                          s->label, p->topic);
     }
@@ -117,7 +120,8 @@ static int note_gone(const struct kafka_source *s, const struct kafka_partition 
     return 0;
 }
 
-static int follow_survey(struct kafka_source *s, const struct survey *found, struct error *e)
+static int follow_partition_list(struct kafka_source *s, const struct partition_list *found,
+                                 struct error *e)
 {
     OWNED bool *is_listed = memory_zero(s->positions.count + found->count + 1, sizeof *is_listed);
     int rc = note_entries(s, found, is_listed, e);
@@ -126,28 +130,29 @@ static int follow_survey(struct kafka_source *s, const struct survey *found, str
         if (p->is_assigned != is_listed[i]) {
             rc = p->is_assigned ? note_gone(s, p, e) : 0;
             p->is_assigned = is_listed[i];
-            s->feed.must_assign = true;
+            s->block_queue.must_assign = true;
         }
     }
-    if (s->reports && s->begun != 0 && !s->is_surveyed) {
-        surveyor_report(s->surveyor, &s->positions); /* the last run may have been killed before */
+    if (s->reports && s->begun != 0 && !s->is_discovered) {
+        discovery_report(s->discovery,
+                         &s->positions); /* the last run may have been killed before */
     }
     s->unstored |= s->shards & ~s->begun;
     s->begun = s->shards;
-    s->is_surveyed = true;
+    s->is_discovered = true;
     return rc;
 }
 
 static int take_news(struct kafka_source *s, struct error *e)
 {
-    struct survey *found = NULL;
-    int rc = surveyor_take(s->surveyor, &found, e);
+    struct partition_list *found = NULL;
+    int rc = discovery_take(s->discovery, &found, e);
     if (rc == 0 && found != NULL) {
         s->is_cut_off = found->has_failed;
-        rc = found->has_failed ? 0 : follow_survey(s, found, e);
+        rc = found->has_failed ? 0 : follow_partition_list(s, found, e);
     }
-    survey_destroy(found);
-    return rc == 0 ? fetcher_check(s->feed.fetcher, e) : rc;
+    partition_list_destroy(found);
+    return rc == 0 ? fetcher_check(s->block_queue.fetcher, e) : rc;
 }
 
 /* --- epochs --- */
@@ -155,13 +160,13 @@ static int take_news(struct kafka_source *s, struct error *e)
 static bool is_drained(const struct source *base)
 {
     const struct kafka_source *s = seen(base);
-    return s->feed.once && s->is_surveyed && feed_is_drained(&s->feed);
+    return s->block_queue.once && s->is_discovered && block_queue_is_drained(&s->block_queue);
 }
 
 static bool is_waiting(const struct source *base)
 {
     const struct kafka_source *s = seen(base);
-    return (s->feed.once && !s->is_surveyed) || feed_is_waiting(&s->feed);
+    return (s->block_queue.once && !s->is_discovered) || block_queue_is_waiting(&s->block_queue);
 }
 
 /* Offsets do not tell how many bytes there are, so the source claims all of its share. */
@@ -170,7 +175,7 @@ static int plan(struct source *base, uint64_t bytes_max, uint64_t *bytes, struct
     (void)e;
     struct kafka_source *s = of(base);
     uint64_t records_max = s->graph->records_max > 0 ? s->graph->records_max : UINT64_MAX;
-    s->feed.budget = (struct parcel_budget){bytes_max, records_max};
+    s->block_queue.budget = (struct message_batch_budget){bytes_max, records_max};
     *bytes = is_drained(base) ? 0 : bytes_max;
     return 0;
 }
@@ -178,7 +183,7 @@ static int plan(struct source *base, uint64_t bytes_max, uint64_t *bytes, struct
 static int next_block(struct source *base, struct source_block *block, struct error *e)
 {
     int rc = take_news(of(base), e);
-    if (rc != 0 || !feed_next(&of(base)->feed, block)) {
+    if (rc != 0 || !block_queue_next(&of(base)->block_queue, block)) {
         return rc;
     }
     block->source = base->index;
@@ -191,7 +196,7 @@ static void block_done(struct source *base, const struct source_block *block,
                        const struct source_done *done)
 {
     (void)done;
-    feed_done(&of(base)->feed, block);
+    block_queue_done(&of(base)->block_queue, block);
 }
 
 static bool wants_commit(const struct source *base)
@@ -239,31 +244,31 @@ static void committed(struct source *base)
 {
     struct kafka_source *s = of(base);
     bool must_report = s->reports && changed_shards(s) != 0;
-    feed_committed(&s->feed);
+    block_queue_committed(&s->block_queue);
     s->unstored = 0;
     if (must_report) {
-        surveyor_report(s->surveyor, &s->positions);
+        discovery_report(s->discovery, &s->positions);
     }
 }
 
 static void abandon(struct source *base)
 {
-    feed_abandon(&of(base)->feed);
+    block_queue_abandon(&of(base)->block_queue);
 }
 
 /* A partition that cannot be reached is not idle: it holds the watermark. */
 static void each_partition(const struct source *base, source_partition_fn fn, void *context)
 {
     const struct kafka_source *s = seen(base);
-    bool may_have_grown = s->is_cut_off && !s->feed.once;
+    bool may_have_grown = s->is_cut_off && !s->block_queue.once;
     for (uint32_t i = 0; i < s->positions.count; i++) {
         const struct kafka_partition *p = &s->positions.items[i];
         bool has_ended = p->is_at_end && p->handed.next >= p->end && !may_have_grown;
-        if (p->is_assigned || (!s->is_surveyed && !p->is_forgotten)) {
+        if (p->is_assigned || (!s->is_discovered && !p->is_forgotten)) {
             fn(context, i, has_ended ? PARTITION_ENDED : PARTITION_IS_OPEN);
         }
     }
-    if (!s->is_surveyed) {
+    if (!s->is_discovered) {
         fn(context, UNKNOWN_PARTITIONS, PARTITION_WAITS);
     }
 }
@@ -287,14 +292,14 @@ static void accept_losses(struct kafka_source *s)
     }
 }
 
-/* It is like a new start: nothing is read before the next survey. */
+/* It is like a new start: nothing is read before the next partition list. */
 static int reassign(struct source *base, struct store *store, struct error *e)
 {
     struct kafka_source *s = of(base);
-    feed_reset(&s->feed);
+    block_queue_reset(&s->block_queue);
     positions_forget(&s->positions);
-    s->feed.must_assign = true;
-    s->is_surveyed = false;
+    s->block_queue.must_assign = true;
+    s->is_discovered = false;
     s->shards = s->share->shards;
     s->begun = s->unstored = 0;
     int rc = 0;
@@ -302,7 +307,7 @@ static int reassign(struct source *base, struct store *store, struct error *e)
         rc = rc == 0 ? load_note(s, store, shard, e) : rc;
     }
     accept_losses(s);
-    surveyor_restart(s->surveyor, s->begun != s->shards);
+    discovery_restart(s->discovery, s->begun != s->shards);
     return rc;
 }
 
@@ -322,7 +327,7 @@ static void count(const struct source *base, struct source_count *count)
 {
     const struct kafka_source *s = seen(base);
     count->has_messages = true;
-    count->is_cut_off = count->is_cut_off || s->is_cut_off || !s->is_surveyed;
+    count->is_cut_off = count->is_cut_off || s->is_cut_off || !s->is_discovered;
     for (uint32_t i = 0; i < s->positions.count; i++) {
         const struct kafka_partition *p = &s->positions.items[i];
         uint64_t next = p->committed.next;
@@ -348,15 +353,15 @@ static char *name_partition(struct source *base, uint64_t partition)
     return partition < all->count ? memory_text(all->items[partition].name) : NULL;
 }
 
-static int choose(struct source *base, const struct choice *c)
+static int choose(struct source *base, const struct override *c)
 {
     struct kafka_source *s = of(base);
-    if (s->share != NULL && c->kind == CHOICE_ACCEPT_LOSS) { /* its partitions come later */
+    if (s->share != NULL && c->kind == OVERRIDE_ACCEPT_LOSS) { /* its partitions come later */
         struct slice topic = {c->name, strlen(c->name)};
         return positions_add(&s->lossy, topic, 0, (struct kafka_position){0}) != NULL;
     }
     int rc = MILL_ENOENT;
-    for (uint32_t i = 0; i < s->positions.count && c->kind == CHOICE_ACCEPT_LOSS; i++) {
+    for (uint32_t i = 0; i < s->positions.count && c->kind == OVERRIDE_ACCEPT_LOSS; i++) {
         if (strcmp(s->positions.items[i].topic, c->name) == 0) {
             s->positions.items[i].may_skip = true;
             rc = 1;
@@ -367,10 +372,10 @@ static int choose(struct source *base, const struct choice *c)
 
 /* --- opening and closing --- */
 
-static void set_bell(struct source *base, struct source_bell bell)
+static void set_wakeup(struct source *base, struct source_wakeup wakeup)
 {
-    surveyor_set_bell(of(base)->surveyor, bell);
-    fetcher_set_bell(of(base)->feed.fetcher, bell);
+    discovery_set_wakeup(of(base)->discovery, wakeup);
+    fetcher_set_wakeup(of(base)->block_queue.fetcher, wakeup);
 }
 
 static bool keep(struct source *base, const struct source_options *o)
@@ -380,7 +385,7 @@ static bool keep(struct source *base, const struct source_options *o)
         return false;
     }
     s->graph = o->graph;
-    feed_reset(&s->feed);
+    block_queue_reset(&s->block_queue);
     return true;
 }
 
@@ -390,14 +395,14 @@ static int probe(const struct source_options *o, bool is_new, struct error *e)
     if (rc != 0) {
         error_prefix(e, "%s: ", o->label);
     }
-    return rc == 0 ? surveyor_probe(o, is_new, e) : rc;
+    return rc == 0 ? discovery_probe(o, is_new, e) : rc;
 }
 
 static void close_source(struct source *base)
 {
     struct kafka_source *s = of(base);
-    surveyor_close(s->surveyor);
-    feed_deinit(&s->feed);
+    discovery_close(s->discovery);
+    block_queue_deinit(&s->block_queue);
     positions_deinit(&s->positions);
     positions_deinit(&s->lossy);
     memory_free(s->note);
@@ -420,8 +425,8 @@ static int start_threads(struct kafka_source *s, const struct source_options *o,
     s->kept.settings = settings_copy(&o->graph->settings, &s->arena);
     lasting.graph = &s->kept;
     lasting.label = s->label = arena_copy(&s->arena, o->label, strlen(o->label) + 1);
-    int rc = surveyor_open(&lasting, s->begun != s->shards, &s->surveyor, e);
-    return rc == 0 ? fetcher_open(&lasting, &s->feed.fetcher, e) : rc;
+    int rc = discovery_open(&lasting, s->begun != s->shards, &s->discovery, e);
+    return rc == 0 ? fetcher_open(&lasting, &s->block_queue.fetcher, e) : rc;
 }
 
 static int open_source(const struct source_options *o, struct source **result, struct error *e)
@@ -429,7 +434,7 @@ static int open_source(const struct source_options *o, struct source **result, s
     struct kafka_source *s = memory_zero(1, sizeof *s);
     s->base = (struct source){&kafka_source, o->index, o->store_id};
     s->graph = o->graph;
-    s->feed = (struct feed){.positions = &s->positions, .once = o->once};
+    s->block_queue = (struct block_queue){.positions = &s->positions, .once = o->once};
     s->reports = !o->capture && o->share == NULL;
     s->share = o->share;
     s->note = o->share == NULL ? NULL : text_format("source\n%s", o->identity);
@@ -446,7 +451,7 @@ static int open_source(const struct source_options *o, struct source **result, s
 
 const struct source_ops kafka_source = {
     .open = open_source,
-    .set_bell = set_bell,
+    .set_wakeup = set_wakeup,
     .plan = plan,
     .is_drained = is_drained,
     .is_waiting = is_waiting,

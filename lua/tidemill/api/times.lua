@@ -1,5 +1,5 @@
 --- How times are written: the options `unit`, `time_format` and `zone` of sources, event_time() and
---- mill.time(). What they mean is in engine/data/timestamp.h.
+--- mill.time(). What they mean is in engine/data/time/timestamp.h.
 local abi = require "tidemill.abi"
 local options = require "tidemill.api.options"
 local ffi, C = abi.ffi, abi.C

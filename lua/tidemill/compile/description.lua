@@ -10,7 +10,7 @@ local tables = require "tidemill.api.tables"
 
 local M = {}
 
---- What an operator does to the number of records, for flow/conservation.c.
+--- What an operator does to the number of records, for flow/accounting.c.
 local function role_of(node)
    if node.source then return "source" end
    if node.stage then return "stage" end

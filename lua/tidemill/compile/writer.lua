@@ -209,7 +209,7 @@ function Writer:end_reading()
 end
 
 --- Count a record that reaches a stage or an output. The counters of the operators before it are
---- checked against this one (flow/conservation.h).
+--- checked against this one (flow/accounting.h).
 function Writer:arrive(node)
    self:end_reading()
    self:add("cnt[%d].elements = cnt[%d].elements + 1", node.id, node.id)

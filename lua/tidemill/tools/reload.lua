@@ -12,7 +12,7 @@ local function name_script(request, path)
 end
 
 ---@param options table of the command line: data, check
----@param request table see engine/run/reload.h
+---@param request table see engine/reload/reload.h
 ---@return integer exit code, string? message
 function M.main(options, request)
    if request.script then

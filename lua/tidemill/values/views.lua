@@ -1,7 +1,7 @@
 --- Views: records as a script sees them. There are two kinds:
 ---
 ---   * A record of the running chunk is its row number. Its fields are read from columns that C
----     made (data/records.h).
+---     made (format/records.h).
 ---   * A nested object, or a record that the engine kept, is a pointer to its JSON text. A field is
 ---     searched there when it is read. The code calls it a document.
 ---
@@ -21,7 +21,7 @@ local null, OBJECT = marks.null, marks.OBJECT
 local M = {}
 
 local OF_CHUNK, OF_TABLE, OF_ROWS = 0, 1, 2 -- enum mill_life
-local ROW_IS_READABLE = 2 -- of data/decoder.h
+local ROW_IS_READABLE = 2 -- of format/decoder.h
 local SCRATCH_MAX = 32 * 2 ^ 20 -- a member's name and value, each up to the size of a record
 
 -- A script reads a record's fields by name, so the structs' own fields have names that no record

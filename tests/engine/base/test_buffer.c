@@ -193,7 +193,7 @@ static void a_buffer_is_read(void **state)
     buffer_deinit(&b);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_new_buffer_holds_no_memory),

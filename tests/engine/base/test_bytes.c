@@ -140,7 +140,7 @@ static void a_length_beyond_the_end_fails(void **state)
     assert_true(r.failed);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(integers_are_big_endian_and_come_back),

@@ -50,7 +50,7 @@ static void a_costly_condition_is_checked_in_debug_builds_only(void **state)
 #endif
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_broken_invariant_ends_the_process_and_says_which),

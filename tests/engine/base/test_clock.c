@@ -48,7 +48,7 @@ static void elapsed_time_is_microseconds_and_never_runs_back(void **state)
     assert_true(clock_elapsed_us() - first_us >= 2000);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_virtual_clock_stands_still_until_it_is_set),

@@ -641,7 +641,7 @@ static void a_handle_from_before_a_crash_is_a_fault_of_the_test(void **state)
 #define ON_FAKE(test) cmocka_unit_test_setup_teardown(test, begin_fake, end_fake)
 #define ON_BOTH(test) ON_REAL(test), ON_FAKE(test)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         ON_BOTH(what_was_written_is_read),

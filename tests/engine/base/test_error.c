@@ -124,7 +124,7 @@ static void clearing_leaves_no_error(void **state)
     assert_string_equal(e.message, "");
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_code_has_its_own_name_and_a_meaning),

@@ -169,7 +169,7 @@ static void each_name_is_logged_when_first_hit(void **state)
 }
 #endif
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(names_are_sorted_and_end_with_null),

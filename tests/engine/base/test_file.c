@@ -150,7 +150,7 @@ static void what_cannot_be_written_says_why(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(a_free_name_is_taken),

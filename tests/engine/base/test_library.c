@@ -45,7 +45,7 @@ static void what_is_missing_is_named(void **state)
     assert_non_null(strstr(e.message, "it has no fnew; upgrade the package libc6"));
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_library_is_loaded_once),

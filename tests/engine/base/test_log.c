@@ -194,7 +194,7 @@ static void lines_of_others_come_whatever_the_level(void **state)
     log_to(NULL, NULL, LOG_INFO);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_line_reaches_the_sink_with_its_level, begin, end),

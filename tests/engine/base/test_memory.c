@@ -274,7 +274,7 @@ static void an_arena_that_is_reset_keeps_a_block(void **state)
     assert_null(a.blocks);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(nothing_is_a_valid_size),

@@ -76,7 +76,7 @@ static void values_are_hidden_also_after_a_change(void **state)
     assert_string_equal(hidden, "*** or ***");
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(references_are_replaced_once),

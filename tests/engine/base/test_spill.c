@@ -129,7 +129,7 @@ static void a_full_disk_is_said_and_leaves_the_size(void **state)
     spill_close(&s);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(it_gives_back_what_was_written, begin, end),

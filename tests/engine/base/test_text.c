@@ -151,7 +151,7 @@ static void a_word_of_a_shell_has_quotes_where_it_needs_them(void **state)
     }
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(text_of_any_length_is_formatted),

@@ -148,7 +148,7 @@ static void a_tree_is_removed_but_not_what_its_links_name(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(a_linked_tree_has_the_same_files),

@@ -40,7 +40,7 @@ static void a_message_waits_for_its_schema(void **state)
     fake_http_stop(&fake);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_message_waits_for_its_schema),

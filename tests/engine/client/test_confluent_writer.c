@@ -35,7 +35,7 @@ static void each_topic_has_its_id(void **state)
     assert_non_null(strstr(fake.requests, "POST /subjects/b-key "));
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_topic_has_its_id),

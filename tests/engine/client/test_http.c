@@ -103,7 +103,7 @@ static void text_stays_text(void **state)
     assert_string_equal(escaped, "a-1%20%2F%26%E9");
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_the_texts_of_the_server_name_secrets),

@@ -24,7 +24,7 @@ static void headers_are_sent_once_their_secret_is_there(void **state)
     assert_non_null(strstr(server.requests, "\r\nA: b\r\n"));
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(headers_are_sent_once_their_secret_is_there),

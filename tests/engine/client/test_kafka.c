@@ -49,7 +49,7 @@ static void waiting_cures_only_some_errors(void **state)
     assert_false(kafka_error_is_temporary(RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED));
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_script_overrides_defaults_but_not_what_is_fixed),

@@ -5,7 +5,7 @@
 #include "client/kafka_inbox.h"
 #include "kafka_world.h"
 
-static sem_t bell;
+static sem_t wakeup;
 
 static void ring(void *context)
 {
@@ -15,8 +15,8 @@ static void ring(void *context)
 static struct kafka_inbox *open_inbox(struct kafka_world *w)
 {
     struct kafka_inbox *in = NULL;
-    struct kafka_inbox_spec spec = {"in", &w->settings, "t", ring, &bell};
-    sem_init(&bell, 0, 0);
+    struct kafka_inbox_spec spec = {"in", &w->settings, "t", ring, &wakeup};
+    sem_init(&wakeup, 0, 0);
     assert_int_equal(kafka_inbox_open(&in, &spec, &w->error), 0);
     return in;
 }
@@ -27,7 +27,7 @@ static int wait_for_next(struct kafka_inbox *in, struct error *e)
     const rd_kafka_message_t *m = NULL;
     int rc = 0;
     while ((rc = kafka_inbox_take(in, &m, e)) == 0) {
-        sem_wait(&bell);
+        sem_wait(&wakeup);
     }
     return rc == 1 ? *(const char *)m->payload : rc;
 }
@@ -58,7 +58,7 @@ static void an_offset_that_the_topic_lacks_is_a_loss(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, kafka_world_begin, kafka_world_end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(it_reads_from_the_offset_of_its_last_start),

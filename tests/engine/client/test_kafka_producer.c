@@ -61,7 +61,7 @@ static void a_missing_permission_is_not_waited_for(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, kafka_world_begin, kafka_world_end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(a_request_that_was_answered_is_repeated),

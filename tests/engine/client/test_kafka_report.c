@@ -25,7 +25,7 @@ static void the_state_is_left_out(void **state)
     assert_int_equal(kafka_report_size("refused"), 7);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_broken_connection_is_not_a_refusal),

@@ -30,7 +30,7 @@ static void extensions_are_names_with_values(void **state)
     kafka_token_deinit(&token);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(extensions_are_names_with_values),

@@ -28,7 +28,7 @@ static void requests_get_more_time_until_the_silence_is_too_long(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, kafka_world_begin, kafka_world_end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(a_stop_or_a_lasting_failure_ends_it),

@@ -37,7 +37,7 @@ static void other_responses_are_errors(void **state)
     assert_int_equal(fetch("503 Down\n\n", &token), MILL_EDOWN);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_token_comes_with_its_lifetime),

@@ -28,7 +28,7 @@ static void a_password_that_breaks_the_url_is_not_quoted(void **state)
     }
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_errors_about_a_row_reject_it),

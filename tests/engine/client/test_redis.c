@@ -31,7 +31,7 @@ static void errors_are_told_apart(void **state)
     assert_int_equal(answer("HTTP/1.1 400\r\n"), MILL_EDOWN);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(errors_are_told_apart),

@@ -45,7 +45,7 @@ static void any_text_gives_a_server_or_is_refused(void **state)
     }
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(all_parts_are_found),

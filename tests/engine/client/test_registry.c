@@ -43,7 +43,7 @@ static void a_circle_of_references_ends(void **state)
     assert_non_null(strstr(fake.requests, "GET /subjects/a%2Fb/versions/2"));
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(answers_are_told_apart),

@@ -34,7 +34,7 @@ static void an_endless_query_ends_at_the_limit(void **state)
         MILL_ELIMIT);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         DATABASE_TEST(a_lock_is_worth_waiting_for),

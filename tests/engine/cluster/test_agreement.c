@@ -44,7 +44,7 @@ static void join(struct exchange_world *w, struct instance *i, const char *name,
     mock.topic_create(w->kafka->cluster, "c-control", 1, 1);
     struct agreement_calls calls = {{ring, i}, load};
     assert_int_equal(agreement_open(&i->agreement, &i->share, calls, &e), 0);
-    assert_int_equal(agreement_begin(i->agreement, w->epochs->drive.job, true, &e), 0);
+    assert_int_equal(agreement_begin(i->agreement, w->epochs->driver.job, true, &e), 0);
 }
 
 static void hear(struct instance *i)
@@ -65,13 +65,13 @@ static void a_script_is_accepted_when_all_records_have_arrived(void **state)
     join(w, &a, "a", SHARDS_ALL);
     agreement_offer(a.agreement, (struct offer){&next, false, on_decided, &a});
     for (; !a.is_decided; hear(&a)) {
-        if (agreement_admit(a.agreement, &w->epochs->drive, 1, &e) == 1 &&
+        if (agreement_admit(a.agreement, &w->epochs->driver, 1, &e) == 1 &&
             agreement_is_draining(a.agreement)) {
             exchange_world_step(w);
         }
     }
     assert_true(a.decision.code == 0 && slice_is(buffer_slice(&w->rows), "[\"ant\",1]\n"));
-    assert_int_equal(agreement_admit(a.agreement, &w->epochs->drive, 1, &e), 0);
+    assert_int_equal(agreement_admit(a.agreement, &w->epochs->driver, 1, &e), 0);
 
     agreement_swapped(a.agreement, &(struct error){MILL_ESCRIPT, "its first epoch fails"});
     assert_int_equal(agreement_hear(a.agreement, &e), MILL_ESCRIPT);
@@ -100,7 +100,7 @@ static void the_proposer_hears_why_another_instance_refuses(void **state)
 
 #define TEST(f) cmocka_unit_test_setup_teardown(f, exchange_world_begin, exchange_world_end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(a_script_is_accepted_when_all_records_have_arrived),

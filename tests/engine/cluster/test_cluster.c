@@ -10,7 +10,7 @@ static int open_as(struct cluster_world *w, const char *id, uint64_t epoch)
     struct job_options options = {.graph = &graph};
     struct cluster *c = NULL;
     w->settings[3].text = id;
-    int rc = cluster_open(&c, &data, &options, (struct source_bell){0}, &w->error);
+    int rc = cluster_open(&c, &data, &options, (struct source_wakeup){0}, &w->error);
     assert_int_equal(options.share != NULL, rc == 0 && id != NULL);
     cluster_leave(c);
     cluster_close(c);
@@ -31,7 +31,7 @@ static void the_store_of_an_instance_stays_in_its_cluster(void **state)
     assert_int_equal(open_as(*state, NULL, 3), MILL_EREFUSED);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         CLUSTER_TEST(the_store_of_a_single_job_joins_no_cluster),

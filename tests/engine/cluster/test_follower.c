@@ -12,9 +12,9 @@ static void send_changes(struct cluster_world *w)
     store_batch_remove(batch, STORE_STATE, SLICE("\0\7\0\0gone"));
     store_batch_put(batch, STORE_STATE, SLICE("\0\7\1\0next"), SLICE("v"));
     cluster_world_connect(w);
-    assert_int_equal(turn_begin(&w->turn, 1, &w->error), 0);
-    assert_int_equal(turn_send(&w->turn, batch, &w->error), 0);
-    assert_int_equal(kafka_producer_end(w->turn.producer, &w->error), KAFKA_DONE);
+    assert_int_equal(assignment_begin(&w->assignment, 1, &w->error), 0);
+    assert_int_equal(assignment_send(&w->assignment, batch, &w->error), 0);
+    assert_int_equal(kafka_producer_end(w->assignment.producer, &w->error), KAFKA_DONE);
 }
 
 static void store_ahead(struct cluster_world *w, struct replica *r)
@@ -33,9 +33,9 @@ static void a_shard_that_is_ahead_is_rebuilt(void **state)
     assert_int_equal(group_open(&g, &w->share, &w->error), 0);
     struct follower f;
     send_changes(w);
-    store_ahead(w, w->turn.logs->items[1].replicas);
+    store_ahead(w, w->assignment.logs->items[1].replicas);
     assert_int_equal(follower_open(&f, &w->share, w->store, g.admin, &w->error), 0);
-    assert_int_equal(follower_start(&f, w->turn.logs, 1, &w->error), 0);
+    assert_int_equal(follower_start(&f, w->assignment.logs, 1, &w->error), 0);
     while (follower_behind(&f) > 0) {
         assert_int_equal(follower_read(&f, &w->error), 0);
     }
@@ -47,7 +47,7 @@ static void a_shard_that_is_ahead_is_rebuilt(void **state)
     assert_false(store_has(w->store, SLICE("\0\7\1\0next")));
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         CLUSTER_TEST(a_shard_that_is_ahead_is_rebuilt),

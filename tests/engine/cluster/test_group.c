@@ -25,7 +25,7 @@ static void a_session_may_be_longer_than_the_library_expects(void **state)
     group_close(&g);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         CLUSTER_TEST(a_session_that_the_brokers_refuse_is_explained),

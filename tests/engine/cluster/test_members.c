@@ -13,7 +13,7 @@ static void only_a_whole_assignment_has_shards(void **state)
     }
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_a_whole_assignment_has_shards),

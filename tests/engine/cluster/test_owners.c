@@ -8,7 +8,7 @@ static void a_claim_names_the_instance_for_its_shards_only(void **state)
     struct group g;
     assert_int_equal(group_open(&g, &w->share, &w->error), 0);
     g.shards = 1 << 1;
-    assert_int_equal(owners_claim(&g, w->turn.logs->items, &w->error), 0);
+    assert_int_equal(owners_claim(&g, w->assignment.logs->items, &w->error), 0);
     rd_kafka_topic_partition_list_t *list = kafka.topic_partition_list_new(2);
     const rd_kafka_topic_partition_t *other = kafka.topic_partition_list_add(list, g.topic, 0);
     const rd_kafka_topic_partition_t *ours = kafka.topic_partition_list_add(list, g.topic, 1);
@@ -19,7 +19,7 @@ static void a_claim_names_the_instance_for_its_shards_only(void **state)
     group_close(&g);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         CLUSTER_TEST(a_claim_names_the_instance_for_its_shards_only),

@@ -110,7 +110,7 @@ static void one_that_is_half_cleared_is_not_trusted(void **state)
     store_close(s);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(one_that_is_behind_rolls_forward),

@@ -19,7 +19,7 @@ static void put_all(struct store_batch *b, uint16_t number, uint16_t group)
     char keys[7][STORE_LIST_KEY_BYTES] = {{0}};
     store_part_head(keys[0], number, 99, group);
     store_state_head(keys[1], number, group);
-    store_sweep_key(keys[2], number, shard_of_group(group));
+    store_migration_key(keys[2], number, shard_of_group(group));
     store_idle_head(keys[3], number, shard_of_group(group), 5);
     store_deadline_head(keys[4], number, group, 5);
     store_element_head(keys[5], number, group, 5);
@@ -63,7 +63,7 @@ static void a_shard_is_removed_whole_and_alone(void **state)
     store_close(s);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_shard_is_removed_whole_and_alone),

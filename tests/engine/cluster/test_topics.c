@@ -14,7 +14,7 @@ static void a_topic_must_have_its_number_of_partitions(void **state)
     group_close(&g);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         CLUSTER_TEST(a_topic_must_have_its_number_of_partitions),

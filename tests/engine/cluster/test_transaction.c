@@ -14,11 +14,11 @@ static void expect(struct cluster_world *w, enum commit_result result)
     OWNED_BATCH *batch = store_batch_create();
     store_batch_put(batch, STORE_STATE, KEY, SLICE("v"));
     transaction_init(&x, &w->share);
-    x.turn = &w->turn;
+    x.assignment = &w->assignment;
     cluster_world_connect(w);
     assert_int_equal(x.base.write(&c, batch), result);
     assert_int_equal(store_has(w->store, KEY), result == COMMIT_DONE);
-    assert_int_equal(w->turn.is_broken, result != COMMIT_DONE);
+    assert_int_equal(w->assignment.is_broken, result != COMMIT_DONE);
     assert_int_equal(c.error.code, result == COMMIT_DONE ? 0 : MILL_EDOWN);
 }
 
@@ -45,7 +45,7 @@ static void a_lost_answer_leaves_the_store_alone(void **state)
     expect(w, COMMIT_UNKNOWN);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         CLUSTER_TEST(a_commit_stores_the_change_and_its_offset),

@@ -72,7 +72,7 @@ static void refusals_have_an_exit_code(void **state)
         "assert(got == nil and message:find('too large'), message)");
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(values_come_back),

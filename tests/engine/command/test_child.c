@@ -110,7 +110,7 @@ static void a_program_that_is_missing_is_a_failure(void **state)
     end(&w);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(one_that_ends_well_rests),

@@ -214,7 +214,7 @@ static void the_engine_says_what_it_is(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(a_job_is_stepped_through),

@@ -110,7 +110,7 @@ static void a_folder_that_is_missing_is_an_error(void **state)
     assert_int_equal(mkdir(w->jobs, 0700), 0);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(scripts_are_started_when_they_come_or_are_saved, begin,

@@ -97,7 +97,7 @@ static void those_that_hang_are_listed_together(void **state)
     folder_remove(root);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_folder_without_jobs_is_an_empty_list),

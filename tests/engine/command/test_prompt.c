@@ -65,7 +65,7 @@ static void names_in_a_folder_are_listed(void **state)
     lua_close(L);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(time_goes_on),

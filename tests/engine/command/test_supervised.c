@@ -80,7 +80,7 @@ static void one_whose_parent_has_ended_does_not_begin(void **state)
     assert_true(WIFEXITED(status) && WEXITSTATUS(status) == 1);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_parent_s_end_is_its_own),

@@ -78,7 +78,7 @@ static void what_is_logged_has_a_level(void **state)
     lua_close(L);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(what_is_logged_has_a_level),

@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #include "control/backup.h"
-#include "run/verbs.h"
+#include "inspect/methods.h"
 #include "run_world.h"
 
 #define TRIES 10000 /* of a ms, until the job listens */
@@ -65,7 +65,7 @@ static void a_job_that_runs_is_copied(void **state)
     run_plan(x, "batch = '20ms'", "job:rate_stream({rows_per_second = 1000}):count():to_stdout()");
     x->options.job.once = false;
     x->options.job.virtual_clock = false;
-    x->options.verbs = verbs;
+    x->options.methods = inspect_methods;
     assert_int_equal(pthread_create(&thread, NULL, run_client, &c), 0);
     assert_int_equal(run_once(x), 0);
     pthread_join(thread, NULL);
@@ -76,7 +76,7 @@ static void a_job_that_runs_is_copied(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, run_begin_test, run_end_test)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(a_job_that_has_ended_is_copied),

@@ -175,7 +175,7 @@ static void a_job_that_says_nothing_is_not_waited_for(void **state)
     folder_remove(folder);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_answer_comes_after_its_progress),

@@ -36,8 +36,8 @@ static void a_request_is_read_as_it_was_written(void **state)
     assert_int_equal(control_frame_find((struct slice){b.data, b.size}, 1000, &frame), 1);
     assert_int_equal(frame.size, b.size);
     assert_int_equal(frame.version, CONTROL_VERSION);
-    struct mill_cell verb = cell_of_msgpack(cell_find(frame.map, "verb"));
-    assert_memory_equal(verb.ptr, "state", verb.len);
+    struct mill_cell method = cell_of_msgpack(cell_find(frame.map, "verb"));
+    assert_memory_equal(method.ptr, "state", method.len);
     assert_true(cell_of_msgpack(cell_find(frame.map, "key")).num == 42);
     assert_int_equal(cell_find(frame.map, "other").size, 0);
     buffer_deinit(&b);
@@ -107,7 +107,7 @@ static void a_map_that_does_not_fit_is_no_frame(void **state)
     buffer_deinit(&b);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_request_is_read_as_it_was_written),

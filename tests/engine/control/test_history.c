@@ -5,10 +5,10 @@
 
 #include "control/frame.h"
 #include "control/history.h"
-#include "control/pack.h"
-#include "control/reach.h"
+#include "control/job_request.h"
 #include "data/cell.h"
 #include "data/msgpack.h"
+#include "data/pack.h"
 #include "run_world.h"
 #include "state/keys.h"
 
@@ -35,7 +35,7 @@ static int ask_folder(struct run *x, const char *folder, uint32_t number, struct
         pack_number(&request, "number", number);
     }
     buffer_clear(answer);
-    return reach_job(run_path(x, folder), &request, &nobody, history_answer, answer, &x->error);
+    return job_request(run_path(x, folder), &request, &nobody, history_answer, answer, &x->error);
 }
 
 static struct slice ask(struct run *x, uint32_t number, struct buffer *answer)
@@ -115,7 +115,7 @@ static void what_an_old_store_lacks_is_not_there(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, run_begin_test, run_end_test)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(an_idle_directory_tells_its_versions),

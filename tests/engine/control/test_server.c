@@ -360,7 +360,7 @@ static void another_user_is_not_served(void **state)
     control_end(&w);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_request_is_answered_and_the_next_one_too),

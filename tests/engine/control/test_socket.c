@@ -106,7 +106,7 @@ static void a_socket_that_cannot_be_made_is_an_error(void **state)
     assert_int_equal(s.fd, -1);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_path_may_be_longer_than_a_sockets),

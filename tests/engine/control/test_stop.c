@@ -82,7 +82,7 @@ static void nothing_is_ended_where_nothing_runs(void **state)
     folder_remove(folder);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_holder_is_ended_and_waited_for),

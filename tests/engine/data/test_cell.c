@@ -261,7 +261,7 @@ static void a_map_is_searched_for_a_name(void **state)
     }
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_integer_that_a_double_holds_is_a_number),

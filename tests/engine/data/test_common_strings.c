@@ -181,7 +181,7 @@ static void numbers_are_equal_as_bytes_are(void **state)
     common_strings_deinit(&s);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_same_string_has_the_same_number),

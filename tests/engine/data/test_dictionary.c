@@ -61,7 +61,7 @@ static void words_keep_their_numbers_until_it_is_cleared(void **state)
     dictionary_deinit(&d);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_length_and_every_byte_count_and_nothing_else),

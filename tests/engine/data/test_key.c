@@ -645,7 +645,7 @@ static void nothing_compares_below_everything(void **state)
     assert_true(key_compare("\x80", 1, "\x7f", 1) > 0);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_numbers_that_hurt_sort_and_read_back),

@@ -152,7 +152,7 @@ static void its_memory_is_counted(void **state)
     keyset_deinit(&s);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(numbers_begin_at_one_and_stay),

@@ -6,7 +6,7 @@
 #include "base/ffi.h"
 #include "base/limits.h"
 #include "data/cell.h"
-#include "data/json.h"
+#include "data/json/json.h"
 #include "testing.h"
 
 static struct buffer out;
@@ -124,7 +124,7 @@ static void packed_objects_are_those_of_json(void **state)
     }
 }
 
-int main(void)
+TEST_SUITE()
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, begin, end)
     const struct CMUnitTest tests[] = {

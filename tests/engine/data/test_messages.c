@@ -97,7 +97,7 @@ static void a_damaged_batch_comes_to_its_end(void **state)
     }
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_message_is_found_by_its_bytes),

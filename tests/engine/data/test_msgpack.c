@@ -394,7 +394,7 @@ static void extensions_are_not_plain(void **state)
     assert_false(msgpack_is_plain("\x91\xd4\x07x", 4));
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(every_double_comes_back_bit_for_bit),

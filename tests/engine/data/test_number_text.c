@@ -50,7 +50,7 @@ static void powers_of_two_are_as_printf_has_them(void **state)
     }
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(numbers_are_as_printf_has_them),

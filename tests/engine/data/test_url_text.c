@@ -1,6 +1,6 @@
 /* Goal: a part is decoded once, and is the key that its writer means. Method: examples; keys are
  * compared as JSON. */
-#include "data/json.h"
+#include "data/json/json.h"
 #include "data/url_text.h"
 #include "testing.h"
 
@@ -35,7 +35,7 @@ static void malformed_parts_are_refused(void **state)
     assert_false(url_count("", 9, &n) || url_count("1x", 9, &n) || url_count("4294967297", 9, &n));
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_key_is_json_or_text),

@@ -23,7 +23,7 @@ static void only_well_formed_sequences_are_valid(void **state)
     }
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_well_formed_sequences_are_valid),

@@ -363,7 +363,7 @@ static void a_steady_load_allocates_nothing(void **state)
     splitter_deinit(&s);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(lines_lose_their_line_ends),

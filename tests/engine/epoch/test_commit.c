@@ -69,9 +69,9 @@ static void only_the_last_thousand_epochs_are_kept(void **state)
     run_queue(x->run, "[1]");
     epochs_open(x);
     epochs_commit(x);
-    x->drive.last.number = LIMIT_EPOCHS_KEPT;
+    x->driver.last.number = LIMIT_EPOCHS_KEPT;
     epochs_commit(x);
-    assert_int_equal(x->drive.last.number, LIMIT_EPOCHS_KEPT + 1);
+    assert_int_equal(x->driver.last.number, LIMIT_EPOCHS_KEPT + 1);
     assert_false(meta(x, store_key_history(1), &value));
     buffer_deinit(&value);
     assert_true(meta(x, store_key_history(LIMIT_EPOCHS_KEPT + 1), &value));
@@ -91,7 +91,7 @@ static void a_failed_write_leaves_the_epoch_before(void **state)
     store_memory_fail(x->data.store, 1, MILL_EIO);
     assert_int_equal(epochs_step(x), EPOCHS_FAILED);
     assert_int_equal(x->error.code, MILL_EIO);
-    assert_int_equal(x->drive.last.number, 1);
+    assert_int_equal(x->driver.last.number, 1);
 }
 
 /* --- errors --- */
@@ -132,12 +132,12 @@ static void too_many_errors_end_the_job_after_their_commit(void **state)
     epochs_commit(x); /* 99 errors are never too many */
     epochs_commit(x); /* 100 of 2,080 */
     epochs_commit(x);
-    assert_int_equal(x->drive.fault.code, MILL_EFAILED);
-    const char *message = x->drive.fault.message;
+    assert_int_equal(x->driver.fault.code, MILL_EFAILED);
+    const char *message = x->driver.fault.message;
     assert_non_null(strstr(message, "160 of the last 2150 records failed"));
     assert_non_null(strstr(message, "the epoch was committed"));
     assert_non_null(strstr(message, "--option max_error_ratio=1"));
-    assert_int_equal(x->drive.last.number, 3);
+    assert_int_equal(x->driver.last.number, 3);
 }
 
 static void the_ratio_is_over_the_last_ten_thousand_records(void **state)
@@ -149,11 +149,11 @@ static void the_ratio_is_over_the_last_ten_thousand_records(void **state)
     queue_records(x, 3000, 120);
     epochs_open(x);
     epochs_commit(x);
-    assert_true(x->drive.commit.ratio.records == 3150 && x->drive.commit.ratio.errors == 150);
+    assert_true(x->driver.commit.ratio.records == 3150 && x->driver.commit.ratio.errors == 150);
     epochs_commit(x); /* one record of those before still counts */
-    assert_true(x->drive.commit.ratio.records == 10000 && x->drive.commit.ratio.errors == 0);
+    assert_true(x->driver.commit.ratio.records == 10000 && x->driver.commit.ratio.errors == 0);
     epochs_commit(x);
-    assert_true(x->drive.commit.ratio.records == 10000 && x->drive.commit.ratio.errors == 120);
+    assert_true(x->driver.commit.ratio.records == 10000 && x->driver.commit.ratio.errors == 120);
 }
 
 static void a_ratio_of_one_never_ends_it(void **state)
@@ -200,7 +200,7 @@ static void an_old_script_is_not_on_probation(void **state)
     open_script(x, "", fails_on_zero);
     epochs_commit(x);
     epochs_commit(x);
-    assert_non_null(strstr(x->drive.fault.message, "the epoch was committed"));
+    assert_non_null(strstr(x->driver.fault.message, "the epoch was committed"));
     assert_string_equal(epochs_rows(x, 0), "100\n");
 }
 
@@ -234,9 +234,9 @@ static uint64_t run_for_some(void **state, const char *script)
         epochs_commit(x);
         assert_true(x->report.time_ms > before_ms);
     }
-    drive_stop(&x->drive);
+    driver_stop(&x->driver);
     epochs_commit(x);
-    return x->drive.last.number;
+    return x->driver.last.number;
 }
 
 /* The input's, one for the marks of what was published, and the last. */
@@ -260,7 +260,7 @@ static void an_open_file_gets_its_name_in_time(void **state)
     run_for_some(state, "values:to_files('FOLDER/out', {roll = '60ms'})");
     assert_string_equal(run_parts(x->run, "out"), "1\n2\n");
     assert_null(strstr(run_list(x->run, "out"), " ")); /* one part, made before the job ended... */
-    assert_true(x->drive.last.number > 2);             /* ...in an epoch of its own */
+    assert_true(x->driver.last.number > 2);            /* ...in an epoch of its own */
 }
 
 static void states_wait_for_their_timeout(void **state)
@@ -277,7 +277,7 @@ static void states_time_out_without_input(void **state)
                               " if s.timing_out then return k end s:update(v) end,"
                               " {timeout = '60ms'}):to_stdout()");
     assert_string_equal(x->run->out, "1\n2\n");
-    assert_true(x->drive.last.number > 2); /* before the last epoch, in one of its own */
+    assert_true(x->driver.last.number > 2); /* before the last epoch, in one of its own */
 }
 
 static void windows_close_without_input(void **state)
@@ -358,7 +358,7 @@ static void an_unknown_commit_is_asked_for_until_it_is_known(void **state)
     struct error e;
     open_counts(x);
     epochs_commit(x);
-    struct commit *c = &x->drive.commit;
+    struct commit *c = &x->driver.commit;
     c->result = COMMIT_UNKNOWN;
     x->data.view_count = 1; /* the store cannot be opened again now */
     assert_int_equal(commit_ask(c, 1, &e), MILL_ENOSPC);
@@ -378,13 +378,13 @@ static void a_batch_that_was_not_written_is_made_again(void **state)
     epochs_commit(x);
     store_memory_fail(x->data.store, 1, MILL_ENOSPC);
     epochs_commit(x);
-    assert_int_equal(x->drive.pool.attempt, 3);
+    assert_int_equal(x->driver.pool.attempt, 3);
     assert_string_equal(epochs_rows(x, 0), "[1,2]\n");
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, epochs_begin_test, epochs_end_test)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(a_batch_has_record_state_position_and_script),

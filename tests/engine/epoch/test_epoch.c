@@ -260,7 +260,7 @@ static void what_must_not_happen_ends_the_process(void **state)
     }
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_batch_time_is_the_clock_rounded_down),

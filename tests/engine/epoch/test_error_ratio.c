@@ -67,7 +67,7 @@ static void a_new_script_is_compared_with_the_one_before(void **state)
     assert_false(r.on_probation);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(earlier_records_fill_the_window),

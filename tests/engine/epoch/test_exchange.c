@@ -27,7 +27,7 @@ static void a_drain_holds_the_sources_until_it_ends(void **state)
 {
     struct exchange_world *w = *state;
     exchange_world_open(w, "messages" JOINING ":named('a')" JOINING ":to_stdout()");
-    struct exchange *x = w->epochs->drive.commit.exchange;
+    struct exchange *x = w->epochs->driver.commit.exchange;
     kafka_world_send(w->kafka, "in", 0, "1");
     exchange_world_read(w, 1);
     exchange_drain(x, 1);
@@ -35,7 +35,7 @@ static void a_drain_holds_the_sources_until_it_ends(void **state)
     while (!exchange_is_drained(x)) {
         exchange_world_step(w);
     }
-    assert_true(w->epochs->drive.total_records == 1 && slice_is(buffer_slice(&w->rows), "1\n"));
+    assert_true(w->epochs->driver.total_records == 1 && slice_is(buffer_slice(&w->rows), "1\n"));
     exchange_drain(x, 0);
     exchange_world_expect(w, "1\n112\n");
 }
@@ -61,8 +61,8 @@ static void errors_are_judged_by_the_records_that_arrive(void **state)
            ":to_stdout()");
     kafka_world_send(w->kafka, "in", 0, "1");
     exchange_world_expect(w, "500\n");
-    assert_int_equal(w->epochs->drive.commit.ratio.records, 1 + 500);
-    assert_int_equal(w->epochs->drive.commit.ratio.errors, 2);
+    assert_int_equal(w->epochs->driver.commit.ratio.records, 1 + 500);
+    assert_int_equal(w->epochs->driver.commit.ratio.errors, 2);
 }
 
 static void messages_of_other_programs_are_passed_over(void **state)
@@ -92,7 +92,7 @@ static void a_message_of_a_newer_version_ends_the_instance(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, exchange_world_begin, exchange_world_end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(records_wait_in_the_topic_for_their_shard),

@@ -20,7 +20,7 @@ static void open_two(struct epochs *x)
 static void sources_take_turns_and_workers_have_enough(void **state)
 {
     struct epochs *x = *state;
-    struct input *in = &x->drive.input;
+    struct input *in = &x->driver.input;
     struct epoch epoch = {.phase = EPOCH_DONE};
     struct error e;
     open_two(x);
@@ -28,22 +28,22 @@ static void sources_take_turns_and_workers_have_enough(void **state)
     assert_true(in->planned_bytes > 0 && input_is_drained(in));
     input_begin(in);
     epoch_begin(&epoch);
-    assert_int_equal(input_hand_out(in, &x->drive.pool, &epoch, 1, &e), INPUT_IS_FULL);
+    assert_int_equal(input_hand_out(in, &x->driver.pool, &epoch, 1, &e), INPUT_IS_FULL);
     assert_true(in->handed_blocks == 1 && in->next_source == 1);
-    assert_int_equal(input_hand_out(in, &x->drive.pool, &epoch, UINT64_MAX, &e), INPUT_IS_THROUGH);
-    assert_true(in->handed_blocks == 2 && x->drive.pool.out == 2 && epoch.blocks_out == 2);
-    assert_int_equal(pool_cancel(&x->drive.pool), 2);
+    assert_int_equal(input_hand_out(in, &x->driver.pool, &epoch, UINT64_MAX, &e), INPUT_IS_THROUGH);
+    assert_true(in->handed_blocks == 2 && x->driver.pool.out == 2 && epoch.blocks_out == 2);
+    assert_int_equal(pool_cancel(&x->driver.pool), 2);
     input_abandon(in);
     input_begin(in);
     epoch_begin(&epoch);
-    assert_int_equal(input_hand_out(in, &x->drive.pool, &epoch, UINT64_MAX, &e), INPUT_IS_THROUGH);
+    assert_int_equal(input_hand_out(in, &x->driver.pool, &epoch, UINT64_MAX, &e), INPUT_IS_THROUGH);
     assert_int_equal(in->handed_blocks, 2);
 }
 
 static void a_folder_that_is_gone_is_noted(void **state)
 {
     struct epochs *x = *state;
-    struct input *in = &x->drive.input;
+    struct input *in = &x->driver.input;
     struct error e;
     epochs_plan(x, "", "job:text_file_stream('FOLDER/in'):to_stdout()");
     x->run->options.job.once = false;
@@ -108,7 +108,7 @@ static void many_partitions_have_a_range_each(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, epochs_begin_test, epochs_end_test)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(sources_take_turns_and_workers_have_enough),

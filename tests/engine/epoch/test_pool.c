@@ -356,7 +356,7 @@ static void hosts_stay_until_the_last_task_ends(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(every_task_is_done_once),

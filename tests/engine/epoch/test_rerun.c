@@ -23,7 +23,7 @@ static void several_elements_of_an_epoch_are_left_out(void **state)
     epochs_commit(x);
     assert_string_equal(epochs_rows(x, 0), "1\n2\n3\n");
     assert_int_equal(x->report.sum.errors, 2);
-    assert_int_equal(x->drive.rerun.strikes, 2);
+    assert_int_equal(x->driver.rerun.strikes, 2);
     epochs_commit(x);
     assert_string_equal(epochs_rows(x, 0), "1\n2\n3\n");
 }
@@ -36,7 +36,7 @@ static void more_than_max_strikes_end_the_job(void **state)
              "[-1,-2,-3]");
     assert_int_equal(epochs_step(x), EPOCHS_FAILED);
     assert_non_null(strstr(x->error.message, "more often in one epoch than max_strikes = 2"));
-    assert_int_equal(x->drive.last.number, 0);
+    assert_int_equal(x->driver.last.number, 0);
 }
 
 /* What the first run counted, kept and wrote is not in the second. */
@@ -83,7 +83,7 @@ static void a_full_disk_is_waited_for(void **state)
              "[1,2]");
     epochs_commit(x);
     assert_int_equal(x->elapsed_us, 4000000);
-    assert_int_equal(x->drive.last.number, 1);
+    assert_int_equal(x->driver.last.number, 1);
     assert_string_equal(run_parts(x->run, "out"), "1\n2\n");
     assert_int_equal(strlen(x->run->out), 2 * 2000 * 53);
     assert_int_equal(strlen(run_parts(x->run, "state")), 12);
@@ -117,12 +117,12 @@ static void a_stop_does_not_wait_for_space(void **state)
         epochs_forget(x);
         epochs_open(x);
         store_memory_fail(x->data.store, 1, MILL_ENOSPC);
-        assert_int_equal(drive_begin(&x->drive, &x->error), 1);
-        while (!x->drive.rerun.waits_for_space) {
-            drive_on(&x->drive);
-            pool_work(&x->drive.pool);
+        assert_int_equal(driver_begin(&x->driver, &x->error), 1);
+        while (!x->driver.rerun.waits_for_space) {
+            driver_on(&x->driver);
+            pool_work(&x->driver.pool);
         }
-        drive_stop(&x->drive);
+        driver_stop(&x->driver);
         assert_int_equal(x->state, EPOCHS_DROPPED);
         epochs_open(x);
         epochs_commit(x);
@@ -133,7 +133,7 @@ static void a_stop_does_not_wait_for_space(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, epochs_begin_test, epochs_end_test)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
 #ifdef TIDEMILL_FAILPOINTS

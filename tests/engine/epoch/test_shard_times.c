@@ -17,7 +17,7 @@ static void a_quiet_partition_still_holds_the_watermark_after_it_has_moved(void 
     exchange_world_assign(w, 0);
     exchange_world_step(w);
     exchange_world_assign(w, SHARDS_ALL);
-    const struct times *t = &w->epochs->drive.commit.times;
+    const struct times *t = &w->epochs->driver.commit.times;
     assert_int_equal(times_in_force(t, 0), 15);
     assert_int_equal(watermark_holder(&t->marks[0])->seen_ms, 15);
     kafka_world_send(w->kafka, "in", 0, "3 16");
@@ -29,23 +29,23 @@ static void a_quiet_partition_still_holds_the_watermark_after_it_has_moved(void 
 /* Each shard of another instance reports a partition that has come to this time. */
 static void hear_report(struct exchange *x, int64_t time_ms)
 {
-    struct promises *p = exchange_promises(x);
-    struct bulletin *heard = &p->heard[shards_next(p->shards, 0)].next;
+    struct promises *p = exchange_watermarks(x);
+    struct shard_table *heard = &p->heard[shards_next(p->shards, 0)].next;
     struct promises other;
     struct watermark mark;
     char *names[] = {(char[]){"any"}};
-    promises_init(&other, p->graph, SHARDS_ALL & ~p->shards, names, names);
+    watermark_exchange_init(&other, p->graph, SHARDS_ALL & ~p->shards, names, names);
     watermark_init(&mark, &(struct watermark_options){0});
     watermark_saw(&mark, 1, 0, time_ms);
     watermark_found(&mark, 1, 0, PARTITION_IS_OPEN);
     mark.partitions[0].shards = other.shards;
-    promises_make(&other, &mark, false);
+    watermark_exchange_make(&other, &mark, false);
     FOR_EACH_SHARD (shard, other.shards) {
         for (uint32_t row = 0; row < heard->row_count; row++) {
             heard->rows[row][shard] = other.told.next.rows[row][shard];
         }
     }
-    promises_deinit(&other);
+    watermark_exchange_deinit(&other);
     watermark_deinit(&mark);
 }
 
@@ -53,7 +53,7 @@ static void hear_report(struct exchange *x, int64_t time_ms)
  * @return its watermark after that epoch */
 static int64_t hear_with_backlog(struct exchange_world *w, uint32_t shards)
 {
-    struct drive *d = &w->epochs->drive;
+    struct driver *d = &w->epochs->driver;
     w->options = "batch_bytes = '4KiB'"; /* less than the promises of one epoch take */
     exchange_world_open(w, COUNTING);
     exchange_world_assign(w, shards);
@@ -75,7 +75,7 @@ static void the_watermark_waits_while_a_backlog_holds_the_sources(void **state)
 {
     struct exchange_world *w = *state;
     assert_int_equal(hear_with_backlog(w, 0x00ff), 10);
-    while (times_in_force(&w->epochs->drive.commit.times, 0) == 10) {
+    while (times_in_force(&w->epochs->driver.commit.times, 0) == 10) {
         exchange_world_step(w);
     }
 }
@@ -87,7 +87,7 @@ static void a_backlog_holds_no_watermark_without_source_partitions(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, exchange_world_begin, exchange_world_end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(a_quiet_partition_still_holds_the_watermark_after_it_has_moved),

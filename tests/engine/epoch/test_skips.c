@@ -18,7 +18,7 @@ static struct host_skip some_skip(void)
 
 static struct skips *skips(struct run *x)
 {
-    return &x->runner.now->drive.commit.skips;
+    return &x->runner.now->driver.commit.skips;
 }
 
 /* A data directory whose runner is at epoch 1; nothing is committed. */
@@ -130,7 +130,7 @@ static void a_restart_does_not_run_into_them_again(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, run_begin_test, run_end_test)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(a_skip_is_there_after_a_restart),        TEST(another_script_has_none_of_them),

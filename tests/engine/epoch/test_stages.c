@@ -18,7 +18,7 @@ static uint64_t count(struct run *x, const char *windows, const char *json)
     run_queue(x, json);
     assert_int_equal(run_open(x), 0);
     assert_int_equal(run_step(x), 0);
-    return stages_count_windows(&x->runner.now->drive.stages);
+    return stages_count_windows(&x->runner.now->driver.stages);
 }
 
 static void windows_of_each_kind_are_counted_by_key(void **state)
@@ -39,14 +39,14 @@ static void the_end_has_something_to_close(void **state)
     struct run *x = *state;
     struct error e;
     count(x, "tumbling('10ms')", "[[\"a\",21]]");
-    assert_int_equal(stages_have_windows(&x->runner.now->drive.stages, &e), 1);
+    assert_int_equal(stages_have_windows(&x->runner.now->driver.stages, &e), 1);
     count(x, "session('10ms')", "[]");
-    assert_int_equal(stages_have_windows(&x->runner.now->drive.stages, &e), 0);
+    assert_int_equal(stages_have_windows(&x->runner.now->driver.stages, &e), 0);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, run_begin_test, run_end_test)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(windows_of_each_kind_are_counted_by_key),

@@ -14,7 +14,7 @@ static const char one_source[] = "values:event_time(function(v) return v end)" W
 
 static int64_t in_force(struct run *x)
 {
-    return times_in_force(&x->runner.now->drive.commit.times, 0);
+    return times_in_force(&x->runner.now->driver.commit.times, 0);
 }
 
 static void step(struct run *x, const char *rows)
@@ -99,7 +99,7 @@ static void an_epoch_that_runs_again_moves_it_once(void **state)
     run_queue(x, "[13]");
     open_run(x);
     step(x, "[0,1]\n");
-    assert_int_equal(x->runner.now->drive.rerun.strikes, 1);
+    assert_int_equal(x->runner.now->driver.rerun.strikes, 1);
     assert_int_equal(in_force(x), 12);
     step(x, "[10,2]\n");
 }
@@ -161,7 +161,7 @@ static void a_file_that_waits_holds_it(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, run_begin_test, run_end_test)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(it_moves_with_each_epoch_and_to_the_end),

@@ -165,7 +165,7 @@ static void a_tail_of_just_under_an_interval_leaves_no_sliver(void **state)
     assert_true(input_share(2990, &longest) >= 0.25);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(processing_begins_when_an_epoch_is_due),

@@ -68,7 +68,7 @@ static void a_window_has_the_batches_after_its_start_and_up_to_its_end(void **st
     }
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_window_is_given_at_multiples_of_its_slide),

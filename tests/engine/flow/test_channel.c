@@ -48,7 +48,7 @@ static void with_state_it_goes_by_identity_and_window(void **state)
     assert_true(has_changed());
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(without_state_it_goes_by_kind_and_form),

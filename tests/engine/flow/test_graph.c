@@ -4,8 +4,8 @@
 
 #include "base/limits.h"
 #include "base/memory.h"
-#include "data/records.h"
 #include "flow/graph.h"
+#include "format/records.h"
 #include "testing.h"
 
 static void a_stage_without_keys_has_one_shard_others_all(void **state)
@@ -213,7 +213,7 @@ static void each_does_what_it_says(void **state)
     }
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_stage_without_keys_has_one_shard_others_all),

@@ -142,7 +142,7 @@ static void a_forgotten_one_is_gone_and_its_number_is_not_given_again(void **sta
     assert_true(identity_is_used(&w->set, IDENTITY_STATE, "b"));
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(the_identity_is_the_name_else_kind_and_ordinal),

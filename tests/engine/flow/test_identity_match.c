@@ -442,7 +442,7 @@ static void the_dead_letters_number_is_never_given(void **state)
     says(w, "start over with --fresh");
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(the_same_script_keeps_everything),

@@ -426,7 +426,7 @@ static void a_disk_that_fails_is_an_error(void **state)
     }
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(everything_comes_out_as_one_stable_sort),

@@ -88,7 +88,7 @@ static void equal_keys_merge_in_the_order_of_arrival(void **state)
     }
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(entries_come_back),

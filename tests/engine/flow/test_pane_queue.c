@@ -84,7 +84,7 @@ static void each_window_has_its_panes(void **state)
     }
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_window_has_its_panes),

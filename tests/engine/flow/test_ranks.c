@@ -4,9 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "data/aggregate/ranked.h"
 #include "data/cell.h"
 #include "data/msgpack.h"
-#include "data/ranked.h"
 #include "flow/ranks.h"
 #include "flow/shuffle.h"
 #include "testing.h"
@@ -126,7 +126,7 @@ static void a_table_that_outgrows_its_budget_is_full(void **state)
     table_deinit(&t);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_slot_keeps_what_sorting_gives),

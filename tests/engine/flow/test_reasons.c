@@ -173,7 +173,7 @@ static void the_earliest_of_all_workers_is_the_first(void **state)
     }
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_number_or_a_value_makes_no_other_reason),

@@ -425,7 +425,7 @@ static void the_first_pieces_are_left_out(void **state)
     rows_deinit(&r);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_framing_is_as_it_says),

@@ -221,7 +221,7 @@ static void a_full_disk_is_an_error(void **state)
 
 #define TEST(test) cmocka_unit_test_setup_teardown(test, begin, end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(numbers_come_back_bit_for_bit),

@@ -28,7 +28,7 @@ static void texts_and_flags_may_be_missing(void **state)
     assert_false(settings_flag(&settings, "once"));
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(settings_are_found_by_name),

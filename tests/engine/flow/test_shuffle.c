@@ -519,7 +519,7 @@ static void keys_of_one_size_are_sorted_however_many_bytes_differ(void **state)
     }
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_empty_one_has_empty_shards),

@@ -84,7 +84,7 @@ static void a_third_form_has_to_wait(void **state)
         "cannot become version 3 yet: 0 % of its values were changed from version 1 to 2");
 }
 
-static void the_way_back_is_open_at_any_time(void **state)
+static void the_rollback_script_is_open_at_any_time(void **state)
 {
     struct world *w = *state;
     accepted_version(w, 1, "", 0);
@@ -94,7 +94,7 @@ static void the_way_back_is_open_at_any_time(void **state)
     accepted_version(w, 2, ">", 1);
 }
 
-static void the_script_that_ran_last_is_the_way_back(void **state)
+static void the_script_that_ran_last_is_the_rollback_script(void **state)
 {
     struct world *w = *state;
     accepted_version(w, 1, "", 0);
@@ -131,15 +131,15 @@ static void a_function_changes_the_next_version_unless_it_is_told_which(void **s
     accepted_version(w, 1, "<<", 3);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(a_new_state_has_its_version_from_the_start),
         TEST(a_new_form_needs_migrate),
         TEST(migrate_is_needed_until_all_values_have_the_new_form),
         TEST(a_third_form_has_to_wait),
-        TEST(the_way_back_is_open_at_any_time),
-        TEST(the_script_that_ran_last_is_the_way_back),
+        TEST(the_rollback_script_is_open_at_any_time),
+        TEST(the_script_that_ran_last_is_the_rollback_script),
         TEST(with_one_form_again_any_other_may_come),
         TEST(a_function_changes_the_next_version_unless_it_is_told_which),
     };

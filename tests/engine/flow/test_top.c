@@ -206,7 +206,7 @@ static void random_records_over_workers_are_as_if_sorted(void **state)
     }
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_largest_come_first),

@@ -365,7 +365,7 @@ static void random_epochs_follow_the_rule(void **state)
     }
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(it_is_the_least_of_the_partitions),

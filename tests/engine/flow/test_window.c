@@ -123,7 +123,7 @@ static void sessions_are_what_a_gap_parts(void **state)
     }
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_pane_is_in_whole_windows),

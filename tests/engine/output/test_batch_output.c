@@ -82,7 +82,7 @@ static void rows_of_a_function_that_is_gone_wait(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, output_world_begin, output_world_end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(a_batch_function_gets_rows_with_their_sizes),

@@ -29,7 +29,7 @@ static void rows_go_to_the_dashboard_if_there_is_one(void **state)
     assert_int_equal(shown, 2);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(rows_go_to_the_dashboard_if_there_is_one,

@@ -26,7 +26,7 @@ static void errors_end_a_job_only_at_its_start(void **state)
     assert_int_equal(database_judge_error(&b, MILL_EIO, &e), MILL_EDOWN);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_unexpected_mark_is_judged),

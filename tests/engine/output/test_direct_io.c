@@ -58,7 +58,7 @@ static void the_disk_of_a_test_refuses(void **state)
     fake_disk_destroy(fake);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_buffer_is_aligned_and_grows),

@@ -230,7 +230,7 @@ static int begin(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, output_world_end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(rows_for_a_function_are_kept_as_json),

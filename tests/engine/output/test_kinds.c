@@ -65,7 +65,7 @@ static void an_output_that_cannot_be_opened_leaves_nothing(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, output_world_begin, output_world_end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_manifest_s_number_stays_what_it_is),

@@ -197,7 +197,7 @@ static void what_the_function_gives_ends_it(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_manifest_reads_back_as_it_was_written),

@@ -33,15 +33,15 @@ static void the_options_that_a_refusal_names_settle_it(void **state)
             assert_int_equal(mark_refuse(&cases[i].mark, &ours, "db:t", &e), MILL_EREFUSED);
         }
         int named = 0;
-        for (enum choice_kind kind = 0; kind < CHOICE_COUNT; kind++) {
-            bool is_named = strstr(e.message, choice_option(kind)) != NULL;
+        for (enum override_kind kind = 0; kind < OVERRIDE_COUNT; kind++) {
+            bool is_named = strstr(e.message, override_option(kind)) != NULL;
             assert_true(!is_named || mark_is_settled_by(cases[i].verdict, kind));
             named += is_named;
         }
         assert_int_equal(named > 0, cases[i].verdict != MARK_GOOD);
     }
-    assert_false(mark_is_settled_by(MARK_FOREIGN, CHOICE_PUBLISH_AGAIN));
-    assert_false(mark_is_settled_by(MARK_MISSING, CHOICE_ADOPT));
+    assert_false(mark_is_settled_by(MARK_FOREIGN, OVERRIDE_PUBLISH_AGAIN));
+    assert_false(mark_is_settled_by(MARK_MISSING, OVERRIDE_ADOPT));
 }
 
 static void a_mark_says_where_to_go_on(void **state)
@@ -53,7 +53,7 @@ static void a_mark_says_where_to_go_on(void **state)
     assert_int_equal(mark_rows_of(&(struct mark){7, 5, MARK_ALL_ROWS}, 5, 10), 10);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_mark_is_good_between_what_was_confirmed_and_what_was_sent),

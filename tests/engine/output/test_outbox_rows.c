@@ -47,7 +47,7 @@ static void a_row_that_is_cut_off_is_damage(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, output_world_begin, output_world_end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(rows_of_a_file_come_back_whole),

@@ -288,7 +288,7 @@ static void rows_are_collected_when_they_fit(void **state)
 #define TEST(name)      cmocka_unit_test_setup_teardown(name, output_world_begin, output_world_end)
 #define ROWS_TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_kind_without_functions_has_nothing_to_do),

@@ -224,7 +224,7 @@ static void damage_is_found_before_its_row_is_given(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin_fake, end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(rows_come_back_in_order, begin_real, end),

@@ -171,7 +171,7 @@ static void text_that_cannot_be_kept_is_an_error(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(a_batch_without_rows_has_its_header),

@@ -90,7 +90,7 @@ static void what_is_not_in_the_store_leaves_no_mark(void **state)
     publisher_add(&w->publisher, (struct slice){bytes.data, bytes.size}, false);
     assert_int_equal(world_publish(w), 0);
     stdout_is(w, "1\n0\n");
-    assert_int_equal(w->publisher.floor.epoch, 1);
+    assert_int_equal(w->publisher.published.epoch, 1);
     world_epoch(w, NULL); /* commits the marks */
     assert_int_equal(waiting_in_store(w), 0);
     buffer_deinit(&bytes);
@@ -256,7 +256,7 @@ static void a_damaged_manifest_is_found_on_open(void **state)
     assert_int_equal(world_open(w), MILL_ECORRUPT);
 }
 
-/* --- the floor --- */
+/* --- the published epoch --- */
 
 static void a_store_that_was_rewound_is_refused(void **state)
 {
@@ -274,14 +274,14 @@ static void a_store_that_was_rewound_is_refused(void **state)
     assert_non_null(strstr(w->error.message, "rewound"));
 }
 
-static void the_floor_is_raised_before_anything_is_given(void **state)
+static void the_published_is_raised_before_anything_is_given(void **state)
 {
     struct output_world *w = world_of(state, "to_stdout");
     world_epoch(w, "1");
     w->sink_code = MILL_EIO;
     assert_int_equal(world_publish(w), MILL_EIO);
     world_crash(w, 0);
-    assert_int_equal(w->publisher.floor.epoch, 1);
+    assert_int_equal(w->publisher.published.epoch, 1);
 }
 
 static void rows_that_stay_hidden_do_not_raise_it(void **state)
@@ -291,7 +291,7 @@ static void rows_that_stay_hidden_do_not_raise_it(void **state)
     assert_int_equal(world_open(w), 0);
     world_epoch(w, "[1]");
     assert_int_equal(world_publish(w), 0);
-    assert_int_equal(w->publisher.floor.epoch, 0);
+    assert_int_equal(w->publisher.published.epoch, 0);
 }
 
 static void nothing_is_given_when_it_cannot_be_raised(void **state)
@@ -339,7 +339,7 @@ static void a_start_removes_the_files_that_nobody_needs(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, output_world_begin, output_world_end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(epochs_go_out_in_order),
@@ -356,7 +356,7 @@ int main(void)
         TEST(damaged_inline_rows_do_not_go_out),
         TEST(a_damaged_manifest_is_found_on_open),
         TEST(a_store_that_was_rewound_is_refused),
-        TEST(the_floor_is_raised_before_anything_is_given),
+        TEST(the_published_is_raised_before_anything_is_given),
         TEST(rows_that_stay_hidden_do_not_raise_it),
         TEST(nothing_is_given_when_it_cannot_be_raised),
         TEST(a_walk_goes_from_the_oldest_on_and_can_be_ended),

@@ -38,7 +38,7 @@ static void the_newest_removed_stores_with_notes_are_remembered(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, output_world_begin, output_world_end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(notes_are_kept_by_target),

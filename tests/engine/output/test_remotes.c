@@ -8,7 +8,7 @@ static void a_target_is_claimed_before_it_gets_rows(void **state)
     struct output_world *w = *state;
     struct fake_target t = {.steps_to_loss = 1};
     struct fake_remote f;
-    fake_open(&f, w, &t, CHOICE_COUNT);
+    fake_open(&f, w, &t, OVERRIDE_COUNT);
     assert_int_equal(remotes_reach(&f.all, false, &w->error), MILL_EDOWN);
     assert_false(remotes_are_reached(&f.all));
     assert_int_equal(remotes_reach(&f.all, false, &w->error), 0);
@@ -22,7 +22,7 @@ static void a_mark_is_written_again_when_it_is_due(void **state)
     struct output_world *w = *state;
     struct fake_target t = {0};
     struct fake_remote f;
-    fake_open(&f, w, &t, CHOICE_COUNT);
+    fake_open(&f, w, &t, OVERRIDE_COUNT);
     assert_int_equal(fake_publish(&f, w, 1), 0);
     assert_in_range(remotes_due_us(&f.all) - clock_elapsed_us(), 1, 60000000);
     t.mark.epoch = 0;
@@ -36,7 +36,7 @@ static void a_mark_is_written_again_when_it_is_due(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, output_world_begin, output_world_end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(a_target_is_claimed_before_it_gets_rows),

@@ -22,7 +22,7 @@ static void infinity_is_not_null(void **state)
     assert_slice(row_parts_text(&value, &scratch), "-Infinity");
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_window_has_four_parts),

@@ -64,7 +64,7 @@ static void print_prepares_its_text(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, output_world_begin, output_world_end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(standard_output_s_rows_are_inside_the_manifest),

@@ -102,7 +102,7 @@ static void a_long_line_comes_in_parts(void **state)
 
 #define CASE(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         CASE(lines_are_logged_as_they_come),

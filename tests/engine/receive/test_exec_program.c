@@ -136,7 +136,7 @@ static void it_is_killed_when_the_job_is(void **state)
     close(ends[0]);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(others_go_on),

@@ -35,7 +35,7 @@ static void only_the_whole_token_passes(void **state)
     }
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(on_loopback_only_loopback_is_our_host),

@@ -193,7 +193,7 @@ static void a_port_in_use_is_an_error(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(a_connection_takes_one_request_after_the_other),

@@ -24,7 +24,7 @@ static void received_sources_have_their_receivers(void **state)
     assert_ptr_equal(r->list[2]->source, x->runner.now->job.sources[3]);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(received_sources_have_their_receivers, run_begin_test,

@@ -122,7 +122,7 @@ static void a_flood_stays_in_its_pipe_while_there_is_no_room(void **state)
 
 #define CASE(name) cmocka_unit_test_setup_teardown(name, begin, finish)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         CASE(what_it_prints_last_is_taken),

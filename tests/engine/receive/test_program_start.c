@@ -6,7 +6,6 @@
 #include <unistd.h>
 
 #include "base/memory.h"
-#include "receive/exec_program.h"
 #include "receive/program_start.h"
 #include "testing.h"
 
@@ -146,9 +145,8 @@ static void what_cannot_start_is_named_with_the_way_on(void **state)
 
 #define CASE(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
-int main(int argc, char **argv)
+TEST_SUITE()
 {
-    exec_program(argc, argv);
     const struct CMUnitTest tests[] = {
         CASE(a_program_gets_its_arguments_and_no_input),
         CASE(one_beside_the_script_is_found),

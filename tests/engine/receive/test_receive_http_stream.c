@@ -20,7 +20,7 @@ static void responses_follow_each_other(void **state)
 
 #define CASE(name) cmocka_unit_test_setup_teardown(name, run_begin_test, run_end_test)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         CASE(responses_follow_each_other),

@@ -111,7 +111,7 @@ static void a_socket_in_use_is_refused_and_a_left_one_taken(void **state)
 
 #define CASE(name) cmocka_unit_test_setup_teardown(name, run_begin_test, run_end_test)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         CASE(lines_of_a_client_are_read),

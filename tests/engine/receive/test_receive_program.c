@@ -6,7 +6,6 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/text.h"
-#include "receive/exec_program.h"
 #include "run_world.h"
 
 static char said[4096];
@@ -104,9 +103,8 @@ static void one_that_cannot_start_is_refused(void **state)
 
 #define CASE(name) cmocka_unit_test_setup_teardown(name, run_begin_test, run_end_test)
 
-int main(int argc, char **argv)
+TEST_SUITE()
 {
-    exec_program(argc, argv);
     const struct CMUnitTest tests[] = {
         CASE(output_is_read_to_its_end),
         CASE(nothing_is_no_epoch),

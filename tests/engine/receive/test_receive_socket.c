@@ -41,7 +41,7 @@ static void a_server_that_is_not_there_is_nothing_new(void **state)
 
 #define CASE(name) cmocka_unit_test_setup_teardown(name, run_begin_test, run_end_test)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         CASE(a_server_is_read_to_its_end),

@@ -115,7 +115,7 @@ static void what_cannot_be_read_ends_the_job(void **state)
 
 #define CASE(name) cmocka_unit_test_setup_teardown(name, run_begin_test, run_end_test)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         CASE(a_pipe_is_read_to_its_end),

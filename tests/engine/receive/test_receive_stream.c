@@ -67,7 +67,7 @@ static void a_log_that_fails_ends_the_job(void **state)
 
 #define CASE(name) cmocka_unit_test_setup_teardown(name, run_begin_test, run_end_test)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         CASE(a_full_disk_makes_clients_wait),

@@ -20,7 +20,7 @@ static void the_thread_waits_for_room_or_a_stop(void **state)
 
 #define CASE(name) cmocka_unit_test_setup_teardown(name, run_begin_test, run_end_test)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         CASE(the_thread_waits_for_room_or_a_stop),

@@ -26,7 +26,7 @@ static void a_request_counts_only_if_there_is_room(void **state)
 
 #define CASE(name) cmocka_unit_test_setup_teardown(name, run_begin_test, run_end_test)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         CASE(a_request_counts_only_if_there_is_room),

@@ -120,7 +120,7 @@ static void a_slow_start_does_not_shorten_the_interval_of_once(void **state)
 
 #define CASE(name) cmocka_unit_test_setup_teardown(name, begin, run_end_test)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         CASE(what_the_last_run_received_is_read_first),

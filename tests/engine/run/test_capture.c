@@ -22,7 +22,7 @@ static void each_output_gives_its_rows(void **state)
     run_queue(x->run, "[3,1,\"x\",1]");
     epochs_open(x);
     epochs_commit(x);
-    capture_rows(&x->drive.commit, take, NULL);
+    capture_rows(&x->driver.commit, take, NULL);
     assert_string_equal(given[0], "4\n2\n2\n");
     assert_non_null(strstr(given[1], "[1,2]\n[3,1]\n"));
     assert_non_null(strstr(given[2], "\"x\""));
@@ -30,7 +30,7 @@ static void each_output_gives_its_rows(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, epochs_begin_test, epochs_end_test)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {TEST(each_output_gives_its_rows)};
     return cmocka_run_group_tests(tests, job_group_begin, job_group_end);

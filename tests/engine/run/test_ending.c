@@ -43,7 +43,7 @@ static void a_fault_is_a_failure(void **state)
     struct fixture x;
     (void)state;
     begin(&x);
-    error_set(&x.run.drive.fault, MILL_EFAILED, "too many errors");
+    error_set(&x.run.driver.fault, MILL_EFAILED, "too many errors");
     ending_begin(&x.ending, RUNNER_STOPPED);
     assert_int_equal(x.ending.end, RUNNER_FAILED);
     assert_string_equal(x.ending.error.message, "too many errors");
@@ -62,7 +62,7 @@ static void the_time_to_publish_can_be_put_off(void **state)
     end(&x);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(nothing_waits),

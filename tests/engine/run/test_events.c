@@ -84,7 +84,7 @@ static void the_end_is_told_with_its_reason(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, run_begin_test, run_end_test)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(handlers_get_the_figures_of_each_epoch),

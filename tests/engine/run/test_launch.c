@@ -25,7 +25,7 @@ static void a_script_is_ready_for_a_job(void **state)
 {
     struct script_state s;
     struct lua_options options = {.modules = embedded_modules};
-    struct choices choices = {NULL, 0};
+    struct overrides overrides = {NULL, 0};
     struct job_options job = {0};
     (void)state;
     assert_int_equal(script_state_open(&s, &options, NULL), 0);
@@ -33,20 +33,20 @@ static void a_script_is_ready_for_a_job(void **state)
     if (luaL_loadstring(s.L, load_script) != 0 || lua_pcall(s.L, 0, 2, 0) != 0) {
         fail_msg("%s", lua_tostring(s.L, -1));
     }
-    launch_read_choices(s.L, lua_gettop(s.L), &choices);
-    assert_int_equal(choices.count, 1);
-    assert_int_equal(choices.items[0].kind, CHOICE_DROP_STATE);
-    assert_string_equal(choices.items[0].name, "old");
+    launch_read_overrides(s.L, lua_gettop(s.L), &overrides);
+    assert_int_equal(overrides.count, 1);
+    assert_int_equal(overrides.items[0].kind, OVERRIDE_DROP_STATE);
+    assert_string_equal(overrides.items[0].name, "old");
     launch_set_options(launch_check(s.L, -2), &job);
     assert_string_equal(job.graph->name, "test");
     assert_int_equal(job.queues[0].count, 2);
     assert_int_equal(job.initials[0].count, 2);
     assert_true(job.initials[0].items[0].key_group <= job.initials[0].items[1].key_group);
-    memory_free(choices.items);
+    memory_free(overrides.items);
     script_state_close(&s);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_script_is_ready_for_a_job),

@@ -81,7 +81,7 @@ static void each_line_has_its_script(void **state)
         strstr(output, "\"level\":\"info\",\"script\":\"words.lua\",\"message\":\"done\"}"));
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_line_is_an_object),      cmocka_unit_test(what_is_not_utf8_is_made_so),

@@ -70,7 +70,7 @@ static void it_hears_all_that_a_runner_needs(void **state)
     loop_wake_at(&x.loop, begun_us + 20500);
     uv_run(&x.loop.uv, UV_RUN_DEFAULT);
     assert_true(x.woken == 1 && clock_elapsed_us() - begun_us >= 20500);
-    loop_run_aside(&x.loop);
+    loop_run_in_background(&x.loop);
     uv_run(&x.loop.uv, UV_RUN_DEFAULT);
     assert_true(x.was_aside);
     assert_int_equal(pthread_create(&thread, NULL, notify, &x.loop), 0);
@@ -84,7 +84,7 @@ static void it_hears_all_that_a_runner_needs(void **state)
     loop_close(&x.loop);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(it_hears_all_that_a_runner_needs)};
     return cmocka_run_group_tests(tests, NULL, NULL);

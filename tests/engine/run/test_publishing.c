@@ -114,7 +114,7 @@ static void a_full_disk_is_waited_for(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, run_begin_test, run_end_test)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
 #ifdef TIDEMILL_FAILPOINTS

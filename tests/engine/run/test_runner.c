@@ -196,7 +196,7 @@ static void a_script_that_fails_in_a_worker_is_told_at_the_start(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, run_begin_test, run_end_test)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(once_ends_when_all_is_read),

@@ -16,7 +16,7 @@ static void steps_end_after_each_epoch(void **state)
         snprintf(expected, sizeof expected, "%d\n", i);
         assert_int_equal(run_step(x), 0);
         assert_string_equal(x->rows[0], expected);
-        assert_int_equal(x->runner.now->drive.last.number, i);
+        assert_int_equal(x->runner.now->driver.last.number, i);
     }
     assert_int_equal(run_step(x), 0);
     assert_string_equal(x->rows[0], "");
@@ -46,7 +46,7 @@ static void a_start_that_is_refused_can_be_closed(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, run_begin_test, run_end_test)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(steps_end_after_each_epoch),

@@ -9,7 +9,7 @@
 #include "start/data_open.h"
 #include "start/start.h"
 
-static const struct drive_around around = {.notify = NULL};
+static const struct driver_callbacks callbacks = {.notify = NULL};
 
 static void one_script_follows_another(void **state)
 {
@@ -20,21 +20,21 @@ static void one_script_follows_another(void **state)
     run_plan(x, "workers = 1", "values:count():to_stdout()");
     struct job_options options = run_job_options(x);
     assert_int_equal(data_folder_open_memory(&data, &x->error), 0);
-    assert_int_equal(script_run_open(&first, &data, &options, &around, &x->error), 0);
+    assert_int_equal(script_run_open(&first, &data, &options, &callbacks, &x->error), 0);
     assert_int_equal(job_prepare(&second.job, &data, &options, &x->error), 0);
     assert_int_equal(compare_with_store(&second.job, &x->error), 0);
-    assert_int_equal(script_run_prepare(&second, &around, &x->error), 0);
-    first.drive.total_records = 7;
-    first.drive.epochs_run = 2;
-    first.drive.once_clock_ms = 3;
-    first.drive.was_held = true;
+    assert_int_equal(script_run_prepare(&second, &callbacks, &x->error), 0);
+    first.driver.total_records = 7;
+    first.driver.epochs_run = 2;
+    first.driver.once_clock_ms = 3;
+    first.driver.was_held = true;
     assert_int_equal(script_run_take_over(&second, &first, &x->error), 0);
-    assert_int_equal(second.drive.total_records, 7);
-    assert_int_equal(second.drive.once_clock_ms, 3);
-    assert_true(second.drive.was_held);          /* so no source was idle */
+    assert_int_equal(second.driver.total_records, 7);
+    assert_int_equal(second.driver.once_clock_ms, 3);
+    assert_true(second.driver.was_held);         /* so no source was idle */
     assert_true(second.job.changes.is_new_text); /* it is on probation */
     /* Nothing is left to read, but an epoch ends that. */
-    assert_int_equal(drive_begin(&second.drive, &x->error), 1);
+    assert_int_equal(driver_begin(&second.driver, &x->error), 1);
     assert_int_equal(script_run_resume(&first, &second, &x->error), 0);
     assert_non_null(first.job.sources[0]);
     script_run_close(&second);
@@ -76,7 +76,7 @@ static void who_brought_it_hears_of_its_end(void **state)
     assert_int_equal(count, 1);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(one_script_follows_another, run_begin_test, run_end_test),

@@ -85,7 +85,7 @@ static void other_errors_are_not_waited_for(void **state)
 
 #define TEST(f) cmocka_unit_test_setup_teardown(f, run_begin_test, run_end_test)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(a_start_goes_on_when_there_is_space),

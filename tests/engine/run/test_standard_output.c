@@ -142,7 +142,7 @@ static void the_code_is_that_of_shells(void **state)
     assert_int_equal(standard_output_end_code(), 141);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(everything_is_written),

@@ -20,7 +20,7 @@ static struct runner idle_runner(void)
     static struct script_run now;
     now = (struct script_run){
         .job = {.graph = &no_graph},
-        .drive = {.epoch = {.number = 8}, .input = {.bytes_done = 5000ull * 1000 * 1000}}};
+        .driver = {.epoch = {.number = 8}, .input = {.bytes_done = 5000ull * 1000 * 1000}}};
     return (struct runner){.now = &now};
 }
 
@@ -117,7 +117,7 @@ static void show_held(void)
     r.waits_to_begin = true;
     status_show(&s, &r);
     r.waits_to_begin = false;
-    r.now->drive.rerun.waits_for_space = true;
+    r.now->driver.rerun.waits_for_space = true;
     status_show(&s, &r);
 }
 
@@ -182,13 +182,13 @@ static void nothing_new_says_how_much_was_done(void **state)
     assert_int_equal(run_open(x), 0);
     assert_int_equal(run_step(x), 0);
     log_to(take_line, NULL, LOG_INFO);
-    x->runner.now->drive.epochs_run = 0;
+    x->runner.now->driver.epochs_run = 0;
     status_describe_end(&x->runner, &x->error);
     assert_string_equal(logged, "nothing new: 2 files done at epoch 1; --fresh starts over");
     log_to(NULL, NULL, LOG_INFO);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(one_line_is_written_over_and_taken_away),

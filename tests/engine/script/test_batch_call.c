@@ -370,7 +370,7 @@ static void a_call_over_the_limit_does_not_lift_it(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(rows_time_and_epoch_are_given),

@@ -105,7 +105,7 @@ static void a_reader_reads_nothing_after_the_call(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(inputs_are_read_side_by_side),

@@ -419,7 +419,7 @@ static void a_key_that_is_too_long_is_a_dead_letter_in_c_too(void **state)
     memory_free(text);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(lines_come_in_order_without_their_ends),

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "data/json.h"
+#include "data/json/json.h"
 #include "job_world.h"
 #include "json_grammar.h"
 #include "script/dead_letter.h"
@@ -134,7 +134,7 @@ static void a_record_that_was_never_read_is_reading_s(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, job_begin_test, job_end_test)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(a_line_has_its_file_and_offset),

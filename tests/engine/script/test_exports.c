@@ -141,7 +141,7 @@ static void chance_is_evenly_in_0_to_1(void **state)
     }
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_number_is_marked_when_it_is_another),

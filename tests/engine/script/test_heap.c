@@ -181,7 +181,7 @@ static void a_compiled_loop_that_eats_memory_costs_its_record_only(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, job_begin_test, job_end_test)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(bytes_are_counted),

@@ -37,7 +37,7 @@ static void a_full_disk_is_reported(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, job_begin_test, job_end_test)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(random_numbers_follow_from_seed_partition_and_offset),

@@ -46,7 +46,7 @@ static void each_operator_says_how_it_runs(void **state)
     }
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(each_operator_says_how_it_runs, job_begin_test,

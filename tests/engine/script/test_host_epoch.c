@@ -153,7 +153,7 @@ static void a_value_that_cannot_be_kept_costs_its_key(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, job_begin_test, job_end_test)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(two_epochs_begin_clean),

@@ -243,7 +243,7 @@ static void a_stopped_host_ends_its_calls(void **state)
     assert_int_equal(call(j, "while true do end"), CALL_FAILED);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(the_stack_is_empty_between_calls),

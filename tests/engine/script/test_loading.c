@@ -92,7 +92,7 @@ static void a_script_that_eats_memory_is_stopped_at_its_line(void **state)
 
 #define TEST(f) cmocka_unit_test_setup_teardown(f, begin, end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(results_and_errors_pass),

@@ -156,7 +156,7 @@ static void a_function_of_the_lua_half_is_one_line(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(the_lua_half_is_there),

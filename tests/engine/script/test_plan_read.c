@@ -325,7 +325,7 @@ static void side_tables_have_their_paths_and_keys(void **state)
     assert_true(s[1].format.format == RECORDS_JSON && s[1].format.is_strict);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(options_are_numbers),

@@ -127,7 +127,7 @@ static void a_skip_after_a_shuffle_finds_its_key(void **state)
     assert_non_null(strstr(job_dead(j), "\"key\":\"b\",\"values\":[1]"));
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(a_line_has_its_offset_and_its_beginning),

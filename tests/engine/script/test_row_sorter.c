@@ -115,7 +115,7 @@ static void a_key_that_is_too_long_is_refused(void **state)
     mill_sorter_free(s);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(rows_come_by_key_input_and_order),

@@ -7,7 +7,7 @@
 
 #include <lauxlib.h>
 
-#include "flow/conservation.h"
+#include "flow/accounting.h"
 #include "job_world.h"
 #include "script/segment.h"
 
@@ -328,7 +328,7 @@ static bool run_with_failure(struct job_world *j, const char *json, size_t at,
     h->lua.heap.max = 0;
     heap_forgive(&h->lua.heap);
     if (rc != 0 ||
-        conservation_check(h->graph, h->counts.operators, h->counts.heads, &j->error) != 0) {
+        accounting_check(h->graph, h->counts.operators, h->counts.heads, &j->error) != 0) {
         fail_msg("at %zu: %s", at, j->error.message);
     }
     return has_failed;
@@ -425,7 +425,7 @@ static void no_want_of_memory_matters_in_states_and_tops(void **state)
                               "[\"x y x\",\"y xx\"]");
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(a_shuffled_record_knows_the_input_that_its_segment_feeds),

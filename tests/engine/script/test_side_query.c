@@ -26,7 +26,7 @@ static void new_rows_come_after_a_change(void **state)
     side_query_close(q);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         DATABASE_TEST(new_rows_come_after_a_change),

@@ -211,7 +211,7 @@ static void without_tables_there_is_nothing_to_read(void **state)
 
 #define CASE(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         CASE(a_replaced_file_is_read_when_it_stands_still),

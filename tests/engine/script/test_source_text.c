@@ -203,7 +203,7 @@ static void two_modules_that_swap_their_texts_are_a_change(void **state)
     source_text_deinit(&b);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(lua_gets_all_of_it),

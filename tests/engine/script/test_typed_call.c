@@ -115,7 +115,7 @@ static void outside_of_a_call_the_signal_is_as_before(void **state)
 
 #define TEST(f) cmocka_unit_test_setup_teardown(f, begin, end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(all_results_and_errors_pass),

@@ -266,7 +266,7 @@ static void a_damaged_key_pushes_nothing(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(msgpack_values_become_lua_values),

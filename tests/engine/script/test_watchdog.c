@@ -454,7 +454,7 @@ static void a_tick_may_come_while_a_state_is_forgiven(void **state)
 
 #define CASE(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         CASE(a_compiled_loop_is_stopped),

@@ -88,7 +88,7 @@ static void rows_are_valid_until_the_call_ends(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, job_begin_test, job_end_test)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(a_batch_may_be_larger_than_memory),

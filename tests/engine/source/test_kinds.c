@@ -47,7 +47,7 @@ static void nobody_is_heard_while_a_job_is_looked_at(void **state)
     assert_ptr_not_equal(ops_of("files", false, true), &queue_source);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_kind_has_its_code),

@@ -228,7 +228,7 @@ static void a_damaged_position_is_refused_by_its_key(void **state)
 
 #define CASE(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         CASE(each_epoch_gets_the_next_batch_whole),

@@ -260,7 +260,7 @@ static void a_damaged_position_is_said(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(an_epoch_takes_what_is_due),

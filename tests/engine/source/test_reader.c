@@ -332,7 +332,7 @@ static void a_packed_file_that_cannot_be_opened_is_passed_over(void **state)
 #define COUNT(name) cmocka_unit_test_setup_teardown(name, counted_begin, counted_end)
 #define EPOCH(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_kind_has_one_reader),

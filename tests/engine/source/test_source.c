@@ -117,7 +117,7 @@ static void a_source_may_leave_calls_out(void **state)
     assert_true(source_rests(&r.base));
     assert_int_equal(source_find_line(&r.base, NULL, 1), 0);
     assert_int_equal(source_choose(&r.base, NULL), MILL_ENOENT);
-    source_add_choices(&r.base, NULL);
+    source_add_overrides(&r.base, NULL);
     struct source *list[] = {&r.base};
     assert_int_equal(sources_count(list, 1).files, 0);
     struct source_count left = {0};
@@ -257,7 +257,7 @@ static void another_size_is_damage(void **state)
     store_close(store);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_call_reaches_the_source),

@@ -26,7 +26,7 @@ static void an_empty_batch_is_a_batch(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, job_begin_test, job_end_test)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(records_come_in_order),

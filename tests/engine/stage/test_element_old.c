@@ -90,7 +90,7 @@ static void a_list_gives_its_values_and_their_places(void **state)
     buffer_deinit(&b);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_set_gives_its_encoded_values),

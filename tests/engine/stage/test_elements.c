@@ -134,7 +134,7 @@ static void damage_is_said(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, job_begin_test, job_end_test)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(different_values_have_places_of_their_own), TEST(a_list_has_a_part_for_each_batch),

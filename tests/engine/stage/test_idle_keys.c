@@ -119,7 +119,7 @@ static void it_rests_until_a_key_is_due(void **state)
     assert_false(idle_keys_rest(&j->graph.stages[0], &t));
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_forgotten_key_leaves_nothing_in_the_store, job_begin_test,

@@ -38,7 +38,7 @@ static void after_a_long_gap_all_has_left(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, job_begin_test, job_end_test)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(values_follow_the_window),

@@ -180,7 +180,7 @@ static void the_parts_of_many_keys_are_not_in_memory_together(void **state)
     assert_string_equal(job_rows(j, 0), "10\n");
 }
 
-int main(void)
+TEST_SUITE()
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, job_begin_test, job_end_test)
     const struct CMUnitTest tests[] = {

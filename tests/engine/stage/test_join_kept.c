@@ -102,7 +102,7 @@ static void a_shuffled_value_has_its_times(void **state)
     buffer_deinit(&b);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_head_comes_back_with_its_records),

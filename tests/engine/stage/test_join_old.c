@@ -76,7 +76,7 @@ static void another_value_is_damaged(void **state)
     arena_deinit(&arena);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(records_have_the_ends_that_they_had),

@@ -53,7 +53,7 @@ static void values_of_older_programs_are_shown_as_they_are(void **state)
     shows((struct slice){value, sizeof value}, "\x92\x90\x90", 3);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(records_stand_on_their_sides),

@@ -97,7 +97,7 @@ static void keys_come_up_at_their_time(void **state)
     close_world(&w);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(keys_come_up_at_their_time),

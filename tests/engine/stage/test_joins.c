@@ -155,7 +155,7 @@ static void what_expires_in_its_epoch_is_not_stored(void **state)
     assert_int_equal(count_stored(j), 2 + 2); /* keys of two shards, and when to look at them */
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(an_inner_join_gives_each_pair_once, job_begin_test,

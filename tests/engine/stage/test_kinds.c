@@ -103,7 +103,7 @@ static void without_records_only_count_gives_a_row(void **state)
     }
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(every_stage_of_a_script_has_its_kind),

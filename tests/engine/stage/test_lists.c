@@ -26,7 +26,7 @@ static void all_values_of_a_key_come_in_order(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, job_begin_test, job_end_test)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(all_values_of_a_key_come_in_order),

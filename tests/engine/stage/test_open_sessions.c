@@ -86,7 +86,7 @@ static void a_value_is_read_back(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, job_begin_test, job_end_test)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(the_entry_moves_only_when_it_must),

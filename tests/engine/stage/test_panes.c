@@ -64,7 +64,7 @@ static void windows_are_counted_by_key(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, job_begin_test, job_end_test)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(a_stage_rests_until_a_pane_closes),

@@ -50,7 +50,7 @@ static void a_function_may_stop_early(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, job_begin_test, job_end_test)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(partitions_come_whole_and_in_order),

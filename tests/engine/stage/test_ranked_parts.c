@@ -67,7 +67,7 @@ static void damage_is_found(void **state)
     assert_int_equal(job_finish(j), MILL_ECORRUPT);
 }
 
-int main(void)
+TEST_SUITE()
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, job_begin_test, job_end_test)
     const struct CMUnitTest tests[] = {

@@ -203,7 +203,7 @@ static void random_sessions_are_what_their_records_say(void **state)
     }
 }
 
-int main(void)
+TEST_SUITE()
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, job_begin_test, job_end_test)
     const struct CMUnitTest tests[] = {

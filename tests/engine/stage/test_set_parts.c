@@ -110,7 +110,7 @@ static void a_script_that_changes_emit_has_all_values(void **state)
     assert_string_equal(run_emitting(j, "nil", "[]"), "{\"a\":600}\n");
 }
 
-int main(void)
+TEST_SUITE()
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, job_begin_test, job_end_test)
     const struct CMUnitTest tests[] = {

@@ -109,7 +109,7 @@ static void a_shuffle_of_its_own_is_merged_too(void **state)
     }
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(due_entries_come_by_time, begin, end),

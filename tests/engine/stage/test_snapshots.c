@@ -87,7 +87,7 @@ static void only_a_stage_that_is_shown_tells(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, job_begin_test, job_end_test)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(each_epoch_gives_all_states_as_they_are),

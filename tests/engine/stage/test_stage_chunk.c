@@ -77,7 +77,7 @@ static void what_is_run_goes_through_the_segments(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, job_begin_test, job_end_test)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(keys_and_values_are_copied),

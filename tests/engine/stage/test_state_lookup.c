@@ -67,7 +67,7 @@ static void large_values_make_the_next_run_smaller(void **state)
     store_close(store);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(values_are_found_by_their_keys),

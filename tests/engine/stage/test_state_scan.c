@@ -175,7 +175,7 @@ static void a_key_that_is_cut_short_is_damage(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(the_store_s_keys_come_in_order),

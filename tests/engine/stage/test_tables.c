@@ -49,7 +49,7 @@ static void a_dead_letter_has_the_combined_value(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, job_begin_test, job_end_test)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(values_of_all_workers_become_one),

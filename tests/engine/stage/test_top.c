@@ -19,7 +19,7 @@ static void the_largest_of_all_workers_come_in_order(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, job_begin_test, job_end_test)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(the_largest_of_all_workers_come_in_order),

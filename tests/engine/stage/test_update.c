@@ -178,7 +178,7 @@ static void many_keys_go_through_in_several_calls(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, job_begin_test, job_end_test)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(every_known_key_is_visited_each_batch),  TEST(nil_deletes_a_key),

@@ -81,7 +81,7 @@ static void merging_fails_for_a_group_alone(void **state)
     assert_int_equal(j->hosts[0]->counts.heads[0].dead + j->hosts[1]->counts.heads[0].dead, 1);
 }
 
-int main(void)
+TEST_SUITE()
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, job_begin_test, job_end_test)
     const struct CMUnitTest tests[] = {

@@ -183,7 +183,7 @@ static void a_damaged_state_is_said(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, job_begin_test, job_end_test)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(a_key_has_one_deadline_however_often_it_is_touched),

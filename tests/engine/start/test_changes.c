@@ -28,10 +28,10 @@ static void changes_are_lines(void **state)
              PAIRS STATED ":named('total'):to_stdout()\n" PAIRS TABLED
                           ":named('table'):to_stdout()\n" PAIRS STATED ":named('new'):to_stdout()");
     run_queue(x, "[1]");
-    struct choice drop = {CHOICE_DROP_STATE, "old", false};
-    struct choices choices = {&drop, 1};
+    struct override drop = {OVERRIDE_DROP_STATE, "old", false};
+    struct overrides overrides = {&drop, 1};
     struct job_options options = run_job_options(x);
-    options.choices = &choices;
+    options.overrides = &overrides;
     assert_int_equal(data_folder_open(&data, x->data, NULL, false, &x->error), 0);
     job_init(&job, &data, &options);
     if (compare_with_store(&job, &x->error) != 0) {
@@ -52,7 +52,7 @@ static void changes_are_lines(void **state)
     data_folder_close(&data);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(changes_are_lines, run_begin_test, run_end_test),

@@ -174,16 +174,16 @@ static const char showing[] = "values:map_to_pair(function(v) return v, 1 end)"
                               ":to_stdout()";
 
 /* A start with one decision. @return as run_once */
-static int decide(struct run *x, const char *script, enum choice_kind kind, const char *name)
+static int decide(struct run *x, const char *script, enum override_kind kind, const char *name)
 {
-    struct choice item = {kind, name, false};
-    struct choices list = {&item, 1};
+    struct override item = {kind, name, false};
+    struct overrides list = {&item, 1};
     run_plan(x, "", script);
     run_queue(x, "[1,2]");
     run_queue(x, "[2]");
-    x->options.job.choices = name == NULL ? NULL : &list;
+    x->options.job.overrides = name == NULL ? NULL : &list;
     int rc = run_once(x);
-    x->options.job.choices = NULL;
+    x->options.job.overrides = NULL;
     return rc != 0 ? rc : name != NULL && !item.is_taken;
 }
 
@@ -192,7 +192,8 @@ static void a_dropped_state_is_gone_at_the_first_commit(void **state)
     struct run *x = *state;
     run(x, showing);
     refused(x, "values:to_stdout()", "--drop-state update_state_by_key");
-    assert_int_equal(decide(x, "values:to_stdout()", CHOICE_DROP_STATE, "update_state_by_key"), 0);
+    assert_int_equal(decide(x, "values:to_stdout()", OVERRIDE_DROP_STATE, "update_state_by_key"),
+                     0);
     assert_int_equal(x->epochs, 1); /* nothing is new but this */
     run(x, "values:to_stdout()");
     assert_int_equal(x->epochs, 0);
@@ -206,19 +207,19 @@ static void what_is_not_there_cannot_be_dropped(void **state)
 {
     struct run *x = *state;
     run(x, showing);
-    assert_int_equal(decide(x, showing, CHOICE_DROP_STATE, "totals"), MILL_EINVAL);
+    assert_int_equal(decide(x, showing, OVERRIDE_DROP_STATE, "totals"), MILL_EINVAL);
     assert_non_null(strstr(x->error.message, "there is: update_state_by_key"));
-    assert_int_equal(decide(x, showing, CHOICE_ADOPT, "elsewhere"), MILL_EINVAL);
+    assert_int_equal(decide(x, showing, OVERRIDE_ADOPT, "elsewhere"), MILL_EINVAL);
     assert_non_null(strstr(x->error.message, "there is: job.lua"));
-    assert_int_equal(decide(x, showing, CHOICE_REREAD, "in/a"), MILL_EINVAL);
+    assert_int_equal(decide(x, showing, OVERRIDE_REREAD, "in/a"), MILL_EINVAL);
 }
 
 static void what_is_not_refused_is_left_alone(void **state)
 {
     struct run *x = *state;
     run(x, showing);
-    assert_int_equal(decide(x, showing, CHOICE_DROP_STATE, "update_state_by_key"), 1);
-    assert_int_equal(decide(x, showing, CHOICE_ADOPT, "job.lua"), 1);
+    assert_int_equal(decide(x, showing, OVERRIDE_DROP_STATE, "update_state_by_key"), 1);
+    assert_int_equal(decide(x, showing, OVERRIDE_ADOPT, "job.lua"), 1);
     assert_int_equal(x->epochs, 0);
 }
 
@@ -252,15 +253,15 @@ static void a_script_is_compared_while_another_runs(void **state)
     assert_int_equal(run_step(x), 0);
     uint64_t before = hash_store(x->runner.data.store);
     assert_int_equal(job_plan(other, "", "values:count():to_stdout()"), 0);
-    struct choice item = {CHOICE_DROP_STATE, "update_state_by_key", false};
-    struct choices list = {&item, 1};
+    struct override item = {OVERRIDE_DROP_STATE, "update_state_by_key", false};
+    struct overrides list = {&item, 1};
     struct job_options options = {.source = &other->source, .graph = &other->graph};
     struct job job;
     job_init(&job, &x->runner.data, &options);
     assert_int_equal(compare_with_store(&job, &x->error), MILL_EREFUSED);
     assert_non_null(strstr(x->error.message, "--drop-state update_state_by_key"));
     job_close(&job);
-    options.choices = &list;
+    options.overrides = &list;
     for (int i = 0; i < 2; i++) { /* the decision holds when the start is tried again */
         job_init(&job, &x->runner.data, &options);
         assert_int_equal(compare_with_store(&job, &x->error), 0);
@@ -285,21 +286,21 @@ static void a_new_name_can_be_given_on_the_command_line(void **state)
                                 ":update_state_by_key(function(vs, s) return (s or 0) + #vs end)"
                                 ":named('total'):map(function(k, v) return {k, v} end)"
                                 ":to_files('FOLDER/other')";
-    struct choice was = {CHOICE_WAS, "total=update_state_by_key", false};
-    struct choices choices = {&was, 1};
+    struct override was = {OVERRIDE_WAS, "total=update_state_by_key", false};
+    struct overrides overrides = {&was, 1};
     run(x, counting);
     refused(x, named, "update_state_by_key");
-    x->options.job.choices = &choices;
+    x->options.job.overrides = &overrides;
     run(x, named);
     assert_true(was.is_taken);
-    was = (struct choice){CHOICE_WAS, "nobody=total", false};
+    was = (struct override){OVERRIDE_WAS, "nobody=total", false};
     plan(x, named);
     assert_int_equal(run_once(x), MILL_EINVAL);
     assert_non_null(strstr(x->error.message, "there is no such"));
-    x->options.job.choices = NULL;
+    x->options.job.overrides = NULL;
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(the_same_script_has_nothing_new),

@@ -201,7 +201,7 @@ static void one_in_memory_leaves_nothing(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(a_new_directory_has_everything), TEST(a_store_keeps_its_id),

@@ -52,7 +52,7 @@ static void a_file_in_its_place_is_an_error(void **state)
     memory_free(parent);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_second_engine_is_refused, begin, end),

@@ -164,7 +164,7 @@ static void a_store_that_cannot_be_opened_is_removed(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, run_begin_test, run_end_test)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(starting_over_reads_all_again_into_empty_folders),

@@ -45,7 +45,7 @@ static void the_start_s_changes_are_in_the_first_batch_only(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, run_begin_test, run_end_test)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(an_output_that_is_gone_has_a_name),

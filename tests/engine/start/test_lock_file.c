@@ -153,7 +153,7 @@ static void a_file_system_without_locks_is_said_to_be_one(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(the_holder_is_known_and_keeps_others_out),

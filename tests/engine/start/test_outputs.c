@@ -38,14 +38,15 @@ static void refused(struct run *x, const char *script, const char *what)
 }
 
 /* Let EPOCHS say that an epoch was published that the store does not have. */
-static void raise_floor(struct run *x, uint64_t store_id, uint64_t epoch)
+static void raise_published(struct run *x, uint64_t store_id, uint64_t epoch)
 {
     struct disk disk = disk_real;
-    struct floor_file floor;
-    assert_int_equal(floor_open(&floor, &disk, x->data, (struct floor_store){.id = store_id}, NULL),
+    struct published_epoch published;
+    assert_int_equal(published_epoch_open(&published, &disk, x->data,
+                                          (struct published_epoch_store){.id = store_id}, NULL),
                      0);
-    assert_int_equal(floor_raise(&floor, epoch, NULL), 0);
-    floor_close(&floor);
+    assert_int_equal(published_epoch_raise(&published, epoch, NULL), 0);
+    published_epoch_close(&published);
 }
 
 static char *hidden_path(uint64_t store_id, const char *name)
@@ -71,7 +72,7 @@ static void a_store_that_was_rewound_is_refused_and_cuts_nothing(void **state)
     char *open_file = hidden_path(store_id, "open-2-0000000001");
     assert_string_equal(run_read(x, open_file), "1\n2\n");
     run_write(x, open_file, "1\n2\nrows of the epochs that this copy of the store does not know");
-    raise_floor(x, store_id, 9);
+    raise_published(x, store_id, 9);
     refused(x, rolls, "it was rewound");
     assert_non_null(strstr(run_read(x, open_file), "does not know"));
     memory_free(open_file);
@@ -224,7 +225,7 @@ static void folders_of_batches_may_be_beside_parts(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, run_begin_test, run_end_test)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(a_store_that_was_rewound_is_refused_and_cuts_nothing),

@@ -42,7 +42,7 @@ static void jobs_follow_each_other_on_one_folder(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, job_begin_test, job_end_test)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {TEST(jobs_follow_each_other_on_one_folder)};
     return cmocka_run_group_tests(tests, job_group_begin, job_group_end);

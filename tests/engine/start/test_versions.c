@@ -128,7 +128,7 @@ static void a_directory_gives_what_its_store_keeps(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, run_begin_test, run_end_test)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_last_ten_texts_are_kept),

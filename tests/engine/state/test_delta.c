@@ -329,7 +329,7 @@ static void parts_that_no_commit_names_are_removed(void **state)
 #define SMALL(name) cmocka_unit_test_setup_teardown(name, begin_small, end)
 #define LARGE(name) cmocka_unit_test_setup_teardown(name, begin_large, end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         LARGE(a_small_change_goes_into_the_batch),

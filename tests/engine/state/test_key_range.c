@@ -43,7 +43,7 @@ static void ranges_are_sorted_and_complete(void **state)
     store_close(store);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(ranges_are_sorted_and_complete),

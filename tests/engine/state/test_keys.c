@@ -65,7 +65,7 @@ static void history_does_not_reach_into_its_neighbours(void **state)
     assert_true(below(store_key_roll(UINT16_MAX), store_key_text("s")));
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_bytes_of_keys_are_fixed),

@@ -38,7 +38,7 @@ static void parts_of_later_epochs_go(void **state)
     store_close(store);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(parts_of_later_epochs_go),

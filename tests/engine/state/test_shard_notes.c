@@ -17,7 +17,7 @@ static void each_shard_has_its_own_notes(void **state)
     store_close(s);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_shard_has_its_own_notes),

@@ -80,7 +80,7 @@ static void the_removal_of_a_range_cannot_be_sorted(void **state)
     sorted_changes_deinit(&sorted);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_key_has_its_last_change_in_order),

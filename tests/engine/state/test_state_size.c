@@ -144,7 +144,7 @@ static void parts_of_a_state_count_as_bytes(void **state)
                 STATE_KEY_HEAD_BYTES + KEY_BYTES + PART_KEY_HEAD_BYTES + 2 * VALUE_BYTES);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(parts_of_a_state_count_as_bytes),

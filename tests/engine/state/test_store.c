@@ -728,7 +728,7 @@ static void it_reads_and_forgets_writes(void **state)
     store_close(s);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         ON_BOTH(a_value_comes_back_as_it_was_put),

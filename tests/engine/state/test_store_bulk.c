@@ -308,7 +308,7 @@ static void random_batches_do_what_they_do_in_memory(void **state)
 
 #define TEST(f) cmocka_unit_test_setup_teardown(f, begin, end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(large_and_small_batches_replace_each_other),

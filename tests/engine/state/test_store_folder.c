@@ -146,7 +146,7 @@ static void a_path_may_be_relative_or_at_the_root(void **state)
 
 #define TEST(f) cmocka_unit_test_setup_teardown(f, begin, end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(a_store_that_is_not_there_is_not_made_unasked),

@@ -4,26 +4,23 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "base/memory.h"
 #include "base/text.h"
+#include "failing_calls.h"
 #include "state/store_ingest.h"
 #include "testing.h"
 
 static _Atomic int syncs_left; /* of a MANIFEST, with the one that fails; 0: none does */
 
-__attribute__((visibility("default"))) int fdatasync(int fildes)
+static int fail_manifest_sync(int fd)
 {
-    OWNED char *link = text_format("/proc/self/fd/%d", fildes);
+    OWNED char *link = text_format("/proc/self/fd/%d", fd);
     char path[4096] = {0};
-    if (syncs_left > 0 && readlink(link, path, sizeof path - 1) > 0 &&
-        strstr(path, "MANIFEST") != NULL && --syncs_left == 0) {
-        errno = EIO;
-        return -1;
-    }
-    return (int)syscall(SYS_fdatasync, fildes);
+    bool fails = syncs_left > 0 && readlink(link, path, sizeof path - 1) > 0 &&
+                 strstr(path, "MANIFEST") != NULL && --syncs_left == 0;
+    return fails ? EIO : 0;
 }
 
 struct fixture {
@@ -127,11 +124,12 @@ static void a_database_opens_after_the_sync_of_its_manifest_failed(void **state)
 
 #define TEST(f) cmocka_unit_test_setup_teardown(f, begin, end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(a_file_can_be_taken_in_again),
         TEST(a_database_opens_after_the_sync_of_its_manifest_failed),
     };
+    fdatasync_fault = fail_manifest_sync;
     return cmocka_run_group_tests_name("state/store_ingest", tests, NULL, NULL);
 }

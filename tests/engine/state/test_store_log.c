@@ -151,7 +151,7 @@ static void assert_refused(struct fixture *x)
     struct store *s = NULL;
     struct error e = {0};
     uint64_t before = log_size(x);
-    assert_int_equal(store_log_mend(x->path, &e), 0);
+    assert_int_equal(store_log_repair(x->path, &e), 0);
     assert_int_equal(store_open_rocksdb(x->path, false, &s, &e), MILL_ECORRUPT);
     assert_int_equal(log_size(x), before);
     assert_int_equal(x->warnings, 0);
@@ -160,9 +160,9 @@ static void assert_refused(struct fixture *x)
 /* The last record is cut off, and the store opens with those before it. */
 static void assert_mended(struct fixture *x, uint32_t records_left)
 {
-    assert_int_equal(store_log_mend(x->path, NULL), 1);
+    assert_int_equal(store_log_repair(x->path, NULL), 1);
     assert_int_equal(log_size(x), x->ends[records_left]);
-    assert_int_equal(store_log_mend(x->path, NULL), 0);
+    assert_int_equal(store_log_repair(x->path, NULL), 0);
     assert_records(x, records_left);
 }
 
@@ -223,7 +223,7 @@ static void a_torn_record_may_begin_near_the_end_of_a_block(void **state)
         write_records(x, 1, BLOCK - left - overhead, 60000);
         assert_int_equal(x->ends[2], BLOCK - left);
         zero(x, BLOCK + 2 * PAGE, BLOCK + 3 * PAGE);
-        assert_int_equal(store_log_mend(x->path, NULL), 1);
+        assert_int_equal(store_log_repair(x->path, NULL), 1);
         /* Where no header fits, RocksDB fills the block up before it begins the next. */
         assert_int_equal(log_size(x), left < 7 ? BLOCK : BLOCK - left);
         assert_records(x, 2);
@@ -305,7 +305,7 @@ static void a_whole_log_is_left_as_it_is(void **state)
         {1, 1, 1}, {100, 40000, 70000}, {32700, 32768, 65536}, {32740, 20, 200000}};
     for (size_t i = 0; i < sizeof sizes / sizeof sizes[0]; i++) {
         write_records(x, sizes[i][0], sizes[i][1], sizes[i][2]);
-        assert_int_equal(store_log_mend(x->path, NULL), 0);
+        assert_int_equal(store_log_repair(x->path, NULL), 0);
         assert_int_equal(log_size(x), x->ends[3]);
         assert_records(x, 3);
         folder_remove(x->path);
@@ -319,7 +319,7 @@ static void a_cut_end_is_left_to_rocksdb(void **state)
     write_records(x, 100, 5000, 100000);
     for (uint64_t size = x->ends[3] - 1; size > x->ends[2]; size -= 997) {
         assert_int_equal(truncate(x->log, (off_t)size), 0);
-        assert_int_equal(store_log_mend(x->path, NULL), 0);
+        assert_int_equal(store_log_repair(x->path, NULL), 0);
         assert_int_equal(log_size(x), size);
     }
     assert_records(x, 2);
@@ -335,7 +335,7 @@ static void a_lost_page_before_the_last_record_is_damage(void **state)
         uint64_t page = (start / PAGE + chance_next(&c) % ((x->ends[2] - start) / PAGE)) * PAGE;
         uint64_t stop = page + PAGE < x->ends[2] ? page + PAGE : x->ends[2];
         zero(x, page < start ? start : page, stop);
-        assert_int_equal(store_log_mend(x->path, NULL), 0);
+        assert_int_equal(store_log_repair(x->path, NULL), 0);
         assert_int_equal(log_size(x), x->ends[3]);
         forget_store(x);
     }
@@ -372,7 +372,7 @@ static void only_the_newest_log_is_looked_at(void **state)
     }
     memory_free(x->log);
     x->log = text_path(other, "1000000.log");
-    assert_int_equal(store_log_mend(other, NULL), 1);
+    assert_int_equal(store_log_repair(other, NULL), 1);
     for (int i = 0; i < 4; i++) {
         struct disk_entry entry;
         char *path = text_path(other, names[i]);
@@ -409,13 +409,13 @@ static void a_flipped_bit_is_damage_in_any_record(void **state)
 static void a_folder_without_a_log_is_nothing(void **state)
 {
     struct fixture *x = *state;
-    assert_int_equal(store_log_mend(x->folder, NULL), 0);
-    assert_int_equal(store_log_mend("/nowhere/at/all", NULL), MILL_ENOENT);
+    assert_int_equal(store_log_repair(x->folder, NULL), 0);
+    assert_int_equal(store_log_repair("/nowhere/at/all", NULL), MILL_ENOENT);
 }
 
 #define TEST(f) cmocka_unit_test_setup_teardown(f, begin, end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(a_last_record_with_a_lost_page_is_cut_off),

@@ -4,13 +4,13 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "base/disk.h"
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/text.h"
+#include "failing_calls.h"
 #include "state/store_logger.h"
 #include "testing.h"
 
@@ -26,13 +26,9 @@ static bool is_data(int fd)
     return text_ends_with(path, ".sst");
 }
 
-__attribute__((visibility("default"))) ssize_t write(int fd, const void *buf, size_t n)
+static int fail_data_write(int fd)
 {
-    if (data_fails && is_data(fd)) {
-        errno = EIO;
-        return -1;
-    }
-    return syscall(SYS_write, fd, buf, n);
+    return data_fails && is_data(fd) ? EIO : 0;
 }
 
 struct fixture {
@@ -137,11 +133,12 @@ static void background_errors_are_one_warning(void **state)
 
 #define TEST(f) cmocka_unit_test_setup_teardown(f, begin, end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(a_database_that_is_well_says_nothing),
         TEST(background_errors_are_one_warning),
     };
+    write_fault = fail_data_write;
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

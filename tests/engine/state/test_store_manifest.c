@@ -46,7 +46,7 @@ static void a_folder_without_current_has_none(void **state)
     folder_remove(folder);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(shorter_or_older_than_noted_is_damaged),

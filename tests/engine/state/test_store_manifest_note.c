@@ -67,7 +67,7 @@ static void a_database_that_lost_records_is_refused(void **state)
     }
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(a_database_that_lost_records_is_refused)};
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -217,7 +217,7 @@ static void random_crashes_and_failures_leave_what_was_synced(void **state)
     }
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_crash_forgets_what_was_not_synced, begin, end),

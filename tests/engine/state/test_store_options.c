@@ -56,7 +56,7 @@ static void a_walk_leaves_the_cache_to_single_reads(void **state)
     rocksdb_readoptions_destroy(o);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_database_is_made_only_where_it_may_be),

@@ -19,7 +19,7 @@ static void a_batch_with_room_stays_where_it_is(void **state)
     rocksdb_writebatch_destroy(batch);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(a_batch_with_room_stays_where_it_is)};
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -12,7 +12,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -21,6 +20,7 @@
 #include "base/limits.h"
 #include "base/memory.h"
 #include "base/text.h"
+#include "failing_calls.h"
 #include "state/store.h"
 #include "testing.h"
 
@@ -39,22 +39,14 @@ static bool is_log(int fd)
     return text_ends_with(path, ".log");
 }
 
-__attribute__((visibility("default"))) ssize_t write(int fd, const void *buf, size_t n)
+static int fail_log_write(int fd)
 {
-    if (write_errno != 0 && is_log(fd)) {
-        errno = write_errno;
-        return -1;
-    }
-    return syscall(SYS_write, fd, buf, n);
+    return write_errno != 0 && is_log(fd) ? write_errno : 0;
 }
 
-__attribute__((visibility("default"))) int fdatasync(int fildes)
+static int fail_log_sync(int fd)
 {
-    if (sync_errno != 0 && is_log(fildes)) {
-        errno = sync_errno;
-        return -1;
-    }
-    return (int)syscall(SYS_fdatasync, fildes);
+    return sync_errno != 0 && is_log(fd) ? sync_errno : 0;
 }
 
 /* --- steps --- */
@@ -745,7 +737,7 @@ static void writes_of_several_threads_are_whole(void **state)
 
 #define TEST(f) cmocka_unit_test_setup_teardown(f, begin, end)
 
-int main(int argc, char **argv)
+TEST_SUITE()
 {
     if (argc == 3) {
         return write_until_killed(argv[1], argv[2]);
@@ -772,5 +764,7 @@ int main(int argc, char **argv)
         TEST(what_was_synced_outlasts_a_kill),
         TEST(writes_of_several_threads_are_whole),
     };
+    write_fault = fail_log_write;
+    fdatasync_fault = fail_log_sync;
     return cmocka_run_group_tests_name("state/store_rocksdb", tests, NULL, NULL);
 }

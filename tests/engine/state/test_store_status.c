@@ -55,7 +55,7 @@ static void each_has_its_advice(void **state)
     }
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_read_is_full_damaged_or_broken),

@@ -162,7 +162,7 @@ static void a_value_above_the_limit_is_lost(void **state)
     close(&w);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_slot_has_what_came_in_the_epoch),

@@ -384,7 +384,7 @@ static void slots_of_sessions_have_spans_that_grow_with_them(void **state)
     table_deinit(&t);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_key_has_one_slot_and_none_is_zero),

@@ -51,7 +51,7 @@ static void a_full_buffer_is_told(void **state)
     buffer_deinit(&b);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_version_comes_back),

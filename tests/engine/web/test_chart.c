@@ -122,7 +122,7 @@ static void many_rows_stay_within_the_limit(void **state)
     assert_false(saved.failed);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_teardown(a_line_has_the_largest_keys_of_the_newest_times, end),

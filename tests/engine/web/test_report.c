@@ -6,9 +6,9 @@
 static void graph_and_stats_list_the_same_operators(void **state)
 {
     struct run *x = *state;
-    static struct pulse pulse;
+    static struct time_series time_series;
     OWNED_BUFFER report = {.max = MIB};
-    report_pack(&x->runner, &pulse, &report);
+    report_pack(&x->runner, &time_series, &report);
     struct slice graph = cell_find(buffer_slice(&report), "graph");
     struct slice operators = cell_find(cell_find(buffer_slice(&report), "stats"), "operators");
     for (uint32_t i = 0; i < 4; i++) {
@@ -25,7 +25,7 @@ static void a_job_that_stops_is_not_ready(void **state)
     assert_string_equal(report_hindrance(&x->runner), "the job is stopping");
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         WEB_TEST(graph_and_stats_list_the_same_operators),

@@ -20,7 +20,7 @@ static void code_cannot_be_sent(void **state)
     peer_expect(&peer, "a reload takes no body");
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         WEB_TEST(only_stored_versions_can_be_chosen),

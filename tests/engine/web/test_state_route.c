@@ -44,7 +44,7 @@ static void a_stop_answers_a_lookup_that_runs(void **state)
     peer_expect(&peer, " 503 ");
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         WEB_TEST(states_are_found),

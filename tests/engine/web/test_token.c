@@ -36,7 +36,7 @@ static void an_empty_token_or_one_with_blanks_is_refused(void **state)
     assert_int_equal(token_given(&token, &e), MILL_EINVAL);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_token_is_kept_until_others_can_read_it),

@@ -32,7 +32,7 @@ static void beyond_loopback_the_user_must_give_a_token(void **state)
                      MILL_EINVAL);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         WEB_TEST(paths_and_methods_must_match),

@@ -7,7 +7,7 @@
 
 #include "base/log.h"
 #include "http_peer.h"
-#include "run/looking_world.h"
+#include "inspect_world.h"
 #include "web/token.h"
 #include "web/web.h"
 

@@ -2,7 +2,7 @@
 ---
 --- The running values are columns in C (engine/state/summaries.h): a loop changes their numbers in
 --- place, and C keeps the sets of `distinct`, and the values of `first` and `last`. C merges them,
---- too (engine/data/summary.h).
+--- too (engine/data/aggregate/summary.h).
 ---
 --- All functions of the script run before the running value changes: a record whose function fails
 --- counts in no aggregate.

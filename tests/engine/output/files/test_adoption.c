@@ -59,7 +59,7 @@ static void a_store_that_fails_is_told(void **state)
     store_close(store);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(others_are_taken_over_once_and_for_good),

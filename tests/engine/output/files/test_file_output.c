@@ -330,7 +330,7 @@ static void a_damaged_record_of_the_open_file_is_an_error(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, output_world_begin, output_world_end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(a_part_has_the_name_of_its_epoch),

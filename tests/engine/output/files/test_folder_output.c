@@ -53,7 +53,7 @@ static void a_folder_and_its_rows_outlast_a_crash_at_any_point(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, output_world_begin, output_world_end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(each_batch_has_its_folder),

@@ -66,7 +66,7 @@ static void without_a_limit_all_stay(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, output_world_begin, output_world_end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(the_oldest_parts_go),

@@ -3,7 +3,7 @@
 #include <errno.h>
 #include <string.h>
 
-#include "flow/letters.h"
+#include "flow/reject_outputs.h"
 #include "output/files/part.h"
 #include "output_world.h"
 
@@ -33,7 +33,7 @@ static void dead_letters_are_where_the_data_folder_is(void **state)
 {
     struct output_world *w = *state;
     const struct output_place place = {.disk = &w->disk, .data_folder = "moved"};
-    struct manifest m = {.output = LETTERS_DEAD_NUMBER, .folder = {"old/dead_letters", 16}};
+    struct manifest m = {.output = REJECT_OUTPUTS_DEAD_NUMBER, .folder = {"old/dead_letters", 16}};
     struct target t;
     part_target(&place, &m, &t);
     assert_string_equal(t.folder, "moved/dead_letters");
@@ -236,7 +236,7 @@ static void rows_that_went_into_another_folder_are_missed_at_once(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, output_world_begin, output_world_end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(a_part_can_be_published_again),

@@ -108,7 +108,7 @@ static void a_crash_leaves_the_refusal_or_the_folder(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, output_world_begin, output_world_end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(a_good_folder_is_left_alone),

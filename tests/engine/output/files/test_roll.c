@@ -195,7 +195,7 @@ static void its_rows_can_be_counted(void **state)
 #define ROLL_TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 #define TEST(name)      cmocka_unit_test_setup_teardown(name, output_world_begin, output_world_end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         ROLL_TEST(a_record_comes_back),

@@ -470,7 +470,7 @@ static void a_removal_can_be_done_again(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(names_carry_the_store_and_the_epoch),

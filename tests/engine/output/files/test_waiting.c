@@ -7,7 +7,7 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "base/tree.h"
-#include "flow/letters.h"
+#include "flow/reject_outputs.h"
 #include "output/files/part.h"
 #include "output/files/roll.h"
 #include "output/files/waiting.h"
@@ -128,7 +128,7 @@ static void files_that_wait_come_back(void **state)
     char *hidden = path_of(w, "out/.tidemill-1a2b3c4d");
     commit_part(w, 5, 7);
     commit_part(w, 5, 8);
-    commit_part(w, LETTERS_DEAD_NUMBER, 8);
+    commit_part(w, REJECT_OUTPUTS_DEAD_NUMBER, 8);
     commit_open_file(w);
     put(w, "out/part-7", "published since");
     put(w, HIDDEN "epoch-5-8", "waits");
@@ -186,7 +186,7 @@ static void another_folder_gets_nothing(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(files_that_wait_come_back),

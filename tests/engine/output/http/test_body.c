@@ -28,7 +28,7 @@ static void each_format_has_its_form(void **state)
                    "{\"stream\":D,\"values\":[[\"9000006\",\"a\\tb\"]]}]}");
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_format_has_its_form),

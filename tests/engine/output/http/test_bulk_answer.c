@@ -29,7 +29,7 @@ static void another_answer_is_a_failure(void **state)
     assert_int_equal(judge("{\"items\":[1]}"), MILL_EFAILED);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_worst_item_decides),

@@ -21,7 +21,7 @@ static void a_damaged_row_is_not_sent(void **state)
     assert_string_equal(server.requests, "");
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_damaged_row_is_not_sent),

@@ -19,7 +19,7 @@ static void it_has_no_manifest_and_no_target_to_reach(void **state)
     output_close(o);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(it_has_no_manifest_and_no_target_to_reach),

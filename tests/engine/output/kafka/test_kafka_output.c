@@ -56,7 +56,7 @@ static void rows_that_are_refused_keep_waiting(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, kafka_world_begin, kafka_world_end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(rows_go_out_after_the_script_has_dropped_their_output),

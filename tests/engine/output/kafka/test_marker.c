@@ -36,7 +36,7 @@ static void a_mark_that_cannot_be_read_is_not_missing(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, kafka_world_begin, kafka_world_end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(the_metadata_names_the_store_and_the_rows),

@@ -48,7 +48,7 @@ static void a_row_that_is_cut_off_is_damaged(void **state)
     }
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(empty_strings_and_nils_stay_apart),

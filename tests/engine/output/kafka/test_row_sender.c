@@ -21,7 +21,7 @@ static void a_row_needs_a_topic(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, kafka_world_begin, kafka_world_end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(a_row_needs_a_topic),

@@ -16,7 +16,7 @@ static void the_last_row_of_a_key_and_window_counts(void **state)
     commands_deinit(&c);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_last_row_of_a_key_and_window_counts),

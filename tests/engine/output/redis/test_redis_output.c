@@ -13,7 +13,7 @@ static void rows_keep_waiting(void **state)
     close(server);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         DATABASE_TEST(rows_keep_waiting),

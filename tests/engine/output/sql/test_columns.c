@@ -29,7 +29,7 @@ static void names_and_their_number_are_limited(void **state)
     columns_deinit(&c);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_only_other_column_gets_the_value),

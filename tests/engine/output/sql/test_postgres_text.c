@@ -10,19 +10,19 @@ static void values_are_converted_and_escaped(void **state)
         &c,
         SETTINGS(TEXT("columns", "string a\nbytes b\njson c\nlist l\nstring n\ntime window_end")));
     assert_int_equal(columns_declare(&c, "", NULL), 0);
-    struct sheet s;
-    sheet_init(&s, &c, false);
+    struct row_batch s;
+    row_batch_init(&s, &c, false);
     OWNED_BUFFER scratch = {.max = 200};
     OWNED_BUFFER line = {.max = 200};
-    sheet_add(&s, row_of("{'a':'\\t','b':'A','c':'x','l':[1,null],'window_end':-1}"));
+    row_batch_add(&s, row_of("{'a':'\\t','b':'A','c':'x','l':[1,null],'window_end':-1}"));
     postgres_text_add_row(&c, s.rows, &scratch, &line);
     assert_slice(buffer_slice(&line),
                  "\\t\t\\\\x41\t\"x\"\t{\"1\",NULL}\t\\N\t1969-12-31 23:59:59.999+00");
-    sheet_deinit(&s);
+    row_batch_deinit(&s);
     columns_deinit(&c);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(values_are_converted_and_escaped),

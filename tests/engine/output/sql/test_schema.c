@@ -12,7 +12,7 @@ static void rows_wait_until_the_table_may_be_created(void **state)
     assert_sql(d, "SELECT max(a) || max(b) FROM t", "1x");
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         DATABASE_TEST(rows_wait_until_the_table_may_be_created),

@@ -14,7 +14,7 @@ static void values_that_do_not_fit_are_refused(void **state)
     assert_sql(d, "SELECT count(*) FROM tidemill_refused", "5");
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         DATABASE_TEST(values_that_do_not_fit_are_refused),

@@ -26,7 +26,7 @@ static void defaults_replace_null(void **state)
     columns_deinit(&c);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(names_are_quoted),

@@ -24,7 +24,7 @@ static void a_mark_that_falls_back_stops_the_output(void **state)
     assert_int_equal(world_publish(d->w), MILL_EREFUSED);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         DATABASE_TEST(a_failure_leaves_neither_rows_nor_mark),

@@ -75,7 +75,7 @@ static void files_that_begin_alike_are_read_whole(void **state)
 
 #define CASE(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         CASE(a_copy_that_is_found_with_its_log_is_not_read),

@@ -154,7 +154,7 @@ static void each_form_has_its_line_end(void **state)
     is_line_end(FIND("a\n"), "\n", 1);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(packed_files_are_told_from_each_other),

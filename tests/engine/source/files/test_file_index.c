@@ -104,7 +104,7 @@ static void names_that_may_be_a_missed_file_are_told(void **state)
     file_index_deinit(&x);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(what_files_have_in_common_is_told),

@@ -235,7 +235,7 @@ static void a_thousand_files_are_all_listed_each_time(void **state)
     assert_int_equal(f->list.count, 10);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(names_of_the_hidden_and_the_unfinished_are_not_seen, begin,

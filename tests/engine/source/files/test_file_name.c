@@ -39,7 +39,7 @@ static void a_rotated_name_leads_to_the_log(void **state)
     assert_false(file_name_find_log("app.txt.1", "*.log", log));
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(names_of_rotated_logs_are_known),

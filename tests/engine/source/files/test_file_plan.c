@@ -478,7 +478,7 @@ static void in_order_of_names_the_last_that_was_begun_counts(void **state)
     assert_string_equal(places(files, 1, true), "");
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         CASE(files_come_in_order_of_their_numbers_up_to_the_share),

@@ -313,7 +313,7 @@ static void a_packed_file_that_is_being_written_is_left_to_the_next_run(void **s
 
 #define CASE(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         CASE(a_file_that_grew_is_read_on),

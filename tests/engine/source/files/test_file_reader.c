@@ -728,7 +728,7 @@ static void the_head_of_a_file_can_be_read_before_a_block(void **state)
 
 #define CASE(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         CASE(lines_come_once_and_in_order_however_a_file_is_cut),

@@ -167,7 +167,7 @@ static void with_once_there_is_no_next_listing(void **state)
 
 #define CASE(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         CASE(a_log_is_copied_and_truncated_under_our_eyes),

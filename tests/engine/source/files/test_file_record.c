@@ -246,7 +246,7 @@ static void what_is_kept_of_a_source_comes_back(void **state)
     buffer_deinit(&b);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_file_comes_back_as_it_was),

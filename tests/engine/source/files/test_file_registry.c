@@ -711,7 +711,7 @@ static void when_all_numbers_are_given_it_says_so(void **state)
 
 #define RULE(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         RULE(new_files_are_numbered_in_the_order_of_the_listing),

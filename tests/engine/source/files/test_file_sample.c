@@ -197,7 +197,7 @@ static void a_long_one_is_compared_by_and_by(void **state)
 #define TEST(name)      cmocka_unit_test_setup_teardown(name, begin, end)
 #define TEXT_TEST(name) cmocka_unit_test_setup_teardown(name, begin_texts, end_texts)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         CASE(a_file_gives_its_first_bytes_and_its_size),

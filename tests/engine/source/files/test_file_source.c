@@ -735,7 +735,7 @@ static void other_files_need_another_source(void **state)
 
 #define CASE(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         CASE(files_are_read_in_order_once),

@@ -61,9 +61,9 @@ static void only_a_file_of_the_pattern_can_be_taken_as_new(void **state)
 /* Goal: a person decides about files that a start refuses, and about no others.
  * Method: epochs over a real folder (file_epochs.h). */
 
-static int choose(struct fixture *f, enum choice_kind kind, const char *path)
+static int choose(struct fixture *f, enum override_kind kind, const char *path)
 {
-    return source_choose(f->source, &(struct choice){kind, path, false});
+    return source_choose(f->source, &(struct override){kind, path, false});
 }
 
 static void expect_done(struct fixture *f, uint64_t files)
@@ -79,9 +79,9 @@ static void a_refused_file_can_be_read_again(void **state)
     write_file(f->folder, "a", "one\n");
     restart(f);
     char *path = text_path(f->folder, "a");
-    assert_int_equal(choose(f, CHOICE_REREAD, "no/such"), MILL_ENOENT);
-    assert_int_equal(choose(f, CHOICE_REREAD, path), 1);
-    assert_int_equal(choose(f, CHOICE_REREAD, path), 1); /* it is new already */
+    assert_int_equal(choose(f, OVERRIDE_REREAD, "no/such"), MILL_ENOENT);
+    assert_int_equal(choose(f, OVERRIDE_REREAD, path), 1);
+    assert_int_equal(choose(f, OVERRIDE_REREAD, path), 1); /* it is new already */
     assert_string_equal(epoch(f, ALL), "one\n");
     restart(f);
     assert_string_equal(epoch(f, ALL), "");
@@ -97,8 +97,8 @@ static void a_refused_file_can_be_skipped_for_good(void **state)
     write_file(f->folder, "a", "one\n");
     restart(f);
     char *path = text_path(f->folder, "a");
-    assert_int_equal(choose(f, CHOICE_SKIP_FILE, "no/such"), MILL_ENOENT);
-    assert_int_equal(choose(f, CHOICE_SKIP_FILE, path), 1);
+    assert_int_equal(choose(f, OVERRIDE_SKIP_FILE, "no/such"), MILL_ENOENT);
+    assert_int_equal(choose(f, OVERRIDE_SKIP_FILE, path), 1);
     assert_string_equal(epoch(f, ALL), "");
     restart(f);
     append_file(f->folder, "a", "three\n");
@@ -113,16 +113,16 @@ static void only_a_file_in_question_can_be_decided_about(void **state)
 {
     struct fixture *f = *state;
     struct buffer names;
-    buffer_init(&names, CHOICE_NAMES_BYTES_MAX);
+    buffer_init(&names, OVERRIDE_NAMES_BYTES_MAX);
     write_file(f->folder, "a", "one\ntwo\n");
     write_file(f->folder, "b", "b\n");
     epoch(f, ALL);
     write_file(f->folder, "a", "one\n");
     restart(f);
     char *path = text_path(f->folder, "b");
-    assert_int_equal(choose(f, CHOICE_REREAD, path), 0);
-    assert_int_equal(choose(f, CHOICE_SKIP_FILE, path), 0);
-    source_add_choices(f->source, &names);
+    assert_int_equal(choose(f, OVERRIDE_REREAD, path), 0);
+    assert_int_equal(choose(f, OVERRIDE_SKIP_FILE, path), 0);
+    source_add_overrides(f->source, &names);
     assert_non_null(memmem(names.data, names.size, "/a", 2));
     assert_null(memmem(names.data, names.size, "/b", 2));
     buffer_deinit(&names);
@@ -135,7 +135,7 @@ static void a_file_that_was_not_read_can_be_skipped_before_it_is_known(void **st
     write_file(f->folder, "a", "a\n");
     write_file(f->folder, "b", "b\n");
     char *path = text_path(f->folder, "a");
-    assert_int_equal(choose(f, CHOICE_SKIP_FILE, path), 1);
+    assert_int_equal(choose(f, OVERRIDE_SKIP_FILE, path), 1);
     assert_string_equal(epoch(f, ALL), "b\n");
     restart(f);
     append_file(f->folder, "a", "more\n");
@@ -146,7 +146,7 @@ static void a_file_that_was_not_read_can_be_skipped_before_it_is_known(void **st
 #define CASE(name)         cmocka_unit_test_setup_teardown(name, begin, end)
 #define LISTING_CASE(name) cmocka_unit_test_setup_teardown(name, begin_listing, end_listing)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         LISTING_CASE(a_known_file_is_found_by_its_path),

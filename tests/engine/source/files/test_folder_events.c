@@ -36,7 +36,7 @@ static void every_change_is_noticed(void **state)
     folder_remove(folder);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(every_change_is_noticed)};
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -209,7 +209,7 @@ static void the_last_listed_byte_tells_whether_a_line_is_unfinished(void **state
 
 #define CASE(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         CASE(the_first_opening_takes_the_head),

@@ -198,7 +198,7 @@ static void it_counts_what_can_be_read_now(void **state)
     file_backlog_deinit(&b);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_file_that_grew_is_the_same),

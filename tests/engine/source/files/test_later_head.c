@@ -143,7 +143,7 @@ static void a_file_that_was_cut_is_no_error(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(the_last_one_before_a_block_is_found),

@@ -81,7 +81,7 @@ static void what_the_file_does_not_have_is_not_known(void **state)
     assert_int_equal(line_counter_find(w->counter, &block, 0), 0);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(lines_are_counted_wherever_a_block_begins, begin, end),

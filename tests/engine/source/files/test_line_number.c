@@ -136,7 +136,7 @@ static void each_line_of_many_is_found(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(lines_are_counted_from_one),      TEST(a_file_that_is_another_has_no_line),

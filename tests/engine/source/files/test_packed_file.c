@@ -82,7 +82,7 @@ static void what_was_packed_is_recognised_in_each_form(void **state)
 
 #define CASE(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         CASE(a_log_in_utf16_is_read_line_by_line_while_it_grows),

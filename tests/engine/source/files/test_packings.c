@@ -97,7 +97,7 @@ static void each_gives_back_what_was_packed(void **state)
     memory_free(back);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(each_gives_back_what_was_packed)};
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -209,7 +209,7 @@ static void encodings_have_names(void **state)
 
 #define CASE(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         CASE(plain_text_stays_as_it_is),

@@ -46,7 +46,7 @@ static void a_packed_file_is_measured_and_read_from_an_offset(void **state)
 
 #define CASE(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         CASE(a_window_moves_on_behind_what_was_given),

@@ -289,7 +289,7 @@ static void it_is_used_again_after_a_failure_without_allocating(void **state)
 
 #define CASE(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         CASE(it_gives_back_what_was_packed),

@@ -132,7 +132,7 @@ static void a_file_is_the_same_until_it_changes(void **state)
     folder_remove(folder);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_text_comes_in_one_form),

@@ -27,7 +27,7 @@ static void the_first_failure_counts_and_a_stop_ends_the_wait(void **state)
     int rings = 0;
     assert_int_equal(client_thread_open(&t, &spec, &w->error), 0);
     assert_true(client_thread_goes_on(&t));
-    client_thread_set_bell(&t, (struct source_bell){count_ring, &rings});
+    client_thread_set_wakeup(&t, (struct source_wakeup){count_ring, &rings});
     client_thread_start(&t, fail_twice_and_wait, &t);
     WAIT_UNTIL(!client_thread_goes_on(&t));
     client_thread_stop(&t);
@@ -38,7 +38,7 @@ static void the_first_failure_counts_and_a_stop_ends_the_wait(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, topic_world_begin, topic_world_end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(the_first_failure_counts_and_a_stop_ends_the_wait),

@@ -33,7 +33,7 @@ static void it_waits_for_the_registry_until_that_refuses(void **state)
     fake_http_stop(&fake);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(it_waits_for_the_registry_until_that_refuses),

@@ -29,7 +29,7 @@ static void errors_that_pass_lose_nothing(void **state)
     kafka_world_fail(w->kafka, FETCH, RD_KAFKA_RESP_ERR_NOT_LEADER_FOR_PARTITION);
     kafka_world_fail(w->kafka, FETCH, RD_KAFKA_RESP_ERR_REQUEST_TIMED_OUT);
     struct fetcher *f = fetch(w, 2, 9);
-    struct parcel *p = NULL;
+    struct message_batch *p = NULL;
     WAIT_UNTIL((p = fetcher_take(f)) != NULL);
     assert_true(p->messages.count == 7 && p->messages.entries[0].offset == 2 && p->is_at_end);
     fetcher_give_back(f, p);
@@ -50,7 +50,7 @@ static void an_offset_beyond_the_end_is_a_loss(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, topic_world_begin, topic_world_end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(errors_that_pass_lose_nothing),

@@ -85,7 +85,7 @@ static void another_script_goes_on_after_the_last_commit(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, topic_world_begin, topic_world_end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(once_ends_where_the_topic_ended_at_the_start),

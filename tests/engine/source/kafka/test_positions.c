@@ -53,7 +53,7 @@ static void their_number_has_a_limit(void **state)
     assert_null(positions_add(&all, topic, LIMIT_KAFKA_PARTITIONS_MAX, start));
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_a_commit_ends_the_right_to_skip),

@@ -301,7 +301,7 @@ static void lines_are_whole_however_they_come(void **state)
 
 #define CASE(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         CASE(lines_stand_in_order_of_their_ends),

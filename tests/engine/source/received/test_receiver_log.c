@@ -282,7 +282,7 @@ static void no_power_cut_loses_what_was_synced(void **state)
 
 #define CASE(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         CASE(what_is_appended_is_read),

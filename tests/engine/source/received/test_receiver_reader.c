@@ -201,7 +201,7 @@ static void damage_is_named(void **state)
 
 #define CASE(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_line_belongs_to_the_block_in_which_it_begins),

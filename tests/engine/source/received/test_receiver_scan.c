@@ -250,7 +250,7 @@ static void files_are_found_in_order(void **state)
     received_end(&x);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_torn_tail_is_cut_off),

@@ -1,0 +1,67 @@
+/*
+ * What a person has decided on the command line about things that a start refuses by itself: each
+ * is an option and the name of what it is about, e.g. --drop-state totals.
+ *
+ * Each refusal asks for its own decision and takes it; what was not taken by then had nothing to
+ * decide, and that is said.
+ *
+ * Owner: whoever read the command line; the list and the names are its own.
+ */
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/buffer.h"
+#include "base/error.h"
+
+/* name, option, said when there was nothing to decide */
+#define CHOICES(X)                                                                                 \
+    X(OVERRIDE_ACCEPT_LOSS, "--accept-loss", "the job has read no topic of that name")             \
+    X(OVERRIDE_ADOPT, "--adopt", "it belongs to nobody else")                                      \
+    X(OVERRIDE_ASSUME_PUBLISHED, "--assume-published",                                             \
+      "nothing that was written there is missing")                                                 \
+    X(OVERRIDE_DROP_OUTPUT, "--drop-output", "the script has it, or no rows wait for it")          \
+    X(OVERRIDE_DROP_STATE, "--drop-state", "the script has it")                                    \
+    X(OVERRIDE_PUBLISH_AGAIN, "--publish-again", "nothing that was written there is missing")      \
+    X(OVERRIDE_REREAD, "--reread", "it is not smaller than what was read of it")                   \
+    X(OVERRIDE_SKIP_EPOCH, "--skip-epoch", "no rows of it wait")                                   \
+    X(OVERRIDE_SKIP_FILE, "--skip-file", "it was read to its end, or is left out already")         \
+    X(OVERRIDE_WAS, "--was", "it has that name already")
+
+#define OVERRIDE_AS_ENUM(name, option, idle) name,
+enum override_kind { CHOICES(OVERRIDE_AS_ENUM) OVERRIDE_COUNT };
+#undef OVERRIDE_AS_ENUM
+
+struct override {
+    enum override_kind kind;
+    const char *name;
+    bool is_taken;
+};
+
+struct overrides {
+    struct override *items;
+    uint32_t count;
+};
+
+/** "--adopt" */
+const char *override_option(enum override_kind kind);
+/** Why there was nothing to decide. Open to tests. */
+const char *override_idle(enum override_kind kind);
+/** Warn that there was nothing to decide. */
+void override_report_idle(enum override_kind kind, const char *name);
+/** @return OVERRIDE_COUNT when there is no such option */
+enum override_kind override_of_option(const char *option);
+
+/** The decision of a kind about a path, however its slashes are written. @param list  may be NULL
+ * @return NULL when there is none */
+struct override *overrides_find_path(const struct overrides *list, enum override_kind kind,
+                                     const char *path);
+
+#define OVERRIDE_NAMES_BYTES_MAX 1024
+/** Add a name to what there is; the list ends where the buffer is full. */
+void override_add_name(struct buffer *names, const char *name);
+/** Refuse a name that nothing has. @param what  the kind of thing
+ *  @param names  what there is. @return MILL_EINVAL */
+int override_refuse(const struct override *c, const char *what, const struct buffer *names,
+                    struct error *e);

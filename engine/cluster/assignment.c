@@ -1,0 +1,158 @@
+#include "cluster/assignment.h"
+
+#include "base/check.h"
+#include "base/clock.h"
+#include "base/text.h"
+#include "cluster/shard_keys.h"
+#include "state/shard_notes.h"
+
+#define EPOCH_NOTE       "epoch" /* number, time and clock, each a u64 */
+#define EPOCH_NOTE_BYTES 24
+
+static void on_delivered(void *context, const rd_kafka_message_t *m)
+{
+    struct assignment *t = context;
+    for (uint32_t i = 0; i < t->logs->count; i++) {
+        if (t->topics[i] == m->rkt && !t->is_broken) {
+            struct replica_message sent = {m->offset, {m->key, m->key_len}, {m->payload, m->len}};
+            replica_wrote(&t->logs->items[i].replicas[m->partition], &sent, t->now_ms);
+        }
+    }
+}
+
+struct kafka_producer_spec assignment_producer_spec(struct assignment *t)
+{
+    static const struct kafka_option defaults[] = {
+        {"linger.ms", "100"}, /* delays nothing: a flush follows the last message */
+        {"message.max.bytes", TEXT_OF(LIMIT_CLUSTER_MESSAGE_BYTES)},
+        {"partitioner", "murmur2_random"},
+        {"queue.buffering.max.kbytes", "65536"},
+        {"retry.backoff.ms", "20"},
+        /* Nothing else ends the wait for an answer to the offsets. */
+        {"socket.timeout.ms", TEXT_OF(LIMIT_KAFKA_SILENCE_MS)},
+        {NULL, NULL},
+    };
+    return (struct kafka_producer_spec){
+        .defaults = defaults, .on_delivered = on_delivered, .context = t};
+}
+
+/* --- changes --- */
+
+int assignment_begin(struct assignment *t, uint64_t chance, struct error *e)
+{
+    OWNED_BUFFER key = {.max = KIB};
+    t->changed = 0;
+    t->now_ms = clock_now_ms(&clock_machine);
+    int rc = kafka_producer_begin(t->producer, e);
+    for (uint32_t i = 0; i < t->logs->count && rc == 0; i++) {
+        struct changelog *log = &t->logs->items[i];
+        struct slice name = {log->topic, strlen(log->topic)};
+        rc = kafka_producer_topic(t->producer, name, &t->topics[i], e);
+        FOR_EACH_SHARD (shard, t->shards) {
+            struct replica *r = &log->replicas[shard];
+            if (rc == 0 && r->lineage == 0) {
+                struct kafka_message first = {t->topics[i],
+                                              (int32_t)shard,
+                                              replica_found(r, chance + i, &key),
+                                              {"", 0},
+                                              NULL};
+                rc = kafka_producer_send(t->producer, &first, e);
+            }
+        }
+    }
+    return rc;
+}
+
+struct sending {
+    struct assignment *assignment;
+    struct buffer key;
+    int rc;
+    struct error *error;
+};
+
+static uint32_t find_log(const struct changelogs *all, uint16_t operator_number, uint32_t shard)
+{
+    uint32_t i = 0;
+    while (all->items[i].replicas[shard].operator_number != operator_number) {
+        i++;
+        check(i < all->count);
+    }
+    return i;
+}
+
+static void send_change(void *context, enum store_change change, enum store_family family,
+                        struct slice key, struct slice value)
+{
+    struct sending *s = context;
+    struct assignment *t = s->assignment;
+    if (s->rc != 0 || !assignment_sends(change, family)) {
+        return;
+    }
+    uint32_t shard = shard_keys_shard(family, key);
+    check(shards_have(t->shards, shard));
+    uint32_t log = find_log(t->logs, shard_keys_operator(key), shard);
+    struct kafka_message m = {
+        t->topics[log], (int32_t)shard,
+        .key = replica_key(&t->logs->items[log].replicas[shard], family, key, &s->key)};
+    if (change == STORE_PUT) {
+        m.value = value.size > 0 ? value : (struct slice){"", 0};
+    }
+    t->changed |= 1u << shard;
+    s->rc = kafka_producer_send(t->producer, &m, s->error);
+}
+
+int assignment_send(struct assignment *t, const struct store_batch *changes, struct error *e)
+{
+    struct sending s = {t, {.max = UINT32_MAX}, 0, e};
+    store_batch_each(changes, send_change, &s);
+    buffer_deinit(&s.key);
+    return s.rc;
+}
+
+/* --- notes --- */
+
+int assignment_send_notes(struct assignment *t, const struct epoch_record *epoch,
+                          struct store_batch *batch, struct error *e)
+{
+    OWNED_BATCH *notes = store_batch_create();
+    char value[EPOCH_NOTE_BYTES];
+    bytes_put_u64(value, epoch->number);
+    bytes_put_u64(value + 8, (uint64_t)epoch->time_ms);
+    bytes_put_u64(value + 16, (uint64_t)epoch->clock_ms);
+    FOR_EACH_SHARD (shard, t->changed) {
+        shard_note_put(notes, shard, EPOCH_NOTE, (struct slice){value, sizeof value});
+    }
+    FOR_EACH_SHARD (shard, t->logs->outdated & t->shards) {
+        changelogs_put_roster(t->logs, shard, notes);
+    }
+    t->logs->outdated = 0;
+    int rc = assignment_send(t, notes, e);
+    store_batch_move(batch, notes);
+    return rc;
+}
+
+static uint64_t raise_to(uint64_t ours, struct reader *in)
+{
+    uint64_t theirs = reader_u64(in);
+    return theirs > ours ? theirs : ours;
+}
+
+int assignment_raise_epoch(const struct assignment *t, struct store *s, struct epoch_last *last,
+                           struct error *e)
+{
+    FOR_EACH_SHARD (shard, t->shards) {
+        OWNED_BUFFER value = {.max = EPOCH_NOTE_BYTES};
+        int rc = shard_note_find(s, shard, EPOCH_NOTE, &value, e);
+        if (rc < 0) {
+            return rc;
+        }
+        if (rc == 1) {
+            struct reader in;
+            reader_init(&in, value.data, value.size);
+            last->number = raise_to(last->number, &in);
+            last->time_ms = (int64_t)raise_to((uint64_t)last->time_ms, &in);
+            last->clock_ms = (int64_t)raise_to((uint64_t)last->clock_ms, &in);
+        }
+    }
+    return 0;
+}

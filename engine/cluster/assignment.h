@@ -1,0 +1,48 @@
+/*
+ * An assignment: what epochs need in order to commit, and how their changes go to the changelogs.
+ *
+ * Owner: the rebalancer, which prepares it. From rebalancer_take to rebalancer_ask it is the
+ * coordinator's, and that of the thread that commits.
+ */
+#pragma once
+
+#include "client/kafka_producer.h"
+#include "cluster/changelogs.h"
+#include "epoch/epoch.h"
+
+struct assignment {
+    uint32_t shards;
+    const rd_kafka_consumer_group_metadata_t *generation; /**< the group's */
+    struct changelogs *logs;                              /**< those of `shards` have caught up */
+    struct kafka_producer *producer;
+    bool is_broken; /**< a transaction has failed: the producer and the replicas are useless */
+
+    /* Of the running transaction. */
+    rd_kafka_topic_t *topics[LIMIT_STAGES_MAX + 1]; /**< by changelog */
+    uint32_t changed;                               /**< shards */
+    int64_t now_ms;
+};
+
+/** Whether a change goes to a changelog. Ranges are removed only of states that were dropped. */
+static inline bool assignment_sends(enum store_change change, enum store_family family)
+{
+    return (family == STORE_STATE || family == STORE_PARTS) && change != STORE_REMOVE_RANGE;
+}
+
+/** What its producer is made of, besides brokers and id. */
+struct kafka_producer_spec assignment_producer_spec(struct assignment *t);
+
+/** Raise an epoch's number and times to those of the shards' last changes, whoever made them. Keys
+ *  of the store have numbers of epochs, and timeouts go by the clock. */
+int assignment_raise_epoch(const struct assignment *t, struct store *s, struct epoch_last *last,
+                           struct error *e);
+
+/* These block, and return what the producer does. */
+
+/** Begin a transaction. @param chance  for the lineages of new changelogs */
+int assignment_begin(struct assignment *t, uint64_t chance, struct error *e);
+/** Send the changes of STATE and PARTS in a batch. All are of the assignment's shards. */
+int assignment_send(struct assignment *t, const struct store_batch *changes, struct error *e);
+/** All changes were sent: send the assignment's own notes, and add them to the epoch's batch. */
+int assignment_send_notes(struct assignment *t, const struct epoch_record *epoch,
+                          struct store_batch *batch, struct error *e);

@@ -1,0 +1,49 @@
+/*
+ * What the brokers know of a cluster, for people: which instance has each shard, and how far the
+ * shard's partitions were read or written.
+ *
+ * Owner: one thread at a time.
+ */
+#pragma once
+
+#include "cluster/changelogs.h"
+#include "cluster/members.h"
+
+struct cluster_status_partition {
+    const char *topic;
+    int32_t number;
+    uint32_t shard;
+    const char *role; /**< "source", "shuffle" or "changelog" */
+    int64_t offset;   /**< that the cluster reads next; negative: it has committed none */
+    int64_t end;      /**< negative: not known */
+};
+
+struct cluster_status {
+    /* Of the job. */
+    const struct share *share;
+    struct arena arena;
+    struct settings sources[LIMIT_SOURCES_MAX];
+    uint32_t source_count;
+    struct changelogs *logs;
+
+    /* Of the brokers. */
+    struct members members;
+    const char *claims[SHARD_COUNT]; /**< who has last had the shard's states ready; or "" */
+    struct cluster_status_partition *partitions;
+    uint32_t count;
+    uint32_t capacity;
+};
+
+/** Copy what it needs of a job; only the share must stay. cluster_status_deinit is needed in any
+ * case.
+ *  @return as changelogs_create */
+int cluster_status_init(struct cluster_status *c, const struct job *job, struct error *e);
+void cluster_status_deinit(struct cluster_status *c);
+
+/** Ask the brokers; this blocks. @return as kafka_wait_end and partition_list_take */
+int cluster_status_take(struct cluster_status *c, struct error *e);
+
+/** @return the name of the instance that has a shard; NULL: the group rebalances */
+const char *cluster_status_owner(const struct cluster_status *c, uint32_t shard);
+/** @return "unassigned", "restoring" or "ready" */
+const char *cluster_status_state(const struct cluster_status *c, uint32_t shard);

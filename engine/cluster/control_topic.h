@@ -1,0 +1,31 @@
+/*
+ * Writes and reads a cluster's control topic, which has one partition. A thread of its own creates
+ * the topic, and does all that waits for the brokers. While they are down, it tries again.
+ *
+ * @thread the coordinator
+ */
+#pragma once
+
+#include "flow/share.h"
+#include "source/source.h"
+
+struct control_topic;
+
+/** It begins to catch up. control_topic_close is needed in any case.
+ *  @param wakeup  rings at news, and once a second. @return as kafka_client_open */
+int control_topic_open(struct control_topic **result, const struct share *share,
+                       struct source_wakeup wakeup, struct error *e);
+/** Drops what is not sent yet. */
+void control_topic_close(struct control_topic *c);
+
+/** Send a copy. Messages keep their order, but one may arrive twice. */
+void control_topic_send(struct control_topic *c, struct slice message);
+/** The next message of any instance, from the topic's first one on.
+ *  @param message  out: borrowed until the next call
+ *  @return 1; 0: there is none now; or a failure that waiting does not cure */
+int control_topic_take(struct control_topic *c, struct slice *message, struct error *e);
+
+/** Find out where the topic ends now. */
+void control_topic_catch_up(struct control_topic *c);
+/** Whether all messages were taken that the topic had at the last control_topic_catch_up. */
+bool control_topic_has_caught_up(struct control_topic *c);

@@ -1,0 +1,166 @@
+#include "command/cluster_instance.h"
+
+#include <inttypes.h>
+
+#include "base/log.h"
+#include "cluster/script_check.h"
+#include "reload/candidate.h"
+#include "reload/reload.h"
+
+/* --- reloads that no client has asked for --- */
+
+static void say(void *context, const char *text)
+{
+    (void)context;
+    log_info("%s", text);
+}
+
+static void report(const struct runner *r, uint64_t epoch, const struct error *e,
+                   enum log_level level)
+{
+    if (e == NULL) {
+        log_info("%s: reloaded, from epoch %" PRIu64 " on", r->now->job.options.share->label,
+                 epoch);
+    } else {
+        log_text(level, e->message);
+    }
+}
+
+/* An instance that leaves has no say. */
+static void on_foreign_ended(void *context, uint64_t epoch, const struct error *e)
+{
+    struct runner *r = context;
+    if (!runner_is_ending(r)) {
+        report(r, epoch, e, LOG_INFO);
+        agreement_loaded(r->agreement, e);
+    }
+}
+
+static void load_foreign(void *context, const struct source_text *script, bool is_current)
+{
+    struct runner *r = context;
+    log_info("%s: loading the script of another instance", r->now->job.options.share->label);
+    reload_begin_given(r,
+                       (struct reload_given){script, .is_foreign = true, .skips_trial = is_current},
+                       &(struct reload_watcher){r, say, NULL, on_foreign_ended});
+}
+
+static void on_own_ended(void *context, uint64_t epoch, const struct error *e)
+{
+    struct runner *r = context;
+    if (!runner_is_ending(r)) {
+        report(r, epoch, e, LOG_ERROR);
+        agreement_hold_input(r->agreement, false);
+    }
+}
+
+/* --- opening the job --- */
+
+static int open_job(struct runner *r, const struct job_options *o, bool imposes, struct error *e)
+{
+    struct driver_callbacks callbacks = runner_callbacks(r);
+    struct job_options options = *o;
+    options.is_agreed = !imposes;
+    int rc = script_run_open(r->now, &r->data, &options, &callbacks, e);
+    rc = rc == 0 ? script_check_check_names(&r->now->job, e) : rc;
+    return rc == 0 ? agreement_begin(r->agreement, &r->now->job, imposes, e) : rc;
+}
+
+static void destroy_candidate(void *owner)
+{
+    candidate_close(owner);
+    memory_free(owner);
+}
+
+static int open_foreign(struct runner *r, const struct job_options *own,
+                        const struct source_text *script, struct error *e)
+{
+    struct job_options options = *own;
+    struct candidate *b = r->now->owner = memory_zero(1, sizeof *b);
+    r->now->closed = destroy_candidate;
+    int rc = candidate_open(b, own, e);
+    if (rc == 0) {
+        candidate_push_given(b, own->source, script, true);
+        rc = candidate_load(b, &options, e);
+    }
+    options.overrides = own->overrides;
+    return rc == 0 ? open_job(r, &options, false, e) : rc;
+}
+
+/* The cluster's script only finishes the records that are on their way. */
+static int open_and_reload(struct runner *r, const struct job_options *o,
+                           const struct source_text *current, struct error *e)
+{
+    log_info("%s: %s is new, so all instances reload. If the script before it cannot run any "
+             "more, add --adopt %s",
+             o->share->label, o->source->path, o->source->path);
+    struct job_options undecided = *o;
+    undecided.overrides = NULL;
+    int rc = open_foreign(r, &undecided, current, e);
+    if (rc == 0) {
+        agreement_hold_input(r->agreement, true);
+        reload_begin_given(r, (struct reload_given){o->source, .overrides = o->overrides},
+                           &(struct reload_watcher){r, say, NULL, on_own_ended});
+    }
+    return rc;
+}
+
+static bool is_adopted(const struct job_options *o)
+{
+    struct override *c = overrides_find_path(o->overrides, OVERRIDE_ADOPT, o->source->path);
+    if (c != NULL) {
+        c->is_taken = true;
+        log_warn("%s goes over to %s without a vote; it gets the records that the script before "
+                 "has left between operators",
+                 o->share->label, o->source->path);
+    }
+    return c != NULL;
+}
+
+static int open_by_vote(struct runner *r, const struct job_options *o, struct error *e)
+{
+    const struct vote *b = agreement_vote(r->agreement);
+    uint64_t hash = vote_hash(o->source);
+    if (hash == b->current.hash || b->current.round == 0 || is_adopted(o)) {
+        return open_job(r, o, hash != b->current.hash, e);
+    }
+    if (!vote_has_passed(b, hash)) {
+        return open_and_reload(r, o, &b->current.text, e);
+    }
+    log_warn("%s has a newer script than %s, and this instance runs that one; `tidemill reload` "
+             "brings all instances back to the file",
+             o->share->label, o->source->path);
+    return open_foreign(r, o, &b->current.text, e);
+}
+
+/* --- waiting for the brokers --- */
+
+static void end_wait(void *context)
+{
+    uv_stop(context);
+}
+
+/* The runner has no job yet, so its loop must call nothing of it. */
+static int wait_for_vote(struct runner *r, struct error *e)
+{
+    struct loop_calls calls = r->loop.calls;
+    r->loop.calls = (struct loop_calls){&r->loop.uv, .notified = end_wait};
+    loop_hear_signals(&r->loop);
+    int rc = 0;
+    while (rc == 0 && agreement_vote(r->agreement) == NULL) {
+        uv_run(&r->loop.uv, UV_RUN_DEFAULT);
+        r->ending.stop_wanted = r->loop.was_signalled;
+        rc = r->ending.stop_wanted ? error_set(e, MILL_ESTOPPED, "the job was stopped")
+                                   : agreement_hear(r->agreement, e);
+    }
+    r->loop.calls = calls;
+    return rc;
+}
+
+int instance_open(struct runner *r, const struct job_options *options, struct error *e)
+{
+    struct agreement_calls calls = {{runner_callbacks(r).notify, r}, load_foreign};
+    int rc = agreement_open(&r->agreement, options->share, calls, e);
+    rc = rc == 0 ? wait_for_vote(r, e) : rc;
+    return rc == 0 ? open_by_vote(r, options, e) : rc;
+}

@@ -1,0 +1,102 @@
+#include "data/aggregate/ranked.h"
+
+#include "base/check.h"
+#include "data/cell.h"
+#include "data/msgpack.h"
+
+/* The fields of an entry. */
+enum { VALUE, TIME, EPOCH, BLOCK, PLACE, SCORE, NUMBER, IS_PACKED, FIELD_COUNT };
+
+static int compare_numbers(double a, double b)
+{
+    return a < b ? -1 : a > b;
+}
+
+int ranked_compare(const struct ranked *a, const struct ranked *b)
+{
+    int order = compare_numbers(b->score, a->score);
+    for (uint32_t i = 0; i < 4 && order == 0; i++) {
+        order = compare_numbers(a->place[i], b->place[i]);
+    }
+    return order == 0 ? compare_numbers(a->number, b->number) : order;
+}
+
+/* --- writing --- */
+
+static bool is_container(struct slice value)
+{
+    uint32_t count = 0;
+    return msgpack_array_head(value.data, value.size, &count) > 0 ||
+           msgpack_map_head(value.data, value.size, &count) > 0;
+}
+
+void ranked_add(struct buffer *into, const struct ranked *rank, const struct mill_cell *value)
+{
+    struct slice bytes = {value->ptr, value->len};
+    bool is_packed = value->kind == MILL_RECORD || is_container(bytes);
+    mill_pack_array(into, is_packed ? FIELD_COUNT : IS_PACKED);
+    if (value->kind == MILL_RECORD) {
+        msgpack_add_packed_record(into, bytes);
+    } else if (is_packed) {
+        mill_pack_string(into, bytes.data, bytes.size);
+    } else {
+        (void)!buffer_append(into, bytes.data, bytes.size);
+    }
+    for (uint32_t i = 0; i < 4; i++) {
+        mill_pack_number(into, rank->place[i]);
+    }
+    mill_pack_number(into, rank->score);
+    mill_pack_number(into, rank->number);
+    if (is_packed) {
+        mill_pack_boolean(into, true);
+    }
+}
+
+/* --- reading --- */
+
+/* Lua has written an entry without a value as a map, by the numbers of the fields. */
+static bool read_fields(struct slice entry, struct slice fields[FIELD_COUNT])
+{
+    uint32_t count = 0;
+    size_t at = msgpack_array_head(entry.data, entry.size, &count);
+    bool is_map = at == 0;
+    at = is_map ? msgpack_map_head(entry.data, entry.size, &count) : at;
+    for (uint32_t i = 0; i < count && at > 0; i++) {
+        struct mill_cell number = cell_number(i + 1);
+        number = is_map ? cell_of_msgpack(msgpack_next(entry, &at)) : number;
+        if (number.kind != MILL_NUMBER || !(number.num >= 1 && number.num <= FIELD_COUNT)) {
+            return false;
+        }
+        fields[(uint32_t)number.num - 1] = msgpack_next(entry, &at);
+    }
+    return at > 0;
+}
+
+static bool read_number(struct slice field, double *number)
+{
+    struct mill_cell cell = cell_of_msgpack(field);
+    *number = cell.kind == MILL_NUMBER ? cell.num : 0;
+    return cell.kind == MILL_NUMBER;
+}
+
+bool ranked_next(struct slice entries, size_t *at, struct ranked *rank)
+{
+    struct slice fields[FIELD_COUNT] = {{0}};
+    *rank = (struct ranked){.bytes = msgpack_next(entries, at)};
+    bool good = rank->bytes.size > 0 && read_fields(rank->bytes, fields);
+    for (uint32_t i = 0; i < 4 && good; i++) {
+        good = read_number(fields[TIME + i], &rank->place[i]);
+    }
+    return good && read_number(fields[SCORE], &rank->score) &&
+           read_number(fields[NUMBER], &rank->number);
+}
+
+struct mill_cell ranked_value(const struct ranked *rank)
+{
+    struct slice fields[FIELD_COUNT] = {{0}};
+    bool good = read_fields(rank->bytes, fields);
+    check(good);
+    struct mill_cell value = cell_of_msgpack(fields[VALUE]);
+    bool is_packed = fields[IS_PACKED].size > 0 && value.kind == MILL_STRING;
+    return is_packed ? cell_of_msgpack((struct slice){value.ptr, value.len}) : value;
+}

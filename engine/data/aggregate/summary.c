@@ -1,0 +1,275 @@
+#include "data/aggregate/summary.h"
+
+#include <string.h>
+
+#include "base/check.h"
+#include "base/error.h"
+#include "base/memory.h"
+#include "data/cell.h"
+
+#define MARK        SUMMARY_MARK
+#define HEAD_BYTES  (1 + sizeof(uint32_t))
+#define PLACE_BYTES (4 * sizeof(uint64_t))
+
+static uint64_t bits_of(double v)
+{
+    uint64_t bits = 0;
+    memcpy(&bits, &v, sizeof bits);
+    return bits;
+}
+
+static double number_of(uint64_t bits)
+{
+    double v = 0;
+    memcpy(&v, &bits, sizeof v);
+    return v;
+}
+
+/* --- forms --- */
+
+void summary_add_part(struct buffer *form, enum summary_kind kind, struct slice name)
+{
+    int rc = bytes_add_u8(form, (uint8_t)kind);
+    rc = rc == 0 ? bytes_add_u16(form, (uint16_t)name.size) : rc;
+    rc = rc == 0 ? buffer_append(form, name.data, name.size) : rc;
+    form->failed = form->failed || rc != 0 || name.size > UINT16_MAX;
+}
+
+bool summary_read_form(struct slice bytes, struct summary_part *parts, struct summary_form *form)
+{
+    struct reader in;
+    uint32_t sets = 0;
+    *form = (struct summary_form){.parts = parts, .bytes = bytes};
+    reader_init(&in, bytes.data, bytes.size);
+    while (reader_left(&in) > 0 && !in.failed && form->count < LIMIT_SUMMARY_PARTS_MAX) {
+        struct summary_part *part = &parts[form->count++];
+        uint8_t kind = reader_u8(&in);
+        uint16_t size = reader_u16(&in);
+        part->name = reader_bytes(&in, size);
+        part->kind = (enum summary_kind)kind;
+        part->bit = kind == SUMMARY_DISTINCT ? sets++ : 0;
+        in.failed = in.failed || kind > SUMMARY_LAST;
+    }
+    form->width = element_set_width(sets);
+    return !in.failed && reader_left(&in) == 0;
+}
+
+bool summary_takes(enum summary_kind kind, const double place[4], const double there[4])
+{
+    for (int i = 0; i < 4; i++) {
+        if (place[i] != there[i]) {
+            return kind == SUMMARY_FIRST ? place[i] < there[i] : place[i] > there[i];
+        }
+    }
+    return kind == SUMMARY_LAST;
+}
+
+/* --- bytes --- */
+
+static void count_set(const struct summary_form *form, struct summary *s)
+{
+    uint64_t counts[64] = {0};
+    struct reader in;
+    struct element element;
+    reader_init(&in, s->set.data, s->set.size);
+    while (element_set_next(&in, form->width, &element)) {
+        for (uint64_t bits = element.bits; bits != 0; bits &= bits - 1) {
+            counts[__builtin_ctzll(bits)]++;
+        }
+    }
+    for (uint32_t i = 0; i < form->count; i++) {
+        if (form->parts[i].kind == SUMMARY_DISTINCT) {
+            s->columns[i].count = (double)counts[form->parts[i].bit];
+        }
+    }
+}
+
+static char *write_number(char *at, double v)
+{
+    bytes_put_u64(at, bits_of(v));
+    return at + sizeof(uint64_t);
+}
+
+static char *write_entry(char *at, const struct summary_entry *entry)
+{
+    for (int i = 0; i < 4; i++) {
+        at = write_number(at, entry->place[i]);
+    }
+    bytes_put_u32(at, (uint32_t)entry->value.size);
+    memcpy(at + sizeof(uint32_t), entry->value.data, entry->value.size);
+    return at + sizeof(uint32_t) + entry->value.size;
+}
+
+static bool has_value(const struct summary_form *form, const struct summary *s, uint32_t i)
+{
+    return summary_has_entry(form->parts[i].kind) && s->columns[i].count > 0;
+}
+
+void summary_write(const struct summary_form *form, struct summary *s, struct buffer *into)
+{
+    size_t size = HEAD_BYTES + form->bytes.size + 2 * sizeof(uint64_t) * form->count + s->set.size;
+    for (uint32_t i = 0; i < form->count; i++) {
+        size +=
+            has_value(form, s, i) ? PLACE_BYTES + sizeof(uint32_t) + s->entries[i].value.size : 0;
+    }
+    if (buffer_reserve(into, size) != 0) {
+        into->failed = true;
+        return;
+    }
+    if (form->width > 0) {
+        count_set(form, s);
+    }
+    char *at = into->data + into->size;
+    *at = MARK;
+    bytes_put_u32(at + 1, (uint32_t)form->bytes.size);
+    memcpy(at + HEAD_BYTES, form->bytes.data, form->bytes.size);
+    at += HEAD_BYTES + form->bytes.size;
+    for (uint32_t i = 0; i < form->count; i++) {
+        at = write_number(write_number(at, s->columns[i].count), s->columns[i].value);
+    }
+    for (uint32_t i = 0; i < form->count; i++) {
+        at = has_value(form, s, i) ? write_entry(at, &s->entries[i]) : at;
+    }
+    if (s->set.size > 0) {
+        memcpy(at, s->set.data, s->set.size);
+    }
+    into->size += size;
+}
+
+struct slice summary_form_of(struct slice bytes)
+{
+    if (bytes.size < HEAD_BYTES || bytes.data[0] != MARK) {
+        return (struct slice){0};
+    }
+    uint32_t size = bytes_get_u32(bytes.data + 1);
+    return size > bytes.size - HEAD_BYTES ? (struct slice){0}
+                                          : (struct slice){bytes.data + HEAD_BYTES, size};
+}
+
+static void read_entry(struct reader *in, struct summary_entry *entry)
+{
+    for (int i = 0; i < 4; i++) {
+        entry->place[i] = number_of(reader_u64(in));
+    }
+    entry->value = reader_string(in);
+    in->failed = in->failed || entry->value.size == 0;
+}
+
+bool summary_read(const struct summary_form *form, struct slice bytes, struct summary *s)
+{
+    if (form->count == 0 || !slice_equal(summary_form_of(bytes), form->bytes)) {
+        return false;
+    }
+    struct reader in;
+    size_t head = HEAD_BYTES + form->bytes.size;
+    reader_init(&in, bytes.data + head, bytes.size - head);
+    for (uint32_t i = 0; i < form->count; i++) {
+        s->columns[i].count = number_of(reader_u64(&in));
+        s->columns[i].value = number_of(reader_u64(&in));
+    }
+    for (uint32_t i = 0; i < form->count; i++) {
+        if (has_value(form, s, i)) {
+            read_entry(&in, &s->entries[i]);
+        }
+    }
+    s->set = reader_bytes(&in, reader_left(&in));
+    return !in.failed;
+}
+
+/* --- merging --- */
+
+void summary_space_deinit(struct summary_space *space)
+{
+    element_space_deinit(&space->elements);
+    memory_free(space->sets);
+    buffer_deinit(&space->bytes);
+}
+
+static void merge_column(enum summary_kind kind, struct mill_column *a, const struct mill_column *b)
+{
+    bool takes = a->count == 0 || (kind == SUMMARY_MIN ? b->value < a->value : b->value > a->value);
+    if (b->count == 0) {
+        return;
+    }
+    if (kind == SUMMARY_MIN || kind == SUMMARY_MAX) {
+        a->value = takes ? b->value : a->value;
+    } else {
+        a->value += b->value;
+    }
+    a->count += b->count;
+}
+
+static void merge_numbers(const struct summary_form *form, struct summary *a,
+                          const struct summary *b)
+{
+    for (uint32_t i = 0; i < form->count; i++) {
+        enum summary_kind kind = form->parts[i].kind;
+        bool takes = summary_has_entry(kind) && b->columns[i].count > 0 &&
+                     (a->columns[i].count == 0 ||
+                      summary_takes(kind, b->entries[i].place, a->entries[i].place));
+        if (takes) {
+            a->entries[i] = b->entries[i];
+        }
+        merge_column(kind, &a->columns[i], &b->columns[i]);
+    }
+}
+
+struct slice summary_merge(const struct summary_form *form, const struct mill_cell *cells,
+                           uint32_t count, struct summary_space *space)
+{
+    if (count == 1) {
+        return (struct slice){cells->ptr, cells->len};
+    }
+    while (space->set_capacity < count) {
+        space->sets = memory_room(space->sets, space->set_capacity, &space->set_capacity,
+                                  sizeof *space->sets);
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        struct summary *s = i == 0 ? &space->sum : &space->next;
+        bool is_read = summary_read(form, (struct slice){cells[i].ptr, cells[i].len}, s);
+        check(is_read); /* summary_adopt.h has seen it */
+        if (i > 0) {
+            merge_numbers(form, &space->sum, s);
+        }
+        space->sets[i] = s->set;
+    }
+    space->sum.set = element_set_unite(space->sets, count, form->width, &space->elements);
+    space->bytes.max = SIZE_MAX / 2;
+    buffer_clear(&space->bytes);
+    summary_write(form, &space->sum, &space->bytes);
+    return buffer_slice(&space->bytes);
+}
+
+/* --- results --- */
+
+static struct mill_cell entry_cell(const struct summary_entry *entry)
+{
+    struct mill_cell cell = cell_of_msgpack(entry->value);
+    bool is_value =
+        cell.kind == MILL_NUMBER || cell.kind == MILL_STRING || cell.kind == MILL_RECORD;
+    return is_value ? cell : cell_bytes(MILL_PACKED, entry->value);
+}
+
+void mill_summary_read(const char *ptr, uint32_t len, struct mill_cell *results)
+{
+    struct summary_part parts[LIMIT_SUMMARY_PARTS_MAX];
+    struct summary_form form;
+    struct summary s = {0};
+    struct slice bytes = {ptr, len};
+    bool is_read =
+        summary_read_form(summary_form_of(bytes), parts, &form) && summary_read(&form, bytes, &s);
+    check(is_read);
+    for (uint32_t i = 0; i < form.count; i++) {
+        const struct mill_column *c = &s.columns[i];
+        enum summary_kind kind = parts[i].kind;
+        if (kind == SUMMARY_COUNT || kind == SUMMARY_DISTINCT) {
+            results[i] = cell_number(c->count);
+        } else if (c->count == 0) {
+            results[i] = (struct mill_cell){.kind = MILL_EMPTY};
+        } else if (summary_has_entry(kind)) {
+            results[i] = entry_cell(&s.entries[i]);
+        } else {
+            results[i] = cell_number(kind == SUMMARY_AVG ? c->value / c->count : c->value);
+        }
+    }
+}

@@ -1,0 +1,99 @@
+/*
+ * Summaries: what summarize{} keeps of a key, as bytes. Each aggregate has a column of numbers; the
+ * different values of all `distinct` are one set, and `first` and `last` know their places.
+ *
+ *     u8 1, u32 size, form       [u8 kind, u16 size, name]...
+ *     columns                    [f64 count, f64 value]...
+ *     entries                    [f64 place x 4, u32 size, msgpack]...    that have a value
+ *     set                        data/aggregate/element_set.h
+ *
+ * A value knows its form, as a script may change it: data/aggregate/summary_adopt.h.
+ */
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/bytes.h"
+#include "base/ffi.h"
+#include "base/limits.h"
+#include "data/aggregate/element_set.h"
+
+enum summary_kind {
+    SUMMARY_COUNT,
+    SUMMARY_SUM,
+    SUMMARY_AVG,
+    SUMMARY_MIN,
+    SUMMARY_MAX,
+    SUMMARY_DISTINCT,
+    SUMMARY_FIRST,
+    SUMMARY_LAST
+};
+
+/** An aggregate of a form. */
+struct summary_part {
+    struct slice name;
+    enum summary_kind kind;
+    uint32_t bit; /**< of DISTINCT: in the set */
+};
+
+/** The aggregates of a summarize{}. Plain data, borrowed by whoever uses it. */
+struct summary_form {
+    struct summary_part *parts;
+    uint32_t count;
+    uint32_t width;     /**< of the set: element_set_width */
+    struct slice bytes; /**< as it is written */
+};
+
+/** The value of `first` or `last`: the one whose place comes first or last. */
+struct summary_entry {
+    double place[4];    /**< time, epoch, block, place in it */
+    struct slice value; /**< msgpack; borrowed */
+};
+
+/** A value that is read or made. The arrays are by aggregate; what it points to is borrowed. */
+struct summary {
+    struct mill_column columns[LIMIT_SUMMARY_PARTS_MAX];
+    struct summary_entry entries[LIMIT_SUMMARY_PARTS_MAX]; /**< of those with a count only */
+    struct slice set;
+};
+
+/** Append the bytes of an aggregate to those of a form. */
+void summary_add_part(struct buffer *form, enum summary_kind kind, struct slice name);
+/** Read a form. @param parts  has room for LIMIT_SUMMARY_PARTS_MAX  @return false: it is damaged */
+bool summary_read_form(struct slice bytes, struct summary_part *parts, struct summary_form *form);
+
+static inline bool summary_has_entry(enum summary_kind kind)
+{
+    return kind == SUMMARY_FIRST || kind == SUMMARY_LAST;
+}
+
+/** Whether an entry takes the place of the one that is there. */
+bool summary_takes(enum summary_kind kind, const double place[4], const double there[4]);
+
+/** The first byte of a value. No map or array of msgpack begins with it, as older ones do. */
+#define SUMMARY_MARK 1
+
+/** The bytes of a value's form. Empty: it has none. */
+struct slice summary_form_of(struct slice bytes);
+
+/** Append a value, and count its set. A full buffer has failed. */
+void summary_write(const struct summary_form *form, struct summary *s, struct buffer *into);
+/** @return false: it is damaged, or of another form */
+bool summary_read(const struct summary_form *form, struct slice bytes, struct summary *s);
+
+/** What merging needs. All zero: empty. */
+struct summary_space {
+    struct summary sum;
+    struct summary next;
+    struct element_space elements;
+    struct slice *sets;
+    uint32_t set_capacity;
+    struct buffer bytes;
+};
+void summary_space_deinit(struct summary_space *space);
+
+/** Merge values of one form, in their order: cells with the values as bytes.
+ * @return borrowed from `space` until its next use */
+struct slice summary_merge(const struct summary_form *form, const struct mill_cell *cells,
+                           uint32_t count, struct summary_space *space);

@@ -1,0 +1,40 @@
+/*
+ * How a reason for which records or files were left out looks: as a line for people, and as fields
+ * for programs (--log-format json, job:on).
+ *
+ * @thread the coordinator
+ */
+#pragma once
+
+#include <stdint.h>
+
+#include "base/buffer.h"
+#include "start/job.h"
+
+/** The line in which the first of them begins. @param bytes_max  read to find it
+ *  @return 0: it is in no file, or not known */
+uint64_t rejects_line(const struct job *job, const struct reason *reason, uint64_t bytes_max);
+
+/** Append "in/a.log:17: job.lua:3: no price": where the first is, and why. */
+void rejects_add_first(const struct job *job, const struct reason *reason, uint64_t line,
+                       struct buffer *b);
+/** Append the whole sentence. @param total  since the start of the run */
+void rejects_add_text(const struct job *job, const struct reason *reason, uint64_t total,
+                      uint64_t line, struct buffer *b);
+
+struct rejects_field {
+    const char *name;
+    const char *text; /**< borrowed; NULL: it is a number */
+    double number;
+};
+#define REJECTS_FIELDS_MAX 8
+/** List the fields. @return how many */
+uint32_t rejects_fields(const struct job *job, const struct reason *reason, uint64_t line,
+                        struct rejects_field fields[REJECTS_FIELDS_MAX]);
+
+/** Append the fields as members of a JSON object: "kind":"late",... */
+void rejects_add_json(const struct job *job, const struct reason *reason, uint64_t line,
+                      struct buffer *b);
+
+/** A record ended a task: put before the error where it is. @param at  epoch 0: no record did */
+void rejects_say_place(const struct job *job, const struct reason_place *at, struct error *e);

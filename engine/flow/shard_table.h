@@ -1,0 +1,43 @@
+/*
+ * A shard table is a table of numbers that the shards of a cluster tell each other. Each shard
+ * writes its own column. Rows have names, so that a shard table outlasts a change of the script.
+ *
+ *     u16 shards, a bit for each
+ *     each row: u64 name; u16 shards whose number differs from the one before; i64 for each of them
+ *
+ * Pure. Owner: the caller of shard_table_init.
+ */
+#pragma once
+
+#include "base/bytes.h"
+#include "flow/share.h"
+#include "flow/window.h"
+
+/** The number of a shard that has not told any. As a time, it holds the watermark. */
+#define SHARD_TABLE_BLANK WATERMARK_NONE
+
+struct shard_table {
+    const uint64_t *names; /**< by row; borrowed */
+    uint32_t row_count;
+    int64_t (*rows)[SHARD_COUNT];
+};
+
+/** All numbers are blank. */
+void shard_table_init(struct shard_table *b, const uint64_t *names, uint32_t row_count);
+void shard_table_deinit(struct shard_table *b);
+/** Both have the same rows. */
+void shard_table_copy(struct shard_table *to, const struct shard_table *from);
+bool shard_table_rows_differ(const struct shard_table *a, const struct shard_table *b,
+                             uint32_t first, uint32_t end);
+
+void shard_table_set(struct shard_table *b, uint32_t row, uint32_t shards, int64_t number);
+/** The same, but larger numbers stay. */
+void shard_table_raise(struct shard_table *b, uint32_t row, uint32_t shards, int64_t number);
+/** Both are blank if `shards` is 0. */
+int64_t shard_table_least(const struct shard_table *b, uint32_t row, uint32_t shards);
+int64_t shard_table_most(const struct shard_table *b, uint32_t row, uint32_t shards);
+
+/** Append the columns of some shards. The caller checks `into->failed`. */
+void shard_table_encode(const struct shard_table *b, uint32_t shards, struct buffer *into);
+/** Take such columns in, without rows that it does not have. @return false: they are damaged */
+bool shard_table_apply(struct shard_table *b, struct slice bytes);

@@ -1,0 +1,228 @@
+#include "format/avro/avro_read.h"
+
+#include <math.h>
+
+#include "base/limits.h"
+#include "base/text.h"
+#include "data/json/json.h"
+#include "data/time/civil.h"
+#include "format/avro/avro_binary.h"
+#include "format/avro/decimal.h"
+
+/* A failure sticks, as in the reader and the buffer. */
+struct reading {
+    struct reader in;
+    struct buffer *out;
+    uint32_t depth;
+    const char *wrong;
+};
+
+static void read_value(struct reading *r, const struct avro_type *type);
+
+static bool is_good(const struct reading *r)
+{
+    return r->wrong == NULL && !r->in.failed && !r->out->failed;
+}
+
+/* @return whether reading may go on */
+static bool require(struct reading *r, bool condition, const char *otherwise)
+{
+    if (!condition && is_good(r)) {
+        r->wrong = otherwise;
+    }
+    return is_good(r);
+}
+
+static int64_t take_long(struct reading *r)
+{
+    bool cannot_run_out = is_good(r) && reader_left(&r->in) >= AVRO_LONG_BYTES_MAX;
+    int64_t v = avro_take_long(&r->in);
+    if (cannot_run_out && r->in.failed) {
+        r->wrong = "an integer has more than 64 bits";
+    }
+    return is_good(r) ? v : 0;
+}
+
+static struct slice take_bytes(struct reading *r)
+{
+    return reader_bytes(&r->in, (size_t)take_long(r)); /* a negative size is too large */
+}
+
+static void read_boolean(struct reading *r)
+{
+    uint8_t byte = reader_u8(&r->in);
+    require(r, byte <= 1, "a boolean is neither 0 nor 1");
+    mill_json_boolean(r->out, byte == 1);
+}
+
+static void read_integer(struct reading *r, const struct avro_type *type)
+{
+    int64_t v = take_long(r);
+    if (!require(r, type->kind == AVRO_LONG || v == (int32_t)v, "an int has more than 32 bits")) {
+        return;
+    }
+    if (type->scale == 0) {
+        mill_json_int64(r->out, type->meaning == AVRO_DATE ? v * CIVIL_DAY_MS : v);
+        return;
+    }
+    char integer[sizeof v];
+    bytes_put_u64(integer, (uint64_t)v);
+    decimal_add_text(r->out, (struct slice){integer, sizeof integer}, type->scale);
+}
+
+/* Avro's floats are little-endian, like the machines that the engine runs on. */
+static void read_float(struct reading *r, size_t size)
+{
+    struct slice bytes = reader_bytes(&r->in, size);
+    if (!is_good(r)) {
+        return;
+    }
+    union {
+        float narrow;
+        double wide;
+    } as;
+    memcpy(&as, bytes.data, size);
+    double v = size == sizeof(float) ? (double)as.narrow : as.wide;
+    if (isnan(v)) {
+        json_add_text(r->out, "\"NaN\"");
+    } else if (!mill_json_number(r->out, v)) {
+        json_add_text(r->out, v > 0 ? "\"Infinity\"" : "\"-Infinity\"");
+    }
+}
+
+static void read_bytes(struct reading *r, const struct avro_type *type)
+{
+    struct slice bytes =
+        type->kind == AVRO_FIXED ? reader_bytes(&r->in, type->size) : take_bytes(r);
+    if (type->meaning != AVRO_DECIMAL) {
+        json_add_base64(r->out, bytes.data, bytes.size);
+    } else if (require(r, bytes.size > 0 && bytes.size <= DECIMAL_BYTES_MAX,
+                       "a decimal is empty or has too many digits")) {
+        decimal_add_text(r->out, bytes, type->scale);
+    }
+}
+
+static void read_string(struct reading *r)
+{
+    struct slice text = take_bytes(r);
+    for (size_t at = 0, size = 1; at < text.size && size > 0; at += size) {
+        size = (uint8_t)text.data[at] < 0x80 ? 1 : text_character(text.data + at, text.size - at);
+        require(r, size > 0, "a string is not UTF-8");
+    }
+    if (is_good(r)) {
+        mill_json_string(r->out, text.data, text.size);
+    }
+}
+
+static void read_choice(struct reading *r, const struct avro_type *type)
+{
+    uint64_t index = (uint64_t)take_long(r);
+    if (!require(r, index < type->count, "an enum or a union has no such member")) {
+        return;
+    }
+    const struct avro_member *member = &type->members[index];
+    if (type->kind == AVRO_ENUM) {
+        mill_json_string(r->out, member->name.data, member->name.size);
+    } else {
+        read_value(r, member->type);
+    }
+}
+
+static void read_fields(struct reading *r, const struct avro_type *type)
+{
+    for (uint32_t i = 0; i < type->count && is_good(r); i++) {
+        const struct avro_member *field = &type->members[i];
+        mill_json_string(r->out, field->name.data, field->name.size);
+        json_add_text(r->out, ":");
+        read_value(r, field->type);
+        json_add_text(r->out, ",");
+    }
+}
+
+/* Arrays and maps come in blocks. @return the elements of the next one; 0 after the last */
+static uint64_t take_block_head(struct reading *r)
+{
+    int64_t count = take_long(r);
+    if (count < 0) {
+        take_long(r); /* the block's bytes, for readers that skip it */
+    }
+    return count < 0 ? -(uint64_t)count : (uint64_t)count;
+}
+
+static void read_elements(struct reading *r, const struct avro_type *type)
+{
+    uint64_t left = take_block_head(r);
+    while (left > 0 && is_good(r)) {
+        if (type->kind == AVRO_MAP) {
+            read_string(r);
+            json_add_text(r->out, ":");
+        }
+        read_value(r, type->element);
+        json_add_text(r->out, ",");
+        left = left > 1 ? left - 1 : take_block_head(r);
+    }
+}
+
+static void read_container(struct reading *r, const struct avro_type *type)
+{
+    require(r, ++r->depth <= LIMIT_JSON_DEPTH_MAX, "it is nested too deeply");
+    json_add_text(r->out, type->kind == AVRO_ARRAY ? "[" : "{");
+    if (type->kind == AVRO_RECORD) {
+        read_fields(r, type);
+    } else {
+        read_elements(r, type);
+    }
+    if (is_good(r) && r->out->data[r->out->size - 1] == ',') {
+        r->out->size--;
+    }
+    json_add_text(r->out, type->kind == AVRO_ARRAY ? "]" : "}");
+    r->depth--;
+}
+
+static void read_value(struct reading *r, const struct avro_type *type)
+{
+    switch (type->kind) {
+    case AVRO_NULL:
+        json_add_text(r->out, "null");
+        break;
+    case AVRO_BOOLEAN:
+        read_boolean(r);
+        break;
+    case AVRO_INT:
+    case AVRO_LONG:
+        read_integer(r, type);
+        break;
+    case AVRO_FLOAT:
+    case AVRO_DOUBLE:
+        read_float(r, type->kind == AVRO_FLOAT ? sizeof(float) : sizeof(double));
+        break;
+    case AVRO_BYTES:
+    case AVRO_FIXED:
+        read_bytes(r, type);
+        break;
+    case AVRO_STRING:
+        read_string(r);
+        break;
+    case AVRO_ENUM:
+    case AVRO_UNION:
+        read_choice(r, type);
+        break;
+    case AVRO_RECORD:
+    case AVRO_ARRAY:
+    case AVRO_MAP:
+        read_container(r, type);
+        break;
+    }
+}
+
+const char *avro_read(const struct avro_type *type, struct slice bytes, struct buffer *json)
+{
+    struct reading r = {.out = json};
+    reader_init(&r.in, bytes.data, bytes.size);
+    read_value(&r, type);
+    if (require(&r, reader_left(&r.in) == 0, "bytes follow the end of the value") ||
+        r.wrong != NULL) {
+        return r.wrong;
+    }
+    return r.in.failed ? "it ends in the middle of a value" : "it is too large as JSON";
+}

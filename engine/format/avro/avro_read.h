@@ -1,0 +1,14 @@
+/*
+ * From Avro's binary encoding to JSON, which is how the engine has records with fields.
+ * docs/reference/kafka.md says what becomes of each type.
+ *
+ * The bytes may be anything. The buffer's maximum limits the time and memory that they take.
+ * Pure. @thread any
+ */
+#pragma once
+
+#include "format/avro/avro_schema.h"
+
+/** Append one value, which must take all the bytes.
+ *  @return NULL, or a constant text that says what is wrong; then a part may have been appended */
+const char *avro_read(const struct avro_type *type, struct slice bytes, struct buffer *json);

@@ -1,0 +1,407 @@
+#include "format/avro/avro_write.h"
+
+#include <math.h>
+
+#include "base/limits.h"
+#include "data/json/json.h"
+#include "data/json/json_escape.h"
+#include "data/json/json_read.h"
+#include "data/time/civil.h"
+#include "data/time/timestamp.h"
+#include "format/avro/decimal.h"
+
+#define SHOWN_BYTES 60
+/* Unions within unions can take exponential time to try, so the bytes looked at are limited. */
+#define EFFORT_BASE     (16 * MIB)
+#define EFFORT_PER_BYTE 1024
+
+/* Branches of unions fail all the time, so a failure is only noted, and put into words at the end.
+ */
+struct misfit {
+    const struct avro_type *type;
+    const char *field; /**< the innermost one; NULL: the value is not in a record */
+    struct slice json; /**< empty: the field is missing */
+    bool is_extra;     /**< `json` is a name that the record does not have */
+    uint32_t depth;
+};
+
+struct writing {
+    struct buffer *out;
+    struct arena *scratch;
+    const char *field;
+    bool is_default; /**< defaults know no logical types, and have bytes as characters */
+    uint32_t depth;
+    int64_t effort_left;
+    struct misfit misfit;
+};
+
+static bool write_value(struct writing *w, const struct avro_type *type, struct slice json);
+
+/* The deepest failure says most. @return false */
+static bool note_misfit(struct writing *w, const struct avro_type *type, struct slice json,
+                        bool is_extra)
+{
+    if (w->depth >= w->misfit.depth) {
+        w->misfit = (struct misfit){type, w->field, json, is_extra, w->depth};
+    }
+    return false;
+}
+
+static bool add(struct writing *w, const void *bytes, size_t size)
+{
+    return buffer_append(w->out, bytes, size) == 0;
+}
+
+static bool add_long(struct writing *w, int64_t v)
+{
+    uint8_t bytes[10];
+    size_t size = 0;
+    uint64_t zigzag = (uint64_t)v << 1 ^ -((uint64_t)v >> 63);
+    for (; zigzag >= 0x80; zigzag >>= 7) {
+        bytes[size++] = (uint8_t)(zigzag | 0x80);
+    }
+    bytes[size++] = (uint8_t)zigzag;
+    return add(w, bytes, size);
+}
+
+static bool add_bytes(struct writing *w, const struct avro_type *type, const void *bytes,
+                      size_t size)
+{
+    bool fits = type->kind == AVRO_FIXED ? size == type->size : add_long(w, (int64_t)size);
+    return fits && add(w, bytes, size);
+}
+
+/* @param text  out; valid until the next call */
+static bool get_string(struct writing *w, struct slice json, struct slice *text)
+{
+    arena_reset(w->scratch);
+    struct mill_cell cell = json_cell(json, w->scratch);
+    *text = cell.kind == MILL_STRING ? (struct slice){cell.ptr, cell.len} : (struct slice){"", 0};
+    return cell.kind == MILL_STRING;
+}
+
+static bool means(struct slice json, struct slice text)
+{
+    return json.size >= text.size + 2 && *json.data == '"' &&
+           json_means(json.data + 1, json.size - 2, text);
+}
+
+/* --- numbers --- */
+
+static bool get_whole(struct slice json, int64_t *v)
+{
+    struct mill_cell cell = json_plain_cell(json);
+    if (cell.kind == MILL_NUMBER && fabs(cell.num) < 0x1p63) {
+        *v = (int64_t)cell.num;
+        return cell.num == (double)*v;
+    }
+    *v = cell.i64;
+    return cell.kind == MILL_INT64;
+}
+
+/* From milliseconds, or from a date as text, to the type's unit. */
+static bool get_time(struct writing *w, const struct avro_type *type, struct slice json, int64_t *v)
+{
+    struct slice text;
+    bool fits = false;
+    if (type->meaning != AVRO_TIME && get_string(w, json, &text)) {
+        fits = timestamp_read(text, &(struct mill_time_form){0}, v) == NULL &&
+               !__builtin_mul_overflow(*v, (int64_t)pow(10, type->scale), v);
+    } else {
+        uint8_t integer[sizeof *v] = {0};
+        fits = decimal_read(json, type->scale, integer, sizeof integer) >= 0;
+        *v = (int64_t)bytes_get_u64(integer);
+    }
+    if (type->meaning == AVRO_DATE) {
+        *v = *v / CIVIL_DAY_MS - (*v % CIVIL_DAY_MS < 0);
+    }
+    return fits;
+}
+
+static bool write_integer(struct writing *w, const struct avro_type *type, struct slice json)
+{
+    int64_t v = 0;
+    bool is_plain = type->meaning == AVRO_PLAIN || w->is_default;
+    bool fits = is_plain ? get_whole(json, &v) : get_time(w, type, json, &v);
+    return fits && (type->kind == AVRO_LONG || v == (int32_t)v) && add_long(w, v);
+}
+
+static bool get_double(struct slice json, double *v)
+{
+    struct mill_cell cell = json_plain_cell(json);
+    if (cell.kind == MILL_NUMBER) {
+        *v = cell.num;
+    } else if (cell.kind == MILL_INT64 || cell.kind == MILL_UINT64) {
+        *v = cell.kind == MILL_INT64 ? (double)cell.i64 : (double)cell.u64;
+    } else if (slice_is(json, "\"Infinity\"") || slice_is(json, "\"-Infinity\"")) {
+        *v = json.data[1] == '-' ? -HUGE_VAL : HUGE_VAL;
+    } else {
+        *v = (double)NAN;
+        return slice_is(json, "\"NaN\"");
+    }
+    return true;
+}
+
+static bool write_float(struct writing *w, const struct avro_type *type, struct slice json)
+{
+    double wide = 0;
+    if (!get_double(json, &wide)) {
+        return false;
+    }
+    if (type->kind == AVRO_DOUBLE) {
+        return add(w, &wide, sizeof wide);
+    }
+    float narrow = (float)wide;
+    return (!isinf(narrow) || isinf(wide)) && add(w, &narrow, sizeof narrow);
+}
+
+static bool write_decimal(struct writing *w, const struct avro_type *type, struct slice json)
+{
+    uint8_t integer[DECIMAL_BYTES_MAX];
+    size_t size = type->kind == AVRO_FIXED ? type->size : type->precision / 2 + 1;
+    size = size < sizeof integer ? size : sizeof integer;
+    struct slice text;
+    int digits = decimal_read(get_string(w, json, &text) ? text : json, type->scale, integer, size);
+    if (digits < 0 || (uint32_t)digits > type->precision) {
+        return false;
+    }
+    const uint8_t *at = integer;
+    while (type->kind == AVRO_BYTES && size > 1 && at[0] == (at[1] < 0x80 ? 0 : 0xff)) {
+        at++; /* it only repeats the sign */
+        size--;
+    }
+    return add_bytes(w, type, at, size);
+}
+
+/* --- strings --- */
+
+/* Characters up to U+00FF, a byte for each. @return bytes; SIZE_MAX if there is another */
+static size_t read_latin1(struct slice text, uint8_t *into)
+{
+    size_t size = 0;
+    for (size_t i = 0; i < text.size; i++) {
+        uint8_t c = (uint8_t)text.data[i];
+        if (c >= 0x80 && (c > 0xc3 || ++i == text.size)) {
+            return SIZE_MAX;
+        }
+        into[size++] = (uint8_t)(c < 0x80 ? c : c << 6 | (text.data[i] & 0x3f));
+    }
+    return size;
+}
+
+static bool write_bytes(struct writing *w, const struct avro_type *type, struct slice json)
+{
+    if (type->meaning == AVRO_DECIMAL && !w->is_default) {
+        return write_decimal(w, type, json);
+    }
+    struct slice text;
+    if (!get_string(w, json, &text)) {
+        return false;
+    }
+    uint8_t *bytes = arena_alloc(w->scratch, text.size + 1);
+    size_t size =
+        w->is_default ? read_latin1(text, bytes) : json_read_base64(text.data, text.size, bytes);
+    return size != SIZE_MAX && add_bytes(w, type, bytes, size);
+}
+
+static bool write_string(struct writing *w, struct slice json)
+{
+    struct slice text;
+    return get_string(w, json, &text) && add_long(w, (int64_t)text.size) &&
+           add(w, text.data, text.size);
+}
+
+/* @return the index of a symbol or a field, or -1 */
+static int64_t find_member(const struct avro_type *type, struct slice name)
+{
+    for (uint32_t i = 0; i < type->count; i++) {
+        if (means(name, type->members[i].name)) {
+            return i;
+        }
+    }
+    return -1;
+}
+
+static bool write_enum(struct writing *w, const struct avro_type *type, struct slice json)
+{
+    int64_t index = find_member(type, json);
+    return index >= 0 && add_long(w, index);
+}
+
+/* --- values within values --- */
+
+static bool write_union(struct writing *w, const struct avro_type *type, struct slice json)
+{
+    size_t start = w->out->size;
+    struct misfit before = w->misfit;
+    for (uint32_t i = 0; i < type->count && !w->out->failed; i++) {
+        w->out->size = start;
+        if (add_long(w, i) && write_value(w, type->members[i].type, json)) {
+            w->misfit = before;
+            return true;
+        }
+    }
+    return false;
+}
+
+/* @param json  empty if the field is missing */
+static bool write_field(struct writing *w, const struct avro_member *field, struct slice json)
+{
+    const char *outer = w->field;
+    bool was_default = w->is_default;
+    w->field = field->name.data;
+    w->is_default |= json.size == 0;
+    bool fits = write_value(w, field->type, json.size > 0 ? json : field->fallback);
+    w->field = outer;
+    w->is_default = was_default;
+    return fits;
+}
+
+static bool has_only_fields_of(struct writing *w, const struct avro_type *type,
+                               struct mill_cursor rest)
+{
+    for (struct json_item item; json_next_item(&rest, &item);) {
+        if (find_member(type, item.name) < 0) {
+            return note_misfit(w, type, item.name, true);
+        }
+    }
+    return true;
+}
+
+/* Members that come in the order of the fields need no search. */
+static bool write_fields(struct writing *w, const struct avro_type *type, struct slice json)
+{
+    struct mill_cursor rest;
+    mill_json_begin(&rest, json.data, json.size);
+    bool fits = true;
+    for (uint32_t i = 0; i < type->count && fits; i++) {
+        const struct avro_member *field = &type->members[i];
+        struct mill_cursor next = rest;
+        struct json_item item;
+        if (json_next_item(&next, &item) && means(item.name, field->name)) {
+            rest = next;
+        } else {
+            item.value = json_member_text(json, field->name.data);
+        }
+        fits = write_field(w, field, item.value);
+    }
+    return has_only_fields_of(w, type, rest) && fits; /* a misspelled name explains a missing one */
+}
+
+static bool write_elements(struct writing *w, const struct avro_type *type, struct slice json)
+{
+    uint32_t count = json_count(json);
+    bool fits = count == 0 || add_long(w, count);
+    struct mill_cursor c;
+    struct json_item item;
+    for (mill_json_begin(&c, json.data, json.size); fits && json_next_item(&c, &item);) {
+        fits = (type->kind == AVRO_ARRAY || write_string(w, item.name)) &&
+               write_value(w, type->element, item.value);
+    }
+    return fits && add_long(w, 0);
+}
+
+static bool write_container(struct writing *w, const struct avro_type *type, struct slice json)
+{
+    bool is_empty_table = slice_is(json, "[]"); /* Lua cannot tell it from {} */
+    bool has_shape = json.size > 0 && *json.data == (type->kind == AVRO_ARRAY ? '[' : '{');
+    if (!(has_shape || is_empty_table) || w->depth == LIMIT_JSON_DEPTH_MAX) {
+        return false;
+    }
+    w->depth++;
+    bool fits =
+        type->kind == AVRO_RECORD ? write_fields(w, type, json) : write_elements(w, type, json);
+    w->depth--;
+    return fits;
+}
+
+static bool write_by_kind(struct writing *w, const struct avro_type *type, struct slice json)
+{
+    switch (type->kind) {
+    case AVRO_NULL:
+        return json.size == 0 || slice_is(json, "null");
+    case AVRO_BOOLEAN:
+        return slice_is(json, "true") ? add(w, "\1", 1)
+                                      : slice_is(json, "false") && add(w, "\0", 1);
+    case AVRO_INT:
+    case AVRO_LONG:
+        return write_integer(w, type, json);
+    case AVRO_FLOAT:
+    case AVRO_DOUBLE:
+        return write_float(w, type, json);
+    case AVRO_BYTES:
+    case AVRO_FIXED:
+        return write_bytes(w, type, json);
+    case AVRO_STRING:
+        return write_string(w, json);
+    case AVRO_ENUM:
+        return write_enum(w, type, json);
+    case AVRO_UNION:
+        return write_union(w, type, json);
+    case AVRO_RECORD:
+    case AVRO_ARRAY:
+    case AVRO_MAP:
+        return write_container(w, type, json);
+    }
+    return false;
+}
+
+static bool write_value(struct writing *w, const struct avro_type *type, struct slice json)
+{
+    w->effort_left -= (int64_t)json.size + 1;
+    return (w->effort_left > 0 && write_by_kind(w, type, json)) ||
+           note_misfit(w, type, json, false);
+}
+
+/* --- messages --- */
+
+static void describe(const struct avro_type *type, struct buffer *text)
+{
+    if (type->kind == AVRO_UNION) {
+        for (uint32_t i = 0; i < type->count; i++) {
+            json_add_text(text, i > 0 ? " or " : "");
+            describe(type->members[i].type, text);
+        }
+        return;
+    }
+    json_add_text(text, type->name);
+    if (type->meaning == AVRO_DECIMAL) {
+        (void)!buffer_printf(text, "(%u, %u)", type->precision, type->scale);
+    } else if (type->kind == AVRO_BYTES || type->kind == AVRO_FIXED) {
+        json_add_text(text, " in base64");
+    }
+}
+
+static int explain(const struct misfit *m, struct error *e)
+{
+    int shown = m->json.size < SHOWN_BYTES ? (int)m->json.size : SHOWN_BYTES;
+    const char *field = m->field != NULL ? m->field : "it";
+    if (m->is_extra) {
+        return error_set(e, MILL_EINVAL, "%s has no field %.*s", m->type->name, shown,
+                         m->json.data);
+    }
+    if (m->json.size == 0) {
+        return error_set(e, MILL_EINVAL, "%s is missing, and has no default", field);
+    }
+    OWNED_BUFFER wanted = {.max = ERROR_MESSAGE_BYTES_MAX};
+    json_add_text(&wanted, "the type ");
+    describe(m->type, &wanted);
+    return error_set(e, MILL_EINVAL, "%s needs %.*s, not %.*s%s", field, (int)wanted.size,
+                     wanted.data, shown, m->json.data, m->json.size > SHOWN_BYTES ? "..." : "");
+}
+
+int avro_write(const struct avro_type *type, struct slice json, struct buffer *out,
+               struct arena *scratch, struct error *e)
+{
+    struct writing w = {.out = out, .scratch = scratch, .misfit.type = type};
+    w.effort_left = (int64_t)(EFFORT_BASE + EFFORT_PER_BYTE * json.size);
+    if (write_value(&w, type, json_trim(json))) {
+        return 0;
+    }
+    if (out->failed || w.effort_left <= 0) {
+        return error_set(e, MILL_EINVAL,
+                         out->failed ? "it is too large"
+                                     : "its unions have too many branches to try");
+    }
+    return explain(&w.misfit, e);
+}

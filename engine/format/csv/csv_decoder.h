@@ -1,0 +1,15 @@
+/*
+ * The decoder of CSV (format/csv/csv.h): it finds the form of each file (format/csv/csv_form.h) and
+ * reads its columns by their names (format/csv/csv_columns.h). All records of a file have as many
+ * fields as it has columns; empty fields after them do not count.
+ *
+ * A file that begins as W3C logs do (format/csv/csv.h) has its names in the line "#Fields:"; its
+ * rows have tabs or blanks between their fields when no separator was given, and "-" for no value.
+ */
+#pragma once
+
+#include "format/csv/csv_columns.h"
+#include "format/decoder.h"
+
+/** @param options  copied  @owns the caller, until ops->destroy */
+struct decoder *csv_decoder_create(const struct csv_options *options);

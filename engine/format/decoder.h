@@ -1,0 +1,164 @@
+/*
+ * Decoders: what tells records in a text apart and reads their fields. One kind for each format of
+ * a source (json_decoder.c, ...); format/records.h makes columns of what they read.
+ *
+ * A decoder embeds this struct as its first member. The one that is asked for names that it cannot
+ * know (JSON) looks for them in each record; one that knows its names beforehand (columns, a
+ * pattern) finds for each the place where it stands.
+ *
+ *     create ─► begin(offset) ─► cut ─► read, read, ... ─► cut ...     a piece of text
+ *                  ▲                                           │
+ *                  └───────────────── the next piece ◄─────────┘
+ *               want(names)  whenever a field is read for the first time, also between two reads
+ *
+ * A decoder may refuse a file as a whole, because it cannot know how to read it: decoder_refuse().
+ * Then nothing of the file counts, and the job ends.
+ *
+ * Owner: one worker. @thread owner only
+ */
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/buffer.h"
+#include "base/bytes.h"
+#include "base/ffi.h"
+#include "base/memory.h"
+
+struct decoder;
+
+enum decoder_result {
+    DECODER_RECORD,  /**< its fields are in the columns */
+    DECODER_NOTHING, /**< no record: an empty line, a head */
+    DECODER_BAD,     /**< no record, and d->reason says why */
+    /** The fields have other names from this row on, and the chunk has records already: it ends
+     * here, and the row is read again as the next one's first. */
+    DECODER_LATER
+};
+
+/* In mill_slice.reserved of a row. */
+#define ROW_IS_ABSENT   1 /* it counts as a record, but has no value, and is never decoded */
+#define ROW_IS_READABLE 2 /* read_usual has seen that all its values can be read */
+
+/** Rows that follow each other, and where their fields go. Reading takes rows off its front. */
+struct decoder_rows {
+    struct mill_slice *items;
+    uint32_t count;
+    /** NULL: the items are cut already. Else they are to be set to the lines of this text, which
+     *  saves looking at each byte twice. */
+    struct slice text;
+    struct mill_cell *const *columns; /**< one for each name that is wanted */
+    uint32_t column_count;
+    uint32_t at; /**< in each column: the cell of the first row */
+};
+
+struct decoder_ops {
+    /**
+     * A piece of a partition's text comes next. NULL: nothing to be done.
+     * @param text    borrowed until the next begin
+     * @param offset  of the text in its partition
+     */
+    void (*begin)(struct decoder *d, struct slice text, uint64_t offset);
+
+    /**
+     * Before each block of a partition: the partition's beginning, up to LIMIT_HEAD_BYTES of it.
+     * NULL: it is not needed.
+     * @return false: more is needed than was given, if there is more
+     */
+    bool (*head)(struct decoder *d, struct slice text);
+
+    /** Cut the next records off the text, as lines_split (data/words.h) does it. NULL: a record is
+     * a line. One that cuts says where it got to: it leaves what may go on behind the text, but for
+     * d->is_whole. */
+    uint32_t (*cut)(struct decoder *d, const char *text, size_t *size, struct mill_slice *rows,
+                    uint32_t rows_max);
+
+    /** The names of the fields that are read from now on; it is the order of the columns.
+     * @param names  borrowed until the next want */
+    void (*want)(struct decoder *d, const struct slice *names, uint32_t count);
+
+    /**
+     * Read a record. It must be found good or bad whatever is wanted of it: the same row is read
+     * again when another field is wanted.
+     * @param row     borrowed: cells may point into it
+     * @param columns one for each name that is wanted; in each, the cell `at` is to be set. It is
+     *                EMPTY, and stays so for a missing field; of one that cannot be read it is BAD
+     *                (ptr, len: why, e.g. "no number"): the record's fault only when it is read
+     * @param arena   for bytes that do not stand in the row; lives as long as the chunk
+     */
+    enum decoder_result (*read)(struct decoder *d, struct slice row,
+                                struct mill_cell *const *columns, uint32_t at, struct arena *arena);
+
+    /** Read rows at once, as long as each is one good record of the usual kind, and set all their
+     *  cells. The first other row goes to read(). NULL: all rows do. */
+    void (*read_usual)(struct decoder *d, struct decoder_rows *rows);
+
+    /** A good record as the text of a JSON object. NULL: that is what it is. */
+    void (*to_json)(struct decoder *d, struct slice row, struct buffer *into);
+
+    void (*destroy)(struct decoder *d);
+};
+
+#define DECODER_REFUSAL_BYTES 1024
+
+struct decoder {
+    const struct decoder_ops *ops;
+    struct slice part; /**< out of read(): the part of the row that is the record; empty: all of it.
+                            In: empty */
+    struct slice rest; /**< the same: where more records stand in the row, from the next one on */
+    const char *reason;    /**< after DECODER_BAD; valid until the next read */
+    size_t head_size;      /**< out of head(): so many bytes at the beginning have no records */
+    const char *head_mark; /**< out of head(): a line that begins with it names the fields of all
+                                lines after it. Before a block, the last one of them is given to
+                                head(), too. NULL: there are none */
+    bool is_binary;        /**< its records are not text */
+    bool is_file;          /**< in: the text is of a file, so the decoder may refuse it. Received
+                                input is kept: it would be refused at each start */
+    bool is_stream;        /**< in, of JSON: line ends do not separate the records of this text */
+    bool is_whole;         /**< in: what cut() gets ends where its last record ends, as at the end
+                                of a file, or where a record becomes larger than it may be */
+    bool is_broken;        /**< out of cut(): the rest of the partition cannot be told apart. Its
+                                beginning is the last row, and bad */
+    const char *own_end;   /**< in: a record that begins at or behind it is not cut */
+    const char *readable_end; /**< bytes in front of it may be read, also those behind a row */
+    char refusal[DECODER_REFUSAL_BYTES]; /**< of decoder_refuse(); empty: the file can be read */
+    char notice[DECODER_REFUSAL_BYTES];  /**< of decoder_notice(), until it is printed */
+    size_t notice_topic;
+};
+
+/**
+ * "This file cannot be read like that." Any function of a decoder may call it, `head` and `begin`
+ * best: then no row was read yet. The first refusal counts.
+ *
+ * Input of a source: the epoch is given up, so nothing of it counts, and the job ends with exit
+ * status 3. A side table: the job does not start; a running job keeps the rows that it has. The
+ * caller puts the file's name before the text, and for a source adds that --skip-file leaves the
+ * file out. So the text says what was found, and which option decides:
+ *
+ *     "its dates may have the day or the month first (03.04.2024); time_format decides"
+ *
+ * A test may refuse, too.
+ */
+void decoder_refuse(struct decoder *d, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+
+/**
+ * "The file can be read, but you may not expect this." It is printed as a warning, after the names
+ * of the source and the file. Any function of a decoder may call it; the last notice counts.
+ * @param topic  bytes of the text that say what it is about. A source prints each topic once
+ */
+void decoder_notice(struct decoder *d, size_t topic, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+
+/* The kinds; CSV has its own header. @owns the caller, until ops->destroy */
+
+/** @param is_strict  whether values that no one reads are checked too */
+struct decoder *json_decoder_create(bool is_strict);
+struct decoder *msgpack_decoder_create(void);
+/** Of what cannot be told apart, at most so many bytes are the last record. */
+#define MSGPACK_BROKEN_BYTES 4096
+struct pattern;
+/** @param pattern  is owned from now on */
+struct decoder *pattern_decoder_create(struct pattern *pattern);
+struct decoder *access_log_decoder_create(void);

@@ -1,0 +1,152 @@
+#include "format/field.h"
+
+#include <string.h>
+
+#include "data/cell.h"
+#include "data/json/json_number.h"
+#include "data/time/timestamp.h"
+
+static const char *const type_names[] = {"string", "number", "boolean", "time"};
+
+bool field_type_of(struct slice name, enum field_type *type)
+{
+    for (int i = 0; i < 4; i++) {
+        if (slice_is(name, type_names[i])) {
+            *type = (enum field_type)i;
+            return true;
+        }
+    }
+    return false;
+}
+
+int32_t field_find(const struct field *fields, uint32_t count, struct slice name)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        if (slice_equal(fields[i].name, name)) {
+            return (int32_t)i;
+        }
+    }
+    return -1;
+}
+
+/* --- numbers --- */
+
+static bool is_currency_of(const struct field_form *form, struct slice currency)
+{
+    return currency.size == 0 || slice_is(currency, form->currency);
+}
+
+/* Texts that no double can hold ("1e400") and "inf" or "0x10" are refused. */
+static const char *read_other_number(const struct field_form *known, struct slice text,
+                                     struct mill_cell *cell)
+{
+    struct number_form form;
+    number_form_read(text, known->mark, &form);
+    if (form.shape == NUMBER_EITHER && form.size == 0) {
+        return "thousands or a fraction; decimal = \".\" or \",\" decides";
+    }
+    if (!is_currency_of(known, form.currency)) {
+        return "an amount in a currency that the first ones do not have";
+    }
+    *cell = json_number_cell((struct slice){form.text, form.size});
+    bool is_percentage = form.shape == NUMBER_NONE && text.data[text.size - 1] == '%';
+    return cell->kind != MILL_BAD ? NULL
+           : is_percentage        ? "no number: 50% can be 50 or 0.5"
+                                  : "no number";
+}
+
+static const char *read_number(const struct field_form *known, struct slice text,
+                               struct mill_cell *cell)
+{
+    bool is_usual = known->mark <= NUMBER_MARK_POINT || memchr(text.data, '.', text.size) == NULL;
+    if (is_usual) {
+        *cell = json_number_cell(text);
+        if (cell->kind != MILL_BAD) {
+            return NULL;
+        }
+    }
+    return read_other_number(known, text, cell);
+}
+
+/* --- fields --- */
+
+bool field_names_option(const char *reason)
+{
+    return strchr(reason, '=') != NULL;
+}
+
+static struct slice trim(struct slice s)
+{
+    while (s.size > 0 && (s.data[0] == ' ' || s.data[0] == '\t')) {
+        s = (struct slice){s.data + 1, s.size - 1};
+    }
+    while (s.size > 0 && (s.data[s.size - 1] == ' ' || s.data[s.size - 1] == '\t')) {
+        s.size--;
+    }
+    return s;
+}
+
+#define WORD_BYTES_MAX 8
+
+/* Whether a text is one of some words in lower case, which one blank separates. */
+static bool is_one_of(struct slice text, const char *words)
+{
+    char word[WORD_BYTES_MAX + 3] = " ";
+    if (text.size > WORD_BYTES_MAX || memchr(text.data, ' ', text.size) != NULL) {
+        return false;
+    }
+    for (size_t i = 0; i < text.size; i++) {
+        char c = text.data[i];
+        word[i + 1] = (char)(c >= 'A' && c <= 'Z' ? c | 0x20 : c);
+    }
+    word[text.size + 1] = ' ';
+    return memmem(words, strlen(words), word, text.size + 2) != NULL;
+}
+
+static bool is_nothing(struct slice text)
+{
+    return is_one_of(text, " na n/a null \\n - none nil nan #n/a ");
+}
+
+static const char *read_boolean(struct slice text, struct mill_cell *cell)
+{
+    bool is_true = slice_is(text, "true") || is_one_of(text, " true yes y t on 1 ");
+    *cell = (struct mill_cell){.kind = MILL_BOOLEAN, .len = is_true};
+    return is_true || slice_is(text, "false") || is_one_of(text, " false no n f off 0 ")
+               ? NULL
+               : "neither true nor false";
+}
+
+static const char *read_time(const struct mill_time_form *form, struct slice text,
+                             struct mill_cell *cell)
+{
+    int64_t ms = 0;
+    const char *reason = timestamp_read(text, form, &ms);
+    *cell = cell_number((double)ms);
+    bool is_first_minutes = ms > 0 && ms < 100000; /* of 1970: no record is from there */
+    if (is_first_minutes && form->unit == TIME_UNIT_BY_SIZE && timestamp_is_serial(text)) {
+        return "a date as the number of a spreadsheet; unit = \"serial\" reads it, \"ms\" takes "
+               "it for milliseconds";
+    }
+    return reason;
+}
+
+const char *field_read(const struct field *field, struct slice text, struct mill_cell *cell)
+{
+    if (field->type == FIELD_STRING) {
+        *cell = cell_bytes(MILL_STRING, text);
+        return NULL;
+    }
+    struct slice value = trim(text);
+    const char *reason = NULL;
+    if (value.size > 0) {
+        reason = field->type == FIELD_NUMBER    ? read_number(&field->form, value, cell)
+                 : field->type == FIELD_BOOLEAN ? read_boolean(value, cell)
+                                                : read_time(&field->form.time, value, cell);
+    }
+    if (value.size == 0 || (reason != NULL && !field->form.has_null && is_nothing(value))) {
+        *cell = (struct mill_cell){.kind = MILL_EMPTY};
+        return NULL;
+    }
+    return reason;
+}

@@ -1,0 +1,58 @@
+/*
+ * Fields of records whose names are known beforehand (CSV, patterns, access logs): name and type,
+ * and a field's text as a value of that type.
+ *
+ *     string    the bytes
+ *     number    12, -1.5, 2e3; a whole number beyond 2^53 as an exact 64-bit integer; and the forms
+ *               of format/number_form.h
+ *     boolean   true, yes, y, t, on, 1; false, no, n, f, off, 0; in any case
+ *     time      as data/time/timestamp.h reads it, in milliseconds
+ *
+ * Blanks around what is no string do not count. When nothing else is there, or a word that programs
+ * write for nothing (NA, N/A, NULL, \N, -), it has no value.
+ * Pure. @thread any
+ */
+#pragma once
+
+#include <stdbool.h>
+
+#include "base/bytes.h"
+#include "base/ffi.h"
+#include "format/number_form.h"
+
+enum field_type { FIELD_STRING, FIELD_NUMBER, FIELD_BOOLEAN, FIELD_TIME };
+
+#define FIELD_CURRENCY_BYTES 8
+
+/** How the values of a column are written, where they do not show it themselves. All zero: nothing
+ * is known. */
+struct field_form {
+    enum number_mark mark;
+    bool has_null; /**< the script says what stands for no value: no other word does */
+    char currency[FIELD_CURRENCY_BYTES]; /**< numbers may have this one; '\0' after it */
+    struct mill_time_form time;
+};
+
+struct field {
+    struct slice name;
+    enum field_type type;
+    struct field_form form;
+    bool is_hidden; /**< another one before it has its name: nobody sees it */
+};
+
+/** @return false: there is no type of that name */
+bool field_type_of(struct slice name, enum field_type *type);
+
+/** The first field of a name. @return its index; -1: there is none */
+int32_t field_find(const struct field *fields, uint32_t count, struct slice name);
+
+/**
+ * Read a field's text.
+ * @param field  its type and form count
+ * @param cell  out: STRING borrows the text; EMPTY where a field that is no string has no value
+ * @return NULL, or what the text is not: "no number"
+ */
+const char *field_read(const struct field *field, struct slice text, struct mill_cell *cell);
+
+/** Whether a reason of field_read() names the option that decides what the text is. */
+bool field_names_option(const char *reason);

@@ -1,0 +1,33 @@
+/*
+ * Access logs of web servers: the common format, and the combined one, which has two fields more.
+ *
+ *     1.2.3.4 - ann [10/Oct/2000:13:55:36 -0700] "GET /a HTTP/1.0" 200 2326 "http://b/" "Agent/1"
+ *     ip  ident user time                         request         status bytes referer   agent
+ *
+ * The name of a virtual host may stand before or after the address, with its port: `host`, `port`.
+ * Logs of AWS load balancers have other places for the same fields.
+ *
+ * `request` has three parts, `method`, `path` and `protocol`. They have no value if it is not a
+ * request (what a scanner sent). A "-" is no value either. Within quotes, a quote is \" (Apache) or
+ * \x22 (nginx); escapes stay as the server wrote them. What follows the last field, after a blank,
+ * is ignored.
+ *
+ * Pure. @thread any
+ */
+#pragma once
+
+#include "base/bytes.h"
+#include "format/field.h"
+
+#define ACCESS_LOG_FIELDS 14
+
+/** Names and types, ACCESS_LOG_FIELDS of them. */
+const struct field *access_log_fields(void);
+
+/**
+ * Split a line.
+ * @param values   out, ACCESS_LOG_FIELDS: in the line; data NULL: no value
+ * @param stopped  out, when it is no such line: the byte up to which it is one
+ * @return NULL, or what is wanted there
+ */
+const char *access_log_split(struct slice line, struct slice *values, size_t *stopped);

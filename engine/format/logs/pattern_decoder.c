@@ -1,0 +1,131 @@
+/*
+ * The decoders of lines of a fixed form: a pattern of the script's (format/logs/pattern.h), and
+ * access logs (format/logs/access_log.h). For a line of another form, the error names the first
+ * byte that does not fit.
+ */
+#include <string.h>
+
+#include "format/csv/csv.h"
+#include "format/decoder.h"
+#include "format/logs/access_log.h"
+#include "format/logs/pattern.h"
+#include "format/named_decoder.h"
+
+#define WANTED_SHOWN 40 /* bytes of a text that is not there */
+
+struct pattern_decoder {
+    struct named_decoder base; /* first */
+    struct pattern *pattern;   /* NULL: access logs */
+    struct slice texts[LIMIT_PATTERN_FIELDS_MAX];
+};
+
+_Static_assert(ACCESS_LOG_FIELDS <= LIMIT_PATTERN_FIELDS_MAX, "texts of an access log");
+
+static struct pattern_decoder *of(struct named_decoder *d)
+{
+    return (struct pattern_decoder *)d;
+}
+
+static void take_texts(struct named_decoder *d, struct csv_field *values)
+{
+    for (uint32_t i = 0; i < d->field_count; i++) {
+        values[i] = (struct csv_field){.text = of(d)->texts[i]};
+    }
+}
+
+static const char *split_by_pattern(struct named_decoder *d, struct slice row,
+                                    struct csv_field *values)
+{
+    size_t stopped = 0;
+    struct slice wanted = {NULL, 0};
+    if (pattern_match(of(d)->pattern, row, of(d)->texts, &stopped, &wanted)) {
+        take_texts(d, values);
+        return NULL;
+    }
+    int shown = (int)(wanted.size < WANTED_SHOWN ? wanted.size : WANTED_SHOWN);
+    return named_decoder_refuse(
+        d, "the pattern matches up to byte %zu; behind it there is no \"%.*s\"", stopped, shown,
+        wanted.data);
+}
+
+/* @return NULL, or what the line is instead of one of an access log */
+static const char *find_other_format(struct slice line)
+{
+    if (w3c_is_directive(line)) {
+        return "this looks like IIS or another W3C log; format = \"csv\" reads it";
+    }
+    return line.size > 0 && line.data[0] == '{' ? "this is JSON; format = \"json\" reads it" : NULL;
+}
+
+/* A file in another format has no line that can be read. */
+static void begin_access_log(struct decoder *d, struct slice text, uint64_t offset)
+{
+    const char *newline = text.size == 0 ? NULL : memchr(text.data, '\n', text.size);
+    size_t size = newline == NULL ? text.size : (size_t)(newline - text.data);
+    const char *other = offset == 0 ? find_other_format((struct slice){text.data, size}) : NULL;
+    if (other != NULL && d->is_file) {
+        decoder_refuse(d, "%s", other);
+    }
+}
+
+static const char *split_access_log(struct named_decoder *d, struct slice row,
+                                    struct csv_field *values)
+{
+    size_t stopped = 0;
+    const char *other = find_other_format(row);
+    if (other != NULL) {
+        return other;
+    }
+    const char *wanted = access_log_split(row, of(d)->texts, &stopped);
+    if (wanted != NULL) {
+        return named_decoder_refuse(d, "no access log: at byte %zu there is not %s", stopped + 1,
+                                    wanted);
+    }
+    take_texts(d, values);
+    return NULL;
+}
+
+static void destroy(struct decoder *d)
+{
+    struct pattern_decoder *p = (struct pattern_decoder *)d;
+    named_decoder_deinit(&p->base);
+    pattern_destroy(p->pattern);
+    memory_free(p);
+}
+
+static struct pattern_decoder *create(const struct decoder_ops *ops)
+{
+    struct pattern_decoder *p = memory_zero(1, sizeof *p);
+    p->base.base.ops = ops;
+    named_decoder_init(&p->base);
+    return p;
+}
+
+struct decoder *pattern_decoder_create(struct pattern *pattern)
+{
+    static const struct decoder_ops ops = {.want = named_decoder_want,
+                                           .read = named_decoder_read,
+                                           .to_json = named_decoder_to_json,
+                                           .destroy = destroy};
+    struct pattern_decoder *p = create(&ops);
+    p->pattern = pattern;
+    p->base.split = split_by_pattern;
+    uint32_t count = 0;
+    const struct field *fields = pattern_fields(pattern, &count);
+    named_decoder_set_fields(&p->base, fields, count);
+    return &p->base.base;
+}
+
+struct decoder *access_log_decoder_create(void)
+{
+    static const struct decoder_ops ops = {.begin = begin_access_log,
+                                           .want = named_decoder_want,
+                                           .read = named_decoder_read,
+                                           .to_json = named_decoder_to_json,
+                                           .destroy = destroy};
+    struct pattern_decoder *p = create(&ops);
+    p->base.split = split_access_log;
+    p->base.has_comments = true;
+    named_decoder_set_fields(&p->base, access_log_fields(), ACCESS_LOG_FIELDS);
+    return &p->base.base;
+}

@@ -1,0 +1,65 @@
+#include "format/logs/syslog_frames.h"
+
+#include <ctype.h>
+
+#define COUNT_MAX 100000000
+
+static void drop(struct slice *rest, size_t size)
+{
+    *rest = (struct slice){rest->data + size, rest->size - size};
+}
+
+static void keep(struct syslog_frames *f, struct slice *rest, size_t size)
+{
+    size_t room = f->message.max - f->message.size;
+    (void)!buffer_append(&f->message, rest->data, size < room ? size : room);
+    f->message.failed = f->message.failed || size > room;
+    drop(rest, size);
+}
+
+/* The digits are kept, because they belong to the message unless a blank follows. */
+static void take_count(struct syslog_frames *f, struct slice *rest)
+{
+    unsigned char c = (unsigned char)*rest->data;
+    if (isdigit(c) && f->count < COUNT_MAX) {
+        f->count = 10 * f->count + (uint32_t)(c - '0');
+        keep(f, rest, 1);
+    } else if (c == ' ' && f->count > 0) {
+        buffer_clear(&f->message);
+        drop(rest, 1);
+        f->state = SYSLOG_COUNTED;
+    } else {
+        f->count = 0;
+        f->state = SYSLOG_DELIMITED;
+    }
+}
+
+static bool take_counted(struct syslog_frames *f, struct slice *rest)
+{
+    size_t size = rest->size < f->count ? rest->size : f->count;
+    keep(f, rest, size);
+    f->count -= (uint32_t)size;
+    return f->count == 0;
+}
+
+static bool take_delimited(struct syslog_frames *f, struct slice *rest)
+{
+    size_t size = 0;
+    while (size < rest->size && rest->data[size] != '\n' && rest->data[size] != '\0') {
+        size++;
+    }
+    keep(f, rest, size);
+    bool is_whole = rest->size > 0;
+    drop(rest, is_whole);
+    return is_whole;
+}
+
+bool syslog_frames_take(struct syslog_frames *f, struct slice *rest)
+{
+    while (rest->size > 0 && f->state == SYSLOG_BEGINS) {
+        take_count(f, rest);
+    }
+    bool is_whole = f->state == SYSLOG_COUNTED ? take_counted(f, rest) : take_delimited(f, rest);
+    f->state = is_whole ? SYSLOG_BEGINS : f->state;
+    return is_whole;
+}

@@ -1,0 +1,213 @@
+#include "inspect/methods.h"
+
+#include <string.h>
+#include <unistd.h>
+
+#include "base/memory.h"
+#include "control/backup.h"
+#include "control/history.h"
+#include "data/pack.h"
+#include "epoch/rejects_pack.h"
+#include "inspect/cluster.h"
+#include "inspect/state.h"
+#include "inspect/steps.h"
+#include "reload/reload.h"
+#include "run/status.h"
+
+#define ANSWER_BYTES ((size_t)16)
+
+/* --- answered at once --- */
+
+static int status(void *context, struct slice request, struct buffer *answer, struct error *e)
+{
+    const struct runner *r = context;
+    const char *held_by = status_held_by(r);
+    (void)request;
+    (void)e;
+    mill_pack_map(answer, held_by == NULL ? 6 : 7);
+    pack_number(answer, "pid", getpid());
+    pack_text(answer, "job", r->now->job.graph->name);
+    pack_text(answer, "script", r->now->job.options.source->canonical);
+    pack_number(answer, "epoch", (double)r->now->driver.last.number);
+    pack_number(answer, "batch_time", (double)r->now->driver.last.time_ms);
+    pack_number(answer, "records", (double)r->now->driver.total_records);
+    if (held_by != NULL) {
+        pack_text(answer, "paused", held_by);
+    }
+    return 0;
+}
+
+static int history(void *context, struct slice request, struct buffer *answer, struct error *e)
+{
+    const struct runner *r = context;
+    return history_answer(&r->data, request, answer, e);
+}
+
+static int stats(void *context, struct slice request, struct buffer *answer, struct error *e)
+{
+    const struct runner *r = context;
+    (void)request;
+    (void)e;
+    stats_pack(&r->now->stats, &r->now->driver, answer);
+    return 0;
+}
+
+static int errors(void *context, struct slice request, struct buffer *answer, struct error *e)
+{
+    const struct runner *r = context;
+    (void)request;
+    (void)e;
+    rejects_pack(&r->now->job, &r->now->driver.commit.rejects.run, answer);
+    return 0;
+}
+
+static int state(void *context, struct slice request, struct buffer *answer, struct error *e)
+{
+    const struct runner *r = context;
+    return inspect_state(&r->now->job, request, answer, e);
+}
+
+/* @return 0; `answer` gets whether that changed anything */
+static int set_paused(struct runner *r, bool is_paused, struct buffer *answer)
+{
+    mill_pack_boolean(answer, r->is_paused != is_paused);
+    runner_pause(r, is_paused);
+    return 0;
+}
+
+static int pause_job(void *context, struct slice request, struct buffer *answer, struct error *e)
+{
+    (void)request;
+    (void)e;
+    return set_paused(context, true, answer);
+}
+
+static int resume(void *context, struct slice request, struct buffer *answer, struct error *e)
+{
+    (void)request;
+    (void)e;
+    return set_paused(context, false, answer);
+}
+
+/* --- why a job does not go on as somebody expects: what holds event time, so that windows stay
+ * open, and what holds its epochs --- */
+
+static void pack_holder(const struct job *job, const struct watermark_partition *p,
+                        struct buffer *into)
+{
+    static const char *const places[] = {
+        [PARTITION_WAITS] = "waits", [PARTITION_IS_OPEN] = "is open", [PARTITION_ENDED] = "ended"};
+    OWNED char *name = stats_name_partition(job, p);
+    mill_pack_map(into, 4);
+    pack_text(into, "name", name);
+    pack_text(into, "place", places[p->place]);
+    pack_number(into, "seen", p->seen_ms == WATERMARK_NONE ? 0 : (double)p->seen_ms);
+    pack_number(into, "idle_ms", (double)p->idle_ms);
+}
+
+static void pack_event(const struct job *job, uint32_t index, const struct watermark *w,
+                       struct buffer *into)
+{
+    const struct graph_event *g = &job->graph->events[index];
+    const struct watermark_partition *holder = watermark_holder(w);
+    mill_pack_map(into, holder == NULL ? 4 : 5);
+    pack_text(into, "event_time", job->graph->operators[g->operator_id].label);
+    pack_number(into, "watermark", w->now_ms == WATERMARK_NONE ? 0 : (double)w->now_ms);
+    pack_number(into, "max_delay_ms", (double)g->max_delay_ms);
+    pack_number(into, "limit_ms", (double)g->idle_ms);
+    if (holder != NULL) {
+        pack_name(into, "holder");
+        pack_holder(job, holder, into);
+    }
+}
+
+static int why(void *context, struct slice request, struct buffer *into, struct error *e)
+{
+    struct runner *r = context;
+    (void)request;
+    (void)e;
+    const struct job *job = &r->now->job;
+    const struct times *times = &r->now->driver.commit.times;
+    const struct epoch_report *last = &r->now->stats.last;
+    const char *held_by = status_held_by(r);
+    uint64_t waiting = r->now->job.publisher_open ? publisher_waiting(&r->now->job.publisher) : 0;
+    mill_pack_map(into, 6);
+    pack_text(into, "paused", held_by == NULL ? "" : held_by);
+    pack_number(into, "interval", (double)job->graph->options.batch_ms);
+    pack_number(into, "scheduling_delay", (double)last->scheduling_us / 1e3);
+    pack_number(into, "processing_delay", (double)last->processing_us / 1e3);
+    pack_number(into, "unpublished", (double)waiting);
+    pack_name(into, "event_times");
+    mill_pack_array(into, times->count);
+    for (uint32_t i = 0; i < times->count; i++) {
+        pack_event(job, i, &times->marks[i], into);
+    }
+    return 0;
+}
+
+/* --- answered later --- */
+
+/* The call stays open until the runner closes. */
+static void stop(void *context, struct control_call *call, struct slice request)
+{
+    (void)request;
+    control_progress(call, "the last batch ends");
+    runner_stop(context);
+}
+
+static void say(void *context, const char *text)
+{
+    control_progress(context, text);
+}
+
+static void answer_reload(void *context, uint64_t epoch, const struct error *e)
+{
+    OWNED_BUFFER answer = {.max = ANSWER_BYTES};
+    mill_pack_uint64(&answer, epoch);
+    control_answer(context, &answer, e);
+}
+
+static void reload(void *context, struct control_call *call, struct slice request)
+{
+    struct reload_watcher watcher = {call, say, NULL, answer_reload};
+    reload_begin(context, request, &watcher);
+}
+
+static void backup(void *context, struct control_call *call, struct slice request)
+{
+    struct runner *r = context;
+    struct error e;
+    (void)request;
+    if (r->backup != NULL) {
+        error_set(&e, MILL_EREFUSED, "another backup of this job is being made");
+        control_answer(call, NULL, &e);
+    } else if (r->now->driver.is_in_background) {
+        r->backup = call; /* until the epoch is committed */
+    } else {
+        backup_serve(&r->data, call);
+    }
+}
+
+static void answer_look(void *context, const struct buffer *answer, const struct error *e)
+{
+    control_answer(context, answer, e);
+}
+
+static void steps(void *context, struct control_call *call, struct slice request)
+{
+    inspect_steps_begin(context, request, answer_look, call);
+}
+
+static void cluster(void *context, struct control_call *call, struct slice request)
+{
+    (void)request;
+    inspect_cluster_begin(context, answer_look, call);
+}
+
+const struct control_method inspect_methods[] = {
+    {"backup", NULL, backup},   {"cluster", NULL, cluster}, {"errors", errors, NULL},
+    {"history", history, NULL}, {"pause", pause_job, NULL}, {"reload", NULL, reload},
+    {"resume", resume, NULL},   {"state", state, NULL},     {"stats", stats, NULL},
+    {"status", status, NULL},   {"steps", NULL, steps},     {"stop", NULL, stop},
+    {"why", why, NULL},         {NULL, NULL, NULL},
+};

@@ -1,0 +1,256 @@
+#include "inspect/steps.h"
+
+#include <string.h>
+
+#include "base/check.h"
+#include "base/memory.h"
+#include "base/text.h"
+#include "data/cell.h"
+#include "data/pack.h"
+#include "epoch/rejects_pack.h"
+#include "reload/candidate.h"
+#include "reload/trial.h"
+#include "script/values.h"
+
+#define STEP_PREFIX   "step-" /* as compile/steps.lua names their outputs */
+#define LIMIT_DEFAULT 10
+#define LIMIT_MAX     1000
+
+/* The rows of a step. */
+struct step {
+    struct buffer rows; /* the first ones, packed */
+    uint32_t packed;
+    uint64_t count;
+};
+
+struct look {
+    struct runner *runner;
+    inspect_steps_fn done;
+    void *context;
+    struct candidate candidate;
+    struct job_options options;
+    uint32_t limit;
+    struct step steps[GRAPH_OUTPUTS_MAX]; /* by output */
+    struct buffer answer;
+    uv_work_t work;
+    struct error error;
+};
+
+/* --- looking, on a thread of the pool --- */
+
+static void take_rows(void *context, uint32_t output, struct slice rows)
+{
+    struct look *x = context;
+    struct step *s = &x->steps[output];
+    while (rows.size > 0) {
+        const char *end = memchr(rows.data, '\n', rows.size);
+        size_t size = end == NULL ? rows.size : (size_t)(end - rows.data);
+        if (s->packed < x->limit) {
+            mill_pack_string(&s->rows, rows.data, size);
+            s->packed++;
+        }
+        s->count++;
+        size += end != NULL;
+        rows.data += size;
+        rows.size -= size;
+    }
+}
+
+static const struct graph_operator *step_of(const struct graph *g, uint32_t output)
+{
+    const struct graph_operator *o = &g->operators[g->outputs[output].operator_id];
+    bool is_step = o->name != NULL && text_starts_with(o->name, STEP_PREFIX);
+    return is_step ? &g->operators[o->inputs[0]] : NULL;
+}
+
+static void pack_step(const struct graph_operator *o, const struct step *s, struct buffer *into)
+{
+    mill_pack_map(into, 3);
+    pack_text(into, "step", o->label);
+    pack_number(into, "count", (double)s->count);
+    pack_name(into, "rows");
+    mill_pack_array(into, s->packed);
+    into->failed = buffer_append(into, s->rows.data, s->rows.size) != 0 || into->failed;
+}
+
+static bool goes_by(const struct graph_stage *s, uint32_t event)
+{
+    for (uint32_t i = 0; i < s->event_count && s->ttl_ms == 0; i++) {
+        if (s->events[i] == event) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* How far the watermark of some windows was beyond a record's time; of several records the newest
+ * counts. */
+static int64_t late_by_ms(const struct driver *d)
+{
+    const struct graph *g = d->job->graph;
+    struct host *hosts[LIMIT_WORKERS_MAX];
+    uint32_t count = pool_hosts(&d->pool, hosts);
+    int64_t late_ms = 0;
+    for (uint32_t w = 0; w < count; w++) {
+        for (uint32_t i = 0; i < hosts[w]->times.seen_count; i++) {
+            const struct host_seen *seen = &hosts[w]->times.seen[i];
+            for (uint32_t s = 0; s < g->stage_count; s++) {
+                int64_t watermark_ms = d->commit.times.before_ms[s];
+                bool is_late = goes_by(&g->stages[s], seen->event) && watermark_ms > seen->time_ms;
+                late_ms = is_late ? watermark_ms - seen->time_ms : late_ms;
+            }
+        }
+    }
+    return late_ms;
+}
+
+static void look_at(void *context, const struct driver *d)
+{
+    struct look *x = context;
+    const struct graph *g = d->job->graph;
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < g->output_count; i++) {
+        buffer_init(&x->steps[i].rows, LIMIT_CONTROL_ANSWER_BYTES);
+        count += step_of(g, i) != NULL;
+    }
+    capture_rows(&d->commit, take_rows, x);
+    mill_pack_map(&x->answer, 3);
+    pack_number(&x->answer, "late_by", (double)late_by_ms(d));
+    pack_name(&x->answer, "steps");
+    mill_pack_array(&x->answer, count);
+    for (uint32_t i = 0; i < g->output_count; i++) {
+        if (step_of(g, i) != NULL) {
+            pack_step(step_of(g, i), &x->steps[i], &x->answer);
+        }
+        buffer_deinit(&x->steps[i].rows);
+    }
+    pack_name(&x->answer, "errors");
+    rejects_pack(d->job, &d->commit.rejects.run, &x->answer);
+}
+
+static void on_work(uv_work_t *work)
+{
+    struct look *x = work->data;
+    struct trial_looker looker = {look_at, x};
+    int rc = candidate_load(&x->candidate, &x->options, &x->error);
+    rc = rc == 0 ? trial_run(&x->runner->trials, &x->options, x->candidate.records,
+                             &x->candidate.data, &looker, &x->error)
+                 : rc;
+    if (rc == 0) {
+        error_clear(&x->error);
+    }
+}
+
+/* --- beginning and ending --- */
+
+static void destroy(struct look *x)
+{
+    candidate_close(&x->candidate);
+    buffer_deinit(&x->answer);
+    memory_free(x);
+}
+
+static void on_done(uv_work_t *work, int status)
+{
+    struct look *x = work->data;
+    check(status == 0);
+    candidate_give_records(&x->candidate, x->runner);
+    if (x->runner->ending.end == RUNNER_RUNS) {
+        x->done(x->context, &x->answer, x->error.code == 0 ? NULL : &x->error);
+    }
+    destroy(x);
+}
+
+static double number_of(struct slice request, const char *name, double otherwise)
+{
+    struct mill_cell cell = cell_of_msgpack(cell_find(request, name));
+    return cell.kind == MILL_NUMBER ? cell.num : otherwise;
+}
+
+/* @return the number of the source that a client means, from 1: the first; 0: there is none */
+static uint32_t find_source(const struct graph *g, struct slice request)
+{
+    struct mill_cell name = cell_of_msgpack(cell_find(request, "source"));
+    if (name.kind != MILL_STRING) {
+        double number = number_of(request, "source", 1);
+        return number >= 1 && number <= g->source_count ? (uint32_t)number : 0;
+    }
+    for (uint32_t i = 0; i < g->source_count; i++) {
+        const struct graph_operator *o = &g->operators[g->sources[i].operator_id];
+        const char *known[] = {o->name == NULL ? "" : o->name, graph_source_name(&g->sources[i])};
+        if (slice_is((struct slice){name.ptr, name.len}, known[0]) ||
+            slice_is((struct slice){name.ptr, name.len}, known[1])) {
+            return i + 1;
+        }
+    }
+    return 0;
+}
+
+/* A line with its end, after the line that names its fields, unless the client gave both. */
+static struct slice text_of_record(struct runner *r, uint32_t source, struct mill_cell record)
+{
+    struct buffer text;
+    buffer_init(&text, RECENT_RECORDS_BYTES + record.len + 1);
+    bool is_known = recent_records_copy_head(&r->latest, source, &text) == 0 &&
+                    record.len > text.size &&
+                    memcmp(record.ptr, text.data == NULL ? "" : text.data, text.size) == 0;
+    if (is_known) {
+        buffer_clear(&text);
+    }
+    int rc = buffer_append(&text, record.ptr, record.len);
+    rc = rc == 0 ? buffer_append_byte(&text, '\n') : rc;
+    check(rc == 0);
+    return buffer_slice(&text); /* candidate_give_records frees it */
+}
+
+/* Only the given record comes. */
+static int take_record(struct look *x, struct slice request, struct error *e)
+{
+    struct mill_cell record = cell_of_msgpack(cell_find(request, "record"));
+    uint32_t source = find_source(x->options.graph, request);
+    if (record.kind != MILL_STRING) {
+        return 0;
+    }
+    if (source == 0) {
+        return error_set(e, MILL_EINVAL, "the job has %u sources, and none of that name or number",
+                         x->options.graph->source_count);
+    }
+    candidate_give_records(&x->candidate, x->runner);
+    x->runner->data.view_count++;
+    struct slice *batch = memory_zero(1, sizeof *batch);
+    *batch = text_of_record(x->runner, source - 1, record);
+    x->candidate.records[source - 1] = (struct job_queue){batch, 1};
+    return 0;
+}
+
+void inspect_steps_begin(struct runner *r, struct slice request, inspect_steps_fn done,
+                         void *context)
+{
+    struct error e;
+    if (r->data.view_count > 0 || r->data.store == NULL) {
+        error_set(&e, MILL_EREFUSED, "the job is being looked at, or tries a script; try again");
+        done(context, NULL, &e);
+        return;
+    }
+    struct look *x = memory_zero(1, sizeof *x);
+    double limit = number_of(request, "limit", LIMIT_DEFAULT);
+    *x = (struct look){.runner = r, .done = done, .context = context, .work = {.data = x}};
+    x->limit = limit >= 0 && limit <= LIMIT_MAX ? (uint32_t)limit : LIMIT_DEFAULT;
+    x->options = r->now->job.options;
+    buffer_init(&x->answer, LIMIT_CONTROL_ANSWER_BYTES);
+    candidate_take_records(&x->candidate, r);
+    int rc = candidate_open(&x->candidate, &x->options, &e);
+    rc = rc == 0 ? take_record(x, request, &e) : rc;
+    if (rc == 0 && values_push_msgpack(x->candidate.lua.L, request, NULL) != 0) {
+        rc = error_set(&e, MILL_EINVAL, "the request is no map");
+    }
+    if (rc != 0) {
+        candidate_give_records(&x->candidate, r);
+        done(context, NULL, &e);
+        destroy(x);
+        return;
+    }
+    source_text_push(x->candidate.lua.L, x->options.source);
+    rc = uv_queue_work(&r->loop.uv, &x->work, on_work, on_done);
+    check(rc == 0);
+}

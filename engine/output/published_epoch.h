@@ -1,0 +1,46 @@
+/*
+ * The published epoch: the newest epoch of which anything was published, in the file EPOCHS beside
+ * the store. If the store ends below it, it was rewound: restored from a copy, or cut by a damaged
+ * log. It is refused, because it would publish other rows under numbers that were used before.
+ *
+ * The file has two slots of 32 bytes, written in turn: store id u64, epoch u64, checksum u64, zero
+ * u64. The larger valid one counts, so a torn write loses nothing that matters.
+ *
+ * The first start on an empty store makes it, synced, before anything is committed. So a store with
+ * an epoch is also refused if the file is missing or has no valid slot.
+ *
+ * @thread one at a time
+ */
+#pragma once
+
+#include <stdint.h>
+
+#include "base/disk.h"
+#include "base/error.h"
+
+#define PUBLISHED_EPOCH "EPOCHS" /* in the data folder */
+
+struct published_epoch {
+    const struct disk *disk;
+    char *path;
+    uint64_t store_id;
+    uint64_t epoch; /**< newest of which anything was published; 0: none */
+    uint32_t next;  /**< slot that is written next: the one that does not hold it */
+};
+
+/** The store that it belongs to. */
+struct published_epoch_store {
+    uint64_t id;
+    uint64_t epoch; /**< newest committed; 0: none, and the file may be missing */
+};
+
+/** Read the file, or make it.
+ *  @return 0; MILL_EREFUSED: it is another store's, missing or damaged; MILL_EIO... */
+int published_epoch_open(struct published_epoch *f, const struct disk *disk,
+                         const char *data_folder, struct published_epoch_store store,
+                         struct error *e);
+/** The epoch in the file, for people: whichever store it belongs to. 0: none, or no valid file */
+uint64_t published_epoch_read(const struct disk *disk, const char *data_folder);
+void published_epoch_close(struct published_epoch *f);
+/** Before anything of an epoch is published; synced. Does nothing unless the epoch is above. */
+int published_epoch_raise(struct published_epoch *f, uint64_t epoch, struct error *e);

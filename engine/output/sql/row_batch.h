@@ -1,0 +1,77 @@
+/*
+ * A row batch holds rows of an epoch, cut into the columns of a table. With a key, it keeps only
+ * the last row of each key. An epoch that does not fit is written row batch by row batch, in one
+ * transaction.
+ *
+ *     ["ann", {"n": 1}]              user │ n │ city
+ *     ["bob", null]          ─►      bob  │   │         deletes
+ *     ["ann", {"city": "Rome"}]      ann  │   │ Rome
+ *
+ * A field without a column adds one to the struct columns, but not yet to the database. Pure.
+ */
+#pragma once
+
+#include "data/keyset.h"
+#include "output/row_parts.h"
+#include "output/sql/columns.h"
+
+struct row_batch_row {
+    struct slice bytes; /**< as the epoch has it */
+    const struct mill_cell *cells;
+    const char *refusal; /**< why it cannot go into the table; or NULL */
+    uint32_t width;      /**< of `cells`; later columns are empty */
+    bool deletes;
+    bool is_replaced;
+};
+
+struct row_batch {
+    struct columns *columns;
+    struct row_batch_row *rows;
+    uint32_t count;
+    uint32_t misfits; /**< rows that were refused for their form or a type, not for a constraint */
+    const struct column *contested; /**< a row had two different values for it; or NULL */
+    bool
+        keeps_digits; /**< set by the owner: a long number of JSON stays text, and is not rounded */
+
+    uint32_t capacity;
+    bool is_keyed;
+    bool keeps_values_whole;
+    struct slice value_name;
+    struct column *key_parts[LIMIT_KEY_COLUMNS_MAX]; /**< get the key of a pair */
+    uint32_t key_part_count;
+    struct mill_cell *cells; /**< of the row that is being added */
+    struct keyset keys;
+    uint32_t *row_of_key;
+    uint32_t key_capacity;
+    struct buffer key;
+    struct buffer scratch;
+    struct arena arena;
+};
+
+/** @param columns  borrowed  @param is_keyed  the rows are pairs */
+void row_batch_init(struct row_batch *s, struct columns *columns, bool is_keyed);
+void row_batch_deinit(struct row_batch *s);
+void row_batch_clear(struct row_batch *s);
+
+/** @param bytes  a row of the format "rows"; it is copied */
+void row_batch_add(struct row_batch *s, struct slice bytes);
+bool row_batch_is_full(const struct row_batch *s);
+/** No more rows come: remove those that later ones have replaced. */
+void row_batch_finish(struct row_batch *s);
+
+/** The first reason counts. @param reason  is copied */
+void row_batch_refuse(struct row_batch *s, struct row_batch_row *row, const char *reason,
+                      bool is_misfit);
+
+static inline const struct mill_cell *row_batch_cell(const struct row_batch_row *row,
+                                                     uint32_t column)
+{
+    static const struct mill_cell empty = {.kind = MILL_EMPTY};
+    return column < row->width ? &row->cells[column] : &empty;
+}
+
+/** Whether the statement for a row has a parameter for a column. */
+static inline bool row_batch_row_uses(const struct row_batch_row *row, const struct column *column)
+{
+    return row->deletes ? column->is_key : column->is_written;
+}

@@ -1,0 +1,157 @@
+#include "reload/auto_reload.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/disk.h"
+#include "base/log.h"
+#include "base/memory.h"
+#include "base/text.h"
+#include "reload/reload.h"
+#include "reload/watch.h"
+
+struct auto_reload {
+    struct runner *runner;
+    struct watcher *watcher;
+    const struct source_text *source; /* of the script that ran when it was looked at last */
+    struct texts paths; /* of the script that was read last: itself, and its modules */
+    int64_t read_ms;    /* when it was */
+    bool is_running;    /* a reload */
+    bool is_outdated;   /* a file was saved since that began */
+    bool is_tested;     /* the script's own tests run first */
+};
+
+static void add_path(void *context, const char *path)
+{
+    texts_add(&((struct auto_reload *)context)->paths, memory_text(path));
+}
+
+static const char *name_of(const struct auto_reload *a)
+{
+    return a->runner->now->job.options.source->path;
+}
+
+/* --- a reload --- */
+
+static void say(void *context, const char *text)
+{
+    (void)context;
+    log_info("%s", text);
+}
+
+static void begin(struct auto_reload *a);
+
+static void on_ended(void *context, uint64_t epoch, const struct error *e)
+{
+    struct auto_reload *a = context;
+    a->is_running = false;
+    if (a->watcher == NULL) { /* the job has ended */
+        return;
+    }
+    if (e == NULL) {
+        log_info("reloaded %s, from epoch %" PRIu64 " on", name_of(a), epoch);
+    } else if (!a->is_outdated) {
+        log_text(LOG_ERROR, e->message);
+    }
+    watcher_set(a->watcher, a->paths.items, a->paths.count, a->read_ms);
+    a->source = a->runner->now->job.options.source;
+    if (a->is_outdated) {
+        begin(a);
+    }
+}
+
+static void begin(struct auto_reload *a)
+{
+    static const char test[] = "\x81\xa4test\xc3"; /* {test = true} */
+    static const char nothing[] = "\x80";          /* an empty map: all is as now */
+    struct slice request = a->is_tested ? (struct slice){test, sizeof test - 1}
+                                        : (struct slice){nothing, sizeof nothing - 1};
+    struct reload_watcher watcher = {a, say, add_path, on_ended};
+    a->is_running = true;
+    a->is_outdated = false;
+    a->read_ms = clock_now_ms(&clock_machine);
+    texts_clear(&a->paths);
+    reload_begin(a->runner, request, &watcher);
+}
+
+static bool is_in_file(const char *path, const char *text, size_t size)
+{
+    OWNED_BUFFER b = {.max = size + 1};
+    return disk_read(&disk_real, path, &b, NULL) == 0 && b.size == size &&
+           (size == 0 || memcmp(b.data, text, size) == 0);
+}
+
+static bool runs_as_saved(const struct source_text *s)
+{
+    bool is_same = is_in_file(s->path, s->text, s->size);
+    for (uint32_t i = 0; i < s->modules.count && is_same; i++) {
+        const struct named_text *module = &s->modules.items[i];
+        is_same = is_in_file(module->path, module->text, module->size);
+    }
+    return is_same;
+}
+
+/* Watch the files of the script that runs. @param read_ms  when they were read */
+static void watch_running(struct auto_reload *a, int64_t read_ms)
+{
+    const struct source_text *source = a->runner->now->job.options.source;
+    a->source = source;
+    texts_clear(&a->paths);
+    add_path(a, source->path);
+    for (uint32_t i = 0; i < source->modules.count; i++) {
+        add_path(a, source->modules.items[i].path);
+    }
+    watcher_set(a->watcher, a->paths.items, a->paths.count, read_ms);
+}
+
+/* Many programs write a file again as it was, and one that was saved in the second of the start is
+ * reported, too. */
+static void on_saved(void *context)
+{
+    struct auto_reload *a = context;
+    int64_t now_ms = clock_now_ms(&clock_machine);
+    if (a->is_running) {
+        a->is_outdated = true;
+    } else if (runs_as_saved(a->runner->now->job.options.source)) {
+        watch_running(a, now_ms);
+    } else {
+        begin(a);
+    }
+}
+
+/* --- watching --- */
+
+void auto_reload_follow(struct auto_reload *a)
+{
+    if (a != NULL && !a->is_running && a->source != a->runner->now->job.options.source) {
+        watch_running(
+            a, clock_now_ms(&clock_machine)); /* what an undo brought is older than its file */
+    }
+}
+
+struct auto_reload *auto_reload_start(struct runner *r, bool is_tested)
+{
+    struct auto_reload *a = memory_zero(1, sizeof *a);
+    a->runner = r;
+    a->is_tested = is_tested;
+    a->watcher = watcher_create(&r->loop.uv, on_saved, a);
+    watch_running(a, (int64_t)r->now->job.options.source->time_ms);
+    return a;
+}
+
+void auto_reload_stop(struct auto_reload *a)
+{
+    if (a != NULL) {
+        watcher_close(a->watcher);
+        a->watcher = NULL;
+    }
+}
+
+void auto_reload_destroy(struct auto_reload *a)
+{
+    if (a != NULL) {
+        texts_clear(&a->paths);
+        memory_free(a);
+    }
+}

@@ -1,0 +1,493 @@
+#include "reload/reload.h"
+
+#include <string.h>
+#include <unistd.h>
+
+#include "base/check.h"
+#include "base/log.h"
+#include "base/memory.h"
+#include "cluster/script_check.h"
+#include "data/cell.h"
+#include "reload/candidate.h"
+#include "reload/script_tests.h"
+#include "reload/trial.h"
+#include "script/values.h"
+#include "start/changes.h"
+#include "start/compare.h"
+#include "start/start.h"
+#include "start/versions.h"
+
+#define MSGPACK_TRUE         0xc3
+#define FIRST_COMMIT_LOOK_US 10000
+#define TEXT_BYTES_MAX       ((size_t)64 << 10)
+
+struct reload {
+    struct reload *next; /* waits for the end of this one */
+    struct runner *runner;
+    struct reload_watcher watcher;
+    struct buffer request;
+    struct reload_given given;  /* instead of a request */
+    struct candidate candidate; /* has the script's launch; lives as long as the script runs */
+    struct job_options options;
+    struct driver_callbacks callbacks;
+    struct script_run *run;    /* NULL: it is the runner's */
+    struct job_queue *records; /* by source: what the script is tried on */
+    const struct graph_source *running[LIMIT_SOURCES_MAX]; /* by source; NULL: it is new */
+    bool is_check;
+    bool is_accepted; /* by the cluster: the script of before cannot go on */
+    bool is_tested;   /* its own tests run first */
+    uv_work_t work;
+    int (*step)(struct reload *x); /* what the other thread does */
+    struct error error;
+};
+
+/* --- the end --- */
+
+static void destroy(void *owner)
+{
+    struct reload *x = owner;
+    candidate_close(&x->candidate);
+    buffer_deinit(&x->request);
+    memory_free(x);
+}
+
+/* Nobody takes over. */
+static void drop(struct reload *x)
+{
+    struct script_run *run = x->run;
+    if (run == NULL) {
+        destroy(x);
+        return;
+    }
+    script_run_close(run); /* destroys the reload, too */
+    memory_free(run);
+}
+
+static void begin(struct reload *x);
+
+/* Say how it went, and begin the one that waits. */
+static void finish(struct reload *x, const struct error *e)
+{
+    struct runner *r = x->runner;
+    bool has_taken_over = e == NULL && !x->is_check;
+    x->watcher.ended(x->watcher.context, has_taken_over ? r->now->driver.last.number : 0, e);
+    r->reloads = x->next;
+    x->next = NULL;
+    if (r->reloads != NULL) {
+        begin(r->reloads);
+    }
+}
+
+/* Who reads why a script was not taken asks next whether the job runs. */
+static void finish_refused(struct reload *x, const struct error *why)
+{
+    const struct ending *ending = &x->runner->ending;
+    bool goes_on = !x->is_check && !x->is_accepted && !x->given.is_foreign &&
+                   ending->end == RUNNER_RUNS && !ending->stop_wanted;
+    bool has_lines = strchr(why->message, '\n') != NULL; /* then it has no full stop */
+    struct error e;
+    error_set(&e, why->code, "%s%s%s", why->message, goes_on && !has_lines ? "." : "",
+              goes_on ? "\nThe script of before goes on" : "");
+    finish(x, &e);
+}
+
+static void end(struct reload *x, const struct error *e)
+{
+    if (e == NULL) {
+        finish(x, NULL);
+    } else {
+        finish_refused(x, e);
+    }
+    drop(x);
+}
+
+static void on_handed_over(void *context, const struct error *e)
+{
+    struct reload *x = context;
+    recent_records_clear(&x->runner->latest); /* both scripts have noted records of their sources */
+    if (x->is_accepted) {
+        agreement_swapped(x->runner->agreement, e);
+    }
+    if (e == NULL) {
+        finish(x, NULL);
+    } else {
+        finish_refused(x, e);
+    }
+}
+
+/* --- loading, on a thread of the pool --- */
+
+static int load(struct reload *x)
+{
+    int rc = candidate_load(&x->candidate, &x->options, &x->error); /* -> launch, table */
+    if (rc != 0) {
+        return rc;
+    }
+    x->options.overrides = x->given.overrides != NULL ? x->given.overrides : x->options.overrides;
+    x->run = memory_zero(1, sizeof *x->run);
+    x->run->closed = destroy;
+    x->run->owner = x;
+    return job_prepare(&x->run->job, &x->runner->data, &x->options, &x->error);
+}
+
+static int probe_sources(struct reload *x)
+{
+    const struct graph *g = x->options.graph;
+    int rc = 0;
+    for (uint32_t i = 0; i < g->source_count && rc == 0; i++) {
+        struct source_options o = {.graph = &g->sources[i],
+                                   .label = g->operators[g->sources[i].operator_id].label,
+                                   .job_name = g->name};
+        rc = source_probe(&o, x->running[i], &x->error);
+    }
+    return rc;
+}
+
+static int prepare(struct reload *x)
+{
+    int rc = x->is_tested ? script_tests_run(&x->runner->trials, x->options.source, &x->error) : 0;
+    if (rc == 0 && x->options.share != NULL && !x->given.is_foreign) {
+        rc = script_check_check_topics(&x->run->job, &x->error);
+    }
+    if (rc == 0 && !x->given.skips_trial) {
+        rc = trial_run(&x->runner->trials, &x->options, x->records, &x->candidate.data, NULL,
+                       &x->error);
+        rc = rc == 0 ? probe_sources(x) : rc;
+    }
+    return rc == 0 ? script_run_prepare(x->run, &x->callbacks, &x->error) : rc;
+}
+
+static void on_work(uv_work_t *work)
+{
+    struct reload *x = work->data;
+    if (x->step(x) == 0) {
+        error_clear(&x->error);
+    }
+}
+
+static void run_in_background(struct reload *x, int (*step)(struct reload *x),
+                              uv_after_work_cb done)
+{
+    x->step = step;
+    int rc = uv_queue_work(&x->runner->loop.uv, &x->work, on_work, done);
+    check(rc == 0);
+}
+
+/* --- what a person reads --- */
+
+static void say_changes(struct reload *x)
+{
+    OWNED_BUFFER lines = {.max = TEXT_BYTES_MAX};
+    changes_describe(&x->run->job, x->runner->now->job.graph, &lines);
+    char *line = lines.data;
+    for (size_t i = 0; i < lines.size; i++) {
+        if (lines.data[i] == '\n') {
+            lines.data[i] = '\0';
+            x->watcher.says(x->watcher.context, line);
+            line = &lines.data[i + 1];
+        }
+    }
+}
+
+static void say_warnings(struct reload *x)
+{
+    lua_State *L = x->candidate.lua.L;
+    lua_getfield(L, -1, "warnings");
+    for (int i = 1; i <= (int)lua_objlen(L, -1); i++) {
+        lua_rawgeti(L, -1, i);
+        x->watcher.says(x->watcher.context, lua_tostring(L, -1));
+        lua_pop(L, 1);
+    }
+    lua_pop(L, 1);
+}
+
+/* The script and its modules, as far as it came. */
+static void say_files(struct reload *x)
+{
+    lua_State *L = x->candidate.lua.L;
+    int top = lua_gettop(L);
+    int rc = script_push(&x->candidate.lua, "tidemill.tools.successor", "files", NULL);
+    rc = rc == 0 ? script_call(&x->candidate.lua, 0, 1, NULL) : rc;
+    for (int i = 1; rc == 0 && i <= (int)lua_objlen(L, -1); i++) {
+        lua_rawgeti(L, -1, i);
+        x->watcher.reads(x->watcher.context, lua_tostring(L, -1));
+        lua_pop(L, 1);
+    }
+    lua_settop(L, top);
+}
+
+/* --- what a script is tried on --- */
+
+/* The running job's index of a source of the new one; LIMIT_SOURCES_MAX: it has none. */
+static uint32_t find_source(const struct reload *x, uint32_t index)
+{
+    const struct job *now = &x->runner->now->job;
+    uint16_t number = identity_find(&x->run->job.identities, IDENTITY_SOURCE, index)->number;
+    uint32_t at = 0;
+    while (at < now->graph->source_count && now->sources[at]->store_id != number) {
+        at++;
+    }
+    return at < now->graph->source_count ? at : LIMIT_SOURCES_MAX;
+}
+
+static void begin_trial(struct reload *x)
+{
+    uint32_t count = x->options.graph->source_count;
+    candidate_take_records(&x->candidate, x->runner);
+    x->records = memory_zero(count + 1, sizeof *x->records);
+    for (uint32_t i = 0; i < count; i++) {
+        uint32_t at = find_source(x, i);
+        if (at < LIMIT_SOURCES_MAX) {
+            x->records[i] = x->candidate.records[at];
+            x->running[i] = &x->runner->now->job.graph->sources[at];
+        }
+    }
+}
+
+static void end_trial(struct reload *x)
+{
+    candidate_give_records(&x->candidate, x->runner);
+    memory_free(x->records);
+}
+
+/* --- comparing and handing over --- */
+
+/* The job ends: nobody listens any more. */
+static void drop_all(struct runner *r)
+{
+    while (r->reloads != NULL) {
+        struct reload *x = r->reloads;
+        r->reloads = x->next;
+        drop(x);
+    }
+}
+
+/* @return false: it has ended */
+static bool goes_on(struct reload *x, int status)
+{
+    check(status == 0);
+    if (x->runner->ending.end != RUNNER_RUNS) {
+        drop_all(x->runner);
+        return false;
+    }
+    if (x->error.code != 0) {
+        end(x, &x->error);
+        return false;
+    }
+    return true;
+}
+
+static void handover(struct reload *x)
+{
+    struct script_run *run = x->run;
+    x->run = NULL;
+    if (runner_handover(x->runner, run, on_handed_over, x, &x->error) != 0) {
+        x->run = run;
+        end(x, &x->error);
+    }
+}
+
+static void on_decided(void *context, const struct error *e)
+{
+    struct reload *x = context;
+    x->is_accepted = e == NULL;
+    if (x->is_accepted) {
+        handover(x);
+    } else {
+        end(x, e);
+    }
+}
+
+static void on_prepared(uv_work_t *work, int status)
+{
+    struct reload *x = work->data;
+    struct agreement *a = x->runner->agreement;
+    end_trial(x);
+    if (!goes_on(x, status)) {
+        return;
+    }
+    if (a == NULL) {
+        handover(x);
+        return;
+    }
+    x->watcher.says(x->watcher.context, "waiting for all instances to agree");
+    agreement_offer(a, (struct offer){x->options.source, x->given.is_foreign, on_decided, x});
+}
+
+static int wait_a_little(struct reload *x)
+{
+    (void)x;
+    usleep(FIRST_COMMIT_LOOK_US);
+    return 0;
+}
+
+/* Its data directory has the job's name. */
+static int check_name(const struct reload *x, struct error *e)
+{
+    const char *now = x->runner->now->job.graph->name;
+    const char *new = x->options.graph->name;
+    return strcmp(now, new) == 0
+               ? 0
+               : error_set(
+                     e, MILL_EREFUSED,
+                     "the script calls its job \"%s\", and \"%s\" runs: keep that name, or stop "
+                     "the job and start the script as another one",
+                     new, now);
+}
+
+static int check_cluster(struct reload *x)
+{
+    const struct share *share = x->options.share;
+    const struct settings *new = &x->options.graph->cluster;
+    if (share == NULL && new->count == 0) {
+        return 0;
+    }
+    if (share == NULL || new->count == 0 ||
+        strcmp(settings_text(new, "id"), settings_text(&share->settings, "id")) != 0) {
+        return error_set(&x->error, MILL_EREFUSED,
+                         "a reload cannot add or remove the option cluster, or change its id; "
+                         "start the script with another data directory");
+    }
+    if (!settings_are_equal(new, &share->settings)) {
+        x->watcher.says(x->watcher.context,
+                        "the option cluster changes only when an instance starts with this script");
+    }
+    return script_check_check_names(&x->run->job, &x->error);
+}
+
+/* Compare the script with what the job has committed, which must be something. The store is closed
+ * while the disk is full. */
+static void on_comparable(uv_work_t *work, int status)
+{
+    struct reload *x = work->data;
+    if (!goes_on(x, status)) {
+        return;
+    }
+    if (x->runner->now->job.changes.has_graph && publishing_cannot_reach(&x->runner->publishing)) {
+        error_set(&x->error, MILL_EREFUSED,
+                  "the running script has not begun, because an output's target is down; stop the "
+                  "job, and start it again");
+        end(x, &x->error);
+        return;
+    }
+    const struct runner *r = x->runner;
+    if ((r->now->job.changes.has_graph && !agreement_is_waiting(r->agreement)) ||
+        r->data.store == NULL) {
+        run_in_background(x, wait_a_little, on_comparable);
+        return;
+    }
+    if (check_name(x, &x->error) != 0 || compare_with_store(&x->run->job, &x->error) != 0 ||
+        check_cluster(x) != 0) {
+        end(x, &x->error);
+        return;
+    }
+    say_changes(x);
+    if (x->is_check) {
+        end(x, NULL);
+    } else {
+        begin_trial(x);
+        run_in_background(x, prepare, on_prepared);
+    }
+}
+
+static void on_loaded(uv_work_t *work, int status)
+{
+    struct reload *x = work->data;
+    if (x->watcher.reads != NULL) {
+        say_files(x);
+    }
+    if (x->error.code == 0) {
+        say_warnings(x);
+    }
+    on_comparable(work, status);
+}
+
+/* --- beginning --- */
+
+/* What the function that loads takes: the request, and the script that it is about. */
+static int push_arguments(struct reload *x, struct error *e)
+{
+    if (x->given.script != NULL) {
+        candidate_push_given(&x->candidate, x->options.source, x->given.script,
+                             x->given.is_foreign);
+        return 0;
+    }
+    lua_State *L = x->candidate.lua.L;
+    struct slice request = {x->request.data, x->request.size};
+    struct mill_cell stored = cell_of_msgpack(cell_find(request, "stored"));
+    bool is_number = stored.num >= 0 && stored.num <= UINT32_MAX;
+    struct source_text text;
+    if (values_push_msgpack(L, request, NULL) != 0) {
+        return error_set(e, MILL_EINVAL, "the request is no map");
+    }
+    if (stored.kind != MILL_NUMBER) {
+        source_text_push(L, x->options.source);
+        return 0;
+    }
+    const struct data_folder *data = &x->runner->data;
+    int rc = data->store == NULL
+                 ? error_set(e, MILL_ENOSPC, "the store is closed until the disk has room")
+                 : versions_get(data, is_number ? (uint32_t)stored.num : 0, &text, e);
+    if (rc == 0) {
+        source_text_push(L, &text);
+        source_text_deinit(&text);
+    }
+    return rc;
+}
+
+static bool is_true(struct slice value)
+{
+    return value.size == 1 && (uint8_t)value.data[0] == MSGPACK_TRUE;
+}
+
+static void begin(struct reload *x)
+{
+    struct runner *r = x->runner;
+    struct error e;
+    if (r->ending.end != RUNNER_RUNS) {
+        drop_all(r);
+        return;
+    }
+    x->options = r->now->job.options;
+    x->options.is_agreed = x->given.is_foreign;
+    if (candidate_open(&x->candidate, &x->options, &e) != 0 || push_arguments(x, &e) != 0) {
+        end(x, &e);
+    } else {
+        run_in_background(x, load, on_loaded);
+    }
+}
+
+static void enqueue(struct runner *r, struct reload *x, const struct reload_watcher *watcher)
+{
+    struct reload **last = &r->reloads;
+    x->runner = r;
+    x->watcher = *watcher;
+    x->callbacks = runner_callbacks(r);
+    x->work.data = x;
+    while (*last != NULL) {
+        last = &(*last)->next;
+    }
+    *last = x;
+    if (r->reloads == x) {
+        begin(x);
+    }
+}
+
+void reload_begin(struct runner *r, struct slice request, const struct reload_watcher *watcher)
+{
+    struct reload *x = memory_zero(1, sizeof *x);
+    x->is_check = is_true(cell_find(request, "check"));
+    x->is_tested = is_true(cell_find(request, "test"));
+    buffer_init(&x->request, LIMIT_CONTROL_REQUEST_BYTES);
+    int rc = buffer_append(&x->request, request.data, request.size);
+    check(rc == 0);
+    enqueue(r, x, watcher);
+}
+
+void reload_begin_given(struct runner *r, struct reload_given given,
+                        const struct reload_watcher *watcher)
+{
+    struct reload *x = memory_zero(1, sizeof *x);
+    x->given = given;
+    enqueue(r, x, watcher);
+}

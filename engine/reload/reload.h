@@ -1,0 +1,52 @@
+/*
+ * Reloading: another script, or the same one after it was saved, takes over in a running job.
+ *
+ * It is loaded beside the job, on a thread of libuv's pool (reload/candidate.h), and compared with
+ * the store: what is refused at a start is refused here. Then it is tried on the latest records
+ * (reload/trial.h), and gets its workers. At the end of the running epoch it takes over
+ * (run/handover.h).
+ *
+ * In a cluster it first waits until all instances agree (cluster/agreement.h).
+ *
+ * Meanwhile the job goes on. Whatever fails leaves it as it was.
+ *
+ * @thread the coordinator
+ */
+#pragma once
+
+#include "run/runner.h"
+
+/** Hears what a reload has to say. */
+struct reload_watcher {
+    void *context;
+    void (*says)(void *context, const char *text); /**< a change, or a warning */
+    /** A file that the script consists of was read, whether it can run or not. NULL: no matter */
+    void (*reads)(void *context, const char *path);
+    /** Called once. @param epoch  the first of the new script; 0: it was only to be compared
+     *  @param e  NULL, or why the job goes on as before */
+    void (*ended)(void *context, uint64_t epoch, const struct error *e);
+};
+
+/**
+ * Begin a reload, when those that were asked for before have ended.
+ * @param request  a msgpack map; names may be missing:
+ *                 script   path; else that of the running script
+ *                 stored   number of a version that the store keeps; it is loaded as it was
+ *                 set, option, allow   as for `run`; else as now, or as the version had them
+ *                 choices  list of {option, name}, decisions about refusals
+ *                 check    true: only compare
+ *                 test     true: run the script's own tests first
+ */
+void reload_begin(struct runner *r, struct slice request, const struct reload_watcher *watcher);
+
+/** A script that an instance of a cluster has already. */
+struct reload_given {
+    const struct source_text *script;  /**< borrowed until the reload has ended */
+    const struct overrides *overrides; /**< borrowed while the script runs; or NULL */
+    bool is_foreign;                   /**< another instance has proposed it */
+    bool skips_trial;                  /**< the cluster runs it already */
+};
+
+/** As reload_begin. */
+void reload_begin_given(struct runner *r, struct reload_given given,
+                        const struct reload_watcher *watcher);

@@ -1,0 +1,180 @@
+#include "reload/trial.h"
+
+#include <inttypes.h>
+
+#include "epoch/error_ratio.h"
+#include "flow/accounting.h"
+#include "run/script_run.h"
+#include "state/store.h"
+
+#define DEADLINE_MS      1000
+#define MADE_RECORDS_MAX 1000
+#define DEAD_LETTERS_MAX ((uint64_t)64 << 20)
+
+enum trial_state { TRIAL_RUNS, TRIAL_IS_OVER, TRIAL_HAS_FAILED };
+
+struct trial {
+    struct trials_entry entry;
+    struct data_folder data; /* the job's, with a view of its store */
+    struct graph graph;      /* the script's, with its limits lowered, and without handlers */
+    struct graph_source sources[LIMIT_SOURCES_MAX];
+    struct script_run run;
+    enum trial_state state;
+    struct error error;
+};
+
+/* --- what the epoch asks for: all is done at once, in this thread --- */
+
+static void run_in_background(void *context)
+{
+    struct trial *t = context;
+    driver_work(&t->run.driver);
+    driver_worked(&t->run.driver);
+}
+
+static void wake_at(void *context, int64_t at_us)
+{
+    (void)context;
+    (void)at_us;
+}
+
+static void save_input(void *context)
+{
+    (void)context;
+}
+
+static void on_committed(void *context, const struct epoch_report *report)
+{
+    struct trial *t = context;
+    stats_add(&t->run.stats, &t->run.driver, report);
+    t->state = TRIAL_IS_OVER;
+}
+
+static void on_failed(void *context, const struct error *e)
+{
+    struct trial *t = context;
+    t->state = TRIAL_HAS_FAILED;
+    t->error = *e;
+}
+
+static void on_idle(void *context, enum driver_end why)
+{
+    struct trial *t = context;
+    if (why == DRIVER_DROPPED && t->run.driver.fault.code != 0) {
+        on_failed(t, &t->run.driver.fault);
+    } else {
+        t->state = TRIAL_IS_OVER;
+    }
+}
+
+/* --- the trial --- */
+
+static int open_run(struct trial *t, const struct job_options *o, const struct job_queue *records,
+                    struct error *e)
+{
+    struct job_options options = *o;
+    struct driver_callbacks callbacks = {
+        .context = t,
+        .run_in_background = run_in_background,
+        .wake_at = wake_at,
+        .save_input = save_input,
+        .committed = on_committed,
+        .idle = on_idle,
+        .failed = on_failed,
+    };
+    t->graph = *o->graph;
+    t->graph.sources = t->sources;
+    for (uint32_t i = 0; i < o->graph->source_count; i++) {
+        t->sources[i] = o->graph->sources[i];
+        t->sources[i].records_max = MADE_RECORDS_MAX; /* of those that make their records */
+    }
+    t->graph.handler_count = 0;
+    t->graph.options.workers = 1;
+    t->graph.options.max_strikes = 0;
+    t->graph.options.max_error_ratio = 1;
+    t->graph.options.dead_letters_max = DEAD_LETTERS_MAX;
+    if (t->graph.options.deadline_ms > DEADLINE_MS) {
+        t->graph.options.deadline_ms = DEADLINE_MS;
+    }
+    options.graph = &t->graph;
+    options.queues = records;
+    options.latest = NULL;
+    options.share = NULL;
+    options.committer = NULL;
+    options.once = options.keep_open = options.capture = options.queues_only = true;
+    return script_run_open(&t->run, &t->data, &options, &callbacks, e);
+}
+
+static int run_epoch(struct trial *t, struct error *e)
+{
+    struct driver *d = &t->run.driver;
+    int rc = driver_begin(d, e);
+    if (rc <= 0) {
+        return rc;
+    }
+    driver_on(d);
+    while (t->state == TRIAL_RUNS && d->pool.out > 0) {
+        pool_work(&d->pool);
+        driver_on(d);
+    }
+    if (t->state == TRIAL_HAS_FAILED) {
+        *e = t->error;
+        return e->code;
+    }
+    return 0;
+}
+
+/* The script of before would have lost as many of these records, but for chance. */
+static bool fails_as_before(const struct trial *t, const struct epoch_record *last)
+{
+    const struct commit *c = &t->run.driver.commit;
+    struct error_ratio before;
+    error_ratio_open(&before, last, true);
+    return !error_ratio_is_worse(&before, c->totals.errors, c->record.records);
+}
+
+/* A mistake in a function fails for nearly all records that come to it; a check of the input for
+ * some of them. */
+static int judge(const struct trial *t, const struct epoch_record *last, struct error *e)
+{
+    const struct stats *s = &t->run.stats;
+    struct accounting c = {.counters = s->operators, .heads = s->heads};
+    if (s->operators == NULL || fails_as_before(t, last)) {
+        return 0;
+    }
+    accounting_follow(&t->graph, &c);
+    for (uint32_t id = 1; id <= t->graph.operator_count; id++) {
+        struct mill_counter lost = accounting_lost(&t->graph, &c, id);
+        uint64_t failed = lost.dead + lost.skipped;
+        if (failed > 0 && failed * 2 > c.in[id]) {
+            error_set(e, MILL_EFAILED,
+                      "tried on the latest records, %s fails for %" PRIu64 " of %" PRIu64,
+                      t->graph.operators[id].label, failed, c.in[id]);
+            rejects_add_main(&t->run.driver.commit.rejects, e);
+            return e->code;
+        }
+    }
+    return 0;
+}
+
+int trial_run(struct trials *all, const struct job_options *options,
+              const struct job_queue *records, const struct data_folder *data,
+              const struct trial_looker *looker, struct error *e)
+{
+    struct trial t = {.data = *data};
+    t.data.store = store_create_view(data->store);
+    t.data.in_memory = true;
+    int rc = open_run(&t, options, records, e);
+    if (rc == 0) {
+        rc = trials_add(all, &t.entry, &t.run.driver.pool) ? run_epoch(&t, e) : 0;
+        rc = trials_remove(all, &t.entry) ? rc : error_set(e, MILL_ESTOPPED, "the job is ending");
+    }
+    if (rc == 0 && looker != NULL) {
+        looker->look(looker->context, &t.run.driver);
+    } else if (rc == 0) {
+        rc = judge(&t, &data->last, e);
+    }
+    script_run_close(&t.run);
+    store_close(t.data.store);
+    return rc;
+}

@@ -1,0 +1,29 @@
+/*
+ * Tries a script before it takes over: one epoch over the latest records of its sources, on the
+ * state that the store has now. Nothing is written, published, or handed to a function of
+ * for_each_batch.
+ *
+ * @thread any, beside a job that runs. It may take seconds
+ */
+#pragma once
+
+#include "epoch/driver.h"
+#include "run/trials.h"
+
+/** Looks at an epoch that was tried. */
+struct trial_looker {
+    void (*look)(void *context, const struct driver *d);
+    void *context;
+};
+
+/** @param all  of the job
+ *  @param options  of the script that is to run
+ *  @param records  by source, as a queue has them
+ *  @param data  a copy of the job's, whose view_count counts the trial
+ *  @param looker  NULL: nobody looks, so records that fail are judged
+ *  @return 0; or why it should not run: it fails, or an operator fails for more than half of the
+ *          records that come to it;
+ *          MILL_ESTOPPED: the job ends */
+int trial_run(struct trials *all, const struct job_options *options,
+              const struct job_queue *records, const struct data_folder *data,
+              const struct trial_looker *looker, struct error *e);

@@ -1,0 +1,34 @@
+/*
+ * The discovery thread takes a partition list every few seconds, and so decides which partitions a
+ * source reads: all of its topics'. It also reports committed offsets to a consumer group, for
+ * tools that show lag. It never joins that group, and never reads offsets from it.
+ *
+ * Owner: the coordinator, which calls all of these functions. Only discovery_close waits.
+ */
+#pragma once
+
+#include "source/kafka/partition_list.h"
+#include "source/kafka/positions.h"
+#include "source/source.h"
+
+struct discovery;
+
+/** @param o  its label and settings are borrowed until discovery_close
+ *  @param is_new  the source has never run, so its option `start` counts
+ *  @return as kafka_client_open */
+int discovery_open(const struct source_options *o, bool is_new, struct discovery **result,
+                   struct error *e);
+/** Open one, wait for its first partition list, and close it. @thread any */
+int discovery_probe(const struct source_options *o, bool is_new, struct error *e);
+/** Waits a moment for the group to take the last offsets. @param s  may be NULL */
+void discovery_close(struct discovery *s);
+void discovery_set_wakeup(struct discovery *s, struct source_wakeup wakeup);
+
+/** @param partition list  out: the next one, or NULL. @owns the caller
+ *  @return 0; MILL_EINVAL or MILL_EFAILED: the source cannot go on */
+int discovery_take(struct discovery *s, struct partition_list **partition_list, struct error *e);
+/** Drop the partition lists that were begun so far, and take one at once. @param is_new  as above
+ */
+void discovery_restart(struct discovery *s, bool is_new);
+/** Have the group know the committed positions soon. */
+void discovery_report(struct discovery *s, const struct positions *all);

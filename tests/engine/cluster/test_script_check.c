@@ -1,0 +1,49 @@
+/* Goal: what would end a cluster after the vote is refused before it. Method: scripts one after the
+ * other on one store, and a mock cluster. */
+#include "cluster/changelogs.h"
+#include "cluster/script_check.h"
+#include "exchange_world.h"
+
+static const struct job *open_job(struct exchange_world *w, const char *steps)
+{
+    w->share.prefix = "c";
+    w->share.is_stopped = &w->kafka->is_stopped;
+    exchange_world_open(w, steps);
+    return w->epochs->driver.job;
+}
+
+static void a_source_keeps_its_name(void **state)
+{
+    struct error e;
+    assert_int_equal(script_check_check_names(open_job(*state, "messages:to_stdout()"), &e), 0);
+    exchange_world_step(*state);
+    const struct job *job = open_job(*state, "messages:named('in'):to_stdout()");
+    assert_int_equal(script_check_check_names(job, &e), MILL_EREFUSED);
+    assert_non_null(strstr(e.message, "cannot become \"in\""));
+}
+
+static void a_new_state_needs_an_empty_changelog(void **state)
+{
+    struct exchange_world *w = *state;
+    const struct job *job = open_job(w, "messages:key_by(tostring):update_state_by_key("
+                                        "function() end):to_stdout()");
+    struct changelogs *logs = NULL;
+    struct error e;
+    assert_int_equal(changelogs_create(job, &logs, &e), 0);
+    mock.topic_create(w->kafka->cluster, logs->items[1].topic, 1, 1);
+    assert_int_equal(script_check_check_topics(job, &e), 0);
+    kafka_world_send(w->kafka, logs->items[1].topic, 0, "change");
+    assert_int_equal(script_check_check_topics(job, &e), MILL_EREFUSED);
+    changelogs_destroy(logs);
+}
+
+#define TEST(f) cmocka_unit_test_setup_teardown(f, exchange_world_begin, exchange_world_end)
+
+TEST_SUITE()
+{
+    const struct CMUnitTest tests[] = {
+        TEST(a_source_keeps_its_name),
+        TEST(a_new_state_needs_an_empty_changelog),
+    };
+    return cmocka_run_group_tests(tests, job_group_begin, job_group_end);
+}
