@@ -1,5 +1,5 @@
-"""What a job must give, computed in the plainest way from docs/reference/operators.md and
-event-time.md: all rows in lists, one batch after the other, nothing kept but what is said there.
+"""What a job must give, computed in the plainest way from the pages on operators in
+docs/reference: all rows in lists, one batch after the other, nothing kept but what is said there.
 
 An operator is an object. `step` gets the batch and the rows of each stream that it reads, and returns
 the rows that it gives, or None when it gives nothing to run on (windows over batches, in between).

@@ -35,6 +35,16 @@ local OPTIONAL = {
    version = true, ["print n"] = true,
 }
 
+-- operators.md lists all operators, and these pages continue it.
+local CONTINUES = {
+   ["whole-batches.md"] = "operators.md", ["batch-windows.md"] = "operators.md",
+   ["state.md"] = "operators.md", ["costs.md"] = "operators.md",
+}
+
+local function page_of(entry)
+   return CONTINUES[entry.page] or entry.page
+end
+
 --- What the reference says of a name: the first text that is about it in a class.
 local function find_text(topics, name, is_about)
    for _, entry in ipairs(topics[name] or {}) do
@@ -47,7 +57,7 @@ end
 local function find_option(topics, name, method, page, other_page)
    local function find(wanted, section)
       return find_text(topics, name, function(e)
-         return e.page == wanted and (not section or e.section == section)
+         return page_of(e) == wanted and (not section or e.section == section)
             and (e.code == name or e.code:find("^" .. name .. " =") ~= nil)
       end)
    end
@@ -136,7 +146,7 @@ function Writer:add_method(class, name, f)
    f = type(f) == "function" and f or nil
    local parameters = parameters_of(f, entry.code)
    local options = f and options_of(f, class.objects, parameters) or {}
-   if #options > 0 then self:add_options(class, name, options, entry.page) end
+   if #options > 0 then self:add_options(class, name, options, page_of(entry)) end
    self:add("")
    self:add("--- %s", entry.text)
    for _, parameter in ipairs(parameters) do
@@ -202,13 +212,13 @@ end
 --- Whether a text is about a function of mill, and not about a method of the same name.
 local function is_of_mill(entry)
    return entry.code:find("^mill%.") ~= nil or entry.page == "formats.md"
-      or entry.page == "operators.md" and not entry.code:find("(", 1, true)
+      or entry.page == "mill.md" and not entry.code:find("(", 1, true)
 end
 
 local PAGES_OF_STREAM = { ["event-time.md"] = true, ["operators.md"] = true, ["outputs.md"] = true }
 
 local function is_of_stream(entry)
-   return PAGES_OF_STREAM[entry.page] and not entry.code:find("^%l+[:.]")
+   return PAGES_OF_STREAM[page_of(entry)] and not entry.code:find("^%l+[:.]")
 end
 
 local function is_of_job(entry)
