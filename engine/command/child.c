@@ -5,12 +5,14 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "base/backoff.h"
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/memory.h"
 
-#define WAIT_MAX_S 60
+#define WAIT_MS_MIN 1000
+#define WAIT_MS_MAX 60000
 
 static void on_wait(uv_timer_t *timer)
 {
@@ -38,14 +40,13 @@ void child_deinit(struct child *c)
 /* One that has run for longer than the longest wait has not failed in a row. */
 static void wait_to_start(struct child *c, const char *why)
 {
-    bool is_stable = clock_elapsed_us() - c->started_us > WAIT_MAX_S * 1000000ll;
+    bool is_stable = clock_elapsed_us() - c->started_us > WAIT_MS_MAX * 1000ll;
     c->failures = is_stable ? 0 : c->failures;
-    uint32_t wait_s = c->failures < 6 ? 1u << c->failures : WAIT_MAX_S;
-    c->failures++;
+    uint32_t wait_ms = backoff_ms(WAIT_MS_MIN, WAIT_MS_MAX, c->failures++, backoff_random());
     c->state = CHILD_WAITS;
-    uv_timer_start(c->wait, on_wait, wait_s * UINT64_C(1000), 0);
+    uv_timer_start(c->wait, on_wait, wait_ms, 0);
     log_warn("%s %s; it is started again in %" PRIu32 " s, or when it is saved", c->name, why,
-             wait_s);
+             wait_ms / 1000);
 }
 
 /* Somebody has stopped it, or nobody reads what it writes: that is no failure. */

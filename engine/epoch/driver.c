@@ -1,10 +1,9 @@
 #include "epoch/driver.h"
 
+#include "base/backoff.h"
 #include "base/log.h"
 #include "epoch/exchange.h"
 #include "epoch/rejects_text.h"
-
-#define SPACE_WAIT_US 1000000
 
 /* --- ending --- */
 
@@ -52,7 +51,8 @@ static void retry(struct driver *d, const struct error *e)
         abandon(d);
         rerun_wait_for_space(&d->rerun, e);
         d->was_held = true;
-        d->callbacks.wake_at(d->callbacks.context, clock_elapsed(&d->clock) + SPACE_WAIT_US);
+        d->callbacks.wake_at(d->callbacks.context,
+                             clock_elapsed(&d->clock) + BACKOFF_DISK_FULL_MS * 1000);
     }
 }
 

@@ -1,5 +1,7 @@
 #include "receive/http_stream_wait.h"
 
+#include "base/backoff.h"
+
 #define STEADY_MS       10000
 #define NETWORK_STEP_MS 250
 #define NETWORK_MS_MAX  16000
@@ -8,24 +10,21 @@
 #define STATUS_MS_MIN   5000
 #define STATUS_MS_MAX   320000
 
-static int64_t grow(int64_t *ms, int64_t more, int64_t min, int64_t max)
-{
-    int64_t next = *ms + more;
-    *ms = next < min ? min : next > max ? max : next;
-    return *ms;
-}
-
-int64_t backoff_next(struct backoff *b, int status, int64_t lasted_ms)
+int64_t http_stream_wait_next(struct http_stream_waits *w, int status, int64_t lasted_ms,
+                              uint32_t random)
 {
     if (status == 420 || status == 429) {
-        return grow(&b->limited_ms, b->limited_ms, LIMITED_MS_MIN, LIMITED_MS_MAX);
+        return backoff_ms(LIMITED_MS_MIN, LIMITED_MS_MAX, w->limited++, random);
     }
     if (status >= 300) {
-        return grow(&b->status_ms, b->status_ms, STATUS_MS_MIN, STATUS_MS_MAX);
+        return backoff_ms(STATUS_MS_MIN, STATUS_MS_MAX, w->status++, random);
     }
     if (status != 0 && lasted_ms >= STEADY_MS) {
-        *b = (struct backoff){0};
+        *w = (struct http_stream_waits){0};
         return 0;
     }
-    return grow(&b->network_ms, NETWORK_STEP_MS, 0, NETWORK_MS_MAX);
+    if (w->network < NETWORK_MS_MAX / NETWORK_STEP_MS) {
+        w->network++;
+    }
+    return backoff_ms(w->network * NETWORK_STEP_MS, NETWORK_MS_MAX, 0, random); /* not doubled */
 }

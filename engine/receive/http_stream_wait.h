@@ -7,18 +7,19 @@
  *     status 420 or 429                           1 minute, doubled each time, up to 16
  *     another status                              5 s, doubled each time, up to 320 s
  *
- * Pure.
+ * Each wait has the jitter of base/backoff.h. Pure.
  */
 #pragma once
 
 #include <stdint.h>
 
-/** The last wait of each kind. All zero at first. */
-struct backoff {
-    int64_t network_ms;
-    int64_t limited_ms;
-    int64_t status_ms;
+/** Waits of each kind since a stream last worked. All zero at first. */
+struct http_stream_waits {
+    uint32_t network;
+    uint32_t limited;
+    uint32_t status;
 };
 
 /** A request has ended. @param status  0: there was no response. @return the wait in ms */
-int64_t backoff_next(struct backoff *b, int status, int64_t lasted_ms);
+int64_t http_stream_wait_next(struct http_stream_waits *w, int status, int64_t lasted_ms,
+                              uint32_t random);

@@ -5,6 +5,7 @@
  *
  * With --once there is one request, which is read for one interval at most.
  */
+#include "base/backoff.h"
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/text.h"
@@ -25,7 +26,7 @@ struct receive_http_stream {
     struct buffer lines; /* of events */
     bool is_sse;         /* whatever the response calls itself */
     bool is_within_line;
-    struct backoff backoff;
+    struct http_stream_waits waits;
     int trouble; /* the status that was last reported; 0: there was no response */
 };
 
@@ -79,7 +80,7 @@ static int read_response(struct receive_http_stream *s, struct error *e)
 static bool back_off(struct receive_http_stream *s, int64_t lasted_ms, const struct error *e)
 {
     int status = s->response.status;
-    int64_t ms = backoff_next(&s->backoff, status, lasted_ms);
+    int64_t ms = http_stream_wait_next(&s->waits, status, lasted_ms, backoff_random());
     bool is_news = status != s->trouble || ms == 0;
     ms = status / 100 == 2 && s->events.retry_ms > 0 ? s->events.retry_ms : ms;
     ms = ms > s->response.retry_after_ms ? ms : s->response.retry_after_ms;

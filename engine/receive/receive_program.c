@@ -16,6 +16,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/backoff.h"
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/log.h"
@@ -51,9 +52,9 @@ struct receive_program {
     int ends_sent;         /* signals to the group */
     int64_t started_us;
     int64_t asked_us; /* to end, because the job does not need it any more; 0: it was not */
-    uint64_t wait_ms;
-    int end;      /* how it ended last */
-    int said_end; /* how it had ended when that was logged last */
+    uint32_t attempt; /* waits since it last ran for long */
+    int end;          /* how it ended last */
+    int said_end;     /* how it had ended when that was logged last */
     bool has_said;
 };
 
@@ -143,10 +144,15 @@ static void say_end(struct receive_program *x, const char *cannot_start)
 
 static void on_start(uv_timer_t *timer);
 
+static uint32_t wait_ms(const struct receive_program *x)
+{
+    return backoff_ms(WAIT_MS_MIN, WAIT_MS_MAX, x->attempt, backoff_random());
+}
+
 static void wait_to_start(struct receive_program *x)
 {
-    uv_timer_start(&x->timer, on_start, x->wait_ms, 0);
-    x->wait_ms = x->wait_ms * 2 < WAIT_MS_MAX ? x->wait_ms * 2 : WAIT_MS_MAX;
+    uv_timer_start(&x->timer, on_start, wait_ms(x), 0);
+    x->attempt++;
 }
 
 static void on_start(uv_timer_t *timer)
@@ -157,7 +163,7 @@ static void on_start(uv_timer_t *timer)
         return; /* the same signal may have ended both */
     }
     if (x->base.is_held) {
-        uv_timer_start(timer, on_start, x->wait_ms, 0);
+        uv_timer_start(timer, on_start, wait_ms(x), 0);
         return;
     }
     if (x->end != CANNOT_START) {
@@ -195,7 +201,7 @@ static void gone(struct stream_set *set, bool has_sent)
         return;
     }
     if (clock_elapsed_us() - x->started_us >= WAIT_MS_MAX * 1000ll) {
-        x->wait_ms = WAIT_MS_MIN;
+        x->attempt = 0;
         x->has_said = false;
     }
     wait_to_start(x);
@@ -348,7 +354,7 @@ static int start(struct receiver *base, struct error *e)
     x->set.gone = gone;
     uv_timer_init(base->all->options.loop, &x->timer);
     x->timer.data = x;
-    x->wait_ms = WAIT_MS_MIN;
+    x->attempt = 0;
     read_command(settings_text(&base->settings, "command"), &x->command);
     bool is_cut = strlen(base->name) >= LABEL_BYTES;
     snprintf(x->label, sizeof x->label, "%.*s%s", is_cut ? LABEL_BYTES - 4 : LABEL_BYTES,

@@ -8,6 +8,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "base/backoff.h"
 #include "base/check.h"
 #include "base/log.h"
 #include "receive/receive_stream.h"
@@ -27,8 +28,8 @@ struct receive_socket {
     struct addrinfo *addresses;
     struct addrinfo *address; /* the one being tried */
     struct stream_peer *peer; /* the one being connected */
-    uint64_t wait_ms;
-    bool is_open; /* started and not stopped */
+    uint32_t attempt;         /* waits since data arrived */
+    bool is_open;             /* started and not stopped */
     bool is_resolving;
     bool said_down;
 };
@@ -64,8 +65,8 @@ static void wait(struct receive_socket *s, const char *why)
         s->said_down = true;
         log_warn("%s: %s; connecting again", s->base.name, why);
     }
-    uv_timer_start(&s->timer, on_timer, s->wait_ms, 0);
-    s->wait_ms = s->wait_ms * 2 < WAIT_MS_MAX ? s->wait_ms * 2 : WAIT_MS_MAX;
+    uint32_t wait_ms = backoff_ms(WAIT_MS_MIN, WAIT_MS_MAX, s->attempt++, backoff_random());
+    uv_timer_start(&s->timer, on_timer, wait_ms, 0);
 }
 
 static void try_address(struct receive_socket *s, int last_error);
@@ -153,7 +154,7 @@ static void gone(struct stream_set *set, bool has_sent)
         receiver_source_end_input(s->base.source);
         return;
     }
-    s->wait_ms = has_sent ? WAIT_MS_MIN : s->wait_ms;
+    s->attempt = has_sent ? 0 : s->attempt;
     wait(s, "the connection has ended");
 }
 
@@ -165,7 +166,7 @@ static int start(struct receiver *base, struct error *e)
     s->set.gone = gone;
     uv_timer_init(base->all->options.loop, &s->timer);
     s->timer.data = s;
-    s->wait_ms = WAIT_MS_MIN;
+    s->attempt = 0;
     s->is_open = true;
     resolve(s);
     return 0;

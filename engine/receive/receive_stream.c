@@ -2,11 +2,10 @@
 
 #include <string.h>
 
+#include "base/backoff.h"
 #include "base/check.h"
 #include "base/memory.h"
 #include "source/received/receiver_source.h"
-
-#define RETRY_MS 1000 /* after a full disk */
 
 static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buffer);
 
@@ -147,7 +146,7 @@ static void wait_with(struct stream_set *s, struct stream_peer *p, const struct 
     s->rest_epoch = s->x->all->epoch;
     pause_all(s);
     receiver_blocked(s->x, e);
-    uv_timer_start(&s->retry, on_retry, RETRY_MS, 0);
+    uv_timer_start(&s->retry, on_retry, BACKOFF_DISK_FULL_MS, 0);
 }
 
 /* --- bytes --- */

@@ -2,11 +2,10 @@
 
 #include <time.h>
 
+#include "base/backoff.h"
 #include "base/clock.h"
 #include "base/lock.h"
 #include "source/received/receiver_source.h"
-
-#define RETRY_MS 1000 /* after a full disk */
 
 static struct receive_thread *of(struct receiver *x)
 {
@@ -73,7 +72,7 @@ static bool bear(struct receive_thread *t, const struct error *e)
 {
     bool is_full = e->code == MILL_ELIMIT || e->code == MILL_ENOSPC;
     report(t, is_full ? &t->blocked : &t->failed, e);
-    return is_full && wait_ms(t, RETRY_MS, true);
+    return is_full && wait_ms(t, BACKOFF_DISK_FULL_MS, true);
 }
 
 bool receive_thread_take(struct receive_thread *t, struct slice bytes)

@@ -2,6 +2,7 @@
 
 #include <inttypes.h>
 
+#include "base/backoff.h"
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/failpoint.h"
@@ -12,7 +13,6 @@
 
 #define ATTEMPTS_MAX     4 /* one, and three again */
 #define FIRST_WAIT_MS    200
-#define SPACE_WAIT_MS    1000
 #define LONG_WAIT_MS     60000
 #define DOWN_WAIT_MS_MIN 50
 #define DOWN_WAIT_MS_MAX 3200
@@ -39,7 +39,7 @@ static int publish_all(struct publishing *p)
     do {
         rc = publish_next(p);
         p->failures = rc == 1 ? 0 : p->failures;
-        p->down_wait_ms = rc == 1 ? 0 : p->down_wait_ms;
+        p->down_waits = rc == 1 ? 0 : p->down_waits;
     } while (rc == 1 && !atomic_load(&p->must_pause));
     return rc == 0 ? remotes_rest(&p->job->publisher.remotes, &p->error) : rc;
 }
@@ -51,7 +51,7 @@ static void run(uv_work_t *work)
     error_clear(&p->error);
     int rc = p->is_reaching ? remotes_reach(remotes, !p->is_held, &p->error) : publish_all(p);
     if (rc >= 0) {
-        p->down_wait_ms = 0;
+        p->down_waits = 0;
         error_clear(&p->error);
     }
 }
@@ -95,9 +95,9 @@ static void wait_for_script(struct publishing *p)
 /* The output has said that its target is down. */
 static void wait_for_target(struct publishing *p)
 {
-    uint64_t wait_ms = p->down_wait_ms == 0 ? DOWN_WAIT_MS_MIN : 2 * p->down_wait_ms;
-    p->down_wait_ms = wait_ms < DOWN_WAIT_MS_MAX ? wait_ms : DOWN_WAIT_MS_MAX;
-    uv_timer_start(&p->timer, on_retry, p->down_wait_ms, 0);
+    uint32_t wait_ms =
+        backoff_ms(DOWN_WAIT_MS_MIN, DOWN_WAIT_MS_MAX, p->down_waits++, backoff_random());
+    uv_timer_start(&p->timer, on_retry, wait_ms, 0);
 }
 
 /* @return whether it will be tried again */
@@ -113,11 +113,12 @@ static bool try_again(struct publishing *p)
     }
     if (e->code == MILL_ENOSPC) {
         log_warn("%s; waiting for space", e->message);
-        uv_timer_start(&p->timer, on_retry, SPACE_WAIT_MS, 0);
+        uv_timer_start(&p->timer, on_retry, BACKOFF_DISK_FULL_MS, 0);
         return true;
     }
     if (e->code == MILL_EFAILED && !publishing_is_reaching(p) && ++p->failures < ATTEMPTS_MAX) {
-        uint64_t wait_ms = (uint64_t)FIRST_WAIT_MS << (2 * (p->failures - 1));
+        uint32_t doublings = 2 * (p->failures - 1); /* each wait is four times as long */
+        uint32_t wait_ms = backoff_ms(FIRST_WAIT_MS, LONG_WAIT_MS, doublings, backoff_random());
         log_warn("epoch %" PRIu64 ": %s; trying again", publisher_oldest(&p->job->publisher),
                  e->message);
         uv_timer_start(&p->timer, on_retry, wait_ms, 0);

@@ -36,7 +36,7 @@ struct publishing {
     bool is_held;           /**< no rows go out: the script is on probation */
     bool is_patient;        /**< failures do not end the job */
     uint32_t failures;      /**< in a row, of the oldest manifest */
-    uint64_t down_wait_ms;  /**< the last pause for a target that is down; 0: none is */
+    uint32_t down_waits;    /**< in a row, for a target that is down */
     struct error error;     /**< of the work */
 };
 

@@ -1,10 +1,9 @@
 #include "run/space_wait.h"
 
+#include "base/backoff.h"
 #include "base/clock.h"
 #include "base/log.h"
 #include "run/loop.h"
-
-#define TRY_AGAIN_US 1000000
 
 /* @return what the last try came to */
 static int try_again(struct runner *r, const struct runner_options *options, struct error *e)
@@ -15,7 +14,7 @@ static int try_again(struct runner *r, const struct runner_options *options, str
     loop_hear_signals(&loop);
     log_warn("%s; waiting for space", e->message);
     while (rc == MILL_ENOSPC) {
-        loop_wake_at(&loop, clock_elapsed_us() + TRY_AGAIN_US);
+        loop_wake_at(&loop, clock_elapsed_us() + BACKOFF_DISK_FULL_MS * 1000);
         uv_run(&loop.uv, UV_RUN_DEFAULT);
         if (loop.was_signalled) {
             break;

@@ -1,12 +1,13 @@
 #include "source/kafka/converter.h"
 
+#include "base/backoff.h"
 #include "base/clock.h"
 #include "base/lock.h"
 #include "base/log.h"
 #include "source/kafka/positions.h"
 
-#define PAUSE_US_MIN 100000
-#define PAUSE_US_MAX 5000000
+#define WAIT_MS_MIN 100
+#define WAIT_MS_MAX 5000
 
 int converter_open(struct converter *c, struct client_thread *thread, const struct settings *s,
                    struct error *e)
@@ -21,10 +22,11 @@ void converter_close(struct converter *c)
 }
 
 /* @return false: the thread is to end */
-static bool rest(struct client_thread *t, int64_t pause_us)
+static bool rest(struct client_thread *t, uint32_t attempt)
 {
+    int64_t wait_ms = backoff_ms(WAIT_MS_MIN, WAIT_MS_MAX, attempt, backoff_random());
     LOCKED(&t->lock);
-    client_thread_wait(t, clock_elapsed_us() + pause_us);
+    client_thread_wait(t, clock_elapsed_us() + wait_ms * 1000);
     return !t->must_stop;
 }
 
@@ -32,9 +34,8 @@ static int wait_for_registry(struct converter *c, struct message *message, struc
 {
     log_warn("%s: %s; waiting for the registry", c->thread->label, e->message);
     int rc = MILL_EDOWN;
-    for (int64_t pause_us = PAUSE_US_MIN; rc == MILL_EDOWN;) {
-        rc = rest(c->thread, pause_us) ? confluent_read(c->reader, message, e) : MILL_ESTOPPED;
-        pause_us = 2 * pause_us < PAUSE_US_MAX ? 2 * pause_us : PAUSE_US_MAX;
+    for (uint32_t attempt = 0; rc == MILL_EDOWN; attempt++) {
+        rc = rest(c->thread, attempt) ? confluent_read(c->reader, message, e) : MILL_ESTOPPED;
     }
     if (rc == 0) {
         log_info("%s: the registry answers again", c->thread->label);

@@ -4,16 +4,19 @@
 
 static void expect(int status, int64_t first, int64_t third, int64_t last)
 {
-    struct backoff b = {0};
+    struct http_stream_waits b = {0};
+    struct http_stream_waits jittered = {0};
     int64_t waits[100];
     for (int i = 0; i < 100; i++) {
-        waits[i] = backoff_next(&b, status, status == 200 ? 50 : 90000);
+        waits[i] = http_stream_wait_next(&b, status, status == 200 ? 50 : 90000, 0);
+        int64_t longer = http_stream_wait_next(&jittered, status, 50, UINT32_MAX);
+        assert_in_range(longer, waits[i] < last ? waits[i] + 1 : last, last);
     }
     assert_int_equal(waits[0], first);
     assert_int_equal(waits[2], third);
     assert_int_equal(waits[99], last);
-    assert_int_equal(backoff_next(&b, 200, 90000), 0);
-    assert_int_equal(backoff_next(&b, status, 50), first);
+    assert_int_equal(http_stream_wait_next(&b, 200, 90000, 0), 0);
+    assert_int_equal(http_stream_wait_next(&b, status, 50, 0), first);
 }
 
 static void waits_grow_until_a_stream_has_lasted(void **state)
