@@ -19,7 +19,7 @@ list(APPEND UNIT_TESTS ${CMAKE_CURRENT_SOURCE_DIR}/engine/state/failing_calls.c)
 # librdkafka makes its threads with thrd_create, and ThreadSanitizer crashes in those.
 if(TIDEMILL_SANITIZE STREQUAL "thread")
    list(FILTER UNIT_TESTS EXCLUDE REGEX "/(kafka/test_|cluster/test_|test_kafka)[a-z_]*\\.c$")
-   list(FILTER UNIT_TESTS EXCLUDE REGEX "/test_(exchange|cluster_instance|shard_times)\\.c$")
+   list(FILTER UNIT_TESTS EXCLUDE REGEX "/test_(cluster_instance|shard_times)\\.c$")
 endif()
 add_library(units_main OBJECT units/main.c)
 target_link_libraries(units_main PRIVATE testing)

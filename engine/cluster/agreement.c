@@ -8,7 +8,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "cluster/control_topic.h"
-#include "epoch/exchange.h"
+#include "cluster/exchange/kafka_exchange.h"
 
 /* What this instance has done in one round. */
 struct part {
@@ -269,8 +269,8 @@ const struct vote *agreement_vote(struct agreement *a)
 static bool drain(struct agreement *a, struct exchange *x)
 {
     bool is_draining = vote_is_draining(&a->vote);
-    exchange_drain(x, is_draining ? a->vote.round : a->hold_token);
-    if (!is_draining || !exchange_is_drained(x)) {
+    kafka_exchange_drain(x, is_draining ? a->vote.round : a->hold_token);
+    if (!is_draining || !kafka_exchange_is_drained(x)) {
         return false;
     }
     if (a->offer.script != NULL && a->offer_hash == a->vote.proposed.hash) {

@@ -7,15 +7,16 @@
 
 #include "base/log.h"
 #include "base/text.h"
+#include "cluster/exchange/kafka_exchange.h"
+#include "cluster/kafka_committer.h"
 #include "cluster/rebalancer.h"
-#include "cluster/transaction.h"
 #include "state/keys.h"
 
 struct cluster {
     struct arena arena; /* has the share's texts, which outlive the script */
     struct share share;
     atomic_bool is_stopped;
-    struct transaction transaction;
+    struct kafka_committer committer;
     struct rebalancer *rebalancer;
     uint64_t asked; /* turns; the driver that has asked last has this number */
     uint64_t begun;
@@ -86,9 +87,10 @@ int cluster_open(struct cluster **result, struct data_folder *data, struct job_o
     c->share.repartition = keep(c, text_format("%s-repartition", c->share.prefix));
     c->share.settings = settings_copy(settings, &c->arena);
     c->share.is_stopped = &c->is_stopped;
-    transaction_init(&c->transaction, &c->share);
+    kafka_committer_init(&c->committer, &c->share);
     options->share = &c->share;
-    options->committer = &c->transaction.base;
+    options->committer = &c->committer.base;
+    options->exchange_ops = &kafka_exchange_ops;
     return rebalancer_open(&c->rebalancer, &c->share, data->store, wakeup, e);
 }
 
@@ -123,7 +125,7 @@ static int ask_for_assignment(struct cluster *c, struct driver *d, struct error 
     d->assignment = ++c->asked;
     int rc = changelogs_create(d->job, &logs, e);
     if (rc == 0) {
-        c->transaction.assignment = NULL;
+        c->committer.assignment = NULL;
         rebalancer_ask(c->rebalancer, logs);
     }
     return rc;
@@ -141,9 +143,9 @@ static void take_shards(struct share *share, const struct assignment *t)
     }
 }
 
-static int begin_turn(struct cluster *c, struct driver *d, struct error *e)
+static int begin_assignment(struct cluster *c, struct driver *d, struct error *e)
 {
-    const struct assignment *t = c->transaction.assignment;
+    const struct assignment *t = c->committer.assignment;
     c->begun++;
     take_shards(&c->share, t);
     log_info("%s: %s has %d of %d shards", c->share.label, c->share.instance,
@@ -152,24 +154,24 @@ static int begin_turn(struct cluster *c, struct driver *d, struct error *e)
     return rc == 0 ? driver_reassign(d, e) : rc;
 }
 
-int cluster_settle(struct cluster *c, struct driver *d, struct error *e)
+int cluster_poll(struct cluster *c, struct driver *d, struct error *e)
 {
-    struct assignment **assignment = &c->transaction.assignment;
-    bool is_over =
-        *assignment != NULL && ((*assignment)->is_broken || rebalancer_is_restless(c->rebalancer));
+    struct assignment **assignment = &c->committer.assignment;
+    bool is_over = *assignment != NULL &&
+                   ((*assignment)->is_broken || rebalancer_must_reassign(c->rebalancer));
     int rc = is_over || d->assignment == 0 || d->assignment != c->asked
                  ? ask_for_assignment(c, d, e)
                  : 0;
     if (rc == 0 && *assignment == NULL) {
         rc = rebalancer_take(c->rebalancer, assignment, e);
-        rc = *assignment != NULL ? begin_turn(c, d, e) : rc;
+        rc = *assignment != NULL ? begin_assignment(c, d, e) : rc;
     }
     return rc != 0 ? rc : *assignment != NULL;
 }
 
 int cluster_check_states(struct cluster *c, struct store *s, struct error *e)
 {
-    struct assignment *t = c->transaction.assignment;
+    struct assignment *t = c->committer.assignment;
     FOR_EACH_SHARD (shard, c->checked == c->begun ? 0 : t->shards) {
         if (changelogs_check_roster(t->logs, s, shard, e) != 0) {
             return error_prefix(e, "%s: ", c->share.label);
@@ -179,9 +181,9 @@ int cluster_check_states(struct cluster *c, struct store *s, struct error *e)
     return 1;
 }
 
-bool cluster_is_restless(struct cluster *c)
+bool cluster_must_reassign(struct cluster *c)
 {
-    return rebalancer_is_restless(c->rebalancer);
+    return rebalancer_must_reassign(c->rebalancer);
 }
 
 uint64_t cluster_assignment(const struct cluster *c)

@@ -2,7 +2,7 @@
  * One instance of a job that runs in a cluster, as the runner sees it. Epochs run in *turns*.
  * During an assignment the instance has the same shards, the same script and the same producer:
  *
- *     cluster_settle ─► 0 ... ring ─► cluster_settle ─► 1 ─► epoch ─► cluster_settle ─► 1 ─► ...
+ *     cluster_poll ─► 0 ... ring ─► cluster_poll ─► 1 ─► epoch ─► cluster_poll ─► 1 ─► ...
  *           ▲─────────── a rebalance, a transaction that failed, a reload ──────┘
  *
  * docs/internals/cluster.md explains the protocol. @thread the coordinator, which never waits for
@@ -16,7 +16,7 @@ struct cluster;
 
 /** Make the instance, before its job opens: `options` gets its share and its committer.
  *  @param result  out: NULL if the job runs alone
- *  @param wakeup    rings when cluster_settle or cluster_is_restless have news
+ *  @param wakeup    rings when cluster_poll or cluster_must_reassign have news
  *  @return 0; MILL_EREFUSED: the data directory is not this cluster's; as kafka_client_open */
 int cluster_open(struct cluster **result, struct data_folder *data, struct job_options *options,
                  struct source_wakeup wakeup, struct error *e);
@@ -29,12 +29,12 @@ void cluster_close(struct cluster *c);
 
 /** No epoch runs: end the assignment if it is over, and begin the next one if it is ready.
  *  @return 1: an epoch may begin; 0: not before the wakeup rings; or why the job cannot go on */
-int cluster_settle(struct cluster *c, struct driver *d, struct error *e);
+int cluster_poll(struct cluster *c, struct driver *d, struct error *e);
 /** An epoch may begin, and its script is the cluster's: check that the shards have that script's
  *  states. An outdated script would take a new state for a dropped one.
  *  @return 1, or as changelogs_check_roster */
 int cluster_check_states(struct cluster *c, struct store *s, struct error *e);
 /** Other instances wait for the end of the running epoch. */
-bool cluster_is_restless(struct cluster *c);
+bool cluster_must_reassign(struct cluster *c);
 /** How many turns have begun. */
 uint64_t cluster_assignment(const struct cluster *c);

@@ -6,8 +6,8 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "base/thread.h"
-#include "client/kafka_inbox.h"
 #include "client/kafka_producer.h"
+#include "cluster/kafka_inbox.h"
 #include "cluster/topics.h"
 
 struct letter {

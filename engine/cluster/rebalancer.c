@@ -8,9 +8,9 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "base/thread.h"
+#include "cluster/exchange/kafka_exchange.h"
 #include "cluster/follower.h"
 #include "cluster/owners.h"
-#include "epoch/exchange.h"
 
 #define REST_MS         1000
 #define RETRY_US        200000
@@ -34,7 +34,7 @@ struct rebalancer {
     pthread_mutex_t lock; /* for these four */
     enum phase phase;
     struct changelogs *asked; /* NULL: the thread has taken them */
-    bool is_restless;
+    bool must_reassign;
     struct error failure;
 
     /* The thread's own. */
@@ -67,7 +67,7 @@ static int trim_repartition(const struct rebalancer *k, struct error *e)
     int rc = 0;
     FOR_EACH_SHARD (shard, k->group.shards) {
         int64_t offset = 0;
-        rc = rc == 0 ? exchange_find_offset(k->follower.store, shard, &offset, e) : rc;
+        rc = rc == 0 ? kafka_exchange_find_offset(k->follower.store, shard, &offset, e) : rc;
         if (offset > 0) {
             kafka.topic_partition_list_add(read, k->share->repartition, (int32_t)shard)->offset =
                 offset;
@@ -239,8 +239,8 @@ static bool recall_assignment(struct rebalancer *k)
     LOCKED(&k->lock);
     if (k->phase != PHASE_TAKEN) {
         k->phase = PHASE_PREPARING;
-    } else if (!k->is_restless) {
-        k->is_restless = true;
+    } else if (!k->must_reassign) {
+        k->must_reassign = true;
         k->wakeup.ring(k->wakeup.context);
     }
     return k->phase == PHASE_PREPARING;
@@ -371,7 +371,7 @@ void rebalancer_ask(struct rebalancer *k, struct changelogs *logs)
     changelogs_destroy(k->asked);
     k->asked = logs;
     k->phase = PHASE_PREPARING;
-    k->is_restless = false;
+    k->must_reassign = false;
     group_wake(&k->group);
 }
 
@@ -391,8 +391,8 @@ int rebalancer_take(struct rebalancer *k, struct assignment **assignment, struct
     return 0;
 }
 
-bool rebalancer_is_restless(struct rebalancer *k)
+bool rebalancer_must_reassign(struct rebalancer *k)
 {
     LOCKED(&k->lock);
-    return k->is_restless || k->failure.code != 0;
+    return k->must_reassign || k->failure.code != 0;
 }

@@ -31,4 +31,4 @@ void rebalancer_ask(struct rebalancer *k, struct changelogs *logs);
  *  @return 0, or why there will be no assignment with these changelogs */
 int rebalancer_take(struct rebalancer *k, struct assignment **assignment, struct error *e);
 /** Whether the rebalancer wants the assignment back. The wakeup rings when that begins. */
-bool rebalancer_is_restless(struct rebalancer *k);
+bool rebalancer_must_reassign(struct rebalancer *k);

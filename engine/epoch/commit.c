@@ -6,7 +6,6 @@
 #include "base/failpoint.h"
 #include "base/log.h"
 #include "base/memory.h"
-#include "epoch/exchange.h"
 #include "flow/accounting.h"
 #include "output/output.h"
 #include "stage/stage.h"
@@ -16,6 +15,7 @@
 
 int commit_open(struct commit *c, struct job *job, struct pool *pool, struct error *e)
 {
+    check((job->options.share == NULL) == (job->options.exchange_ops == NULL));
     *c = (struct commit){.job = job, .pool = pool};
     for (uint32_t i = 0; i < GRAPH_OUTPUTS_MAX; i++) {
         buffer_init(&c->manifests[i], MANIFEST_BYTES_MAX);
@@ -26,7 +26,9 @@ int commit_open(struct commit *c, struct job *job, struct pool *pool, struct err
     error_ratio_open(&c->ratio, &job->data->last, job->changes.is_new_text);
     int rc = rejects_open(&c->rejects, job, e);
     rc = rc == 0 ? skips_load(&c->skips, job, e) : rc;
-    rc = rc == 0 && job->options.share != NULL ? exchange_open(&c->exchange, job, pool, e) : rc;
+    if (rc == 0 && job->options.exchange_ops != NULL) {
+        rc = job->options.exchange_ops->open(&c->exchange, job, pool, e);
+    }
     return rc == 0 ? times_open(&c->times, job, e) : rc;
 }
 
@@ -42,7 +44,9 @@ void commit_close(struct commit *c)
     rejects_close(&c->rejects);
     skips_clear(&c->skips);
     times_close(&c->times);
-    exchange_close(c->exchange);
+    if (c->exchange != NULL) {
+        c->exchange->ops->close(c->exchange);
+    }
 }
 
 /* A write that failed may have been the disk's fault: then the store must be opened again. */
@@ -86,7 +90,7 @@ int commit_begin(struct commit *c, const struct epoch *epoch, bool is_replay, st
         .outlets = c->outlets,
     };
     if (c->exchange != NULL) {
-        exchange_begin(c->exchange, &of);
+        c->exchange->ops->begin(c->exchange, &of);
     }
     open_outlets(c, epoch->number);
     c->is_replay = is_replay;
@@ -207,7 +211,7 @@ int commit_sum_up(struct commit *c, const struct epoch *epoch, const struct rang
     }
     rejects_sum_up(&c->rejects, c->pool);
     check_accounting(c, hosts, count);
-    uint64_t arrived = c->exchange == NULL ? 0 : exchange_count(c->exchange);
+    uint64_t arrived = c->exchange == NULL ? 0 : c->exchange->ops->count(c->exchange);
     error_ratio_add(&c->ratio, &c->record, arrived, c->totals.errors);
     int rc = error_ratio_check_probation(&c->ratio, &c->record, c->totals.errors, e);
     if (rc != 0) {
@@ -258,7 +262,7 @@ static int add_changes(struct commit *c, struct store_batch *batch, struct error
     int rc = delta_commit_into(&c->delta, batch, &c->record, e);
     rc = rc == 0 ? job_commit_into(c->job, batch, e) : rc;
     if (c->exchange != NULL) {
-        exchange_commit_into(c->exchange, batch);
+        c->exchange->ops->commit_into(c->exchange, batch);
     }
     skips_commit_into(&c->skips, batch);
     rejects_commit_into(&c->rejects, batch);
@@ -417,7 +421,7 @@ int commit_done(struct commit *c, struct error *e)
     job_committed(c->job, !c->is_unstored);
     times_committed(&c->times, !c->is_unstored);
     if (c->exchange != NULL) {
-        exchange_committed(c->exchange);
+        c->exchange->ops->committed(c->exchange);
     }
     skips_clear(&c->skips);
     rejects_committed(&c->rejects, c->totals.dead_bytes);

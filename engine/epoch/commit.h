@@ -30,7 +30,7 @@ enum commit_result { COMMIT_NOT_DONE, COMMIT_DONE, COMMIT_UNKNOWN };
 
 struct commit;
 
-/** What makes an epoch final: the local store, or a transaction (cluster/transaction.h). */
+/** What makes an epoch final: the local store, or a transaction (cluster/kafka_committer.h). */
 struct committer {
     /** Commit the epoch whose changes the batch has. Sets c->error unless it is done. With
      *  MILL_EDOWN, the epoch is dropped and does not run again. @thread any */

@@ -2,7 +2,6 @@
 
 #include "base/backoff.h"
 #include "base/log.h"
-#include "epoch/exchange.h"
 #include "epoch/rejects_text.h"
 
 /* --- ending --- */
@@ -225,8 +224,8 @@ static bool end_handing_out(struct driver *d)
 static int take_input(struct driver *d, struct error *e)
 {
     struct exchange *x = d->commit.exchange;
-    int rc = x == NULL || d->rerun.is_replay ? 0 : exchange_take(x, e);
-    if (rc != 0 || (x != NULL && exchange_is_draining(x))) {
+    int rc = x == NULL || d->rerun.is_replay ? 0 : x->ops->take(x, e);
+    if (rc != 0 || (x != NULL && x->ops->is_draining(x))) {
         d->was_held = true;
         return rc == 0 ? INPUT_IS_THROUGH : rc == 1 ? INPUT_IS_FULL : rc;
     }

@@ -47,7 +47,7 @@ int driver_reassign(struct driver *d, struct error *e)
     d->was_held = true;
     skips_clear(&d->commit.skips); /* they are places in an epoch that does not come again */
     d->stages.exchange = d->commit.exchange;
-    int rc = exchange_reassign(d->commit.exchange, e);
+    int rc = d->commit.exchange->ops->reassign(d->commit.exchange, e);
     for (uint32_t i = 0; i < d->job->graph->source_count && rc == 0; i++) {
         struct source *s = d->job->sources[i];
         rc = s->ops->reassign(s, d->job->data->store, e);

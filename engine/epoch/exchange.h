@@ -1,66 +1,78 @@
 /*
- * The shuffle between the instances of a cluster. What an epoch gathers for a stage goes into the
- * repartition topic, in its transaction. The stage runs over what earlier transactions put there.
+ * What an epoch needs from a cluster besides a committer: an exchange carries records and
+ * watermarks between instances. cluster/exchange/kafka_exchange.h implements it.
  *
- *     workers' shuffles ─merge─► exchange_send ─► partition N ─► exchange_take ─► shard N
+ *     begin ─► take ─► add_reports, announce ─► shards, fill_task, watermark ─► commit ─► committed
+ *              input   watermarks advance       stages run
  *
- * A message is: "\xffmill"; u8 version; u32 count; string channel; so many entries
- * (flow/packed_run.h). The channel names the stage. If it is empty, a shard table follows instead
- * (flow/watermark_exchange.h). A message that begins otherwise is another program's, and is
- * ignored.
+ * The committer sends what the epoch has produced for other shards, so that is not part of this
+ * interface. A job that runs alone has no exchange: the pointer is NULL, and nothing is called.
+ * No function is called for a single record.
  *
- * Owner: the coordinator. exchange_commit_into and exchange_send may run aside.
+ * Owner: the coordinator. commit_into and commit_times run in the background.
  */
 #pragma once
 
-#include "client/kafka_producer.h"
 #include "epoch/pool.h"
-#include "flow/watermark_exchange.h"
+#include "flow/watermark.h"
 #include "start/job.h"
 
-struct exchange;
+/** The watermarks of a stage. In a job that runs alone, the first two are the same. */
+enum stage_watermark {
+    STAGE_WATERMARK_LATENESS, /**< records for the stage that are older than this are late */
+    STAGE_WATERMARK_BEFORE,   /**< earlier epochs have closed windows up to here */
+    STAGE_WATERMARK_NEXT      /**< the running epoch closes windows up to here */
+};
 
-/** It has no shards yet. @param job  is open, and has a share. @return as kafka_client_open */
-int exchange_open(struct exchange **result, const struct job *job, const struct pool *pool,
-                  struct error *e);
-/** @param x  may be NULL */
-void exchange_close(struct exchange *x);
-/** Forget all that was not committed, and go on from the notes of the share's shards.
- *  @return 0, MILL_ECORRUPT, MILL_EIO */
-int exchange_reassign(struct exchange *x, struct error *e);
-/** How far committed epochs have read a shard's partition, as the store knows it.
- *  @return 0, or as store_get. @thread any */
-int exchange_find_offset(struct store *s, uint32_t shard, int64_t *offset, struct error *e);
-/** Valid until exchange_close. */
-struct promises *exchange_watermarks(struct exchange *x);
+/** The first member of an implementation's struct. */
+struct exchange {
+    const struct exchange_ops *ops;
+};
 
-/** A run of an epoch begins. One that runs again keeps what it has taken. */
-void exchange_begin(struct exchange *x, struct host_epoch *of);
-/** Take what has come. The pool's `notify` is called when there is more.
- *  @return 0; 1: the epoch has enough; MILL_ECORRUPT; as kafka_inbox_take */
-int exchange_take(struct exchange *x, struct error *e);
-/** Whether the running epoch has had no chance to see what is new in the sources. */
-bool exchange_holds_sources(const struct exchange *x);
-/** The most records that it has taken for one stage. */
-uint64_t exchange_count(const struct exchange *x);
-/** The shards for which a stage runs in this epoch. */
-uint32_t exchange_shards(const struct exchange *x, uint32_t stage);
-/** Give a stage's task the records that were taken, if the stage is exchanged. */
-void exchange_fill_task(struct exchange *x, struct stage_task *task);
+/** All functions are required. */
+struct exchange_ops {
+    /** The job is open. The exchange has no shards until `reassign`.
+     *  @param result  out: must be closed even after an error, unless it is NULL */
+    int (*open)(struct exchange **result, const struct job *job, const struct pool *pool,
+                struct error *e);
+    void (*close)(struct exchange *x);
 
-/** Add the notes that have changed. There is one if the epoch has anything to send. */
-void exchange_commit_into(const struct exchange *x, struct store_batch *batch);
-/** Send records and promises in the open transaction, and add how far all input was read.
- *  @return 0, MILL_EIO, or as kafka_producer_send */
-int exchange_send(struct exchange *x, struct kafka_producer *producer,
-                  rd_kafka_topic_partition_list_t *offsets, struct error *e);
-void exchange_committed(struct exchange *x);
+    /** Discard what is not committed, and load the stored state of the job's current shards.
+     *  @return 0, MILL_ECORRUPT, MILL_EIO */
+    int (*reassign)(struct exchange *x, struct error *e);
+    /** Fill an empty watermark from the store. The exchange and the sources were reassigned.
+     *  @return 0, MILL_ECORRUPT, MILL_EIO */
+    int (*load_times)(struct exchange *x, uint32_t event, struct watermark *w, struct error *e);
 
-/** Read no sources, and let the records that are on their way arrive. Call it between epochs, and
- *  again after exchange_reassign.
- *  @param token  below 2^48; the same on all instances, and new for each drain. 0 ends the drain */
-void exchange_drain(struct exchange *x, uint64_t token);
-/** Whether the running epoch belongs to a drain. */
-bool exchange_is_draining(const struct exchange *x);
-/** Whether this instance's shards have got and sent their last records. */
-bool exchange_is_drained(const struct exchange *x);
+    /** A run of an epoch begins. A replay keeps the records that the first run took. */
+    void (*begin)(struct exchange *x, struct host_epoch *of);
+    /** Take the records that have arrived. The pool's `notify` is called when there are more.
+     *  @return 0: there are no more for now; 1: the epoch is full; or an error */
+    int (*take)(struct exchange *x, struct error *e);
+    /** Whether the epoch belongs to a drain, in which it must not read the sources. */
+    bool (*is_draining)(const struct exchange *x);
+    /** The largest number of records that the epoch has taken for one stage. */
+    uint64_t (*count)(const struct exchange *x);
+
+    /** Add the event times that other instances report to a watermark, before it advances. */
+    void (*add_reports)(struct exchange *x, uint32_t event, struct watermark *w);
+    /** All watermarks have advanced: decide what to tell the other instances.
+     *  @param marks     by event time
+     *  @param has_read  whether the epoch has read from a source */
+    void (*announce)(struct exchange *x, struct watermark *marks, bool has_read);
+    /** One event time's watermark for the stage and the shard of a task. */
+    int64_t (*watermark)(const struct exchange *x, const struct stage_task *task, uint32_t event,
+                         enum stage_watermark which);
+
+    /** The shards for which a stage runs in this epoch, a bit for each. */
+    uint32_t (*shards)(const struct exchange *x, uint32_t stage);
+    /** If the task's stage gets its records through the exchange, make them the task's input. */
+    void (*fill_task)(struct exchange *x, struct stage_task *task);
+
+    /** Add the exchange's own changes. There is at least one if the epoch has anything to send. */
+    void (*commit_into)(const struct exchange *x, struct store_batch *batch);
+    /** Add the changes of a watermark, in a form that moves with the shards. */
+    void (*commit_times)(const struct exchange *x, uint32_t event, const struct watermark *w,
+                         struct store_batch *batch);
+    void (*committed)(struct exchange *x);
+};

@@ -2,7 +2,6 @@
 
 #include "base/failpoint.h"
 #include "base/log.h"
-#include "epoch/exchange.h"
 #include "stage/migration.h"
 #include "stage/stage.h"
 #include "state/keys.h"
@@ -113,7 +112,7 @@ static struct stage_task task_of_shard(const struct stages *s, const struct stag
 
 static uint32_t shards_of(const struct stages *s, uint32_t stage)
 {
-    return s->exchange == NULL ? SHARDS_ALL : exchange_shards(s->exchange, stage);
+    return s->exchange == NULL ? SHARDS_ALL : s->exchange->ops->shards(s->exchange, stage);
 }
 
 static uint32_t run(struct stages *s, uint32_t stage, int64_t clock_ms)
@@ -131,7 +130,7 @@ static uint32_t run(struct stages *s, uint32_t stage, int64_t clock_ms)
     common.delta = s->delta;
     common.migration = migration_of(s, &common);
     if (s->exchange != NULL) {
-        exchange_fill_task(s->exchange, &common);
+        s->exchange->ops->fill_task(s->exchange, &common);
     }
     uint32_t count = 0;
     uint32_t shards = shards_of(s, stage);

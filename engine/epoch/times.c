@@ -1,6 +1,5 @@
 #include "epoch/times.h"
 
-#include "epoch/shard_times.h"
 #include "state/keys.h"
 
 #define RECORD_BYTES_MAX    64
@@ -104,7 +103,7 @@ int times_reassign(struct times *t, struct exchange *x, struct error *e)
         struct watermark_options options = t->marks[i].options;
         watermark_deinit(&t->marks[i]);
         watermark_init(&t->marks[i], &options);
-        rc = shard_times_load(t->job, x, i, &t->marks[i], e);
+        rc = x->ops->load_times(x, i, &t->marks[i], e);
     }
     return rc;
 }
@@ -128,23 +127,18 @@ static int64_t lower(int64_t watermark_ms, int64_t behind_ms)
     return watermark_ms > behind_ms ? watermark_ms - behind_ms : 0;
 }
 
-/* The watermarks of a stage. In a job that runs alone, the first two are the same. */
-enum mark { MARK_FOR_LATENESS, MARK_BEFORE, MARK_NEXT };
-
 static int64_t mark_of(const struct times *t, const struct stage_task *task, uint32_t event,
-                       enum mark which)
+                       enum stage_watermark which)
 {
     if (t->exchange == NULL) {
-        return which == MARK_NEXT ? t->marks[event].next_ms : t->marks[event].now_ms;
+        return which == STAGE_WATERMARK_NEXT ? t->marks[event].next_ms : t->marks[event].now_ms;
     }
-    const struct promises *p = exchange_watermarks(t->exchange);
-    return which == MARK_FOR_LATENESS
-               ? watermark_exchange_made(p, task->stage, event)
-               : watermark_exchange_heard(p, task->shard, task->stage, event, which == MARK_NEXT);
+    return t->exchange->ops->watermark(t->exchange, task, event, which);
 }
 
 /* The minimum over what the task's stage goes by. */
-static int64_t least_of(const struct times *t, const struct stage_task *task, enum mark which)
+static int64_t least_of(const struct times *t, const struct stage_task *task,
+                        enum stage_watermark which)
 {
     const struct graph_stage *s = &t->job->graph->stages[task->stage];
     int64_t least = s->event_count > 0 ? WATERMARK_END : WATERMARK_NONE;
@@ -157,7 +151,7 @@ static int64_t least_of(const struct times *t, const struct stage_task *task, en
 
 int64_t times_in_force(const struct times *t, uint32_t stage)
 {
-    return least_of(t, &(struct stage_task){.stage = stage}, MARK_FOR_LATENESS);
+    return least_of(t, &(struct stage_task){.stage = stage}, STAGE_WATERMARK_LATENESS);
 }
 
 void times_begin(struct times *t, const struct epoch *epoch, struct host_epoch *of)
@@ -201,7 +195,7 @@ static void find_partitions(struct times *t, uint32_t event, const struct range_
         s->ops->each_partition(s, on_partition, &f);
     }
     if (t->exchange != NULL) {
-        watermark_exchange_inform(exchange_watermarks(t->exchange), event, &t->marks[event]);
+        t->exchange->ops->add_reports(t->exchange, event, &t->marks[event]);
     }
 }
 
@@ -230,7 +224,7 @@ void times_advance(struct times *t, const struct pool *pool, const struct range_
         watermark_advance(&t->marks[i], elapsed_ms);
     }
     if (t->exchange != NULL) {
-        shard_times_promise(t->job, t->exchange, t->marks, ranges->count > 0);
+        t->exchange->ops->announce(t->exchange, t->marks, ranges->count > 0);
     }
     t->is_advanced = true;
     t->closes_all = closes_all;
@@ -260,8 +254,8 @@ static void fill_event_windows(const struct times *t, const struct graph_stage *
         largest = seen > largest ? seen : largest;
     }
     int64_t stored_until_ms = largest == WATERMARK_NONE ? largest : largest + t->sizes_ms;
-    int64_t next_ms = t->closes_all ? WATERMARK_END : least_of(t, task, MARK_NEXT);
-    task->before_ms = window_scaled(&s->window, least_of(t, task, MARK_BEFORE));
+    int64_t next_ms = t->closes_all ? WATERMARK_END : least_of(t, task, STAGE_WATERMARK_NEXT);
+    task->before_ms = window_scaled(&s->window, least_of(t, task, STAGE_WATERMARK_BEFORE));
     task->watermark_ms = window_scaled(&s->window, next_ms);
     task->final_ms = task->watermark_ms;
     /* In a cluster, records may arrive before the report of their times. */
@@ -286,15 +280,18 @@ void times_fill_task(const struct times *t, struct stage_task *task)
     } else if (graph_stage_has_ends(s)) {
         fill_event_windows(t, s, task);
     } else {
-        task->before_ms = s->has_windows ? WATERMARK_NONE : least_of(t, task, MARK_BEFORE);
+        task->before_ms =
+            s->has_windows ? WATERMARK_NONE : least_of(t, task, STAGE_WATERMARK_BEFORE);
         task->final_ms = WATERMARK_NONE;
-        task->watermark_ms =
-            t->closes_all && s->ends_with_input ? WATERMARK_END : least_of(t, task, MARK_NEXT);
+        task->watermark_ms = t->closes_all && s->ends_with_input
+                                 ? WATERMARK_END
+                                 : least_of(t, task, STAGE_WATERMARK_NEXT);
         task->stored_until_ms = WATERMARK_END;
     }
     if (s->ttl_ms > 0) {
         task->watermark_ms = WATERMARK_NONE; /* the window never closes */
-        task->idle_ms = s->event_count > 0 ? least_of(t, task, MARK_BEFORE) : task->clock_ms;
+        task->idle_ms =
+            s->event_count > 0 ? least_of(t, task, STAGE_WATERMARK_BEFORE) : task->clock_ms;
     }
 }
 
@@ -340,7 +337,7 @@ int times_commit_into(struct times *t, struct store_batch *batch)
     int rc = 0;
     for (uint32_t i = 0; i < t->count && rc == 0; i++) {
         if (t->exchange != NULL) {
-            shard_times_commit_into(t->job, i, &t->marks[i], batch);
+            t->exchange->ops->commit_times(t->exchange, i, &t->marks[i], batch);
         } else {
             rc = commit_one(t, i, batch);
         }

@@ -12,13 +12,12 @@
 #pragma once
 
 #include "epoch/epoch.h"
+#include "epoch/exchange.h"
 #include "epoch/input.h"
 #include "epoch/pool.h"
 #include "flow/batch_window.h"
 #include "flow/watermark.h"
 #include "start/job.h"
-
-struct exchange;
 
 struct times {
     const struct job *job;     /**< borrowed */

@@ -104,10 +104,10 @@ static bool handover(struct runner *r)
 }
 
 /* @return false: the script has failed */
-static bool settle(struct runner *r)
+static bool poll_cluster(struct runner *r)
 {
     struct error e;
-    int rc = r->cluster == NULL ? 1 : cluster_settle(r->cluster, &r->now->driver, &e);
+    int rc = r->cluster == NULL ? 1 : cluster_poll(r->cluster, &r->now->driver, &e);
     if (rc == 1 && r->cluster != NULL) {
         rc = agreement_admit(r->agreement, &r->now->driver, cluster_assignment(r->cluster), &e);
         rc = rc == 1 ? cluster_check_states(r->cluster, r->data.store, &e) : rc;
@@ -128,7 +128,7 @@ void runner_begin_next(struct runner *r)
     if (r->handover.next != NULL && !r->ending.stop_wanted && !handover(r)) {
         return;
     }
-    if (!settle(r)) {
+    if (!poll_cluster(r)) {
         return;
     }
     if (must_wait(r)) {
@@ -284,9 +284,9 @@ static void hear_cluster(struct runner *r)
     struct error e;
     if (!runner_is_ending(r) && agreement_hear(r->agreement, &e) != 0) {
         fail_job(r, &e);
-    } else if (!r->waits_to_begin && cluster_is_restless(r->cluster)) {
+    } else if (!r->waits_to_begin && cluster_must_reassign(r->cluster)) {
         driver_wake(&r->now->driver);
-    } else if (r->waits_to_begin && settle(r)) {
+    } else if (r->waits_to_begin && poll_cluster(r)) {
         go_on(r);
     }
 }

@@ -61,6 +61,7 @@ struct job_options {
     struct recent_records *latest;      /**< where workers note their latest records; or NULL */
     const struct share *share;          /**< of a cluster; NULL: the job runs alone */
     const struct committer *committer;  /**< epoch/commit.h; NULL: that of the local store */
+    const struct exchange_ops *exchange_ops; /**< epoch/exchange.h; set if `share` is */
     bool is_agreed; /**< by its cluster, and so is the loss of the states that it lacks */
     bool once;
     bool keep_open;   /**< with once: windows that are open at the end of the input stay so */

@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "base/text.h"
-#include "epoch/exchange.h"
+#include "cluster/exchange/kafka_exchange.h"
 #include "epoch_world.h"
 #include "kafka_world.h"
 
@@ -25,7 +25,7 @@ static inline enum commit_result exchange_world_write(struct commit *c, struct s
 {
     const struct exchange_world *w = (const struct exchange_world *)c->job->options.committer;
     rd_kafka_topic_partition_list_t *offsets = kafka.topic_partition_list_new(0);
-    assert_int_equal(exchange_send(c->exchange, w->kafka->producer, offsets, &c->error), 0);
+    assert_int_equal(kafka_exchange_send(c->exchange, w->kafka->producer, offsets, &c->error), 0);
     assert_int_equal(kafka_producer_flush(w->kafka->producer, &c->error), 0);
     kafka.topic_partition_list_destroy(offsets);
     return commit_locally.write(c, batch);
@@ -73,8 +73,10 @@ static inline void exchange_world_open(struct exchange_world *w, const char *ste
         text_format("local messages = job:kafka{brokers = '%s', topics = 'in'}\n%s",
                     w->kafka->brokers.text, steps);
     epochs_plan(w->epochs, w->options, script);
-    w->epochs->run->options.job =
-        (struct job_options){.capture = true, .share = &w->share, .committer = &w->committer};
+    w->epochs->run->options.job = (struct job_options){.capture = true,
+                                                       .share = &w->share,
+                                                       .committer = &w->committer,
+                                                       .exchange_ops = &kafka_exchange_ops};
     epochs_open(w->epochs);
     exchange_world_assign(w, SHARDS_ALL);
 }

@@ -1,7 +1,7 @@
 /* Goal: any bytes are a packed run or a shard table, or are refused; what is read can be written.
  */
 #include "base/check.h"
-#include "flow/shard_table.h"
+#include "cluster/exchange/shard_table.h"
 #include "flow/shuffle.h"
 #include "fuzz/fuzz.h"
 

@@ -74,7 +74,7 @@ local function find_back_edges(tree)
 end
 
 --- The sub-folders of these sort them by subject, and may use each other.
-local BY_SUBJECT = { data = true, format = true }
+local BY_SUBJECT = { data = true, format = true, cluster = true }
 
 --- Any other sub-folder holds one kind of what the outer folder is about.
 local function room_of(path)
@@ -94,6 +94,33 @@ local function find_wrong_rooms(tree)
             found[#found + 1] = ("%s:%d: \"%s\" is another kind's"):format(path, number, own)
          end
       end)
+   end
+   return found
+end
+
+--- The includes that lead from a file to a header of `folder`, or nil.
+local function find_route(tree, path, folder, seen)
+   if seen[path] or not tree.files[path] then return nil end
+   seen[path] = true
+   local route
+   each_include(tree.files[path], function(_, own)
+      if route or not own then return end
+      if own:match("^%w+") == folder then
+         route = own
+      else
+         local rest = find_route(tree, "engine/" .. own, folder, seen)
+         route = rest and own .. " -> " .. rest
+      end
+   end)
+   return route
+end
+
+--- The protocol of epochs reaches brokers only through a committer and an exchange.
+local function find_clients_in_epoch(tree)
+   local found = {}
+   for path in tree:each(function(p) return p:find("^engine/epoch/") and tree.is_c(p) end) do
+      local route = find_route(tree, path, "client", {})
+      if route then found[#found + 1] = ("%s includes %s"):format(path, route) end
    end
    return found
 end
@@ -164,6 +191,28 @@ return {
          ["engine/output/files/a.c"] = '#include "output/files/b.h"\n#include "output/a.h"\n',
          ["engine/source/a.c"] = '#include "output/files/b.h"\n',
          ["engine/data/a.c"] = '#include "data/json/b.h"\n',
+      } },
+   },
+   {
+      name = "layers: epoch/ includes nothing of client/, not even through other headers",
+      find = find_clients_in_epoch,
+      breaks = {
+         { ["engine/epoch/a.c"] = '#include "client/kafka.h"\n' },
+         {
+            ["engine/epoch/a.h"] = '#include "base/error.h"\n#include "start/b.h"\n',
+            ["engine/start/b.h"] = '#include "output/c.h"\n',
+            ["engine/output/c.h"] = '#include "client/kafka.h"\n',
+         },
+         {
+            ["engine/epoch/a.c"] = '#include "cluster/b.h"\n',
+            ["engine/cluster/b.h"] = '#include "client/kafka.h"\n',
+         },
+      },
+      keeps = { {
+         ["engine/epoch/a.c"] = '#include "output/c.h"\n',
+         ["engine/output/c.h"] = '#include "base/error.h"\n',
+         ["engine/output/c.c"] = '#include "output/c.h"\n#include "client/kafka.h"\n',
+         ["engine/cluster/b.c"] = '#include "client/kafka.h"\n#include "epoch/a.h"\n',
       } },
    },
    {

@@ -22,7 +22,7 @@ static void each_request_gets_its_refusal(void **state)
         rebalancer_open(&k, &w->share, w->store, (struct source_wakeup){ring, &rung}, &w->error),
         0);
     for (int i = 0; i < 2; i++) {
-        assert_false(rebalancer_is_restless(k));
+        assert_false(rebalancer_must_reassign(k));
         rebalancer_ask(k, cluster_world_logs());
         sem_wait(&rung);
         assert_int_equal(rebalancer_take(k, &assignment, &w->error), MILL_EREFUSED);

@@ -1,7 +1,7 @@
-/* Goal: a stage keeps its channel exactly as long as it can use the records of the script before.
+/* Goal: a stage keeps its address exactly as long as it can use the records of the script before.
  * Method: a graph by hand, changed step by step. */
 #include "base/memory.h"
-#include "flow/channel.h"
+#include "cluster/exchange/stage_address.h"
 #include "testing.h"
 
 static struct graph_operator operators[] = {{0}, {.kind = "reduce_by_key"}, {.kind = "count"}};
@@ -15,7 +15,7 @@ static bool has_changed(void)
 {
     static char before[100];
     struct identity_set set = {.items = &identity, .count = 1, .next_number = 2};
-    OWNED char *name = channel_name(&graph, &set, 0);
+    OWNED char *name = stage_address_of(&graph, &set, 0);
     bool differs = strcmp(name, before) != 0;
     memcpy(before, name, strlen(name) + 1);
     return differs;

@@ -3,7 +3,7 @@
  * Method: three simulated instances with two stages in a row. They run in random order, hear only
  * some of their messages, lose transactions, and trade shards. */
 #include "base/memory.h"
-#include "flow/watermark_exchange.h"
+#include "cluster/exchange/watermark_exchange.h"
 #include "testing.h"
 
 enum { INSTANCES = 3, PARTITIONS = 5, STAGES = 2, SHARD_TABLE = STAGES, MESSAGES_MAX = 4096 };
@@ -41,7 +41,7 @@ struct world {
     struct message topic[SHARD_COUNT][MESSAGES_MAX];
     struct buffer notes[SHARD_COUNT];
     struct progress at;
-    struct promises promises[INSTANCES];
+    struct watermark_exchange exchanges[INSTANCES];
     struct watermark marks[INSTANCES];
     uint64_t drain;
     bool is_calm; /* no input, no faults */
@@ -52,7 +52,7 @@ struct world {
 static void assign(struct world *w, uint32_t instance, uint32_t shards)
 {
     char *names[] = {(char[]){"a"}, (char[]){"b"}};
-    struct promises *p = &w->promises[instance];
+    struct watermark_exchange *p = &w->exchanges[instance];
     watermark_exchange_deinit(p);
     watermark_exchange_init(p, &graph, shards, names, names);
     FOR_EACH_SHARD (shard, shards) {
@@ -85,19 +85,20 @@ static struct message *send(struct world *w, uint32_t shard, uint32_t stage)
     return m;
 }
 
-static void send_record(struct world *w, const struct promises *p, uint32_t stage, int64_t time_ms)
+static void send_record(struct world *w, const struct watermark_exchange *p, uint32_t stage,
+                        int64_t time_ms)
 {
-    assert_true(time_ms >= watermark_exchange_made(p, stage, 0));
+    assert_true(time_ms >= watermark_exchange_sent(p, stage, 0));
     send(w, chance_below(&w->chance, SHARD_COUNT), stage)->time_ms = time_ms;
     w->at.on_the_way++;
 }
 
-static void receive(struct world *w, struct promises *p, uint32_t shard, uint32_t end)
+static void receive(struct world *w, struct watermark_exchange *p, uint32_t shard, uint32_t end)
 {
     while (w->at.read[shard] < end && (w->is_calm || chance_below(&w->chance, 8) > 0)) {
         const struct message *m = &w->topic[shard][w->at.read[shard]++];
         if (m->stage == SHARD_TABLE) {
-            assert_true(shard_table_apply(&p->heard[shard].next, buffer_slice(&m->shard_table)));
+            assert_true(shard_table_apply(&p->received[shard].next, buffer_slice(&m->shard_table)));
             continue;
         }
         assert_true(m->time_ms >= w->at.closed_ms[shard][m->stage]);
@@ -108,10 +109,10 @@ static void receive(struct world *w, struct promises *p, uint32_t shard, uint32_
     }
 }
 
-static void close_windows(struct world *w, const struct promises *p, uint32_t shard)
+static void close_windows(struct world *w, const struct watermark_exchange *p, uint32_t shard)
 {
     for (uint32_t stage = 0; stage < STAGES; stage++) {
-        int64_t ms = watermark_exchange_heard(p, shard, stage, 0, true);
+        int64_t ms = watermark_exchange_received(p, shard, stage, 0, true);
         int64_t *closed_ms = &w->at.closed_ms[shard][stage];
         ms = ms < 0 ? 0 : ms;
         assert_true(ms == *closed_ms ||
@@ -121,15 +122,16 @@ static void close_windows(struct world *w, const struct promises *p, uint32_t sh
 }
 
 /* Besides a record in order, each partition sends the oldest one that is not late. */
-static void read_sources(struct world *w, const struct promises *p, struct watermark *mark)
+static void read_sources(struct world *w, const struct watermark_exchange *p,
+                         struct watermark *mark)
 {
     FOR_EACH_SHARD (shard, p->shards & ((1u << PARTITIONS) - 1)) {
         if (!w->is_calm && w->drain == 0) {
             w->at.seen_ms[shard] += chance_below(&w->chance, 10);
             send_record(w, p, 0, w->at.seen_ms[shard]);
             send_record(w, p, 0,
-                        watermark_exchange_made(p, 0, 0) < 0 ? 0
-                                                             : watermark_exchange_made(p, 0, 0));
+                        watermark_exchange_sent(p, 0, 0) < 0 ? 0
+                                                             : watermark_exchange_sent(p, 0, 0));
         }
         watermark_saw(mark, 1, shard, w->at.seen_ms[shard]);
         watermark_found(mark, 1, shard, w->is_idle ? PARTITION_ENDED : PARTITION_IS_OPEN);
@@ -139,10 +141,10 @@ static void read_sources(struct world *w, const struct promises *p, struct water
     }
 }
 
-static void commit(struct world *w, struct promises *p, struct watermark *mark)
+static void commit(struct world *w, struct watermark_exchange *p, struct watermark *mark)
 {
-    FOR_EACH_SHARD (shard, watermark_exchange_have_news(p) ? SHARDS_ALL : 0) {
-        shard_table_encode(&p->told.next, p->shards, &send(w, shard, SHARD_TABLE)->shard_table);
+    FOR_EACH_SHARD (shard, watermark_exchange_has_changes(p) ? SHARDS_ALL : 0) {
+        shard_table_encode(&p->sent.next, p->shards, &send(w, shard, SHARD_TABLE)->shard_table);
     }
     FOR_EACH_SHARD (shard, p->shards) {
         buffer_clear(&w->notes[shard]);
@@ -154,7 +156,7 @@ static void commit(struct world *w, struct promises *p, struct watermark *mark)
 
 static void run_epoch(struct world *w, uint32_t instance)
 {
-    struct promises *p = &w->promises[instance];
+    struct watermark_exchange *p = &w->exchanges[instance];
     struct watermark *mark = &w->marks[instance];
     struct progress before = w->at;
     p->drain = w->drain;
@@ -163,9 +165,9 @@ static void run_epoch(struct world *w, uint32_t instance)
         close_windows(w, p, shard);
     }
     read_sources(w, p, mark);
-    watermark_exchange_inform(p, 0, mark);
+    watermark_exchange_add_reports(p, 0, mark);
     watermark_advance(mark, 100);
-    watermark_exchange_make(p, mark, w->waits && instance == 0);
+    watermark_exchange_announce(p, mark, w->waits && instance == 0);
     if (w->is_calm || chance_below(&w->chance, 20) > 0) {
         commit(w, p, mark);
     } else {
@@ -203,7 +205,7 @@ static void world_destroy(struct world *w)
         buffer_deinit(&w->notes[shard]);
     }
     for (uint32_t i = 0; i < INSTANCES; i++) {
-        watermark_exchange_deinit(&w->promises[i]);
+        watermark_exchange_deinit(&w->exchanges[i]);
         watermark_deinit(&w->marks[i]);
     }
     memory_free(w);
@@ -250,8 +252,8 @@ static bool is_drained(const struct world *w)
 {
     bool all = true;
     for (uint32_t i = 0; i < INSTANCES; i++) {
-        all = all && w->promises[i].drain == w->drain &&
-              watermark_exchange_are_drained(&w->promises[i]);
+        all = all && w->exchanges[i].drain == w->drain &&
+              watermark_exchange_is_drained(&w->exchanges[i]);
     }
     return all;
 }
@@ -265,7 +267,7 @@ static void a_drain_leaves_nothing_on_its_way(void **state)
             run_epochs(w, 1);
         }
         assert_int_equal(w->at.on_the_way, 0);
-        assert_int_equal(watermark_exchange_running(&w->promises[0], STAGES - 1), 0);
+        assert_int_equal(watermark_exchange_running(&w->exchanges[0], STAGES - 1), 0);
         w->drain = 0;
         run_epochs(w, 50);
         check_that_it_catches_up(w);

@@ -1,19 +1,19 @@
 /* Goal: the store gets a change only when the brokers have committed it. Method: a mock cluster
  * that fails one request. */
-#include "cluster/transaction.h"
+#include "cluster/kafka_committer.h"
 #include "cluster_world.h"
 
 #define KEY SLICE("\0\7\0\0k")
 
 static void expect(struct cluster_world *w, enum commit_result result)
 {
-    struct transaction x;
+    struct kafka_committer x;
     struct data_folder data = {.store = w->store};
     struct job job = {.options.committer = &x.base, .data = &data};
     struct commit c = {.job = &job};
     OWNED_BATCH *batch = store_batch_create();
     store_batch_put(batch, STORE_STATE, KEY, SLICE("v"));
-    transaction_init(&x, &w->share);
+    kafka_committer_init(&x, &w->share);
     x.assignment = &w->assignment;
     cluster_world_connect(w);
     assert_int_equal(x.base.write(&c, batch), result);

@@ -1,8 +1,8 @@
-#include "cluster/transaction.h"
+#include "cluster/kafka_committer.h"
 
 #include "base/log.h"
+#include "cluster/exchange/kafka_exchange.h"
 #include "cluster/owners.h"
-#include "epoch/exchange.h"
 
 /* --- what an epoch has --- */
 
@@ -74,14 +74,14 @@ static int send_changes(struct assignment *t, struct commit *c, struct store_bat
 
 /* The offsets come last: when the brokers accept our generation, they have all messages. So the
  * ends that a successor finds lie after them. */
-static int send_all(const struct transaction *x, struct commit *c, struct store_batch *batch)
+static int send_all(const struct kafka_committer *x, struct commit *c, struct store_batch *batch)
 {
     struct assignment *t = x->assignment;
     rd_kafka_topic_partition_list_t *offsets = owners_list(x->share, t->logs->items, t->shards);
     int rc = assignment_begin(t, c->record.seed ^ (uint64_t)c->record.clock_ms, &c->error);
     rc = rc == 0 ? send_rows(c, t->producer) : rc;
     rc = rc == 0 && c->exchange != NULL
-             ? exchange_send(c->exchange, t->producer, offsets, &c->error)
+             ? kafka_exchange_send(c->exchange, t->producer, offsets, &c->error)
              : rc;
     rc = rc == 0 ? send_changes(t, c, batch) : rc;
     rc = rc == 0 ? kafka_producer_add_offsets(t->producer, offsets, t->generation, &c->error) : rc;
@@ -121,7 +121,7 @@ static int keep_local_rows(struct commit *c, const struct store_batch *batch)
 
 /* End the assignment. @param result  COMMIT_DONE: the store has the epoch, with its local rows only
  */
-static enum commit_result give_up(const struct transaction *x, struct commit *c,
+static enum commit_result give_up(const struct kafka_committer *x, struct commit *c,
                                   enum commit_result result)
 {
     x->assignment->is_broken = true;
@@ -133,7 +133,7 @@ static enum commit_result give_up(const struct transaction *x, struct commit *c,
     return result;
 }
 
-static enum commit_result transact(const struct transaction *x, struct commit *c,
+static enum commit_result transact(const struct kafka_committer *x, struct commit *c,
                                    struct store_batch *batch)
 {
     if (send_all(x, c, batch) != 0) {
@@ -153,7 +153,7 @@ static enum commit_result transact(const struct transaction *x, struct commit *c
 
 static enum commit_result write_epoch(struct commit *c, struct store_batch *batch)
 {
-    const struct transaction *x = (const struct transaction *)c->job->options.committer;
+    const struct kafka_committer *x = (const struct kafka_committer *)c->job->options.committer;
     return needs_transaction(c, batch) ? transact(x, c, batch) : commit_locally.write(c, batch);
 }
 
@@ -170,7 +170,7 @@ static int ask(struct commit *c, uint64_t epoch, struct error *e)
     return 0;
 }
 
-void transaction_init(struct transaction *x, struct share *share)
+void kafka_committer_init(struct kafka_committer *x, struct share *share)
 {
-    *x = (struct transaction){{write_epoch, ask}, share, NULL};
+    *x = (struct kafka_committer){{write_epoch, ask}, share, NULL};
 }

@@ -1,4 +1,4 @@
-#include "epoch/shard_times.h"
+#include "cluster/exchange/shard_times.h"
 
 #include "base/text.h"
 #include "stage/shard.h"
@@ -55,8 +55,8 @@ static void load_partition(void *context, uint64_t partition, enum watermark_pla
     }
 }
 
-int shard_times_load(const struct job *job, struct exchange *x, uint32_t event, struct watermark *w,
-                     struct error *e)
+int shard_times_load(const struct job *job, const struct watermark_exchange *x, uint32_t event,
+                     struct watermark *w, struct error *e)
 {
     const struct graph_event *g = &job->graph->events[event];
     struct loading l = {job, event, w, .error = e};
@@ -64,7 +64,7 @@ int shard_times_load(const struct job *job, struct exchange *x, uint32_t event, 
         l.source = job->sources[g->sources[i]];
         l.source->ops->each_partition(l.source, load_partition, &l);
     }
-    watermark_exchange_resume(exchange_watermarks(x), event, w);
+    watermark_exchange_resume(x, event, w);
     return l.rc;
 }
 
@@ -84,7 +84,7 @@ void shard_times_commit_into(const struct job *job, uint32_t event, const struct
     }
 }
 
-/* --- promises --- */
+/* --- announcing --- */
 
 /* Partitions that a source has not found yet may belong to any of its shards. */
 static void set_shards(const struct job *job, struct watermark *w)
@@ -118,21 +118,20 @@ static bool has_entries_by_time(const struct job *job, uint32_t stage)
     return shard_has_due(&t, UINT64_MAX);
 }
 
-void shard_times_promise(const struct job *job, struct exchange *x, struct watermark *marks,
-                         bool has_read)
+void shard_times_announce(const struct job *job, struct watermark_exchange *x,
+                          struct watermark *marks, bool has_records, bool held_sources)
 {
     const struct graph *g = job->graph;
-    bool is_busy = has_read || exchange_count(x) > 0;
     bool waits = false;
     for (uint32_t i = 0; i < g->stage_count && !waits; i++) {
         waits = g->stages[i].event_count > 0 && g->stages[i].has_state &&
-                (is_busy || has_entries_by_time(job, i));
+                (has_records || has_entries_by_time(job, i));
     }
     for (uint32_t i = 0; i < g->event_count; i++) {
         set_shards(job, &marks[i]);
-        if (exchange_holds_sources(x) && has_own_partitions(&marks[i])) {
-            marks[i].next_ms = marks[i].now_ms; /* one that was idle may have records by now */
+        if (held_sources && has_own_partitions(&marks[i])) {
+            marks[i].next_ms = marks[i].now_ms; /* an idle partition may have new records */
         }
     }
-    watermark_exchange_make(exchange_watermarks(x), marks, waits);
+    watermark_exchange_announce(x, marks, waits);
 }

@@ -16,10 +16,10 @@
 #include "cluster/assignment.h"
 #include "epoch/commit.h"
 
-struct transaction {
+struct kafka_committer {
     struct committer base;
     struct share *share;
     struct assignment *assignment; /**< NULL: between assignments */
 };
 
-void transaction_init(struct transaction *x, struct share *share);
+void kafka_committer_init(struct kafka_committer *x, struct share *share);

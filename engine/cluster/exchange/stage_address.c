@@ -1,4 +1,4 @@
-#include "flow/channel.h"
+#include "cluster/exchange/stage_address.h"
 
 #include "base/hash.h"
 #include "base/memory.h"
@@ -22,7 +22,7 @@ static char *name_stateless(const struct graph *g, uint32_t stage)
     return text_format("%s %u of %u", kind, number, count);
 }
 
-char *channel_name(const struct graph *g, const struct identity_set *identities, uint32_t stage)
+char *stage_address_of(const struct graph *g, const struct identity_set *identities, uint32_t stage)
 {
     const struct graph_stage *s = &g->stages[stage];
     const struct identity *state =

@@ -1,4 +1,4 @@
-#include "client/kafka_inbox.h"
+#include "cluster/kafka_inbox.h"
 
 #include "base/check.h"
 #include "base/log.h"

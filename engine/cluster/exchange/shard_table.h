@@ -1,6 +1,6 @@
 /*
- * A shard table is a table of numbers that the shards of a cluster tell each other. Each shard
- * writes its own column. Rows have names, so that a shard table outlasts a change of the script.
+ * A shard table is a table of numbers that the shards of a cluster send each other. Each shard
+ * writes its own column. Rows have names, so that a shard table survives a change of the script.
  *
  *     u16 shards, a bit for each
  *     each row: u64 name; u16 shards whose number differs from the one before; i64 for each of them
@@ -13,7 +13,7 @@
 #include "flow/share.h"
 #include "flow/window.h"
 
-/** The number of a shard that has not told any. As a time, it holds the watermark. */
+/** The number of a shard that has not sent any. As a time, it holds the watermark back. */
 #define SHARD_TABLE_BLANK WATERMARK_NONE
 
 struct shard_table {
@@ -39,5 +39,5 @@ int64_t shard_table_most(const struct shard_table *b, uint32_t row, uint32_t sha
 
 /** Append the columns of some shards. The caller checks `into->failed`. */
 void shard_table_encode(const struct shard_table *b, uint32_t shards, struct buffer *into);
-/** Take such columns in, without rows that it does not have. @return false: they are damaged */
+/** Apply encoded columns. Unknown rows are ignored. @return false: they are damaged */
 bool shard_table_apply(struct shard_table *b, struct slice bytes);

@@ -1,6 +1,6 @@
 /* Goal: columns travel by the names of rows, and touch no other column. Method: random shard
  * tables, read by one with other rows. */
-#include "flow/shard_table.h"
+#include "cluster/exchange/shard_table.h"
 #include "testing.h"
 
 static const uint64_t sent_names[] = {10, 20, 30};

@@ -2,7 +2,7 @@
  * Method: the mock cluster. */
 #include <semaphore.h>
 
-#include "client/kafka_inbox.h"
+#include "cluster/kafka_inbox.h"
 #include "kafka_world.h"
 
 static sem_t wakeup;

@@ -30,13 +30,13 @@ static void a_drain_holds_the_sources_until_it_ends(void **state)
     struct exchange *x = w->epochs->driver.commit.exchange;
     kafka_world_send(w->kafka, "in", 0, "1");
     exchange_world_read(w, 1);
-    exchange_drain(x, 1);
+    kafka_exchange_drain(x, 1);
     kafka_world_send(w->kafka, "in", 0, "2");
-    while (!exchange_is_drained(x)) {
+    while (!kafka_exchange_is_drained(x)) {
         exchange_world_step(w);
     }
     assert_true(w->epochs->driver.total_records == 1 && slice_is(buffer_slice(&w->rows), "1\n"));
-    exchange_drain(x, 0);
+    kafka_exchange_drain(x, 0);
     exchange_world_expect(w, "1\n112\n");
 }
 

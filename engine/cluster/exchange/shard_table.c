@@ -1,4 +1,4 @@
-#include "flow/shard_table.h"
+#include "cluster/exchange/shard_table.h"
 
 #include "base/memory.h"
 

@@ -29,9 +29,9 @@ static void a_quiet_partition_still_holds_the_watermark_after_it_has_moved(void 
 /* Each shard of another instance reports a partition that has come to this time. */
 static void hear_report(struct exchange *x, int64_t time_ms)
 {
-    struct promises *p = exchange_watermarks(x);
-    struct shard_table *heard = &p->heard[shards_next(p->shards, 0)].next;
-    struct promises other;
+    struct watermark_exchange *p = kafka_exchange_watermarks(x);
+    struct shard_table *heard = &p->received[shards_next(p->shards, 0)].next;
+    struct watermark_exchange other;
     struct watermark mark;
     char *names[] = {(char[]){"any"}};
     watermark_exchange_init(&other, p->graph, SHARDS_ALL & ~p->shards, names, names);
@@ -39,10 +39,10 @@ static void hear_report(struct exchange *x, int64_t time_ms)
     watermark_saw(&mark, 1, 0, time_ms);
     watermark_found(&mark, 1, 0, PARTITION_IS_OPEN);
     mark.partitions[0].shards = other.shards;
-    watermark_exchange_make(&other, &mark, false);
+    watermark_exchange_announce(&other, &mark, false);
     FOR_EACH_SHARD (shard, other.shards) {
         for (uint32_t row = 0; row < heard->row_count; row++) {
-            heard->rows[row][shard] = other.told.next.rows[row][shard];
+            heard->rows[row][shard] = other.sent.next.rows[row][shard];
         }
     }
     watermark_exchange_deinit(&other);
@@ -54,7 +54,7 @@ static void hear_report(struct exchange *x, int64_t time_ms)
 static int64_t hear_with_backlog(struct exchange_world *w, uint32_t shards)
 {
     struct driver *d = &w->epochs->driver;
-    w->options = "batch_bytes = '4KiB'"; /* less than the promises of one epoch take */
+    w->options = "batch_bytes = '4KiB'"; /* less than the watermarks of one epoch take */
     exchange_world_open(w, COUNTING);
     exchange_world_assign(w, shards);
     hear_report(d->commit.exchange, 10);
@@ -62,7 +62,7 @@ static int64_t hear_with_backlog(struct exchange_world *w, uint32_t shards)
         exchange_world_step(w);
     }
     kafka_world_send(w->kafka, "in", 0, "20");
-    while (exchange_take(d->commit.exchange, NULL) == 0) {
+    while (kafka_exchange_ops.take(d->commit.exchange, NULL) == 0) {
         usleep(1000);
     }
     hear_report(d->commit.exchange, 90);

@@ -1,10 +1,12 @@
-#include "epoch/exchange.h"
+#include "cluster/exchange/kafka_exchange.h"
 
 #include <inttypes.h>
 
+#include "base/check.h"
 #include "base/log.h"
-#include "client/kafka_inbox.h"
-#include "flow/channel.h"
+#include "cluster/exchange/shard_times.h"
+#include "cluster/exchange/stage_address.h"
+#include "cluster/kafka_inbox.h"
 #include "flow/merge.h"
 #include "state/shard_notes.h"
 
@@ -13,49 +15,51 @@
 #define MESSAGE_VERSION 1
 #define MESSAGE_BYTES   (512 * KIB) /* a message ends with the record that passes this */
 #define MESSAGE_COST    KIB         /* of memory, besides its bytes */
-#define SHARD_TABLES    ""          /* their channel */
+#define SHARD_TABLES    ""          /* their address */
 #define NOTE            "exchange"  /* u64 offset, then watermark_exchange_save */
 
-struct exchange {
+struct kafka_exchange {
+    struct exchange base;
     const struct job *job;
     const struct share *share;
     const struct pool *pool;
     struct kafka_inbox *inbox;
-    char *channels[LIMIT_STAGES_MAX];
-    struct promises promises;
+    char *addresses[LIMIT_STAGES_MAX];
+    struct watermark_exchange watermarks;
     uint64_t bytes_max;
 
     /* What the running epoch has taken. */
     int64_t offsets[SHARD_COUNT]; /* of the next messages */
     uint32_t moved_shards;
     uint64_t bytes;
-    bool has_left_room; /* for the sources, at some time in this run of the epoch */
+    bool has_left_room; /* the sources could be read at some point in this run of the epoch */
     struct mill_shuffle *arrived[LIMIT_STAGES_MAX];
     uint64_t counts[LIMIT_STAGES_MAX]; /* of their entries */
 };
 
 /* --- opening --- */
 
-static void renew_watermarks(struct exchange *x, uint32_t shards)
+static void renew_watermarks(struct kafka_exchange *x, uint32_t shards)
 {
     char *events[LIMIT_EVENT_TIMES_MAX] = {NULL};
     for (uint32_t i = 0; i < x->job->graph->event_count; i++) {
         events[i] = identity_find(&x->job->identities, IDENTITY_EVENT, i)->identity;
     }
-    watermark_exchange_deinit(&x->promises);
-    watermark_exchange_init(&x->promises, x->job->graph, shards, x->channels, events);
+    watermark_exchange_deinit(&x->watermarks);
+    watermark_exchange_init(&x->watermarks, x->job->graph, shards, x->addresses, events);
 }
 
-int exchange_open(struct exchange **result, const struct job *job, const struct pool *pool,
-                  struct error *e)
+static int open_exchange(struct exchange **result, const struct job *job, const struct pool *pool,
+                         struct error *e)
 {
     const struct share *share = job->options.share;
-    struct exchange *x = *result = memory_alloc(sizeof *x);
-    *x = (struct exchange){.job = job, .share = share, .pool = pool};
+    struct kafka_exchange *x = memory_alloc(sizeof *x);
+    *x = (struct kafka_exchange){{&kafka_exchange_ops}, .job = job, .share = share, .pool = pool};
+    *result = &x->base;
     uint64_t batch_bytes = job->graph->options.batch_bytes;
     x->bytes_max = batch_bytes < LIMIT_EXCHANGE_BYTES ? batch_bytes : LIMIT_EXCHANGE_BYTES;
     for (uint32_t i = 0; i < job->graph->stage_count; i++) {
-        x->channels[i] = channel_name(job->graph, &job->identities, i);
+        x->addresses[i] = stage_address_of(job->graph, &job->identities, i);
         x->arrived[i] = memory_alloc(sizeof *x->arrived[i]);
         shuffle_init(x->arrived[i], NULL, 0);
     }
@@ -65,22 +69,20 @@ int exchange_open(struct exchange **result, const struct job *job, const struct 
     return kafka_inbox_open(&x->inbox, &spec, e);
 }
 
-void exchange_close(struct exchange *x)
+static void close_exchange(struct exchange *base)
 {
-    if (x == NULL) {
-        return;
-    }
+    struct kafka_exchange *x = (struct kafka_exchange *)base;
     kafka_inbox_close(x->inbox);
     for (uint32_t i = 0; i < LIMIT_STAGES_MAX && x->arrived[i] != NULL; i++) {
         shuffle_deinit(x->arrived[i]);
         memory_free(x->arrived[i]);
-        memory_free(x->channels[i]);
+        memory_free(x->addresses[i]);
     }
-    watermark_exchange_deinit(&x->promises);
+    watermark_exchange_deinit(&x->watermarks);
     memory_free(x);
 }
 
-static void forget_taken(struct exchange *x)
+static void forget_taken(struct kafka_exchange *x)
 {
     for (uint32_t i = 0; i < x->job->graph->stage_count; i++) {
         shuffle_clear(x->arrived[i]);
@@ -91,7 +93,7 @@ static void forget_taken(struct exchange *x)
     x->bytes = 0;
 }
 
-int exchange_find_offset(struct store *s, uint32_t shard, int64_t *offset, struct error *e)
+int kafka_exchange_find_offset(struct store *s, uint32_t shard, int64_t *offset, struct error *e)
 {
     OWNED_BUFFER note = {.max = SIZE_MAX};
     int rc = shard_note_find(s, shard, NOTE, &note, e);
@@ -99,7 +101,7 @@ int exchange_find_offset(struct store *s, uint32_t shard, int64_t *offset, struc
     return rc < 0 ? rc : 0;
 }
 
-static int load_note(struct exchange *x, uint32_t shard, struct error *e)
+static int load_note(struct kafka_exchange *x, uint32_t shard, struct error *e)
 {
     OWNED_BUFFER note = {.max = SIZE_MAX};
     x->offsets[shard] = 0;
@@ -111,15 +113,16 @@ static int load_note(struct exchange *x, uint32_t shard, struct error *e)
     reader_init(&r, note.data, note.size);
     x->offsets[shard] = (int64_t)reader_u64(&r);
     if (r.failed || x->offsets[shard] < 0 ||
-        !watermark_exchange_load(&x->promises, shard, reader_bytes(&r, reader_left(&r)))) {
+        !watermark_exchange_load(&x->watermarks, shard, reader_bytes(&r, reader_left(&r)))) {
         return error_set(e, MILL_ECORRUPT, "%s: a note of shard %u is damaged", x->share->label,
                          shard);
     }
     return 0;
 }
 
-int exchange_reassign(struct exchange *x, struct error *e)
+static int reassign(struct exchange *base, struct error *e)
 {
+    struct kafka_exchange *x = (struct kafka_exchange *)base;
     forget_taken(x);
     kafka_inbox_reset(x->inbox);
     renew_watermarks(x, x->share->shards);
@@ -133,24 +136,21 @@ int exchange_reassign(struct exchange *x, struct error *e)
     return 0;
 }
 
-struct promises *exchange_watermarks(struct exchange *x)
-{
-    return &x->promises;
-}
-
 /* Instances may run epochs with the same number, but not with the same first shard. */
-void exchange_begin(struct exchange *x, struct host_epoch *of)
+static void begin(struct exchange *base, struct host_epoch *of)
 {
+    struct kafka_exchange *x = (struct kafka_exchange *)base;
     x->has_left_room = false;
-    of->place = of->number * SHARD_COUNT + shards_next(x->promises.shards, 0);
+    of->place = of->number * SHARD_COUNT + shards_next(x->watermarks.shards, 0);
 }
 
 /* --- receiving --- */
 
-static void deliver(struct exchange *x, struct slice channel, struct packed_run run, uint32_t count)
+static void deliver(struct kafka_exchange *x, struct slice address, struct packed_run run,
+                    uint32_t count)
 {
     for (uint32_t i = 0; i < x->job->graph->stage_count; i++) {
-        if (slice_is(channel, x->channels[i])) {
+        if (slice_is(address, x->addresses[i])) {
             shuffle_add_packed(x->arrived[i], run);
             x->counts[i] += count;
             return;
@@ -158,29 +158,29 @@ static void deliver(struct exchange *x, struct slice channel, struct packed_run 
     }
     log_warn("%s: shard %u drops %u values that an earlier script sent to its %.*s; to lose none, "
              "change such an operator with a reload",
-             x->share->label, run.shard, count, (int)channel.size, channel.data);
+             x->share->label, run.shard, count, (int)address.size, address.data);
 }
 
-/* @return false: this version has not written it */
-static bool read_message(struct exchange *x, uint32_t shard, struct slice bytes)
+/* @return false: the message has a format that this version does not know */
+static bool read_message(struct kafka_exchange *x, uint32_t shard, struct slice bytes)
 {
     struct reader r;
     reader_init(&r, bytes.data, bytes.size);
     uint8_t version = reader_u8(&r);
     uint32_t count = reader_u32(&r);
-    struct slice channel = reader_string(&r);
+    struct slice address = reader_string(&r);
     struct slice body = reader_bytes(&r, reader_left(&r));
     if (r.failed || version != MESSAGE_VERSION) {
         return false;
     }
-    if (slice_is(channel, SHARD_TABLES)) {
-        return shard_table_apply(&x->promises.heard[shard].next, body);
+    if (slice_is(address, SHARD_TABLES)) {
+        return shard_table_apply(&x->watermarks.received[shard].next, body);
     }
-    deliver(x, channel, (struct packed_run){shard, body}, count);
+    deliver(x, address, (struct packed_run){shard, body}, count);
     return true;
 }
 
-static int take_message(struct exchange *x, const rd_kafka_message_t *m, struct error *e)
+static int take_message(struct kafka_exchange *x, const rd_kafka_message_t *m, struct error *e)
 {
     uint32_t shard = (uint32_t)m->partition;
     const char *topic = x->share->repartition;
@@ -201,8 +201,9 @@ static int take_message(struct exchange *x, const rd_kafka_message_t *m, struct 
     return 1;
 }
 
-int exchange_take(struct exchange *x, struct error *e)
+static int take(struct exchange *base, struct error *e)
 {
+    struct kafka_exchange *x = (struct kafka_exchange *)base;
     int rc = 1;
     while (rc == 1 && x->bytes < x->bytes_max) {
         const rd_kafka_message_t *m = NULL;
@@ -213,13 +214,9 @@ int exchange_take(struct exchange *x, struct error *e)
     return rc;
 }
 
-bool exchange_holds_sources(const struct exchange *x)
+static uint64_t count_taken(const struct exchange *base)
 {
-    return !x->has_left_room || exchange_is_draining(x);
-}
-
-uint64_t exchange_count(const struct exchange *x)
-{
+    const struct kafka_exchange *x = (const struct kafka_exchange *)base;
     uint64_t most = 0;
     for (uint32_t i = 0; i < x->job->graph->stage_count; i++) {
         most = x->counts[i] > most ? x->counts[i] : most;
@@ -227,17 +224,19 @@ uint64_t exchange_count(const struct exchange *x)
     return most;
 }
 
-uint32_t exchange_shards(const struct exchange *x, uint32_t stage)
+static uint32_t running_shards(const struct exchange *base, uint32_t stage)
 {
-    uint32_t shards = watermark_exchange_running(&x->promises, stage);
+    const struct kafka_exchange *x = (const struct kafka_exchange *)base;
+    uint32_t shards = watermark_exchange_running(&x->watermarks, stage);
     for (uint32_t i = 0; i < x->arrived[stage]->packed_count; i++) {
         shards |= 1u << x->arrived[stage]->packed[i].shard;
     }
     return shards;
 }
 
-void exchange_fill_task(struct exchange *x, struct stage_task *task)
+static void fill_task(struct exchange *base, struct stage_task *task)
 {
+    struct kafka_exchange *x = (struct kafka_exchange *)base;
     if (stage_is_exchanged(&x->job->graph->stages[task->stage])) {
         task->shuffles = &x->arrived[task->stage];
         task->worker_count = 1;
@@ -247,7 +246,8 @@ void exchange_fill_task(struct exchange *x, struct stage_task *task)
 /* --- sending --- */
 
 /* The workers' shuffles that have records to send to a stage. @return how many */
-static uint32_t find_outgoing(const struct exchange *x, uint32_t stage, struct mill_shuffle **found)
+static uint32_t find_outgoing(const struct kafka_exchange *x, uint32_t stage,
+                              struct mill_shuffle **found)
 {
     struct host *hosts[LIMIT_WORKERS_MAX];
     bool is_exchanged = stage_is_exchanged(&x->job->graph->stages[stage]);
@@ -263,7 +263,7 @@ static uint32_t find_outgoing(const struct exchange *x, uint32_t stage, struct m
 }
 
 struct sender {
-    const struct exchange *x;
+    const struct kafka_exchange *x;
     struct kafka_producer *producer;
     rd_kafka_topic_t *topic;
     uint32_t shard; /* that it sends to */
@@ -271,14 +271,14 @@ struct sender {
     uint32_t count; /* of its entries */
 };
 
-static void begin_message(struct sender *s, const char *channel)
+static void begin_message(struct sender *s, const char *address)
 {
     buffer_clear(&s->message);
     s->count = 0;
     (void)!buffer_append(&s->message, MESSAGE_MARK, MARK_BYTES);
     (void)!bytes_add_u8(&s->message, MESSAGE_VERSION);
     (void)!bytes_add_u32(&s->message, 0); /* send_message sets it */
-    (void)!bytes_add_string(&s->message, channel, strlen(channel));
+    (void)!bytes_add_string(&s->message, address, strlen(address));
 }
 
 static int send_message(struct sender *s, struct error *e)
@@ -294,7 +294,7 @@ static int send_merged(struct sender *s, uint32_t stage, struct merge *m, struct
     const struct shuffle_entry *entry = NULL;
     int rc = merge_next(m, &entry, e);
     while (rc == 1) {
-        begin_message(s, s->x->channels[stage]);
+        begin_message(s, s->x->addresses[stage]);
         do {
             packed_run_add(&s->message, entry, has_times);
             s->count++;
@@ -320,19 +320,19 @@ static int send_records(struct sender *s, uint32_t stage, struct error *e)
     return rc;
 }
 
-/* The promises come last: a receiver may take only the first messages of a transaction. */
+/* The watermarks come last: a receiver may take only the first messages of a transaction. */
 static int send_to_shard(struct sender *s, struct error *e)
 {
-    const struct promises *p = &s->x->promises;
+    const struct watermark_exchange *p = &s->x->watermarks;
     int rc = 0;
     for (uint32_t i = 0; i < p->graph->stage_count && rc == 0; i++) {
         rc = send_records(s, i, e);
     }
-    if (rc != 0 || !watermark_exchange_have_news(p)) {
+    if (rc != 0 || !watermark_exchange_has_changes(p)) {
         return rc;
     }
     begin_message(s, SHARD_TABLES);
-    shard_table_encode(&p->told.next, p->shards, &s->message);
+    shard_table_encode(&p->sent.next, p->shards, &s->message);
     return send_message(s, e);
 }
 
@@ -353,9 +353,9 @@ static void list_offset(void *context, uint64_t partition, enum watermark_place 
     }
 }
 
-static void list_offsets(const struct exchange *x, rd_kafka_topic_partition_list_t *offsets)
+static void list_offsets(const struct kafka_exchange *x, rd_kafka_topic_partition_list_t *offsets)
 {
-    FOR_EACH_SHARD (shard, x->promises.shards) {
+    FOR_EACH_SHARD (shard, x->watermarks.shards) {
         kafka.topic_partition_list_add(offsets, x->share->repartition, (int32_t)shard)->offset =
             x->offsets[shard];
     }
@@ -365,9 +365,11 @@ static void list_offsets(const struct exchange *x, rd_kafka_topic_partition_list
     }
 }
 
-int exchange_send(struct exchange *x, struct kafka_producer *producer,
-                  rd_kafka_topic_partition_list_t *offsets, struct error *e)
+int kafka_exchange_send(struct exchange *base, struct kafka_producer *producer,
+                        rd_kafka_topic_partition_list_t *offsets, struct error *e)
 {
+    struct kafka_exchange *x = (struct kafka_exchange *)base;
+    check(base->ops == &kafka_exchange_ops);
     struct sender s = {x, producer, .message = {.max = SIZE_MAX}};
     struct slice topic = {x->share->repartition, strlen(x->share->repartition)};
     int rc = kafka_producer_topic(producer, topic, &s.topic, e);
@@ -381,7 +383,7 @@ int exchange_send(struct exchange *x, struct kafka_producer *producer,
 
 /* --- committing --- */
 
-static bool has_messages(const struct exchange *x)
+static bool has_messages(const struct kafka_exchange *x)
 {
     struct mill_shuffle *shuffles[LIMIT_WORKERS_MAX];
     for (uint32_t i = 0; i < x->job->graph->stage_count; i++) {
@@ -389,40 +391,107 @@ static bool has_messages(const struct exchange *x)
             return true;
         }
     }
-    return watermark_exchange_have_news(&x->promises);
+    return watermark_exchange_has_changes(&x->watermarks);
 }
 
-void exchange_commit_into(const struct exchange *x, struct store_batch *batch)
+static void commit_into(const struct exchange *base, struct store_batch *batch)
 {
+    const struct kafka_exchange *x = (const struct kafka_exchange *)base;
     OWNED_BUFFER note = {.max = SIZE_MAX};
-    uint32_t changed = has_messages(x) ? x->promises.shards : x->moved_shards;
+    uint32_t changed = has_messages(x) ? x->watermarks.shards : x->moved_shards;
     FOR_EACH_SHARD (shard, changed) {
         buffer_clear(&note);
         (void)!bytes_add_u64(&note, (uint64_t)x->offsets[shard]);
-        watermark_exchange_save(&x->promises, shard, &note);
+        watermark_exchange_save(&x->watermarks, shard, &note);
         shard_note_put(batch, shard, NOTE, buffer_slice(&note));
     }
 }
 
-void exchange_committed(struct exchange *x)
+static void committed(struct exchange *base)
 {
-    watermark_exchange_committed(&x->promises);
+    struct kafka_exchange *x = (struct kafka_exchange *)base;
+    watermark_exchange_committed(&x->watermarks);
     forget_taken(x);
 }
 
 /* --- draining --- */
 
-void exchange_drain(struct exchange *x, uint64_t token)
+void kafka_exchange_drain(struct exchange *base, uint64_t token)
 {
-    x->promises.drain = token;
+    kafka_exchange_watermarks(base)->drain = token;
 }
 
-bool exchange_is_draining(const struct exchange *x)
+static bool is_draining(const struct exchange *base)
 {
-    return x->promises.drain != 0;
+    return ((const struct kafka_exchange *)base)->watermarks.drain != 0;
 }
 
-bool exchange_is_drained(const struct exchange *x)
+bool kafka_exchange_is_drained(const struct exchange *base)
 {
-    return exchange_is_draining(x) && watermark_exchange_are_drained(&x->promises);
+    check(base->ops == &kafka_exchange_ops);
+    const struct kafka_exchange *x = (const struct kafka_exchange *)base;
+    return is_draining(base) && watermark_exchange_is_drained(&x->watermarks);
 }
+
+/* --- event time --- */
+
+struct watermark_exchange *kafka_exchange_watermarks(struct exchange *base)
+{
+    check(base->ops == &kafka_exchange_ops);
+    return &((struct kafka_exchange *)base)->watermarks;
+}
+
+static int load_times(struct exchange *base, uint32_t event, struct watermark *w, struct error *e)
+{
+    const struct kafka_exchange *x = (struct kafka_exchange *)base;
+    return shard_times_load(x->job, &x->watermarks, event, w, e);
+}
+
+static void add_reports(struct exchange *base, uint32_t event, struct watermark *w)
+{
+    watermark_exchange_add_reports(kafka_exchange_watermarks(base), event, w);
+}
+
+static void announce(struct exchange *base, struct watermark *marks, bool has_read)
+{
+    struct kafka_exchange *x = (struct kafka_exchange *)base;
+    bool has_records = has_read || count_taken(base) > 0;
+    bool held_sources = !x->has_left_room || is_draining(base);
+    shard_times_announce(x->job, &x->watermarks, marks, has_records, held_sources);
+}
+
+static int64_t watermark_of(const struct exchange *base, const struct stage_task *task,
+                            uint32_t event, enum stage_watermark which)
+{
+    const struct watermark_exchange *w = &((const struct kafka_exchange *)base)->watermarks;
+    if (which == STAGE_WATERMARK_LATENESS) {
+        return watermark_exchange_sent(w, task->stage, event);
+    }
+    return watermark_exchange_received(w, task->shard, task->stage, event,
+                                       which == STAGE_WATERMARK_NEXT);
+}
+
+static void commit_times(const struct exchange *base, uint32_t event, const struct watermark *w,
+                         struct store_batch *batch)
+{
+    shard_times_commit_into(((const struct kafka_exchange *)base)->job, event, w, batch);
+}
+
+const struct exchange_ops kafka_exchange_ops = {
+    .open = open_exchange,
+    .close = close_exchange,
+    .reassign = reassign,
+    .load_times = load_times,
+    .begin = begin,
+    .take = take,
+    .is_draining = is_draining,
+    .count = count_taken,
+    .add_reports = add_reports,
+    .announce = announce,
+    .watermark = watermark_of,
+    .shards = running_shards,
+    .fill_task = fill_task,
+    .commit_into = commit_into,
+    .commit_times = commit_times,
+    .committed = committed,
+};

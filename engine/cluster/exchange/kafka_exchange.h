@@ -1,0 +1,40 @@
+/*
+ * The exchange of a cluster (epoch/exchange.h), over Kafka. An epoch writes the records for a stage
+ * to the repartition topic, in its transaction. The stage runs over the records that earlier
+ * transactions wrote there.
+ *
+ *     workers' shuffles ─merge─► kafka_exchange_send ─► partition N ─► take ─► shard N
+ *
+ * A message is: "\xffmill"; u8 version; u32 count; string address; `count` entries
+ * (flow/packed_run.h). The address names the stage (stage_address.h). If it is empty, a shard table
+ * follows instead (watermark_exchange.h). A message with any other start belongs to another
+ * program, and is ignored.
+ *
+ * Owner: the coordinator. kafka_exchange_send runs in the background.
+ */
+#pragma once
+
+#include "client/kafka_producer.h"
+#include "cluster/exchange/watermark_exchange.h"
+#include "epoch/exchange.h"
+
+/** For job_options.exchange_ops. The functions below accept only an exchange that these opened. */
+extern const struct exchange_ops kafka_exchange_ops;
+
+/** How far committed epochs have read a shard's partition, according to the store.
+ *  @return 0, or as store_get. @thread any */
+int kafka_exchange_find_offset(struct store *s, uint32_t shard, int64_t *offset, struct error *e);
+/** Valid until the exchange is closed. Open to tests. */
+struct watermark_exchange *kafka_exchange_watermarks(struct exchange *base);
+
+/** Send records and watermarks in the open transaction. Add the positions of all input to
+ *  `offsets`. @return 0, MILL_EIO, or as kafka_producer_send */
+int kafka_exchange_send(struct exchange *base, struct kafka_producer *producer,
+                        rd_kafka_topic_partition_list_t *offsets, struct error *e);
+
+/** Stop reading the sources, and let the records in the topic arrive. Call it between epochs, and
+ *  again after each reassignment.
+ *  @param token  below 2^48; the same on all instances, and new for each drain. 0 ends the drain */
+void kafka_exchange_drain(struct exchange *base, uint64_t token);
+/** Whether this instance's shards have received and sent their last records. */
+bool kafka_exchange_is_drained(const struct exchange *base);

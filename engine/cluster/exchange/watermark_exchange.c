@@ -1,0 +1,276 @@
+#include "cluster/exchange/watermark_exchange.h"
+
+#include "base/memory.h"
+
+/* The shard table has these rows... */
+enum {
+    ROW_DRAIN, /* token * LEVELS + level: its last record for stages below `level` is sent */
+    ROW_WAITS, /* 1: the shard may have open windows or timers */
+    ROW_EVENTS
+};
+
+/* ...and then each of these for each event time. */
+enum {
+    EVENT_SEEN, /* watermark_of_shard */
+    EVENT_LARGEST,
+    EVENT_WATERMARK, /* of the shard's instance. From here on, rows may move with the clock */
+    EVENT_WATERMARKS /* the output watermarks, one for each stage */
+};
+
+#define LEVELS 256
+_Static_assert(LIMIT_STAGES_MAX + 1 < LEVELS, "the last level follows the last stage");
+
+static uint32_t row_of(const struct watermark_exchange *x, uint32_t kind, uint32_t event)
+{
+    return ROW_EVENTS + kind * x->graph->event_count + event;
+}
+
+static uint32_t row_count(const struct watermark_exchange *x)
+{
+    return row_of(x, EVENT_WATERMARKS + x->graph->stage_count, 0);
+}
+
+static int64_t smaller(int64_t a, int64_t b)
+{
+    return a < b ? a : b;
+}
+
+/* --- opening --- */
+
+static void name_rows(struct watermark_exchange *x, char *const *stages, char *const *events)
+{
+    x->names = memory_zero(row_count(x), sizeof *x->names);
+    x->names[ROW_DRAIN] = ROW_DRAIN;
+    x->names[ROW_WAITS] = ROW_WAITS;
+    for (uint32_t kind = 0; kind < EVENT_WATERMARKS + x->graph->stage_count; kind++) {
+        const char *stage = kind < EVENT_WATERMARKS ? NULL : stages[kind - EVENT_WATERMARKS];
+        uint64_t seed = stage == NULL ? kind : hash_bytes(stage, strlen(stage));
+        for (uint32_t i = 0; i < x->graph->event_count; i++) {
+            x->names[row_of(x, kind, i)] = hash_bytes_seeded(events[i], strlen(events[i]), seed);
+        }
+    }
+}
+
+static void pair_init(struct shard_table_pair *pair, const struct watermark_exchange *x)
+{
+    shard_table_init(&pair->now, x->names, row_count(x));
+    shard_table_init(&pair->next, x->names, row_count(x));
+}
+
+static void pair_deinit(struct shard_table_pair *pair)
+{
+    shard_table_deinit(&pair->now);
+    shard_table_deinit(&pair->next);
+}
+
+void watermark_exchange_init(struct watermark_exchange *x, const struct graph *g, uint32_t shards,
+                             char *const *stages, char *const *events)
+{
+    *x = (struct watermark_exchange){.graph = g, .shards = shards};
+    name_rows(x, stages, events);
+    pair_init(&x->sent, x);
+    FOR_EACH_SHARD (shard, shards) {
+        pair_init(&x->received[shard], x);
+    }
+}
+
+void watermark_exchange_deinit(struct watermark_exchange *x)
+{
+    FOR_EACH_SHARD (shard, x->shards) {
+        pair_deinit(&x->received[shard]);
+    }
+    pair_deinit(&x->sent);
+    memory_free(x->names);
+}
+
+/* --- saving and loading a shard --- */
+
+void watermark_exchange_save(const struct watermark_exchange *x, uint32_t shard,
+                             struct buffer *into)
+{
+    OWNED_BUFFER sent = {.max = SIZE_MAX};
+    shard_table_encode(&x->sent.next, 1u << shard, &sent);
+    (void)!bytes_add_string(into, sent.data, sent.size);
+    shard_table_encode(&x->received[shard].next, SHARDS_ALL, into);
+}
+
+static bool pair_load(struct shard_table_pair *pair, struct slice bytes)
+{
+    return shard_table_apply(&pair->now, bytes) && shard_table_apply(&pair->next, bytes);
+}
+
+bool watermark_exchange_load(struct watermark_exchange *x, uint32_t shard, struct slice saved)
+{
+    struct reader r;
+    reader_init(&r, saved.data, saved.size);
+    struct slice sent = reader_string(&r);
+    struct slice received = reader_bytes(&r, reader_left(&r));
+    return !r.failed && pair_load(&x->sent, sent) && pair_load(&x->received[shard], received);
+}
+
+void watermark_exchange_resume(const struct watermark_exchange *x, uint32_t event,
+                               struct watermark *w)
+{
+    w->now_ms = shard_table_least(&x->sent.now, row_of(x, EVENT_WATERMARK, event), x->shards);
+    w->largest_ms = shard_table_most(&x->sent.now, row_of(x, EVENT_LARGEST, event), x->shards);
+    watermark_abandon(w);
+}
+
+/* --- draining --- */
+
+/* The least level of some shards in the current drain. */
+static uint32_t level_of(const struct watermark_exchange *x, const struct shard_table *b,
+                         uint32_t shards)
+{
+    int64_t least = LEVELS;
+    FOR_EACH_SHARD (shard, shards) {
+        int64_t sent = b->rows[ROW_DRAIN][shard];
+        least = smaller(least, sent / LEVELS == (int64_t)x->drain ? sent % LEVELS : 0);
+    }
+    return (uint32_t)least;
+}
+
+/* A shard that has all records for some stages runs them for the last time in this epoch. */
+static void drain_further(struct watermark_exchange *x)
+{
+    FOR_EACH_SHARD (shard, x->shards) {
+        uint32_t complete = level_of(x, &x->received[shard].next, SHARDS_ALL);
+        int64_t level = smaller(complete, x->graph->stage_count) + 1;
+        x->sent.next.rows[ROW_DRAIN][shard] = (int64_t)x->drain * LEVELS + level;
+    }
+}
+
+/* An instance that has left the drain earlier than this one may move the watermark again. */
+static bool has_finished(const struct watermark_exchange *x, uint32_t shard, uint32_t stage)
+{
+    const struct shard_table_pair *received = &x->received[shard];
+    return level_of(x, &x->sent.now, 1u << shard) > stage + 1 &&
+           !shard_table_rows_differ(&received->now, &received->next, ROW_EVENTS, row_count(x));
+}
+
+uint32_t watermark_exchange_running(const struct watermark_exchange *x, uint32_t stage)
+{
+    if (x->graph->stages[stage].spread != SPREAD_KEYS) {
+        return SHARDS_ALL; /* they only divide the instance's own work */
+    }
+    uint32_t running = 0;
+    FOR_EACH_SHARD (shard, x->shards) {
+        running |= (uint32_t)!has_finished(x, shard, stage) << shard;
+    }
+    return running;
+}
+
+bool watermark_exchange_is_drained(const struct watermark_exchange *x)
+{
+    return level_of(x, &x->sent.now, x->shards) > x->graph->stage_count;
+}
+
+/* --- event time --- */
+
+int64_t watermark_exchange_sent(const struct watermark_exchange *x, uint32_t stage, uint32_t event)
+{
+    return shard_table_least(&x->sent.now, row_of(x, EVENT_WATERMARKS + stage, event), x->shards);
+}
+
+int64_t watermark_exchange_received(const struct watermark_exchange *x, uint32_t shard,
+                                    uint32_t stage, uint32_t event, bool next)
+{
+    if (!shards_have(x->shards, shard)) {
+        return WATERMARK_NONE;
+    }
+    const struct shard_table *b = next ? &x->received[shard].next : &x->received[shard].now;
+    return shard_table_least(b, row_of(x, EVENT_WATERMARKS + stage, event), SHARDS_ALL);
+}
+
+/* All shards receive the same tables eventually, so any of them will do. */
+static const struct shard_table *any_received(const struct watermark_exchange *x)
+{
+    return x->shards == 0 ? &x->sent.now : &x->received[shards_next(x->shards, 0)].next;
+}
+
+void watermark_exchange_add_reports(const struct watermark_exchange *x, uint32_t event,
+                                    struct watermark *w)
+{
+    const struct shard_table *b = any_received(x);
+    FOR_EACH_SHARD (shard, SHARDS_ALL & ~x->shards) {
+        watermark_hear(w, shard, b->rows[row_of(x, EVENT_SEEN, event)][shard],
+                       b->rows[row_of(x, EVENT_LARGEST, event)][shard]);
+    }
+}
+
+static void report(struct watermark_exchange *x, uint32_t event, const struct watermark *w)
+{
+    struct shard_table *b = &x->sent.next;
+    FOR_EACH_SHARD (shard, x->shards) {
+        b->rows[row_of(x, EVENT_SEEN, event)][shard] = watermark_of_shard(w, shard);
+    }
+    shard_table_set(b, row_of(x, EVENT_LARGEST, event), x->shards, w->next_largest_ms);
+    shard_table_set(b, row_of(x, EVENT_WATERMARK, event), x->shards, w->next_ms);
+}
+
+/* Set the output watermark for a stage, whose input has reached `ms` in this instance.
+ * @return the watermark of the stage's results */
+static int64_t pass_stage(struct watermark_exchange *x, uint32_t operator_id, uint32_t event,
+                          int64_t ms)
+{
+    uint32_t stage = graph_stage_of(x->graph, operator_id);
+    shard_table_raise(&x->sent.next, row_of(x, EVENT_WATERMARKS + stage, event), x->shards, ms);
+    FOR_EACH_SHARD (shard, stage_is_exchanged(&x->graph->stages[stage]) ? x->shards : 0) {
+        ms = smaller(ms, watermark_exchange_received(x, shard, stage, event, true));
+    }
+    return ms;
+}
+
+/* Follow a watermark through the operators. Each one comes after its inputs. */
+static void propagate(struct watermark_exchange *x, uint32_t event, int64_t watermark_ms)
+{
+    OWNED int64_t *reached = memory_zero(x->graph->operator_count + 1, sizeof *reached);
+    for (uint32_t id = 1; id <= x->graph->operator_count; id++) {
+        const struct graph_operator *o = &x->graph->operators[id];
+        int64_t ms = watermark_ms;
+        for (uint32_t i = 0; i < o->input_count; i++) {
+            ms = smaller(ms, reached[o->inputs[i]]);
+        }
+        reached[id] = o->role == ROLE_STAGE ? pass_stage(x, id, event, ms) : ms;
+    }
+}
+
+/* An idle watermark moves with the clock. That is worth a transaction only while a shard waits. */
+static bool is_worth_sending(const struct watermark_exchange *x, bool waits)
+{
+    return waits || shard_table_most(any_received(x), ROW_WAITS, SHARDS_ALL & ~x->shards) == 1 ||
+           shard_table_rows_differ(&x->sent.now, &x->sent.next, 0, row_of(x, EVENT_WATERMARK, 0));
+}
+
+/* Event time stands still in a drain, since a stage that has finished closes no windows. */
+void watermark_exchange_announce(struct watermark_exchange *x, const struct watermark *marks,
+                                 bool waits)
+{
+    shard_table_copy(&x->sent.next, &x->sent.now);
+    if (x->drain != 0) {
+        drain_further(x);
+        return;
+    }
+    shard_table_set(&x->sent.next, ROW_DRAIN, x->shards, SHARD_TABLE_BLANK);
+    shard_table_set(&x->sent.next, ROW_WAITS, x->shards, waits ? 1 : SHARD_TABLE_BLANK);
+    for (uint32_t i = 0; i < x->graph->event_count; i++) {
+        report(x, i, &marks[i]);
+        propagate(x, i, marks[i].next_ms);
+    }
+    if (!is_worth_sending(x, waits)) {
+        shard_table_copy(&x->sent.next, &x->sent.now);
+    }
+}
+
+bool watermark_exchange_has_changes(const struct watermark_exchange *x)
+{
+    return shard_table_rows_differ(&x->sent.now, &x->sent.next, 0, row_count(x));
+}
+
+void watermark_exchange_committed(struct watermark_exchange *x)
+{
+    shard_table_copy(&x->sent.now, &x->sent.next);
+    FOR_EACH_SHARD (shard, x->shards) {
+        shard_table_copy(&x->received[shard].now, &x->received[shard].next);
+    }
+}

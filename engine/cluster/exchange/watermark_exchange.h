@@ -1,0 +1,80 @@
+/*
+ * How the shards of a cluster agree on event time. After its records, each shard sends its column
+ * of a shard table to all shards. The column has:
+ *
+ *     a report            how far its source partitions have come. From all reports, each instance
+ *                         computes the watermark that a single job would have
+ *     output watermarks   for each stage, a time below which the shard sends no more records
+ *
+ * A shard closes windows by the least output watermark that it has received. An instance judges
+ * lateness by the least one that it has sent. So no record arrives late, wherever the shards move.
+ *
+ * In a *drain*, each shard announces that it has sent its last record, one stage after the other.
+ *
+ * docs/internals/exchange.md has the reasons. Pure. Owner: the coordinator.
+ */
+#pragma once
+
+#include "cluster/exchange/shard_table.h"
+#include "flow/graph.h"
+#include "flow/watermark.h"
+
+/** A shard table as it was committed, and as the running epoch makes it. */
+struct shard_table_pair {
+    struct shard_table now;
+    struct shard_table next;
+};
+
+struct watermark_exchange {
+    const struct graph *graph; /**< borrowed */
+    uint32_t shards;           /**< of this instance */
+    uint64_t *names;           /**< of the shard tables' rows */
+    struct shard_table_pair sent;
+    struct shard_table_pair received[SHARD_COUNT]; /**< by receiving shard */
+    uint64_t drain; /**< the token of the drain that the running epoch is in; 0: there is none */
+};
+
+/** Whether a stage gets its records through the repartition topic. Others stay in the instance. */
+static inline bool stage_is_exchanged(const struct graph_stage *s)
+{
+    return s->spread == SPREAD_KEYS && s->shows == 0;
+}
+
+/** @param stages, events  for each one a name that all instances agree on */
+void watermark_exchange_init(struct watermark_exchange *x, const struct graph *g, uint32_t shards,
+                             char *const *stages, char *const *events);
+/** @param x  may be all zero */
+void watermark_exchange_deinit(struct watermark_exchange *x);
+
+/** Append a shard's tables, as they are after the running epoch. */
+void watermark_exchange_save(const struct watermark_exchange *x, uint32_t shard,
+                             struct buffer *into);
+/** @return false: `saved` is damaged */
+bool watermark_exchange_load(struct watermark_exchange *x, uint32_t shard, struct slice saved);
+/** Let a new watermark continue where the shards' previous owners stopped. */
+void watermark_exchange_resume(const struct watermark_exchange *x, uint32_t event,
+                               struct watermark *w);
+
+/* An epoch calls these in order. A replay keeps what the first run received. */
+
+/** This instance's least output watermark for a stage. Older records are late. */
+int64_t watermark_exchange_sent(const struct watermark_exchange *x, uint32_t stage, uint32_t event);
+/** Add the reports of other instances' shards to a watermark, before it advances. */
+void watermark_exchange_add_reports(const struct watermark_exchange *x, uint32_t event,
+                                    struct watermark *w);
+/** Decide what the shards send in this epoch.
+ *  @param marks  by event time, advanced; their partitions have their shards
+ *  @param waits  the instance may have windows or timers that wait for a watermark */
+void watermark_exchange_announce(struct watermark_exchange *x, const struct watermark *marks,
+                                 bool waits);
+/** The least watermark that a shard has received for a stage, before or after this epoch. */
+int64_t watermark_exchange_received(const struct watermark_exchange *x, uint32_t shard,
+                                    uint32_t stage, uint32_t event, bool next);
+/** The shards for which a stage runs even without records. */
+uint32_t watermark_exchange_running(const struct watermark_exchange *x, uint32_t stage);
+/** Whether `sent.next` must be sent. */
+bool watermark_exchange_has_changes(const struct watermark_exchange *x);
+void watermark_exchange_committed(struct watermark_exchange *x);
+
+/** Whether all stages of this instance's shards have had their last record in the drain. */
+bool watermark_exchange_is_drained(const struct watermark_exchange *x);
