@@ -1,5 +1,5 @@
 /*
- * Threads that work beside the coordinator.
+ * Starts every thread of the engine's own.
  */
 #pragma once
 
@@ -8,14 +8,22 @@
 
 #include "base/check.h"
 
-/** Start a thread that gets no signals: those are the coordinator's. */
-static inline void thread_start(pthread_t *thread, void *(*run)(void *context), void *context)
+/** Start a thread that gets no signals: those are the coordinator's. @return 0, or an errno */
+static inline int thread_try_start(pthread_t *thread, void *(*run)(void *context), void *context)
 {
     sigset_t all;
     sigset_t before;
     sigfillset(&all);
+    sigdelset(&all, SIGTTIN); /* else a job in the background fails to read its terminal */
     pthread_sigmask(SIG_SETMASK, &all, &before);
     int rc = pthread_create(thread, NULL, run, context);
-    check(rc == 0);
     pthread_sigmask(SIG_SETMASK, &before, NULL);
+    return rc;
+}
+
+/** The same for a thread without which the program cannot go on. */
+static inline void thread_start(pthread_t *thread, void *(*run)(void *context), void *context)
+{
+    int rc = thread_try_start(thread, run, context);
+    check(rc == 0);
 }

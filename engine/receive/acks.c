@@ -2,6 +2,7 @@
 
 #include "base/lock.h"
 #include "base/log.h"
+#include "base/thread.h"
 
 #define BLOCKED_MS 5000 /* an idle job commits nothing */
 
@@ -45,7 +46,7 @@ int acks_start(struct acks *r, struct receiver *x, void (*give)(const struct ack
                        .give = give,
                        .lock = PTHREAD_MUTEX_INITIALIZER,
                        .changed = PTHREAD_COND_INITIALIZER};
-    int rc = pthread_create(&r->thread, NULL, keep_syncing, r);
+    int rc = thread_try_start(&r->thread, keep_syncing, r);
     r->is_running = rc == 0;
     return rc == 0 ? 0 : error_set_system(e, rc, "cannot make a thread for %s", x->name);
 }

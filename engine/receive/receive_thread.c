@@ -5,6 +5,7 @@
 #include "base/backoff.h"
 #include "base/clock.h"
 #include "base/lock.h"
+#include "base/thread.h"
 #include "source/received/receiver_source.h"
 
 static struct receive_thread *of(struct receiver *x)
@@ -117,7 +118,7 @@ void receive_thread_init(struct receiver *x)
 int receive_thread_start(struct receiver *x, void *(*run)(void *), struct error *e)
 {
     of(x)->handed = receiver_source_handed(x->source);
-    int rc = pthread_create(&of(x)->thread, NULL, run, x);
+    int rc = thread_try_start(&of(x)->thread, run, x);
     return rc == 0 ? 0 : error_set_system(e, rc, "cannot make a thread for %s", x->name);
 }
 

@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/hash.h"
 #include "base/log.h"
+#include "base/thread.h"
 #include "client/postgres.h"
 #include "client/sqlite.h"
 
@@ -112,7 +113,7 @@ static void begin_if_due(struct side_query *q)
         return;
     }
     q->is_done = false;
-    int failure = pthread_create(&q->thread, NULL, refresh, q);
+    int failure = thread_try_start(&q->thread, refresh, q);
     q->is_running = failure == 0;
     if (failure != 0) {
         error_set_system(&q->error, failure, "cannot start a thread");

@@ -13,6 +13,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/text.h"
+#include "base/thread.h"
 
 #define POLL_MS 20
 /* If two checks are further apart, the process was stopped or the machine slept: the rest does not
@@ -383,8 +384,7 @@ void watchdog_start(watchdog_stuck_fn on_stuck, void *context)
     dog.owner = luaL_newstate();
     check(dog.owner != NULL);
     give_profiler_to(dog.owner);
-    int rc = pthread_create(&dog.thread, NULL, run, NULL);
-    check(rc == 0);
+    thread_start(&dog.thread, run, NULL);
     dog.running = true;
     pthread_mutex_unlock(&dog.lock);
 }
