@@ -1,8 +1,8 @@
 #include "inspect/cluster.h"
 
-#include "base/check.h"
 #include "cluster/cluster_status.h"
 #include "data/pack.h"
+#include "run/background.h"
 
 #define LOOKS_MAX 2 /* at a time; commits need threads of the pool, too */
 
@@ -10,7 +10,6 @@ struct look {
     struct runner *runner;
     void (*done)(void *context, const struct buffer *answer, const struct error *e);
     void *context;
-    uv_work_t work;
     struct cluster_status cluster_status;
     int rc;
     struct error error;
@@ -64,17 +63,16 @@ static void pack_cluster_status(const struct cluster_status *c, struct buffer *i
 
 /* --- asking --- */
 
-static void on_work(uv_work_t *work)
+static void on_work(void *context)
 {
-    struct look *x = work->data;
+    struct look *x = context;
     x->rc = x->rc == 0 ? cluster_status_take(&x->cluster_status, &x->error) : x->rc;
 }
 
-static void on_taken(uv_work_t *work, int status)
+static void on_taken(void *context)
 {
-    struct look *x = work->data;
+    struct look *x = context;
     OWNED_BUFFER answer = {.max = LIMIT_CONTROL_ANSWER_BYTES};
-    check(status == 0);
     x->runner->cluster_status_count--;
     if (x->rc == 0) {
         pack_cluster_status(&x->cluster_status, &answer);
@@ -101,10 +99,9 @@ void inspect_cluster_begin(struct runner *r,
         done(context, NULL, &e);
     } else {
         struct look *x = memory_alloc(sizeof *x);
-        *x = (struct look){r, done, context, .work.data = x};
+        *x = (struct look){.runner = r, .done = done, .context = context};
         x->rc = cluster_status_init(&x->cluster_status, &r->now->job, &x->error);
         r->cluster_status_count++;
-        int rc = uv_queue_work(&r->loop.uv, &x->work, on_work, on_taken);
-        check(rc == 0);
+        background_run(&r->loop.uv, on_work, on_taken, x);
     }
 }

@@ -1,42 +1,23 @@
 #include "run/handover.h"
 
-#include "base/check.h"
 #include "base/failpoint.h"
 #include "base/memory.h"
+#include "run/background.h"
 #include "run/rejects_print.h"
 
-static void destroy(struct script_run *s)
+static void destroy(void *script_run)
 {
+    struct script_run *s = script_run;
     if (s != NULL) {
         script_run_close(s);
         memory_free(s);
     }
 }
 
-/* --- closing a script beside the epochs: its Lua states may be large --- */
-
-struct closing {
-    uv_work_t work;
-    struct script_run *run;
-};
-
-static void on_close(uv_work_t *work)
-{
-    destroy(((struct closing *)work->data)->run);
-}
-
-static void on_closed(uv_work_t *work, int status)
-{
-    check(status == 0);
-    memory_free(work->data);
-}
-
+/* Its Lua states may be large, and the epochs should not wait. */
 static void destroy_in_background(struct handover *h, struct script_run *s)
 {
-    struct closing *x = memory_zero(1, sizeof *x);
-    *x = (struct closing){.work = {.data = x}, .run = s};
-    int rc = uv_queue_work(h->publishing->loop, &x->work, on_close, on_closed);
-    check(rc == 0);
+    background_run(h->publishing->loop, destroy, NULL, s);
 }
 
 static void tell(struct handover *h, const struct error *e)

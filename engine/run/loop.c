@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "run/background.h"
 
 static void on_notice(uv_async_t *handle)
 {
@@ -36,7 +37,6 @@ void loop_open(struct loop *l, const struct loop_calls *calls)
         l->signals[i].data = l;
     }
     l->notice.data = l;
-    l->aside.data = l;
     l->wake.data = l;
 }
 
@@ -71,23 +71,9 @@ void loop_notify(struct loop *l)
     uv_async_send(&l->notice);
 }
 
-static void work(uv_work_t *work)
-{
-    struct loop *l = work->data;
-    l->calls.work(l->calls.context);
-}
-
-static void on_worked(uv_work_t *work, int status)
-{
-    struct loop *l = work->data;
-    check(status == 0);
-    l->calls.worked(l->calls.context);
-}
-
 void loop_run_in_background(struct loop *l)
 {
-    int rc = uv_queue_work(&l->uv, &l->aside, work, on_worked);
-    check(rc == 0);
+    background_run(&l->uv, l->calls.work, l->calls.worked, l->calls.context);
 }
 
 static void on_wake(uv_timer_t *timer)

@@ -25,7 +25,6 @@ struct loop {
     uv_loop_t uv;
     struct loop_calls calls;
     uv_async_t notice;
-    uv_work_t aside;
     uv_timer_t wake;
     int64_t wake_us; /**< when it is to fire */
     uv_signal_t signals[2];

@@ -3,12 +3,12 @@
 #include <inttypes.h>
 
 #include "base/backoff.h"
-#include "base/check.h"
 #include "base/clock.h"
 #include "base/failpoint.h"
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/text.h"
+#include "run/background.h"
 #include "run/standard_output.h"
 
 #define ATTEMPTS_MAX     4 /* one, and three again */
@@ -23,7 +23,6 @@ void publishing_init(struct publishing *p)
     uv_timer_init(p->loop, &p->renewal);
     p->timer.data = p;
     p->renewal.data = p;
-    p->work.data = p;
 }
 
 static int publish_next(struct publishing *p)
@@ -44,9 +43,9 @@ static int publish_all(struct publishing *p)
     return rc == 0 ? remotes_rest(&p->job->publisher.remotes, &p->error) : rc;
 }
 
-static void run(uv_work_t *work)
+static void run(void *context)
 {
-    struct publishing *p = work->data;
+    struct publishing *p = context;
     struct remotes *remotes = &p->job->publisher.remotes;
     error_clear(&p->error);
     int rc = p->is_reaching ? remotes_reach(remotes, !p->is_held, &p->error) : publish_all(p);
@@ -132,10 +131,9 @@ static bool try_again(struct publishing *p)
     return true;
 }
 
-static void on_published(uv_work_t *work, int status)
+static void on_published(void *context)
 {
-    struct publishing *p = work->data;
-    check(status == 0);
+    struct publishing *p = context;
     p->is_running = p->is_reaching = false;
     if (p->is_over && !error_is_fatal(p->error.code)) {
         return;
@@ -191,8 +189,7 @@ void publishing_start(struct publishing *p)
     p->is_running = true;
     p->is_reaching = publishing_is_reaching(p);
     atomic_store(&p->must_pause, false);
-    int rc = uv_queue_work(p->loop, &p->work, run, on_published);
-    check(rc == 0);
+    background_run(p->loop, run, on_published, p);
 }
 
 void publishing_follow(struct publishing *p, struct job *job, bool is_held)

@@ -26,7 +26,6 @@ struct publishing {
     void (*published)(void *context); /**< something has gone out, or will be tried again */
     void (*failed)(void *context, const struct error *e); /**< it will not be tried again */
     uv_loop_t *loop;
-    uv_work_t work;
     uv_timer_t timer;       /**< a failure: try again */
     uv_timer_t renewal;     /**< the mark of a remote target is due */
     bool is_running;        /**< on the other thread */

@@ -8,6 +8,7 @@
 #include "data/pack.h"
 #include "data/url_text.h"
 #include "inspect/state.h"
+#include "run/background.h"
 #include "state/key_range.h"
 #include "state/keys.h"
 #include "web/answer.h"
@@ -18,7 +19,6 @@
 
 /* It borrows nothing from the script, which a reload may replace meanwhile. */
 struct lookup {
-    uv_work_t work;
     struct state_route *route;
     struct store *store;
     const struct stage_ops *ops;
@@ -110,9 +110,9 @@ static int write_range(struct lookup *l)
     return rc;
 }
 
-static void on_work(uv_work_t *work)
+static void on_work(void *context)
 {
-    struct lookup *l = work->data;
+    struct lookup *l = context;
     int rc = l->keys[0].size > 0 ? write_one(l) : write_range(l);
     l->error.code = rc < 0 ? rc : 0;
 }
@@ -225,30 +225,28 @@ static void finish(struct lookup *l)
     memory_free(l);
 }
 
-static void on_worked(uv_work_t *work, int status);
+static void on_worked(void *context);
 
 static void begin_next(struct state_route *s)
 {
     while (s->count > 0) {
         struct lookup *l = memory_alloc(sizeof *l);
-        *l = (struct lookup){.work.data = l, .route = s, .json.max = LIMIT_CONTROL_ANSWER_BYTES};
+        *l = (struct lookup){.route = s, .json.max = LIMIT_CONTROL_ANSWER_BYTES};
         l->keys[0].max = l->keys[1].max = l->from.max = l->to.max = LIMIT_KEY_BYTES_MAX;
         if (read_request(l, s->calls[0]) != 0) {
             finish(l);
             continue;
         }
         s->runner->data.has_lookup = true;
-        int rc = uv_queue_work(&s->runner->loop.uv, &l->work, on_work, on_worked);
-        check(rc == 0);
+        background_run(&s->runner->loop.uv, on_work, on_worked, l);
         return;
     }
 }
 
-static void on_worked(uv_work_t *work, int status)
+static void on_worked(void *context)
 {
-    struct lookup *l = work->data;
+    struct lookup *l = context;
     struct state_route *s = l->route;
-    check(status == 0);
     s->runner->data.has_lookup = false;
     finish(l);
     begin_next(s);
