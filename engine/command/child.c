@@ -10,6 +10,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "receive/process.h"
 
 #define WAIT_MS_MIN 1000
 #define WAIT_MS_MAX 60000
@@ -63,7 +64,7 @@ static void on_exit(uv_process_t *process, int64_t code, int signal)
     c->process = NULL;
     c->state = CHILD_RESTS;
     c->code = code_of(code, signal);
-    uv_close((uv_handle_t *)process, free_handle);
+    process_close(process);
     if (c->code != 0 && !c->is_stopped) {
         snprintf(why, sizeof why, signal != 0 ? "was ended by signal %d" : "has failed", signal);
         wait_to_start(c, why);
@@ -75,17 +76,13 @@ static void on_exit(uv_process_t *process, int64_t code, int signal)
 
 void child_start(struct child *c)
 {
-    uv_stdio_container_t standard[] = {
-        {.flags = UV_IGNORE},
-        {.flags = UV_INHERIT_FD, .data.fd = STDOUT_FILENO},
-        {.flags = UV_INHERIT_FD, .data.fd = STDERR_FILENO},
-    };
-    uv_process_options_t options = {
+    struct process_options options = {
         .file = c->arguments[0],
-        .args = c->arguments,
-        .exit_cb = on_exit,
-        .stdio_count = 3,
-        .stdio = standard,
+        .arguments = c->arguments,
+        .output = STDOUT_FILENO,
+        .errors = STDERR_FILENO,
+        .ended = on_exit,
+        .context = c,
     };
     if (c->state == CHILD_RUNS) {
         return;
@@ -93,14 +90,10 @@ void child_start(struct child *c)
     uv_timer_stop(c->wait);
     c->is_stopped = false;
     c->started_us = clock_elapsed_us();
-    c->process = memory_zero(1, sizeof *c->process);
-    c->process->data = c;
     c->state = CHILD_RUNS;
-    int rc = uv_spawn(c->loop, c->process, &options);
-    if (rc != 0) {
-        uv_close((uv_handle_t *)c->process, free_handle);
-        c->process = NULL;
-        wait_to_start(c, uv_strerror(rc));
+    int failure = process_start(c->loop, &options, &c->process);
+    if (failure != 0) {
+        wait_to_start(c, uv_strerror(-failure));
     }
 }
 

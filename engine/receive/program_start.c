@@ -10,13 +10,11 @@
 
 #include "base/memory.h"
 #include "receive/exec_program.h"
+#include "receive/process.h"
 
 enum { OUTPUT, ERRORS, STATUS, PIPES };
 
-static void free_handle(uv_handle_t *handle)
-{
-    memory_free(handle);
-}
+_Static_assert(EXEC_PROGRAM_FD == PROCESS_EXTRA_FD, "the child writes its status there");
 
 /* --- why it cannot be started --- */
 
@@ -103,15 +101,9 @@ static char *path_of(const struct program_start *p)
     return text_format("%s%s", p->folder, name + (text_starts_with(name, "./") ? 2 : 0));
 }
 
-/* @return 0, or an error of libuv */
+/* @return 0, or an errno */
 static int spawn(struct program_start *p, const char *path, int pipes[PIPES][2])
 {
-    uv_stdio_container_t files[] = {
-        {.flags = UV_IGNORE},
-        {.flags = UV_INHERIT_FD, .data.fd = pipes[OUTPUT][1]},
-        {.flags = UV_INHERIT_FD, .data.fd = pipes[ERRORS][1]},
-        [EXEC_PROGRAM_FD] = {.flags = UV_INHERIT_FD, .data.fd = pipes[STATUS][1]},
-    };
     struct texts arguments = {NULL, 0};
     texts_add(&arguments, memory_text("tidemill"));
     texts_add(&arguments, memory_text(EXEC_PROGRAM_OPTION));
@@ -121,15 +113,17 @@ static int spawn(struct program_start *p, const char *path, int pipes[PIPES][2])
         texts_add(&arguments, memory_text(p->command->items[i]));
     }
     texts_add(&arguments, NULL);
-    uv_process_options_t options = {
-        .file = "/proc/self/exe",
-        .args = arguments.items,
-        .exit_cb = p->ended,
-        .flags = UV_PROCESS_DETACHED,
-        .stdio_count = sizeof files / sizeof *files,
-        .stdio = files,
+    struct process_options options = {
+        .file = PROCESS_SELF,
+        .arguments = arguments.items,
+        .output = pipes[OUTPUT][1],
+        .errors = pipes[ERRORS][1],
+        .extra = pipes[STATUS][1],
+        .is_detached = true,
+        .ended = p->ended,
+        .context = p->context,
     };
-    int rc = uv_spawn(p->loop, p->process, &options);
+    int rc = process_start(p->loop, &options, &p->process);
     texts_clear(&arguments);
     return rc;
 }
@@ -153,19 +147,17 @@ int program_start(struct program_start *p, struct error *e)
         return rc;
     }
     char *path = path_of(p);
-    p->process = memory_zero(1, sizeof *p->process);
-    p->process->data = p->context;
-    int failed = -spawn(p, path, pipes);
+    int failed = spawn(p, path, pipes);
     close_all(pipes, 1);
     if (failed == 0) {
         failed = read_status(pipes[STATUS][0]);
         if (failed != 0) {
             waitpid(p->process->pid, NULL, 0); /* its end is nothing that `ended` should hear of */
+            process_close(p->process);
+            p->process = NULL;
         }
     }
     if (failed != 0) {
-        uv_close((uv_handle_t *)p->process, free_handle);
-        p->process = NULL;
         close_all(pipes, 0);
         rc = say_why(failed, p->command->items[0], path, e);
     } else {

@@ -16,7 +16,7 @@ struct program_start {
     const char *folder;          /**< the script's, with a slash at its end; "": the current one */
     const struct texts *command; /**< the program and what it gets. A name with a slash is relative
                                   *   to the folder; others are looked up on PATH */
-    uv_exit_cb ended;            /**< closes the process, and frees it */
+    uv_exit_cb ended;            /**< calls process_close */
     void *context;               /**< its `data` */
 
     uv_process_t *process; /**< out; the caller owns these... */

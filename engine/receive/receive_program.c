@@ -22,6 +22,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "receive/error_lines.h"
+#include "receive/process.h"
 #include "receive/program_end.h"
 #include "receive/program_start.h"
 #include "receive/receive_stream.h"
@@ -61,11 +62,6 @@ struct receive_program {
 static struct receive_program *of(struct receiver *x)
 {
     return (struct receive_program *)x;
-}
-
-static void free_handle(uv_handle_t *handle)
-{
-    memory_free(handle);
 }
 
 /* Once nothing is left of it, its number may go to others. The process has ended. */
@@ -252,7 +248,7 @@ static void on_end_wait(uv_timer_t *timer)
 static void on_ended(uv_process_t *process, int64_t code, int signal)
 {
     struct receive_program *x = process->data;
-    uv_close((uv_handle_t *)process, free_handle);
+    process_close(process);
     x->process = NULL;
     look_for_group(x);
     x->end = end_of(code, signal);
@@ -322,7 +318,7 @@ static void end_program(struct receive_program *x)
         x->end = status < 0
                      ? CANNOT_END
                      : end_of(WEXITSTATUS(status), WIFSIGNALED(status) ? WTERMSIG(status) : 0);
-        uv_close((uv_handle_t *)x->process, free_handle);
+        process_close(x->process);
         x->process = NULL;
     }
     struct error e;

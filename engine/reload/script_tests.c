@@ -2,15 +2,14 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <spawn.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/buffer.h"
+#include "base/check.h"
 #include "base/memory.h"
 #include "base/text.h"
+#include "receive/process.h"
 
-#define PROGRAM    "/proc/self/exe"
 #define OUTPUT_MAX ((size_t)64 << 10) /* more is not read, and nobody would */
 #define READ_BYTES ((size_t)4096)
 
@@ -18,7 +17,7 @@
 static struct texts make_arguments(const struct source_text *s)
 {
     struct texts list = {NULL, 0};
-    texts_add(&list, memory_text(PROGRAM));
+    texts_add(&list, memory_text(PROCESS_SELF));
     texts_add(&list, memory_text("test"));
     texts_add(&list, memory_text("--if-any"));
     for (uint32_t i = 0; i < s->args.count; i++) {
@@ -34,18 +33,49 @@ static struct texts make_arguments(const struct source_text *s)
     return list;
 }
 
-/* Its output goes into a pipe. @return 0, or an errno */
-static int start(const struct source_text *script, int output, pid_t *pid)
+/* The job's loop belongs to another thread, so the tests have one of their own. */
+struct tests {
+    uv_loop_t loop;
+    uv_process_t *process;
+    int code; /* the exit code, or 128 and the signal */
+};
+
+static void on_ended(uv_process_t *process, int64_t code, int signal)
 {
+    struct tests *t = process->data;
+    t->code = signal == 0 ? (int)code : 128 + signal;
+    process_close(process);
+}
+
+/* Wait for the process, if there is one, and close the loop. */
+static void finish(struct tests *t)
+{
+    uv_run(&t->loop, UV_RUN_DEFAULT);
+    int rc = uv_loop_close(&t->loop);
+    check(rc == 0);
+}
+
+/* @return 0, and finish must follow; or an errno */
+static int start(struct tests *t, const struct source_text *script, int output)
+{
+    int rc = -uv_loop_init(&t->loop);
+    if (rc != 0) {
+        return rc;
+    }
     struct texts arguments = make_arguments(script);
-    posix_spawn_file_actions_t files;
-    posix_spawn_file_actions_init(&files);
-    posix_spawn_file_actions_addopen(&files, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
-    posix_spawn_file_actions_adddup2(&files, output, STDOUT_FILENO);
-    posix_spawn_file_actions_adddup2(&files, output, STDERR_FILENO);
-    int rc = posix_spawn(pid, PROGRAM, &files, NULL, arguments.items, environ);
-    posix_spawn_file_actions_destroy(&files);
+    struct process_options options = {
+        .file = PROCESS_SELF,
+        .arguments = arguments.items,
+        .output = output,
+        .errors = output,
+        .ended = on_ended,
+        .context = t,
+    };
+    rc = process_start(&t->loop, &options, &t->process);
     texts_clear(&arguments);
+    if (rc != 0) {
+        finish(t);
+    }
     return rc;
 }
 
@@ -61,38 +91,29 @@ static void read_all(int fd, struct buffer *output)
     }
 }
 
-/* @return the exit code, or 128 and the signal */
-static int wait_for(pid_t pid)
-{
-    int status = 0;
-    while (waitpid(pid, &status, 0) < 0 && errno == EINTR) {
-    }
-    return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
-}
-
 int script_tests_run(struct trials *all, const struct source_text *script, struct error *e)
 {
     const char *path = script->path;
     int ends[2];
-    pid_t pid = 0;
+    struct tests tests = {0};
     if (pipe2(ends, O_CLOEXEC) != 0) {
         return error_set_system(e, errno, "cannot make a pipe for the tests of %s", path);
     }
-    int rc = start(script, ends[1], &pid);
+    int rc = start(&tests, script, ends[1]);
     close(ends[1]);
     if (rc != 0) {
         close(ends[0]);
         return error_set_system(e, rc, "cannot run the tests of %s", path);
     }
     OWNED_BUFFER output = {.max = OUTPUT_MAX};
-    (void)trials_set_process(all, pid);
+    (void)trials_set_process(all, tests.process->pid);
     read_all(ends[0], &output);
     close(ends[0]);
-    bool has_ended = trials_set_process(all, 0);
-    int code = wait_for(pid);
+    bool has_ended = trials_set_process(all, 0); /* before its id is free for others */
+    finish(&tests);
     if (!has_ended) {
         rc = error_set(e, MILL_ESTOPPED, "the job is ending");
-    } else if (code != 0) {
+    } else if (tests.code != 0) {
         rc = error_set(e, MILL_EFAILED, "the tests of %s fail:\n%.*s", path, (int)output.size,
                        output.data == NULL ? "" : output.data);
     }

@@ -23,8 +23,12 @@ local RULES = {
       says = "it knows no bound" },
    { calls = "atoi atol atoll atof", allowed = nowhere, says = "it sees no error; use strtol" },
    { calls = "strtok", allowed = nowhere, says = "it has global state" },
-   { calls = "system popen fork vfork", allowed = nowhere,
-      says = "the engine starts no processes" },
+   { calls = "system popen fork vfork posix_spawn posix_spawnp", allowed = nowhere,
+      says = "use receive/process.h" },
+   { calls = "uv_spawn", allowed = only { ["engine/receive/process.c"] = true },
+      says = "use receive/process.h" },
+   { calls = "pthread_create uv_thread_create", allowed = only { ["engine/base/thread.h"] = true },
+      says = "use base/thread.h" },
 }
 
 local BY_CALL = {}
@@ -70,6 +74,8 @@ return {
          engine_file("x = free (p);\n"), engine_file('printf("x");\n'), engine_file("exit(1);\n"),
          engine_file('/* "fine" */ strcpy(a, b);\n'), engine_file("if (!system(x)) {\n"),
          { ["engine/run/a.c"] = 'fprintf(stderr, "x");\n' },
+         engine_file("uv_spawn(l, p, &o);\n"), engine_file("posix_spawn(&p, f, 0, 0, a, e);\n"),
+         engine_file("pthread_create(&t, NULL, f, x);\n"),
       },
       keeps = {
          engine_file("o->free(p); rocksdb_free(p); memory_free(p);\n"),
@@ -77,6 +83,8 @@ return {
          engine_file("int free_blocks(void);\nuint32_t count = a / b; /* system() */\n"),
          { ["engine/base/memory.c"] = "void *p = malloc(1); exit(1);\n" },
          { ["engine/run/a.c"] = "_exit(1);\n" },
+         { ["engine/receive/process.c"] = "uv_spawn(l, p, &o);\n" },
+         { ["engine/base/thread.h"] = "pthread_create(&t, NULL, f, x);\n" },
       },
    },
    {
