@@ -5,7 +5,7 @@
  *
  * Groups of digits may be apart by points, commas, apostrophes or blanks, narrow and non-breaking
  * ones too. Most texts show which mark stands before the fraction. "1,250" and "1.250" do not:
- * other numbers of the same file decide (data/column_form.h), or an option. Nothing is guessed.
+ * other numbers of the same file decide (csv/csv_values.h), or an option. Nothing is guessed.
  *
  * Pure. @thread any
  */

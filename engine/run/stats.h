@@ -27,8 +27,8 @@ void stats_deinit(struct stats *s);
 /** An epoch was committed, and the next one has not begun. */
 void stats_add(struct stats *s, const struct driver *d, const struct epoch_report *report);
 
-/** Append a map: the batch, lists of operators, sources and event times (docs/reference/looking.md
- *  tells what people see). */
+/** Append a map: the batch, lists of operators, sources and event times
+ *  (docs/reference/inspecting.md shows what people see). */
 void stats_pack(struct stats *s, const struct driver *d, struct buffer *into);
 /** The same for a caller that asks often: it does not look again at what LuaJIT compiled. */
 void stats_pack_figures(const struct stats *s, const struct driver *d, struct buffer *into);

@@ -11,7 +11,7 @@
  * it is on in each watched state. The watchdog sets a hook and sends the profiler's signal to the
  * thread, and the loop ends. The hook stays, so a pcall in the script cannot catch the error for
  * good. The price is a check wherever the line changes in a trace, so generated code is one line
- * (docs/internals/compiler.md has measurements).
+ * (docs/internals/compiler.md).
  *
  * Memory: a call whose heap is over the limit is stopped in the same way (watchdog_hurry). But then
  * the epoch does not run again: the loop continues with the same record. So the call is stopped

@@ -1,5 +1,5 @@
 /*
- * How RocksDB is set up. What was measured for the values stands in docs/internals/store.md.
+ * How RocksDB is set up. docs/internals/design-notes.md gives the reasons for the values.
  */
 #pragma once
 

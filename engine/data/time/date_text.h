@@ -8,7 +8,7 @@
  *
  * A date needs a year of four digits. With points, the day comes first. With slashes or dashes it
  * may be the day or the month: 13/05/2024 shows which, and 03/04/2024 does not. Then other dates of
- * the same file decide (data/column_form.h), or an option. Nothing is guessed.
+ * the same file decide (format/csv/csv_values.h), or an option. Nothing is guessed.
  *
  * Pure. @thread any
  */

@@ -4,8 +4,8 @@
  *
  *     {"type":"bid","price":12}       gaps  {"type":   ,"price":   }
  *
- * A line that fits is known to be good JSON, and where its values are, without a parser: that takes
- * a third of the time (docs/internals/records.md). A line with a value that is not plain
+ * A line that fits is known to be good JSON, and where its values are, without a parser: that is
+ * much faster (docs/internals/records.md). A line with a value that is not plain
  * (json_plain.h), or of another layout, is for the walk (json_walk.h), from whose good lines
  * layouts are learned. From the lines that fit a layout, its fixed layout is learned, which is
  * faster still.

@@ -4,7 +4,7 @@
  * On-Demand; json_walk.cc is C++ for it.
  *
  * Every key is compared first with the one that stood at its place in the line before, since
- * records of one source mostly look alike (measured in docs/internals/records.md). The first of
+ * records of one source mostly look alike (docs/internals/records.md). The first of
  * members of one name counts.
  *
  * What is checked: UTF-8, strings that end and have no control characters, braces, brackets, commas
