@@ -69,7 +69,7 @@ static void one_that_fails_is_started_again_later_and_later(void **state)
         uv_run(&w.loop, UV_RUN_DEFAULT);
         assert_true(w.child.state == CHILD_WAITS && w.child.failures == i && w.child.code == 1);
     }
-    assert_in_range(uv_timer_get_due_in(w.child.wait), 1001, 2000);
+    assert_in_range(uv_timer_get_due_in(w.child.wait), 1500, 2499); /* 2 s, and its jitter */
     child_start(&w.child); /* at once */
     assert_int_equal(w.child.state, CHILD_RUNS);
     uv_run(&w.loop, UV_RUN_DEFAULT);
