@@ -126,50 +126,56 @@ struct graph_side {
     struct settings settings;   /**< of a query; a file has none */
 };
 
-/** An operator that needs all records of an epoch, by key. */
+/** An operator that needs all records of an epoch, by key. The fields are what other folders ask
+ *  of every stage; the Lua half of its kind gives the answers. */
 struct graph_stage {
     const char *kind; /**< of stage/kinds.c */
     uint32_t operator_id;
-    bool is_keyed;       /**< gives pairs */
-    bool is_global;      /**< one shard has all records: they have no key, or it does not matter */
-    bool has_state;      /**< the store keeps something for each key, under the operator's number */
-    bool has_table;      /**< workers fold its records in a table; else they keep them one by one */
-    bool has_seal;       /**< ...whose values may be in the Lua heap when the epoch ends */
-    bool has_elements;   /**< keys of its shuffle are those of elements: state/table.h */
-    enum spread spread;  /**< how its records are divided among its shards */
-    uint32_t part_count; /**< of SPREAD_EVENLY */
-    uint32_t
-        top_count; /**< workers keep only so many records, the largest; 0: it has no such list */
-    uint32_t best_count; /**< C keeps so many records of a key, the best: flow/ranks.h; else 0 */
+    struct settings settings; /**< what only its kind knows */
+    bool is_keyed;            /**< gives pairs */
+
+    /* How its records are gathered. */
+    bool is_global;     /**< one shard has all records: they have no key, or it does not matter */
+    bool is_local;      /**< in a cluster, its records are in the right instance already */
+    enum spread spread; /**< how its records are divided among its shards */
+    bool has_table;     /**< workers fold its records in a table; else they keep them one by one */
+    bool has_seal;      /**< ...whose values may be in the Lua heap when the epoch ends */
     enum graph_combine combine;         /**< how values of a key become one */
     const struct summary_form *summary; /**< of COMBINE_SUMMARY; else NULL */
-    uint16_t version;          /**< of the form that its functions give the state; from 1 */
-    enum graph_reach migrates; /**< makes this form of an earlier one */
-    enum graph_reach
-        migrates_back;        /**< makes an earlier form of this one, or this of a later one */
-    struct settings settings; /**< what only its kind knows */
+
+    /* State. */
+    bool has_state;     /**< the store keeps something for each key, under the operator's number */
+    const char *detail; /**< options that the state depends on; NULL: only its windows */
+    uint16_t version;   /**< of the format that its functions give the state; from 1 */
+    enum graph_reach migrates;      /**< from an earlier version to this one */
+    enum graph_reach migrates_back; /**< to an earlier version, or from a later one */
+
+    /* Time. */
     int64_t every_ms; /**< its results come only so often: flow/batch_window.h; 0: in each epoch */
     int64_t input_every_ms; /**< the same of its input */
-    int64_t covers_ms;      /**< of the stage `inverse`: a window's size */
-    int64_t ttl_ms; /**< of running(): a key without a record for so long is forgotten; 0: none */
-    uint32_t shows; /**< of state_snapshots: the stage whose states it gives, from 1; else 0 */
+    uint32_t *events;       /**< indexes of the event times that it goes by, also for timers */
+    uint32_t event_count;
+    int64_t behind_ms;    /**< watermark delay caused by upstream outer joins */
+    bool ends_with_input; /**< its timers are due when the input ends with --once */
 
     /* Windows. */
     bool has_windows;
     bool is_by_batch; /**< they cover batches; else event time */
+    bool is_endless;  /**< there is one, and it never closes. `events` only tell the age of keys */
     struct window_shape window;
-    const char *zone; /**< of days, weeks or months of a place; NULL: none */
+    const char *zone; /**< time zone of days, weeks or months; NULL: none */
     enum calendar_unit unit;
-    uint32_t *events; /**< indexes of the event times that it goes by, also for timers */
-    uint32_t event_count;
-    int64_t behind_ms;    /**< how much lower than theirs its watermark is: outer joins before it */
-    bool ends_with_input; /**< its timers are due when the input ends with --once */
+
+    /* Copies of settings, for epoch/. */
+    bool has_elements;
+    int64_t ttl_ms;
+    uint32_t shows;
 };
 
-/** Its windows end by event time. Those of running() never end: it may forget keys by that. */
+/** Whether it has windows that end by event time. */
 static inline bool graph_stage_has_ends(const struct graph_stage *s)
 {
-    return s->has_windows && s->event_count > 0 && s->ttl_ms == 0;
+    return s->has_windows && s->event_count > 0 && !s->is_endless;
 }
 
 /** An event_time(): the operator that gives records their time, and its watermark's rule. */

@@ -112,12 +112,12 @@ static int check_unique(const struct identity_set *set, struct error *e)
     return 0;
 }
 
-/* Durations that a window's state depends on. */
-static char *window_detail(const struct graph_stage *s)
+/* The options that a stage's state depends on. The store keeps this text: it must not change. */
+static char *state_detail(const struct graph_stage *s)
 {
     const struct window_shape *w = &s->window;
-    if (s->covers_ms > 0) {
-        return text_format("%" PRId64 " ms every %" PRId64 " ms", s->covers_ms, s->every_ms);
+    if (s->detail != NULL) {
+        return memory_text(s->detail);
     }
     if (!graph_stage_has_ends(s) && !s->is_by_batch) {
         return memory_text("");
@@ -140,7 +140,7 @@ int identity_set_of_graph(const struct graph *g, struct identity_set *set, struc
     }
     for (uint32_t i = 0; i < g->stage_count; i++) {
         if (g->stages[i].has_state) {
-            OWNED char *detail = window_detail(&g->stages[i]);
+            OWNED char *detail = state_detail(&g->stages[i]);
             add(set, &g->operators[g->stages[i].operator_id], IDENTITY_STATE, i, "", detail);
             struct identity *state = &set->items[set->count - 1];
             state->version = g->stages[i].version;

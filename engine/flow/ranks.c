@@ -163,6 +163,11 @@ static void seal_slot(struct table *t, uint32_t slot)
     }
 }
 
+uint32_t ranks_count_of(const struct settings *stage)
+{
+    return (uint32_t)settings_count_or_zero(stage, "best_count");
+}
+
 void ranks_seal(struct table *t)
 {
     for (uint32_t i = 0; i < t->touched_count; i++) {

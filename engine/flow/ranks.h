@@ -14,7 +14,11 @@
 #pragma once
 
 #include "data/aggregate/ranked.h"
+#include "flow/settings.h"
 #include "state/table.h"
+
+/** How many records of each key the table of a stage keeps. @return 0: it does not rank them */
+uint32_t ranks_count_of(const struct settings *stage);
 
 /** Make lists of entries values as msgpack: from then on the table is as if it was sealed. */
 void ranks_seal(struct table *t);

@@ -26,6 +26,11 @@ uint64_t settings_count(const struct settings *s, const char *name)
     return (uint64_t)found->number;
 }
 
+uint64_t settings_count_or_zero(const struct settings *s, const char *name)
+{
+    return find(s, name, SETTING_NUMBER) == NULL ? 0 : settings_count(s, name);
+}
+
 const char *settings_text(const struct settings *s, const char *name)
 {
     const struct setting *found = find(s, name, SETTING_TEXT);

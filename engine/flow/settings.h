@@ -30,6 +30,8 @@ struct settings {
 
 /** A whole number from 0 on, which the plan must have. */
 uint64_t settings_count(const struct settings *s, const char *name);
+/** The same of one that may be missing. @return 0 when the plan does not have it */
+uint64_t settings_count_or_zero(const struct settings *s, const char *name);
 /** @return NULL when the plan does not have it */
 const char *settings_text(const struct settings *s, const char *name);
 /** @return false when the plan does not have it */

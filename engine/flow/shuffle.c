@@ -36,6 +36,13 @@ void shuffle_init(struct mill_shuffle *s, const char *spill_folder, size_t bytes
     spill_init(&s->spill);
 }
 
+void shuffle_set_spread(struct mill_shuffle *s, enum spread spread, const struct settings *stage)
+{
+    s->spread = spread;
+    s->has_elements = settings_flag(stage, "is_list");
+    s->part_count = spread == SPREAD_EVENLY ? (uint32_t)settings_count(stage, "part_count") : 0;
+}
+
 void shuffle_deinit(struct mill_shuffle *s)
 {
     arena_deinit(&s->keys);

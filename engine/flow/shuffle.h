@@ -30,6 +30,7 @@
 #include "base/spill.h"
 #include "flow/packed_run.h"
 #include "flow/run_file.h"
+#include "flow/settings.h"
 #include "flow/spread.h"
 #include "state/table.h"
 
@@ -84,6 +85,8 @@ struct mill_shuffle {
 };
 
 void shuffle_init(struct mill_shuffle *s, const char *spill_folder, size_t bytes_max);
+/** Say how the records of a stage are divided among its shards. The default is by key. */
+void shuffle_set_spread(struct mill_shuffle *s, enum spread spread, const struct settings *stage);
 void shuffle_deinit(struct mill_shuffle *s);
 
 /**

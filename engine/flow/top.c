@@ -9,6 +9,11 @@
 #include "base/memory.h"
 #include "data/key.h"
 
+uint32_t top_count_of(const struct settings *stage)
+{
+    return (uint32_t)settings_count_or_zero(stage, "top_count");
+}
+
 void top_init(struct mill_top *t, uint32_t max)
 {
     *t = (struct mill_top){.max = max};

@@ -11,6 +11,7 @@
 #include <stdint.h>
 
 #include "base/ffi.h"
+#include "flow/settings.h"
 
 struct top_entry {
     double score;
@@ -29,6 +30,9 @@ struct mill_top {
     uint64_t order;   /**< of the block that runs; the host sets it */
     uint64_t ordinal; /**< records put since the epoch began */
 };
+
+/** How many records the list of a stage keeps. @return 0: the stage has no such list */
+uint32_t top_count_of(const struct settings *stage);
 
 void top_init(struct mill_top *t, uint32_t max);
 void top_deinit(struct mill_top *t);

@@ -75,7 +75,7 @@ static void pack_step(const struct graph_operator *o, const struct step *s, stru
 
 static bool goes_by(const struct graph_stage *s, uint32_t event)
 {
-    for (uint32_t i = 0; i < s->event_count && s->ttl_ms == 0; i++) {
+    for (uint32_t i = 0; i < s->event_count && !s->is_endless; i++) {
         if (s->events[i] == event) {
             return true;
         }

@@ -4,6 +4,7 @@
 
 #include "base/hash.h"
 #include "flow/graph.h"
+#include "flow/ranks.h"
 #include "output/output.h"
 
 /* A record of NUL bytes grows sixfold as JSON. */
@@ -27,7 +28,7 @@ static enum table_panes panes_of(const struct graph_stage *s)
     if (s->window.kind == WINDOW_SESSION) {
         return TABLE_SPANS;
     }
-    return s->ttl_ms > 0 && s->event_count > 0 ? TABLE_TIMES : TABLE_PANES;
+    return s->is_endless && s->event_count > 0 ? TABLE_TIMES : TABLE_PANES;
 }
 
 static void create_stages(struct host *h)
@@ -44,12 +45,10 @@ static void create_stages(struct host *h)
         if (g->stages[i].has_windows) {
             table_use_panes(&stage->table, panes_of(&g->stages[i]));
         }
-        stage->table.best_count = g->stages[i].best_count;
+        stage->table.best_count = ranks_count_of(&g->stages[i].settings);
         shuffle_init(&stage->shuffle, h->options.spill_folder, share);
-        stage->shuffle.has_elements = g->stages[i].has_elements;
-        stage->shuffle.spread = g->stages[i].spread;
-        stage->shuffle.part_count = g->stages[i].part_count;
-        top_init(&stage->top, g->stages[i].top_count);
+        shuffle_set_spread(&stage->shuffle, g->stages[i].spread, &g->stages[i].settings);
+        top_init(&stage->top, top_count_of(&g->stages[i].settings));
     }
 }
 

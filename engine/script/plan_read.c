@@ -321,6 +321,7 @@ static void read_window(lua_State *L, struct arena *arena, struct graph_stage *s
         s->window =
             window_shape(kind, (int64_t)get_number(L, "size"), (int64_t)get_number(L, "slide"));
         s->is_by_batch = get_boolean(L, "is_by_batch");
+        s->is_endless = get_boolean(L, "is_endless");
         s->zone = get_text(L, "zone", arena);
         if (s->zone != NULL) {
             s->unit = (enum calendar_unit)get_choice(L, "unit", unit_words);
@@ -364,22 +365,20 @@ static void read_stage(lua_State *L, struct arena *arena, void *element)
     s->has_state = get_boolean(L, "has_state");
     s->has_table = get_boolean(L, "has_table");
     s->has_seal = get_boolean(L, "has_seal");
-    s->has_elements = get_boolean(L, "has_elements");
+    s->is_local = get_boolean(L, "is_local");
+    s->detail = get_text(L, "detail", arena);
     s->spread = (enum spread)get_choice(L, "spread", spread_words);
-    s->part_count = get_u32(L, "part_count");
-    s->top_count = get_u32(L, "top_count");
     s->every_ms = (int64_t)get_number(L, "every");
-    s->covers_ms = (int64_t)get_number(L, "covers");
-    s->ttl_ms = (int64_t)get_number(L, "ttl");
-    s->shows = get_u32(L, "shows");
     s->input_every_ms = (int64_t)get_number(L, "input_every");
-    s->best_count = get_u32(L, "best_count");
     s->combine = (enum graph_combine)get_choice(L, "combine", combine_words);
     s->summary = s->combine == COMBINE_SUMMARY ? read_summary(L, arena) : NULL;
     s->version = (uint16_t)get_u32(L, "version");
     s->migrates = (enum graph_reach)get_choice(L, "migrates", reach_words);
     s->migrates_back = (enum graph_reach)get_choice(L, "migrates_back", reach_words);
     s->settings = read_settings(L, arena);
+    s->has_elements = settings_flag(&s->settings, "is_list");
+    s->ttl_ms = (int64_t)settings_count_or_zero(&s->settings, "ttl_ms");
+    s->shows = (uint32_t)settings_count_or_zero(&s->settings, "shows");
     read_window(L, arena, s);
 }
 

@@ -491,8 +491,14 @@ static bool rests(const struct graph_stage *stage, const struct stage_task *t)
     return panes_rest(stage, t) && idle_keys_rest(stage, t);
 }
 
+static bool is_list(const struct graph_stage *stage)
+{
+    return settings_flag(&stage->settings, "is_list");
+}
+
 const struct stage_ops stage_elements = {
     .name = "elements",
+    .migrates_lazily = is_list,
     .run = run,
     .rests = rests,
     .open_windows = panes_open_windows,

@@ -17,10 +17,16 @@ struct note {
     uint64_t indexed_ms;
 };
 
+/* A key without a record for so long is forgotten; 0: never. */
+static int64_t ttl_of(const struct graph_stage *stage)
+{
+    return (int64_t)settings_count_or_zero(&stage->settings, "ttl_ms");
+}
+
 static uint64_t since_of(const struct graph_stage *stage, const struct stage_task *t)
 {
-    bool has_come = stage->ttl_ms > 0 && t->idle_ms > stage->ttl_ms;
-    return has_come ? (uint64_t)(t->idle_ms - stage->ttl_ms) : 0;
+    int64_t ttl_ms = ttl_of(stage);
+    return ttl_ms > 0 && t->idle_ms > ttl_ms ? (uint64_t)(t->idle_ms - ttl_ms) : 0;
 }
 
 static int damaged(struct error *e)
@@ -269,7 +275,7 @@ int idle_keys_begin(struct idle_keys *k, struct stage_chunk *c, bool has_element
 {
     *k = (struct idle_keys){
         .c = c,
-        .is_on = c->stage->ttl_ms > 0,
+        .is_on = ttl_of(c->stage) > 0,
         .has_elements = has_elements,
         .since_ms = since_of(c->stage, c->task),
         .checked = store_batch_bytes(shard_changes(c->task)),
@@ -278,8 +284,7 @@ int idle_keys_begin(struct idle_keys *k, struct stage_chunk *c, bool has_element
         state_lookup_init(&k->lookup, STAGE_CHUNK_GROUPS_MAX);
         shuffle_init(&k->entries, c->h->options.spill_folder, ENTRIES_BYTES_MAX);
     }
-    bool is_endless = !c->stage->is_by_batch && !graph_stage_has_ends(c->stage);
-    int rc = is_endless ? begin(k, e) : 0;
+    int rc = c->stage->is_endless ? begin(k, e) : 0;
     return rc == 0 ? check_changes(k, 0, e) : rc;
 }
 

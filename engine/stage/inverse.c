@@ -34,6 +34,7 @@ enum input { LEAVES, ENTERS };
 
 struct inverse_run {
     struct stage_chunk *c;
+    int64_t size_ms;   /* of a window */
     int64_t time_ms;   /* of the batch */
     int64_t before_ms; /* end of the newest window */
     int64_t end_ms;    /* of the window that the epoch gives; 0: none */
@@ -130,8 +131,7 @@ static int take_parts(struct inverse_run *w, struct error *e)
     size_t before = store_batch_bytes(shard_changes(t));
     int64_t came_ms = w->before_ms > w->from_ms ? w->before_ms : w->from_ms;
     /* Earlier parts are removed. RocksDB would read their marks one by one. */
-    int64_t kept_ms =
-        w->before_ms > w->c->stage->covers_ms ? w->before_ms - w->c->stage->covers_ms : 0;
+    int64_t kept_ms = w->before_ms > w->size_ms ? w->before_ms - w->size_ms : 0;
     int rc =
         shard_each_between(t, (uint64_t)kept_ms + 1, (uint64_t)w->from_ms + 1, take_part, w, e);
     rc = rc == 0 ? shard_each_between(t, (uint64_t)came_ms + 1, (uint64_t)w->end_ms + 1, take_part,
@@ -300,11 +300,12 @@ static int run(struct stage_chunk *c, struct error *e)
     int64_t every_ms = c->stage->every_ms;
     struct inverse_run w = {
         .c = c,
+        .size_ms = (int64_t)settings_count(&c->stage->settings, "size_ms"),
         .time_ms = times->time_ms,
         .before_ms = times->previous_ms - times->previous_ms % every_ms,
         .end_ms = batch_window_end(times, every_ms),
     };
-    w.from_ms = w.end_ms > c->stage->covers_ms ? w.end_ms - c->stage->covers_ms : 0;
+    w.from_ms = w.end_ms > w.size_ms ? w.end_ms - w.size_ms : 0;
     w.is_complete = w.end_ms <= w.time_ms;
     shuffle_init(&w.moves, c->h->options.spill_folder, MOVES_BYTES_MAX);
     int rc = take_parts(&w, e);

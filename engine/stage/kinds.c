@@ -39,6 +39,22 @@ const struct stage_ops *stage_ops_of(const struct graph_stage *stage)
     return found;
 }
 
+uint32_t stage_state_owner(const struct graph *g, uint32_t stage)
+{
+    const struct graph_stage *s = &g->stages[stage];
+    const struct stage_ops *ops = stage_ops_of(s);
+    if (ops->state_owner != NULL) {
+        return ops->state_owner(s);
+    }
+    return s->has_state ? stage : STAGE_NONE;
+}
+
+bool stage_migrates_lazily(const struct graph_stage *stage)
+{
+    const struct stage_ops *ops = stage_ops_of(stage);
+    return ops->migrates_lazily != NULL && ops->migrates_lazily(stage);
+}
+
 /* What comes from a window that is not complete comes again. So this time the states stay as they
  * are: all changes are forgotten, but what a new operator begins with. */
 static int run_partial(struct stage_chunk *c, struct error *e)

@@ -19,9 +19,14 @@ struct items {
     uint32_t capacity;
 };
 
+static uint32_t best_count(const struct stage_chunk *c)
+{
+    return c->h->stages[c->task->stage].table.best_count;
+}
+
 bool ranked_parts_are(const struct stage_chunk *c)
 {
-    return c->stage->best_count > 0 && c->task->version_before == 0;
+    return best_count(c) > 0 && c->task->version_before == 0;
 }
 
 static int compare(const void *left, const void *right)
@@ -55,7 +60,7 @@ static int collect(const struct stage_chunk *c, const struct mill_group *g, stru
     if (items->count > 1) {
         qsort(items->list, items->count, sizeof *items->list, compare);
     }
-    items->count = items->count < c->stage->best_count ? items->count : c->stage->best_count;
+    items->count = items->count < best_count(c) ? items->count : best_count(c);
     return 0;
 }
 

@@ -21,10 +21,15 @@
 #include "stage/state_scan.h"
 #include "state/value_version.h"
 
+static uint32_t state_owner(const struct graph_stage *stage)
+{
+    return (uint32_t)settings_count(&stage->settings, "shows") - 1; /* the plan counts from 1 */
+}
+
 uint32_t snapshots_of(const struct graph *g, uint32_t stage)
 {
     for (uint32_t i = 0; i < g->stage_count; i++) {
-        if (g->stages[i].shows == stage + 1) {
+        if (strcmp(g->stages[i].kind, "snapshots") == 0 && state_owner(&g->stages[i]) == stage) {
             return i;
         }
     }
@@ -136,4 +141,5 @@ static bool rests(const struct graph_stage *stage, const struct stage_task *t)
     return !t->is_due || !state_scan_finds_any(t);
 }
 
-const struct stage_ops stage_snapshots = {.name = "snapshots", .run = run, .rests = rests};
+const struct stage_ops stage_snapshots = {
+    .name = "snapshots", .state_owner = state_owner, .run = run, .rests = rests};

@@ -13,8 +13,9 @@
  * position. So a join of two streams reads a key's left records first and keeps them in the chunk;
  * then it reads the right ones, one after the other, and gives a pair for each left one.
  *
- * What a script says about one kind only travels in graph_stage.settings. What other parts must
- * know of a stage is a field of struct graph_stage.
+ * What only one kind needs travels in graph_stage.settings; the kind reads it when a shard begins,
+ * never for a record. Code that runs stages asks struct stage_ops. What the folders before this one
+ * must know of every stage is a field of struct graph_stage.
  */
 #pragma once
 
@@ -93,6 +94,12 @@ struct stage_ops {
     bool has_values;     /**< the store has one msgpack value for each key of STATE, after... */
     uint32_t value_head; /**< ...so many bytes of the stage's own */
 
+    /** The index of the stage whose state it reads. NULL: only its own, if it has any */
+    uint32_t (*state_owner)(const struct graph_stage *stage);
+    /** Whether states of an old version stay until they are read, so that no epoch is run to
+     * migrate them. NULL: they do not */
+    bool (*migrates_lazily)(const struct graph_stage *stage);
+
     /** Append what people see of a value of STATE that is no such one, as msgpack. NULL: none is */
     void (*show)(const struct stage_shown *shown, struct buffer *into);
 
@@ -116,6 +123,12 @@ struct stage_ops {
 
 /** What a stage of the plan is. It must be one of the kinds. */
 const struct stage_ops *stage_ops_of(const struct graph_stage *stage);
+
+#define STAGE_NONE UINT32_MAX
+/** The stage whose state a stage works on: usually itself. @return STAGE_NONE: it uses no state */
+uint32_t stage_state_owner(const struct graph *g, uint32_t stage);
+/** See stage_ops.migrates_lazily. */
+bool stage_migrates_lazily(const struct graph_stage *stage);
 
 struct host;
 /** Run a shard of a stage, whatever its kind. @return as stage_ops.run */

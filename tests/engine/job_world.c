@@ -251,6 +251,7 @@ static int run_shards(struct job_world *j, uint32_t stage)
         tops[i] = &j->hosts[i]->stages[stage].top;
     }
     const struct graph_stage *s = &j->graph.stages[stage];
+    uint32_t owner = stage_state_owner(&j->graph, stage);
     int rc = 0;
     for (uint32_t shard = 0; shard < SHARD_COUNT && rc == 0; shard++) {
         struct stage_task task = {
@@ -260,7 +261,7 @@ static int run_shards(struct job_world *j, uint32_t stage)
             .tops = tops,
             .worker_count = j->host_count,
             .clock_ms = j->epoch.time_ms,
-            .operator_number = (uint16_t)(s->shows > 0 ? s->shows : stage + 1),
+            .operator_number = (uint16_t)((owner == STAGE_NONE ? stage : owner) + 1),
             .version_before = j->version_before,
             .migration = j->migration,
             .store = j->store,

@@ -4,7 +4,7 @@
 ---     methods    the stream's methods that make such a stage, by name. function(stream, ...)
 ---                checks the arguments and returns the new node's fields, and the stream that it
 ---                reads, if that is another one
----     describe   function(node): what the engine must know of the stage: fields of struct
+---     describe   function(node, plan): what the engine must know of the stage: fields of struct
 ---                graph_stage (engine/flow/graph.h), and `settings` that only its C half reads
 ---     gather     function(w, node, stage, input): writes what the loop does with a record that
 ---                comes to the stage by one of its inputs, from 0 (compile/writer.lua). Without it,

@@ -68,30 +68,25 @@ local function every_of(node)
    return node.every or 0
 end
 
-local DURATIONS = { "every", "covers", "ttl" }
-
 --- What a stage keeps of the values of a key.
 local function describe_values(described, node)
    described.combine = node.combine or "lua"
    described.has_seal = node.combine == "lua" and not node.ranked
-   described.best_count = node.ranked and node.n or 0
 end
 
 local function describe_stages(plan)
    local list = {}
    for i, stage in ipairs(plan.stages) do
       local node = stage.node
-      local described = stages.of(node).describe(node)
+      local described = stages.of(node).describe(node, plan)
       described.kind, described.operator = node.stage, node.id
       described.keyed, described.window = node.keyed, node.window
       described.global = described.global or node.global
-      for _, name in ipairs(DURATIONS) do described[name] = node[name] or 0 end
-      described.shows = plan.stage_of[node.shows] or 0
-      described.input_every = every_of(graph.inputs_of(node)[1])
+      described.every, described.input_every = every_of(node), every_of(graph.inputs_of(node)[1])
       describe_values(described, node)
-      described.events, described.top_count = events_of(plan, node), described.top_count or 0
-      described.spread, described.part_count = described.spread or "keys", described.part_count or 0
-      described.behind, described.ends_with_input = behind_of(node), node.ends_with_input or false
+      described.spread = described.spread or "keys"
+      described.events, described.behind = events_of(plan, node), behind_of(node)
+      described.ends_with_input = node.ends_with_input or false
       described.version = node.version or 1
       described.migrates = migration.reach_of(node.migrate)
       described.migrates_back = migration.reach_of(node.migrate_back)

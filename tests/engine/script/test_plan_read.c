@@ -132,7 +132,7 @@ static void stages_say_how_they_combine(void **state)
     s = stage_of(g, "update_state_by_key");
     assert_true(s->has_state && !s->has_table && s->is_keyed);
     s = stage_of(g, "top");
-    assert_true(s->is_global && !s->has_table && s->top_count == 7);
+    assert_true(s->is_global && !s->has_table && top_count_of(&s->settings) == 7);
     s = stage_of(g, "count");
     assert_true(s->combine == COMBINE_COUNT && s->is_global && !s->is_keyed);
     assert_true(settings_flag(&s->settings, "emits_if_empty"));

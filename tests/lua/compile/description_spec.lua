@@ -13,7 +13,8 @@ it("stages come after those that they read from, and say how they combine", func
       .. "values:reduce(mill.max):print() values:count():print()").stages
    local rows = {}
    for i, s in ipairs(stages) do
-      rows[i] = { s.kind, s.combine, s.global or false, s.has_seal, s.keyed or false, s.top_count }
+      rows[i] = { s.kind, s.combine, s.global or false, s.has_seal, s.keyed or false,
+         s.settings and s.settings.top_count or 0 }
    end
    assert.same({
       { "update", "lua", false, false, true, 0 }, { "top", "lua", true, false, true, 3 },

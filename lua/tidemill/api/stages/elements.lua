@@ -40,9 +40,9 @@ return {
    describe = function(node)
       local is_list = node.elements ~= "distinct"
       return {
-         has_state = true, has_table = true, has_elements = is_list,
+         has_state = true, has_table = true,
          settings = { updates = node.window.emit == "update", is_list = is_list,
-            is_single = node.elements == "single" },
+            is_single = node.elements == "single", ttl_ms = node.ttl },
       }
    end,
 

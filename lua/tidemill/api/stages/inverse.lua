@@ -54,7 +54,13 @@ local HEAD = {
 }
 
 return {
-   describe = function() return { has_state = true, has_table = true } end,
+   describe = function(node)
+      return {
+         has_state = true, has_table = true, settings = { size_ms = node.covers },
+         -- The store keeps this text: it must not change.
+         detail = ("%d ms every %d ms"):format(node.covers, node.every),
+      }
+   end,
    gather = tables.gather,
    head = function() return HEAD end,
 }

@@ -73,10 +73,9 @@ return {
    methods = methods,
 
    describe = function(node)
-      return {
-         spread = node.part_count and "evenly" or "partitions", part_count = node.part_count,
-         settings = native_rows.settings(node),
-      }
+      local settings = native_rows.settings(node)
+      settings.part_count = node.part_count
+      return { spread = node.part_count and "evenly" or "partitions", settings = settings }
    end,
 
    gather = native_rows.gather,

@@ -29,7 +29,9 @@ end
 
 return {
    methods = methods,
-   describe = function() return {} end,
+   describe = function(node, plan)
+      return { is_local = true, settings = { shows = plan.stage_of[node.shows] } }
+   end,
    gather = function() end,
    head = function() return HEAD end,
 }

@@ -35,7 +35,7 @@ return {
       end,
    },
 
-   describe = function(node) return { global = true, top_count = node.n } end,
+   describe = function(node) return { global = true, settings = { top_count = node.n } } end,
 
    gather = function(w, node, stage)
       w:constant("to_score", results.to_score)

@@ -75,7 +75,8 @@ function M.describe(node)
       has_state = true, has_table = true, summary = node.parts,
       settings = {
          updates = node.window.emit == "update", merges_itself = node.built_in ~= nil,
-         emits_if_empty = node.emits_if_empty or false,
+         emits_if_empty = node.emits_if_empty or false, ttl_ms = node.ttl,
+         best_count = node.ranked and node.n or nil,
       },
    }
 end

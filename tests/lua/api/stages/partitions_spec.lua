@@ -17,7 +17,7 @@ end)
 
 it("repartition deals them anew, and keeps pairs", function()
    local d, node = described("values:key_by(print):repartition(3)")
-   assert.same({ "evenly", 3 }, { d.spread, d.part_count })
+   assert.same({ "evenly", 3 }, { d.spread, d.settings.part_count })
    assert.is_true(node.keyed)
    assert.equal("job.lua:1: repartition: needs how many partitions: a whole number "
       .. "from 1 to 4096, not 5000",
