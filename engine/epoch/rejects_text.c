@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "data/json/json.h"
+#include "source/source_report.h"
 
 #define SHOWN_KEY_BYTES 100
 
@@ -46,7 +47,7 @@ static bool is_encoded(const struct job *job, const struct reason *reason)
 {
     uint32_t source = reason->first.source;
     bool is_text = reason->kind == REASON_BYTES || strcmp(reason->text, "invalid UTF-8") == 0;
-    return is_text && (source == REASON_NO_SOURCE || job->sources[source]->ops->find_line != NULL);
+    return is_text && (source == REASON_NO_SOURCE || source_has_lines(job->sources[source]));
 }
 
 void rejects_add_first(const struct job *job, const struct reason *reason, uint64_t line,

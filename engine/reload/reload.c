@@ -12,6 +12,7 @@
 #include "reload/script_tests.h"
 #include "reload/trial.h"
 #include "script/values.h"
+#include "source/source_reload.h"
 #include "start/changes.h"
 #include "start/compare.h"
 #include "start/start.h"

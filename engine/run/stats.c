@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "data/pack.h"
 #include "flow/accounting.h"
+#include "source/source_report.h"
 #include "state/state_size.h"
 
 #define PARTITIONS_MAX 20 /* of a source, or an event time, that are shown */

@@ -11,6 +11,7 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "run/log_writer.h"
+#include "source/source_report.h"
 
 #define CLEAR_LINE "\r\033[K"
 #define LINE_BYTES 320

@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "source/reader.h"
 #include "source/source.h"
+#include "source/source_reload.h"
 
 static const struct {
     const char *kind; /* as in the plan */
@@ -28,7 +29,7 @@ static const struct source_ops *find(const struct graph_source *g)
 static const struct source_ops *ops_of(const struct source_options *o)
 {
     const struct source_ops *ops = find(o->graph);
-    bool is_given = o->queues_only && !ops->makes_its_input;
+    bool is_given = o->queues_only && ops != &rate_source; /* that makes its own input */
     bool is_unheard = o->capture && o->graph->is_received;
     return is_given || is_unheard ? &queue_source : ops;
 }
@@ -43,12 +44,13 @@ int source_probe(const struct source_options *o, const struct graph_source *runn
 {
     const struct source_ops *ops = ops_of(o);
     bool is_same = running != NULL && settings_are_equal(&running->settings, &o->graph->settings);
-    return ops->probe == NULL || is_same ? 0 : ops->probe(o, running == NULL, e);
+    bool can_probe = ops->reload != NULL && ops->reload->probe != NULL;
+    return !can_probe || is_same ? 0 : ops->reload->probe(o, running == NULL, e);
 }
 
 bool source_keep(struct source *s, const struct source_options *o)
 {
-    bool is_kept = s->ops->keep != NULL && s->ops == ops_of(o) && s->ops->keep(s, o);
+    bool is_kept = s->ops->reload != NULL && s->ops == ops_of(o) && s->ops->reload->keep(s, o);
     s->index = is_kept ? o->index : s->index;
     return is_kept;
 }

@@ -14,6 +14,7 @@
 #include "data/msgpack.h"
 #include "source/reader.h"
 #include "source/source.h"
+#include "source/source_report.h"
 
 /* --- the workers' half --- */
 
@@ -265,6 +266,11 @@ static bool add_place(const struct source *base, const struct reason_place *at, 
     return true;
 }
 
+static const struct source_report_ops report_ops = {
+    .count = count,
+    .add_place = add_place,
+};
+
 const struct source_ops queue_source = {
     .open = open_source,
     .plan = plan,
@@ -275,7 +281,6 @@ const struct source_ops queue_source = {
     .abandon = abandon,
     .is_drained = is_drained,
     .each_partition = each_partition,
-    .count = count,
-    .add_place = add_place,
     .close = close_source,
+    .report = &report_ops,
 };

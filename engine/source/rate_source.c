@@ -20,6 +20,7 @@
 #include "base/memory.h"
 #include "source/reader.h"
 #include "source/source.h"
+#include "source/source_report.h"
 
 #define NUMBER_COUNT 4  /* in the store's record */
 #define RECORD_BYTES 30 /* about what one takes as msgpack, for the share of an epoch */
@@ -318,9 +319,16 @@ static bool add_place(const struct source *base, const struct reason_place *at, 
     return true;
 }
 
+static const struct source_epoch_ops epoch_ops = {
+    .poll = poll,
+};
+
+static const struct source_report_ops report_ops = {
+    .add_place = add_place,
+};
+
 const struct source_ops rate_source = {
     .open = open_source,
-    .poll = poll,
     .plan = plan,
     .next_block = next_block,
     .block_done = block_done,
@@ -329,7 +337,7 @@ const struct source_ops rate_source = {
     .abandon = abandon,
     .is_drained = is_drained,
     .each_partition = each_partition,
-    .add_place = add_place,
     .close = close_source,
-    .makes_its_input = true,
+    .epoch = &epoch_ops,
+    .report = &report_ops,
 };

@@ -20,11 +20,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/buffer.h"
 #include "base/bytes.h"
 #include "base/disk.h"
 #include "base/error.h"
-#include "base/overrides.h"
 #include "flow/graph.h"
 #include "flow/reasons.h"
 #include "flow/share.h"
@@ -97,28 +95,6 @@ struct source_options {
     bool queues_only;   /**< a test: `batches` are the input of every source */
 };
 
-/** A partition that is not read to its end. */
-struct source_unread {
-    uint64_t partition;
-    uint64_t offset; /**< committed epochs have read up to here */
-    uint64_t bytes;  /**< that are left */
-    uint64_t lag;    /**< of messages: offsets that are left */
-};
-
-/** What a source has left, and what it has done; for messages. */
-struct source_count {
-    struct source_unread *unread; /**< the first ones are put here, if it is not NULL... */
-    uint32_t unread_count;
-    uint32_t unread_max;     /**< ...up to so many */
-    uint64_t files;          /**< that are not read to their end, and batches of queues */
-    uint64_t bytes;          /**< of them */
-    uint64_t received_bytes; /**< of receiver logs */
-    uint64_t files_done;
-    bool has_messages; /**< a source reads topics... */
-    uint64_t lag;      /**< ...which have so many offsets left... */
-    bool is_cut_off;   /**< ...or more, since the brokers do not answer */
-};
-
 /** A partition of a source in a cluster. */
 struct source_spot {
     const char *topic; /**< borrowed from the source */
@@ -138,36 +114,25 @@ struct source;
 
 typedef void (*source_partition_fn)(void *context, uint64_t partition, enum watermark_place place);
 
-/** A kind of source. Where a function may be NULL, a comment says what that means. Those are called
- *  through source_...() below. */
+/** A kind of source. Every source has all of these functions. */
 struct source_ops {
     int (*open)(const struct source_options *o, struct source **result, struct error *e);
-    int (*poll)(struct source *s, int64_t now_ms, struct error *e); /* NULL: nothing to look for */
-    void (*set_wakeup)(struct source *s, struct source_wakeup wakeup); /* NULL: it has no thread */
-
     /**
      * Decide what of the input that the last poll saw belongs to this epoch.
-     * @param bytes_max  a share: it ends with the record in which its last byte lies
+     * @param bytes_max  the plan ends with the record in which this many bytes are reached
      * @param bytes      out: bytes that were planned, 0 when there is nothing new
      * @return 0, or MILL_EREFUSED (a file is smaller than what was read of it)
      */
     int (*plan)(struct source *s, uint64_t bytes_max, uint64_t *bytes, struct error *e);
     /** True when the plan takes all that can be read now: with --once, its epoch is the last one.
-     * (If the share ends within the very last line, this is false, because only a reader knows
+     * (If the plan ends within the very last line, this is false, because only a reader knows
      * that.) */
     bool (*is_drained)(const struct source *s);
-    bool (*is_waiting)(const struct source *s); /* NULL: never */
-    bool (*has_ended)(const struct source *s);  /* NULL: never */
-
     /** The next block of the plan. @return 1; 0: all were handed out; or why it cannot be read */
     int (*next_block)(struct source *s, struct source_block *block, struct error *e);
     /** A worker has read a block. Blocks may finish in any order. */
     void (*block_done)(struct source *s, const struct source_block *block,
                        const struct source_done *done);
-    bool (*leave_out)(struct source *s, const struct source_block *block,
-                      struct error *why); /* NULL: never */
-
-    int (*prepare)(struct source *s, struct error *e); /* NULL: nothing */
     /** Every block handed out is done: add how far the source came to the epoch's batch. */
     int (*commit_into)(struct source *s, struct store_batch *batch, struct error *e);
     /** The batch was written: the source's position is now what it says. */
@@ -176,32 +141,36 @@ struct source_ops {
      * No worker holds a block any more; those that were not done are not reported later. Polling
      * and planning are allowed and change nothing until the epoch is committed. */
     void (*abandon)(struct source *s);
-    bool (*wants_commit)(const struct source *s); /* NULL: never */
-    bool (*rests)(const struct source *s);        /* NULL: always */
     /** Call a function with each partition that the source knows, and where it stands once the
      * running epoch is committed. Every block handed out is done. */
     void (*each_partition)(const struct source *s, source_partition_fn fn, void *context);
+    void (*close)(struct source *s);
+
+    /* What only some kinds do. Each may be NULL. */
+    const struct source_epoch_ops *epoch;        /**< below */
+    const struct source_report_ops *report;      /**< source/source_report.h */
+    const struct source_override_ops *overrides; /**< source/source_overrides.h */
+    const struct source_reload_ops *reload;      /**< source/source_reload.h */
 
     /* Only sources that can be in a cluster have these two. */
     /** Forget all that was not committed, and go on from the notes of the share's shards. */
     int (*reassign)(struct source *s, struct store *store, struct error *e);
     /** @return false: it stands for partitions that are not known yet */
     bool (*locate)(const struct source *s, uint64_t partition, struct source_spot *spot);
+};
 
-    void (*count)(const struct source *s, struct source_count *count); /* NULL: nothing to count */
-    uint64_t (*find_line)(struct source *s, const struct reason_place *at,
-                          uint64_t bytes_max); /* NULL: it has no files */
-    bool (*add_place)(const struct source *s, const struct reason_place *at,
-                      struct buffer *b);                           /* false, or NULL: as text */
-    char *(*name_partition)(struct source *s, uint64_t partition); /* NULL: it has one */
-    int (*choose)(struct source *s,
-                  const struct override *c); /* NULL: there is nothing to decide */
-    void (*add_overrides)(struct source *s, struct buffer *names); /* NULL: there are none */
-    /* Go on for another script. @return false, or NULL: it must be opened anew */
-    bool (*keep)(struct source *s, const struct source_options *o);
-    int (*probe)(const struct source_options *o, bool is_new, struct error *e); /* NULL: no need */
-    void (*close)(struct source *s);
-    bool makes_its_input; /**< tests give it no batches */
+/** Optional steps of an epoch. Call them through the source_...() of the same name, below. The
+ *  comments say what NULL means. */
+struct source_epoch_ops {
+    int (*poll)(struct source *s, int64_t now_ms, struct error *e);    /* nothing to look for */
+    void (*set_wakeup)(struct source *s, struct source_wakeup wakeup); /* it has no thread */
+    bool (*is_waiting)(const struct source *s);                        /* never */
+    bool (*has_ended)(const struct source *s);                         /* never */
+    bool (*leave_out)(struct source *s, const struct source_block *block,
+                      struct error *why);              /* never */
+    int (*prepare)(struct source *s, struct error *e); /* nothing to sync */
+    bool (*wants_commit)(const struct source *s);      /* never */
+    bool (*rests)(const struct source *s);             /* always */
 };
 
 /** First member of every source. */
@@ -220,17 +189,6 @@ extern const struct source_ops receiver_source;
 /** Open a source and load how far it came. @owns the caller, until ops->close.
  *  @return 0, MILL_EINVAL, MILL_EREFUSED, MILL_ECORRUPT, MILL_EIO */
 int source_open(const struct source_options *o, struct source **result, struct error *e);
-
-/** Before a reload: find out whether its servers take a source whose settings are new.
- *  @param o  needs only graph, label and job_name  @param running  the one it replaces, or NULL
- *  @thread any. It may take seconds */
-int source_probe(const struct source_options *o, const struct graph_source *running,
-                 struct error *e);
-
-/** Another script goes on with an open source: its connections and open files stay. It begins after
- *  the newest committed epoch. No worker holds a block.
- *  @return false: it must be opened anew */
-bool source_keep(struct source *s, const struct source_options *o);
 
 /** After this call, the source does not ring the wakeup that it had before. */
 void source_set_wakeup(struct source *s, struct source_wakeup wakeup);
@@ -265,30 +223,6 @@ bool source_wants_commit(const struct source *s);
 /** True when an epoch in which nothing was read need not be stored for this source: the store knows
  * all that it has written. */
 bool source_rests(const struct source *s);
-
-/* For messages, and what a person decides on the command line. */
-
-struct source_count sources_count(struct source *const *sources, uint32_t count);
-/** Add what one source has to a count, whose list may have room for partitions. */
-void source_count(const struct source *s, struct source_count *c);
-/** For the sources' own functions: count a partition that may have something left. */
-void source_count_unread(struct source_count *c, const struct source_unread *partition);
-
-/** The line of a file in which a record begins, from 1. @param bytes_max  read at most to find it
- *  @return 0: it is in no file, or not known */
-uint64_t source_find_line(struct source *s, const struct reason_place *at, uint64_t bytes_max);
-/** Append where a record is: "in/a.log, byte 17"; 'stdin: "how it begins"'. */
-void source_add_place(const struct source *s, const struct reason_place *at, struct buffer *b);
-
-/** What messages call a partition, e.g. a file's path. @owns the caller. @return NULL: it has no
- * name of its own */
-char *source_name_partition(struct source *s, uint64_t partition);
-
-/** Before the first poll: do what a person has decided about a part of the input, such as a file.
- *  @return 1: done; 0: there was nothing to decide; MILL_ENOENT: it is not this source's */
-int source_choose(struct source *s, const struct override *c);
-/** Add the names of all parts about which a person may decide (override_add_name). */
-void source_add_overrides(struct source *s, struct buffer *names);
 
 /**
  * Load how far committed epochs have read a source: some numbers in one record of the store, META

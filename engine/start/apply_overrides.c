@@ -12,6 +12,7 @@
 #include "output/give_up.h"
 #include "output/output.h"
 #include "output/remote_notes.h"
+#include "source/source_overrides.h"
 
 /* --- files and topics of sources --- */
 
@@ -19,7 +20,7 @@ static int refuse_file(struct job *job, const struct override *c, struct error *
 {
     OWNED_BUFFER names = {.max = OVERRIDE_NAMES_BYTES_MAX};
     for (uint32_t i = 0; i < job->graph->source_count; i++) {
-        source_add_overrides(job->sources[i], &names);
+        source_add_override_names(job->sources[i], &names);
     }
     return override_refuse(c, "file that became smaller", &names, e);
 }
@@ -28,7 +29,7 @@ static int override_input(struct job *job, struct override *c, struct error *e)
 {
     bool is_known = false;
     for (uint32_t i = 0; i < job->graph->source_count; i++) {
-        int rc = source_choose(job->sources[i], c);
+        int rc = source_apply_override(job->sources[i], c);
         is_known = is_known || rc >= 0;
         c->is_taken = c->is_taken || rc == 1;
         job->changes.is_decided = job->changes.is_decided || rc == 1;

@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/failpoint.h"
 #include "source/source.h"
+#include "source/source_reload.h"
 #include "start/apply_overrides.h"
 #include "start/compare.h"
 #include "start/outputs.h"

@@ -7,6 +7,7 @@
 #include "data/pack.h"
 #include "epoch/rejects_pack.h"
 #include "run/status.h"
+#include "source/source_report.h"
 
 #define LINE_SEARCH_BYTES (256 * KIB) /* beyond them, an error has only its offset */
 

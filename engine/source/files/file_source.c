@@ -26,6 +26,9 @@
 #include "source/files/packed_file.h"
 #include "source/reader.h"
 #include "source/source.h"
+#include "source/source_overrides.h"
+#include "source/source_reload.h"
+#include "source/source_report.h"
 
 /* Planned at a time if a number of lines may end the epoch. */
 #define RANGES_MAX 64
@@ -464,35 +467,51 @@ static char *name_partition(struct source *base, uint64_t partition)
     return f == NULL ? NULL : file_watch_path(w, f);
 }
 
-static int choose(struct source *base, const struct override *c)
+static int apply_override(struct source *base, const struct override *c)
 {
     return c->kind == OVERRIDE_ACCEPT_LOSS ? MILL_ENOENT : file_choose(&of(base)->watch, c);
 }
 
-static void add_overrides(struct source *base, struct buffer *names)
+static void add_override_names(struct source *base, struct buffer *names)
 {
     file_add_overrides(&of(base)->watch, names);
 }
 
-const struct source_ops file_source = {
-    .open = open_source,
+static const struct source_epoch_ops epoch_ops = {
     .poll = poll,
-    .plan = plan,
-    .next_block = next_block,
-    .block_done = block_done,
     .leave_out = leave_out,
-    .commit_into = commit_into,
-    .committed = committed,
-    .abandon = abandon,
-    .is_drained = is_drained,
     .wants_commit = wants_commit,
-    .each_partition = each_partition,
+};
+
+static const struct source_report_ops report_ops = {
     .count = count,
     .find_line = find_line,
     .add_place = add_place,
     .name_partition = name_partition,
-    .choose = choose,
-    .add_overrides = add_overrides,
+};
+
+static const struct source_override_ops override_ops = {
+    .apply = apply_override,
+    .add_names = add_override_names,
+};
+
+static const struct source_reload_ops reload_ops = {
     .keep = keep,
+};
+
+const struct source_ops file_source = {
+    .open = open_source,
+    .plan = plan,
+    .next_block = next_block,
+    .block_done = block_done,
+    .commit_into = commit_into,
+    .committed = committed,
+    .abandon = abandon,
+    .is_drained = is_drained,
+    .each_partition = each_partition,
     .close = close_source,
+    .epoch = &epoch_ops,
+    .report = &report_ops,
+    .overrides = &override_ops,
+    .reload = &reload_ops,
 };

@@ -17,6 +17,9 @@
 #include "client/confluent_reader.h"
 #include "source/kafka/block_queue.h"
 #include "source/kafka/discovery.h"
+#include "source/source_overrides.h"
+#include "source/source_reload.h"
+#include "source/source_report.h"
 #include "state/keys.h"
 #include "state/shard_notes.h"
 
@@ -353,7 +356,7 @@ static char *name_partition(struct source *base, uint64_t partition)
     return partition < all->count ? memory_text(all->items[partition].name) : NULL;
 }
 
-static int choose(struct source *base, const struct override *c)
+static int apply_override(struct source *base, const struct override *c)
 {
     struct kafka_source *s = of(base);
     if (s->share != NULL && c->kind == OVERRIDE_ACCEPT_LOSS) { /* its partitions come later */
@@ -449,26 +452,42 @@ static int open_source(const struct source_options *o, struct source **result, s
     return 0;
 }
 
+static const struct source_epoch_ops epoch_ops = {
+    .set_wakeup = set_wakeup,
+    .is_waiting = is_waiting,
+    .wants_commit = wants_commit,
+};
+
+static const struct source_report_ops report_ops = {
+    .count = count,
+    .add_place = add_place,
+    .name_partition = name_partition,
+};
+
+static const struct source_override_ops override_ops = {
+    .apply = apply_override,
+};
+
+static const struct source_reload_ops reload_ops = {
+    .keep = keep,
+    .probe = probe,
+};
+
 const struct source_ops kafka_source = {
     .open = open_source,
-    .set_wakeup = set_wakeup,
     .plan = plan,
     .is_drained = is_drained,
-    .is_waiting = is_waiting,
     .next_block = next_block,
     .block_done = block_done,
     .commit_into = commit_into,
     .committed = committed,
     .abandon = abandon,
-    .wants_commit = wants_commit,
     .each_partition = each_partition,
+    .close = close_source,
+    .epoch = &epoch_ops,
+    .report = &report_ops,
+    .overrides = &override_ops,
+    .reload = &reload_ops,
     .reassign = reassign,
     .locate = locate,
-    .count = count,
-    .add_place = add_place,
-    .name_partition = name_partition,
-    .choose = choose,
-    .keep = keep,
-    .probe = probe,
-    .close = close_source,
 };

@@ -6,6 +6,8 @@
 #include "base/text.h"
 #include "source/reader.h"
 #include "source/source.h"
+#include "source/source_reload.h"
+#include "source/source_report.h"
 
 struct receiver_source {
     struct source base;
@@ -311,21 +313,33 @@ static void count(const struct source *base, struct source_count *count)
     source_count_unread(count, &(struct source_unread){0, s->committed.text, .bytes = left});
 }
 
+static const struct source_epoch_ops epoch_ops = {
+    .prepare = prepare,
+    .is_waiting = is_waiting,
+    .has_ended = has_ended,
+    .rests = rests,
+};
+
+static const struct source_report_ops report_ops = {
+    .count = count,
+};
+
+static const struct source_reload_ops reload_ops = {
+    .keep = keep,
+};
+
 const struct source_ops receiver_source = {
     .open = open_source,
     .plan = plan,
     .next_block = next_block,
     .block_done = block_done,
-    .prepare = prepare,
     .commit_into = commit_into,
     .committed = committed,
     .abandon = abandon,
     .is_drained = is_drained,
-    .is_waiting = is_waiting,
-    .has_ended = has_ended,
-    .rests = rests,
     .each_partition = each_partition,
-    .count = count,
-    .keep = keep,
     .close = close_source,
+    .epoch = &epoch_ops,
+    .report = &report_ops,
+    .reload = &reload_ops,
 };

@@ -7,6 +7,7 @@
 #include "base/memory.h"
 #include "run_world.h"
 #include "source/received/receiver_source.h"
+#include "source/source_report.h"
 
 static const char script[] = "job:stdin():to_files('FOLDER/out', {format = 'text'})";
 

@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "run_world.h"
+#include "source/source_report.h"
 
 /* Once: a second one ends the process at once. */
 static void send_term(struct run *x)

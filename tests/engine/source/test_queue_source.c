@@ -4,6 +4,7 @@
 
 #include "base/memory.h"
 #include "source/reader.h"
+#include "source/source_report.h"
 #include "source_given.h"
 
 #define STORE_ID 7

@@ -4,6 +4,8 @@
 #include <string.h>
 
 #include "source/source.h"
+#include "source/source_overrides.h"
+#include "source/source_report.h"
 #include "state/keys.h"
 #include "testing.h"
 
@@ -90,8 +92,12 @@ static void close_recorder(struct source *s)
     note(s, "close");
 }
 
-static const struct source_ops recorder_ops = {
+static const struct source_epoch_ops epoch_ops = {
     .poll = poll,
+    .wants_commit = wants_commit,
+};
+
+static const struct source_ops recorder_ops = {
     .plan = plan,
     .next_block = next_block,
     .block_done = block_done,
@@ -99,8 +105,8 @@ static const struct source_ops recorder_ops = {
     .committed = committed,
     .abandon = abandon,
     .is_drained = is_drained,
-    .wants_commit = wants_commit,
     .close = close_recorder,
+    .epoch = &epoch_ops,
 };
 
 /* What only some sources do. */
@@ -116,8 +122,8 @@ static void a_source_may_leave_calls_out(void **state)
     assert_false(source_has_ended(&r.base));
     assert_true(source_rests(&r.base));
     assert_int_equal(source_find_line(&r.base, NULL, 1), 0);
-    assert_int_equal(source_choose(&r.base, NULL), MILL_ENOENT);
-    source_add_overrides(&r.base, NULL);
+    assert_int_equal(source_apply_override(&r.base, NULL), MILL_ENOENT);
+    source_add_override_names(&r.base, NULL);
     struct source *list[] = {&r.base};
     assert_int_equal(sources_count(list, 1).files, 0);
     struct source_count left = {0};
@@ -133,7 +139,8 @@ static bool has_ended(const struct source *s)
 static void sources_have_ended_when_each_has(void **state)
 {
     (void)state;
-    static const struct source_ops ending_ops = {.has_ended = has_ended};
+    static const struct source_epoch_ops ending = {.has_ended = has_ended};
+    static const struct source_ops ending_ops = {.epoch = &ending};
     struct recorder a = {.base = {&ending_ops, 0, 0}, .result = 1};
     struct recorder b = {.base = {&ending_ops, 1, 0}, .result = 0};
     struct source *list[] = {&a.base, &b.base};

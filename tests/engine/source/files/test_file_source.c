@@ -4,6 +4,8 @@
 #include "base/limits.h"
 #include "file_epochs.h"
 #include "source/source.h"
+#include "source/source_reload.h"
+#include "source/source_report.h"
 
 static void let_stand_still(void)
 {

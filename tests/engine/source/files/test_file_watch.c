@@ -3,6 +3,8 @@
 #include "file_epochs.h"
 #include "input_folder.h"
 #include "source/files/file_poll.h"
+#include "source/source_overrides.h"
+#include "source/source_report.h"
 
 struct listing {
     char *folder;
@@ -63,7 +65,7 @@ static void only_a_file_of_the_pattern_can_be_taken_as_new(void **state)
 
 static int choose(struct fixture *f, enum override_kind kind, const char *path)
 {
-    return source_choose(f->source, &(struct override){kind, path, false});
+    return source_apply_override(f->source, &(struct override){kind, path, false});
 }
 
 static void expect_done(struct fixture *f, uint64_t files)
@@ -122,7 +124,7 @@ static void only_a_file_in_question_can_be_decided_about(void **state)
     char *path = text_path(f->folder, "b");
     assert_int_equal(choose(f, OVERRIDE_REREAD, path), 0);
     assert_int_equal(choose(f, OVERRIDE_SKIP_FILE, path), 0);
-    source_add_overrides(f->source, &names);
+    source_add_override_names(f->source, &names);
     assert_non_null(memmem(names.data, names.size, "/a", 2));
     assert_null(memmem(names.data, names.size, "/b", 2));
     buffer_deinit(&names);

@@ -1,6 +1,8 @@
 /* Goal: the source goes on where the store says, and a partition holds the watermark until it is
  * read to its end. Method: epochs by hand on librdkafka's mock cluster. */
 #include "source/kafka/topic_world.h"
+#include "source/source_reload.h"
+#include "source/source_report.h"
 
 static struct source *open_once(struct topic_world *w)
 {

@@ -4,6 +4,7 @@
 #include "received.h"
 #include "source/received/receiver_source.h"
 #include "source/source_given.h"
+#include "source/source_report.h"
 
 #define STORE_ID 1 /* of RECEIVED_FOLDER */
 
