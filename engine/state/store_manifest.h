@@ -26,15 +26,28 @@ struct store_manifest {
     uint64_t bytes;
 };
 
-/** Look at the MANIFEST that CURRENT names. All zero when there is none. @return 0, MILL_EIO */
-int store_manifest_look(const char *folder, struct store_manifest *m, struct error *e);
+/** The number and length of the MANIFEST that CURRENT names. All zero when there is none. @return
+ * 0, MILL_EIO */
+int store_manifest_stat(const char *folder, struct store_manifest *m, struct error *e);
 
+struct rocksdb_store;
+
+/** Add the MANIFEST's length to s->batch, unless the file is being written. */
+void store_manifest_record(struct rocksdb_store *s);
+
+/** Compare what was found with the length that a store recorded, just after it was opened. A store
+ *  that is refused stays refused. @return 0, MILL_ECORRUPT, MILL_EIO */
+int store_manifest_verify(struct rocksdb_store *s, const struct store_manifest *found,
+                          struct error *e);
+
+/** Open to tests. */
 void store_manifest_encode(const struct store_manifest *m, char bytes[STORE_MANIFEST_BYTES]);
 
 /**
- * @param found  as it was before RocksDB opened it
- * @param noted  value of the key
+ * The comparison itself. Open to tests.
+ * @param found     as it was before RocksDB opened it
+ * @param recorded  value of the key
  * @return 0, or MILL_ECORRUPT when records are lost
  */
-int store_manifest_check(const char *folder, const struct store_manifest *found, struct slice noted,
-                         struct error *e);
+int store_manifest_check(const char *folder, const struct store_manifest *found,
+                         struct slice recorded, struct error *e);

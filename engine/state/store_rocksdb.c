@@ -8,7 +8,7 @@
 #include "state/store_database.h"
 #include "state/store_folder.h"
 #include "state/store_log.h"
-#include "state/store_manifest_note.h"
+#include "state/store_manifest.h"
 #include "state/store_options.h"
 #include "state/store_reserve.h"
 #include "state/store_status.h"
@@ -84,9 +84,9 @@ static int open_and_repair(struct rocksdb_store *s, bool create, struct error *e
 static int open_and_check(struct rocksdb_store *s, bool create, struct error *e)
 {
     struct store_manifest found;
-    int rc = store_manifest_look(s->path, &found, e);
+    int rc = store_manifest_stat(s->path, &found, e);
     rc = rc == 0 ? open_and_repair(s, create, e) : rc;
-    return rc == 0 ? store_manifest_note_check(s, &found, e) : rc;
+    return rc == 0 ? store_manifest_verify(s, &found, e) : rc;
 }
 
 /* For those of its records that came behind the last write. */
@@ -94,7 +94,7 @@ static void note_manifest(struct rocksdb_store *s)
 {
     char *text = NULL;
     rocksdb_cancel_all_background_work(s->db, 1);
-    store_manifest_note_add(s);
+    store_manifest_record(s);
     rocksdb_write(s->db, s->write, s->batch, &text);
     rocksdb_free(text); /* not noted is no harm */
 }
@@ -312,7 +312,7 @@ static char *keep_memtables_small(struct rocksdb_store *s, size_t batch_bytes)
 static int write_to_log(struct rocksdb_store *s, struct error *e)
 {
     char *text = NULL;
-    store_manifest_note_add(s);
+    store_manifest_record(s);
     rocksdb_write(s->db, s->write, s->batch, &text);
     s->is_written = text == NULL;
     rocksdb_writebatch_clear(s->batch);
