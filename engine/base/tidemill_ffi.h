@@ -327,6 +327,15 @@ bool mill_pattern_check(const char *text, size_t size, char *message, size_t mes
 uint32_t mill_csv_numbers(const char *text, size_t size, struct mill_slice *names,
                           uint32_t names_max);
 
+/* The first bytes of a file's text as a source reads it: unpacked, and in UTF-8.
+ * @return how many there are; 0 also if it cannot be read */
+size_t mill_file_text_head(const char *path, char *into, size_t size);
+/* The size of a file's name without the ending of a packed file, such as ".gz" or ".XZ". */
+size_t mill_file_unpacked_name(const char *name, size_t size);
+
+/* url_split (base/url.h) for Lua. @param parts  out: the 8 fields of struct url, in their order */
+bool mill_url_split(const char *text, size_t size, bool is_unescaped, struct mill_slice *parts);
+
 /* --- words --- */
 const char *mill_word_text(const struct mill_splitter *s, uint32_t i, uint32_t *size);
 /* Split one string; the words are at mill_split_words(). @return how many */

@@ -1,7 +1,11 @@
 """`tidemill repl` as a shell uses it, with code as an option or from a pipe, and as a person does,
 in a terminal."""
+import bz2
+import gzip
+import lzma
 import os
 import signal
+import subprocess
 import time
 
 from harness import check, check_equal, test, wait_until
@@ -25,6 +29,34 @@ def each_step_shows_its_rows(place):
     place.run("repl", "a.csv", "-e", "rows:count()").exits(0).says_not("city")
     place.run("repl", "b.csv", "-e", "rows:count()").exits(1).says("b.csv")
     check(not (place / ".tidemill").exists(), "a data directory was made")
+
+
+FORMS = {
+    "o.{}": str.encode,
+    "O2.{}": str.encode,
+    "o.{}.gz": lambda text: gzip.compress(text.encode()),
+    "O2.{}.GZ": lambda text: gzip.compress(text.encode()),
+    "o.{}.xz": lambda text: lzma.compress(text.encode()),
+    "o.{}.bz2": lambda text: bz2.compress(text.encode()),
+    "o.{}.zst": lambda text: subprocess.check_output(["zstd", "-qc"], input=text.encode()),
+    "packed.{}": lambda text: gzip.compress(text.encode()),
+    "utf16.{}": lambda text: text.encode("utf-16"),
+    "utf16.{}.gz": lambda text: gzip.compress(text.encode("utf-16-be")),
+}
+ORDERS = {"csv": "user,price\nann,3.5\nbob,12\n",
+          "json": '{"user":"ann","price":3.5}\n{"user":"bob","price":12}\n'}
+
+
+@test(each=list(FORMS))
+def a_file_gives_the_same_rows_in_every_form(place, form):
+    steps = ":filter(function(e) return e.price > 10 end):map(function(e) return e.user end)"
+    for ending, text in ORDERS.items():
+        path = f"{ending}/" + form.format(ending.upper() if form.startswith("O") else ending)
+        place.write(path, FORMS[form](text))
+        for arguments in (["-e", f'mill.file("{path}"){steps}'], [path, "-e", f"rows{steps}"],
+                          ["-e", f'mill.file("{ending}"){steps}']):
+            out = place.run("repl", *arguments).exits(0).out.decode()
+            check_equal(out.split()[-3:], ["bob", "(1", "row)"], " ".join(arguments))
 
 
 @test

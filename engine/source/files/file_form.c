@@ -4,6 +4,8 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/ffi.h"
+
 #define OPEN_BYTES 8 /* fewer bytes without a line end may be the beginning of anything */
 
 struct magic {
@@ -254,4 +256,16 @@ const char *file_form_ending(enum file_kind kind)
     static const char *const endings[] = {
         [FILE_GZIP] = ".gz", [FILE_XZ] = ".xz", [FILE_ZSTD] = ".zst", [FILE_BZIP2] = ".bz2"};
     return file_form_is_packed(kind) ? endings[kind] : NULL;
+}
+
+size_t mill_file_unpacked_name(const char *name, size_t size)
+{
+    for (enum file_kind kind = FILE_GZIP; file_form_is_packed(kind); kind++) {
+        const char *ending = file_form_ending(kind);
+        size_t length = strlen(ending);
+        if (size >= length && strncasecmp(name + size - length, ending, length) == 0) {
+            return size - length;
+        }
+    }
+    return size;
 }

@@ -1,8 +1,10 @@
 #include "source/files/file_sample.h"
 
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/ffi.h"
 #include "base/file.h"
 #include "base/limits.h"
 #include "base/memory.h"
@@ -91,6 +93,25 @@ const struct file_sample *file_sampler_take(struct file_sampler *s, const char *
     sample->file.size = sample->now.size;
     sample->file.reading = s->reading;
     return read_head(s) ? sample : NULL;
+}
+
+size_t mill_file_text_head(const char *path, char *into, size_t size)
+{
+    struct input_file file = {.fd = file_open(path)};
+    struct stat status;
+    size_t got = 0;
+    if (file.fd < 0) {
+        return 0;
+    }
+    if (fstat(file.fd, &status) == 0) {
+        struct text_stream *stream = NULL;
+        file.size = (uint64_t)status.st_size;
+        text_stream_begin(&stream, &file, 0);
+        (void)!text_stream_read(stream, into, size, &got); /* the source reports a failure */
+        text_stream_destroy(stream);
+    }
+    close(file.fd);
+    return got;
 }
 
 uint64_t file_sampler_tail(struct file_sampler *s, uint64_t offset)

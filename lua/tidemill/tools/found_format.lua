@@ -1,4 +1,5 @@
 --- Finds the format of a file from its name and its first lines, as mill.file needs it.
+--- How a file is packed and encoded is the engine's to find (source/files/file_form.h).
 local abi = require "tidemill.abi"
 local ffi, C = abi.ffi, abi.C
 
@@ -9,10 +10,12 @@ local FORMATS = {
 }
 local HEAD_BYTES, COLUMNS_MAX = 64 * 1024, 1024
 local names_type = ffi.typeof("struct mill_slice[?]")
+local bytes_type = ffi.typeof("char[?]")
 
 --- The engine finds the form of a CSV file, but a script gives the types of its columns.
-local function describe_csv(head)
-   local names, types = names_type(COLUMNS_MAX), {}
+local function describe_csv(path)
+   local names, types, bytes = names_type(COLUMNS_MAX), {}, bytes_type(HEAD_BYTES)
+   local head = ffi.string(bytes, C.mill_file_text_head(path, bytes, HEAD_BYTES))
    head = head:gsub("^\239\187\191", "")
    for i = 0, C.mill_csv_numbers(head, #head, names, COLUMNS_MAX) - 1 do
       types[ffi.string(names[i].ptr, names[i].len)] = "number"
@@ -23,24 +26,25 @@ end
 local function is_seen(name) return not name:find("^[._]") and not name:find("%.tmp$") end
 M.is_seen = is_seen
 
+--- @return string ending such as "csv": in small letters, and without that of a packed file
+--- @return string? tail such as ".CSV.gz": both endings, as they are written
+local function ending_of(name)
+   local unpacked = name:sub(1, tonumber(C.mill_file_unpacked_name(name, #name)))
+   local at, ending = unpacked:match("()%.(%w+)$")
+   return (ending or ""):lower(), at and name:sub(at)
+end
+
 --- The format of a folder is that of its first file; others are read if they end like it.
----@param names table list of names
----@param open function(name) -> file?
-function M.find_in_folder(names, open)
+---@param names table list of the names in the folder
+function M.find_in_folder(folder, names)
    local first
    for _, name in ipairs(names) do
       if is_seen(name) and (not first or name < first) then first = name end
    end
-   local file = first and open(first)
-   local found = M.find(first or "", file)
-   if file then file:close() end
-   local ending = first and first:match("%.%w+%.gz$") or first and first:match("%.%w+$")
-   if found.format ~= "text" then found.files = "*" .. ending end
+   local found = M.find(folder .. "/" .. (first or ""))
+   if found.format ~= "text" then found.files = "*" .. select(2, ending_of(first)) end
    return found
 end
-
---- The ending of a name, without that of a packed file.
-local function ending_of(name) return name:gsub("%.gz$", ""):match("%.(%w+)$") or "" end
 
 --- Whether a name is that of data, and not of a script.
 function M.is_data(name)
@@ -48,14 +52,11 @@ function M.is_data(name)
    return FORMATS[ending] ~= nil or ending == "txt" or ending == "log"
 end
 
---- @param name string of the file
---- @param file file? it is read if its format is CSV
+--- @param path string of the file; it is read if its format is CSV
 --- @return table options of file_stream
-function M.find(name, file)
-   local is_packed = name:find("%.gz$") ~= nil
-   local format = FORMATS[ending_of(name)] or "text"
-   if format ~= "csv" or is_packed or not file then return { format = format } end
-   return describe_csv(file:read(HEAD_BYTES) or "")
+function M.find(path)
+   local format = FORMATS[ending_of(path)] or "text"
+   return format == "csv" and describe_csv(path) or { format = format }
 end
 
 return M

@@ -78,15 +78,14 @@ local function look_at(path)
    if type(path) ~= "string" or path == "" then
       options.fail('mill.file: write mill.file("x.csv"), not %s', options.show(path))
    elseif engine.is_folder(path) then
-      return { folder = path, options = found_format.find_in_folder(engine.names(path),
-         function(name) return io.open(path .. "/" .. name, "rb") end) }
+      return { folder = path, options = found_format.find_in_folder(path, engine.names(path)) }
    end
    local file, err = io.open(path, "rb")
    if not file then options.fail("mill.file: %s", err) end
    local folder, name = path:match("^(.*)/([^/]*)$")
    name = name or path
-   local found = found_format.find(name, file)
    file:close()
+   local found = found_format.find(path)
    if not found_format.is_seen(name) then
       options.fail("mill.file: sources do not see %s, as its name begins with . or _, or ends "
          .. "in .tmp", options.show(name))

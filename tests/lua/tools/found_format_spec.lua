@@ -2,16 +2,27 @@
 require "half"
 local found_format = require "tidemill.tools.found_format"
 
-local function find(name, text)
-   return found_format.find(name, text and { read = function() return text end })
+--- Call fn while a file exists. The folder has other files, so its name gets a prefix.
+local function with_file(name, text, fn)
+   local unique = os.tmpname()
+   local file = assert(io.open(unique .. name, "wb"))
+   file:write(text)
+   file:close()
+   local found = fn(unique .. name)
+   os.remove(unique .. name)
+   os.remove(unique)
+   return found
 end
+
+local function find(name, text) return with_file(name, text, found_format.find) end
 
 it("the name tells the format", function()
    for name, format in pairs {
       ["a.json"] = "json", ["a.b.ndjson"] = "json", ["a.log"] = "text", a = "text",
       ["a.msgpack"] = "msgpack", ["a.csv.gz"] = "csv", [".csv/a"] = "text",
+      ["A.JSON"] = "json", ["a.tsv.ZST"] = "csv", ["a.gz"] = "text", ["a.csv.zip"] = "text",
    } do
-      assert.same({ format = format }, find(name, "x"))
+      assert.same({ format = format }, found_format.find(name))
    end
 end)
 
@@ -21,13 +32,13 @@ it("columns of a CSV file with nothing but numbers are numbers", function()
 end)
 
 it("a folder is read like its first file", function()
-   local function find_in(...)
-      return found_format.find_in_folder({ ... }, function()
-         return { read = function() return "a\n1\n" end, close = function() end }
-      end)
-   end
+   local function find_in(...) return found_format.find_in_folder("missing", { ... }) end
    assert.same({ format = "csv", files = "*.csv", types = { a = "number" } },
-      find_in("c.txt", "b.csv", ".a.json", "_a", "a.tmp"))
+      with_file("b.csv", "a\n1\n", function(path)
+         local folder, name = path:match("^(.*)/(.*)$")
+         return found_format.find_in_folder(folder, { "~c.txt", name, ".a.json", "_a", "a.tmp" })
+      end))
+   assert.same({ format = "json", files = "*.JSON.xz" }, find_in("b.JSON.xz"))
    assert.same({ format = "json", files = "*.json.gz" }, find_in("b.json.gz"))
    assert.same({ format = "text" }, find_in("b"))
    assert.same({ format = "text" }, find_in())
