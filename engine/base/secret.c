@@ -10,6 +10,7 @@
 #include "base/lock.h"
 #include "base/memory.h"
 #include "base/text.h"
+#include "base/url.h"
 
 #define OPENING "${secret:"
 #define MASK    "***"
@@ -146,12 +147,13 @@ int secret_resolve(const char *text, char **resolved, struct error *e)
 /* The secret of a webhook's URL is in its path or its query, and servers quote these alone. */
 static size_t measure_path(const char *text, const char *url)
 {
-    const char *host = strstr(url, "://");
-    const char *path = host == NULL ? NULL : strchr(host + strlen("://"), '/');
+    struct url parts;
+    (void)url_split((struct slice){url, strlen(url)}, URL_LOGIN_ESCAPED, &parts);
+    const char *path = parts.path.data != NULL ? parts.path.data : parts.query.data;
     if (path == NULL) {
         return 0;
     }
-    size_t size = text_starts_with(text, path) ? strlen(path) : strcspn(path, "?");
+    size_t size = text_starts_with(text, path) ? strlen(path) : parts.path.size;
     return size >= PATH_BYTES_MIN && strncmp(text, path, size) == 0 ? size : 0;
 }
 

@@ -5,6 +5,7 @@
 
 #include "base/library.h"
 #include "base/secret.h"
+#include "base/url.h"
 
 /* clang-format off */
 #define PQ_FUNCTIONS(X, p)                                                                         \
@@ -117,13 +118,28 @@ static int log_in(struct postgres *p, struct error *e)
     return pq.setnonblocking(p->connection, 1) == 0 ? 0 : fail_connection(p, MILL_EDOWN, e);
 }
 
+static bool has_at(struct slice part)
+{
+    return part.data != NULL && memchr(part.data, '@', part.size) != NULL;
+}
+
+/* libpq would take a piece of such a password for the host, the port or the database. */
+static bool has_unescaped_password(const char *url)
+{
+    struct url u;
+    (void)url_split((struct slice){url, strlen(url)}, URL_LOGIN_ESCAPED, &u);
+    if (u.user.data == NULL && u.path.data == NULL && u.query.data != NULL) {
+        const char *path = strchrnul(u.query.data, '/'); /* the password has a ? before its / */
+        return path[strcspn(path, "@?")] == '@';
+    }
+    return has_at(u.user) || has_at(u.password) || has_at(u.path);
+}
+
 /* libpq's own messages would quote pieces of a password that has an @ or a / in it. */
 static int check_url(const char *url, struct error *e)
 {
-    const char *host = strstr(url, "://");
-    const char *rest = host == NULL ? "" : host + 3 + strcspn(host + 3, "@/");
     PQconninfoOption *parsed = pq.conninfoParse(url, NULL);
-    bool is_good = parsed != NULL && (*rest == '\0' || rest[1 + strcspn(rest + 1, "@?")] != '@');
+    bool is_good = parsed != NULL && !has_unescaped_password(url);
     pq.conninfoFree(parsed);
     return is_good ? 0
                    : error_set(e, MILL_EINVAL,

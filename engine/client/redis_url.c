@@ -4,24 +4,33 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/text.h"
+#include "base/url.h"
 
-#define PORT_DEFAULT 6379
+#define PORT_DEFAULT   6379
+#define DATABASE_QUERY "?db="
 
-/* End the text at a separator. @return what follows it; NULL if nothing does */
-static char *cut(char *text, const char *separator)
+/* End a part of the text with a zero. @return NULL if it is missing or empty */
+static char *cut(char *text, struct slice part)
 {
-    char *at = strstr(text, separator);
-    if (at == NULL) {
+    if (part.size == 0) {
         return NULL;
     }
-    *at = '\0';
-    at += strlen(separator);
-    return *at == '\0' ? NULL : at;
+    char *begin = text + (part.data - text);
+    begin[part.size] = '\0';
+    return begin;
+}
+
+static struct slice skip(struct slice part, size_t size)
+{
+    return part.size <= size ? (struct slice){NULL, 0}
+                             : (struct slice){part.data + size, part.size - size};
 }
 
 static const char *unescape(char *text)
 {
+    if (text == NULL) {
+        return NULL;
+    }
     char *to = text;
     for (const char *at = text; *at != '\0'; at++) {
         if (at[0] == '%' && isxdigit((unsigned char)at[1]) && isxdigit((unsigned char)at[2])) {
@@ -40,43 +49,47 @@ static bool is_number_or_missing(const char *text)
     return text == NULL || (strlen(text) <= 5 && text[strspn(text, "0123456789")] == '\0');
 }
 
-/* @return the text after the login */
-static char *read_login(char *text, struct redis_url *url)
+/* All that follows the scheme is the path, but for the database. */
+static bool read_socket(char *text, struct slice rest, struct redis_url *url)
 {
-    char *end = strrchr(text, '@');
-    if (end == NULL) {
-        return text;
-    }
-    *end = '\0';
-    char *password = cut(text, ":");
-    url->password = password == NULL ? NULL : unescape(password);
-    url->user = *text == '\0' ? NULL : unescape(text);
-    return end + 1;
+    const char *query = strstr(rest.data, DATABASE_QUERY);
+    size_t size = query == NULL ? rest.size : (size_t)(query - rest.data);
+    url->database = cut(text, skip(rest, size + strlen(DATABASE_QUERY)));
+    url->path = cut(text, (struct slice){rest.data, size});
+    return url->path != NULL;
 }
 
-static bool read_server(char *text, struct redis_url *url)
+static struct slice without_brackets(struct slice host)
 {
-    url->database = cut(text, "/");
-    bool is_ipv6 = *text == '[';
-    const char *port = cut(text, is_ipv6 ? "]:" : ":");
-    url->host = text + is_ipv6;
-    if (cut(text, "]") != NULL || !is_number_or_missing(port)) {
+    host = host.size > 0 && *host.data == '[' ? skip(host, 1) : host;
+    host.size -= host.size > 0 && host.data[host.size - 1] == ']';
+    return host;
+}
+
+static bool read_server(char *text, const struct url *parts, struct redis_url *url)
+{
+    url->user = unescape(cut(text, parts->user));
+    url->password = unescape(cut(text, parts->password));
+    url->host = cut(text, without_brackets(parts->host));
+    url->database = cut(text, skip(parts->path, 1));
+    const char *port = cut(text, parts->port);
+    if (url->host == NULL || strchr(url->host, ']') != NULL || parts->query.data != NULL ||
+        !is_number_or_missing(port)) {
         return false;
     }
     url->port = port == NULL ? PORT_DEFAULT : (int)strtol(port, NULL, 10);
-    return *url->host != '\0' && strchr(url->host, '?') == NULL && url->port > 0 &&
-           url->port <= UINT16_MAX;
+    return url->port > 0 && url->port <= UINT16_MAX;
 }
 
 bool redis_url_read(char *text, struct redis_url *url)
 {
+    struct url parts;
     *url = (struct redis_url){0};
-    if (text_starts_with(text, "unix://")) {
-        url->database = cut(text, "?db=");
-        url->path = text + strlen("unix://");
-        return *url->path != '\0' && is_number_or_missing(url->database);
+    if (!url_split((struct slice){text, strlen(text)}, URL_LOGIN_UNESCAPED, &parts)) {
+        return false;
     }
-    return text_starts_with(text, "redis://") &&
-           read_server(read_login(text + strlen("redis://"), url), url) &&
-           is_number_or_missing(url->database);
+    bool is_read = slice_is(parts.scheme, "unix")
+                       ? read_socket(text, parts.rest, url)
+                       : slice_is(parts.scheme, "redis") && read_server(text, &parts, url);
+    return is_read && is_number_or_missing(url->database);
 }

@@ -1,5 +1,6 @@
 --- The options that say where a database is, for outputs and for mill.table.
 local options = require "tidemill.api.options"
+local url = require "tidemill.api.url"
 
 local M = {}
 
@@ -19,6 +20,14 @@ function M.check_text(what, name, text, meaning)
    return text
 end
 
+--- Whether a URL has a password that is not a secret.
+---@param open string with a zero for each secret
+local function has_open_password(open)
+   local parts = url.split(open:match("^[^?]*%??@?"), true) -- a query may have an @, too
+   return open:find("password=[^%z]")
+      or parts.password and not parts.user:find("/") and (parts.password .. "@"):find("[^%z]@")
+end
+
 --- The store keeps scripts and settings, and the prompt shows them. So these messages do not quote
 --- the URL.
 ---@param server string "postgres" or "redis"
@@ -27,11 +36,12 @@ end
 function M.connection(what, server, checked)
    local form = ("such as %q"):format(URLS[server].example)
    local open = M.check_text(what, "a url", checked.url, form):gsub("%${secret:[%w_]+}", "\0")
-   if open:find("^rediss://") then
+   local scheme = url.split(open).scheme
+   if scheme == "rediss" then
       options.fail("%s: TLS is not supported; connect through a tunnel such as stunnel", what)
-   elseif not URLS[server][open:match("^(%a+)://")] and not open:find("^%z") then
+   elseif URLS[server][scheme] ~= true and not open:find("^%z") then
       options.fail("%s: needs a url, %s", what, form)
-   elseif open:find("://[^/?]*:[^?]*[^%z]@") or open:find("password=[^%z]")
+   elseif has_open_password(open)
       or checked.password and not checked.password:find("${secret:", 1, true) then
       options.fail('%s: the data directory would keep this password; write password = '
          .. 'mill.secret("NAME"), and set the environment variable NAME', what)

@@ -2,6 +2,7 @@
 --- range. The error names the option, the value, what is allowed, and the script's line.
 local secrets = require "tidemill.api.secrets"
 local units = require "tidemill.api.units"
+local url = require "tidemill.api.url"
 
 local M = {}
 
@@ -122,10 +123,13 @@ end
 --- A URL for engine/client/http.h. Messages show it, so a password in it must be a secret.
 function checks.url(value)
    value = checks.secret(value) or ""
-   if value:find("[%c ]") or not (value:find("^https?://[^/]") or value:find("^%${secret:")) then
+   local parts = url.split(value)
+   local is_http = (parts.scheme == "http" or parts.scheme == "https") and parts.rest:find("^[^/]")
+   if value:find("[%c ]") or not (is_http or value:find("^%${secret:")) then
       return nil, 'a URL that begins with "http://" or "https://"'
    end
-   if value:find("^%a+://[^/]*[^/}]@") then
+   local login = parts.password and parts.user .. ":" .. parts.password or parts.user
+   if is_http and login and (login .. "@"):find("[^}]@") then -- a secret ends with }
       return nil, "a URL whose password is a mill.secret"
    end
    return value

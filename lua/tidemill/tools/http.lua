@@ -1,15 +1,17 @@
 --- The options --http and --http-host of `tidemill run`, for engine/web/web.h.
+local url = require "tidemill.api.url"
+
 local M = {}
 
 --- Read "127.0.0.1:8080", "[::1]:8080" or "8080". @return table? {address=, port=}, string? err
 function M.address(text)
-   local host, port = text:gsub("^http://(.-)/?$", "%1"):gsub("^%d+$", ":%0"):match("^(.*):(%d+)$")
-   if host == "" or host == "localhost" then host = "127.0.0.1" end
-   local address = host and (host:match("^%[([%x:.]+)%]$") or host:match("^%d+%.%d+%.%d+%.%d+$"))
-   if not address or tonumber(port) > 65535 then
+   local bare = text:gsub("^http://(.-)/?$", "%1"):gsub("^:?(%d+)$", "localhost:%1")
+   local parts = url.split("http://" .. bare)
+   local address, port = url.endpoint(parts)
+   if not address or parts.path or port > 65535 then
       return nil, ("--http %s: write an IP address and a port, such as 127.0.0.1:8080"):format(text)
    end
-   return { address = address, port = tonumber(port) }
+   return { address = address, port = port }
 end
 
 --- @return string? name, string? err

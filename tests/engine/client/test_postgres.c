@@ -17,8 +17,9 @@ static void a_password_that_breaks_the_url_is_not_quoted(void **state)
 {
     (void)state;
     const char *urls[] = {"postgres://u:sesame%zz@127.0.0.1/d",
-                          "postgres://127.0.0.1:sesame/x@127.0.0.1/d"};
-    for (size_t i = 0; i < 2; i++) {
+                          "postgres://127.0.0.1:sesame/x@127.0.0.1/d",
+                          "postgres://127.0.0.1:sesame?user=x/y@127.0.0.1/d"};
+    for (size_t i = 0; i < sizeof urls / sizeof *urls; i++) {
         struct postgres *p = NULL;
         struct error e;
         assert_int_equal(postgres_open(&p, SETTINGS(TEXT("url", urls[i]), TIMEOUT(1)), NULL, &e),

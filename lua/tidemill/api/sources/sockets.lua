@@ -3,6 +3,7 @@
 local formats = require "tidemill.api.formats"
 local options = require "tidemill.api.options"
 local times = require "tidemill.api.times"
+local urls = require "tidemill.api.url"
 
 local M = {}
 
@@ -85,27 +86,19 @@ local function unix_address(path)
    return { scheme = "unix", port = 0, path = path }
 end
 
---- The IP address that the host of a URL stands for, or nil.
-local function address_of(host)
-   return host == "localhost" and "127.0.0.1" or host:match("^%d+%.%d+%.%d+%.%d+$")
-      or host:match("^%[([%x:.]+)%]$")
-end
-
 --- The settings that say where to listen.
 local function parse_url(url)
-   local text = type(url) == "string" and url or ""
-   local path = text:match("^unix://(.+)$")
-   if path then return unix_address(path) end
-   local scheme, host, port, route = text:match("^(%a+)://([^/]*):(%d+)([^%c ?#]*)$")
-   local protocol = PROTOCOLS[scheme]
-   host = protocol and address_of(host)
-   if not host or route ~= "" and not (protocol.has_route and route:find("^/")) then
+   local parts = urls.split(type(url) == "string" and url or "")
+   if parts.scheme == "unix" and parts.rest ~= "" then return unix_address(parts.rest) end
+   local protocol, route = PROTOCOLS[parts.scheme], parts.path
+   local host = urls.endpoint(parts)
+   if not (protocol and host) or route and (not protocol.has_route or route:find("[%c #]")) then
       options.fail('listen: write "tcp://127.0.0.1:9999", "unix:///path/to.sock", '
          .. '"http://127.0.0.1:8081/hooks" or "syslog://127.0.0.1:5514", not %s', options.show(url))
    end
    return {
-      scheme = scheme, host = host, port = check_port("listen", port, 0),
-      route = protocol.has_route and "/" .. route:sub(2),
+      scheme = parts.scheme, host = host, port = check_port("listen", parts.port, 0),
+      route = protocol.has_route and (route or "/"),
    }
 end
 
@@ -142,7 +135,7 @@ function M.flume(_, given)
    local checked = options.check("flume", FLUME.options, given)
    local shown = checked.host:find("^%x*:") and "[" .. checked.host .. "]" or checked.host
    local settings = {
-      scheme = "flume", host = address_of(shown), port = check_port("flume", checked.port, 0),
+      scheme = "flume", host = urls.address(shown), port = check_port("flume", checked.port, 0),
       body_format = given.format,
    }
    if not settings.host then options.fail("flume: host is an IP address, not %q", checked.host) end

@@ -1,0 +1,36 @@
+--- Takes a URL apart with the engine's parser. engine/base/url.h describes the parts.
+local abi = require "tidemill.abi"
+local ffi, C = abi.ffi, abi.C
+
+local M = {}
+
+local PARTS = { "scheme", "rest", "user", "password", "host", "port", "path", "query" }
+local slices_type = ffi.typeof("struct mill_slice[?]")
+
+---@param is_unescaped boolean? the password may have any byte, also a slash
+---@return table parts strings by name; empty if the text is not a URL
+function M.split(text, is_unescaped)
+   local slices, parts = slices_type(#PARTS), {}
+   if not C.mill_url_split(text, #text, is_unescaped == true, slices) then return parts end
+   for i, name in ipairs(PARTS) do
+      local slice = slices[i - 1]
+      if slice.ptr ~= nil then parts[name] = ffi.string(slice.ptr, slice.len) end
+   end
+   return parts
+end
+
+--- The IP address that the host of a URL stands for, or nil.
+function M.address(host)
+   return host == "localhost" and "127.0.0.1" or host:match("^%d+%.%d+%.%d+%.%d+$")
+      or host:match("^%[([%x:.]+)%]$")
+end
+
+--- Where to listen, from parts that have an IP address or localhost, a port, and no login or query.
+---@return string? address
+---@return number? port it may be too large
+function M.endpoint(parts)
+   if parts.user or parts.query or not (parts.port or ""):find("^%d+$") then return nil end
+   return M.address(parts.host), tonumber(parts.port)
+end
+
+return M
