@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(tidemill VERSION 0.1.0 LANGUAGES C CXX)
+project(tidemill VERSION 0.3.0 LANGUAGES C CXX)
 
 option(TIDEMILL_WERROR "warnings are errors" OFF)
 option(TIDEMILL_FAILPOINTS "compile the failpoints in: test builds only" OFF)
