@@ -49,7 +49,7 @@ void commit_close(struct commit *c)
     }
 }
 
-/* A write that failed may have been the disk's fault: then the store must be opened again. */
+/* After a failed write, the store must be opened again before it is used. */
 static int note(struct commit *c, int rc)
 {
     c->result = rc == 0 ? c->result : COMMIT_UNKNOWN;
@@ -71,9 +71,9 @@ static void open_outlets(struct commit *c, uint64_t epoch)
     }
 }
 
-int commit_begin(struct commit *c, const struct epoch *epoch, bool is_replay, struct error *e)
+int commit_begin(struct commit *c, const struct epoch *epoch, struct error *e)
 {
-    int rc = is_replay ? skips_save(&c->skips, c->job, epoch->number, e) : 0;
+    int rc = epoch->run == EPOCH_REPLAY ? skips_save(&c->skips, c->job, epoch->number, e) : 0;
     rc = rc == 0 ? delta_begin(&c->delta, epoch->number, e) : rc;
     if (rc != 0) {
         return note(c, rc);
@@ -93,7 +93,6 @@ int commit_begin(struct commit *c, const struct epoch *epoch, bool is_replay, st
         c->exchange->ops->begin(c->exchange, &of);
     }
     open_outlets(c, epoch->number);
-    c->is_replay = is_replay;
     rejects_begin(&c->rejects);
     times_begin(&c->times, epoch, &of);
     pool_begin_epoch(c->pool, &of);
@@ -120,7 +119,7 @@ static bool is_due(const struct commit *c, uint32_t output)
 
 static int prepare_output(struct commit *c, const struct epoch *epoch, uint32_t output)
 {
-    struct output_epoch of = {epoch->number, epoch->time_ms, epoch->clock_ms, epoch->is_last};
+    struct output_epoch of = {epoch->number, epoch->time_ms, epoch->clock_ms, epoch_is_last(epoch)};
     struct buffer *manifest = &c->manifests[output];
     struct rows_reader reader;
     commit_open_rows(c, output, &reader);
@@ -256,7 +255,7 @@ static void add_manifests(const struct commit *c, struct store_batch *batch)
     }
 }
 
-/* What an epoch changes, without its own record, its watermarks and what goes out. */
+/* Add the epoch's changes, except its record, its watermarks and its manifests. */
 static int add_changes(struct commit *c, struct store_batch *batch, struct error *e)
 {
     int rc = delta_commit_into(&c->delta, batch, &c->record, e);
@@ -269,7 +268,7 @@ static int add_changes(struct commit *c, struct store_batch *batch, struct error
     return rc;
 }
 
-/* One that is not stored adds the marks of those before it, if there are any. */
+/* An epoch that is not stored adds only the marks of what earlier epochs have published. */
 static int add_epoch(struct commit *c, struct store_batch *batch, struct error *e)
 {
     int rc = 0;
@@ -287,14 +286,15 @@ static int add_epoch(struct commit *c, struct store_batch *batch, struct error *
 
 /* --- epochs that are not stored --- */
 
-/* An epoch that ends the job, or that somebody looks at by itself, counts. */
+/* The last epoch and replays are always stored. So are all epochs of --once and of tests. */
 static bool may_be_unstored(const struct commit *c, const struct epoch *epoch)
 {
     const struct job_options *o = &c->job->options;
-    return !o->once && !o->capture && !o->virtual_clock && !epoch->is_last && !c->is_replay;
+    return !o->once && !o->capture && !o->virtual_clock && !epoch_is_last(epoch) &&
+           epoch->run == EPOCH_FIRST_RUN;
 }
 
-/* Rows for standard output that are in the manifest itself. */
+/* Whether the rows are for standard output, and are in the manifest itself. */
 static bool is_shown_only(const struct buffer *manifest)
 {
     struct manifest m;
@@ -302,11 +302,11 @@ static bool is_shown_only(const struct buffer *manifest)
     return rc == 0 && manifest_ops_of(&m)->is_shown_only && m.file.size == 0;
 }
 
-/* The outputs are prepared. @param changes  all but the epoch itself */
+/* The outputs are prepared. @param changes  from add_changes */
 static bool is_unstored(struct commit *c, const struct epoch *epoch,
                         const struct store_batch *changes)
 {
-    /* What waits for a slow reader is limited by the number of epochs: these have none. */
+    /* The backlog of a slow reader is limited by epoch numbers, which unstored epochs lack. */
     bool is_shown = may_be_unstored(c, epoch) && store_batch_bytes(changes) == 0 &&
                     publisher_waiting(&c->job->publisher) == 0;
     for (uint32_t i = 0; i < c->job->output_count && is_shown; i++) {
@@ -315,7 +315,7 @@ static bool is_unstored(struct commit *c, const struct epoch *epoch,
     return is_shown;
 }
 
-/* Nothing waits to be written: new files, a new script, marks of what was published. */
+/* Whether nothing must be written, such as new files, a new script or marks of published rows. */
 static bool has_no_changes(struct commit *c)
 {
     OWNED_BATCH *changes = store_batch_create();
@@ -358,7 +358,7 @@ static enum commit_result write_batch(struct commit *c, struct store_batch *batc
     }
     int rc = store_write(c->job->data->store, batch, true, &c->error);
     rc = rc == 0 ? FAILPOINT_RESULT(commit_after_write, &c->error) : rc;
-    /* Applying a large change may find the disk full when the batch is already there. */
+    /* Applying a large change may find the disk full after the batch is written. */
     rc = rc == 0 ? delta_committed(&c->delta, &c->record, &c->error) : rc;
     return rc == 0 ? COMMIT_DONE : COMMIT_UNKNOWN;
 }
@@ -389,7 +389,7 @@ void commit_write(struct commit *c, const struct epoch *epoch)
     int rc = add_changes(c, batch, &c->error);
     c->is_unstored = rc == 0 && is_unstored(c, epoch, batch);
     rc = rc == 0 ? add_epoch(c, batch, &c->error) : rc;
-    /* A large change may have filled the disk before: then the store must be opened again, too. */
+    /* A large change may already have filled the disk. Then the store must be opened again. */
     c->result = rc == 0 ? committer_of(c)->write(c, batch) : COMMIT_UNKNOWN;
     if (c->result == COMMIT_DONE) {
         error_clear(&c->error);

@@ -1,19 +1,18 @@
 /*
- * The end of an epoch: its outputs prepare their rows, then one batch has everything that it
- * changes. Both may take long, so they run aside; meanwhile the workers are idle, and the
- * coordinator leaves everything here alone.
+ * The end of an epoch: its outputs prepare their rows, then one store batch writes all its changes.
+ * Both may take long, so they run in the background. Meanwhile the workers are idle, and the
+ * coordinator does not touch struct commit.
  *
- *     prepare (aside) ─► sum up ─► write (aside) ─► done
- *                                     ├──► not done ──────────► the epoch runs again
- *                                     └──► unknown ─► ask ─► done, not done, or still unknown
+ *     prepare ─► sum up ─► write ─► done
+ *                            ├──► not done ──────────► the epoch runs again
+ *                            └──► unknown ─► ask ─► done, not done, or still unknown
  *
- * The batch is written whole or not at all, and where the disk was full, only a store that was
- * opened again says which.
+ * The batch is written completely or not at all. If the disk was full, we learn which only by
+ * opening the store again.
  *
- * An epoch may take effect in memory only: nothing was read, no state has changed, and only
- * somebody who looks at standard output misses its rows. So a job without input leaves the disk
- * alone. Time goes on; the next epoch has the same number. A crash loses what such an epoch would
- * have printed, nothing else.
+ * An epoch is *unstored* if it read nothing, changed no state, and has rows only for standard
+ * output. It takes effect in memory only, so a job without input does not write to the disk. Time
+ * advances, and the next epoch has the same number. A crash loses only what it would have printed.
  */
 #pragma once
 
@@ -32,10 +31,10 @@ struct commit;
 
 /** What makes an epoch final: the local store, or a transaction (cluster/kafka_committer.h). */
 struct committer {
-    /** Commit the epoch whose changes the batch has. Sets c->error unless it is done. With
+    /** Commit the batch with the epoch's changes. Sets c->error unless it is done. With
      *  MILL_EDOWN, the epoch is dropped and does not run again. @thread any */
     enum commit_result (*write)(struct commit *c, struct store_batch *batch);
-    /** As commit_ask; the result is unknown. */
+    /** As commit_ask. Called only if the result is unknown. */
     int (*ask)(struct commit *c, uint64_t epoch, struct error *e);
 };
 
@@ -47,15 +46,15 @@ struct commit_totals {
     uint64_t errors;     /**< dead letters and skips */
     uint64_t late;       /**< times that a record was late for an operator */
     uint64_t rows;       /**< of all outputs */
-    uint64_t keys;       /**< with state, that operators went through */
+    uint64_t keys;       /**< with state, that operators have visited */
     uint64_t dead_bytes; /**< of dead letters */
 };
 
 struct commit {
-    struct job *job; /**< borrowed, and so is... */
-    struct pool *pool;
+    struct job *job;   /**< borrowed */
+    struct pool *pool; /**< borrowed */
 
-    /* What the batch has besides rows. */
+    /* What the batch contains besides rows. */
     struct delta delta;
     struct times times;
     struct exchange *exchange; /**< NULL: the job runs alone */
@@ -68,19 +67,19 @@ struct commit {
     struct rows_outlet *outlets[GRAPH_OUTPUTS_MAX]; /**< by output; most are NULL */
     struct epoch_record record;
     struct commit_totals totals;
-    bool is_replay;            /**< it runs again */
     bool is_unstored;          /**< it takes effect in memory only */
     enum commit_result result; /**< COMMIT_UNKNOWN: ask before the epoch runs again */
-    struct error error;        /**< of what ran aside; code 0: none */
+    struct error error;        /**< of the work in the background; code 0: none */
 };
 
-/** Load what epochs go on from. The job is open. @return 0, MILL_ECORRUPT, MILL_EIO */
+/** Load the state from which epochs continue. The job is open. @return 0, MILL_ECORRUPT, MILL_EIO
+ */
 int commit_open(struct commit *c, struct job *job, struct pool *pool, struct error *e);
 void commit_close(struct commit *c);
 
-/** A run of an epoch begins: nothing of the one before is left. @param is_replay  there was one
+/** Begin a run of an epoch, and discard what an earlier run has left.
  *  @return 0, MILL_ENOSPC, MILL_EIO */
-int commit_begin(struct commit *c, const struct epoch *epoch, bool is_replay, struct error *e);
+int commit_begin(struct commit *c, const struct epoch *epoch, struct error *e);
 /** An element ran past its deadline: the next run of the epoch leaves it out, also after a restart.
  *  @return 0, MILL_ENOSPC, MILL_EIO */
 int commit_leave_out(struct commit *c, const struct epoch *epoch, const struct host_skip *expired,
@@ -92,25 +91,25 @@ void commit_open_rows(const struct commit *c, uint32_t output, struct rows_reade
 /** Prepare sources and outputs. Afterwards c->error says whether that failed. @thread any */
 void commit_prepare(struct commit *c, const struct epoch *epoch);
 /** Set the record and the totals. @return 0, or MILL_EFAILED: a script on probation does worse than
- *  the one before */
+ *  the previous one */
 int commit_sum_up(struct commit *c, const struct epoch *epoch, const struct range_list *ranges,
                   struct error *e);
-/** Write the batch. Afterwards c->result and c->error say what became of it. @thread any */
+/** Write the batch. Afterwards c->result and c->error have the outcome. @thread any */
 void commit_write(struct commit *c, const struct epoch *epoch);
 
 /** Add the record of the running epoch to a batch. @return 0, MILL_ELIMIT */
 int commit_put_record(const struct commit *c, const struct epoch_record *record,
                       struct store_batch *batch, struct error *e);
 
-/** Ask what became of the batch, where that is unknown: sets c->result. @return 0, or why it cannot
- *  be found out yet */
+/** If the outcome of the write is unknown, find it out and set c->result.
+ *  @return 0, or why that is not possible yet */
 int commit_ask(struct commit *c, uint64_t epoch, struct error *e);
 
 /** No input was read. @return whether nothing else is to be stored or published either */
 bool commit_is_needless(struct commit *c, const struct epoch *epoch);
-/** ...and it ends: it has no rows. */
+/** End a needless epoch as an unstored one without rows. */
 void commit_skip(struct commit *c);
 
-/** The epoch is committed: everything goes on from there, and its rows wait to be published.
+/** The epoch is committed: make its state current, and queue its rows for publishing.
  *  @return 0, or MILL_EFAILED: too many records failed; the job should end when all is published */
 int commit_done(struct commit *c, struct error *e);

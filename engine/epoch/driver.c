@@ -1,21 +1,135 @@
 #include "epoch/driver.h"
 
 #include "base/backoff.h"
+#include "base/check.h"
 #include "base/log.h"
 #include "epoch/rejects_text.h"
 
+/* --- the states --- */
+
+static bool is_abandoned(const struct driver *d)
+{
+    return d->status == DRIVER_ABANDONED || d->status == DRIVER_WAITS_FOR_SPACE;
+}
+
+static bool has_epoch(const struct driver *d)
+{
+    return d->status == DRIVER_RUNNING || is_abandoned(d);
+}
+
+/* A callback or the coordinator may drop a running epoch at any time. */
+static bool is_running_or_ended(const struct driver *d)
+{
+    return d->status == DRIVER_RUNNING || d->status == DRIVER_ENDED;
+}
+
+static bool is_between_epochs(const struct driver *d)
+{
+    return (d->status == DRIVER_IDLE || d->status == DRIVER_ENDED) && !driver_is_in_background(d);
+}
+
+/* What holds whenever the caller has control. */
+static void check_states(const struct driver *d)
+{
+    enum epoch_phase phase = d->epoch.phase;
+    check(d->status != DRIVER_CLOSED);
+    check(d->status != DRIVER_IDLE || phase == EPOCH_DONE);
+    check(!is_abandoned(d) || phase != EPOCH_FILLING);
+    check(!driver_is_in_background(d) || is_running_or_ended(d));
+    check(d->background != DRIVER_BACKGROUND_PREPARING || phase == EPOCH_PREPARING);
+    check(d->background != DRIVER_BACKGROUND_COMMITTING || phase == EPOCH_COMMITTING);
+    check(d->epoch.kind != EPOCH_BEFORE_STOP || d->goal == DRIVER_GOAL_STOP);
+}
+
+/* --- opening and closing --- */
+
+int driver_prepare(struct driver *d, struct job *job, const struct clock *clock,
+                   const struct driver_callbacks *callbacks, struct error *e)
+{
+    *d = (struct driver){
+        .status = DRIVER_OPENING,
+        .callbacks = *callbacks,
+        .job = job,
+        .clock = *clock,
+        .input = {.job = job, .wakeup = {callbacks->notify, callbacks->context}},
+        .stages = {job, &d->pool, &d->commit.times, &d->commit.delta, {0}, {0}},
+        .epoch = {.phase = EPOCH_DONE, .stage_count = 2 * job->graph->stage_count},
+    };
+    struct host_options options = job_host_options(job);
+    options.letters = job->options.capture ? NULL : &d->commit.rejects.letters;
+    return pool_open(&d->pool, &options, job->graph->options.workers, callbacks->notify,
+                     callbacks->context, e);
+}
+
+int driver_take_over(struct driver *d, const struct driver *before, struct error *e)
+{
+    check(d->status == DRIVER_OPENING);
+    check(before == NULL || is_between_epochs(before));
+    const struct epoch_record *r = &d->job->data->last;
+    d->last = (struct epoch_last){r->number, r->time_ms, r->clock_ms, 0};
+    if (before != NULL) {
+        d->last = before->last;
+        d->epochs_run = before->epochs_run;
+        d->total_records = before->total_records;
+        d->once_clock_ms = before->once_clock_ms;
+        d->sources = before->sources;
+        d->input.bytes_done = before->input.bytes_done;
+    }
+    int rc = commit_open(&d->commit, d->job, &d->pool, e);
+    if (rc != 0) {
+        return rc;
+    }
+    if (before != NULL) {
+        times_follow(&d->commit.times, &before->commit.times);
+    }
+    d->status = DRIVER_IDLE;
+    return 0;
+}
+
+int driver_reassign(struct driver *d, struct error *e)
+{
+    check_states(d);
+    check(is_between_epochs(d) && d->commit.exchange != NULL);
+    d->rerun = (struct rerun){0};
+    driver_hold_sources(d);
+    skips_clear(&d->commit.skips); /* they belong to an epoch that will not run again */
+    d->stages.exchange = d->commit.exchange;
+    int rc = d->commit.exchange->ops->reassign(d->commit.exchange, e);
+    for (uint32_t i = 0; i < d->job->graph->source_count && rc == 0; i++) {
+        struct source *s = d->job->sources[i];
+        rc = s->ops->reassign(s, d->job->data->store, e);
+    }
+    return rc == 0 ? times_reassign(&d->commit.times, d->commit.exchange, e) : rc;
+}
+
+void driver_close(struct driver *d)
+{
+    check(!driver_is_in_background(d));
+    if (d->pool.workers != NULL) {
+        pool_close(&d->pool);
+    }
+    if (d->job != NULL) {
+        commit_close(&d->commit);
+        input_close(&d->input);
+    }
+    *d = (struct driver){.job = NULL};
+}
+
 /* --- ending --- */
 
+/* Allowed in any status: a job can fail before its driver is open. */
 void driver_drop(struct driver *d)
 {
-    d->is_over = true;
+    d->status = DRIVER_ENDED;
     pool_cancel(&d->pool);
     pool_hurry(&d->pool);
 }
 
+/* Only the first failure is reported, unless a later one is fatal. */
 static void fail(struct driver *d, const struct error *e)
 {
-    if (!d->is_over || error_is_fatal(e->code)) {
+    check(has_epoch(d) || d->status == DRIVER_ENDED);
+    if (d->status != DRIVER_ENDED || error_is_fatal(e->code)) {
         driver_drop(d);
         d->callbacks.failed(d->callbacks.context, e);
     }
@@ -23,7 +137,9 @@ static void fail(struct driver *d, const struct error *e)
 
 static void end(struct driver *d, enum driver_end why)
 {
-    d->is_over = true;
+    check(has_epoch(d) || d->status == DRIVER_ENDED);
+    check(!driver_is_in_background(d));
+    d->status = DRIVER_ENDED;
     d->callbacks.idle(d->callbacks.context, why);
 }
 
@@ -31,14 +147,19 @@ static void end(struct driver *d, enum driver_end why)
 
 static void abandon(struct driver *d)
 {
-    rerun_abandon(&d->rerun, &d->epoch, &d->pool);
+    check(has_epoch(d) && !driver_is_in_background(d));
+    if (d->status == DRIVER_RUNNING) {
+        d->status = DRIVER_ABANDONED;
+        rerun_abandon(&d->epoch, &d->pool);
+    }
 }
 
 /* The epoch cannot be committed as it is: run it again when the disk has room, or end the job. */
 static void retry(struct driver *d, const struct error *e)
 {
+    check(has_epoch(d) && !driver_is_in_background(d));
     if (rejects_is_full(&d->commit.rejects) && !error_is_fatal(e->code)) {
-        abandon(d); /* the main reason is known when no task is out */
+        abandon(d); /* run_again ends the job, once all workers have reported their reasons */
     } else if (e->code != MILL_ENOSPC) {
         fail(d, e);
     } else if (d->job->options.share != NULL) { /* waiting would hold up its shards */
@@ -48,8 +169,9 @@ static void retry(struct driver *d, const struct error *e)
         fail(d, &full);
     } else {
         abandon(d);
-        rerun_wait_for_space(&d->rerun, e);
-        d->was_held = true;
+        d->status = DRIVER_WAITS_FOR_SPACE;
+        rerun_report_full(&d->rerun, e);
+        driver_hold_sources(d);
         d->callbacks.wake_at(d->callbacks.context,
                              clock_elapsed(&d->clock) + BACKOFF_DISK_FULL_MS * 1000);
     }
@@ -58,6 +180,7 @@ static void retry(struct driver *d, const struct error *e)
 /* A call ran past its deadline: run the epoch without that element, in a fresh Lua state. */
 static void retry_without(struct driver *d, const struct task *t)
 {
+    check(has_epoch(d) && t->rc == MILL_EDEADLINE);
     uint32_t strikes_max = d->job->graph->options.max_strikes;
     struct error e;
     if (rerun_strike(&d->rerun, strikes_max, d->commit.ratio.on_probation, &t->error, &e) != 0) {
@@ -74,12 +197,13 @@ static void retry_without(struct driver *d, const struct task *t)
     pool_pin(&d->pool, t->worker, pool_task(TASK_RENEW));
 }
 
-/* A run of the epoch: the first, or another one. */
+/* Start a run of the epoch. */
 static int attempt(struct driver *d, struct error *e)
 {
-    d->rerun.is_wanted = false;
+    check(d->epoch.run == EPOCH_FIRST_RUN ? is_between_epochs(d) : d->status == DRIVER_ABANDONED);
+    d->status = DRIVER_RUNNING;
     input_begin(&d->input);
-    int rc = commit_begin(&d->commit, &d->epoch, d->rerun.is_replay, e);
+    int rc = commit_begin(&d->commit, &d->epoch, e);
     if (rc == 0) {
         epoch_begin(&d->epoch);
     }
@@ -91,6 +215,7 @@ static void on_committed(struct driver *d);
 /* No task is out, and the disk may have room. */
 static void run_again(struct driver *d)
 {
+    check(d->status == DRIVER_ABANDONED && d->pool.out == 0);
     struct commit *c = &d->commit;
     struct error e;
     if (rejects_is_full(&c->rejects)) {
@@ -106,12 +231,12 @@ static void run_again(struct driver *d)
         on_committed(d);
         return;
     }
-    if (d->job->options.once && d->stop_wanted) { /* it would run without its input */
+    if (d->job->options.once && d->goal == DRIVER_GOAL_STOP) { /* it would run without its input */
         end(d, DRIVER_DROPPED);
         return;
     }
     input_abandon(&d->input);
-    d->rerun.is_replay = true;
+    d->epoch.run = EPOCH_REPLAY;
     if (attempt(d, &e) != 0) {
         retry(d, &e);
     }
@@ -121,6 +246,7 @@ static void run_again(struct driver *d)
 
 static void set_times(struct driver *d)
 {
+    check(is_between_epochs(d));
     const struct job_options *o = &d->job->options;
     int64_t interval_ms = d->job->graph->options.batch_ms;
     if (o->virtual_clock) {
@@ -133,7 +259,7 @@ static void set_times(struct driver *d)
                  o->capture ? 0 : d->job->data->store_id);
 }
 
-/* The job ends when everything that there is now is committed. */
+/* Whether the job ends once the existing input is committed. */
 static bool ends(const struct driver *d)
 {
     const struct job *job = d->job;
@@ -143,7 +269,7 @@ static bool ends(const struct driver *d)
 static bool cuts_by_time(const struct driver *d)
 {
     const struct job_options *o = &d->job->options;
-    return !o->virtual_clock && (!o->once || o->cut_by_time) && !d->rerun.is_replay;
+    return !o->virtual_clock && (!o->once || o->cut_by_time) && d->epoch.run == EPOCH_FIRST_RUN;
 }
 
 /* Without input an epoch may still have rows to show, something to store, or windows to close.
@@ -159,6 +285,8 @@ static int is_needed(const struct driver *d, struct error *e)
 
 int driver_begin(struct driver *d, struct error *e)
 {
+    check_states(d);
+    check(is_between_epochs(d));
     const struct job_options *o = &d->job->options;
     bool is_first = d->epochs_run == 0;
     set_times(d);
@@ -176,68 +304,80 @@ int driver_begin(struct driver *d, struct error *e)
             return rc;
         }
     }
-    d->is_over = false;
-    d->rerun.is_replay = false;
+    d->epoch.run = EPOCH_FIRST_RUN;
     d->rerun.strikes = 0;
     timing_begin(&d->timing, &d->clock);
-    /* An epoch that the clock cuts may leave some of its plan: end_handing_out checks that. */
+    /* An epoch that the clock cuts may not finish its plan: end_handing_out checks that. */
     bool takes_all = ends(d) && !cuts_by_time(d) && input_is_drained(&d->input);
-    d->epoch.is_last = d->stop_wanted || takes_all;
+    d->epoch.kind = takes_all ? EPOCH_END_OF_INPUT : EPOCH_REGULAR;
+    if (d->goal == DRIVER_GOAL_STOP) {
+        d->epoch.kind = EPOCH_BEFORE_STOP;
+    }
     rc = attempt(d, e);
-    if (rc == 0 && cuts_by_time(d)) {
+    if (rc != 0) {
+        d->status = DRIVER_ENDED;
+        return rc;
+    }
+    if (cuts_by_time(d)) {
         int64_t interval_ms = d->job->graph->options.batch_ms;
         int64_t due_us = timing_set_due(&d->timing, interval_ms, &d->clock);
         d->callbacks.wake_at(d->callbacks.context, due_us);
     }
-    return rc == 0 ? 1 : rc;
+    return 1;
 }
 
 /* --- handing out --- */
 
 static void cut(struct driver *d)
 {
+    check(d->status == DRIVER_RUNNING);
     if (d->epoch.phase == EPOCH_FILLING) {
         timing_cut(&d->timing, &d->clock);
         epoch_cut(&d->epoch);
     }
 }
 
-/* All that can be handed out now is. @return false when more may come */
+/* The sources have nothing more for now. @return whether the epoch was cut */
 static bool end_handing_out(struct driver *d)
 {
+    check(d->status == DRIVER_RUNNING && d->goal == DRIVER_GOAL_CONTINUE);
     bool is_drained = ends(d) && input_is_drained(&d->input);
     if (input_is_waiting(&d->input) || (cuts_by_time(d) && !is_drained)) {
         return false;
     }
-    bool is_empty = ends(d) && d->input.handed_blocks == 0 && !d->rerun.is_replay;
+    bool is_empty = ends(d) && d->input.handed_blocks == 0 && d->epoch.run == EPOCH_FIRST_RUN;
     if (is_empty && is_needed(d, NULL) <= 0) {
-        end(d, DRIVER_FINISHED); /* what was planned did not come */
+        end(d, DRIVER_FINISHED); /* the planned input never arrived */
         return false;
     }
-    d->epoch.is_last = d->epoch.is_last || is_drained;
+    if (is_drained) {
+        d->epoch.kind = EPOCH_END_OF_INPUT;
+    }
     cut(d);
     return true;
 }
 
-/* What other instances have sent comes first, so a backlog of it holds the sources back.
+/* Records from other instances come first, so a backlog of them holds the sources back.
  * @return as input_hand_out */
 static int take_input(struct driver *d, struct error *e)
 {
+    check(d->status == DRIVER_RUNNING && d->goal == DRIVER_GOAL_CONTINUE);
     struct exchange *x = d->commit.exchange;
-    int rc = x == NULL || d->rerun.is_replay ? 0 : x->ops->take(x, e);
+    int rc = x == NULL || d->epoch.run == EPOCH_REPLAY ? 0 : x->ops->take(x, e);
     if (rc != 0 || (x != NULL && x->ops->is_draining(x))) {
-        d->was_held = true;
+        driver_hold_sources(d);
         return rc == 0 ? INPUT_IS_THROUGH : rc == 1 ? INPUT_IS_FULL : rc;
     }
     uint64_t bytes_max = cuts_by_time(d) ? d->job->graph->options.batch_bytes : UINT64_MAX;
     return input_hand_out(&d->input, &d->pool, &d->epoch, bytes_max, e);
 }
 
-/* @return false: nothing to do until a worker, a source or the clock says so */
+/* @return false: wait for a worker, a source or the clock */
 static bool hand_out(struct driver *d)
 {
+    check(d->status == DRIVER_RUNNING && d->epoch.phase == EPOCH_FILLING);
     struct error e;
-    int rc = d->stop_wanted ? INPUT_IS_FULL : take_input(d, &e);
+    int rc = d->goal == DRIVER_GOAL_STOP ? INPUT_IS_FULL : take_input(d, &e);
     if (rc < 0) {
         retry(d, &e);
     } else if (rc == INPUT_IS_THROUGH) {
@@ -252,11 +392,16 @@ static bool hand_out(struct driver *d)
 
 static void on_committed(struct driver *d)
 {
+    check(is_running_or_ended(d) || d->status == DRIVER_ABANDONED);
+    check(d->epoch.phase == EPOCH_DONE && !driver_is_in_background(d));
+    if (d->status != DRIVER_ENDED) {
+        d->status = DRIVER_IDLE;
+    }
     const struct commit *c = &d->commit;
     (void)commit_done(&d->commit, &d->fault);
     epoch_note(&d->last, &d->epoch, !c->is_unstored);
     d->rerun = (struct rerun){.strikes = d->rerun.strikes};
-    d->was_held = false;
+    d->sources = DRIVER_SOURCES_READ;
     d->epochs_run++;
     d->total_records += c->record.records;
     struct epoch_report report = {
@@ -273,6 +418,7 @@ static void on_committed(struct driver *d)
 
 static void on_written(struct driver *d)
 {
+    check(is_running_or_ended(d) && d->epoch.phase == EPOCH_COMMITTING);
     epoch_work_done(&d->epoch);
     if (d->commit.result == COMMIT_DONE) {
         on_committed(d);
@@ -282,12 +428,17 @@ static void on_written(struct driver *d)
         end(d, DRIVER_LOST);
         return;
     }
-    retry(d, &d->commit.error);
+    if (d->status == DRIVER_ENDED) {
+        fail(d, &d->commit.error);
+    } else {
+        retry(d, &d->commit.error);
+    }
     driver_on(d);
 }
 
 static void on_prepared(struct driver *d)
 {
+    check(d->status == DRIVER_RUNNING && d->epoch.phase == EPOCH_PREPARING);
     struct error e;
     epoch_work_done(&d->epoch);
     if (d->commit.error.code != 0) {
@@ -298,9 +449,11 @@ static void on_prepared(struct driver *d)
     driver_on(d);
 }
 
+/* The coordinator may change the status and the goal meanwhile, so this must not read them. */
 void driver_work(struct driver *d)
 {
-    if (d->epoch.phase == EPOCH_PREPARING) {
+    check(driver_is_in_background(d));
+    if (d->background == DRIVER_BACKGROUND_PREPARING) {
         commit_prepare(&d->commit, &d->epoch);
     } else {
         commit_write(&d->commit, &d->epoch);
@@ -309,31 +462,36 @@ void driver_work(struct driver *d)
 
 void driver_worked(struct driver *d)
 {
-    d->is_in_background = false;
+    check_states(d);
+    check(driver_is_in_background(d));
+    d->background = DRIVER_BACKGROUND_NONE;
     if (d->epoch.phase == EPOCH_COMMITTING) {
         on_written(d);
-    } else if (!d->is_over) {
+    } else if (d->status != DRIVER_ENDED) {
         on_prepared(d);
     }
 }
 
-static void run_in_background(struct driver *d)
+static void run_in_background(struct driver *d, enum driver_background work)
 {
-    d->is_in_background = true;
+    check(is_running_or_ended(d) && !driver_is_in_background(d));
+    d->background = work;
     epoch_work_posted(&d->epoch);
     d->callbacks.run_in_background(d->callbacks.context);
 }
 
-/* All input was read: move event time. @return true: there was none, and the epoch has ended before
- * its stages */
+/* All input was read: advance event time.
+ * @return true: there was nothing to do, and the epoch has ended before its stages */
 static bool end_input(struct driver *d)
 {
+    check(d->status == DRIVER_RUNNING && epoch_is_quiet(&d->epoch));
     const struct job_options *o = &d->job->options;
     struct commit *c = &d->commit;
     /* Time in which the engine was down or held its sources back does not count. */
-    bool was_at_work = d->epochs_run > 0 && !d->was_held;
+    bool was_at_work = d->epochs_run > 0 && d->sources == DRIVER_SOURCES_READ;
     int64_t elapsed_ms = was_at_work ? d->epoch.clock_ms - d->last.clock_ms : 0;
-    bool closes_all = ends(d) && !o->keep_open && d->epoch.is_last && !d->stop_wanted;
+    bool closes_all = ends(d) && !o->keep_open && d->epoch.kind == EPOCH_END_OF_INPUT &&
+                      d->goal == DRIVER_GOAL_CONTINUE;
     times_advance(&c->times, &d->pool, &d->input.read, elapsed_ms, closes_all);
     if (d->input.handed_blocks > 0 || d->epoch.stage > 0) {
         return false;
@@ -353,6 +511,7 @@ static bool end_input(struct driver *d)
 
 static void take_failed(struct driver *d, struct task *t)
 {
+    check(has_epoch(d) && t->rc != 0);
     bool is_refused = t->kind == TASK_BLOCK && t->rc == MILL_EREFUSED;
     rejects_say_place(d->job, &t->at, &t->error);
     if (t->rc == MILL_EDEADLINE) {
@@ -368,7 +527,8 @@ static void take_failed(struct driver *d, struct task *t)
 
 static void take_task(struct driver *d, struct task *t)
 {
-    if (t->kind == TASK_BLOCK && t->rc == 0 && !d->rerun.is_wanted) {
+    check(has_epoch(d));
+    if (t->kind == TASK_BLOCK && t->rc == 0 && d->status == DRIVER_RUNNING) {
         input_block_done(&d->input, &t->block, &t->done);
     }
     if (t->kind == TASK_BLOCK) {
@@ -384,8 +544,9 @@ static void take_task(struct driver *d, struct task *t)
 /* @return false: nothing can be done now */
 static bool do_next(struct driver *d)
 {
-    if (d->rerun.is_wanted) {
-        bool is_quiet = d->pool.out == 0 && !d->is_in_background && !d->rerun.waits_for_space;
+    check(has_epoch(d));
+    if (is_abandoned(d)) {
+        bool is_quiet = d->status == DRIVER_ABANDONED && d->pool.out == 0;
         if (is_quiet) {
             run_again(d);
         }
@@ -406,10 +567,10 @@ static bool do_next(struct driver *d)
         }
         times_end_stages(&d->commit.times, &d->pool);
         d->callbacks.save_input(d->callbacks.context);
-        run_in_background(d);
+        run_in_background(d, DRIVER_BACKGROUND_PREPARING);
         return false;
     case EPOCH_COMMIT:
-        run_in_background(d);
+        run_in_background(d, DRIVER_BACKGROUND_COMMITTING);
         return false;
     case EPOCH_WAIT:
     case EPOCH_FINISH:
@@ -420,23 +581,25 @@ static bool do_next(struct driver *d)
 
 void driver_on(struct driver *d)
 {
+    check_states(d);
     struct task *next = NULL;
     for (struct task *t = pool_take_done(&d->pool); t != NULL; t = next) {
         next = t->next;
-        if (!d->is_over) {
+        if (d->status != DRIVER_ENDED) {
             take_task(d, t);
         }
         pool_task_free(t);
     }
-    while (!d->is_over && do_next(d)) {
+    while (has_epoch(d) && do_next(d)) {
     }
 }
 
 void driver_wake(struct driver *d)
 {
-    if (d->rerun.waits_for_space) {
-        d->rerun.waits_for_space = false;
-    } else if (cuts_by_time(d)) {
+    check_states(d);
+    if (d->status == DRIVER_WAITS_FOR_SPACE) {
+        d->status = DRIVER_ABANDONED;
+    } else if (d->status == DRIVER_RUNNING && cuts_by_time(d)) {
         cut(d);
     }
     driver_on(d);
@@ -444,9 +607,10 @@ void driver_wake(struct driver *d)
 
 void driver_stop(struct driver *d)
 {
+    check_states(d);
     bool is_computing = d->epoch.phase < EPOCH_PREPARING;
-    d->stop_wanted = true;
-    if (d->is_over) {
+    d->goal = DRIVER_GOAL_STOP;
+    if (d->status == DRIVER_ENDED) {
         return;
     }
     if (is_computing && d->job->options.once) {
@@ -455,10 +619,10 @@ void driver_stop(struct driver *d)
         return;
     }
     if (is_computing) {
-        d->epoch.is_last = true;
+        d->epoch.kind = EPOCH_BEFORE_STOP;
         epoch_cut(&d->epoch);
     }
-    if (d->rerun.waits_for_space) {
+    if (d->status == DRIVER_WAITS_FOR_SPACE) {
         end(d, DRIVER_DROPPED);
         return;
     }

@@ -1,19 +1,31 @@
 /*
- * Driving epochs: this decides what happens next, the other files of the folder do it. One epoch
- * follows the other; each is a transaction:
+ * The driver runs one epoch after the other. It decides what happens next; the other files of this
+ * folder do the work. Each epoch is a transaction, and epoch.h has its phases.
  *
- *     driver_begin ─► poll, plan ─► blocks ─► stages ─► prepare ─► commit ─► around.committed
- *                                    ▲──── runs again ───┴──────────┘
+ * The driver's status says what it is doing with the current epoch:
  *
- * A driver has no loop, no threads of its own but the workers', and no clock but the one that it is
- * given. It asks its surroundings for these (struct driver_callbacks), and they tell it what
- * happened:
+ *     CLOSED ─driver_prepare─► OPENING ─driver_take_over─┐
+ *        ┌───────────────────────────────────────────────┘
+ *        ▼                                deadline, cut file,              the disk
+ *      IDLE ───driver_begin───► RUNNING ───or failed write───► ABANDONED ──is full──► WAITS_
+ *        ▲ ◄────committed──────    ▲    ◄───no task is out────    │     ◄driver_wake─ FOR_SPACE
+ *        └─────────────────────────┼──the failed write took effect┘
+ *                             driver_begin
+ *                                  │
+ *                                ENDED ◄── from any status: driver_drop, a failure, enum driver_end
  *
- *     the runner's loop      run/runner.c
- *     a test, step by step   tests/engine/epoch_world.h
+ * Five smaller states change independently of the status:
  *
- * Between two epochs the surroundings decide: they begin the next one, or close the driver and open
- * another one on the same data folder.
+ *     driver.background   NONE ─► PREPARING ─► NONE ─► COMMITTING ─► NONE, in each run of an epoch
+ *     driver.goal         CONTINUE ─driver_stop─► STOP
+ *     driver.sources      READ ─driver_hold_sources─► HELD ─commit─► READ
+ *     epoch.run           FIRST_RUN ─abandoned─► REPLAY
+ *     epoch.kind          REGULAR ─► END_OF_INPUT, or BEFORE_STOP
+ *
+ * A driver has no event loop, no threads except the workers, and only the clock that it is given.
+ * Its caller provides these through struct driver_callbacks. run/runner.c does so with an event
+ * loop; tests/engine/epoch_world.h does so step by step. Between two epochs the caller may begin
+ * the next one, or close the driver and open another one on the same data directory.
  *
  * docs/internals/epoch.md explains the protocol. @thread the coordinator
  */
@@ -29,47 +41,91 @@
 #include "epoch/timing.h"
 #include "start/job.h"
 
-/** What an epoch was. */
+enum driver_status {
+    /** All zero: before driver_prepare, and after driver_close. */
+    DRIVER_CLOSED,
+    /** The workers exist, but the driver has loaded nothing from the store. */
+    DRIVER_OPENING,
+    /** Between epochs. The previous one, if there was one, is committed. */
+    DRIVER_IDLE,
+    /** An epoch goes through its phases. */
+    DRIVER_RUNNING,
+    /** This run of the epoch will not be committed (rerun.h). The epoch runs again as soon as the
+     *  workers have returned all tasks. */
+    DRIVER_ABANDONED,
+    /** Abandoned because the disk is full. Nothing runs until driver_wake. */
+    DRIVER_WAITS_FOR_SPACE,
+    /** No epoch runs, and the caller has been told why or has dropped the epoch itself. Workers may
+     *  still return tasks, which are discarded. A commit that has begun still completes. */
+    DRIVER_ENDED
+};
+
+/** What driver_work does. Until driver_worked, the coordinator must not use the epoch's outputs,
+ *  the workers' hosts or struct commit. */
+enum driver_background {
+    DRIVER_BACKGROUND_NONE,
+    DRIVER_BACKGROUND_PREPARING, /**< commit_prepare */
+    DRIVER_BACKGROUND_COMMITTING /**< commit_write */
+};
+
+enum driver_goal {
+    DRIVER_GOAL_CONTINUE, /**< run epochs until the input ends */
+    DRIVER_GOAL_STOP      /**< read no more input. Any further epoch only publishes hidden rows */
+};
+
+/** What happened to the sources since the last commit. It decides whether a silent source is idle,
+ *  which lets the clock move its watermark. */
+enum driver_sources {
+    DRIVER_SOURCES_READ, /**< they could be read all the time */
+    DRIVER_SOURCES_HELD  /**< they had to wait, so their silence means nothing */
+};
+
+/** Why the driver has gone to DRIVER_ENDED without a failure. */
+enum driver_end {
+    DRIVER_FINISHED, /**< the input has ended, and all of it is committed */
+    DRIVER_LOST,     /**< the transaction failed; call driver_reassign before the next epoch */
+    DRIVER_DROPPED   /**< by driver_stop or driver.fault; the epoch leaves no trace */
+};
+
+/** The summary of a committed epoch. */
 struct epoch_report {
     uint64_t epoch;
     int64_t time_ms;
     uint64_t records; /**< read in the epoch */
     struct commit_totals sum;
-    int64_t processing_us;  /**< from when the epoch was cut to its commit; of --once: all of it */
+    int64_t processing_us;  /**< from the epoch's cut to its commit; with --once, from its start */
     int64_t scheduling_us;  /**< from when the epoch should have begun to when it did */
     uint64_t total_records; /**< since the start */
 };
 
-/** Why no epoch runs any more. */
-enum driver_end {
-    DRIVER_FINISHED, /**< the input has ended, and all of it is committed */
-    DRIVER_LOST,     /**< its transaction has failed: driver_reassign comes before the next epoch */
-    DRIVER_DROPPED   /**< driver_stop; or drive.fault. What ran leaves no trace */
-};
-
-/** What a driver needs of its surroundings. Each function may call the driver before it returns,
- * but not close it. */
+/** What a driver needs from its caller. Each function may call the driver before it returns, but
+ *  must not close it. */
 struct driver_callbacks {
     void *context;
-    /** Call driver_work on another thread, or now; then driver_worked on the coordinator's. */
+    /** Call driver_work, on another thread or at once. Then call driver_worked on the coordinator's
+     *  thread. */
     void (*run_in_background)(void *context);
-    /** Call driver_wake at this time of the clock's elapsed time; forget the time of before. */
+    /** Call driver_wake when the clock's elapsed time reaches this. Replaces an earlier request. */
     void (*wake_at)(void *context, int64_t at_us);
-    /** Worker threads have done something: call driver_on soon. NULL: the workers have no threads,
-     * and pool_work is to be called. @thread any */
+    /** A worker has finished a task: call driver_on soon. NULL: the workers have no threads, and
+     *  the caller calls pool_work. @thread any */
     void (*notify)(void *context);
-    /** The epoch is about to be committed: what receivers have of its input must be in their logs.
-     */
+    /** The epoch is about to be committed: receivers must write its input to their logs. */
     void (*save_input)(void *context);
-    /** The epoch is committed. driver_begin may be called, unless drive.fault is set. */
+    /** The epoch is committed. driver_begin may be called, unless driver.fault is set. */
     void (*committed)(void *context, const struct epoch_report *report);
-    /** No epoch runs any more. */
+    /** The epoch has ended without a commit. */
     void (*idle)(void *context, enum driver_end why);
-    /** The job cannot go on. */
+    /** The job cannot continue. */
     void (*failed)(void *context, const struct error *e);
 };
 
 struct driver {
+    enum driver_status status;
+    enum driver_background background;
+    enum driver_goal goal;
+    enum driver_sources sources;
+
     struct driver_callbacks callbacks;
     struct job *job; /**< borrowed */
     struct clock clock;
@@ -81,45 +137,51 @@ struct driver {
     struct epoch_last last;
     uint64_t epochs_run;
     uint64_t total_records;
-    uint64_t assignment;   /**< that it has asked for last; cluster/cluster.h sets it */
+    uint64_t assignment; /**< number of the last one requested for it; cluster/cluster.h sets it */
     int64_t once_clock_ms; /**< --once: the clock at the start, which stands still */
 
     /* The running epoch. */
     struct epoch epoch;
     struct rerun rerun;
-    bool is_in_background; /**< preparing or committing runs */
-    bool was_held; /**< since the last commit the sources had to wait, so they were not idle; the
-                        surroundings set it, too */
-    bool stop_wanted;
-    bool is_over;       /**< no epoch runs; workers may still end their tasks */
-    struct error fault; /**< code not 0: what is committed is to be published, then the job fails */
+    struct error fault; /**< code not 0: publish what is committed, then fail the job */
 };
 
-/** Start the workers. The job is open, or only prepared (job_prepare), and is borrowed.
- *  @return 0, or why not. driver_close is needed in any case. @thread any */
+/** Start the workers. The job is borrowed; it is open, or only prepared (job_prepare).
+ *  @return 0 or an error. driver_close is needed in any case. @thread any */
 int driver_prepare(struct driver *d, struct job *job, const struct clock *clock,
                    const struct driver_callbacks *callbacks, struct error *e);
-/** The job is open: load what epochs go on from. @param before  the driver whose epochs it
- *  continues; or NULL */
+/** Load the state from which epochs continue. The job is open.
+ *  @param before  the driver of the previous script; or NULL */
 int driver_take_over(struct driver *d, const struct driver *before, struct error *e);
-/** In a cluster, between epochs: forget what is not committed, and go on from what the store has of
- *  the share's shards. */
+/** In a cluster, between epochs: discard what is not committed, and load the stored state of the
+ *  instance's current shards. */
 int driver_reassign(struct driver *d, struct error *e);
-/** driver_work does not run. */
+/** Nothing may run in the background. */
 void driver_close(struct driver *d);
 
-/** Begin the next epoch; driver_on does the rest. @return 1; 0: there is nothing to do any more; or
- *  why it cannot begin */
+/** Begin the next epoch; driver_on does the rest. @return 1; 0: nothing is left to do; or an error
+ */
 int driver_begin(struct driver *d, struct error *e);
-/** Do all that can be done now: tasks are done, or there may be new input. */
+/** Do all that can be done without waiting. Call it when tasks are done or input has arrived. */
 void driver_on(struct driver *d);
-/** What around.run_in_background wants. @thread any; meanwhile the coordinator may call all
- * functions but driver_begin and driver_close */
+/** The work of callbacks.run_in_background. @thread any; meanwhile the coordinator may call
+ *  driver_on, driver_wake, driver_stop and driver_drop */
 void driver_work(struct driver *d);
 void driver_worked(struct driver *d);
-/** The time of around.wake_at has come. */
+/** The time of callbacks.wake_at has come, or the caller wants the epoch cut early. */
 void driver_wake(struct driver *d);
-/** End the job with the running epoch; with --once: drop it. */
+/** Make the running epoch the last one. With --once, drop it unless it is being committed. */
 void driver_stop(struct driver *d);
-/** Nothing of the running epoch counts any more: the job has failed elsewhere. */
+/** Discard the running epoch, because the job has failed elsewhere. */
 void driver_drop(struct driver *d);
+
+/** The next epoch has to wait, so the sources do not count as idle meanwhile. */
+static inline void driver_hold_sources(struct driver *d)
+{
+    d->sources = DRIVER_SOURCES_HELD;
+}
+
+static inline bool driver_is_in_background(const struct driver *d)
+{
+    return d->background != DRIVER_BACKGROUND_NONE;
+}

@@ -24,7 +24,7 @@ void epoch_follow(struct epoch *e, const struct epoch_last *last, int64_t interv
     e->time_ms = epoch_time(last->time_ms, interval_ms, now_ms);
     e->previous_ms = last->time_ms > 0 ? last->time_ms : e->time_ms - interval_ms;
     e->clock_ms = clock_ms > last->clock_ms ? clock_ms : last->clock_ms;
-    /* Epochs that are not stored share a number, and not their chance. */
+    /* Epochs that are not stored share a number, but must not share a seed. */
     uint64_t seed[2] = {store_id, e->number + (last->unstored << 40)};
     e->seed = hash_bytes(seed, sizeof seed);
 }

@@ -7,7 +7,7 @@
  *   hand out         hand out                  one after   outputs      one synced
  *   blocks           none                      the other                batch
  *
- * The caller tells what happened and asks what to do next; nothing here knows threads, clocks or
+ * The caller reports what happened and asks what to do next. Nothing here knows threads, clocks or
  * disks. docs/internals/epoch.md explains the protocol around it.
  *
  * Times: T(n), the batch time, is a multiple of the interval and strictly increases; C(n), the
@@ -36,34 +36,53 @@ enum epoch_step {
     EPOCH_FINISH     /**< committed: begin the next */
 };
 
+/** In the last epoch of a job, outputs must publish the rows that they have kept hidden. */
+enum epoch_kind {
+    EPOCH_REGULAR,
+    EPOCH_END_OF_INPUT, /**< the last one: it reads the rest of the input, and may close windows */
+    EPOCH_BEFORE_STOP   /**< the last one: the job was told to stop, and windows stay open */
+};
+
+enum epoch_run {
+    EPOCH_FIRST_RUN,
+    EPOCH_REPLAY /**< after an abandoned run: it gets the same input, and the clock does not cut it
+                  */
+};
+
 struct epoch {
     uint64_t number;     /**< n, from 1 on */
     int64_t time_ms;     /**< T(n) */
     int64_t previous_ms; /**< T(n-1); before the first epoch, an interval before it */
     int64_t clock_ms;    /**< C(n) */
     uint64_t seed;       /**< of math.random */
-    bool is_last;        /**< the job ends with it: nothing may stay hidden */
+    enum epoch_kind kind;
+    enum epoch_run run;
     enum epoch_phase phase;
     uint32_t stage; /**< EPOCH_STAGES: the stage that runs or is to run */
     uint32_t stage_count;
     uint32_t blocks_out; /**< handed out and not done */
     uint32_t tasks_out;  /**< of the stage, posted and not done */
     bool stage_posted;
-    bool posted; /**< PREPARE or COMMIT was given out */
+    bool posted; /**< preparing or committing has begun */
 };
+
+static inline bool epoch_is_last(const struct epoch *e)
+{
+    return e->kind != EPOCH_REGULAR;
+}
 
 /** The newest committed epoch, from which the next one follows. */
 struct epoch_last {
     uint64_t number;
     int64_t time_ms;
     int64_t clock_ms;
-    uint64_t unstored; /**< epochs since that are not stored, and so have the next number, too */
+    uint64_t unstored; /**< later epochs that were not stored; they all had the next number */
 };
 
 /** Set number, times and seed of the epoch that follows another one.
  *  @param now_ms    the machine's clock, for T(n)
  *  @param clock_ms  the same, for C(n); with --once it stands still
- *  @param store_id  tells the chance of two jobs apart */
+ *  @param store_id  gives different jobs different seeds */
 void epoch_follow(struct epoch *e, const struct epoch_last *last, int64_t interval_ms,
                   int64_t now_ms, int64_t clock_ms, uint64_t store_id);
 
@@ -73,7 +92,7 @@ void epoch_note(struct epoch_last *last, const struct epoch *e, bool is_stored);
 /** T(n): the first multiple of the interval after T(n-1), but not before the clock's. */
 int64_t epoch_time(int64_t previous_ms, int64_t interval_ms, int64_t clock_ms);
 
-/** Begin to fill. number, times, seed and stage_count are set by the caller. */
+/** Begin to fill. The caller has set number, times, seed, kind, run and stage_count. */
 void epoch_begin(struct epoch *e);
 /** What to do now. EPOCH_HAND_OUT is given while the epoch fills; the caller does it when a
  * worker is free and a block is there. */
@@ -81,7 +100,7 @@ enum epoch_step epoch_next(const struct epoch *e);
 
 void epoch_block_handed(struct epoch *e);
 void epoch_block_done(struct epoch *e);
-/** Hand out no more blocks. Cutting a cut epoch is nothing. */
+/** Hand out no more blocks. Does nothing if the epoch is already cut. */
 void epoch_cut(struct epoch *e);
 /** Nothing was handed out, and neither stages nor outputs have anything to do. */
 void epoch_end_early(struct epoch *e);
@@ -92,5 +111,5 @@ void epoch_task_done(struct epoch *e);
 void epoch_work_posted(struct epoch *e);
 void epoch_work_done(struct epoch *e);
 
-/** True when no worker holds a block or a task. For tests, which abandon epochs then. */
+/** True when no worker holds a block or a task. */
 bool epoch_is_quiet(const struct epoch *e);

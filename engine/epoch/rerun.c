@@ -4,12 +4,8 @@
 
 #include "base/log.h"
 
-void rerun_abandon(struct rerun *r, struct epoch *epoch, struct pool *pool)
+void rerun_abandon(struct epoch *epoch, struct pool *pool)
 {
-    if (r->is_wanted) {
-        return;
-    }
-    r->is_wanted = true;
     epoch_cut(epoch);
     for (uint32_t left = pool_cancel(pool); left > 0; left--) {
         if (epoch->phase == EPOCH_STAGES) {
@@ -20,13 +16,12 @@ void rerun_abandon(struct rerun *r, struct epoch *epoch, struct pool *pool)
     }
 }
 
-void rerun_wait_for_space(struct rerun *r, const struct error *e)
+void rerun_report_full(struct rerun *r, const struct error *e)
 {
     if (!r->said_full) {
         log_warn("%s; waiting for space", e->message);
     }
     r->said_full = true;
-    r->waits_for_space = true;
 }
 
 int rerun_strike(struct rerun *r, uint32_t strikes_max, bool on_probation, const struct error *why,

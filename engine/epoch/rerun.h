@@ -1,11 +1,12 @@
 /*
- * Why the running epoch runs again, and when it may. It is abandoned: tasks that no worker has
- * begun are taken back, and the others are waited for. Then it runs over the same input, with the
- * same times and seed.
+ * Running an epoch again. The current run is abandoned: tasks that no worker has begun are taken
+ * back, and the driver waits for the others. Then the epoch is replayed over the same input, with
+ * the same times and seed.
  *
+ *     why                                the replay runs
  *     a function ran past its deadline   without that element, in a fresh Lua state
  *     a file was cut while it was read   without that file
- *     the disk was full                  when it may have room
+ *     the disk was full                  when the disk may have room
  *
  * Owner: the coordinator.
  */
@@ -16,19 +17,16 @@
 #include "epoch/pool.h"
 
 struct rerun {
-    bool is_wanted;       /**< the epoch is abandoned */
-    bool waits_for_space; /**< until the surroundings wake the driver */
-    bool is_replay;       /**< it runs again: only what was handed out before */
-    bool said_full;       /**< that was logged; until the next commit */
-    uint32_t strikes;     /**< elements that ran past their deadline */
+    bool said_full;   /**< the full disk was logged since the last commit */
+    uint32_t strikes; /**< elements that ran past their deadline */
 };
 
-/** Abandon the epoch, if it is not. */
-void rerun_abandon(struct rerun *r, struct epoch *epoch, struct pool *pool);
-/** The run found the disk full: the next one waits for room. */
-void rerun_wait_for_space(struct rerun *r, const struct error *e);
-/** Count an element that ran past its deadline. @param why  what the task said
- *  @param on_probation  there may be none
+/** Cut the epoch, and take back the tasks that no worker has begun. */
+void rerun_abandon(struct epoch *epoch, struct pool *pool);
+/** Log that the disk is full, once for each epoch. */
+void rerun_report_full(struct rerun *r, const struct error *e);
+/** Count an element that ran past its deadline. @param why  the task's error
+ *  @param on_probation  the script is new, so even one is too many
  *  @return 0, or MILL_EFAILED: the job ends */
 int rerun_strike(struct rerun *r, uint32_t strikes_max, bool on_probation, const struct error *why,
                  struct error *e);

@@ -181,7 +181,7 @@ static void backup(void *context, struct control_call *call, struct slice reques
     if (r->backup != NULL) {
         error_set(&e, MILL_EREFUSED, "another backup of this job is being made");
         control_answer(call, NULL, &e);
-    } else if (r->now->driver.is_in_background) {
+    } else if (driver_is_in_background(&r->now->driver)) {
         r->backup = call; /* until the epoch is committed */
     } else {
         backup_serve(&r->data, call);

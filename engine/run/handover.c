@@ -127,7 +127,7 @@ void handover_fail(struct handover *h, const struct error *e)
 int handover_go_back(struct handover *h, struct error *e)
 {
     struct driver *failed = &(*h->now)->driver;
-    if (failed->is_in_background || pool_stop(&failed->pool)) {
+    if (driver_is_in_background(failed) || pool_stop(&failed->pool)) {
         return 0;
     }
     int rc = go_back(h, e);

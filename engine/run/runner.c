@@ -59,7 +59,7 @@ static bool must_wait(struct runner *r)
 static void wait_to_begin(struct runner *r)
 {
     r->waits_to_begin = true;
-    r->now->driver.was_held = true;
+    driver_hold_sources(&r->now->driver);
     publishing_start(&r->publishing);
     if (is_behind(r) && !r->said_behind) {
         r->said_behind = true;
@@ -93,7 +93,7 @@ static bool handover(struct runner *r)
     if (r->publishing.is_running) {
         atomic_store(&r->publishing.must_pause, true);
         r->waits_to_begin = true;
-        r->now->driver.was_held = true;
+        driver_hold_sources(&r->now->driver);
         return false;
     }
     if (handover_begin(&r->handover, &e) != 0) {

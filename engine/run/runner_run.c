@@ -22,7 +22,7 @@ static void end_background_work(struct runner *r)
         ending_limit_publishing(&r->ending);
     }
     cluster_stop(r->cluster);
-    while (r->now->driver.is_in_background || r->publishing.is_running) {
+    while (driver_is_in_background(&r->now->driver) || r->publishing.is_running) {
         uv_run(&r->loop.uv, UV_RUN_ONCE);
     }
     if (r->now->driver.pool.workers != NULL) {

@@ -310,7 +310,7 @@ static void pack_event(const struct job *job, uint32_t index, const struct water
 void stats_pack(struct stats *s, const struct driver *d, struct buffer *into)
 {
     s->wants_code = true;
-    if (d->pool.out == 0 && !d->is_in_background && s->epochs > 0) {
+    if (d->pool.out == 0 && !driver_is_in_background(d) && s->epochs > 0) {
         look_at_code(s, d);
     }
     stats_pack_figures(s, d, into);

@@ -103,7 +103,7 @@ const char *status_held_by(const struct runner *r)
         return publishing_is_reaching(&r->publishing) ? "an output's target has not answered yet"
                                                       : "outputs are behind";
     }
-    if (r->now->driver.rerun.waits_for_space) {
+    if (r->now->driver.status == DRIVER_WAITS_FOR_SPACE) {
         return "the disk is full";
     }
     return receivers_are_blocked(&r->receivers) ? "a receiver log is full" : NULL;

@@ -184,7 +184,8 @@ static int find_operator(struct lookup *l, struct slice name)
     l->number = found->number;
     l->store = job->data->store;
     /* A job that waits for space must open its store again, which lookups would prevent. */
-    bool is_open = l->store != NULL && !l->route->runner->now->driver.rerun.waits_for_space;
+    bool is_open =
+        l->store != NULL && l->route->runner->now->driver.status != DRIVER_WAITS_FOR_SPACE;
     return is_open
                ? 0
                : error_set(&l->error, MILL_ENOSPC, "the store is closed until the disk has room");

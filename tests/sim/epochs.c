@@ -258,7 +258,7 @@ static int prepare_output(struct sim *s, uint32_t output, struct error *e)
         .number = p->epoch.number,
         .time_ms = p->epoch.time_ms,
         .clock_ms = p->epoch.clock_ms,
-        .is_last = p->epoch.is_last,
+        .is_last = epoch_is_last(&p->epoch),
     };
     struct mill_rows *rows[SIM_WORKERS_MAX];
     for (uint32_t w = 0; w < s->job.worker_count; w++) {
@@ -470,11 +470,12 @@ static bool begin(struct sim *s, bool is_last, struct error *e)
     }
     set_times(s);
     plan(s);
-    p->epoch.is_last = is_last || (p->once && p->plan_end == s->job.record_count);
+    bool ends_input = p->once && p->plan_end == s->job.record_count;
+    p->epoch.kind = is_last ? EPOCH_BEFORE_STOP : ends_input ? EPOCH_END_OF_INPUT : EPOCH_REGULAR;
     p->is_replay = false;
     p->store_is_suspect = false;
     sim_note(s, "epoch %" PRIu64 " begins at record %" PRIu32 "%s", p->epoch.number, p->position,
-             p->epoch.is_last ? ", the last" : "");
+             epoch_is_last(&p->epoch) ? ", the last" : "");
     int rc = start_attempt(s, e);
     p->store_is_suspect = rc != 0;
     return rc == 0 || sim_process_failed(s, rc, e, "beginning an epoch");

@@ -275,7 +275,7 @@ static void a_stop_ends_the_epoch_before_its_time(void **state)
     open_live(x, "batch = '1h'");
     driver_stop(&x->driver);
     epochs_commit(x);
-    assert_true(x->driver.epoch.is_last && x->elapsed_us == 0);
+    assert_true(x->driver.epoch.kind == EPOCH_BEFORE_STOP && x->elapsed_us == 0);
 }
 
 static void stop(struct epochs *x)
@@ -293,11 +293,98 @@ static void with_once_a_stop_drops_what_is_not_prepared(void **state)
     x->before_aside = stop; /* too late for this epoch */
     epochs_commit(x);
     assert_int_equal(driver_begin(&x->driver, &x->error), 1);
-    x->driver.stop_wanted = false;
+    x->driver.goal = DRIVER_GOAL_CONTINUE;
+    x->driver.epoch.kind = EPOCH_REGULAR;
     driver_on(&x->driver);
     driver_stop(&x->driver);
     assert_int_equal(x->state, EPOCHS_DROPPED);
     assert_int_equal(x->driver.last.number, 1);
+}
+
+/* As a reload does between two epochs. */
+static void another_job_goes_on_from_the_last_epoch(void **state)
+{
+    struct epochs *x = *state;
+    static const char script[] = "values:map_to_pair(function(v) return v, 1 end)"
+                                 ":update_state_by_key(function(vs, s) return (s or 0) + %d * #vs"
+                                 " end):to_stdout()";
+    char text[200];
+    for (int factor = 1; factor <= 100; factor *= 10) {
+        snprintf(text, sizeof text, script, factor);
+        epochs_plan(x, "", text);
+        for (int i = 0; i < 3; i++) {
+            run_queue(x->run, "[7]");
+        }
+        epochs_open(x);
+        epochs_commit(x);
+        epochs_close(x);
+    }
+    epochs_open(x);
+    assert_int_equal(x->driver.last.number, 3);
+    assert_int_equal(x->driver.last.time_ms, 3000);
+    assert_int_equal(epochs_step(x), EPOCHS_FINISHED);
+}
+
+static void work_while_running(struct driver *d)
+{
+    while (d->status == DRIVER_RUNNING) {
+        pool_work(&d->pool);
+        driver_on(d);
+    }
+}
+
+static void the_status_follows_an_epoch_through_a_full_disk(void **state)
+{
+    struct epochs *x = *state;
+    struct driver *d = &x->driver;
+    epochs_plan(x, "", "values:count():to_stdout()");
+    run_queue(x->run, "[1]");
+    epochs_open(x);
+    assert_int_equal(d->status, DRIVER_IDLE);
+    store_memory_fail(x->data.store, 1, MILL_ENOSPC);
+    assert_int_equal(driver_begin(d, &x->error), 1);
+    assert_true(d->epoch.run == EPOCH_FIRST_RUN && d->epoch.kind == EPOCH_END_OF_INPUT);
+    work_while_running(d);
+    assert_true(d->status == DRIVER_WAITS_FOR_SPACE && d->sources == DRIVER_SOURCES_HELD);
+    driver_wake(d);
+    assert_true(d->status == DRIVER_RUNNING && d->epoch.run == EPOCH_REPLAY);
+    work_while_running(d);
+    assert_true(d->status == DRIVER_IDLE && d->sources == DRIVER_SOURCES_READ);
+    assert_int_equal(d->last.number, 1);
+    epochs_close(x);
+    assert_int_equal(d->status, DRIVER_CLOSED);
+}
+
+static void drop_while_committing(struct epochs *x)
+{
+    if (x->driver.background == DRIVER_BACKGROUND_COMMITTING) {
+        driver_drop(&x->driver);
+    }
+}
+
+static void a_commit_that_has_begun_completes_after_a_drop(void **state)
+{
+    struct epochs *x = *state;
+    epochs_plan(x, "", "values:count():to_stdout()");
+    run_queue(x->run, "[1]");
+    epochs_open(x);
+    x->before_aside = drop_while_committing;
+    epochs_commit(x);
+    assert_true(x->driver.status == DRIVER_ENDED && x->driver.last.number == 1);
+}
+
+static void a_dropped_epoch_does_not_wait_for_space(void **state)
+{
+    struct epochs *x = *state;
+    epochs_plan(x, "", "values:count():to_stdout()");
+    run_queue(x->run, "[1]");
+    epochs_open(x);
+    x->before_aside = drop_while_committing;
+    store_memory_fail(x->data.store, 1, MILL_ENOSPC);
+    assert_int_equal(driver_begin(&x->driver, &x->error), 1);
+    work_while_running(&x->driver);
+    assert_int_equal(x->driver.status, DRIVER_ENDED);
+    assert_true(x->wake_us == 0 && x->driver.last.number == 0);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, epochs_begin_test, epochs_end_test)
@@ -319,6 +406,10 @@ TEST_SUITE()
         TEST(the_clock_cuts_at_multiples_of_the_interval),
         TEST(a_stop_ends_the_epoch_before_its_time),
         TEST(with_once_a_stop_drops_what_is_not_prepared),
+        TEST(another_job_goes_on_from_the_last_epoch),
+        TEST(the_status_follows_an_epoch_through_a_full_disk),
+        TEST(a_commit_that_has_begun_completes_after_a_drop),
+        TEST(a_dropped_epoch_does_not_wait_for_space),
     };
     return cmocka_run_group_tests(tests, job_group_begin, job_group_end);
 }

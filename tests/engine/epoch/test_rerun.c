@@ -118,7 +118,7 @@ static void a_stop_does_not_wait_for_space(void **state)
         epochs_open(x);
         store_memory_fail(x->data.store, 1, MILL_ENOSPC);
         assert_int_equal(driver_begin(&x->driver, &x->error), 1);
-        while (!x->driver.rerun.waits_for_space) {
+        while (x->driver.status != DRIVER_WAITS_FOR_SPACE) {
             driver_on(&x->driver);
             pool_work(&x->driver.pool);
         }

@@ -27,12 +27,12 @@ static void one_script_follows_another(void **state)
     first.driver.total_records = 7;
     first.driver.epochs_run = 2;
     first.driver.once_clock_ms = 3;
-    first.driver.was_held = true;
+    driver_hold_sources(&first.driver);
     assert_int_equal(script_run_take_over(&second, &first, &x->error), 0);
     assert_int_equal(second.driver.total_records, 7);
     assert_int_equal(second.driver.once_clock_ms, 3);
-    assert_true(second.driver.was_held);         /* so no source was idle */
-    assert_true(second.job.changes.is_new_text); /* it is on probation */
+    assert_int_equal(second.driver.sources, DRIVER_SOURCES_HELD); /* so no source was idle */
+    assert_true(second.job.changes.is_new_text);                  /* it is on probation */
     /* Nothing is left to read, but an epoch ends that. */
     assert_int_equal(driver_begin(&second.driver, &x->error), 1);
     assert_int_equal(script_run_resume(&first, &second, &x->error), 0);

@@ -117,7 +117,7 @@ static void show_held(void)
     r.waits_to_begin = true;
     status_show(&s, &r);
     r.waits_to_begin = false;
-    r.now->driver.rerun.waits_for_space = true;
+    r.now->driver.status = DRIVER_WAITS_FOR_SPACE;
     status_show(&s, &r);
 }
 
