@@ -28,14 +28,14 @@ struct agreement {
     struct error failure;
 
     const struct source_text *script; /* that may run epochs; NULL: the job is not open */
-    uint64_t round;                   /* that made it the cluster's; 0: not known yet... */
-    uint64_t awaited_round;           /* ...before this one */
+    uint64_t round;                   /* that made it the cluster's; 0: not known yet */
+    uint64_t awaited_round;           /* `round` cannot be known before this one begins */
     bool is_swapping;                 /* it has committed no epoch yet */
 
     struct offer offer; /* script NULL: there is none */
     uint64_t offer_hash;
-    uint64_t offer_round;       /* in which it is, or will be; 0: it is not proposed yet */
-    struct vote_script loading; /* round 0: `load` is not at work */
+    uint64_t offer_round;       /* that decides on it; 0: it is not proposed yet */
+    struct vote_script loading; /* round 0: no script is being loaded */
 
     uint64_t assignment;
     uint64_t hold_token; /* of a drain that only this instance is in; or 0 */
@@ -43,7 +43,7 @@ struct agreement {
     bool is_waiting;
 };
 
-/* --- speaking --- */
+/* --- sending messages --- */
 
 static void say(const struct agreement *a, enum vote_kind kind, uint32_t shards, struct slice body)
 {
@@ -128,7 +128,7 @@ static void load(struct agreement *a, const struct vote_script *wanted)
     a->calls.load(a->calls.wakeup.context, &a->loading.text, wanted == &a->vote.current);
 }
 
-/* @return whether the script is on offer; if not, it will be */
+/* @return whether the script is loaded and on offer; if not, a later call finds it so */
 static bool obtain(struct agreement *a, const struct vote_script *wanted)
 {
     if (a->offer.script != NULL && a->offer_hash != wanted->hash) {
@@ -183,46 +183,46 @@ static void catch_up(struct agreement *a)
 
 static void take_part(struct agreement *a)
 {
-    const struct vote *b = &a->vote;
+    const struct vote *v = &a->vote;
     int64_t timeout_ms = (int64_t)failpoint_limit("TIDEMILL_TEST_VOTE_MS",
                                                   LIMIT_CLUSTER_VOTE_MS + (uint64_t)a->drain_ms);
     if (clock_elapsed_us() - a->part.since_us > timeout_ms * 1000) {
-        uint32_t ready = vote_is_draining(b) ? b->drained : b->loaded;
+        uint32_t ready = vote_is_draining(v) ? v->drained : v->loaded;
         OWNED char *why = text_format("after %" PRId64 " s, only %d of %d shards are ready for the "
                                       "script; see `tidemill jobs --cluster`, and try again",
                                       timeout_ms / 1000, __builtin_popcount(ready), SHARD_COUNT);
         refuse(a, why);
     }
-    if (!a->part.has_refused && obtain(a, &b->proposed)) {
-        a->offer_round = b->round;
+    if (!a->part.has_refused && obtain(a, &v->proposed)) {
+        a->offer_round = v->round;
         vote(a, VOTE_LOADED, &a->part.loaded);
     }
 }
 
-/* No round is open: the offer's is to come, or it is over. */
+/* No round is open: either the offer's round has not begun, or it is over. */
 static void propose(struct agreement *a)
 {
-    const struct vote *b = &a->vote;
+    const struct vote *v = &a->vote;
     struct error e;
     if (a->offer_round == 0) {
-        a->offer_round = b->round + 1;
+        a->offer_round = v->round + 1;
         if (say_script(a, VOTE_PROPOSE, a->offer.script, &e) != 0) {
             decide(a, &e);
         }
-    } else if (a->offer_round <= b->round) {
-        turn_down(a, a->offer_round > a->round ? b->reason : "the cluster has taken it already");
+    } else if (a->offer_round <= v->round) {
+        turn_down(a, a->offer_round > a->round ? v->reason : "the cluster has taken it already");
     }
 }
 
 static void follow(struct agreement *a)
 {
-    const struct vote *b = &a->vote;
-    if (a->round == 0 && b->current.hash == vote_hash(a->script)) {
-        a->round = b->current.round;
+    const struct vote *v = &a->vote;
+    if (a->round == 0 && v->current.hash == vote_hash(a->script)) {
+        a->round = v->current.round;
     }
     if (is_outdated(a)) {
         catch_up(a);
-    } else if (vote_is_open(b)) {
+    } else if (vote_is_open(v)) {
         take_part(a);
     } else if (a->offer.script != NULL) {
         propose(a);
@@ -235,7 +235,8 @@ static int read_messages(struct agreement *a, struct error *e)
     int rc = 0;
     while ((rc = control_topic_take(a->control_topic, &message, e)) == 1) {
         if (!vote_apply(&a->vote, message)) {
-            log_warn_once("ballot", "%s: ignoring what another program wrote to its control topic",
+            log_warn_once("control topic",
+                          "%s: ignoring what another program wrote to its control topic",
                           a->share->label);
         }
     }
@@ -245,7 +246,7 @@ static int read_messages(struct agreement *a, struct error *e)
     return rc;
 }
 
-int agreement_hear(struct agreement *a, struct error *e)
+int agreement_poll(struct agreement *a, struct error *e)
 {
     if (a->failure.code != 0) {
         *e = a->failure;
@@ -290,7 +291,7 @@ static int64_t longest_drain_ms(const struct agreement *a, const struct graph *g
 int agreement_admit(struct agreement *a, struct driver *d, uint64_t assignment, struct error *e)
 {
     bool is_its_script = d->job->options.source == a->script;
-    if (assignment != a->assignment) { /* the shards' last owners may know more */
+    if (assignment != a->assignment) { /* the shards' previous owners may have read further */
         a->assignment = assignment;
         a->drain_ms = longest_drain_ms(a, d->job->graph);
         control_topic_catch_up(a->control_topic);
@@ -316,7 +317,7 @@ bool agreement_is_waiting(const struct agreement *a)
     return a != NULL && a->is_waiting;
 }
 
-/* The time is a token that no round has, and that does not come again. */
+/* The current time serves as the token: it never repeats, and no round has such a number. */
 void agreement_hold_input(struct agreement *a, bool holds)
 {
     a->hold_token = holds ? (uint64_t)clock_now_ms(&clock_machine) : 0;

@@ -11,16 +11,16 @@
 
 static void on_delivered(void *context, const rd_kafka_message_t *m)
 {
-    struct assignment *t = context;
-    for (uint32_t i = 0; i < t->logs->count; i++) {
-        if (t->topics[i] == m->rkt && !t->is_broken) {
+    struct assignment *a = context;
+    for (uint32_t i = 0; i < a->logs->count; i++) {
+        if (a->topics[i] == m->rkt && !a->is_broken) {
             struct replica_message sent = {m->offset, {m->key, m->key_len}, {m->payload, m->len}};
-            replica_wrote(&t->logs->items[i].replicas[m->partition], &sent, t->now_ms);
+            replica_wrote(&a->logs->items[i].replicas[m->partition], &sent, a->now_ms);
         }
     }
 }
 
-struct kafka_producer_spec assignment_producer_spec(struct assignment *t)
+struct kafka_producer_spec assignment_producer_spec(struct assignment *a)
 {
     static const struct kafka_option defaults[] = {
         {"linger.ms", "100"}, /* delays nothing: a flush follows the last message */
@@ -33,30 +33,27 @@ struct kafka_producer_spec assignment_producer_spec(struct assignment *t)
         {NULL, NULL},
     };
     return (struct kafka_producer_spec){
-        .defaults = defaults, .on_delivered = on_delivered, .context = t};
+        .defaults = defaults, .on_delivered = on_delivered, .context = a};
 }
 
 /* --- changes --- */
 
-int assignment_begin(struct assignment *t, uint64_t chance, struct error *e)
+int assignment_begin(struct assignment *a, uint64_t seed, struct error *e)
 {
     OWNED_BUFFER key = {.max = KIB};
-    t->changed = 0;
-    t->now_ms = clock_now_ms(&clock_machine);
-    int rc = kafka_producer_begin(t->producer, e);
-    for (uint32_t i = 0; i < t->logs->count && rc == 0; i++) {
-        struct changelog *log = &t->logs->items[i];
+    a->changed = 0;
+    a->now_ms = clock_now_ms(&clock_machine);
+    int rc = kafka_producer_begin(a->producer, e);
+    for (uint32_t i = 0; i < a->logs->count && rc == 0; i++) {
+        struct changelog *log = &a->logs->items[i];
         struct slice name = {log->topic, strlen(log->topic)};
-        rc = kafka_producer_topic(t->producer, name, &t->topics[i], e);
-        FOR_EACH_SHARD (shard, t->shards) {
+        rc = kafka_producer_topic(a->producer, name, &a->topics[i], e);
+        FOR_EACH_SHARD (shard, a->shards) {
             struct replica *r = &log->replicas[shard];
             if (rc == 0 && r->lineage == 0) {
-                struct kafka_message first = {t->topics[i],
-                                              (int32_t)shard,
-                                              replica_found(r, chance + i, &key),
-                                              {"", 0},
-                                              NULL};
-                rc = kafka_producer_send(t->producer, &first, e);
+                struct kafka_message first = {
+                    a->topics[i], (int32_t)shard, replica_found(r, seed + i, &key), {"", 0}, NULL};
+                rc = kafka_producer_send(a->producer, &first, e);
             }
         }
     }
@@ -84,26 +81,26 @@ static void send_change(void *context, enum store_change change, enum store_fami
                         struct slice key, struct slice value)
 {
     struct sending *s = context;
-    struct assignment *t = s->assignment;
+    struct assignment *a = s->assignment;
     if (s->rc != 0 || !assignment_sends(change, family)) {
         return;
     }
     uint32_t shard = shard_keys_shard(family, key);
-    check(shards_have(t->shards, shard));
-    uint32_t log = find_log(t->logs, shard_keys_operator(key), shard);
+    check(shards_have(a->shards, shard));
+    uint32_t log = find_log(a->logs, shard_keys_operator(key), shard);
     struct kafka_message m = {
-        t->topics[log], (int32_t)shard,
-        .key = replica_key(&t->logs->items[log].replicas[shard], family, key, &s->key)};
+        a->topics[log], (int32_t)shard,
+        .key = replica_key(&a->logs->items[log].replicas[shard], family, key, &s->key)};
     if (change == STORE_PUT) {
         m.value = value.size > 0 ? value : (struct slice){"", 0};
     }
-    t->changed |= 1u << shard;
-    s->rc = kafka_producer_send(t->producer, &m, s->error);
+    a->changed |= 1u << shard;
+    s->rc = kafka_producer_send(a->producer, &m, s->error);
 }
 
-int assignment_send(struct assignment *t, const struct store_batch *changes, struct error *e)
+int assignment_send(struct assignment *a, const struct store_batch *changes, struct error *e)
 {
-    struct sending s = {t, {.max = UINT32_MAX}, 0, e};
+    struct sending s = {a, {.max = UINT32_MAX}, 0, e};
     store_batch_each(changes, send_change, &s);
     buffer_deinit(&s.key);
     return s.rc;
@@ -111,7 +108,7 @@ int assignment_send(struct assignment *t, const struct store_batch *changes, str
 
 /* --- notes --- */
 
-int assignment_send_notes(struct assignment *t, const struct epoch_record *epoch,
+int assignment_send_notes(struct assignment *a, const struct epoch_record *epoch,
                           struct store_batch *batch, struct error *e)
 {
     OWNED_BATCH *notes = store_batch_create();
@@ -119,14 +116,14 @@ int assignment_send_notes(struct assignment *t, const struct epoch_record *epoch
     bytes_put_u64(value, epoch->number);
     bytes_put_u64(value + 8, (uint64_t)epoch->time_ms);
     bytes_put_u64(value + 16, (uint64_t)epoch->clock_ms);
-    FOR_EACH_SHARD (shard, t->changed) {
+    FOR_EACH_SHARD (shard, a->changed) {
         shard_note_put(notes, shard, EPOCH_NOTE, (struct slice){value, sizeof value});
     }
-    FOR_EACH_SHARD (shard, t->logs->outdated & t->shards) {
-        changelogs_put_roster(t->logs, shard, notes);
+    FOR_EACH_SHARD (shard, a->logs->outdated & a->shards) {
+        changelogs_put_roster(a->logs, shard, notes);
     }
-    t->logs->outdated = 0;
-    int rc = assignment_send(t, notes, e);
+    a->logs->outdated = 0;
+    int rc = assignment_send(a, notes, e);
     store_batch_move(batch, notes);
     return rc;
 }
@@ -137,10 +134,10 @@ static uint64_t raise_to(uint64_t ours, struct reader *in)
     return theirs > ours ? theirs : ours;
 }
 
-int assignment_raise_epoch(const struct assignment *t, struct store *s, struct epoch_last *last,
+int assignment_raise_epoch(const struct assignment *a, struct store *s, struct epoch_last *last,
                            struct error *e)
 {
-    FOR_EACH_SHARD (shard, t->shards) {
+    FOR_EACH_SHARD (shard, a->shards) {
         OWNED_BUFFER value = {.max = EPOCH_NOTE_BYTES};
         int rc = shard_note_find(s, shard, EPOCH_NOTE, &value, e);
         if (rc < 0) {

@@ -1,8 +1,8 @@
 /*
  * An assignment: what epochs need in order to commit, and how their changes go to the changelogs.
  *
- * Owner: the rebalancer, which prepares it. From rebalancer_take to rebalancer_ask it is the
- * coordinator's, and that of the thread that commits.
+ * Owner: the rebalancer, which prepares it. From rebalancer_take to rebalancer_ask it belongs to
+ * the coordinator and the thread that commits.
  */
 #pragma once
 
@@ -29,20 +29,20 @@ static inline bool assignment_sends(enum store_change change, enum store_family 
     return (family == STORE_STATE || family == STORE_PARTS) && change != STORE_REMOVE_RANGE;
 }
 
-/** What its producer is made of, besides brokers and id. */
-struct kafka_producer_spec assignment_producer_spec(struct assignment *t);
+/** The settings of its producer, except for the brokers and the id. */
+struct kafka_producer_spec assignment_producer_spec(struct assignment *a);
 
-/** Raise an epoch's number and times to those of the shards' last changes, whoever made them. Keys
- *  of the store have numbers of epochs, and timeouts go by the clock. */
-int assignment_raise_epoch(const struct assignment *t, struct store *s, struct epoch_last *last,
+/** Raise an epoch's number and times to those of the shards' last changes, by any instance.
+ *  They must not go back: keys of the store contain epoch numbers, and timeouts use the clock. */
+int assignment_raise_epoch(const struct assignment *a, struct store *s, struct epoch_last *last,
                            struct error *e);
 
 /* These block, and return what the producer does. */
 
-/** Begin a transaction. @param chance  for the lineages of new changelogs */
-int assignment_begin(struct assignment *t, uint64_t chance, struct error *e);
-/** Send the changes of STATE and PARTS in a batch. All are of the assignment's shards. */
-int assignment_send(struct assignment *t, const struct store_batch *changes, struct error *e);
+/** Begin a transaction. @param seed  for the lineages of new changelogs */
+int assignment_begin(struct assignment *a, uint64_t seed, struct error *e);
+/** Send the changes of STATE and PARTS in a batch. All belong to the assignment's shards. */
+int assignment_send(struct assignment *a, const struct store_batch *changes, struct error *e);
 /** All changes were sent: send the assignment's own notes, and add them to the epoch's batch. */
-int assignment_send_notes(struct assignment *t, const struct epoch_record *epoch,
+int assignment_send_notes(struct assignment *a, const struct epoch_record *epoch,
                           struct store_batch *batch, struct error *e);

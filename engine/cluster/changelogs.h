@@ -4,14 +4,14 @@
  * A shard's *roster* is a note that lists the changelogs which its states are in. So an instance
  * with an empty store can tell a new state from one whose topic was deleted.
  *
- * Owner: that of the assignment (cluster/assignment.h).
+ * Owner: the owner of the assignment (cluster/assignment.h).
  */
 #pragma once
 
 #include "cluster/replica.h"
 #include "start/job.h"
 
-/** After the prefix: the changelog of the notes. The group assigns its partitions. */
+/** The suffix of the notes' changelog. The group assigns its partitions. */
 #define SHARDS_TOPIC "-shards"
 
 struct changelog {
@@ -22,10 +22,10 @@ struct changelog {
 };
 
 struct changelogs {
-    uint32_t outdated; /**< shards whose roster lists others */
+    uint32_t outdated; /**< shards whose roster lists other changelogs */
     uint32_t begun;    /**< shards that have had a transaction, and so must have a roster */
     uint32_t count;
-    struct changelog items[]; /**< the notes' is the first */
+    struct changelog items[]; /**< the first one has the notes */
 };
 
 /** Their replicas are not loaded yet. @param result  out: owned by the caller
@@ -38,7 +38,7 @@ void changelogs_destroy(struct changelogs *all);
  *  @return 0; MILL_EREFUSED: a changelog was deleted, or is left from a state that was dropped */
 int changelogs_check_roster(struct changelogs *all, struct store *s, uint32_t shard,
                             struct error *e);
-/** Each replica of the shard has a lineage. */
+/** Add a shard's roster to a batch. Each of its replicas must have a lineage. */
 void changelogs_put_roster(const struct changelogs *all, uint32_t shard, struct store_batch *batch);
-/** Add the places of these shards' replicas to a batch. */
+/** Add the positions of these shards' replicas to a batch. */
 void changelogs_save(struct changelogs *all, uint32_t shards, struct store_batch *batch);

@@ -18,14 +18,14 @@ struct cluster {
     atomic_bool is_stopped;
     struct kafka_committer committer;
     struct rebalancer *rebalancer;
-    uint64_t asked; /* turns; the driver that has asked last has this number */
+    uint64_t asked; /* assignments; the driver that asked last has this number */
     uint64_t begun;
-    uint64_t checked; /* the last of those whose rosters were in order */
+    uint64_t checked; /* the last assignment whose rosters were in order */
 };
 
 /* --- opening --- */
 
-/* A store is the truth of a job that runs alone, or a cache of one cluster, for all its life.
+/* For its whole life, a store belongs either to a job that runs alone or to one cluster.
  * @param id  NULL: the job runs alone */
 static int claim_store(const struct data_folder *data, const char *id, struct error *e)
 {
@@ -51,7 +51,7 @@ static int claim_store(const struct data_folder *data, const char *id, struct er
     return store_write(data->store, batch, true, e);
 }
 
-/* The same after a restart, and another one for a copy of the data directory. */
+/* The name survives a restart, but differs for a copy of the data directory. */
 static char *name_instance(const struct data_folder *data)
 {
     char host[HOST_NAME_MAX + 1] = "";
@@ -117,7 +117,7 @@ void cluster_close(struct cluster *c)
     }
 }
 
-/* --- turns --- */
+/* --- assignments --- */
 
 static int ask_for_assignment(struct cluster *c, struct driver *d, struct error *e)
 {
@@ -131,13 +131,13 @@ static int ask_for_assignment(struct cluster *c, struct driver *d, struct error 
     return rc;
 }
 
-static void take_shards(struct share *share, const struct assignment *t)
+static void take_shards(struct share *share, const struct assignment *a)
 {
-    share->shards = t->shards;
+    share->shards = a->shards;
     memset(share->new_shards, 0, sizeof share->new_shards);
-    for (uint32_t i = 1; i < t->logs->count; i++) {
-        const struct changelog *log = &t->logs->items[i];
-        FOR_EACH_SHARD (shard, t->shards) {
+    for (uint32_t i = 1; i < a->logs->count; i++) {
+        const struct changelog *log = &a->logs->items[i];
+        FOR_EACH_SHARD (shard, a->shards) {
             share->new_shards[log->stage] |= log->replicas[shard].lineage == 0 ? 1u << shard : 0;
         }
     }
@@ -145,12 +145,12 @@ static void take_shards(struct share *share, const struct assignment *t)
 
 static int begin_assignment(struct cluster *c, struct driver *d, struct error *e)
 {
-    const struct assignment *t = c->committer.assignment;
+    const struct assignment *a = c->committer.assignment;
     c->begun++;
-    take_shards(&c->share, t);
+    take_shards(&c->share, a);
     log_info("%s: %s has %d of %d shards", c->share.label, c->share.instance,
-             __builtin_popcount(t->shards), SHARD_COUNT);
-    int rc = assignment_raise_epoch(t, d->job->data->store, &d->last, e);
+             __builtin_popcount(a->shards), SHARD_COUNT);
+    int rc = assignment_raise_epoch(a, d->job->data->store, &d->last, e);
     return rc == 0 ? driver_reassign(d, e) : rc;
 }
 
@@ -171,9 +171,9 @@ int cluster_poll(struct cluster *c, struct driver *d, struct error *e)
 
 int cluster_check_states(struct cluster *c, struct store *s, struct error *e)
 {
-    struct assignment *t = c->committer.assignment;
-    FOR_EACH_SHARD (shard, c->checked == c->begun ? 0 : t->shards) {
-        if (changelogs_check_roster(t->logs, s, shard, e) != 0) {
+    struct assignment *a = c->committer.assignment;
+    FOR_EACH_SHARD (shard, c->checked == c->begun ? 0 : a->shards) {
+        if (changelogs_check_roster(a->logs, s, shard, e) != 0) {
             return error_prefix(e, "%s: ", c->share.label);
         }
     }

@@ -1,9 +1,9 @@
 /*
- * One instance of a job that runs in a cluster, as the runner sees it. Epochs run in *turns*.
- * During an assignment the instance has the same shards, the same script and the same producer:
+ * One instance of a job that runs in a cluster, as the runner sees it. Epochs run within an
+ * *assignment*: a period in which the instance has the same shards, script and producer.
  *
- *     cluster_poll ─► 0 ... ring ─► cluster_poll ─► 1 ─► epoch ─► cluster_poll ─► 1 ─► ...
- *           ▲─────────── a rebalance, a transaction that failed, a reload ──────┘
+ *     cluster_poll ─► 0 ... wakeup ─► cluster_poll ─► 1 ─► epoch ─► cluster_poll ─► 1 ─► ...
+ *           ▲─────────── a rebalance, a failed transaction, a reload ──────┘
  *
  * docs/internals/cluster.md explains the protocol. @thread the coordinator, which never waits for
  * a broker here
@@ -14,9 +14,9 @@
 
 struct cluster;
 
-/** Make the instance, before its job opens: `options` gets its share and its committer.
+/** Create the instance before its job opens. Sets the share, committer and exchange in `options`.
  *  @param result  out: NULL if the job runs alone
- *  @param wakeup    rings when cluster_poll or cluster_must_reassign have news
+ *  @param wakeup  called when cluster_poll or cluster_must_reassign may have a new answer
  *  @return 0; MILL_EREFUSED: the data directory is not this cluster's; as kafka_client_open */
 int cluster_open(struct cluster **result, struct data_folder *data, struct job_options *options,
                  struct source_wakeup wakeup, struct error *e);
@@ -24,17 +24,17 @@ int cluster_open(struct cluster **result, struct data_folder *data, struct job_o
 void cluster_stop(struct cluster *c);
 /** Leave the group. No transaction runs. @param c  may be NULL */
 void cluster_leave(struct cluster *c);
-/** It has left, and no job has its share any more. @param c  may be NULL */
+/** Call it after cluster_leave, when no job uses the share. @param c  may be NULL */
 void cluster_close(struct cluster *c);
 
 /** No epoch runs: end the assignment if it is over, and begin the next one if it is ready.
- *  @return 1: an epoch may begin; 0: not before the wakeup rings; or why the job cannot go on */
+ *  @return 1: an epoch may begin; 0: wait for the wakeup; or why the job cannot continue */
 int cluster_poll(struct cluster *c, struct driver *d, struct error *e);
 /** An epoch may begin, and its script is the cluster's: check that the shards have that script's
- *  states. An outdated script would take a new state for a dropped one.
+ *  states. An outdated script would mistake a new state for a dropped one.
  *  @return 1, or as changelogs_check_roster */
 int cluster_check_states(struct cluster *c, struct store *s, struct error *e);
-/** Other instances wait for the end of the running epoch. */
+/** Whether the assignment must end. Other instances may wait for it, so cut the running epoch. */
 bool cluster_must_reassign(struct cluster *c);
-/** How many turns have begun. */
+/** How many assignments have begun. */
 uint64_t cluster_assignment(const struct cluster *c);

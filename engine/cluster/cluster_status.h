@@ -28,14 +28,13 @@ struct cluster_status {
 
     /* Of the brokers. */
     struct members members;
-    const char *claims[SHARD_COUNT]; /**< who has last had the shard's states ready; or "" */
+    const char *claims[SHARD_COUNT]; /**< the last instance that restored each shard; or "" */
     struct cluster_status_partition *partitions;
     uint32_t count;
     uint32_t capacity;
 };
 
-/** Copy what it needs of a job; only the share must stay. cluster_status_deinit is needed in any
- * case.
+/** Copy what it needs from a job; only the share is borrowed. Always call cluster_status_deinit.
  *  @return as changelogs_create */
 int cluster_status_init(struct cluster_status *c, const struct job *job, struct error *e);
 void cluster_status_deinit(struct cluster_status *c);
@@ -43,7 +42,7 @@ void cluster_status_deinit(struct cluster_status *c);
 /** Ask the brokers; this blocks. @return as kafka_wait_end and partition_list_take */
 int cluster_status_take(struct cluster_status *c, struct error *e);
 
-/** @return the name of the instance that has a shard; NULL: the group rebalances */
+/** @return the name of the instance that has a shard; NULL: the group is rebalancing */
 const char *cluster_status_owner(const struct cluster_status *c, uint32_t shard);
 /** @return "unassigned", "restoring" or "ready" */
 const char *cluster_status_state(const struct cluster_status *c, uint32_t shard);

@@ -10,8 +10,8 @@
 #include "cluster/kafka_inbox.h"
 #include "cluster/topics.h"
 
-struct letter {
-    struct letter *next;
+struct outgoing {
+    struct outgoing *next;
     size_t size;
     char bytes[];
 };
@@ -24,10 +24,10 @@ struct control_topic {
     pthread_t thread;
     bool is_started;
 
-    pthread_mutex_t lock; /* for these */
+    pthread_mutex_t lock; /* protects this group of fields */
     pthread_cond_t has_work;
-    struct letter *letters;
-    uint64_t asked; /* how often, for the topic's end */
+    struct outgoing *outgoing;
+    uint64_t asked; /* how often the topic's end was asked for */
     uint64_t answered;
     int64_t end;
     struct error failure;
@@ -71,22 +71,22 @@ static int find_end(struct control_topic *c, uint64_t asked, struct error *e)
     return rc;
 }
 
-static void drop_letter(struct control_topic *c)
+static void drop_outgoing(struct control_topic *c)
 {
     LOCKED(&c->lock);
-    struct letter *first = c->letters;
-    c->letters = first->next;
+    struct outgoing *first = c->outgoing;
+    c->outgoing = first->next;
     memory_free(first);
 }
 
-/* Messages are rare, so each has a producer of its own. */
-static int deliver(struct control_topic *c, const struct letter *letter, struct error *e)
+/* Messages are rare, so each has its own producer. */
+static int deliver(struct control_topic *c, const struct outgoing *pending, struct error *e)
 {
     static const struct kafka_option defaults[] = {
         {"message.max.bytes", TEXT_OF(LIMIT_CLUSTER_MESSAGE_BYTES)}, {NULL, NULL}};
     const struct kafka_producer_spec spec = {c->share->label, &c->share->settings,
                                              .is_stopped = &c->is_stopped, .defaults = defaults};
-    struct kafka_message m = {.value = {letter->bytes, letter->size}};
+    struct kafka_message m = {.value = {pending->bytes, pending->size}};
     struct slice topic = {c->topic, strlen(c->topic)};
     struct kafka_producer *p = NULL;
     int rc = kafka_producer_open(&p, &spec, e);
@@ -95,29 +95,29 @@ static int deliver(struct control_topic *c, const struct letter *letter, struct 
     rc = rc == 0 ? kafka_producer_flush(p, e) : rc;
     kafka_producer_close(p);
     if (rc == 0) {
-        drop_letter(c);
+        drop_outgoing(c);
     }
     return rc;
 }
 
-/* Do one thing, or rest for a second. */
+/* Do one thing, or wait for a second. */
 static int work(struct control_topic *c, struct error *e)
 {
     struct timespec until;
     clock_gettime(CLOCK_MONOTONIC, &until);
     until.tv_sec++;
     pthread_mutex_lock(&c->lock);
-    if (!c->is_stopped && (c->has_trouble || (c->letters == NULL && c->asked == c->answered))) {
+    if (!c->is_stopped && (c->has_trouble || (c->outgoing == NULL && c->asked == c->answered))) {
         pthread_cond_clockwait(&c->has_work, &c->lock, CLOCK_MONOTONIC, &until);
     }
-    const struct letter *letter = c->letters;
+    const struct outgoing *pending = c->outgoing;
     uint64_t asked = c->asked;
     pthread_mutex_unlock(&c->lock);
     (void)kafka.poll(kafka_client_handle(c->admin.client), 0);
     if (asked != c->answered) {
         return find_end(c, asked, e);
     }
-    return letter != NULL ? deliver(c, letter, e) : 0;
+    return pending != NULL ? deliver(c, pending, e) : 0;
 }
 
 static void take_failure(struct control_topic *c, struct error *e)
@@ -183,8 +183,8 @@ void control_topic_close(struct control_topic *c)
         stop(c);
         pthread_join(c->thread, NULL);
     }
-    while (c->letters != NULL) {
-        drop_letter(c);
+    while (c->outgoing != NULL) {
+        drop_outgoing(c);
     }
     kafka_inbox_close(c->inbox);
     kafka_client_close(c->admin.client);
@@ -196,19 +196,19 @@ void control_topic_close(struct control_topic *c)
 
 void control_topic_send(struct control_topic *c, struct slice message)
 {
-    struct letter *letter = memory_zero(1, sizeof *letter + message.size);
-    letter->size = message.size;
-    memcpy(letter->bytes, message.data, message.size);
+    struct outgoing *pending = memory_zero(1, sizeof *pending + message.size);
+    pending->size = message.size;
+    memcpy(pending->bytes, message.data, message.size);
     LOCKED(&c->lock);
-    struct letter **last = &c->letters;
+    struct outgoing **last = &c->outgoing;
     while (*last != NULL) {
         last = &(*last)->next;
     }
-    *last = letter;
+    *last = pending;
     pthread_cond_signal(&c->has_work);
 }
 
-static int hear_thread(struct control_topic *c, struct error *e)
+static int poll_thread(struct control_topic *c, struct error *e)
 {
     LOCKED(&c->lock);
     if (c->failure.code != 0) {
@@ -224,7 +224,7 @@ int control_topic_take(struct control_topic *c, struct slice *message, struct er
 {
     const rd_kafka_message_t *m = NULL;
     kafka_inbox_release(c->inbox);
-    int rc = hear_thread(c, e);
+    int rc = poll_thread(c, e);
     rc = rc == 0 ? kafka_inbox_take(c->inbox, &m, e) : rc;
     if (rc == 1 && m != NULL) {
         c->next = m->offset + 1;

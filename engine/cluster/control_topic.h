@@ -1,6 +1,6 @@
 /*
- * Writes and reads a cluster's control topic, which has one partition. A thread of its own creates
- * the topic, and does all that waits for the brokers. While they are down, it tries again.
+ * Writes and reads a cluster's control topic, which has one partition. A background thread creates
+ * the topic and does all the waiting for brokers. It retries while they are down.
  *
  * @thread the coordinator
  */
@@ -11,8 +11,8 @@
 
 struct control_topic;
 
-/** It begins to catch up. control_topic_close is needed in any case.
- *  @param wakeup  rings at news, and once a second. @return as kafka_client_open */
+/** Starts reading the topic. control_topic_close is needed in any case.
+ *  @param wakeup  called when there is news, and once a second. @return as kafka_client_open */
 int control_topic_open(struct control_topic **result, const struct share *share,
                        struct source_wakeup wakeup, struct error *e);
 /** Drops what is not sent yet. */
@@ -22,7 +22,7 @@ void control_topic_close(struct control_topic *c);
 void control_topic_send(struct control_topic *c, struct slice message);
 /** The next message of any instance, from the topic's first one on.
  *  @param message  out: borrowed until the next call
- *  @return 1; 0: there is none now; or a failure that waiting does not cure */
+ *  @return 1; 0: there is none now; or a permanent error */
 int control_topic_take(struct control_topic *c, struct slice *message, struct error *e);
 
 /** Find out where the topic ends now. */

@@ -18,7 +18,7 @@ int follower_open(struct follower *f, const struct share *share, struct store *s
     static const struct kafka_option defaults[] = {
         {"check.crcs", "true"},
         {"fetch.error.backoff.ms", "100"},
-        {"fetch.wait.max.ms", "100"}, /* a partition that starts waits so long */
+        {"fetch.wait.max.ms", "100"}, /* a newly started partition may wait this long */
         {"max.partition.fetch.bytes", "131072"},
         {NULL, NULL},
     };

@@ -21,7 +21,7 @@ struct follower {
     struct follower_topic {
         rd_kafka_topic_t *handle;
         uint32_t fetched;          /**< shards */
-        int64_t next[SHARD_COUNT]; /**< the offsets that reading has come to */
+        int64_t next[SHARD_COUNT]; /**< the next offsets to read */
     } * topics;                    /**< by changelog */
 
     struct store_batch *batch; /**< what was read, and is not in the store yet */
@@ -36,15 +36,15 @@ int follower_open(struct follower *f, const struct share *share, struct store *s
                   struct admin admin, struct error *e);
 void follower_close(struct follower *f);
 
-/** Load these shards' replicas, and aim at the present ends. No shard is followed. */
+/** Load these shards' replicas, and make the current ends their targets. It must be stopped. */
 int follower_start(struct follower *f, struct changelogs *logs, uint32_t shards, struct error *e);
-/** Aim at the present ends again, so that the replicas know how old they are. */
+/** Move the targets to the current ends, so that the replicas know how old they are. */
 int follower_aim(struct follower *f, struct error *e);
-/** Apply what has come, and rebuild replicas with a flaw. Waits briefly if nothing has come. */
+/** Apply new messages, and rebuild replicas with a flaw. Waits briefly if there are none. */
 int follower_read(struct follower *f, struct error *e);
-/** How many offsets the replicas lack, of those that they aim at. */
+/** How many offsets the replicas are behind their targets. */
 uint64_t follower_behind(const struct follower *f);
-/** "TOPIC-5, offset 12" for the first replica that lacks offsets, or NULL. @owns the caller */
+/** "TOPIC-5, offset 12" for the first replica that is behind, or NULL. @owns the caller */
 char *follower_first_behind(const struct follower *f);
-/** Write what was read, and follow no shard any more, even if that fails. */
+/** Write what was read, and stop following, even if that fails. */
 int follower_stop(struct follower *f, struct error *e);

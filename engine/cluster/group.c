@@ -26,7 +26,7 @@ int group_open(struct group *g, const struct share *share, struct error *e)
         {"client.id", share->instance},
         {"enable.auto.commit", "false"},
         {"group.id", share->prefix},
-        {"heartbeat.interval.ms", "200"}, /* their answers announce a rebalance */
+        {"heartbeat.interval.ms", "200"}, /* the answers to heartbeats announce a rebalance */
         {"isolation.level", "read_uncommitted"},
         {"max.poll.interval.ms", rebalance}, /* the library refuses less than the session */
         {"partition.assignment.strategy", "roundrobin"},

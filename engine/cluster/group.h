@@ -1,5 +1,5 @@
 /*
- * The instance's membership in the consumer group, which deals out the shards. Its consumer reads
+ * The instance's membership in the consumer group, which assigns the shards. Its consumer reads
  * no messages.
  *
  *     join ─► OUTSIDE ─(poll)─► ASSIGNED ─(poll)─► REVOKED ─(give_back)─► OUTSIDE ...
@@ -22,7 +22,7 @@ struct group {
 
     enum group_state { GROUP_OUTSIDE, GROUP_ASSIGNED, GROUP_REVOKED } state;
     uint32_t shards;
-    /** Brokers refuse a transaction with it once the shards were dealt out again (KIP-447). */
+    /** Brokers refuse a transaction with it once the shards were reassigned (KIP-447). */
     rd_kafka_consumer_group_metadata_t *generation;
 };
 
@@ -31,7 +31,7 @@ int group_open(struct group *g, const struct share *share, struct error *e);
 /** Tries briefly to leave, so that the others need not wait for the session's end. */
 void group_close(struct group *g);
 
-/** The topic exists. Does nothing the second time. */
+/** The topic must exist. Does nothing the second time. */
 void group_join(struct group *g);
 /** Wait for a change of state, or for group_wake. */
 int group_poll(struct group *g, int wait_ms, struct error *e);

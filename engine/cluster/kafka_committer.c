@@ -4,7 +4,7 @@
 #include "cluster/exchange/kafka_exchange.h"
 #include "cluster/owners.h"
 
-/* --- what an epoch has --- */
+/* --- whether an epoch needs a transaction --- */
 
 static void find_change(void *found, enum store_change change, enum store_family family,
                         struct slice key, struct slice value)
@@ -61,30 +61,30 @@ static int send_rows(struct commit *c, struct kafka_producer *producer)
     return rc;
 }
 
-static int send_changes(struct assignment *t, struct commit *c, struct store_batch *batch)
+static int send_changes(struct assignment *a, struct commit *c, struct store_batch *batch)
 {
-    int rc = assignment_send(t, batch, &c->error);
+    int rc = assignment_send(a, batch, &c->error);
     for (uint32_t part = 0; part < c->record.redo_parts && rc == 0; part++) {
         OWNED_BATCH *changes = store_batch_create();
         rc = delta_read_part(c->job->data->store, c->record.number, part, changes, &c->error);
-        rc = rc == 0 ? assignment_send(t, changes, &c->error) : rc;
+        rc = rc == 0 ? assignment_send(a, changes, &c->error) : rc;
     }
-    return rc == 0 ? assignment_send_notes(t, &c->record, batch, &c->error) : rc;
+    return rc == 0 ? assignment_send_notes(a, &c->record, batch, &c->error) : rc;
 }
 
 /* The offsets come last: when the brokers accept our generation, they have all messages. So the
  * ends that a successor finds lie after them. */
 static int send_all(const struct kafka_committer *x, struct commit *c, struct store_batch *batch)
 {
-    struct assignment *t = x->assignment;
-    rd_kafka_topic_partition_list_t *offsets = owners_list(x->share, t->logs->items, t->shards);
-    int rc = assignment_begin(t, c->record.seed ^ (uint64_t)c->record.clock_ms, &c->error);
-    rc = rc == 0 ? send_rows(c, t->producer) : rc;
+    struct assignment *a = x->assignment;
+    rd_kafka_topic_partition_list_t *offsets = owners_list(x->share, a->logs->items, a->shards);
+    int rc = assignment_begin(a, c->record.seed ^ (uint64_t)c->record.clock_ms, &c->error);
+    rc = rc == 0 ? send_rows(c, a->producer) : rc;
     rc = rc == 0 && c->exchange != NULL
-             ? kafka_exchange_send(c->exchange, t->producer, offsets, &c->error)
+             ? kafka_exchange_send(c->exchange, a->producer, offsets, &c->error)
              : rc;
-    rc = rc == 0 ? send_changes(t, c, batch) : rc;
-    rc = rc == 0 ? kafka_producer_add_offsets(t->producer, offsets, t->generation, &c->error) : rc;
+    rc = rc == 0 ? send_changes(a, c, batch) : rc;
+    rc = rc == 0 ? kafka_producer_add_offsets(a->producer, offsets, a->generation, &c->error) : rc;
     kafka.topic_partition_list_destroy(offsets);
     return rc;
 }
@@ -119,7 +119,8 @@ static int keep_local_rows(struct commit *c, const struct store_batch *batch)
 
 /* --- the commit --- */
 
-/* End the assignment. @param result  COMMIT_DONE: the store has the epoch, with its local rows only
+/* End the assignment.
+ * @param result  COMMIT_DONE: the store has the epoch, but only its local rows
  */
 static enum commit_result give_up(const struct kafka_committer *x, struct commit *c,
                                   enum commit_result result)

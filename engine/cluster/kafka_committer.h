@@ -4,7 +4,7 @@
  *     rows of to_kafka, shuffled rows, changes of states and notes ─► offsets ─► commit ─► store
  *
  * If the transaction fails, or its outcome is unknown, the store gets none of its changes and the
- * turn ends. The next assignment reads the changelogs, which have the changes or do not.
+ * assignment ends. The next one learns the outcome by reading the changelogs.
  *
  * Rows of other outputs wait in the local outbox. They are written just before the commit, and are
  * published even if that fails. So they go out at least once.

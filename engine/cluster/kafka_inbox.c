@@ -21,7 +21,7 @@ static const struct kafka_option defaults[] = {
     {"check.crcs", "true"},
     {"fetch.error.backoff.ms", "200"},
     {"fetch.max.bytes", "33554432"},
-    {"fetch.wait.max.ms", "100"}, /* a partition that starts waits so long */
+    {"fetch.wait.max.ms", "100"}, /* a newly started partition may wait this long */
     {NULL, NULL},
 };
 

@@ -14,7 +14,7 @@ struct kafka_inbox_spec {
     const char *label;
     const struct settings *settings;
     const char *topic;
-    void (*ring)(void *context); /**< it was empty, and is not now; or NULL. @thread any */
+    void (*ring)(void *context); /**< when it stops being empty; or NULL. @thread any */
     void *context;
 };
 
@@ -34,7 +34,7 @@ void kafka_inbox_reset(struct kafka_inbox *in);
 /** @param message  out: borrowed until kafka_inbox_release
  *  @return 1; 0: there is none now; MILL_EREFUSED: messages are lost; MILL_EFAILED */
 int kafka_inbox_take(struct kafka_inbox *in, const rd_kafka_message_t **message, struct error *e);
-/** The offset after all that was taken or passed over, such as the ends of transactions.
+/** The offset after all that was taken or skipped, such as the ends of transactions.
  *  @return negative: there was nothing yet */
 int64_t kafka_inbox_position(const struct kafka_inbox *in, int32_t partition);
 /** Free the messages that were taken. */

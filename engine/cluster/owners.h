@@ -1,6 +1,6 @@
 /*
- * Who has owned each shard last. The group's offset for a shard has that instance's name as its
- * metadata, from before its first transaction on.
+ * The last owner of each shard. Before its first transaction, an owner writes its name into the
+ * metadata of the group's offset for the shard.
  *
  * An instance that dies may leave a transaction open. Readers see nothing after its first message
  * until it times out. So a successor ends it, by taking its transactional id. This only saves time:
@@ -14,8 +14,8 @@
 #include "cluster/changelogs.h"
 #include "cluster/group.h"
 
-/** Make a producer with an instance's transactional id, and shut out those before it.
- *  @param spec  with what the group does not know, such as `defaults`
+/** Create a producer with an instance's transactional id, which fences earlier ones.
+ *  @param spec  the settings that the group does not have, such as `defaults`
  *  @param producer  out: NULL after a failure */
 int owners_fence(const struct group *g, const char *instance, struct kafka_producer_spec spec,
                  struct kafka_producer **producer, struct error *e);

@@ -12,17 +12,17 @@
 #include "cluster/follower.h"
 #include "cluster/owners.h"
 
-#define REST_MS         1000
-#define RETRY_US        200000
-#define TIMEOUT_US      3000000 /* until a wait is worth a line in the log */
-#define REPORT_EVERY_MS 30000
-#define CHORES_EVERY_MS 30000
+#define REST_MS              1000
+#define RETRY_US             200000
+#define FIRST_REPORT_US      3000000 /* until a wait is worth a line in the log */
+#define REPORT_EVERY_MS      30000
+#define MAINTENANCE_EVERY_MS 30000
 
 enum phase { PHASE_PREPARING, PHASE_READY, PHASE_TAKEN };
 
 struct rebalancer;
 /* A step of the thread. It sets the next one when it is done, and is repeated until then. */
-typedef int (*step_fn)(struct rebalancer *k, struct error *e);
+typedef int (*step_fn)(struct rebalancer *r, struct error *e);
 
 struct rebalancer {
     const struct share *share;
@@ -31,7 +31,7 @@ struct rebalancer {
     bool is_started;
     struct assignment assignment;
 
-    pthread_mutex_t lock; /* for these four */
+    pthread_mutex_t lock; /* protects these four */
     enum phase phase;
     struct changelogs *asked; /* NULL: the thread has taken them */
     bool must_reassign;
@@ -44,145 +44,145 @@ struct rebalancer {
     int64_t step_us;   /* when the step is due */
     int64_t report_us; /* when to say why the assignment is not ready */
     uint64_t behind;   /* offsets left at the last report on this restore */
-    bool has_trouble;  /* a step has failed since it started over */
-    int64_t chores_us;
+    bool has_trouble;  /* a step has failed since start_over */
+    int64_t maintenance_us;
 };
 
-static bool is_time_to_report(struct rebalancer *k)
+static bool is_time_to_report(struct rebalancer *r)
 {
-    bool is_time = clock_elapsed_us() >= k->report_us;
+    bool is_time = clock_elapsed_us() >= r->report_us;
     if (is_time) {
         uint64_t every_ms = failpoint_limit("TIDEMILL_TEST_REPORT_MS", REPORT_EVERY_MS);
-        k->report_us = clock_elapsed_us() + (int64_t)every_ms * 1000;
+        r->report_us = clock_elapsed_us() + (int64_t)every_ms * 1000;
     }
     return is_time;
 }
 
 /* --- during an assignment --- */
 
-/* It goes by the notes, since anyone may reset the group's offsets. */
-static int trim_repartition(const struct rebalancer *k, struct error *e)
+/* Uses the offsets in the notes, since anyone may reset the group's offsets. */
+static int trim_repartition(const struct rebalancer *r, struct error *e)
 {
     rd_kafka_topic_partition_list_t *read = kafka.topic_partition_list_new(SHARD_COUNT);
     int rc = 0;
-    FOR_EACH_SHARD (shard, k->group.shards) {
+    FOR_EACH_SHARD (shard, r->group.shards) {
         int64_t offset = 0;
-        rc = rc == 0 ? kafka_exchange_find_offset(k->follower.store, shard, &offset, e) : rc;
+        rc = rc == 0 ? kafka_exchange_find_offset(r->follower.store, shard, &offset, e) : rc;
         if (offset > 0) {
-            kafka.topic_partition_list_add(read, k->share->repartition, (int32_t)shard)->offset =
+            kafka.topic_partition_list_add(read, r->share->repartition, (int32_t)shard)->offset =
                 offset;
         }
     }
-    rc = rc == 0 && read->cnt > 0 ? topics_trim(&k->group.admin, read, e) : rc;
+    rc = rc == 0 && read->cnt > 0 ? topics_trim(&r->group.admin, read, e) : rc;
     kafka.topic_partition_list_destroy(read);
     return rc;
 }
 
-static void plan_chores(struct rebalancer *k)
+static void plan_maintenance(struct rebalancer *r)
 {
-    uint64_t every_ms = failpoint_limit("TIDEMILL_TEST_CHORES_MS", CHORES_EVERY_MS);
-    k->chores_us = clock_elapsed_us() + (int64_t)every_ms * 1000;
+    uint64_t every_ms = failpoint_limit("TIDEMILL_TEST_CHORES_MS", MAINTENANCE_EVERY_MS);
+    r->maintenance_us = clock_elapsed_us() + (int64_t)every_ms * 1000;
 }
 
-static int do_chores(struct rebalancer *k, struct error *e)
+static int do_maintenance(struct rebalancer *r, struct error *e)
 {
-    plan_chores(k);
-    int rc = trim_repartition(k, e);
+    plan_maintenance(r);
+    int rc = trim_repartition(r, e);
     if (rc != 0 && rc != MILL_EDOWN) {
-        log_warn_once(k->share->repartition, "%s: %s; the topic grows until that is allowed",
-                      k->share->label, e->message);
+        log_warn_once(r->share->repartition, "%s: %s; the topic grows until that is allowed",
+                      r->share->label, e->message);
     }
-    return k->follower.shards != 0 ? follower_aim(&k->follower, e) : 0;
+    return r->follower.shards != 0 ? follower_aim(&r->follower, e) : 0;
 }
 
-static int stand_by(struct rebalancer *k, struct error *e)
+static int stand_by(struct rebalancer *r, struct error *e)
 {
-    int rc = clock_elapsed_us() >= k->chores_us ? do_chores(k, e) : 0;
-    if (k->follower.shards == 0) {
-        k->step_us = k->chores_us;
+    int rc = clock_elapsed_us() >= r->maintenance_us ? do_maintenance(r, e) : 0;
+    if (r->follower.shards == 0) {
+        r->step_us = r->maintenance_us;
         return rc;
     }
-    return rc == 0 ? follower_read(&k->follower, e) : rc;
+    return rc == 0 ? follower_read(&r->follower, e) : rc;
 }
 
-static int follow_others(struct rebalancer *k, struct error *e)
+static int follow_others(struct rebalancer *r, struct error *e)
 {
-    bool is_standby = settings_flag(&k->share->settings, "standby");
-    k->step = stand_by;
-    return follower_start(&k->follower, k->assignment.logs,
-                          is_standby ? SHARDS_ALL & ~k->group.shards : 0, e);
+    bool is_standby = settings_flag(&r->share->settings, "standby");
+    r->step = stand_by;
+    return follower_start(&r->follower, r->assignment.logs,
+                          is_standby ? SHARDS_ALL & ~r->group.shards : 0, e);
 }
 
 /* --- preparing an assignment --- */
 
-static void offer_assignment(struct rebalancer *k)
+static void offer_assignment(struct rebalancer *r)
 {
-    k->assignment.shards = k->group.shards;
-    k->assignment.generation = k->group.generation;
-    k->step = follow_others;
-    LOCKED(&k->lock);
-    if (k->asked == NULL) {
-        k->phase = PHASE_READY;
-        k->wakeup.ring(k->wakeup.context);
+    r->assignment.shards = r->group.shards;
+    r->assignment.generation = r->group.generation;
+    r->step = follow_others;
+    LOCKED(&r->lock);
+    if (r->asked == NULL) {
+        r->phase = PHASE_READY;
+        r->wakeup.ring(r->wakeup.context);
     }
 }
 
-/* If the claim succeeds, nobody else has had the shards, so the replicas are of one moment. */
-static int claim(struct rebalancer *k, struct error *e)
+/* If the claim succeeds, nobody else has had the shards, so the replicas are consistent. */
+static int claim(struct rebalancer *r, struct error *e)
 {
-    int rc = follower_stop(&k->follower, e);
-    rc = rc == 0 ? owners_claim(&k->group, k->assignment.logs->items, e) : rc;
+    int rc = follower_stop(&r->follower, e);
+    rc = rc == 0 ? owners_claim(&r->group, r->assignment.logs->items, e) : rc;
     if (rc == 0) {
-        offer_assignment(k);
+        offer_assignment(r);
     }
     return rc;
 }
 
-static void log_progress(struct rebalancer *k, uint64_t offsets_left)
+static void log_progress(struct rebalancer *r, uint64_t offsets_left)
 {
-    if (offsets_left != k->behind) {
+    if (offsets_left != r->behind) {
         log_info("%s: restoring states; %" PRIu64 " offsets of changelogs are left",
-                 k->share->label, offsets_left);
+                 r->share->label, offsets_left);
     } else {
-        OWNED char *place = follower_first_behind(&k->follower);
+        OWNED char *place = follower_first_behind(&r->follower);
         log_warn("%s: restoring states has stopped at %s: its broker is away, or a transaction is "
                  "open there. If this outlasts transaction.timeout.ms, look for one with "
                  "`kafka-transactions.sh find-hanging`",
-                 k->share->label, place);
+                 r->share->label, place);
     }
-    k->behind = offsets_left;
+    r->behind = offsets_left;
 }
 
-static int catch_up(struct rebalancer *k, struct error *e)
+static int catch_up(struct rebalancer *r, struct error *e)
 {
-    uint64_t behind = follower_behind(&k->follower);
+    uint64_t behind = follower_behind(&r->follower);
     if (behind == 0) {
-        return claim(k, e);
+        return claim(r, e);
     }
-    if (is_time_to_report(k)) {
-        log_progress(k, behind);
+    if (is_time_to_report(r)) {
+        log_progress(r, behind);
     }
-    return follower_read(&k->follower, e);
+    return follower_read(&r->follower, e);
 }
 
-static int await_shards(struct rebalancer *k, struct error *e)
+static int await_shards(struct rebalancer *r, struct error *e)
 {
-    if (k->group.state == GROUP_OUTSIDE) {
-        if (is_time_to_report(k)) {
-            log_info("%s: waiting for the group to deal out the shards", k->share->label);
+    if (r->group.state == GROUP_OUTSIDE) {
+        if (is_time_to_report(r)) {
+            log_info("%s: waiting for the group to deal out the shards", r->share->label);
         }
-        return group_poll(&k->group, REST_MS, e);
+        return group_poll(&r->group, REST_MS, e);
     }
-    k->step = catch_up;
-    k->behind = 0;
-    k->report_us = k->has_trouble ? k->report_us : clock_elapsed_us() + TIMEOUT_US;
-    int rc = owners_fence_gone(&k->group, e);
+    r->step = catch_up;
+    r->behind = 0;
+    r->report_us = r->has_trouble ? r->report_us : clock_elapsed_us() + FIRST_REPORT_US;
+    int rc = owners_fence_gone(&r->group, e);
     /* Before the ends are found, so that the notes of those transactions lie before them. */
-    rc = rc == 0 ? owners_find_begun(&k->group, &k->assignment.logs->begun, e) : rc;
-    return rc == 0 ? follower_start(&k->follower, k->assignment.logs, k->group.shards, e) : rc;
+    rc = rc == 0 ? owners_find_begun(&r->group, &r->assignment.logs->begun, e) : rc;
+    return rc == 0 ? follower_start(&r->follower, r->assignment.logs, r->group.shards, e) : rc;
 }
 
-static int create_topics(struct rebalancer *k, struct error *e)
+static int create_topics(struct rebalancer *r, struct error *e)
 {
     static const struct kafka_option trimmed[] = {
         {"cleanup.policy", "delete"},
@@ -198,12 +198,12 @@ static int create_topics(struct rebalancer *k, struct error *e)
         {"segment.bytes", TEXT_OF(LIMIT_CLUSTER_MESSAGE_BYTES)},
         {NULL, NULL},
     };
-    const struct admin *a = &k->group.admin;
-    int replicas = (int)settings_count(&k->share->settings, "replicas");
+    const struct admin *a = &r->group.admin;
+    int replicas = (int)settings_count(&r->share->settings, "replicas");
     int rc = topics_create(
-        a, &(struct topic_spec){k->share->repartition, SHARD_COUNT, replicas, trimmed}, e);
-    for (uint32_t i = 0; i < k->assignment.logs->count && rc == 0; i++) {
-        struct changelog *log = &k->assignment.logs->items[i];
+        a, &(struct topic_spec){r->share->repartition, SHARD_COUNT, replicas, trimmed}, e);
+    for (uint32_t i = 0; i < r->assignment.logs->count && rc == 0; i++) {
+        struct changelog *log = &r->assignment.logs->items[i];
         rc =
             topics_create(a, &(struct topic_spec){log->topic, SHARD_COUNT, replicas, compacted}, e);
         rc = rc == 0 ? topics_read_retention(a, log->topic, &log->deletes_ms, e) : rc;
@@ -212,121 +212,121 @@ static int create_topics(struct rebalancer *k, struct error *e)
 }
 
 /* A new producer ends the transaction that this instance may have left open. */
-static int set_up(struct rebalancer *k, struct error *e)
+static int set_up(struct rebalancer *r, struct error *e)
 {
-    struct assignment *t = &k->assignment;
-    if (t->is_broken) {
-        kafka_producer_close(t->producer);
-        *t = (struct assignment){.logs = t->logs};
+    struct assignment *a = &r->assignment;
+    if (a->is_broken) {
+        kafka_producer_close(a->producer);
+        *a = (struct assignment){.logs = a->logs};
     }
-    int rc = create_topics(k, e);
+    int rc = create_topics(r, e);
     if (rc == 0) {
-        group_join(&k->group);
+        group_join(&r->group);
     }
-    if (rc == 0 && t->producer == NULL) {
-        rc = owners_fence(&k->group, k->share->instance, assignment_producer_spec(t), &t->producer,
+    if (rc == 0 && a->producer == NULL) {
+        rc = owners_fence(&r->group, r->share->instance, assignment_producer_spec(a), &a->producer,
                           e);
     }
-    k->step = await_shards;
+    r->step = await_shards;
     return rc;
 }
 
 /* --- the thread --- */
 
 /* Take the assignment back, or ask for it. @return whether the thread has it */
-static bool recall_assignment(struct rebalancer *k)
+static bool recall_assignment(struct rebalancer *r)
 {
-    LOCKED(&k->lock);
-    if (k->phase != PHASE_TAKEN) {
-        k->phase = PHASE_PREPARING;
-    } else if (!k->must_reassign) {
-        k->must_reassign = true;
-        k->wakeup.ring(k->wakeup.context);
+    LOCKED(&r->lock);
+    if (r->phase != PHASE_TAKEN) {
+        r->phase = PHASE_PREPARING;
+    } else if (!r->must_reassign) {
+        r->must_reassign = true;
+        r->wakeup.ring(r->wakeup.context);
     }
-    return k->phase == PHASE_PREPARING;
+    return r->phase == PHASE_PREPARING;
 }
 
-static int start_over(struct rebalancer *k, struct error *e)
+static int start_over(struct rebalancer *r, struct error *e)
 {
-    k->step = set_up;
-    k->step_us = 0;
-    k->has_trouble = false;
-    k->report_us = clock_elapsed_us() + TIMEOUT_US;
-    return follower_stop(&k->follower, e);
+    r->step = set_up;
+    r->step_us = 0;
+    r->has_trouble = false;
+    r->report_us = clock_elapsed_us() + FIRST_REPORT_US;
+    return follower_stop(&r->follower, e);
 }
 
-static int hear_coordinator(struct rebalancer *k, struct error *e)
+static int take_request(struct rebalancer *r, struct error *e)
 {
-    pthread_mutex_lock(&k->lock);
-    struct changelogs *asked = k->asked;
-    k->asked = NULL;
-    pthread_mutex_unlock(&k->lock);
+    pthread_mutex_lock(&r->lock);
+    struct changelogs *asked = r->asked;
+    r->asked = NULL;
+    pthread_mutex_unlock(&r->lock);
     if (asked == NULL) {
         return 0;
     }
-    int rc = start_over(k, e);
-    changelogs_destroy(k->assignment.logs);
-    k->assignment.logs = asked;
+    int rc = start_over(r, e);
+    changelogs_destroy(r->assignment.logs);
+    r->assignment.logs = asked;
     return rc;
 }
 
-static int hear_group(struct rebalancer *k, struct error *e)
+static int handle_revocation(struct rebalancer *r, struct error *e)
 {
-    if (k->group.state == GROUP_REVOKED && recall_assignment(k)) {
-        group_give_back(&k->group);
-        return k->step != NULL ? start_over(k, e) : 0;
+    if (r->group.state == GROUP_REVOKED && recall_assignment(r)) {
+        group_give_back(&r->group);
+        return r->step != NULL ? start_over(r, e) : 0;
     }
     return 0;
 }
 
-static void fail(struct rebalancer *k, struct error *e)
+static void fail(struct rebalancer *r, struct error *e)
 {
-    if (!text_starts_with(e->message, k->share->label)) {
-        error_prefix(e, "%s: ", k->share->label);
+    if (!text_starts_with(e->message, r->share->label)) {
+        error_prefix(e, "%s: ", r->share->label);
     }
-    k->step = NULL;
-    LOCKED(&k->lock);
-    if (k->asked == NULL || error_is_fatal(e->code)) {
-        k->failure = *e;
-        k->wakeup.ring(k->wakeup.context);
+    r->step = NULL;
+    LOCKED(&r->lock);
+    if (r->asked == NULL || error_is_fatal(e->code)) {
+        r->failure = *e;
+        r->wakeup.ring(r->wakeup.context);
     }
 }
 
 /* A standby that cannot follow does not disturb the assignment. */
-static void try_again(struct rebalancer *k, struct error *e)
+static void try_again(struct rebalancer *r, struct error *e)
 {
-    if (is_time_to_report(k) && !*k->share->is_stopped) {
-        log_warn("%s: %s; trying again", k->share->label, e->message);
+    if (is_time_to_report(r) && !*r->share->is_stopped) {
+        log_warn("%s: %s; trying again", r->share->label, e->message);
     }
-    k->has_trouble = true;
-    k->step = k->step == stand_by ? follow_others : set_up;
-    k->step_us = clock_elapsed_us() + RETRY_US;
-    if (follower_stop(&k->follower, e) != 0) {
-        fail(k, e);
+    r->has_trouble = true;
+    r->step = r->step == stand_by ? follow_others : set_up;
+    r->step_us = clock_elapsed_us() + RETRY_US;
+    if (follower_stop(&r->follower, e) != 0) {
+        fail(r, e);
     }
 }
 
-static int ms_until_step(const struct rebalancer *k)
+static int ms_until_step(const struct rebalancer *r)
 {
-    int64_t ms = k->step == NULL ? REST_MS : (k->step_us - clock_elapsed_us() + 999) / 1000;
+    int64_t ms = r->step == NULL ? REST_MS : (r->step_us - clock_elapsed_us() + 999) / 1000;
     return ms < 0 ? 0 : ms > REST_MS ? REST_MS : (int)ms;
 }
 
 static void *run(void *context)
 {
-    struct rebalancer *k = context;
+    struct rebalancer *r = context;
     struct error e;
-    plan_chores(k);
-    while (!*k->share->is_stopped) {
-        int rc = group_poll(&k->group, ms_until_step(k), &e);
-        int heard = hear_coordinator(k, &e);
-        rc = heard != 0 ? heard : rc;
-        rc = rc == 0 ? hear_group(k, &e) : rc;
-        rc = rc == 0 && k->step != NULL && ms_until_step(k) == 0 ? k->step(k, &e) : rc;
+    plan_maintenance(r);
+    while (!*r->share->is_stopped) {
+        int rc = group_poll(&r->group, ms_until_step(r), &e);
+        int taken = take_request(r, &e);
+        rc = taken != 0 ? taken : rc;
+        rc = rc == 0 ? handle_revocation(r, &e) : rc;
+        rc = rc == 0 && r->step != NULL && ms_until_step(r) == 0 ? r->step(r, &e) : rc;
         if (rc == MILL_EDOWN) {
-            try_again(k, &e);
+            try_again(r, &e);
         } else if (rc != 0) {
-            fail(k, &e);
+            fail(r, &e);
         }
     }
     return NULL;
@@ -337,62 +337,62 @@ static void *run(void *context)
 int rebalancer_open(struct rebalancer **result, const struct share *share, struct store *store,
                     struct source_wakeup wakeup, struct error *e)
 {
-    struct rebalancer *k = *result = memory_zero(1, sizeof *k);
-    k->share = share;
-    k->wakeup = wakeup;
-    pthread_mutex_init(&k->lock, NULL);
-    int rc = group_open(&k->group, share, e);
-    rc = rc == 0 ? follower_open(&k->follower, share, store, k->group.admin, e) : rc;
+    struct rebalancer *r = *result = memory_zero(1, sizeof *r);
+    r->share = share;
+    r->wakeup = wakeup;
+    pthread_mutex_init(&r->lock, NULL);
+    int rc = group_open(&r->group, share, e);
+    rc = rc == 0 ? follower_open(&r->follower, share, store, r->group.admin, e) : rc;
     if (rc == 0) {
-        k->is_started = true;
-        thread_start(&k->thread, run, k);
+        r->is_started = true;
+        thread_start(&r->thread, run, r);
     }
     return rc;
 }
 
-void rebalancer_close(struct rebalancer *k)
+void rebalancer_close(struct rebalancer *r)
 {
-    if (k->is_started) {
-        group_wake(&k->group);
-        pthread_join(k->thread, NULL);
+    if (r->is_started) {
+        group_wake(&r->group);
+        pthread_join(r->thread, NULL);
     }
-    kafka_producer_close(k->assignment.producer);
-    group_close(&k->group);
-    follower_close(&k->follower);
-    changelogs_destroy(k->assignment.logs);
-    changelogs_destroy(k->asked);
-    pthread_mutex_destroy(&k->lock);
-    memory_free(k);
+    kafka_producer_close(r->assignment.producer);
+    group_close(&r->group);
+    follower_close(&r->follower);
+    changelogs_destroy(r->assignment.logs);
+    changelogs_destroy(r->asked);
+    pthread_mutex_destroy(&r->lock);
+    memory_free(r);
 }
 
-void rebalancer_ask(struct rebalancer *k, struct changelogs *logs)
+void rebalancer_ask(struct rebalancer *r, struct changelogs *logs)
 {
-    LOCKED(&k->lock);
-    changelogs_destroy(k->asked);
-    k->asked = logs;
-    k->phase = PHASE_PREPARING;
-    k->must_reassign = false;
-    group_wake(&k->group);
+    LOCKED(&r->lock);
+    changelogs_destroy(r->asked);
+    r->asked = logs;
+    r->phase = PHASE_PREPARING;
+    r->must_reassign = false;
+    group_wake(&r->group);
 }
 
-int rebalancer_take(struct rebalancer *k, struct assignment **assignment, struct error *e)
+int rebalancer_take(struct rebalancer *r, struct assignment **assignment, struct error *e)
 {
-    LOCKED(&k->lock);
+    LOCKED(&r->lock);
     *assignment = NULL;
-    if (k->failure.code != 0) {
-        *e = k->failure;
-        error_clear(&k->failure); /* the script of before may go on */
+    if (r->failure.code != 0) {
+        *e = r->failure;
+        error_clear(&r->failure); /* the previous script may keep running */
         return e->code;
     }
-    if (k->phase == PHASE_READY) {
-        k->phase = PHASE_TAKEN;
-        *assignment = &k->assignment;
+    if (r->phase == PHASE_READY) {
+        r->phase = PHASE_TAKEN;
+        *assignment = &r->assignment;
     }
     return 0;
 }
 
-bool rebalancer_must_reassign(struct rebalancer *k)
+bool rebalancer_must_reassign(struct rebalancer *r)
 {
-    LOCKED(&k->lock);
-    return k->must_reassign || k->failure.code != 0;
+    LOCKED(&r->lock);
+    return r->must_reassign || r->failure.code != 0;
 }

@@ -8,7 +8,7 @@
 #define OPERATOR_BYTES 2
 #define PLACE_BYTES    36
 
-/* In changelogs, so they never change. */
+/* These numbers are stored in changelogs, so they must never change. */
 enum kind { KIND_FIRST, KIND_STATE, KIND_DEADLINE, KIND_PART };
 
 /* --- the place in the changelog --- */
@@ -114,9 +114,9 @@ struct slice replica_key(const struct replica *r, enum store_family family, stru
     return make_key(r, family == STORE_PARTS ? KIND_PART : kind, rest, into);
 }
 
-struct slice replica_found(struct replica *r, uint64_t chance, struct buffer *into)
+struct slice replica_found(struct replica *r, uint64_t seed, struct buffer *into)
 {
-    r->lineage = (uint32_t)(chance % UINT32_MAX) + 1;
+    r->lineage = (uint32_t)(seed % UINT32_MAX) + 1;
     return make_key(r, KIND_FIRST, (struct slice){"", 0}, into);
 }
 

@@ -11,10 +11,10 @@
  * never removes that message. An empty replica takes nothing before it, so it stays empty if the
  * partition has lost its beginning.
  *
- * Reading goes on at the last message that the store has, not after it. That shows whether the
+ * Reading resumes at the last message that the store has, not after it. That shows whether the
  * partition is still the same. Applying a message twice does no harm.
  *
- * Knows no broker and no clock. Owner: the transaction if the assignment has the shard; else the
+ * Knows no broker and no clock. Owner: the committer if the assignment has the shard; else the
  * follower.
  */
 #pragma once
@@ -45,21 +45,21 @@ struct replica {
 
     /* Stored with the changes that they describe. */
     uint32_t lineage;         /**< 0: the store has nothing of the partition */
-    int64_t last;             /**< the offset of the newest message that the store has... */
-    uint64_t last_hash;       /**< ...and a hash of it */
-    struct replica_end whole; /**< the store misses no removal from before this */
+    int64_t last;             /**< the offset of the newest message in the store */
+    uint64_t last_hash;       /**< the hash of that message */
+    struct replica_end whole; /**< the store has all removals up to here */
 
     struct replica_end aim;
-    int64_t deletes_ms; /**< it must come there so soon after `whole` */
-    bool is_behind;     /**< it has not come to `aim` yet */
-    bool is_confirmed;  /**< a message that fits has come since it was loaded */
+    int64_t deletes_ms; /**< it must reach `aim` within this time after `whole` */
+    bool is_behind;     /**< it has not reached `aim` yet */
+    bool is_confirmed;  /**< a matching message was read since it was loaded */
     bool is_changed;    /**< since it was saved */
     const char *flaw;   /**< why it must be rebuilt; or NULL. Completes "the local copy ..." */
 };
 
-/** Load it by its operator and shard; forget all else. @return 0, MILL_ECORRUPT, MILL_EIO */
+/** Load it by its operator and shard; reset all other fields. @return 0, MILL_ECORRUPT, MILL_EIO */
 int replica_load(struct replica *r, struct store *s, struct error *e);
-/** Add its place in the changelog to a batch, if that has changed. */
+/** Add its position in the changelog to a batch, if that has changed. */
 void replica_save(struct replica *r, struct store_batch *batch);
 /** Remove it from the store, so that it is read from the beginning. No batch holds changes of it.
  *  @return as store_write */
@@ -69,7 +69,7 @@ int replica_clear(struct replica *r, struct store *s, struct error *e);
 
 /** @param deletes_ms  how long the topic keeps removals */
 void replica_aim(struct replica *r, struct replica_end end, int64_t deletes_ms);
-/** @param key  room to work in */
+/** @param key  scratch space */
 enum replica_verdict replica_apply(struct replica *r, const struct replica_message *m,
                                    struct buffer *key, struct store_batch *batch);
 /** All messages before this offset were applied. */
@@ -81,6 +81,6 @@ void replica_reach(struct replica *r, int64_t offset, int64_t now_ms);
 struct slice replica_key(const struct replica *r, enum store_family family, struct slice key,
                          struct buffer *into);
 /** Draw a lineage. @return the key of the first message, which changes nothing in the store */
-struct slice replica_found(struct replica *r, uint64_t chance, struct buffer *into);
+struct slice replica_found(struct replica *r, uint64_t seed, struct buffer *into);
 /** The brokers have taken a message of this instance's transaction. */
 void replica_wrote(struct replica *r, const struct replica_message *m, int64_t now_ms);

@@ -20,7 +20,7 @@ static int check_name(const struct identity *now, const struct identity_set *sto
                      now->line, before->identity, now->identity);
 }
 
-int script_check_check_names(const struct job *job, struct error *e)
+int script_check_names(const struct job *job, struct error *e)
 {
     struct changelogs *logs = NULL;
     int rc = changelogs_create(job, &logs, e);
@@ -87,7 +87,7 @@ static int check_changelogs(const struct job *job, struct error *e)
     return rc;
 }
 
-int script_check_check_topics(const struct job *job, struct error *e)
+int script_check_topics(const struct job *job, struct error *e)
 {
     int rc = check_outputs(job, e);
     return rc == 0 ? check_changelogs(job, e) : rc;

@@ -36,7 +36,8 @@ static int write_batch(const struct removal *r, struct error *e)
     return rc;
 }
 
-/* The shard's keys that begin with two numbers, the second one in a range. They go one by one: see
+/* Remove the shard's keys that begin with two numbers, the second one in a range. They are removed
+ * one by one: see
  * store_batch_remove_range. */
 static int remove_keys(const struct removal *r, enum store_family family, const uint32_t numbers[3],
                        struct error *e)

@@ -10,5 +10,5 @@
 uint16_t shard_keys_operator(struct slice key);
 uint32_t shard_keys_shard(enum store_family family, struct slice key);
 
-/** Remove all that the store has of an operator's shard, in several writes. @return as the store */
+/** Remove an operator's shard from the store, in several writes. @return as the store */
 int shard_keys_remove(struct store *s, uint16_t operator_number, uint32_t shard, struct error *e);

@@ -43,7 +43,7 @@ void admin_end(struct admin_request *r)
     kafka.queue_destroy(r->queue);
 }
 
-/* What the brokers say about one topic of a request. A new topic is not known to all at once. */
+/* Check the answer for one topic of a request. Brokers learn of a new topic at different times. */
 static int judge(const struct admin_request *r, rd_kafka_resp_err_t code, const char *reason,
                  struct error *e)
 {

@@ -14,7 +14,7 @@ struct admin {
     const atomic_bool *is_stopped; /**< once it is set, calls stop waiting and fail */
 };
 
-/** Make one that never joins the share's group, and sees the ends of open transactions. Close its
+/** Create one that never joins the share's group, and sees the ends of open transactions. Close its
  *  client in any case. @return as kafka_client_open */
 int admin_open(struct admin *a, const struct share *share, struct error *e);
 
@@ -34,7 +34,7 @@ void admin_end(struct admin_request *r);
 struct topic_spec {
     const char *name;
     int partitions;
-    int replicas; /**< 0: as the brokers are set up */
+    int replicas; /**< 0: the brokers' default */
     const struct kafka_option *config;
 };
 
@@ -46,8 +46,8 @@ int topics_create(const struct admin *a, const struct topic_spec *spec, struct e
 int topics_add_partitions(const struct admin *a, const char *topic,
                           rd_kafka_topic_partition_list_t *list, struct error *e);
 
-/** How long a changelog keeps deletes. @return also MILL_EREFUSED: the topic drops other messages
- *  than those that compaction does */
+/** How long a changelog keeps deletes. @return also MILL_EREFUSED: the topic deletes messages other
+ * than by compaction */
 int topics_read_retention(const struct admin *a, const char *topic, int64_t *deletes_ms,
                           struct error *e);
 

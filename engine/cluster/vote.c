@@ -8,12 +8,12 @@ static void forget(struct vote_script *s)
     *s = (struct vote_script){0};
 }
 
-void vote_deinit(struct vote *b)
+void vote_deinit(struct vote *v)
 {
-    forget(&b->current);
-    forget(&b->proposed);
-    memory_free(b->reason);
-    memory_free(b->hashes);
+    forget(&v->current);
+    forget(&v->proposed);
+    memory_free(v->reason);
+    memory_free(v->hashes);
 }
 
 uint64_t vote_hash(const struct source_text *s)
@@ -26,10 +26,10 @@ uint64_t vote_hash(const struct source_text *s)
     return sum;
 }
 
-bool vote_has_passed(const struct vote *b, uint64_t hash)
+bool vote_has_passed(const struct vote *v, uint64_t hash)
 {
-    for (uint64_t round = 1; round < b->current.round; round++) {
-        if (b->hashes[round - 1] == hash) {
+    for (uint64_t round = 1; round < v->current.round; round++) {
+        if (v->hashes[round - 1] == hash) {
             return true;
         }
     }
@@ -62,58 +62,58 @@ static bool decode(struct slice bytes, struct vote_message *m)
 
 /* --- rounds --- */
 
-static void accept_proposed(struct vote *b)
+static void accept_proposed(struct vote *v)
 {
-    forget(&b->current);
-    b->current = b->proposed;
-    b->proposed = (struct vote_script){0};
+    forget(&v->current);
+    v->current = v->proposed;
+    v->proposed = (struct vote_script){0};
 }
 
-static bool begin_round(struct vote *b, const struct vote_message *m)
+static bool begin_round(struct vote *v, const struct vote_message *m)
 {
     struct source_text text;
     if (source_text_decode(m->body, &text, NULL) != 0) {
         return false;
     }
-    forget(&b->proposed);
-    b->proposed = (struct vote_script){++b->round, vote_hash(&text), text};
-    b->loaded = b->drained = 0;
-    b->hashes = memory_grow(b->hashes, b->round * sizeof *b->hashes);
-    b->hashes[b->round - 1] = b->proposed.hash;
+    forget(&v->proposed);
+    v->proposed = (struct vote_script){++v->round, vote_hash(&text), text};
+    v->loaded = v->drained = 0;
+    v->hashes = memory_grow(v->hashes, v->round * sizeof *v->hashes);
+    v->hashes[v->round - 1] = v->proposed.hash;
     if (m->kind == VOTE_IMPOSE) {
-        accept_proposed(b);
+        accept_proposed(v);
     }
     return true;
 }
 
-static void count_vote(struct vote *b, const struct vote_message *m)
+static void count_vote(struct vote *v, const struct vote_message *m)
 {
     if (m->kind == VOTE_REFUSE) {
-        forget(&b->proposed);
-        memory_free(b->reason);
-        b->reason = memory_copy(m->body.data, m->body.size);
+        forget(&v->proposed);
+        memory_free(v->reason);
+        v->reason = memory_copy(m->body.data, m->body.size);
     } else if (m->kind == VOTE_LOADED) {
-        b->loaded |= m->shards;
-    } else if (m->kind == VOTE_DRAINED && vote_is_draining(b)) {
-        b->drained |= m->shards;
+        v->loaded |= m->shards;
+    } else if (m->kind == VOTE_DRAINED && vote_is_draining(v)) {
+        v->drained |= m->shards;
     }
-    if (b->drained == SHARDS_ALL) {
-        accept_proposed(b);
+    if (v->drained == SHARDS_ALL) {
+        accept_proposed(v);
     }
 }
 
-bool vote_apply(struct vote *b, struct slice message)
+bool vote_apply(struct vote *v, struct slice message)
 {
     struct vote_message m;
     if (!decode(message, &m)) {
         return false;
     }
-    bool begins = m.kind == VOTE_IMPOSE || (m.kind == VOTE_PROPOSE && !vote_is_open(b));
-    if (m.round == b->round && begins) {
-        return begin_round(b, &m);
+    bool begins = m.kind == VOTE_IMPOSE || (m.kind == VOTE_PROPOSE && !vote_is_open(v));
+    if (m.round == v->round && begins) {
+        return begin_round(v, &m);
     }
-    if (m.round == b->round && vote_is_open(b)) {
-        count_vote(b, &m);
+    if (m.round == v->round && vote_is_open(v)) {
+        count_vote(v, &m);
     }
     return true;
 }

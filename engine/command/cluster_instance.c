@@ -62,7 +62,7 @@ static int open_job(struct runner *r, const struct job_options *o, bool imposes,
     struct job_options options = *o;
     options.is_agreed = !imposes;
     int rc = script_run_open(r->now, &r->data, &options, &callbacks, e);
-    rc = rc == 0 ? script_check_check_names(&r->now->job, e) : rc;
+    rc = rc == 0 ? script_check_names(&r->now->job, e) : rc;
     return rc == 0 ? agreement_begin(r->agreement, &r->now->job, imposes, e) : rc;
 }
 
@@ -151,7 +151,7 @@ static int wait_for_vote(struct runner *r, struct error *e)
         uv_run(&r->loop.uv, UV_RUN_DEFAULT);
         r->ending.stop_wanted = r->loop.was_signalled;
         rc = r->ending.stop_wanted ? error_set(e, MILL_ESTOPPED, "the job was stopped")
-                                   : agreement_hear(r->agreement, e);
+                                   : agreement_poll(r->agreement, e);
     }
     r->loop.calls = calls;
     return rc;

@@ -2,11 +2,11 @@
 
 #include <inttypes.h>
 
-/* Over how many records errors are judged, and how few are never too many. */
+/* The size of the window, and the least number of errors that can be too many. */
 #define WINDOW_RECORDS 10000
 #define ERRORS_MIN     100
 
-#define DEVIATIONS 4 /* further apart, two shares are not of one script */
+#define DEVIATIONS 4 /* ratios that are further apart differ significantly */
 
 static double ratio(uint64_t errors, uint64_t records)
 {
@@ -34,7 +34,7 @@ void error_ratio_add(const struct error_ratio *r, struct epoch_record *record, u
         errors += r->errors * before / r->records;
         records += before;
     }
-    /* A record can fail at several operators; a ratio above one says no more than one. */
+    /* A record can fail at several operators; the ratio is capped at one. */
     record->window_records = records;
     record->window_errors = errors < records ? errors : records;
 }

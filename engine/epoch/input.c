@@ -2,7 +2,7 @@
 
 #include "base/memory.h"
 
-/* Blocks that wait so that no worker does. */
+/* Extra blocks in the queue, so that no worker has to wait for one. */
 #define BLOCKS_AHEAD 2
 
 /* Blocks of one partition come close together, so the search begins at the end. */
@@ -56,7 +56,7 @@ static int plan(struct input *in, struct error *e)
     return 0;
 }
 
-/* A source may have gone to another script. */
+/* Another script may have taken over a source. */
 static void set_wakeups(const struct input *in, struct source_wakeup wakeup)
 {
     for (uint32_t i = 0; i < LIMIT_SOURCES_MAX; i++) {

@@ -1,6 +1,6 @@
 /*
- * The input of epochs: what an epoch plans to read of each source, the blocks that workers get of
- * it, and what they have read.
+ * The input of epochs: how much an epoch plans to read from each source, the blocks that are
+ * handed to workers, and the ranges that they have read.
  *
  * Owner: the coordinator.
  */
@@ -10,8 +10,8 @@
 #include "epoch/pool.h"
 #include "start/job.h"
 
-/** What an epoch read: for each partition from where to where. Kept with the epoch, so that it can
- * be run again later, and two scripts compared on the same past. All zero: nothing. */
+/** The range that an epoch read from each partition. It is stored with the epoch, so that the epoch
+ * can be replayed, or two scripts compared on the same input. All zero: empty. */
 struct range_list {
     struct epoch_range *items;
     uint32_t count;
@@ -22,10 +22,10 @@ struct range_list {
 void ranges_add(struct range_list *l, uint16_t source, uint64_t partition, uint64_t from,
                 uint64_t to);
 
-/** What handing out has come to. */
+/** Why input_hand_out has returned. */
 enum input_state {
     INPUT_IS_OUT,    /**< the workers have enough to do */
-    INPUT_IS_FULL,   /**< the epoch has its bytes */
+    INPUT_IS_FULL,   /**< the epoch has reached its limit of bytes */
     INPUT_IS_THROUGH /**< the sources have nothing now */
 };
 
@@ -33,17 +33,17 @@ struct input {
     struct job *job;             /**< borrowed */
     struct source_wakeup wakeup; /**< for the sources, until input_close */
     uint64_t planned_bytes;      /**< of the running epoch */
-    uint64_t handed_bytes;       /**< of them: workers have got them... */
-    uint64_t handed_blocks;      /**< ...in so many blocks */
-    uint32_t next_source;        /**< whose turn it is to give a block */
+    uint64_t handed_bytes;       /**< of those, handed to workers */
+    uint64_t handed_blocks;      /**< handed to workers */
+    uint32_t next_source;        /**< that gives the next block; round robin */
     struct range_list read;      /**< by partition */
     uint64_t bytes_done; /**< read by workers since the start, also in runs that did not count */
 };
 
 /**
- * Look for new input, and plan what of it belongs to the next epoch.
- * @param must_reach  false: a source that cannot be asked counts as one without new input, and
- *                    job.unread says so
+ * Look for new input, and plan how much of it belongs to the next epoch.
+ * @param must_reach  false: a source that cannot be reached counts as having no new input, and is
+ *                    noted in job.unread
  * @return 0, MILL_ENOENT, MILL_EREFUSED (source_poll, plan)
  */
 int input_plan(struct input *in, int64_t now_ms, bool must_reach, struct error *e);
@@ -51,8 +51,8 @@ int input_plan(struct input *in, int64_t now_ms, bool must_reach, struct error *
 void input_begin(struct input *in);
 void input_close(struct input *in);
 /**
- * Give the workers blocks of the sources in turn, until none of them has to wait for the next one.
- * @param bytes_max  of all blocks of the epoch; the last one may pass it
+ * Hand out blocks from the sources, round robin, until every worker has its next block queued.
+ * @param bytes_max  of all blocks of the epoch; the last block may exceed it
  * @return INPUT_IS_OUT...; or why a block cannot be read
  */
 int input_hand_out(struct input *in, struct pool *pool, struct epoch *epoch, uint64_t bytes_max,
@@ -63,9 +63,9 @@ void input_block_done(struct input *in, const struct source_block *block,
 /** The epoch runs again: the same blocks will be handed out. No worker holds one. */
 void input_abandon(struct input *in);
 
-/** The plan takes all that the sources know of. */
+/** Whether the plan covers all input that the sources know of. */
 bool input_is_drained(const struct input *in);
-/** Nothing can be handed out now, but the plan is not through. */
+/** Whether planned input remains that cannot be handed out yet. */
 bool input_is_waiting(const struct input *in);
-/** What the sources found must be committed even if nothing was read. */
+/** Whether a source has found something that must be committed even if nothing was read. */
 bool input_wants_commit(const struct input *in);

@@ -52,7 +52,7 @@ static struct task *take(struct pool_worker *w)
     return t;
 }
 
-/* Do the next task; the lock is open meanwhile. @return false: there is none */
+/* Run the next task, with the lock released. @return false: there is none */
 static bool do_next(struct pool_worker *w)
 {
     struct pool *p = w->pool;
@@ -65,7 +65,7 @@ static bool do_next(struct pool_worker *w)
     w->attempt = p->attempt;
     p->running++;
     pthread_mutex_unlock(&p->lock);
-    if (is_first) { /* the host still holds the epoch before */
+    if (is_first) { /* the host still holds the previous epoch */
         host_begin(w->host, &epoch);
     }
     t->worker = w->index;

@@ -32,13 +32,13 @@ enum task_kind {
 struct task {
     struct task *next;
     enum task_kind kind;
-    uint32_t worker;           /**< that did it */
+    uint32_t worker;           /**< that ran it */
     struct source_block block; /**< TASK_BLOCK */
     struct source_done done;   /**< TASK_BLOCK, out */
     struct stage_task stage;   /**< TASK_SEAL (stage only), TASK_SHARD */
     int rc;                    /**< out */
     struct error error;        /**< out */
-    struct reason_place at;    /**< out: the record that ended it; epoch 0: none did */
+    struct reason_place at;    /**< out: the record that made it fail; epoch 0: none */
 };
 
 struct pool;
@@ -48,7 +48,7 @@ struct pool_worker {
     uint32_t index;
     pthread_t thread;
     struct host *host;
-    uint64_t attempt;    /**< that the host has begun */
+    uint64_t attempt;    /**< the last one that the host has begun */
     struct task *pinned; /**< oldest first */
     bool is_lost; /**< a deadline stopped its Lua state: pinned tasks only, until TASK_RENEW */
 };
@@ -58,16 +58,16 @@ struct pool {
     struct pool_worker *workers;
     uint32_t worker_count;
     uint32_t out;         /**< tasks that were posted and not taken back; the coordinator's */
-    pthread_mutex_t lock; /**< over what follows, and the pinned queues */
+    pthread_mutex_t lock; /**< protects the following fields and the pinned queues */
     pthread_cond_t wake;
     struct task *head; /**< shared queue, oldest first */
     struct task *done; /**< newest first */
     uint32_t creating; /**< workers that have no host yet */
-    uint32_t running;  /**< tasks that workers do now */
+    uint32_t running;  /**< tasks that workers are running */
     struct host_epoch epoch;
     uint64_t attempt; /**< goes up whenever an epoch begins, or begins again */
     bool stopping;
-    struct error error;            /**< of the first host that could not be made */
+    struct error error;            /**< of the first host that could not be created */
     void (*notify)(void *context); /**< NULL: there are no threads */
     void *context;
 };
@@ -80,15 +80,15 @@ struct pool {
  */
 int pool_open(struct pool *p, const struct host_options *options, uint32_t worker_count,
               void (*notify)(void *context), void *context, struct error *e);
-/** Tasks that wait are not begun any more. @return whether one runs still: its end is notified */
+/** Start no more tasks. @return whether one is still running; `notify` reports its end */
 bool pool_stop(struct pool *p);
 /** Stop the threads when their running tasks end; tasks that wait are dropped. */
 void pool_close(struct pool *p);
 
 /** An epoch begins, or begins again: workers begin it with their first task. No task may be out. */
 void pool_begin_epoch(struct pool *p, const struct host_epoch *epoch);
-/** The hosts that have begun the epoch, in the order of the workers: what others have is of an
- * earlier one. No task may be out. @param hosts  out: LIMIT_WORKERS_MAX. @return how many */
+/** The hosts that have begun the epoch, in the order of the workers: the others still hold an
+ * earlier epoch. No task may be out. @param hosts  out: LIMIT_WORKERS_MAX. @return how many */
 uint32_t pool_hosts(const struct pool *p, struct host **hosts);
 
 /** @return a task, zeroed. @owns the caller until it is posted */
@@ -102,8 +102,8 @@ void pool_work(struct pool *p);
 /** All finished tasks since the last call, oldest first; the caller frees them. */
 struct task *pool_take_done(struct pool *p);
 
-/** Stop what runs now: nobody wants its results any more. Its tasks end with MILL_ESTOPPED as soon
- * as they run a function of the script's. */
+/** Interrupt the running tasks, whose results are not needed. They end with MILL_ESTOPPED as soon
+ * as they run a function of the script. */
 void pool_hurry(struct pool *p);
 
 /** Take back the tasks that no worker has begun. @return how many; they are freed */

@@ -10,22 +10,22 @@
 #include "epoch/rejects_text.h"
 #include "state/keys.h"
 
-void rejects_close(struct rejects *l)
+void rejects_close(struct rejects *r)
 {
-    reasons_deinit(&l->epoch);
-    reasons_deinit(&l->fresh);
-    reasons_deinit(&l->run);
+    reasons_deinit(&r->epoch);
+    reasons_deinit(&r->fresh);
+    reasons_deinit(&r->run);
 }
 
 /* --- counting --- */
 
-void rejects_begin(struct rejects *l)
+void rejects_begin(struct rejects *r)
 {
-    atomic_store(&l->letters.bytes, l->dead_bytes);
-    atomic_store(&l->letters.is_full, false);
+    atomic_store(&r->letters.bytes, r->dead_bytes);
+    atomic_store(&r->letters.is_full, false);
 }
 
-/* Late records that are dropped are counted by the loops; of an epoch's first they say where. */
+/* The compiled loops count dropped late records, and report where an epoch's first one is. */
 static void count_late(const struct host *h)
 {
     for (uint32_t i = 0; i < h->counts.reasons.count; i++) {
@@ -36,32 +36,32 @@ static void count_late(const struct host *h)
     }
 }
 
-void rejects_sum_up(struct rejects *l, const struct pool *pool)
+void rejects_sum_up(struct rejects *r, const struct pool *pool)
 {
     struct host *hosts[LIMIT_WORKERS_MAX];
     uint32_t count = pool_hosts(pool, hosts);
-    reasons_clear(&l->epoch);
+    reasons_clear(&r->epoch);
     for (uint32_t w = 0; w < count; w++) {
         count_late(hosts[w]);
-        reasons_add(&l->epoch, &hosts[w]->counts.reasons);
+        reasons_add(&r->epoch, &hosts[w]->counts.reasons);
     }
 }
 
-void rejects_take_unread(struct rejects *l)
+void rejects_take_unread(struct rejects *r)
 {
-    reasons_add(&l->run, &l->job->unread);
-    reasons_add(&l->fresh, &l->job->unread);
-    reasons_clear(&l->job->unread);
+    reasons_add(&r->run, &r->job->unread);
+    reasons_add(&r->fresh, &r->job->unread);
+    reasons_clear(&r->job->unread);
 }
 
-void rejects_committed(struct rejects *l, uint64_t dead_bytes)
+void rejects_committed(struct rejects *r, uint64_t dead_bytes)
 {
-    reasons_add(&l->run, &l->epoch);
-    reasons_add(&l->fresh, &l->epoch);
-    reasons_add(&l->epoch, &l->job->unread); /* for the report of the epoch */
-    l->kept = l->kept_next;
-    l->dead_bytes += dead_bytes;
-    rejects_take_unread(l);
+    reasons_add(&r->run, &r->epoch);
+    reasons_add(&r->fresh, &r->epoch);
+    reasons_add(&r->epoch, &r->job->unread); /* for the report of the epoch */
+    r->kept = r->kept_next;
+    r->dead_bytes += dead_bytes;
+    rejects_take_unread(r);
 }
 
 /* --- what a run that is killed leaves to the next --- */
@@ -76,9 +76,9 @@ static uint64_t count_records(const struct reasons *reasons)
     return count;
 }
 
-static void keep(const struct rejects *l, struct store_batch *batch, uint64_t count)
+static void keep(const struct rejects *r, struct store_batch *batch, uint64_t count)
 {
-    if (count == l->kept) {
+    if (count == r->kept) {
         return;
     }
     char value[sizeof count];
@@ -90,92 +90,92 @@ static void keep(const struct rejects *l, struct store_batch *batch, uint64_t co
     }
 }
 
-void rejects_commit_into(struct rejects *l, struct store_batch *batch)
+void rejects_commit_into(struct rejects *r, struct store_batch *batch)
 {
-    l->kept_next = count_records(&l->fresh) + count_records(&l->epoch);
-    keep(l, batch, l->kept_next);
+    r->kept_next = count_records(&r->fresh) + count_records(&r->epoch);
+    keep(r, batch, r->kept_next);
 }
 
 /* If this fails, the next run reports them again. */
-void rejects_forget(struct rejects *l)
+void rejects_forget(struct rejects *r)
 {
-    if (l->kept > 0) {
+    if (r->kept > 0) {
         OWNED_BATCH *batch = store_batch_create();
-        keep(l, batch, 0);
-        if (store_write(l->job->data->store, batch, false, NULL) == 0) {
-            l->kept = 0;
-            l->kept_next = 0;
+        keep(r, batch, 0);
+        if (store_write(r->job->data->store, batch, false, NULL) == 0) {
+            r->kept = 0;
+            r->kept_next = 0;
         }
     }
 }
 
 static int add_size(void *context, const char *name)
 {
-    struct rejects *l = context;
-    const struct data_folder *d = l->job->data;
+    struct rejects *r = context;
+    const struct data_folder *d = r->job->data;
     OWNED char *path = text_path(d->dead_letters, name);
     struct disk_entry entry;
     if (disk_look(&d->disk, path, &entry, NULL) == 0 && !entry.is_folder) {
-        l->dead_bytes += entry.size;
+        r->dead_bytes += entry.size;
     }
     return 0;
 }
 
-static int load_kept(struct rejects *l, struct error *e)
+static int load_kept(struct rejects *r, struct error *e)
 {
-    const struct data_folder *d = l->job->data;
+    const struct data_folder *d = r->job->data;
     OWNED_BUFFER value = {.max = sizeof(uint64_t)};
     int rc = meta_find(d->store, store_key_text("left_out"), &value, e);
     if (rc == 1 && value.size == sizeof(uint64_t)) {
-        l->kept = bytes_get_u64(value.data);
+        r->kept = bytes_get_u64(value.data);
         log_warn("%" PRIu64
                  " records of the run before failed or were late, and it ended before it "
                  "could say so; what is kept of them is in %s/dead_letters and %s/late",
-                 l->kept, d->path, d->path);
+                 r->kept, d->path, d->path);
     }
     return rc == 1 ? 0 : rc;
 }
 
-int rejects_open(struct rejects *l, struct job *job, struct error *e)
+int rejects_open(struct rejects *r, struct job *job, struct error *e)
 {
-    *l = (struct rejects){.job = job, .letters = {.max = job->graph->options.dead_letters_max}};
-    int rc = job->options.queues_only ? 0 : load_kept(l, e); /* a trial has nothing of its own */
+    *r = (struct rejects){.job = job, .letters = {.max = job->graph->options.dead_letters_max}};
+    int rc = job->options.queues_only ? 0 : load_kept(r, e); /* a trial has no stored rejects */
     return rc == 0 && job->output_count > 0
-               ? disk_list(&job->data->disk, job->data->dead_letters, add_size, l, e)
+               ? disk_list(&job->data->disk, job->data->dead_letters, add_size, r, e)
                : rc;
 }
 
 /* --- why a job ends --- */
 
-bool rejects_is_full(const struct rejects *l)
+bool rejects_is_full(const struct rejects *r)
 {
-    return atomic_load(&l->letters.is_full);
+    return atomic_load(&r->letters.is_full);
 }
 
-void rejects_add_main(const struct rejects *l, struct error *e)
+void rejects_add_main(const struct rejects *r, struct error *e)
 {
-    const struct reason *most = reasons_main(&l->epoch);
+    const struct reason *most = reasons_main(&r->epoch);
     if (most == NULL) {
         return;
     }
     OWNED_BUFFER first = {.max = ERROR_MESSAGE_BYTES_MAX};
-    rejects_add_first(l->job, most, rejects_line(l->job, most, LIMIT_LINE_COUNT_BYTES), &first);
+    rejects_add_first(r->job, most, rejects_line(r->job, most, LIMIT_LINE_COUNT_BYTES), &first);
     size_t size = strlen(e->message);
     snprintf(e->message + size, sizeof e->message - size,
              ". Most often %s failed, %" PRIu64 " times; the first: %.*s",
-             l->job->graph->operators[most->operator_id].label, most->count, (int)first.size,
+             r->job->graph->operators[most->operator_id].label, most->count, (int)first.size,
              first.data);
 }
 
-void rejects_explain_full(struct rejects *l, const struct pool *pool, uint64_t epoch,
+void rejects_explain_full(struct rejects *r, const struct pool *pool, uint64_t epoch,
                           struct error *e)
 {
-    rejects_sum_up(l, pool);
+    rejects_sum_up(r, pool);
     error_set(e, MILL_EFAILED,
               "the dead letters in %s would have more bytes than dead_letters_max = %" PRIu64
               " allows; nothing of epoch %" PRIu64 " was committed. Mend the script and start "
               "again, %sor raise the limit with --option dead_letters_max=SIZE",
-              l->job->data->dead_letters, l->letters.max, epoch,
-              l->dead_bytes > 0 ? "move the files part-* away, " : "");
-    rejects_add_main(l, e);
+              r->job->data->dead_letters, r->letters.max, epoch,
+              r->dead_bytes > 0 ? "move the files part-* away, " : "");
+    rejects_add_main(r, e);
 }

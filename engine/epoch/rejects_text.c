@@ -8,7 +8,7 @@
 
 #define SHOWN_KEY_BYTES 100
 
-/* It is about files or a source, not about records. */
+/* Whether the reason is about files or a source, not about records. */
 static bool is_of_input(const struct reason *reason)
 {
     return reason->kind == REASON_FILE || reason->kind == REASON_SOURCE;
@@ -24,7 +24,7 @@ uint64_t rejects_line(const struct job *job, const struct reason *reason, uint64
 
 /* --- for people --- */
 
-/* "in/a.log:17": where the first is. */
+/* "in/a.log:17": the position of the first record. */
 static void add_place(const struct job *job, const struct reason *reason, uint64_t line,
                       struct buffer *b)
 {
@@ -42,7 +42,7 @@ static void add_place(const struct job *job, const struct reason *reason, uint64
     }
 }
 
-/* The file may be in another encoding, for which sources of files have an option. */
+/* The file may be in another encoding, and file sources have an option for that. */
 static bool is_encoded(const struct job *job, const struct reason *reason)
 {
     uint32_t source = reason->first.source;
@@ -172,7 +172,7 @@ void rejects_add_json(const struct job *job, const struct reason *reason, uint64
     json_make_utf8(b, from); /* a file's name may be any bytes */
 }
 
-/* In tests rows are compared, and errors with them. */
+/* Tests compare the text of errors, as they do rows. */
 void rejects_say_place(const struct job *job, const struct reason_place *at, struct error *e)
 {
     if (at->epoch == 0 || job->options.capture) {

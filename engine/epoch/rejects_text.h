@@ -1,6 +1,6 @@
 /*
- * How a reason for which records or files were left out looks: as a line for people, and as fields
- * for programs (--log-format json, job:on).
+ * Formats the reason why records or files were rejected: as a line for people, and as fields for
+ * programs (--log-format json, job:on).
  *
  * @thread the coordinator
  */
@@ -11,11 +11,11 @@
 #include "base/buffer.h"
 #include "start/job.h"
 
-/** The line in which the first of them begins. @param bytes_max  read to find it
+/** The line on which the first rejected record begins. @param bytes_max  to read to find it
  *  @return 0: it is in no file, or not known */
 uint64_t rejects_line(const struct job *job, const struct reason *reason, uint64_t bytes_max);
 
-/** Append "in/a.log:17: job.lua:3: no price": where the first is, and why. */
+/** Append "in/a.log:17: job.lua:3: no price": the first record's position, and the reason. */
 void rejects_add_first(const struct job *job, const struct reason *reason, uint64_t line,
                        struct buffer *b);
 /** Append the whole sentence. @param total  since the start of the run */
@@ -36,5 +36,6 @@ uint32_t rejects_fields(const struct job *job, const struct reason *reason, uint
 void rejects_add_json(const struct job *job, const struct reason *reason, uint64_t line,
                       struct buffer *b);
 
-/** A record ended a task: put before the error where it is. @param at  epoch 0: no record did */
+/** Prefix a task's error with the position of the record that caused it. @param at  epoch 0: none
+ */
 void rejects_say_place(const struct job *job, const struct reason_place *at, struct error *e);

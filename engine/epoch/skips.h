@@ -21,14 +21,14 @@ struct skip_list {
 /** The skips of the running epoch. Begins as all zeros. */
 struct skips {
     struct skip_list now;  /**< what workers leave out */
-    struct skip_list next; /**< noted since: what they will leave out when the epoch runs again */
-    uint32_t saved;        /**< of `next`: in the store */
+    struct skip_list next; /**< added during this run; the next run leaves them out too */
+    uint32_t saved;        /**< how many of `next` are in the store */
 };
 
-/** Load those that the job's script, unchanged, met in the epoch that runs next.
+/** Load the skips of the next epoch, unless the script has changed since they were stored.
  *  @return 0, MILL_ECORRUPT, MILL_EIO */
 int skips_load(struct skips *s, const struct job *job, struct error *e);
-/** Note one. Its key is copied. */
+/** Add one. Its key is copied. */
 void skips_add(struct skips *s, const struct host_skip *skip);
 /** Write those that are not in the store yet; synced. No worker is at work.
  *  @return 0, MILL_ENOSPC, MILL_EIO, MILL_ESYNC */

@@ -6,7 +6,7 @@
 #include "stage/stage.h"
 #include "state/keys.h"
 
-/* What a stage's task says whatever the shard. */
+/* The part of a stage's task that is the same for all shards. */
 static struct stage_task task_of(const struct stages *s, uint32_t stage, int64_t clock_ms)
 {
     const struct job *job = s->job;
@@ -23,7 +23,7 @@ static struct stage_task task_of(const struct stages *s, uint32_t stage, int64_t
     return t;
 }
 
-/* --- changing the form of states --- */
+/* --- migrating states --- */
 
 static void report_end(const struct graph_operator *o, uint16_t version, uint64_t failed)
 {
@@ -36,7 +36,7 @@ static void report_end(const struct graph_operator *o, uint16_t version, uint64_
     }
 }
 
-/* Whether some states may still have another form. */
+/* Whether some states may still have an older version. */
 static bool has_old_states(struct stages *s, const struct stage_task *t)
 {
     enum stages_migration *migration = &s->migrations[t->stage];
@@ -72,7 +72,7 @@ static struct stage_migration migration_of(struct stages *s, const struct stage_
 
 /* --- running --- */
 
-/* @return how many tasks were posted; so does run */
+/* seal and run return how many tasks they have posted. */
 static uint32_t seal(struct stages *s, uint32_t stage)
 {
     for (uint32_t w = 0; w < s->pool->worker_count; w++) {
@@ -99,7 +99,7 @@ static void add_initial(const struct stages *s, struct stage_task *t)
     }
 }
 
-/* In a cluster, each shard has its own watermark, and may be new by itself. */
+/* In a cluster, each shard has its own watermark, and may be new while others are not. */
 static struct stage_task task_of_shard(const struct stages *s, const struct stage_task *common,
                                        uint32_t shard)
 {
@@ -152,7 +152,7 @@ void stages_post(struct stages *s, struct epoch *epoch)
     epoch_stage_posted(epoch, count);
 }
 
-/* --- what they would do --- */
+/* --- queries --- */
 
 static bool shards_rest(const struct stages *s, const struct stage_task *common)
 {

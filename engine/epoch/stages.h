@@ -1,6 +1,5 @@
 /*
- * The stages of a running epoch: their tasks for the workers, and what can be said of them without
- * running them.
+ * The stages of a running epoch: their tasks for the workers, and queries that do not run them.
  *
  * A stage runs in two steps: every worker seals its own part, then free workers take one shard of
  * keys after the other.
@@ -16,13 +15,13 @@
 #include "state/delta.h"
 
 struct stages {
-    const struct job *job; /**< borrowed, as are... */
+    const struct job *job; /**< borrowed, as are the next three */
     struct pool *pool;
     const struct times *times;
-    struct delta *delta; /**< ...and this: where stages add changes of state */
+    struct delta *delta;                              /**< where stages add changes of state */
     struct mill_shuffle *shuffles[LIMIT_WORKERS_MAX]; /**< of the stage that runs, by worker */
     struct mill_top *tops[LIMIT_WORKERS_MAX];
-    /** By stage, whether some of its states have another form than the script's: stage/migration.h.
+    /** By stage, whether some of its states have an older version: stage/migration.h.
      */
     enum stages_migration {
         MIGRATION_UNKNOWN,
@@ -32,7 +31,7 @@ struct stages {
     struct exchange *exchange; /**< borrowed; NULL: the job runs alone */
 };
 
-/** The next step of a stage: the epoch counts two for each. */
+/** Post the tasks of the next step. epoch.stage counts two steps for each stage. */
 void stages_post(struct stages *s, struct epoch *epoch);
 
 /** Whether an epoch without records gives no stage anything to do. */

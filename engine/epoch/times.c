@@ -7,7 +7,7 @@
 
 /* --- opening --- */
 
-/* What the store has of the event times with these numbers, without the last. */
+/* Iterate over the stored entries of the event times from `first` up to, not including, `last`. */
 static struct store_iterator *iterate_events(const struct times *t, uint16_t first, uint16_t last)
 {
     struct store_key from = store_key_watermark(first);
@@ -43,7 +43,7 @@ static bool is_in_script(const struct times *t, uint16_t number)
     return false;
 }
 
-/* Windows may have reached as far by a branch that was taken out, or has another name now. */
+/* Stored windows may reach as far as the event time of a branch that was removed or renamed. */
 static int load_gone(struct times *t, struct error *e)
 {
     OWNED_ITERATOR *i = iterate_events(t, 0, UINT16_MAX);
@@ -118,7 +118,7 @@ void times_close(struct times *t)
 
 /* --- an epoch --- */
 
-/* The watermark of what reads outer joins. At 0 it has passed no time: all are after 1970. */
+/* Delay a watermark for operators that read outer joins. It stops at 0: times are after 1970. */
 static int64_t lower(int64_t watermark_ms, int64_t behind_ms)
 {
     if (watermark_ms == WATERMARK_NONE || behind_ms == 0) {
@@ -136,7 +136,7 @@ static int64_t mark_of(const struct times *t, const struct stage_task *task, uin
     return t->exchange->ops->watermark(t->exchange, task, event, which);
 }
 
-/* The minimum over what the task's stage goes by. */
+/* The minimum over the event times of the task's stage. */
 static int64_t least_of(const struct times *t, const struct stage_task *task,
                         enum stage_watermark which)
 {

@@ -1,11 +1,11 @@
 /*
- * Event time in a running job: the watermark of each event_time(), moved once an epoch, and what
- * the windows go by.
+ * Event time in a running job: the watermark of each event_time(), which advances once an epoch,
+ * and the times by which windows close.
  *
- *     epoch begins    workers get the watermarks in force: records from before them are late
- *     input is read   times_advance: largest times by partition, where partitions stand ─► next
- *     stages run      windows close by the next one
- *     commit          the next one is in force, in the same batch as the windows' state
+ *     epoch begins    workers get the watermarks in force: older records are late
+ *     input is read   times_advance computes the next watermarks from the partitions' times
+ *     stages run      windows close by the next watermarks
+ *     commit          they come into force, in the same batch as the windows' state
  *
  * The rule is in flow/watermark.h. Owner: the coordinator.
  */
@@ -27,35 +27,36 @@ struct times {
     uint32_t count;
     int64_t before_ms[LIMIT_STAGES_MAX]; /**< by stage: in force */
     int64_t sizes_ms; /**< of all windows: how much later than its records a result's time can be */
-    int64_t gone_ms;  /**< the largest time of event times that the script does not have any more */
+    int64_t gone_ms;  /**< the largest time of event times that were removed from the script */
     bool is_advanced; /**< in this run of the epoch */
     bool closes_all;  /**< the input ends here, and all windows with it */
-    struct batch_times batch; /**< of the epoch: windows over batches go by them */
+    struct batch_times batch; /**< of the epoch, for windows over batches */
 };
 
-/** Load what the store knows. The job is open. @return 0, MILL_ECORRUPT, MILL_EIO */
+/** Load the stored watermarks. The job is open. @return 0, MILL_ECORRUPT, MILL_EIO */
 int times_open(struct times *t, const struct job *job, struct error *e);
-/** Go on from those of another script, which know more than the store: how long a partition has
- * been quiet, and how far the clock has moved them since. */
+/** Continue from the previous script's watermarks. They know more than the store: how long each
+ * partition has been idle, and how far the clock has moved them since the last stored epoch. */
 void times_follow(struct times *t, const struct times *before);
-/** In a cluster: forget all, and go on from the notes of the shards that the exchange has now. */
+/** In a cluster: discard the watermarks, and load those of the instance's current shards. */
 int times_reassign(struct times *t, struct exchange *x, struct error *e);
 void times_close(struct times *t);
 
-/** A run of the epoch begins: set what workers judge times by. Borrowed until the next run. */
+/** A run of the epoch begins: give workers the watermarks for lateness. Borrowed until the next
+ * run. */
 void times_begin(struct times *t, const struct epoch *epoch, struct host_epoch *of);
 /**
  * All input was read, no stage has run: move the watermarks. Does nothing when called again in the
  * same run.
- * @param elapsed_ms  since the epoch before, while the job could read
+ * @param elapsed_ms  since the previous epoch, while the job could read
  * @param closes_all  the input ends with this epoch
  */
 void times_advance(struct times *t, const struct pool *pool, const struct range_list *ranges,
                    int64_t elapsed_ms, bool closes_all);
-/** Set what a stage's windows go by, where it has any, and whether its input has come. */
+/** Set the task's times: up to where windows close, and whether its input is due. */
 void times_fill_task(const struct times *t, struct stage_task *task);
-/** Whether what comes after a window over batches runs in the epoch. @param every_ms  the window's
- * slide; 0: there is none */
+/** Whether the operators after a window over batches run in this epoch.
+ *  @param every_ms  the window's slide; 0: there is no window */
 bool times_is_due(const struct times *t, int64_t every_ms);
 /** All stages have run. */
 void times_end_stages(struct times *t, const struct pool *pool);

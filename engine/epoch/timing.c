@@ -1,6 +1,6 @@
 #include "epoch/timing.h"
 
-/* Of what a new tail counts: one that took long for once is forgotten after some epochs. */
+/* A new tail has a weight of 1/NEW_SHARE in the average, so one slow epoch is soon forgotten. */
 #define NEW_SHARE 4
 
 void timing_begin(struct timing *t, const struct clock *clock)

@@ -148,7 +148,7 @@ static int prepare(struct reload *x)
 {
     int rc = x->is_tested ? script_tests_run(&x->runner->trials, x->options.source, &x->error) : 0;
     if (rc == 0 && x->options.share != NULL && !x->given.is_foreign) {
-        rc = script_check_check_topics(&x->run->job, &x->error);
+        rc = script_check_topics(&x->run->job, &x->error);
     }
     if (rc == 0 && !x->given.skips_trial) {
         rc = trial_run(&x->runner->trials, &x->options, x->records, &x->candidate.data, NULL,
@@ -353,7 +353,7 @@ static int check_cluster(struct reload *x)
         x->watcher.says(x->watcher.context,
                         "the option cluster changes only when an instance starts with this script");
     }
-    return script_check_check_names(&x->run->job, &x->error);
+    return script_check_names(&x->run->job, &x->error);
 }
 
 /* Compare the script with what the job has committed, which must be something. The store is closed

@@ -282,7 +282,7 @@ static void on_worked(void *context)
 static void hear_cluster(struct runner *r)
 {
     struct error e;
-    if (!runner_is_ending(r) && agreement_hear(r->agreement, &e) != 0) {
+    if (!runner_is_ending(r) && agreement_poll(r->agreement, &e) != 0) {
         fail_job(r, &e);
     } else if (!r->waits_to_begin && cluster_must_reassign(r->cluster)) {
         driver_wake(&r->now->driver);

@@ -30,9 +30,9 @@ static uint32_t row_count(const struct watermark_exchange *x)
     return row_of(x, EVENT_WATERMARKS + x->graph->stage_count, 0);
 }
 
-static int64_t smaller(int64_t a, int64_t b)
+static int64_t smaller(int64_t a, int64_t t)
 {
-    return a < b ? a : b;
+    return a < t ? a : t;
 }
 
 /* --- opening --- */
@@ -119,12 +119,12 @@ void watermark_exchange_resume(const struct watermark_exchange *x, uint32_t even
 /* --- draining --- */
 
 /* The least level of some shards in the current drain. */
-static uint32_t level_of(const struct watermark_exchange *x, const struct shard_table *b,
+static uint32_t level_of(const struct watermark_exchange *x, const struct shard_table *t,
                          uint32_t shards)
 {
     int64_t least = LEVELS;
     FOR_EACH_SHARD (shard, shards) {
-        int64_t sent = b->rows[ROW_DRAIN][shard];
+        int64_t sent = t->rows[ROW_DRAIN][shard];
         least = smaller(least, sent / LEVELS == (int64_t)x->drain ? sent % LEVELS : 0);
     }
     return (uint32_t)least;
@@ -178,8 +178,8 @@ int64_t watermark_exchange_received(const struct watermark_exchange *x, uint32_t
     if (!shards_have(x->shards, shard)) {
         return WATERMARK_NONE;
     }
-    const struct shard_table *b = next ? &x->received[shard].next : &x->received[shard].now;
-    return shard_table_least(b, row_of(x, EVENT_WATERMARKS + stage, event), SHARDS_ALL);
+    const struct shard_table *t = next ? &x->received[shard].next : &x->received[shard].now;
+    return shard_table_least(t, row_of(x, EVENT_WATERMARKS + stage, event), SHARDS_ALL);
 }
 
 /* All shards receive the same tables eventually, so any of them will do. */
@@ -191,21 +191,21 @@ static const struct shard_table *any_received(const struct watermark_exchange *x
 void watermark_exchange_add_reports(const struct watermark_exchange *x, uint32_t event,
                                     struct watermark *w)
 {
-    const struct shard_table *b = any_received(x);
+    const struct shard_table *t = any_received(x);
     FOR_EACH_SHARD (shard, SHARDS_ALL & ~x->shards) {
-        watermark_hear(w, shard, b->rows[row_of(x, EVENT_SEEN, event)][shard],
-                       b->rows[row_of(x, EVENT_LARGEST, event)][shard]);
+        watermark_hear(w, shard, t->rows[row_of(x, EVENT_SEEN, event)][shard],
+                       t->rows[row_of(x, EVENT_LARGEST, event)][shard]);
     }
 }
 
 static void report(struct watermark_exchange *x, uint32_t event, const struct watermark *w)
 {
-    struct shard_table *b = &x->sent.next;
+    struct shard_table *t = &x->sent.next;
     FOR_EACH_SHARD (shard, x->shards) {
-        b->rows[row_of(x, EVENT_SEEN, event)][shard] = watermark_of_shard(w, shard);
+        t->rows[row_of(x, EVENT_SEEN, event)][shard] = watermark_of_shard(w, shard);
     }
-    shard_table_set(b, row_of(x, EVENT_LARGEST, event), x->shards, w->next_largest_ms);
-    shard_table_set(b, row_of(x, EVENT_WATERMARK, event), x->shards, w->next_ms);
+    shard_table_set(t, row_of(x, EVENT_LARGEST, event), x->shards, w->next_largest_ms);
+    shard_table_set(t, row_of(x, EVENT_WATERMARK, event), x->shards, w->next_ms);
 }
 
 /* Set the output watermark for a stage, whose input has reached `ms` in this instance.

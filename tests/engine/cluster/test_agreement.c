@@ -51,7 +51,7 @@ static void hear(struct instance *i)
 {
     struct error e;
     usleep(1000);
-    assert_int_equal(agreement_hear(i->agreement, &e), 0);
+    assert_int_equal(agreement_poll(i->agreement, &e), 0);
 }
 
 static void a_script_is_accepted_when_all_records_have_arrived(void **state)
@@ -74,7 +74,7 @@ static void a_script_is_accepted_when_all_records_have_arrived(void **state)
     assert_int_equal(agreement_admit(a.agreement, &w->epochs->driver, 1, &e), 0);
 
     agreement_swapped(a.agreement, &(struct error){MILL_ESCRIPT, "its first epoch fails"});
-    assert_int_equal(agreement_hear(a.agreement, &e), MILL_ESCRIPT);
+    assert_int_equal(agreement_poll(a.agreement, &e), MILL_ESCRIPT);
     agreement_close(a.agreement);
 }
 

@@ -15,10 +15,10 @@ static const struct job *open_job(struct exchange_world *w, const char *steps)
 static void a_source_keeps_its_name(void **state)
 {
     struct error e;
-    assert_int_equal(script_check_check_names(open_job(*state, "messages:to_stdout()"), &e), 0);
+    assert_int_equal(script_check_names(open_job(*state, "messages:to_stdout()"), &e), 0);
     exchange_world_step(*state);
     const struct job *job = open_job(*state, "messages:named('in'):to_stdout()");
-    assert_int_equal(script_check_check_names(job, &e), MILL_EREFUSED);
+    assert_int_equal(script_check_names(job, &e), MILL_EREFUSED);
     assert_non_null(strstr(e.message, "cannot become \"in\""));
 }
 
@@ -31,9 +31,9 @@ static void a_new_state_needs_an_empty_changelog(void **state)
     struct error e;
     assert_int_equal(changelogs_create(job, &logs, &e), 0);
     mock.topic_create(w->kafka->cluster, logs->items[1].topic, 1, 1);
-    assert_int_equal(script_check_check_topics(job, &e), 0);
+    assert_int_equal(script_check_topics(job, &e), 0);
     kafka_world_send(w->kafka, logs->items[1].topic, 0, "change");
-    assert_int_equal(script_check_check_topics(job, &e), MILL_EREFUSED);
+    assert_int_equal(script_check_topics(job, &e), MILL_EREFUSED);
     changelogs_destroy(logs);
 }
 

@@ -28,7 +28,7 @@ static void expect(struct run *x, const char *topic, uint64_t round, bool reload
     assert_int_equal(x->runner.reloads != NULL, reloads);
     while (agreement_vote(x->runner.agreement)->current.round < round) {
         usleep(1000);
-        assert_int_equal(agreement_hear(x->runner.agreement, &x->error), 0);
+        assert_int_equal(agreement_poll(x->runner.agreement, &x->error), 0);
     }
     run_close(x);
 }
