@@ -1,4 +1,4 @@
-/* Goal: an epoch's times and its share of the input are those of section 2 of the design; an epoch
+/* Goal: an epoch's times and its share of the input follow docs/internals/epoch.md; an epoch
  * that is run again reads the same; stages run in their order on any number of workers; an epoch
  * ends when its time is up, the input is through, or somebody says so. Method: whole epochs without
  * threads or time (epoch_world.h); real folders. */
@@ -387,6 +387,100 @@ static void a_dropped_epoch_does_not_wait_for_space(void **state)
     assert_true(x->wake_us == 0 && x->driver.last.number == 0);
 }
 
+/* --- an exchange without brokers --- */
+
+static struct fake_exchange {
+    struct exchange base;
+    bool has_backlog;
+    bool is_draining;
+    uint32_t commits;
+    bool is_open;
+} fake;
+
+static int fake_open(struct exchange **result, const struct job *job, const struct pool *pool,
+                     struct error *e)
+{
+    (void)pool;
+    (void)e;
+    fake = (struct fake_exchange){{job->options.exchange_ops}, .is_open = true};
+    *result = &fake.base;
+    return 0;
+}
+
+static void fake_close(struct exchange *x)
+{
+    ((struct fake_exchange *)x)->is_open = false;
+}
+
+static void fake_begin(struct exchange *x, struct host_epoch *of)
+{
+    (void)x;
+    (void)of;
+}
+
+static int fake_take(struct exchange *x, struct error *e)
+{
+    (void)e;
+    return ((struct fake_exchange *)x)->has_backlog;
+}
+
+static bool fake_is_draining(const struct exchange *x)
+{
+    return ((const struct fake_exchange *)x)->is_draining;
+}
+
+static uint64_t fake_count(const struct exchange *x)
+{
+    (void)x;
+    return 0;
+}
+
+static void fake_commit_into(const struct exchange *x, struct store_batch *batch)
+{
+    (void)x;
+    (void)batch;
+}
+
+static void fake_committed(struct exchange *x)
+{
+    ((struct fake_exchange *)x)->commits++;
+}
+
+/* The script has no stages and no event time, so the other functions are not called. */
+static const struct exchange_ops fake_ops = {
+    .open = fake_open,
+    .close = fake_close,
+    .begin = fake_begin,
+    .take = fake_take,
+    .is_draining = fake_is_draining,
+    .count = fake_count,
+    .commit_into = fake_commit_into,
+    .committed = fake_committed,
+};
+
+static void a_backlog_and_a_drain_hold_the_sources(void **state)
+{
+    static const struct share share = {"cluster", .shards = SHARDS_ALL};
+    struct epochs *x = *state;
+    epochs_plan(x, "", "values:to_stdout()");
+    run_queue(x->run, "[1]");
+    run_queue(x->run, "[2]");
+    x->run->options.job =
+        (struct job_options){.capture = true, .share = &share, .exchange_ops = &fake_ops};
+    epochs_open(x);
+    fake.has_backlog = true;
+    epochs_commit(x);
+    fake.has_backlog = false;
+    fake.is_draining = true;
+    epochs_commit(x);
+    assert_int_equal(x->driver.total_records, 0);
+    fake.is_draining = false;
+    epochs_commit(x);
+    assert_string_equal(epochs_rows(x, 0), "1\n");
+    epochs_close(x);
+    assert_true(fake.commits == 3 && !fake.is_open);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, epochs_begin_test, epochs_end_test)
 
 TEST_SUITE()
@@ -410,6 +504,7 @@ TEST_SUITE()
         TEST(the_status_follows_an_epoch_through_a_full_disk),
         TEST(a_commit_that_has_begun_completes_after_a_drop),
         TEST(a_dropped_epoch_does_not_wait_for_space),
+        TEST(a_backlog_and_a_drain_hold_the_sources),
     };
     return cmocka_run_group_tests(tests, job_group_begin, job_group_end);
 }
