@@ -10,6 +10,7 @@
 #include "epoch/rejects_pack.h"
 #include "reload/candidate.h"
 #include "reload/trial.h"
+#include "run/background.h"
 #include "script/values.h"
 
 #define STEP_PREFIX   "step-" /* as compile/steps.lua names their outputs */
@@ -32,7 +33,6 @@ struct look {
     uint32_t limit;
     struct step steps[GRAPH_OUTPUTS_MAX]; /* by output */
     struct buffer answer;
-    uv_work_t work;
     struct error error;
 };
 
@@ -128,9 +128,9 @@ static void look_at(void *context, const struct driver *d)
     rejects_pack(d->job, &d->commit.rejects.run, &x->answer);
 }
 
-static void on_work(uv_work_t *work)
+static void on_work(void *context)
 {
-    struct look *x = work->data;
+    struct look *x = context;
     struct trial_looker looker = {look_at, x};
     int rc = candidate_load(&x->candidate, &x->options, &x->error);
     rc = rc == 0 ? trial_run(&x->runner->trials, &x->options, x->candidate.records,
@@ -150,10 +150,9 @@ static void destroy(struct look *x)
     memory_free(x);
 }
 
-static void on_done(uv_work_t *work, int status)
+static void on_done(void *context)
 {
-    struct look *x = work->data;
-    check(status == 0);
+    struct look *x = context;
     candidate_give_records(&x->candidate, x->runner);
     if (x->runner->ending.end == RUNNER_RUNS) {
         x->done(x->context, &x->answer, x->error.code == 0 ? NULL : &x->error);
@@ -234,7 +233,7 @@ void inspect_steps_begin(struct runner *r, struct slice request, inspect_steps_f
     }
     struct look *x = memory_zero(1, sizeof *x);
     double limit = number_of(request, "limit", LIMIT_DEFAULT);
-    *x = (struct look){.runner = r, .done = done, .context = context, .work = {.data = x}};
+    *x = (struct look){.runner = r, .done = done, .context = context};
     x->limit = limit >= 0 && limit <= LIMIT_MAX ? (uint32_t)limit : LIMIT_DEFAULT;
     x->options = r->now->job.options;
     buffer_init(&x->answer, LIMIT_CONTROL_ANSWER_BYTES);
@@ -251,6 +250,5 @@ void inspect_steps_begin(struct runner *r, struct slice request, inspect_steps_f
         return;
     }
     source_text_push(x->candidate.lua.L, x->options.source);
-    rc = uv_queue_work(&r->loop.uv, &x->work, on_work, on_done);
-    check(rc == 0);
+    background_run(&r->loop.uv, on_work, on_done, x);
 }
