@@ -7,19 +7,11 @@
 #include "base/file.h"
 #include "base/limits.h"
 #include "base/memory.h"
+#include "source/files/line_counter.h"
 #include "source/files/text_stream.h"
 #include "source/source.h"
 
 #define STEP_BYTES (256 * KIB)
-
-static uint64_t count_ends(const char *text, size_t size)
-{
-    uint64_t count = 0;
-    for (size_t i = 0; i < size; i++) {
-        count += text[i] == '\n';
-    }
-    return count;
-}
 
 struct text {
     int fd;
@@ -64,7 +56,7 @@ static void count_on(const struct text *t, struct line_place *p, uint64_t end)
     while (p->offset < end && got > 0) {
         size_t size = (size_t)least_offset(end - p->offset, STEP_BYTES);
         got = read_text(t, text, size, p->offset);
-        p->lines += count_ends(text, got);
+        p->lines += line_ends_count(text, got);
         p->offset += got;
     }
     memory_free(text);
