@@ -89,8 +89,7 @@ KINDS = {
     "FRESH": (HalfFresh, "FRESH"),
 }
 
-# A hidden file that is missing beside a good STORE means published (design.md 3.4); the others need
-# not be there.
+# A hidden file that is missing beside a good STORE means published; the others need not be there.
 GONE_IS_KNOWN = ("LOCK", "FRESH", "an open file of rows", "a hidden part")
 
 
