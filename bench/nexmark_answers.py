@@ -6,8 +6,13 @@ import re
 import sqlite3
 from pathlib import Path
 
-QUERIES = Path(__file__).resolve().parents[1] / "tests" / "nexmark" / "queries.sql"
-SQL = dict(re.findall(r"^-- (q\d+)\n(.+?;)$", QUERIES.read_text(encoding="ascii"), re.M | re.S))
+
+def read_queries(path: Path) -> dict[str, str]:
+    """The statements of a file of SQL, by the names in the comments above them."""
+    return dict(re.findall(r"^-- (q\d+)\n(.+?);$", path.read_text(encoding="ascii"), re.M | re.S))
+
+
+SQL = read_queries(Path(__file__).resolve().parents[1] / "tests" / "nexmark" / "queries.sql")
 TYPES = ("person", "auction", "bid")
 
 

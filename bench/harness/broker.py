@@ -6,6 +6,7 @@ import os
 import subprocess
 import uuid
 
+from . import engines
 from .places import ROOT
 from .programs import call, say
 
@@ -17,6 +18,7 @@ def address():
     """Start it, unless TIDEMILL_TEST_KAFKA names one. @return "" if it cannot be started"""
     if "TIDEMILL_TEST_KAFKA" in os.environ:
         return os.environ["TIDEMILL_TEST_KAFKA"]
+    engines.require("java", "mvn")
     say("starting Kafka")
     process = subprocess.Popen([ROOT / "tests/kafka/broker.py"], stdout=subprocess.PIPE, text=True)
     atexit.register(process.wait)

@@ -7,13 +7,12 @@ import collections
 import contextlib
 import random
 import re
-import shutil
 import signal
 import subprocess
 import time
 from pathlib import Path
 
-from . import broker
+from . import broker, engines
 from .kafka_ysb import kcat
 from .places import BENCH
 from .programs import TIMEOUT_S, Failure, call, say, scratch
@@ -70,10 +69,12 @@ class ClusterCpu(Workload):
     variants = ["states-1", "states-3", "windows-1", "windows-3"]
     base = {"states-3": "states-1", "windows-3": "windows-1"}
     measures = [CPU, RATE]
+    needs_java = True
 
     def prepare(self):
-        if not self.sizes.with_peers or not shutil.which("kcat") or not broker.address():
-            return "it needs a broker and kcat"
+        engines.require("kcat")
+        if not broker.address():
+            return "it needs a broker"
         say(f"making {self.sizes.events} events")
         self.events = scratch("cluster_events")
         self.rows = generate(self.events, self.sizes.events)

@@ -21,9 +21,10 @@ class KafkaIdentity(Workload):
     variants = [f"{kind}-{size}" for size in COUNTS for kind in ("hand", "ours", "idempotent")]
     base = {f"{kind}-{size}": f"hand-{size}" for size in COUNTS for kind in ("ours", "idempotent")}
     measures = [CPU_RATE, RATE, MEMORY]
+    needs_java = True
 
     def prepare(self):
-        if not self.sizes.with_peers or not broker.address():
+        if not broker.address():
             return "it needs a broker"
         self.measure = self.build.measure()
         topics = contextlib.ExitStack()

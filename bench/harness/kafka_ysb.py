@@ -5,19 +5,14 @@ grows, so the last message of a key counts.
 """
 import atexit
 import contextlib
-import shutil
 import uuid
-from statistics import median
 
-from . import broker
-from .peers import JVM
-from .places import BENCH, BUILD, PEERS, ROOT
+from . import broker, engines
+from .places import BENCH
 from .programs import call, run, say, scratch
-from .report import ratios
+from .report import ratio_notes
 from .workloads import MEMORY, Workload
 from .ysb import CPU, RATE, add_rates, generated
-
-STREAMS = PEERS / "kstreams" / "Streams.java"
 
 
 def kcat(*arguments):
@@ -37,27 +32,22 @@ def read_views(topic):
     return {(campaign, int(start)): int(views) for campaign, start, views in rows}
 
 
-def compile_streams():
-    """@return its class path"""
-    jars = call([ROOT / "tools" / "jars", PEERS / "kafka" / "pom.xml"])
-    call(["javac", "-proc:none", "-cp", jars, "-d", BUILD / "kstreams", STREAMS])
-    return f"{BUILD / 'kstreams'}:{jars}"
-
-
 class KafkaYsb(Workload):
     name = "kafka_ysb"
     title = "topic to topic, 2 workers or threads, a transaction a second; without the broker's CPU"
     variants = ["ads", "kstreams", "reading"]
     base = {"kstreams": "ads", "reading": "ads"}
     measures = [CPU, RATE, MEMORY]
+    needs_java = True
 
     def prepare(self):
-        has_tools = STREAMS.exists() and shutil.which("kcat") and shutil.which("javac")
-        if not self.sizes.with_peers or not has_tools or not broker.address():
-            return f"it needs a broker, kcat, javac and {STREAMS} (PEERS)"
+        engines.require("kcat")
+        if "kstreams" in self.variants:
+            engines.kafka_streams(scratch(self.name), [])  # fetches it before the first run
+        if not broker.address():
+            return "it needs a broker"
         self.measure = self.build.measure()
         self.events = generated(self.build, self.sizes.events)
-        self.class_path = compile_streams()
         topics = contextlib.ExitStack()
         atexit.register(topics.close)
         self.source = topics.enter_context(broker.topic(self.build))
@@ -65,10 +55,9 @@ class KafkaYsb(Workload):
         return None
 
     def command(self, variant, folder, application):
-        if variant == "kstreams":  # with less grace it drops views when it repartitions a backlog
-            return ["java", "-Xmx4g", "-Xms4g", *JVM.split(), "-Dpeers.grace=3600",
-                    "-cp", self.class_path, "Streams", "ysb", broker.address(), self.source,
-                    application, folder / "data", self.events.ads]
+        if variant == "kstreams":
+            return engines.kafka_streams(folder, [broker.address(), self.source, application,
+                                                  folder / "data", self.events.ads])
         return [self.build.tidemill, "run", "--once", "--quiet", "--cut", "time",
                 "--option", "workers=2", "--data", folder / "data",
                 "--set", f"brokers={broker.address()}", "--set", f"ads={self.events.ads}",
@@ -95,6 +84,4 @@ class KafkaYsb(Workload):
         return result
 
     def notes(self, records):
-        found = {name: ratios(records, "kstreams", name, CPU.key) for name in ("ads", "reading")}
-        return [f"Kafka Streams takes {median(ratio):.1f} times the CPU of {name}"
-                for name, ratio in found.items() if ratio]
+        return ratio_notes(records, [("kstreams", "ads"), ("kstreams", "reading")])

@@ -1,17 +1,14 @@
-"""The queries of scripts/nexmark over a million auctions, bids and persons: ours, and others'.
+"""The queries of scripts/nexmark over a million auctions, bids and persons.
 
-Every output of ours is compared with SQLite's answer (nexmark_answers.py)."""
+Every output is compared with SQLite's answer (nexmark_answers.py)."""
 import hashlib
-import os
 
 from nexmark_answers import SQL, ask, difference, load, rows_of
 
 from . import machine
-from .peers import prepared
 from .places import DATA, ROOT
 from .programs import call, run, say, scratch
-from .report import Measure, quantile, ratios
-from .warm_flink import WarmFlink
+from .report import Measure
 from .words import Folder, replace_whole
 from .workloads import MEMORY, Workload
 from .ysb import CPU, add_rates
@@ -82,6 +79,7 @@ class Nexmark(Workload):
     title = "the queries of scripts/nexmark, exactly once, rows to standard output; -1, -2: workers"
     variants = [f"{query}-{workers}" for query in QUERIES for workers in (1, 2)]
     base = {f"{query}-2": f"{query}-1" for query in QUERIES}
+    own_variants = variants
     measures = [CPU, RATE, MEMORY]
 
     def prepare(self):
@@ -91,56 +89,3 @@ class Nexmark(Workload):
     def run(self, variant):
         query, workers = variant.split("-")
         return run_query(self.measure, self.build.tidemill, self.events, query, workers)
-
-
-FLINK_QUERIES = [query for query in QUERIES if query != "q6"]  # its SQL has none
-
-# Its file sink refuses the queries that update their rows: these never have an output.
-UPDATING = {"q4", "q9", "q15", "q16", "q17", "q18", "q19"}
-SETTINGS = {"flink": "hashmap", "blackhole": "hashmap:blackhole"}
-THEIRS = [(query, kind) for query in FLINK_QUERIES for kind in SETTINGS
-          if kind == "flink" or query not in UPDATING]
-
-
-class NexmarkPeers(Workload):
-    name = "nexmark_peers"
-    title = "CPU seconds for a million events; ours with 2 workers, Flink SQL in a warm JVM"
-    variants = [name for query in FLINK_QUERIES
-                for name in (query, *(f"{q}-{kind}" for q, kind in THEIRS if q == query))]
-    base = {f"{query}-{kind}": query for query, kind in THEIRS}
-    measures = [CPU, MEMORY]
-
-    def prepare(self):
-        left_out = prepared(self.sizes, ["build/flink/peers-flink.jar", "venv/bin/python"])
-        if left_out:
-            return left_out
-        self.measure = self.build.measure()
-        self.events = generated(self.build, self.sizes.auction_events)
-        self.flinks = {}
-        return None
-
-    def groups(self):
-        """A query at a time, since each of its JVMs holds gigabytes."""
-        for query in FLINK_QUERIES:
-            try:
-                yield [name for name in self.variants if name.partition("-")[0] == query]
-            finally:
-                while self.flinks:
-                    self.flinks.popitem()[1].close()
-
-    def run(self, variant):
-        query, _, kind = variant.partition("-")
-        if not kind:
-            return run_query(self.measure, self.build.tidemill, self.events, query,
-                             os.cpu_count())
-        if variant not in self.flinks:
-            self.flinks[variant] = WarmFlink(query, SETTINGS[kind], self.events, self.runs)
-        result = self.flinks[variant].run()
-        add_rates(result, self.events.count)
-        return result
-
-    def notes(self, records):
-        found = {name: ratios(records, name, query, "cpu_s_per_m")
-                 for name, query in self.base.items()}
-        return [f"{name} takes {quantile(ratio, 0.5):.1f} times the CPU of ours"
-                for name, ratio in found.items() if ratio]

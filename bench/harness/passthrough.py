@@ -102,6 +102,7 @@ class JsonPassthrough(Workload):
     name = "json_passthrough"
     title = "JSON files to JSON files, exactly once, epochs of 1 s; -1 and -2: workers"
     variants = ["copy-1", "filter-1", "rename-1", "spoiled-1", "rename-2"]
+    own_variants = variants
     base = {"spoiled-1": "rename-1", "rename-2": "rename-1"}
     measures = [SPEED, CPU, MEMORY]
 

@@ -1,5 +1,4 @@
 """Where everything is, and the sizes of a session of benchmarks."""
-import os
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -7,8 +6,7 @@ ROOT = Path(__file__).resolve().parents[2]
 BENCH = ROOT / "bench"
 BUILD = ROOT / "build" / "bench"
 DATA = BUILD / "data"
-PEERS = Path(os.environ.get("PEERS", ROOT / ".." / "shared" / "peers")).resolve()
-PEERS_HOME = Path(os.environ.get("PEERS_HOME", "/tmp/peers")).resolve()
+PEERS = BENCH / "peers"
 
 WORDS = 36_500_000  # 200 MB
 FILES = 8
@@ -31,11 +29,11 @@ class Sizes:
     starts: int = 20
     latency_ms: int = 5_000  # for which lines are sent
     quiet_s: float = 60  # most that a workload waits for a quiet machine
-    with_peers: bool = True
+    warming_jobs: int = 2  # that a JVM of Flink SQL runs before it is measured
     results: Path = BUILD / "results.jsonl"
 
     @staticmethod
     def quick():
         return Sizes(runs=1, words=182_500, events=20_000, auction_events=2_000, copies=1,
-                     commits=4, commit_keys=2_000, starts=2, quiet_s=0, with_peers=False,
+                     commits=4, commit_keys=2_000, starts=2, quiet_s=0, warming_jobs=0,
                      latency_ms=100, results=BUILD / "quick.jsonl")

@@ -36,7 +36,7 @@ class PostgresUpsert(Workload):
     def prepare(self):
         kind = runpy.run_path(str(ROOT / "tests/databases/servers.py"))["Postgres"]
         if not (kind.programs / "initdb").exists():
-            return "PostgreSQL is not installed; tools/setup --for-tests does that"
+            return "PostgreSQL is not installed; tools/setup --for-all-tests does that"
         server = kind(settings=["autovacuum=off"])
         atexit.register(server.close)
         self.url = f"postgres://mill@127.0.0.1:{server.start().port}/postgres"

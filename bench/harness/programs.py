@@ -15,7 +15,11 @@ TIMEOUT_S = 600
 
 
 class Failure(Exception):
-    """Something that a person has to mend; the text says what."""
+    """Something that a person has to fix; the text says what."""
+
+
+class Unavailable(Failure):
+    """A workload needs something that cannot be installed. The other workloads can still run."""
 
 
 def call(command, **options):

@@ -1,8 +1,10 @@
 """Figures of many runs as a table. What compares two programs is taken round by round: in each
 round they ran one after the other, on the same machine in the same mood."""
 import os
+from collections.abc import Iterable
 from dataclasses import dataclass
 from statistics import median
+from typing import Any
 
 
 @dataclass
@@ -32,6 +34,16 @@ def ratios(records, variant, base, key):
     """One ratio for each round in which both were right."""
     ours, theirs = values_of(records, variant, key), values_of(records, base, key)
     return [ours[n] / theirs[n] for n in ours if theirs.get(n)]
+
+
+def ratio_notes(records: list[dict[str, Any]], pairs: Iterable[tuple[str, str]],
+                key: str = "cpu_s_per_m", digits: int = 1) -> list[str]:
+    """A line for each pair of a variant and its base, with the ratio of their CPU times."""
+    found = {pair: ratios(records, *pair, key) for pair in pairs}
+    show = f"{{:.{digits}f}}".format
+    return [f"{variant} takes {show(median(rounds))} times the CPU of {base} "
+            f"({show(min(rounds))} to {show(max(rounds))})"
+            for (variant, base), rounds in found.items() if rounds]
 
 
 def _measure_cells(records, variant, base, measure):

@@ -23,9 +23,10 @@ class Takeover(Workload):
     title = "three standbys, one is killed: until all shards give rows again"
     variants = ["standby"]
     measures = [Measure("beyond_session_s", "s beyond the session", digits=2, in_full=True)]
+    needs_java = True
 
     def prepare(self):
-        if not self.sizes.with_peers or not broker.address():
+        if not broker.address():
             return "it needs a broker"
         self.ends = contextlib.ExitStack()
         atexit.register(self.ends.close)

@@ -7,11 +7,14 @@ import json
 import re
 import shutil
 from statistics import median
+from typing import Any
 
 from . import machine, words
 from .places import BENCH, ROOT
 from .programs import run, scratch
 from .report import Measure, quantile, ratios, values_of
+
+Result = dict[str, Any]
 
 USER_SCRIPT = ROOT / "scripts" / "wordcount.lua"
 NATIVE_SCRIPT = BENCH / "wordcount_native.lua"
@@ -27,11 +30,19 @@ class Workload:
     name = title = ""
     variants: list[str] = []
     base: dict[str, str] = {}  # variant -> the one that it is compared with
+    own_variants: list[str] = []  # those that --against runs with two builds of tidemill
     measures: list[Measure] = []
+    needs_java = False  # then --quick runs it only if it is named
 
     def __init__(self, build, sizes):
         self.build, self.sizes = build, sizes
         self.runs = sizes.runs
+
+    def keep_only(self, names: list[str]) -> str | None:
+        """Drop the variants that --only does not name. @return why it is left out, or None"""
+        known = self.variants
+        self.variants = [v for v in known if v in names or v.partition("-")[0] in names]
+        return None if self.variants else f"--only names none of {', '.join(known)}"
 
     def prepare(self):
         """Build and make what is needed. @return why it is left out; None when it is not"""
@@ -81,6 +92,7 @@ class WordCount(Workload):
     title = "files to files, exactly once, against C by hand; -1 and -2: workers or threads"
     variants = ["c-1", "user-1", "native-1", "c-2", "user-2", "native-2"]
     base = {"user-1": "c-1", "native-1": "c-1", "user-2": "c-2", "native-2": "c-2"}
+    own_variants = list(base)
     measures = [RATE, CPU_RATE, CPU, MEMORY]
 
     def prepare(self):

@@ -1,15 +1,13 @@
-"""The Yahoo streaming benchmark, JSON files to JSON files: ours, one written by hand, and others.
+"""The Yahoo streaming benchmark, JSON files to JSON files: ours, and one written by hand.
 
 Views of 1,000 ads are counted by campaign and window of 10 s; the watermark is 60 s behind, so that
 no event is late. What must come out is recomputed in Python.
 """
 import json
-import os
 from collections import Counter
 
 from . import machine
-from .peers import JVM, prepared, run_peer
-from .places import DATA, EVENT_FILES, PEERS_HOME, ROOT
+from .places import DATA, EVENT_FILES, ROOT
 from .programs import call, run, say, scratch
 from .report import Measure, quantile, ratios
 from .words import Folder, parts, replace_whole
@@ -121,6 +119,7 @@ class Ysb(Workload):
     title = "ads.lua, exactly once, epochs of 1 s, against C++ by hand; -1 and -2: workers, threads"
     variants = ["hand-1", "ads-1", "hand-2", "ads-2"]
     base = {"ads-1": "hand-1", "ads-2": "hand-2"}
+    own_variants = list(base)
     measures = [RATE, CPU, MEMORY]
 
     def prepare(self):
@@ -146,74 +145,4 @@ class Ysb(Workload):
             if found:
                 lines.append(f"{workers} workers: the CPU of the program by hand is "
                              f"{quantile(found, 0.5):.0%} of ours")
-        return lines
-
-
-# Their best settings: ../shared/peers/results.md.
-ENGINES = {
-    "flink": (["flink", "ysb", "hashmap"], {"PEERS_JVM": JVM}),
-    "spark": (["spark", "ysb", "default:all"], {}),
-    "duckdb": (["duckdb", "ysb"], {}),
-    "timely": (["timely", "ysb"], {}),
-    "dbsp": (["dbsp", "ysb"], {}),
-}
-ON_REQUEST = ["timely", "dbsp"]  # their setup.sh builds these only when they are named
-NEEDED = ["data/ysb", "data/ads.csv", "data/ysb.records", "oracle/ysb.csv",
-          "build/flink/peers-flink.jar", "venv/bin/spark-submit"]
-
-
-class YsbPeers(Workload):
-    name = "ysb_peers"
-    title = "CPU seconds for a million events; ours: 2 workers, epochs of 1 s, as theirs"
-    variants = ["ads", *ENGINES]
-    base = {name: "ads" for name in ENGINES}
-    measures = [CPU, RATE, MEMORY]
-
-    def prepare(self):
-        left_out = prepared(self.sizes, NEEDED)
-        if left_out:
-            return left_out
-        self.measure = self.build.measure()
-        for name in ON_REQUEST:
-            left_out = prepared(self.sizes, [f"build/{name}/target"])
-            if left_out:
-                say(f"{name} is left out: {left_out}")
-                self.variants = [variant for variant in self.variants if variant != name]
-        count = int((PEERS_HOME / "data" / "ysb.records").read_text(encoding="ascii"))
-        expected = DATA / "ysb-peers.expected"
-        ads = DATA / "ysb-peers-ads.csv"
-        replace_whole(expected, self._translate)
-        replace_whole(ads, self._name_columns)
-        self.events = Events(PEERS_HOME / "data" / "ysb", ads, count, expected)
-        return None
-
-    @staticmethod
-    def _name_columns(into):
-        rows = (PEERS_HOME / "data" / "ads.csv").read_text(encoding="ascii")
-        into.write_text("ad_id,campaign_id\n" + rows, encoding="ascii")
-
-    @staticmethod
-    def _translate(into):
-        with open(PEERS_HOME / "oracle" / "ysb.csv", encoding="ascii") as file:
-            fields = (line.strip().split(",") for line in file)
-            rows = [[campaign, int(start), int(views)] for campaign, start, views in fields]
-        into.write_text(json.dumps(rows), encoding="ascii")
-
-    def run(self, variant):
-        folder = scratch(self.name)
-        if variant not in ENGINES:
-            command = command_of(self.build.tidemill, folder, self.events, os.cpu_count())
-            return count_events(self.measure, self.events, command, folder / "out")
-        arguments, settings = ENGINES[variant]
-        result = run_peer(arguments, settings, folder)
-        result.update(events=result.get("records"), events_per_s=result.get("wall_rps"))
-        return result
-
-    def notes(self, records):
-        lines = []
-        for variant in ENGINES:
-            found = ratios(records, variant, "ads", "cpu_s_per_m")
-            if found:
-                lines.append(f"{variant} takes {quantile(found, 0.5):.1f} times the CPU "
-                             "of ours")
         return lines

@@ -1,0 +1,40 @@
+"""Compares two builds of tidemill on a workload: `bench/run --against OTHER`.
+
+Both run the scripts of this tree on the same data, and the rows of both are checked.
+"""
+from .programs import Build
+from .report import Measure, ratio_notes
+from .workloads import MEMORY, Result, Workload
+
+OTHER = "-other"
+
+
+class TwoBuilds(Workload):
+    """Runs each of the workload's `own_variants`, and then the same with the other build."""
+
+    measures = [Measure("cpu_s", "CPU s", digits=3, in_full=True, ratio=True),
+                Measure("wall_s", "wall s", ratio=True), MEMORY]
+
+    def __init__(self, workload: Workload, other: Build) -> None:
+        super().__init__(workload.build, workload.sizes)
+        self.this, self.other = workload, type(workload)(other, workload.sizes)
+        self.name = workload.name
+        self.title = f"{workload.build.tidemill}; {OTHER} is {other.tidemill}"
+        self.base = {name: name + OTHER for name in workload.own_variants}
+        self.variants = [name for pair in self.base.items() for name in pair]
+
+    def keep_only(self, names: list[str]) -> str | None:
+        left_out = super().keep_only(names)
+        self.variants = [name for pair in self.base.items() if pair[0] in self.variants
+                         for name in pair]
+        return left_out
+
+    def prepare(self) -> str | None:
+        return self.this.prepare() or self.other.prepare()
+
+    def run(self, variant: str) -> Result:
+        workload = self.other if variant.endswith(OTHER) else self.this
+        return workload.run(variant.removesuffix(OTHER))
+
+    def notes(self, records: list[Result]) -> list[str]:
+        return ratio_notes(records, self.base.items(), key="cpu_s", digits=3)

@@ -1,0 +1,108 @@
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Paths;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.PriorityQueue;
+import org.apache.flink.api.common.eventtime.WatermarkStrategy;
+import org.apache.flink.api.common.serialization.SimpleStringEncoder;
+import org.apache.flink.configuration.Configuration;
+import org.apache.flink.connector.file.sink.FileSink;
+import org.apache.flink.connector.file.src.FileSource;
+import org.apache.flink.connector.file.src.FileSourceSplit;
+import org.apache.flink.connector.file.src.assigners.FileSplitAssigner;
+import org.apache.flink.connector.file.src.reader.TextLineInputFormat;
+import org.apache.flink.core.fs.Path;
+import org.apache.flink.streaming.api.datastream.DataStream;
+import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
+import org.apache.flink.streaming.api.functions.sink.filesystem.rollingpolicies.*;
+
+/** What the Flink jobs share: the settings, an ordered file source, an exactly-once file sink. */
+final class Jobs {
+    private static final List<String> ADDRESSES = List.of("rest.address", "rest.bind-address",
+        "jobmanager.rpc.address", "jobmanager.bind-host", "taskmanager.host",
+        "taskmanager.bind-host");
+
+    private Jobs() {}
+
+    /** A cluster inside this JVM, which listens on loopback only. */
+    static Configuration settings(String dataFolder) {
+        var settings = new Configuration();
+        ADDRESSES.forEach(name -> settings.setString(name, "127.0.0.1"));
+        settings.setString("execution.runtime-mode", "STREAMING");
+        settings.setString("execution.checkpointing.interval", "1 s");
+        settings.setString("execution.checkpointing.mode", "EXACTLY_ONCE");
+        settings.setString("execution.checkpointing.dir", "file://" + dataFolder);
+        settings.setString("state.backend.type", "hashmap"); // faster than RocksDB
+        settings.setString("restart-strategy.type", "none"); // a job that fails must end
+        settings.setString("pipeline.object-reuse", "true");
+        settings.setString("parallelism.default", "2");
+        settings.setString("taskmanager.memory.managed.size", "2g");
+        settings.setString("taskmanager.memory.network.min", "256m");
+        settings.setString("taskmanager.memory.network.max", "256m");
+        settings.setString("table.local-time-zone", "UTC");
+        return settings;
+    }
+
+    /** Lets SQL aggregate several rows before it touches the state. */
+    static void enableMiniBatches(Configuration settings, String latency, int rows) {
+        settings.setString("table.exec.mini-batch.enabled", "true");
+        settings.setString("table.exec.mini-batch.allow-latency", latency);
+        settings.setString("table.exec.mini-batch.size", String.valueOf(rows));
+    }
+
+    /**
+     * Hands out files in the order of their names. Flink's own assigners promise no order, so most
+     * events would be dropped as late.
+     */
+    static class InOrder implements FileSplitAssigner {
+        private final PriorityQueue<FileSourceSplit> splits = new PriorityQueue<>(
+            Comparator.comparing((FileSourceSplit split) -> split.path().toString())
+                .thenComparing(FileSourceSplit::offset));
+
+        InOrder(Collection<FileSourceSplit> first) {
+            splits.addAll(first);
+        }
+
+        @Override
+        public Optional<FileSourceSplit> getNext(String host) {
+            return Optional.ofNullable(splits.poll());
+        }
+
+        @Override
+        public void addSplits(Collection<FileSourceSplit> more) {
+            splits.addAll(more);
+        }
+
+        @Override
+        public Collection<FileSourceSplit> remainingSplits() {
+            return new ArrayList<>(splits);
+        }
+    }
+
+    static DataStream<String> lines(StreamExecutionEnvironment flink, String folder) {
+        var source = FileSource.forRecordStreamFormat(new TextLineInputFormat(), new Path(folder))
+            .setSplitAssigner(InOrder::new)
+            .build();
+        return flink.fromSource(source, WatermarkStrategy.noWatermarks(), "lines");
+    }
+
+    static FileSink<String> files(String folder) {
+        return FileSink.forRowFormat(new Path(folder), new SimpleStringEncoder<String>())
+            .withRollingPolicy(OnCheckpointRollingPolicy.build())
+            .build();
+    }
+
+    /** Reads a CSV file that has a header and two columns. */
+    static Map<String, String> readTable(String path) throws IOException {
+        var table = new HashMap<String, String>();
+        Files.readAllLines(Paths.get(path)).stream().skip(1).map(line -> line.split(",", 2))
+            .forEach(fields -> table.put(fields[0], fields[1]));
+        return table;
+    }
+}

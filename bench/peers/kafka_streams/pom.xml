@@ -1,0 +1,23 @@
+<!-- The jars of Kafka Streams, for the job in this folder. tools/jars fetches them. -->
+<project>
+  <modelVersion>4.0.0</modelVersion>
+  <groupId>tidemill</groupId>
+  <artifactId>kafka-streams</artifactId>
+  <version>1</version>
+  <packaging>pom</packaging>
+  <properties>
+    <kafka.version>4.3.1</kafka.version>
+  </properties>
+  <dependencies>
+    <dependency>
+      <groupId>org.apache.kafka</groupId>
+      <artifactId>kafka-streams</artifactId>
+      <version>${kafka.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.logging.log4j</groupId>
+      <artifactId>log4j-slf4j-impl</artifactId>
+      <version>2.25.4</version>
+    </dependency>
+  </dependencies>
+</project>
