@@ -31,7 +31,7 @@ static void on_stuck(void *context, const struct watch *w)
     (void)context;
     (void)w;
     log_error("a function is stuck inside a C function (a pattern that backtracks without end?) "
-              "and cannot be stopped; ending. What was committed is safe");
+              "and cannot be stopped; exiting. What was committed is safe");
     _Exit(1);
 }
 

@@ -275,7 +275,7 @@ int disk_look(const struct disk *d, const char *path, struct disk_entry *entry, 
     *entry = (struct disk_entry){0};
     if (stat(path, &s) != 0) {
         bool absent = errno == ENOENT || errno == ENOTDIR;
-        return absent ? 0 : error_set_system(e, errno, "cannot look at %s", path);
+        return absent ? 0 : error_set_system(e, errno, "cannot stat %s", path);
     }
     entry->exists = true;
     entry->is_folder = S_ISDIR(s.st_mode);

@@ -32,7 +32,7 @@
     X(MILL_EPIPE, "the reader of standard output went away", false, 1)                             \
     X(MILL_ESTOPPED, "stopped", false, 1)                                                          \
     X(MILL_EDOWN, "a server cannot be reached", false, 1)                                          \
-    X(MILL_EREJECTED, "a server does not take the rows", false, 1)
+    X(MILL_EREJECTED, "a server rejects the rows", false, 1)
 
 #define ERROR_AS_ENUM(name, text, fatal, exit_code) name##_INDEX,
 enum error_index { MILL_OK_INDEX, ERROR_CODES(ERROR_AS_ENUM) ERROR_INDEX_COUNT };

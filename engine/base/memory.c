@@ -61,7 +61,7 @@ void memory_will_fill(const void *block, size_t size)
 
 __attribute__((cold)) void memory_end(size_t size)
 {
-    fprintf(stderr, "tidemill: out of memory (%zu bytes asked); what was committed is safe\n",
+    fprintf(stderr, "tidemill: out of memory (%zu bytes requested); what was committed is safe\n",
             size);
     exit(1);
 }

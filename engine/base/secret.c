@@ -60,7 +60,7 @@ static char *read_file(const char *path, struct error *e)
         return NULL;
     }
     if (size > LIMIT_SECRET_BYTES || memchr(bytes, '\0', size) != NULL) {
-        error_set(e, MILL_EINVAL, "%s is not a text of at most %d KiB", path,
+        error_set(e, MILL_EINVAL, "%s is not text of at most %d KiB", path,
                   (int)(LIMIT_SECRET_BYTES / KIB));
         return NULL;
     }

@@ -117,7 +117,7 @@ static int read_avro(struct confluent_reader *r, struct part *part, struct slice
     if (!has_header(*bytes)) {
         return error_set(
             e, MILL_ECORRUPT,
-            "the %s does not begin with Confluent's header: a byte 0 and the id of a schema",
+            "the %s does not begin with Confluent's header: a zero byte and the id of a schema",
             part->name);
     }
     uint32_t id = bytes_get_u32(bytes->data + 1);

@@ -242,7 +242,7 @@ static void warn_of_passwords(const struct kafka_client *c)
         for (size_t k = 0; k < sizeof endings / sizeof *endings; k++) {
             if (text_ends_with(name, endings[k]) && !secret_is_in(s->text)) {
                 log_warn_once(name,
-                              "%s: %s is given as text, which the data directory keeps; write "
+                              "%s: %s is given as text, which the data directory saves; write "
                               "mill.secret(\"NAME\") instead",
                               c->label, name);
             }

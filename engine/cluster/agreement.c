@@ -132,7 +132,7 @@ static void load(struct agreement *a, const struct vote_script *wanted)
 static bool obtain(struct agreement *a, const struct vote_script *wanted)
 {
     if (a->offer.script != NULL && a->offer_hash != wanted->hash) {
-        turn_down(a, "the cluster is going over to another script; try again");
+        turn_down(a, "the cluster is switching to another script; try again");
     } else if (a->offer.script == NULL && a->loading.round == 0) {
         load(a, wanted);
     }
@@ -210,7 +210,7 @@ static void propose(struct agreement *a)
             decide(a, &e);
         }
     } else if (a->offer_round <= v->round) {
-        turn_down(a, a->offer_round > a->round ? v->reason : "the cluster has taken it already");
+        turn_down(a, a->offer_round > a->round ? v->reason : "the cluster has already loaded it");
     }
 }
 
@@ -297,7 +297,7 @@ int agreement_admit(struct agreement *a, struct driver *d, uint64_t assignment, 
         control_topic_catch_up(a->control_topic);
     }
     if (is_its_script && a->is_swapping && is_outdated(a)) {
-        return error_set(e, MILL_EREFUSED, "the cluster has a newer script already");
+        return error_set(e, MILL_EREFUSED, "the cluster already has a newer script");
     }
     a->is_waiting = false;
     if (agreement_vote(a) == NULL || a->vote.round < a->awaited_round) {
@@ -349,7 +349,7 @@ void agreement_close(struct agreement *a)
         return;
     }
     if (a->offer.script != NULL) {
-        turn_down(a, "this instance has ended; the others may still go over to the script");
+        turn_down(a, "this instance has ended; the others may still switch to the script");
     }
     control_topic_close(a->control_topic);
     source_text_deinit(&a->loading.text);

@@ -158,10 +158,9 @@ static int check_lineage(const struct changelog *log, uint32_t shard, uint32_t l
                      listed == 0
                          ? "the topic %s is left from an earlier state; delete it, or give "
                            "the state a new name with named()"
-                         : "the topic %s was deleted or has lost its first messages, so its "
-                           "state is lost; to go on with an empty state, give it a new "
-                           "name with named(), and start with --drop-state OLD_NAME "
-                           "--adopt SCRIPT",
+                         : "the topic %s was deleted or has lost its first messages, so its state "
+                           "is lost; to continue with an empty state, give it a new name with "
+                           "named(), and start with --drop-state OLD_NAME --adopt SCRIPT",
                      log->topic);
 }
 

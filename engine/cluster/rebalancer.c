@@ -145,9 +145,9 @@ static void log_progress(struct rebalancer *r, uint64_t offsets_left)
                  r->share->label, offsets_left);
     } else {
         OWNED char *place = follower_first_behind(&r->follower);
-        log_warn("%s: restoring states has stopped at %s: its broker is away, or a transaction is "
-                 "open there. If this outlasts transaction.timeout.ms, look for one with "
-                 "`kafka-transactions.sh find-hanging`",
+        log_warn("%s: restoring states has stopped at %s: its broker is unreachable, or a "
+                 "transaction is open there. If this outlasts transaction.timeout.ms, look for one "
+                 "with `kafka-transactions.sh find-hanging`",
                  r->share->label, place);
     }
     r->behind = offsets_left;
@@ -169,7 +169,7 @@ static int await_shards(struct rebalancer *r, struct error *e)
 {
     if (r->group.state == GROUP_OUTSIDE) {
         if (is_time_to_report(r)) {
-            log_info("%s: waiting for the group to deal out the shards", r->share->label);
+            log_info("%s: waiting for the group to assign the shards", r->share->label);
         }
         return group_poll(&r->group, REST_MS, e);
     }

@@ -33,7 +33,7 @@ int replica_load(struct replica *r, struct store *s, struct error *e)
     r->last_hash = reader_u64(&in);
     r->whole.offset = (int64_t)reader_u64(&in);
     r->whole.time_ms = (int64_t)reader_u64(&in);
-    return in.failed ? error_set(e, MILL_ECORRUPT, "the place in a changelog is damaged") : 0;
+    return in.failed ? error_set(e, MILL_ECORRUPT, "the position in a changelog is damaged") : 0;
 }
 
 void replica_save(struct replica *r, struct store_batch *batch)

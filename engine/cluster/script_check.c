@@ -15,8 +15,8 @@ static int check_name(const struct identity *now, const struct identity_set *sto
         return 0;
     }
     return error_set(e, MILL_EREFUSED,
-                     "%s: in a cluster, \"%s\" cannot become \"%s\", since it would forget how far "
-                     "it has come; keep its name",
+                     "%s: in a cluster, \"%s\" cannot become \"%s\", since it would forget its "
+                     "progress; keep its name",
                      now->line, before->identity, now->identity);
 }
 

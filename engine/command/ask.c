@@ -59,7 +59,7 @@ int ask_from_lua(lua_State *L)
         return 1;
     }
     lua_pushnil(L);
-    lua_pushstring(L, rc == 0 ? "the job answers nonsense" : e.message);
+    lua_pushstring(L, rc == 0 ? "the job sent an invalid answer" : e.message);
     lua_pushinteger(L, error_exit_code(rc == 0 ? MILL_ECORRUPT : rc));
     return 3;
 }

@@ -91,8 +91,8 @@ static int open_foreign(struct runner *r, const struct job_options *own,
 static int open_and_reload(struct runner *r, const struct job_options *o,
                            const struct source_text *current, struct error *e)
 {
-    log_info("%s: %s is new, so all instances reload. If the script before it cannot run any "
-             "more, add --adopt %s",
+    log_info("%s: %s is new, so all instances reload. If the previous script can no longer run, "
+             "add --adopt %s",
              o->share->label, o->source->path, o->source->path);
     struct job_options undecided = *o;
     undecided.overrides = NULL;

@@ -242,7 +242,7 @@ static void bind_keys(EditLine *el)
 {
     /* The names are wide, because libedit leaks the copies that it makes of others. */
     el_set(el, EL_SETTY, "-d", "-isig", NULL);
-    el_wset(el, EL_ADDFN, L"tidemill-cancel", L"Forget the line", on_cancel);
+    el_wset(el, EL_ADDFN, L"tidemill-cancel", L"Discard the line", on_cancel);
     el_wset(el, EL_ADDFN, L"tidemill-suspend", L"Stop the program", on_suspend);
     el_wset(el, EL_ADDFN, L"tidemill-complete", L"Complete the word", on_complete);
     el_wset(el, EL_ADDFN, L"tidemill-paste", L"Take pasted text", on_paste);

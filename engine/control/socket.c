@@ -65,7 +65,7 @@ static int describe(const char *folder, struct error *e)
         return error_set(e, MILL_EDEADLINE, "the job in %s does not answer: too many clients wait",
                          folder);
     default:
-        return error_set_system(e, errno, "cannot speak to the job in %s", folder);
+        return error_set_system(e, errno, "cannot talk to the job in %s", folder);
     }
 }
 

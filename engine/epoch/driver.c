@@ -165,7 +165,8 @@ static void retry(struct driver *d, const struct error *e)
     } else if (d->job->options.share != NULL) { /* waiting would hold up its shards */
         struct error full;
         error_set(&full, MILL_EIO,
-                  "%s; other instances take over. Make room, and start this one again", e->message);
+                  "%s; other instances take over. Free disk space, and start this one again",
+                  e->message);
         fail(d, &full);
     } else {
         abandon(d);

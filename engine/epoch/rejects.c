@@ -129,8 +129,8 @@ static int load_kept(struct rejects *r, struct error *e)
     if (rc == 1 && value.size == sizeof(uint64_t)) {
         r->kept = bytes_get_u64(value.data);
         log_warn("%" PRIu64
-                 " records of the run before failed or were late, and it ended before it "
-                 "could say so; what is kept of them is in %s/dead_letters and %s/late",
+                 " records of the previous run failed or were late, and it ended before it could "
+                 "report them; those that were kept are in %s/dead_letters and %s/late",
                  r->kept, d->path, d->path);
     }
     return rc == 1 ? 0 : rc;

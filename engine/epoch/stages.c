@@ -30,8 +30,8 @@ static void report_end(const struct graph_operator *o, uint16_t version, uint64_
     if (failed == 0) {
         log_info("%s: all values of the state have version %d now", o->label, version);
     } else {
-        log_warn("%s: the state has version %d now, but for values that could not be changed; the "
-                 "dead letters say why",
+        log_warn("%s: the state has version %d now, except for values that could not be migrated; "
+                 "the dead letters say why",
                  o->label, version);
     }
 }

@@ -48,9 +48,9 @@ static void want(struct decoder *d, const struct slice *names, uint32_t count)
 
 /* --- telling records apart --- */
 
-#define NO_MSGPACK "no msgpack, or larger than 16 MiB; the rest is not read"
-#define BREAKS_OFF "msgpack that breaks off"
-#define NO_MAPS    "no msgpack of records: 100 values in a row are no maps; the rest is not read"
+#define NO_MSGPACK "not msgpack, or larger than 16 MiB; the rest is not read"
+#define BREAKS_OFF "truncated msgpack"
+#define NO_MAPS    "not msgpack records: 100 values in a row are not maps; the rest is not read"
 #define STRAYS_MAX 100
 
 static void break_off(struct decoder *d, struct slice rest, struct mill_slice *row, bool is_short)

@@ -60,10 +60,10 @@ int database_judge_mark(const struct database *d, const struct mark *found, uint
     const struct remote *r = &d->remote;
     bool has_advanced = found->store_id == r->mark.store_id && found->epoch > r->mark.epoch;
     if (has_advanced && d->has_committed) { /* so no older commit of ours was on its way */
-        return error_set(e, MILL_EREFUSED,
-                         "a job on a copy of this data directory writes to %s too; go on with "
-                         "that one only",
-                         r->base.graph->target);
+        return error_set(
+            e, MILL_EREFUSED,
+            "a job on a copy of this data directory writes to %s too; keep only that one running",
+            r->base.graph->target);
     }
     if (has_advanced && found->epoch == epoch) {
         return 0;

@@ -285,7 +285,7 @@ static void on_body_piece(struct http_call *call, const char *piece, size_t size
 
 static void refuse_crowded(struct http_call *call)
 {
-    static const char why[] = "too many large requests come at once";
+    static const char why[] = "too many large requests at once";
     log_warn_once(why, "port %u: %s; some senders are told to try again later",
                   http_listener_port(call->listener), why);
     http_answer_header(call, "Retry-After", "1");

@@ -124,7 +124,7 @@ static bool evict_stranger(struct receive_listen *l)
     if (oldest == NULL || l->token == NULL || l->set.protocol == NULL || l->set.is_paused) {
         return false;
     }
-    receiver_refused(&l->base, "a client had not sent the token when its place was needed");
+    receiver_refused(&l->base, "a client had not sent the token when its slot was needed");
     stream_peer_end(oldest);
     return true;
 }
@@ -165,9 +165,10 @@ static int bind_tcp(struct receive_listen *l, struct error *e)
     check(rc == 0);
     if (uv_ip4_addr(l->host, (int)l->port, (struct sockaddr_in *)&address) != 0 &&
         uv_ip6_addr(l->host, (int)l->port, (struct sockaddr_in6 *)&address) != 0) {
-        return error_set(e, MILL_ESCRIPT,
-                         "cannot listen on %s: %s is no address; a name is not looked up here",
-                         l->base.name, l->host);
+        return error_set(
+            e, MILL_ESCRIPT,
+            "cannot listen on %s: %s is not an IP address; host names are not resolved here",
+            l->base.name, l->host);
     }
     rc = uv_tcp_bind(&l->uv.tcp, (struct sockaddr *)&address, 0);
     return rc == 0 ? 0 : fail(l, rc, e);
@@ -182,7 +183,7 @@ static int clear_path(const struct receive_listen *l, const struct sockaddr_un *
         return errno == ENOENT ? 0 : fail(l, -errno, e);
     }
     if (!S_ISSOCK(s.st_mode)) {
-        return error_set(e, MILL_EREFUSED, "cannot listen on %s: %s is there, and is no socket",
+        return error_set(e, MILL_EREFUSED, "cannot listen on %s: %s exists and is not a socket",
                          l->base.name, l->path);
     }
     int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
@@ -192,8 +193,8 @@ static int clear_path(const struct receive_listen *l, const struct sockaddr_un *
     int rc = connect(fd, (const struct sockaddr *)address, sizeof *address) == 0 ? 0 : errno;
     close(fd);
     if (rc != ECONNREFUSED) {
-        return error_set(e, MILL_EREFUSED, "cannot listen on %s: another program does",
-                         l->base.name);
+        return error_set(e, MILL_EREFUSED,
+                         "cannot listen on %s: another program is listening there", l->base.name);
     }
     return unlink(l->path) == 0 || errno == ENOENT ? 0 : fail(l, -errno, e);
 }
@@ -329,7 +330,7 @@ void listen_update(struct receiver *base)
 static void say_refused(const struct receive_listen *l)
 {
     if (l->refused > 0 || l->denied > 0) {
-        log_info("%s: refused %" PRIu64 " clients that were too many, and %" PRIu64
+        log_info("%s: refused %" PRIu64 " clients over the limit, and %" PRIu64
                  " without the token",
                  l->base.name, l->refused, l->denied);
     }

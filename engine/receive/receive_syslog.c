@@ -53,7 +53,7 @@ static bool take_token(struct receive_syslog *s, struct slice *message)
     size_t size = token == NULL ? 0 : strlen(token) + 1;
     if (token != NULL && (message->size < size || !token_matches(token, message->data, size - 1) ||
                           message->data[size - 1] != ' ')) {
-        receiver_refused(&s->listen.base, "a message does not begin with the token and a blank");
+        receiver_refused(&s->listen.base, "a message does not begin with the token and a space");
         return false;
     }
     *message = (struct slice){message->data + size, message->size - size};

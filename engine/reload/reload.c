@@ -329,11 +329,10 @@ static int check_name(const struct reload *x, struct error *e)
     const char *new = x->options.graph->name;
     return strcmp(now, new) == 0
                ? 0
-               : error_set(
-                     e, MILL_EREFUSED,
-                     "the script calls its job \"%s\", and \"%s\" runs: keep that name, or stop "
-                     "the job and start the script as another one",
-                     new, now);
+               : error_set(e, MILL_EREFUSED,
+                           "the script calls its job \"%s\", but \"%s\" is running: keep that "
+                           "name, or stop the job and start the script as a separate job",
+                           new, now);
 }
 
 static int check_cluster(struct reload *x)
@@ -366,8 +365,8 @@ static void on_comparable(uv_work_t *work, int status)
     }
     if (x->runner->now->job.changes.has_graph && publishing_cannot_reach(&x->runner->publishing)) {
         error_set(&x->error, MILL_EREFUSED,
-                  "the running script has not begun, because an output's target is down; stop the "
-                  "job, and start it again");
+                  "the running script has not started, because an output's target is down; stop "
+                  "the job, and start it again");
         end(x, &x->error);
         return;
     }

@@ -94,7 +94,7 @@ static int read_so_far(struct status *s, const struct runner *r)
 const char *status_held_by(const struct runner *r)
 {
     if (r->is_paused) {
-        return "it was told to pause; `tidemill resume` ends that";
+        return "it is paused until `tidemill resume`";
     }
     if (r->waits_to_begin && r->lacks_assignment) {
         return "it waits for its cluster";
@@ -204,7 +204,7 @@ void status_greet(struct status *s, const struct runner *r)
     bool is_usual = strcmp(usual, r->data.path) == 0;
     OWNED char *job = text_shell_word(is_usual ? g->name : r->data.path);
     OWNED char *begun = describe_begin(&r->now->driver);
-    log_info("%s %s%s%s%s; to look inside: tidemill attach %s%s", g->name, begun,
+    log_info("%s %s%s%s%s; to inspect it: tidemill attach %s%s", g->name, begun,
              folder == NULL ? "" : ", its rows go to ", folder == NULL ? "" : folder,
              count > 1 ? " and others" : "", is_usual ? "" : "--data ", job);
     s->has_greeted = true;
@@ -256,7 +256,7 @@ void status_describe_end(struct runner *r, struct error *e)
                   r->now->driver.last.number, publisher_waiting_rows(&r->now->job.publisher));
     } else if (r->ending.end == RUNNER_STOPPED && r->now->job.options.once &&
                publishing_is_reaching(&r->publishing)) {
-        error_set(e, MILL_ESTOPPED, "stopped before it read any input. Start again to go on");
+        error_set(e, MILL_ESTOPPED, "stopped before it read any input. Start again to continue");
     } else if (r->ending.end == RUNNER_STOPPED && r->now->job.options.once) {
         OWNED char *rest = describe_rest(count(r));
         error_set(e, MILL_ESTOPPED,

@@ -31,8 +31,8 @@ int loading_end(struct watch *w, struct heap *heap, int rc, struct error *e)
                          place, (size_t)(heap->max / MIB));
     }
     return error_set(e, MILL_ESCRIPT,
-                     "%sthe script is still being loaded after %d s; what takes long belongs into "
-                     "the functions of its operators",
+                     "%sthe script is still loading after %d s; move slow work into the functions "
+                     "of its operators",
                      place, LIMIT_LOAD_MS / 1000);
 }
 

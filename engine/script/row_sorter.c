@@ -68,7 +68,7 @@ int mill_sorter_add(struct mill_sorter *s, const struct buffer *key, uint32_t in
     }
     if (s->key.failed || key->failed || row->failed) {
         return error_set(&s->error, MILL_ELIMIT,
-                         "a key is longer than 64 KiB, or a row than 16 MiB");
+                         "a key is longer than 64 KiB, or a row is larger than 16 MiB");
     }
     struct shuffle_entry entry = {
         .key = s->key.data,

@@ -291,7 +291,7 @@ static int open_source(const struct source_options *o, struct source **result, s
     uint64_t rows = settings_count(&o->graph->settings, "rows");
     if (rows == 0 && o->once && !o->capture) {
         return error_set(e, MILL_EINVAL,
-                         "%s never ends, and --once would not: say how many with rows = N",
+                         "%s never ends, so --once would run forever: set a limit with rows = N",
                          o->label);
     }
     struct rate_source *s = memory_zero(1, sizeof *s);

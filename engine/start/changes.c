@@ -19,10 +19,10 @@ static void describe_member(const struct job *job, const struct identity *i, str
     const struct identity *b =
         i->is_new ? NULL : identity_numbered(&job->changes.before, i->category, i->number);
     if (b == NULL || !b->is_present) {
-        ADD_LINE(into, b == NULL ? "+ %s: %s" : "+ %s: is back, and goes on where it ended",
+        ADD_LINE(into, b == NULL ? "+ %s: %s" : "+ %s: is back, and continues where it ended",
                  i->identity, begins[i->category]);
     } else if (strcmp(b->identity, i->identity) != 0) {
-        ADD_LINE(into, "= %s: goes on as what was %s", i->identity, b->identity);
+        ADD_LINE(into, "= %s: continues from %s", i->identity, b->identity);
     } else if (i->category == IDENTITY_STATE && i->version != b->version) {
         ADD_LINE(into, "= %s: its state changes from version %d to %d", i->identity, b->version,
                  i->version);
@@ -87,7 +87,7 @@ static void describe_options(const struct graph_options *b, const struct graph_o
     describe_number("received_max", b->received_max, o->received_max, into);
     if (b->on_error != o->on_error || b->late != o->late ||
         b->max_error_ratio != o->max_error_ratio) {
-        ADD_LINE(into, "  what is done with records that fail or are late changes");
+        ADD_LINE(into, "  the handling of failed or late records changes");
     }
     if (b->state_cache != o->state_cache) {
         ADD_LINE(into, "  state_cache: takes effect at the next start");

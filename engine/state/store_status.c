@@ -49,7 +49,7 @@ const char *store_status_advice(int code)
         return "the disk failed to keep a commit; look at the disk, then start again: it goes on "
                "behind the last commit that the disk has";
     default:
-        return "cannot read or write it; look at the disk and at the folder's permissions";
+        return "cannot read or write it; check the disk and the folder's permissions";
     }
 }
 

@@ -18,7 +18,7 @@ struct metric {
 static const struct metric of_job[] = {
     {"tidemill_ready", "job.ready", "1 while the job takes input.", AS_IS},
     {"tidemill_epoch", "job.epoch", "Number of the last committed epoch.", AS_IS},
-    {"tidemill_unpublished_epochs", "job.unpublished", "Epochs that wait for an output.", AS_IS},
+    {"tidemill_unpublished_epochs", "job.unpublished", "Batches that wait for an output.", AS_IS},
     {"tidemill_batch_interval_seconds", "job.interval", "The job's option batch.", MS},
     {"tidemill_batches_total", "sums.batches", "Batches that have ended.", AS_IS},
     {"tidemill_records_total", "sums.records", "Records read.", AS_IS},
@@ -37,8 +37,8 @@ static const struct metric of_job[] = {
 };
 
 static const struct metric of_operator[] = {
-    {"tidemill_operator_records_in_total", "in", "Records that it got.", AS_IS},
-    {"tidemill_operator_records_out_total", "out", "Records that it gave.", AS_IS},
+    {"tidemill_operator_records_in_total", "in", "Records that the operator received.", AS_IS},
+    {"tidemill_operator_records_out_total", "out", "Records that the operator emitted.", AS_IS},
     {"tidemill_operator_dead_letters_total", "dead", "Records that became dead letters.", AS_IS},
     {"tidemill_operator_skipped_records_total", "skipped", "Failed records that it skipped.",
      AS_IS},
@@ -57,7 +57,7 @@ static const struct metric of_source[] = {
 };
 
 static const struct metric of_event_time[] = {
-    {"tidemill_watermark_timestamp_seconds", "watermark", "How far event time is.", TIME_MS},
+    {"tidemill_watermark_timestamp_seconds", "watermark", "Progress of event time.", TIME_MS},
     {0},
 };
 

@@ -38,7 +38,7 @@ int token_given(char **token, struct error *e)
     }
     for (const char *c = given; *c != '\0'; c++) {
         if (!isascii(*c) || !isgraph((uint8_t)*c)) {
-            return error_set(e, MILL_EINVAL, "--http: %s must be ASCII without blanks",
+            return error_set(e, MILL_EINVAL, "--http: %s must be ASCII without spaces",
                              TOKEN_VARIABLE);
         }
     }

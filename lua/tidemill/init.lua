@@ -17,9 +17,9 @@ local ffi, C = abi.ffi, abi.C
 local M = {}
 
 local HAS_SOURCE, SHUFFLED = 0, 2 -- enum mill_sourced
-local SHUFFLED_MESSAGE = "mill.%s: after a shuffle records of many places are together; "
-   .. "ask before it, and keep the answer in the record"
-local NO_RECORD_MESSAGE = "mill.%s: there is no record here; ask in a function of an operator"
+local SHUFFLED_MESSAGE = "mill.%s: after a shuffle records from many places are mixed; call it "
+   .. "before the shuffle, and keep the result in the record"
+local NO_RECORD_MESSAGE = "mill.%s: there is no record here; call it in an operator's function"
 
 -- These are read right after the call that fills them.
 local source_name, source_offset = ffi.new("struct mill_slice"), ffi.new("double[1]")

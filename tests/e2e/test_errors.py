@@ -408,7 +408,7 @@ def a_script_that_never_ends_loading_is_stopped_with_its_line(place, command):
     place.write("job.lua", 'local mill = require "tidemill"\nwhile true do end\n')
     end = place.run(command, "job.lua").exits(1, 2)
     text = end.err + end.out.decode()
-    check("job.lua:2: the script is still being loaded" in text, "it says {!r}", text)
+    check("job.lua:2: the script is still loading" in text, "it says {!r}", text)
 
 
 @test

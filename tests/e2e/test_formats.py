@@ -315,7 +315,7 @@ def a_large_msgpack_record_is_read_and_a_larger_one_is_not(place):
     jobs.run_once(place).exits(0)
     letters = jobs.letters_of(place)
     check_equal([letter["reason"] for letter in letters],
-                [b"no msgpack, or larger than 16 MiB; the rest is not read"], "reasons")
+                [b"not msgpack, or larger than 16 MiB; the rest is not read"], "reasons")
     check(len(letters[0]["record"]) <= 16384, "the dead letter is large")
     check(b"nothing new" in jobs.run_once(place).exits(0).err.encode(), "it is read again")
 

@@ -246,4 +246,4 @@ def typographic_quotes_in_a_script_are_named(place, command):
     place.write("job.lua", SCRIPT.replace('"job"', "\u201cjob\u201d"))
     end = place.run(command, "job.lua")
     said = end.err + end.out.decode()
-    check('job.lua:1: "\u201c" in column 37 is no quote of Lua' in said, "{}", said)
+    check('job.lua:1: "\u201c" in column 37 is not a Lua quote' in said, "{}", said)

@@ -30,7 +30,7 @@ def a_junit_file_is_xml_whatever_the_names_hold(place):
     check_equal([case.get("name") for case in suite],
                 ["good", "<&\"'> \ufffd\ufffd\ufffd \xe4", "bad # SKIP"], "the names")
     failure, = suite[2]
-    check_equal(failure.get("message"), "job.lua:9: rows differ (- wanted, + came):", "the message")
+    check_equal(failure.get("message"), "job.lua:9: rows differ (- expected, + actual):", "the message")
     check_equal(failure.text.splitlines()[1:], ['  - "]]>"', '  + "bad # SKIP"'], "the text")
 
 
@@ -40,7 +40,7 @@ def tap_numbers_the_tests(place):
     lines = place.run("test", "--tap", "job.lua").exits(1).out.split(b"\n")
     check_equal(lines[:2], [b"TAP version 13", b"ok 1 - job.lua: good"], "the first lines")
     check_equal(lines[3:5], [b"not ok 3 - job.lua: bad \\# SKIP",
-                             b"#   job.lua:9: rows differ (- wanted, + came):"], "the failure")
+                             b"#   job.lua:9: rows differ (- expected, + actual):"], "the failure")
     check_equal(lines[-3:], [b"1..3", b"# 2 passed, 1 failed", b""], "the end")
 
 
@@ -49,5 +49,5 @@ def a_filter_that_fits_nothing_is_told(place):
     place.write("job.lua", JOB)
     place.run("test", "--filter", "goo", "job.lua").exits(0)
     place.run("test", "--filter", "fine", "job.lua").exits(2).says(
-        "no name of a test has fine; there are 3")
+        "no test name contains fine; there are 3")
     place.run("test", "--junit", "no/where.xml", "job.lua").exits(2).says("--junit no/where.xml")

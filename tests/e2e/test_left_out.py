@@ -89,7 +89,7 @@ def a_run_that_is_killed_leaves_a_word_to_the_next(place):
     jobs.run_once(place, program=DEBUG, may_die=True,
                   env={"TIDEMILL_FAILPOINT": "commit_after_write:kill@1"}).exits(-signal.SIGKILL)
     place.write("in/b.txt", "z\n")
-    end = jobs.run_once(place).exits(0).says("warning: 2 records of the run before failed or were late",
+    end = jobs.run_once(place).exits(0).says("warning: 2 records of the previous run failed or were late",
                                              "warning: map at job.lua:4: 1 record failed")
     check_equal(len(lines_of(end)), 2, "lines")
     jobs.run_once(place).exits(0).says_not("warning")
@@ -104,7 +104,7 @@ def what_a_running_job_said_is_not_said_again(place):
     running = place.start("run", "job.lua")
     running.wait_for_text("(?s)1 record failed.*next.*next")
     running.kill()
-    jobs.run_once(place).exits(0).says_not("of the run before")
+    jobs.run_once(place).exits(0).says_not("of the previous run")
 
 
 @test

@@ -104,4 +104,4 @@ job:queue_stream { { 1 } }:for_each_batch(function() mill.origin() end)
 return job
 """)
     end = jobs.run_once(place).exits(1)
-    check("mill.origin: there is no record here; ask in a function of an operator" in end.err, end.err)
+    check("mill.origin: there is no record here; call it in an operator's function" in end.err, end.err)

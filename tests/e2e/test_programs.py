@@ -205,7 +205,7 @@ def the_prompt_says_that_only_a_job_has_its_lines(place):
 def only_a_job_that_may_starts_programs(place):
     job = job_of(place, "'echo', 'a'")
     job.write_text(job.read_text().replace("allow = {'os'}, ", ""))
-    jobs.run_once(place).exits(2).says(r'job.lua:3: program is not open to scripts; allow it with '
+    jobs.run_once(place).exits(2).says(r'job.lua:3: program is not allowed in scripts; allow it with '
                                        r'allow = \{"os"\} in mill.job or --allow os')
     jobs.run_once(place, "job.lua", "--allow", "os").exits(0)
     check_equal(came(place), b"a\n", "lines")

@@ -115,7 +115,7 @@ def a_client_too_many_is_told_so(place):
         return b"3\n" in came(place)
     wait_until(comes_in, "another comes in when one has gone")
     end = running.signal(signal.SIGTERM).wait().exits(0)
-    end.says("more than 2 clients; others are refused", r"refused \d+ clients that were too many")
+    end.says("more than 2 clients; others are refused", r"refused \d+ clients over the limit")
     check_equal(end.err.count("others are refused"), 1, "how often it is said")
 
 
@@ -200,7 +200,7 @@ def a_token_is_asked_for(place):
         check_equal(read_all(client), b"tidemill: the first line is not the token\n", "answer")
     wait_until(lambda: came(place) == b"in\n", "who has it is read")
     end = running.signal(signal.SIGTERM).wait().exits(0)
-    end.says("a client did not send the token", "0 clients that were too many, and 5 without")
+    end.says("a client did not send the token", "0 clients over the limit, and 5 without")
 
 
 @test
@@ -330,7 +330,7 @@ def a_socket_that_was_left_is_taken_over(place):
     place.write("other.lua", (place / "job.lua").read_text().replace("'job'", "'other'")
                 .replace("'out'", "'other'"))
     place.run("run", "other.lua").exits(3).says(
-        "cannot listen on unix://.*: another program does")
+        "cannot listen on unix://.*: another program is listening there")
     send_all(connect_unix(place), b"b\n", 3)
     wait_until(lambda: came(place) == b"a\nb\n", "it still listens")
 
@@ -339,7 +339,7 @@ def a_socket_that_was_left_is_taken_over(place):
 def a_file_in_the_way_stays(place):
     job_of(place, f"listen('unix://{unix_path(place)}')")
     place.write("s", "precious")
-    place.run("run", "job.lua").exits(3).says("cannot listen on .*/s is there, and is no socket")
+    place.run("run", "job.lua").exits(3).says("cannot listen on .*/s exists and is not a socket")
     check_equal((place / "s").read_text(), "precious", "the file")
 
 

@@ -109,7 +109,7 @@ def to_kafka_waits_for_a_broker_that_is_down_and_can_be_stopped(place):
         proxy.refuses = True
         running = job.script(via=proxy).start()
         running.wait_for_text("the job waits")
-        place.run("reload", "--data", "data").exits(3).says("has not begun")
+        place.run("reload", "--data", "data").exits(3).says("has not started")
         running.signal(signal.SIGINT).wait().exits(0).says(proxy.address)
 
         running = job.start()

@@ -54,7 +54,8 @@ end)
 it("mill.source and mill.origin need a record in hand", function()
    local mill = make { control = abi.ffi.new("struct mill_control") }
    for _, name in ipairs { "source", "origin" } do
-      local wanted = "job.lua:1: mill.%s: there is no record here; ask in a function of an operator"
+      local wanted = "job.lua:1: mill.%s: there is no record here; "
+         .. "call it in an operator's function"
       local script = "local s = (...)." .. name .. "() return s"
       assert.equal(wanted:format(name), half.failure(half.as_script, script, mill))
    end

@@ -63,7 +63,7 @@ static bool take_hex(struct check_walk *w, uint32_t *unit)
         char c = next_byte(w);
         const char *found = c == '\0' ? NULL : strchr(digits, c >= 'A' && c <= 'F' ? c + 32 : c);
         if (found == NULL) {
-            return fail(w, "a wrong escape");
+            return fail(w, "an invalid escape");
         }
         *unit = *unit << 4 | (uint32_t)(found - digits);
         w->at++;
@@ -97,7 +97,7 @@ static bool take_escape(struct check_walk *w)
         return take_unicode(w);
     }
     if (c == '\0' || strchr("\"\\/bfnrt", c) == NULL) {
-        return fail(w, "a wrong escape");
+        return fail(w, "an invalid escape");
     }
     w->at++;
     return true;

@@ -39,7 +39,7 @@ static struct mill_cell word_cell(struct slice token)
 static struct mill_cell unescaped(struct slice inner, char *into)
 {
     size_t size = json_unescape(inner.data, inner.size, into);
-    return size == SIZE_MAX ? cell_bad("a string with a wrong escape")
+    return size == SIZE_MAX ? cell_bad("a string with an invalid escape")
                             : cell_bytes(MILL_STRING, (struct slice){into, size});
 }
 

@@ -78,7 +78,7 @@ static const char *split_access_log(struct named_decoder *d, struct slice row,
     }
     const char *wanted = access_log_split(row, of(d)->texts, &stopped);
     if (wanted != NULL) {
-        return named_decoder_refuse(d, "no access log: at byte %zu there is not %s", stopped + 1,
+        return named_decoder_refuse(d, "not an access log: at byte %zu, expected %s", stopped + 1,
                                     wanted);
     }
     take_texts(d, values);

@@ -78,7 +78,7 @@ static int fence(struct remote *r, struct mark *found, struct error *e)
     if (rc == 0 && is_from_twin(k, found)) {
         return error_set(e, MILL_EREFUSED,
                          "a job on a copy of this data directory writes to %s too, and is ahead; "
-                         "go on with that one only",
+                         "keep only that one running",
                          r->base.graph->target);
     }
     k->confirmed = rc == 0 ? *found : k->confirmed;

@@ -134,10 +134,9 @@ static void leave_to_next_listing(struct file_source *s, struct known_file *know
 {
     known->is_blocked = true;
     if (s->watch.once) {
-        file_watch_say(&s->watch, path,
-                       "%s became shorter while it was read: what is new in it is left to the next "
-                       "run",
-                       path);
+        file_watch_say(
+            &s->watch, path,
+            "%s became shorter while it was read: its new content is left to the next run", path);
     }
 }
 
@@ -316,7 +315,7 @@ static void note_unfinished(const struct file_source *s, const struct file_range
     }
     if (known->is_still && file_watch_awaits_records(&s->watch, known)) {
         if (known->awaited == 0) {
-            log_warn("%s ends within a record, which is read when the rest is there", range->path);
+            log_warn("%s ends within a record, which is read when the rest arrives", range->path);
         }
         known->awaited = known->size;
     }

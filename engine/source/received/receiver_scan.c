@@ -236,9 +236,10 @@ static int cut(struct receiver_scan *s, const struct receiver_log_options *o, ui
         rc = rc == 0 ? FAILPOINT_RESULT(received_after_cut, e) : rc;
     }
     if (torn > 0 && rc == 0) {
-        log_warn("%s: %" PRIu64 " received bytes were torn by the last end of the engine; they "
-                 "are not read",
-                 o->name, torn);
+        log_warn(
+            "%s: %" PRIu64
+            " received bytes were only partly written when the job last stopped; they are not read",
+            o->name, torn);
     }
     return rc;
 }
@@ -246,9 +247,9 @@ static int cut(struct receiver_scan *s, const struct receiver_log_options *o, ui
 static int refuse(const struct receiver_log_options *o, uint64_t at, struct error *e)
 {
     return error_set(e, MILL_EREFUSED,
-                     "%s: the received data in %s ends at byte %" PRIu64 ", but the job has saved "
-                     "up to byte %" PRIu64 " of it; bring the files back, or start over with "
-                     "--fresh",
+                     "%s: the received data in %s ends at byte %" PRIu64
+                     ", but the job has saved up to byte %" PRIu64
+                     " of it; restore the files, or start over with --fresh",
                      o->name, o->folder, at, o->committed.end);
 }
 

@@ -67,8 +67,8 @@ end
 function M.node_of(name, f)
    if M.is_fold(f) then return { combine = f.name } end
    if M.is_aggregate(f) then
-      options.fail("%s: %s of a field, or of what a function gives, is for summarize_by_key", name,
-         tostring(f))
+      options.fail("%s: %s of a field, or of what a function returns, works only in "
+         .. "summarize_by_key", name, tostring(f))
    end
    return { combine = "lua", fn = options.check_function(name, f) }
 end

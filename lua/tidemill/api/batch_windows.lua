@@ -26,8 +26,8 @@ local function check_size(name, what, value, interval)
       options.fail('%s: %s is a duration such as "10s", not %s%s', name, what, options.show(value),
          err and " (" .. err .. ")" or "")
    elseif ms == 0 or ms % interval ~= 0 then
-      options.fail("%s: %s %s is not a multiple of %s, from one batch of the stream to the next; "
-         .. "%s", name, what, value, units.format_duration(interval), nearest(ms, interval))
+      options.fail("%s: %s %s is not a multiple of %s, the stream's batch interval; %s",
+         name, what, value, units.format_duration(interval), nearest(ms, interval))
    end
    return ms
 end

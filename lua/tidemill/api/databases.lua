@@ -43,7 +43,7 @@ function M.connection(what, server, checked)
       options.fail("%s: needs a url, %s", what, form)
    elseif has_open_password(open)
       or checked.password and not checked.password:find("${secret:", 1, true) then
-      options.fail('%s: the data directory would keep this password; write password = '
+      options.fail('%s: the data directory would save this password; write password = '
          .. 'mill.secret("NAME"), and set the environment variable NAME', what)
    end
    return { url = checked.url, password = checked.password, timeout = checked.timeout }

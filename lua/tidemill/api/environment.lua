@@ -32,7 +32,7 @@ local function closed(name, library, allowed, open)
    return setmetatable(open or {}, {
       __index = function(_, key)
          if allowed[name] then return library[key] end
-         error(('%s.%s is not open to scripts; allow it with allow = {"%s"} in mill.job or '
+         error(('%s.%s is not allowed in scripts; allow it with allow = {"%s"} in mill.job or '
             .. '--allow %s'):format(name, tostring(key), name, name), 2)
       end,
       __metatable = false,
@@ -43,7 +43,7 @@ end
 local function make_walk(walk)
    return function(t)
       if is_view(t) then
-         error("a view is no table; mill.fields(e) has its names, mill.copy(e) is a table", 2)
+         error("a view is not a table; mill.fields(e) has its names, mill.copy(e) is a table", 2)
       end
       return walk(t)
    end
@@ -139,7 +139,7 @@ local function make_require(spec, env, mill)
       if not text then
          if spec.allowed.require then return require(name) end
          if name == "ffi" then
-            error('ffi is not open to scripts; allow it with allow = {"ffi"} in mill.job, above '
+            error('ffi is not allowed in scripts; allow it with allow = {"ffi"} in mill.job, above '
                .. 'this line, or --allow ffi', 2)
          end
          error(('module %q is not beside the script; allow others with allow = {"require"} in '

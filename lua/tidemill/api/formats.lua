@@ -84,7 +84,7 @@ end
 
 local function check_received_csv(what, given)
    if not given.columns then
-      options.fail("%s: what is received has no first line with the names of columns; give them: "
+      options.fail('%s: received data has no header line; name the columns: '
          .. 'columns = {"time", "user"}', what)
    elseif given.header or given.multiline then
       options.fail("%s: %s is an option of files", what, given.header and "header" or "multiline")
@@ -95,13 +95,13 @@ end
 local function check_marks(what, given)
    local separator = given.separator or ","
    if #separator ~= 1 or separator:find('["\r\n%z]') then
-      options.fail("%s: separator is one byte, and no quote or line end", what)
+      options.fail("%s: separator is one byte, and not a quote or line end", what)
    end
    local escape = given.escape
    if escape and (#escape ~= 1 or escape:find('["\r\n%z]') or escape == separator) then
-      options.fail('%s: escape is one byte that stands before a quote: escape = "\\\\"', what)
+      options.fail('%s: escape is one byte that comes before a quote: escape = "\\\\"', what)
    elseif given.null and given.null:find("%z") then
-      options.fail("%s: null has a byte 0", what)
+      options.fail("%s: null contains a NUL byte", what)
    end
 end
 
@@ -121,7 +121,7 @@ local function check_pattern(what, given)
    if not pattern then
       options.fail("%s: format = \"pattern\" needs one: pattern = '<ip> [<time>] <_>'", what)
    elseif pattern:find("%z") then
-      options.fail("%s: pattern has a byte 0", what)
+      options.fail("%s: pattern contains a NUL byte", what)
    end
    local message = ffi.new("char[256]")
    if not C.mill_pattern_check(pattern, #pattern, message, 256) then

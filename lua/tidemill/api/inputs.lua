@@ -6,7 +6,7 @@ local M = {}
 --- An operator cannot read an output.
 function M.check_open(name, node)
    if node.output then
-      options.fail("%s: %s at %s is an output; nothing comes after it", name, node.kind, node.line)
+      options.fail("%s: %s at %s is an output; nothing can follow it", name, node.kind, node.line)
    end
 end
 

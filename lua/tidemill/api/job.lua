@@ -64,7 +64,7 @@ end
 --- Add a node to the graph. Its number is its place in the script, the same in every Lua state.
 function Job:add(node)
    if self.is_planned then
-      options.fail("%s: the job runs; operators are made before it is returned", node.kind)
+      options.fail("%s: the job is running; create operators before `return job`", node.kind)
    end
    node.id = #self.nodes + 1
    node.job = self
@@ -90,12 +90,12 @@ local EVENTS = { batch_started = true, batch_completed = true, error = true, sto
 --- An error in it is only a warning.
 function Job:on(event, f)
    if not EVENTS[event] then
-      options.fail("job:on: there are batch_started, batch_completed, error and stopped, not %s",
-         options.show(event))
+      options.fail("job:on: the events are batch_started, batch_completed, error and stopped, "
+         .. "not %s", options.show(event))
    elseif type(f) ~= "function" then
       options.fail('job:on: write job:on("%s", function(info) ... end)', event)
    elseif self.is_planned then
-      options.fail("job:on: the job runs; handlers are made before it is returned")
+      options.fail("job:on: the job is running; add handlers before `return job`")
    end
    local label = ("job:on(%q) at %s"):format(event, (options.where():gsub(": $", "")))
    self.handlers[#self.handlers + 1] = { event = event, fn = f, label = label }

@@ -34,7 +34,7 @@ end
 ---@return table node
 function M.add(name, node, checked)
    if checked.migrate and checked.version == 1 then
-      options.fail("%s: migrate makes a new form of the state, so it needs a version: version = 2",
+      options.fail("%s: migrate changes the form of the state, so it needs a version: version = 2",
          name)
    end
    node.version = checked.version

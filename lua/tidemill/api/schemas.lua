@@ -31,8 +31,8 @@ end
 --- Explain a format that users of Kafka may expect, before options.check refuses it.
 function M.refuse_missing(what, given)
    if type(given) == "table" and (given.format == "protobuf" or given.key == "protobuf") then
-      options.fail('%s: Protobuf is not supported; "avro" and "json" are, and "text" leaves the '
-         .. "bytes to the script", what)
+      options.fail('%s: Protobuf is not supported; "avro" and "json" are, and "text" passes the '
+         .. 'bytes to the script', what)
    end
 end
 

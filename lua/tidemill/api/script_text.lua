@@ -51,11 +51,11 @@ end
 -- Characters that a word processor puts in the place of others. To Lua, all of them are letters.
 local WRONG = {}
 for _, list in ipairs {
-   { 'is no quote of Lua; write "', "“", "”", "„", "‟", "«", "»" },
-   { "is no quote of Lua; write '", "‘", "’", "‚", "‛" },
+   { 'is not a Lua quote; write "', "“", "”", "„", "‟", "«", "»" },
+   { "is not a Lua quote; write '", "‘", "’", "‚", "‛" },
    { "is a long dash; write -", "–", "—", "−" },
    { "is one character; write ...", "…" },
-   { "is not the usual blank; write one", "\194\160", "\226\128\175", "\226\128\135",
+   { "is not a plain space; write one", "\194\160", "\226\128\175", "\226\128\135",
       "\226\128\137", "\227\128\128" },
    { "is an invisible character; remove it", "\226\128\139", "\226\129\160", "\239\187\191" },
 } do

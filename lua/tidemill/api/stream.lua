@@ -49,7 +49,7 @@ function Stream:named(name, given)
    local own = self.node.stands_for or self.node
    for _, node in ipairs(self.job.nodes) do
       if node.name == name and node ~= own then
-         options.fail("named: %q is the name of the %s at %s already", name, node.kind, node.line)
+         options.fail("named: %q is already the name of the %s at %s", name, node.kind, node.line)
       end
    end
    own.name = name

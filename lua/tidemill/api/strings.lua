@@ -79,7 +79,7 @@ function M.field(s, i, separator)
    elseif type(separator) ~= "string" then
       refuse("field", "the separator", separator)
    elseif separator == "" then
-      error("mill.field: the separator is empty; leave it out for blanks", 2)
+      error("mill.field: the separator is empty; leave it out to split at whitespace", 2)
    end
    if type(i) ~= "number" or i < 1 or i > 2 ^ 31 or i ~= floor(i) then
       error("mill.field: the field's number is a whole number from 1 on", 2)

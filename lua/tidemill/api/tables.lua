@@ -115,7 +115,7 @@ function handle.__newindex()
    error("a mill.table is read only; its file can be replaced while the job runs", 2)
 end
 
-function handle.__len() error("a mill.table does not say how many rows it has", 2) end
+function handle.__len() error("a mill.table has no length", 2) end
 
 function handle.__tostring(self) return ("mill.table %d"):format(self.tidemill_index_ + 1) end
 
@@ -155,7 +155,7 @@ local function of_file(path, given)
    end
    checked.format = checked.format or FORMAT_OF[path:match("%.(%w+)$") or ""]
    if not checked.format then
-      options.fail('mill.table: format = "csv" or "json" says how %s is to be read',
+      options.fail('mill.table: format = "csv" or "json" says how to read %s',
          options.show(path))
    end
    formats.check("mill.table", checked, true)

@@ -141,7 +141,7 @@ function M.check(plan)
       for _, f in ipairs(functions) do
          for _, change in ipairs(M.find(f)) do
             warnings[#warnings + 1] = ("%s %s the captured variable %q (line %d): each worker has "
-               .. "its own, and a crash forgets it; keep state with map_with_state")
+               .. "its own copy, and a crash loses it; keep state with map_with_state")
                :format(operator.label, change.how, change.name, change.line)
          end
       end

@@ -36,8 +36,8 @@ local function windows_of(self, window)
    local name = window.kind
    inputs.check_pairs(name, self.node)
    if not self.node.event then
-      fail(name, "the records have no time: event_time() comes first, and a shuffle without a "
-         .. "window, or a union with a stream without a time, loses it")
+      fail(name, "the records have no time: call event_time() first; a shuffle without a window, "
+         .. "or a union with a stream without a time, loses the time")
    end
    inputs.keep_times(self.node)
    return setmetatable({ stream = self, window = window }, Windows)

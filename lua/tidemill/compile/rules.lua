@@ -26,17 +26,17 @@ local GROUPS = {
 }
 local ORDER = {
    is = "the result depends on the order of the values",
-   why = "Workers fold them in any order. If two are equally good, let another field decide.",
+   why = "Workers fold them in any order. Break ties with another field.",
    names = { "a", "b" }, left = "f(a, b)", right = "f(b, a)", any_order = true,
 }
 local INVERSE = {
-   is = "the inverse function does not take away what the other one has added",
+   is = "the inverse function does not remove what the other one has added",
    why = "A window is made from the one before it, without the values that have left.",
    names = { "a", "b" }, left = "a", right = "inverse(f(a, b), b)", zero_is_nil = true,
 }
 local ADDS = {
-   is = "merge gives something else than add",
-   why = "It depends on the workers and the batches which of them gets a value.",
+   is = "merge and add give different results",
+   why = "Which of them gets a value depends on the workers and the batches.",
    names = { "a", "value" }, left = "add(a, value)", right = "merge(a, a new one with value)",
 }
 

@@ -144,7 +144,7 @@ local function check_sources(made, allowed)
       local node = source.node
       local part = sources.NEEDS[node.source]
       if part and not allowed[part] then
-         error(('%s: %s is not open to scripts; allow it with allow = {"%s"} in mill.job or '
+         error(('%s: %s is not allowed in scripts; allow it with allow = {"%s"} in mill.job or '
             .. '--allow %s'):format(node.line, node.kind, part, part), 0)
       end
    end
@@ -186,8 +186,8 @@ end
 function M.migrate_back(spec, id)
    local made = M.plan(spec)
    if #made.tables > 0 then
-      error(("%s: the state cannot be brought back by the script that ran last, because that has a "
-         .. "mill.table. Copy its migrate_back into this script"):format(spec.path), 0)
+      error(("%s: the previous script cannot migrate the state back, because it has a mill.table. "
+         .. "Copy its migrate_back into this script"):format(spec.path), 0)
    end
    return made.operators[id].node.migrate_back
 end

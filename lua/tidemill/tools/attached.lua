@@ -11,18 +11,19 @@ local M = {}
 local HELP = {
    { "stats", "stats()", "what each operator does with its records, and the last batch" },
    { "errors", "errors()", "why records failed or were late" },
-   { "why", "why()", "what holds the windows or the batches, and what makes them slow" },
-   { "why", 'why("map")', "what becomes of an operator's records" },
+   { "why", "why()", "why windows stay open or batches are slow" },
+   { "why", 'why("map")', "what happens to an operator's records" },
    { "peek", 'peek("map", 5)', "what a step gives for the latest records; peek() shows all" },
    { "trace", 'trace("a line")', "what each step gives for one record" },
-   { "trace", 'trace("log", "a line")', "the same, of the source with this name" },
-   { "state", 'state("total", "ann")', "the state of a key, as a value; without one, the first" },
+   { "trace", 'trace("log", "a line")', "the same, for the source with this name" },
+   { "state", 'state("total", "ann")',
+      "the state of a key, as a value; without a key, the first state" },
    { "explain", "explain()", "the job's loops, and what LuaJIT compiles of them" },
    { "scan", 'scan("total", "ann", 5)', "the states after a key; scan() shows the first" },
-   { "pause", "pause()", "lets the job take no more input after the running batch" },
-   { "resume", "resume()", "lets it go on" },
-   { "reload", "reload()", 'lets the saved script take over; reload("other.lua") another one' },
-   { "undo", "undo()", "goes back to the version of the script before; undo(3) to version 3" },
+   { "pause", "pause()", "stops taking input after the current batch" },
+   { "resume", "resume()", "takes input again" },
+   { "reload", "reload()", 'reloads the script; reload("other.lua") loads another one' },
+   { "undo", "undo()", "goes back to the previous version of the script; undo(3) to version 3" },
    { "history", "history()", "the versions of the script" },
 }
 
@@ -127,7 +128,7 @@ function Attached.help(name)
          lines[#lines + 1] = ("%-24s%s"):format(topic[2], topic[3])
       end
    end
-   if #lines == 0 then return { ("there is no %s here; ? lists what there is"):format(name) } end
+   if #lines == 0 then return { ("there is no %s here; ? lists the commands"):format(name) } end
    return lines
 end
 

@@ -230,7 +230,7 @@ local function check_letters(case, sections, plan, came, tester)
    for describe, lines in pairs(wanted) do
       local letters = letters_of(came[#plan.outputs + 1], describe)
       local diff = tester.difference(lines, letters, false)
-      if diff then return "dead letters differ (- wanted, + came):\n" .. diff end
+      if diff then return "dead letters differ (- expected, + actual):\n" .. diff end
    end
 end
 
@@ -242,7 +242,7 @@ local function check_late(case, sections, plan, came, tester)
    end
    local diff = tester.difference(wanted, letters_of(came[#plan.outputs + 2], describe_record),
       false)
-   return diff and "late records differ (- wanted, + came):\n" .. diff
+   return diff and "late records differ (- expected, + actual):\n" .. diff
 end
 
 --- Give the job its states, and leave out their section.

@@ -152,7 +152,7 @@ end
 local function wait_for_save(options, spec, begun_ms)
    local paths = { options.script }
    for _, module in pairs(spec and spec.modules or {}) do paths[#paths + 1] = module.path end
-   message(("waiting for %s to be saved; Ctrl-C ends"):format(options.script), "info")
+   message(("waiting for %s to be saved; Ctrl-C exits"):format(options.script), "info")
    return engine.wait_for_save(paths, begun_ms)
 end
 
@@ -163,7 +163,7 @@ local function contradiction(options)
    end
    if not options.http and options.http_host[1] then return "--http-host goes with --http" end
    if options.watch and (options.once or options.stored) then
-      return "--watch is for a job that goes on, and for a script's file: it does not go with "
+      return "--watch needs a script file and a job that keeps running: it cannot be used with "
          .. (options.once and "--once" or "--stored")
    end
 end

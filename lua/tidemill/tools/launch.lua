@@ -112,7 +112,7 @@ function M.warnings(plan, spec)
    end
    for name in pairs(spec.args) do
       if not spec.asked[name] then
-         list[#list + 1] = ("--set %s: the script does not ask for it"):format(name)
+         list[#list + 1] = ("--set %s: the script does not use it"):format(name)
       end
    end
    for _, text in ipairs(plan.notes) do list[#list + 1] = text end

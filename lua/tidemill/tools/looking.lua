@@ -119,7 +119,9 @@ local function print_stats(answer)
 end
 
 local function print_errors(answer)
-   if #answer == 0 then printing.line("no record has failed or was late since the script began") end
+   if #answer == 0 then
+      printing.line("no record has failed or been late since the script started")
+   end
    for _, e in ipairs(answer) do
       printing.line(printing.failure(e))
       local line = e.line and ":" .. count(e.line) or ""
@@ -229,15 +231,15 @@ end
 function M.pause(options)
    local is_new, err, code = engine.ask(options.data, "pause", {})
    if is_new == nil then return code, err end
-   return 0, is_new and "the job takes no more input after the running batch; `tidemill resume` "
-      .. "ends that" or "the job was paused already"
+   return 0, is_new and "the job takes no more input after the current batch, until `tidemill "
+      .. "resume`" or "the job was already paused"
 end
 
 --- `tidemill resume JOB`
 function M.resume(options)
    local is_new, err, code = engine.ask(options.data, "resume", {})
    if is_new == nil then return code, err end
-   return 0, is_new and "the job goes on" or "the job was not paused"
+   return 0, is_new and "the job has resumed" or "the job was not paused"
 end
 
 M.stats = command("stats", print_stats)

@@ -16,7 +16,8 @@ end
 local function add_script_options(command, count)
    command:argument("script", "The job's Lua script."):args(count or 1)
    add_values(command, "")
-   command:option("--allow", "Open a part of Lua to the script: io, os, require, ffi."):count("*")
+   command:option("--allow", "Let the script use a restricted part of Lua: io, os, require, ffi.")
+      :count("*")
       :choices { "io", "os", "require", "ffi" }
    command:option("--jit", "on (default) or off: interpret everything."):choices { "on", "off" }
       :default("on")
@@ -26,21 +27,23 @@ end
 local CHOICES = {
    { "--adopt", "PATH", "Take over: the job's data directory goes over to the script PATH, or PATH "
       .. "is an output's folder or target that another store has written to." },
-   { "--assume-published", "FOLDER", "An output's folder or target was emptied or is gone: go on, "
-      .. "and take what is missing there as published." },
-   { "--publish-again", "FOLDER", "An output's folder or target was emptied or is gone: go on if "
-      .. "nothing that waits for it is missing. Or the data directory is a backup: remove newer "
-      .. "results from the folder, and make them again." },
-   { "--drop-output", "NAME", "Give up the rows that wait for an output that the script no longer "
+   { "--assume-published", "FOLDER", "Continue although an output's folder or target was emptied "
+      .. "or is gone. Treat the missing rows as published." },
+   { "--publish-again", "FOLDER", "Continue although an output's folder or target was emptied or "
+      .. "is gone, if no unpublished rows are lost. After restoring a backup: remove newer results "
+      .. "from the folder, and compute them again." },
+   { "--drop-output", "NAME", "Give up the unpublished rows of an output that the script no longer "
       .. "has. They are kept in the data directory's given_up/." },
    { "--drop-state", "NAME", "Remove the state of an operator that the script no longer has." },
    { "--skip-epoch", "[NAME=]N", "Give up the rows of epoch N that cannot be published, of all "
       .. "outputs or of one. They are kept in the data directory's given_up/." },
-   { "--reread", "FILE", "Read a file again that became smaller, or was taken for a known one." },
-   { "--was", "NAME=OLD", "A source, operator or output goes on as what was OLD before." },
-   { "--skip-file", "FILE", "Leave a file out that became smaller, or is refused." },
-   { "--accept-loss", "TOPIC", "Go on with the oldest message where a topic has lost unread "
-      .. "ones, or was created again." },
+   { "--reread", "FILE", "Read a file again from its start, if it shrank or was mistaken for a "
+      .. "known file." },
+   { "--was", "NAME=OLD", "Let the source, operator or output NAME continue from the one that was "
+      .. "named OLD." },
+   { "--skip-file", "FILE", "Skip a file that shrank or is refused." },
+   { "--accept-loss", "TOPIC", "Continue with the oldest message if a topic has lost unread "
+      .. "messages or was recreated." },
 }
 
 local function add_choices(command)
@@ -61,10 +64,10 @@ function M.choices_of(options)
 end
 
 local function add_log_options(command)
-   command:flag("-q --quiet", "Say nothing but errors: --log-level error.")
-   command:option("--log-level", "The least that is said on standard error: error, warn, info "
+   command:flag("-q --quiet", "Print only errors: --log-level error.")
+   command:option("--log-level", "The lowest level to print on standard error: error, warn, info "
       .. "(default) or debug."):choices { "error", "warn", "info", "debug" }:default("info")
-   command:option("--log-format", "text (default), or json: one object a line on standard error.")
+   command:option("--log-format", "text (default), or json: one object per line on standard error.")
       :choices { "text", "json" }:default("text")
 end
 
@@ -85,19 +88,20 @@ function M.make(has_failpoints)
 
    local run = parser:command("run", "Run a job until it is stopped, or all scripts of a folder.")
    add_script_options(run)
-   run:flag("--once", "Process what is there, commit, publish and exit.")
-   run:flag("--watch", "Reload the script whenever it is saved, and start again a job that failed.")
+   run:flag("--once", "Process the existing input, commit, publish and exit.")
+   run:flag("--watch", "Reload the script whenever it is saved, and restart the job if it fails.")
    run:flag("--test", "With --watch: run the script's tests first, and reload it if they pass.")
-   run:flag("--fresh", "Forget what was processed before, and its results; start over.")
+   run:flag("--fresh", "Delete the job's state and results, and start over.")
    run:flag("--keep-open", "With --once: leave open windows for the next run.")
    run:option("--cut", "With --once: `time` ends epochs by the interval, too."):choices { "time" }
-   run:option("--clock", "machine (default) or virtual: time steps without waiting.")
+   run:option("--clock", "machine (default) or virtual: time advances without waiting.")
       :choices { "machine", "virtual" }:default("machine")
    run:option("--data", "The data directory (default: .tidemill/<job>).")
    run:option("--stored", "Run the script as the store keeps it, not its file: 1, the newest "
       .. "(default), to 10. --set, --option and --allow are as they were then, unless they are "
       .. "given. A job's name will do for SCRIPT."):argname("[N]"):convert(tonumber)
-   run:option("--http", "Serve the dashboard, metrics and state there: 127.0.0.1:8080, or 8080.")
+   run:option("--http", "Serve the dashboard, metrics and state at this address: 127.0.0.1:8080, "
+      .. "or 8080.")
       :argname("ADDRESS"):convert(http.address)
    run:option("--http-host", "With --http: a name by which other machines reach the job.")
       :count("*"):argname("NAME"):convert(http.host)
@@ -108,7 +112,7 @@ function M.make(has_failpoints)
 
    local made = parser:command("new", "Make a folder with a job, its tests and a sample of input.")
    made:argument("name", "The name of the folder and the job.")
-   made:option("--from", "The example that it begins as (default: wordcount).", "wordcount")
+   made:option("--from", "The example to start from (default: wordcount).", "wordcount")
       :choices(new.names())
 
    local explain = parser:command("explain",
@@ -116,15 +120,15 @@ function M.make(has_failpoints)
    add_script_options(explain)
 
    add_script_options(parser:command("lint",
-      "Tell what scripts do that will surprise their author, without running them."), "+")
+      "Find likely mistakes in scripts, without running them."), "+")
 
    local repl = parser:command("repl", "Try streams at a prompt, and see their first rows.")
    add_script_options(repl, "?")
-   repl:epilog("SCRIPT may also be a file of data, such as orders.csv. Its records are in `rows`.")
+   repl:epilog("SCRIPT may also be a data file, such as orders.csv. Its records are in `rows`.")
    repl:option("-e --execute", "Run this code and exit."):argname("CODE")
-   repl:flag("--plain", "Neither colours nor line editing.")
+   repl:flag("--plain", "Turn off colours and line editing.")
 
-   local jobs = parser:command("jobs", "List the jobs: which run, since when, how far they are.")
+   local jobs = parser:command("jobs", "List the jobs: their status, start time and progress.")
    jobs:option("--data", "The folder with their data directories (default: .tidemill).")
    jobs:flag("--cluster", "Show their clusters: the instances, their shards, and the lag.")
    jobs:flag("--json", "Print a JSON object for each job.")
@@ -139,70 +143,72 @@ function M.make(has_failpoints)
    end
 
    local why = add_job_command(parser, "why",
-      "Tell what holds the windows or the batches of a running job, and what makes it slow.")
-   why:argument("operator", "What becomes of the records of this operator."):args("?")
+      "Explain why windows stay open or batches are slow.")
+   why:argument("operator", "Show what happens to the records of this operator."):args("?")
    why:flag("--json", "Print the answer as JSON.")
 
    local attach = add_job_command(parser, "attach",
-      "Look into a running job at a prompt, and change its script.")
+      "Inspect a running job at a prompt, and change its script.")
    attach:option("-e --execute", "Run this code and exit."):argname("CODE")
-   attach:flag("--plain", "Neither colours nor line editing.")
+   attach:flag("--plain", "Turn off colours and line editing.")
    add_log_options(attach)
 
    local peek = add_job_command(parser, "peek",
-      "Show what the steps of a running job give for its latest records. Nothing comes of it.")
+      "Show what the steps of a running job give for its latest records. "
+         .. "No output or state is changed.")
    peek:argument("step", "The name or the method of a step (default: all)."):args("?")
    peek:option("--limit", "Rows of each step (default: 10).", "10"):convert(tonumber)
    peek:flag("--json", "Print the answer as JSON.")
 
    local trace = add_job_command(parser, "trace",
-      "Show what each step of a running job gives for a record. Nothing comes of it.")
+      "Show what each step of a running job gives for a record. No output or state is changed.")
    trace:argument("record", "The record, as a line of the input."):args("?")
    trace:option("--source", "Its source: the name, or the number in the script (default: 1).", "1")
       :convert(function(text) return tonumber(text) or text end)
    trace:flag("--json", "Print the answer as JSON.")
 
    local state = add_job_command(parser, "state",
-      "Show the state that an operator of a running job has for a key, or its first ones.")
+      "Show an operator's state in a running job, for one key or for the first keys.")
    state:argument("operator", "Its name (default: the only one with states)."):args("?")
    state:argument("key", "The key, as text or JSON."):args("?")
-   state:option("--limit", "How many, without a key (default: 10).", "10"):convert(tonumber)
-   state:option("--after", "Those that follow this key, the last of an earlier answer.")
+   state:option("--limit", "How many states to show if no key is given (default: 10).", "10")
+      :convert(tonumber)
+   state:option("--after", "Start after this key, such as the last key of the previous page.")
       :argname("KEY")
    state:flag("--json", "Print a JSON object for each state.")
 
    add_log_options(add_job_command(parser, "pause",
-      "Let a running job take no more input until `tidemill resume`."))
-   add_log_options(add_job_command(parser, "resume", "Let a paused job go on."))
+      "Stop a running job from taking input until `tidemill resume`."))
+   add_log_options(add_job_command(parser, "resume", "Resume a paused job."))
    add_log_options(add_job_command(parser, "stop",
-      "End a running job, as SIGTERM does, and wait for its end."))
+      "Stop a running job, as SIGTERM does, and wait until it exits."))
 
    local history = add_job_command(parser, "history",
       "List the versions of a job's script that the store keeps.")
-   history:option("--diff", "Show what changed in the text of version N (default: 1, the newest) "
-      .. "since the version before, with its modules."):argname("[N]"):convert(tonumber)
+   history:option("--diff", "Show how version N (default: 1, the newest) and its modules differ "
+      .. "from the previous version."):argname("[N]"):convert(tonumber)
    history:flag("--json", "Print a JSON object for each version.")
 
-   local reload = add_job_command(parser, "reload", "Let the saved script, or another one, take "
-      .. "over in a running job, which keeps its state.")
-   reload:argument("script", "The script that takes over (default: the one that runs). It may "
-      .. "stand for JOB, too."):args("?")
-   reload:flag("--check", "Only say what would change.")
+   local reload = add_job_command(parser, "reload", "Reload a running job's script. The job keeps "
+      .. "its state.")
+   reload:argument("script", "The script to load (default: the current one). It may also be given "
+      .. "in place of JOB."):args("?")
+   reload:flag("--check", "Only print what would change.")
    reload:flag("--test", "Run the script's tests first, and reload it if they pass.")
-   add_values(reload, " (default: as now)")
+   add_values(reload, " (default: the current values)")
    add_choices(reload)
    add_log_options(reload)
 
    local undo = add_job_command(parser, "undo", "Let a version of the script that the store keeps "
       .. "take over in a running job, as reload does. It runs with its own --set and --option.")
-   undo:argument("number", "Its number in `tidemill history` (default: 2, the version before).")
+   undo:argument("number", "Its number in `tidemill history` (default: 2, the previous version).")
       :args("?"):convert(tonumber)
-   undo:flag("--check", "Only say what would change.")
+   undo:flag("--check", "Only print what would change.")
    add_choices(undo)
    add_log_options(undo)
 
    local backup = add_job_command(parser, "backup",
-      "Copy a job's data directory as it is between two batches, also while the job runs.")
+      "Copy a job's data directory as it is between two batches, even while the job runs.")
    backup:argument("folder", "The copy: a new folder, or an empty one."):args("?")
    add_log_options(backup)
 
@@ -212,16 +218,17 @@ function M.make(has_failpoints)
    test:option("--jit", "on (default) or off."):choices { "on", "off" }:default("on")
    test:option("--set", "Give the scripts an argument, NAME=VALUE."):count("*")
       :argname("NAME=VALUE")
-   test:option("--allow", "Open a part of Lua to the scripts: io, os, require, ffi."):count("*")
+   test:option("--allow", "Let the scripts use a restricted part of Lua: io, os, require, ffi.")
+      :count("*")
       :choices { "io", "os", "require", "ffi" }
    test:option("--filter", "Run only tests whose name has this text, or matches it as a Lua "
       .. "pattern."):count("*"):argname("PATTERN")
    test:flag("--tap", "Report each test in the Test Anything Protocol.")
-   test:option("--junit", "Also write the report to this file, as JUnit does."):argname("FILE")
-   test:flag("-v --verbose", "Name every test.")
-   test:flag("--if-any", "A script without tests is fine.")
+   test:option("--junit", "Also write the report to this file, as JUnit XML."):argname("FILE")
+   test:flag("-v --verbose", "Print the name of every test.")
+   test:flag("--if-any", "Accept scripts that have no tests.")
 
-   parser:command("completion", "Print what a shell needs to complete the words of tidemill.")
+   parser:command("completion", "Print a shell completion script.")
       :argument("shell", "bash, zsh or fish."):choices { "bash", "zsh", "fish" }
 
    parser:command("definitions", "Print the API of scripts for lua-language-server.")

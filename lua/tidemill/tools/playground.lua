@@ -312,7 +312,7 @@ function Playground:show(value, expression, width)
       return {}
    end
    if is_windows(value) then
-      return { "(windows: go on with what they compute, such as :count() or :sum(); Tab lists it)" }
+      return { "(windows: add what to compute, such as :count() or :sum(); Tab lists it)" }
    end
    if not self:is_stream(value) then return nil end
    self.last = { value = value, expression = expression }

@@ -173,7 +173,7 @@ local function add_letters(lines, letters, describe)
 end
 
 local OTHER_ENCODING =
-   'texts with \\xe4 are no UTF-8: the option encoding = "windows-1252" helps'
+   'strings with \\xe4 are not UTF-8: try the option encoding = "windows-1252"'
 
 --- Whether some of the first rows have bytes that are no UTF-8. Their JSON shows them as \\xe4.
 local function has_other_encoding(rows, count)
@@ -192,7 +192,7 @@ function M.lines(found, width, describe)
       return {
          ("(no rows: %s gets records only while the job runs)"):format(found.received),
          'Try the steps on a sample: mill.stream{...} or mill.file("sample.csv").',
-         "Or start the job, and look at its rows by `tidemill attach NAME`, with peek().",
+         "Or start the job, and look at its rows with `tidemill attach NAME`, with peek().",
       }
    end
    local rows, lines, left_out = {}, {}, {}

@@ -114,7 +114,7 @@ local function write_file(job, argument, files)
    local ok, path, given = pcall(chunk or error)
    local file = ok and files[path]
    if not file then
-      error("save: a script needs the name of a file as a text: mill.file(\"x.csv\")", 0)
+      error("save: a script needs the file's name as a string: mill.file(\"x.csv\")", 0)
    end
    local options = {}
    for name, value in pairs(file.options) do options[name] = value end

@@ -31,7 +31,7 @@ function M.prepare(request, known)
    else
       local err
       if not engine.is_regular_file(spec.path) then
-         error(spec.path .. ": a job that runs reads its script from a regular file", 0)
+         error(spec.path .. ": a running job reads its script from a regular file", 0)
       end
       spec.text, err = launch.read_file(spec.path)
       if not spec.text then error(err, 0) end

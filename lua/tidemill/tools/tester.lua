@@ -229,7 +229,7 @@ function M.main(given)
       settings.junit:close()
    end
    if #reports.list == 0 and #settings.filters > 0 then
-      engine.log("error", ("no name of a test has %s; there %s %d"):format(
+      engine.log("error", ("no test name contains %s; there %s %d"):format(
          table.concat(settings.filters, " or "), settings.found == 1 and "is" or "are",
          settings.found))
       return 2

@@ -9,11 +9,11 @@ local M = {}
 
 --- Why a partition holds event time.
 local function describe_holder(holder, limit_ms)
-   if holder.place == "waits" then return "nothing was read of it yet" end
-   local seen = holder.seen == 0 and "it has had no time yet"
+   if holder.place == "waits" then return "nothing has been read from it yet" end
+   local seen = holder.seen == 0 and "it has no event time yet"
       or "its newest time is " .. printing.time(holder.seen)
    if holder.place == "is open" then return seen .. ", and there is more to read" end
-   return ("%s; it counts until it has brought nothing for %s (now %s)"):format(seen,
+   return ("%s; it holds the watermark until it has been idle for %s (now %s)"):format(seen,
       duration(limit_ms), duration(holder.idle_ms))
 end
 
@@ -22,7 +22,7 @@ local function why_event_time(e)
       or "is at " .. printing.time(e.watermark) .. "; windows that end later are open"
    printing.line(("%s %s"):format(e.event_time, at))
    if e.holder then
-      printing.line(("   %s holds it: %s"):format(e.holder.name,
+      printing.line(("   %s holds it back: %s"):format(e.holder.name,
          describe_holder(e.holder, e.limit_ms)))
    end
    if e.max_delay_ms > 0 then
@@ -51,7 +51,7 @@ end
 local function print_slowest(stats)
    local loop, share = slowest(stats.loops)
    if not loop then return end
-   printing.line(("   %.0f %% of their time goes to %s, %s ns for a record"):format(share * 100,
+   printing.line(("   %.0f %% of their time goes to %s, %s ns per record"):format(share * 100,
       name_loop(loop), count(loop.ns)))
    for _, o in ipairs(stats.operators) do
       if o.operator == loop.steps[1] and (o.why_not_compiled or "") ~= "" then
@@ -97,7 +97,7 @@ local function explain_operator(o, stats)
    for _, loop in ipairs(stats.loops) do
       for _, step in ipairs(loop.steps) do
          if step == o.operator then
-            printing.line(("   its loop, %s, takes %s ns for a record%s"):format(name_loop(loop),
+            printing.line(("   its loop, %s, takes %s ns per record%s"):format(name_loop(loop),
                count(loop.ns), (o.code or "") == "" and "" or "; it runs " .. o.code))
          end
       end

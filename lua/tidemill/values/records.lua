@@ -141,7 +141,7 @@ function M.msgpack.decode(text)
    views.copy_from_c(before)
    if not ran then error(("mill.msgpack.decode: %s"):format(tostring(ok)), 2) end
    if not ok or is_damaged then
-      error("mill.msgpack.decode: no msgpack value, or more than one", 2)
+      error("mill.msgpack.decode: needs exactly one msgpack value", 2)
    end
    if value == nil then return marks.null end
    return value

@@ -283,7 +283,7 @@ for _, meta in ipairs { view, document } do
    end
 
    function meta.__call()
-      error("a view is a record, no function; read its fields with a dot", 2)
+      error("a view is a record, not a function; read its fields with a dot", 2)
    end
 
    function meta.__tostring(self)
@@ -385,7 +385,7 @@ function M.fields_read(source)
 end
 
 local function name_of(c)
-   if c.key.ptr == nil then error("a field's name has a wrong escape", 0) end
+   if c.key.ptr == nil then error("a field's name has an invalid escape", 0) end
    return str(c.key.ptr, c.key.len)
 end
 

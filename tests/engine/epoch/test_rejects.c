@@ -32,7 +32,7 @@ static void a_count_is_kept_until_it_is_printed(void **state)
     log_to(note, NULL, LOG_WARN);
     said[0] = '\0';
     epochs_open(x); /* as after a kill */
-    assert_non_null(strstr(said, "3 records of the run before failed or were late"));
+    assert_non_null(strstr(said, "3 records of the previous run failed or were late"));
     rejects_forget(l);
     said[0] = '\0';
     epochs_open(x);

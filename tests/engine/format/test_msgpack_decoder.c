@@ -10,7 +10,7 @@
 #include "format/decoder.h"
 #include "testing.h"
 
-#define NOT_READ "! no msgpack, or larger than 16 MiB; the rest is not read\n"
+#define NOT_READ "! not msgpack, or larger than 16 MiB; the rest is not read\n"
 
 static void shows(const char *bytes, size_t size, const char *fields, const char *expected)
 {
@@ -128,7 +128,7 @@ static void what_breaks_off_is_bad(void **state)
                                 "a\x05\xa1"
                                 "b\xdc\x00\x02\x01\x02";
     for (size_t size = 1; size < sizeof whole - 1; size++) {
-        shows(whole, size, "a", "! msgpack that breaks off\n");
+        shows(whole, size, "a", "! truncated msgpack\n");
     }
     shows(whole, sizeof whole - 1, "a b", "5|[1,2]\n");
 }

@@ -88,7 +88,7 @@ static void what_is_in_the_way_is_said(void **state)
     struct run *x = *state;
     run_write(x, "s", "a file");
     assert_int_equal(run_sockets(x, TIME, SCRIPT("")), MILL_EREFUSED);
-    assert_non_null(strstr(x->error.message, "/s is there, and is no socket"));
+    assert_non_null(strstr(x->error.message, "/s exists and is not a socket"));
     assert_string_equal(run_read(x, "s"), "a file");
     assert_int_equal(run_sockets(x, TIME, "job:listen('unix://FOLDER/none/s'):to_stdout()"),
                      MILL_ENOENT);
@@ -104,7 +104,7 @@ static void a_socket_in_use_is_refused_and_a_left_one_taken(void **state)
     assert_int_equal(bind(fd, (struct sockaddr *)&address, sizeof address), 0);
     assert_int_equal(listen(fd, 1), 0);
     assert_int_equal(run_sockets(x, TIME, SCRIPT("")), MILL_EREFUSED);
-    assert_non_null(strstr(x->error.message, "another program does"));
+    assert_non_null(strstr(x->error.message, "another program is listening there"));
     close(fd);
     expect_run(x, "batch = '20ms'", SCRIPT(""));
 }

@@ -166,7 +166,7 @@ static void a_person_learns_once_what_runs(void **state)
     log_to(take_line, NULL, LOG_INFO);
     status_greet(&s, &x->runner);
     assert_non_null(strstr(logged, " runs, its rows go to "));
-    assert_non_null(strstr(logged, "/out; to look inside: tidemill attach --data "));
+    assert_non_null(strstr(logged, "/out; to inspect it: tidemill attach --data "));
     logged[0] = '\0';
     status_greet(&s, &x->runner);
     assert_string_equal(logged, "");

@@ -48,7 +48,7 @@ static void a_script_that_does_not_end_is_stopped(void **state)
     struct job_world *j = *state;
     assert_int_equal(make(j, "deadline = '100ms'", "values:print()", "while true do end"),
                      MILL_ESCRIPT);
-    assert_non_null(strstr(j->error.message, "the script is still being loaded after 5 s"));
+    assert_non_null(strstr(j->error.message, "the script is still loading after 5 s"));
 }
 
 static void a_script_may_take_longer_than_a_record(void **state)

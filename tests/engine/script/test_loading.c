@@ -61,7 +61,7 @@ static void a_script_without_an_end_is_stopped_at_its_line(void **state)
     const char *message = load_text(
         *state, "local n = 0\nwhile true do pcall(function() n = n + 1 end) end", &is_good);
     assert_false(is_good);
-    assert_non_null(strstr(message, "job.lua:2: the script is still being loaded after 5 s"));
+    assert_non_null(strstr(message, "job.lua:2: the script is still loading after 5 s"));
     assert_string_equal(load_text(*state, "return 'x'", &is_good), "x");
     assert_true(is_good);
 }

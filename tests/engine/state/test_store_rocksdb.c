@@ -481,7 +481,7 @@ static void a_failed_sync_is_the_end_whatever_its_reason(void **state)
         assert_int_equal(write_numbered(x, 2, true), MILL_ESYNC);
         sync_errno = 0;
         assert_true(error_is_fatal(x->error.code));
-        assert_message_names(x, "look at the disk");
+        assert_message_names(x, "check the disk");
         assert_int_equal(open_again(x), 0);
     }
 }

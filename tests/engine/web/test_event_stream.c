@@ -7,7 +7,7 @@ static void a_viewer_follows_the_job(void **state)
     struct run *x = *state;
     web_expect("GET /events", 200, "event: job\ndata: {\"job\":");
     x->runner.is_paused = true;
-    peer_expect(&peer, "it was told to pause");
+    peer_expect(&peer, "it is paused until");
 }
 
 static void a_viewer_too_many_is_told(void **state)

@@ -22,18 +22,18 @@ local function failure(env, text) return half.failure(run, env, text) end
 describe("a library that reaches out", function()
    it("is closed, and says how to open it", function()
       local env = make()
-      assert.equal('job.lua:1: io.open is not open to scripts; allow it with allow = {"io"} in '
+      assert.equal('job.lua:1: io.open is not allowed in scripts; allow it with allow = {"io"} in '
          .. "mill.job or --allow io", failure(env, "local f = io.open('x') return f"))
-      assert.equal('job.lua:1: os.getenv is not open to scripts; allow it with allow = {"os"} in '
-         .. "mill.job or --allow os", failure(env, "local v = os.getenv('x') return v"))
+      assert.equal('job.lua:1: os.getenv is not allowed in scripts; allow it with allow = {"os"} '
+         .. "in mill.job or --allow os", failure(env, "local v = os.getenv('x') return v"))
    end)
 
    it("is open when it is allowed, also later", function()
       local env, spec = make()
       spec.allowed.io = true
       assert.equal(io.open, run(env, "return io.open"))
-      assert.equal("job.lua:1: os.getenv is not open",
-         failure(env, "local v = os.getenv return v"):match("^.-not open"))
+      assert.equal("job.lua:1: os.getenv is not allowed",
+         failure(env, "local v = os.getenv return v"):match("^.-not allowed"))
       spec.allowed.os = true
       assert.equal(os.getenv, run(env, "return os.getenv"))
    end)
@@ -188,7 +188,7 @@ describe("require", function()
       assert.equal('job.lua:1: module "jit.util" is not beside the script; allow others with '
          .. 'allow = {"require"} in mill.job, above this line, or --allow require',
          failure(env, "return require 'jit.util', 1"))
-      assert.equal('job.lua:1: ffi is not open to scripts; allow it with allow = {"ffi"} in '
+      assert.equal('job.lua:1: ffi is not allowed in scripts; allow it with allow = {"ffi"} in '
          .. 'mill.job, above this line, or --allow ffi', failure(env, "return require 'ffi', 1"))
       spec.allowed.ffi = true
       assert.equal(abi.ffi, run(env, "return require 'ffi'"))

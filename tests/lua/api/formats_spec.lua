@@ -51,7 +51,7 @@ end)
 
 it("an escape is one byte that means nothing else", function()
    for _, escape in ipairs { '""', '"ab"', "'\"'", '","' } do
-      assert.equal('file_stream: escape is one byte that stands before a quote: escape = "\\\\"',
+      assert.equal('file_stream: escape is one byte that comes before a quote: escape = "\\\\"',
          refusal(('job:file_stream("in", { format = "csv", escape = %s })'):format(escape)))
    end
    assert.equal('file_stream: escape is an option of format = "csv"',
@@ -86,13 +86,13 @@ end)
 
 it("a separator is one byte", function()
    for _, separator in ipairs { "", ",,", '\\"', "\\n", "\\r", "\\0" } do
-      assert.equal("file_stream: separator is one byte, and no quote or line end", refusal(
+      assert.equal("file_stream: separator is one byte, and not a quote or line end", refusal(
          ('job:file_stream("in", { format = "csv", separator = "%s" })'):format(separator)))
    end
 end)
 
 it("what is received has columns and no header", function()
-   local names = 'what is received has no first line with the names of columns; give them: '
+   local names = 'received data has no header line; name the columns: '
       .. 'columns = {"time", "user"}'
    assert.equal("stdin: " .. names, refusal 'job:stdin { format = "csv" }')
    assert.equal("listen: " .. names,
@@ -130,7 +130,7 @@ it("a pattern is compiled when the script is loaded", function()
       refusal 'job:stdin { format = "pattern" }')
    assert.equal("stdin: at byte 1 of the pattern: a field has no >; write << for a <",
       refusal 'job:stdin { format = "pattern", pattern = "<a" }')
-   assert.equal("stdin: pattern has a byte 0",
+   assert.equal("stdin: pattern contains a NUL byte",
       refusal 'job:stdin { format = "pattern", pattern = "<a>\\0" }')
 end)
 

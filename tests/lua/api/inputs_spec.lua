@@ -13,7 +13,7 @@ it("another stream is one of the same job", function()
 end)
 
 it("nothing reads an output", function()
-   local wrong = "%s: print at job.lua:1 is an output; nothing comes after it"
+   local wrong = "%s: print at job.lua:1 is an output; nothing can follow it"
    assert.equal(wrong:format "map", refusal "values:print():map(print)")
    assert.equal(wrong:format "union", refusal "values:print():union(values)")
    assert.equal(wrong:format "union",

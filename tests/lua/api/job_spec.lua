@@ -115,8 +115,8 @@ it("on notes a handler with its line, and takes nothing else", function()
    assert.equal("error", handlers[1].event)
    assert.equal(1, #handlers)
    assert.matches('^job:on%("error"%) at ', handlers[1].label)
-   assert.equal('job:on: there are batch_started, batch_completed, error and stopped, not "end"',
-      refusal('job:on("end", print)'))
+   assert.equal('job:on: the events are batch_started, batch_completed, error and stopped, '
+      .. 'not "end"', refusal('job:on("end", print)'))
    assert.equal('job:on: write job:on("stopped", function(info) ... end)',
       refusal('job:on("stopped", 5)'))
 end)
@@ -131,6 +131,6 @@ end)
 
 it("nothing is added to a job that runs", function()
    local job = half.plan("lines:print()").job
-   assert.equal("print: the job runs; operators are made before it is returned",
+   assert.equal("print: the job is running; create operators before `return job`",
       half.failure(job.add, job, { kind = "print" }))
 end)

@@ -10,7 +10,7 @@ it("an output has nothing behind it", function()
       ["values:union(lines:print())"] = "union: print",
    }
    for text, wanted in pairs(behind) do
-      assert.equal(("job.lua:1: %s at job.lua:1 is an output; nothing comes after it")
+      assert.equal(("job.lua:1: %s at job.lua:1 is an output; nothing can follow it")
          :format(wanted), half.plan_refusal(text))
    end
 end)

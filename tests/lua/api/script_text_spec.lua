@@ -36,12 +36,12 @@ describe("a script", function()
    end)
 
    it("is refused with the place of a character that is no Lua", function()
-      assert.equal('job.lua:2: "“" in column 12 is no quote of Lua; write "',
+      assert.equal('job.lua:2: "“" in column 12 is not a Lua quote; write "',
          message('-- ok\ngröße = f( “a” )'))
-      assert.equal("job.lua:1: \"’\" in column 5 is no quote of Lua; write '", message("x = ’a’"))
+      assert.equal("job.lua:1: \"’\" in column 5 is not a Lua quote; write '", message("x = ’a’"))
       assert.equal('job.lua:1: "–" in column 15 is a long dash; write -',
          message('x = "a" ~= 3  – 1'))
-      assert.truthy(message("local\194\160x"):find("in column 6 is not the usual blank", 1, true))
+      assert.truthy(message("local\194\160x"):find("in column 6 is not a plain space", 1, true))
       assert.truthy(message("x = [[a]] …"):find("is one character; write ...", 1, true))
       assert.truthy(message('x = "a\ny = “b”'):find("^job.lua:2"))
    end)

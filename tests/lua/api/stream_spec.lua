@@ -81,7 +81,7 @@ describe("a name", function()
    end)
 
    it("is no one else's", function()
-      assert.equal('named: "x" is the name of the text_file_stream at job.lua:1 already',
+      assert.equal('named: "x" is already the name of the text_file_stream at job.lua:1',
          refusal('lines:named("x"):map(f):named("x")'))
       assert.equal("x", node_of('values:map(f):named("x"):named("x")').name)
    end)

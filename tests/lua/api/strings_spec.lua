@@ -84,7 +84,8 @@ it("what is no string is named, on the script's line", function()
       ["number({})"] = "mill.number: the text is a string, not table",
       ["field('a', 0)"] = "mill.field: the field's number is a whole number from 1 on",
       ["field('a', 1.5)"] = "mill.field: the field's number is a whole number from 1 on",
-      ["field('a', 1, '')"] = "mill.field: the separator is empty; leave it out for blanks",
+      ["field('a', 1, '')"] =
+         "mill.field: the separator is empty; leave it out to split at whitespace",
       ["field('a', 1, 2)"] = "mill.field: the separator is a string, not number",
    } do
       assert.equal("job.lua:1: " .. message,

@@ -32,7 +32,7 @@ it("the format is seen from the name, or said", function()
       assert.equal(format, described(('mill.table(%q, { key = "id" })'):format(name))[1].format)
    end
    assert.equal("json", described('mill.table("a.csv", { key = "id", format = "json" })')[1].format)
-   assert.equal('mill.table: format = "csv" or "json" says how "a.txt" is to be read',
+   assert.equal('mill.table: format = "csv" or "json" says how to read "a.txt"',
       refusal 'mill.table("a.txt", { key = "id" })')
 end)
 
@@ -77,7 +77,7 @@ describe("a table", function()
    it("is read only and has no length", function()
       assert.equal("job.lua:1: a mill.table is read only; its file can be replaced while the job "
          .. "runs", half.failure(half.as_script, "(...).a = 1", t))
-      assert.equal("job.lua:1: a mill.table does not say how many rows it has",
+      assert.equal("job.lua:1: a mill.table has no length",
          half.failure(half.as_script, "local n = #(...) return n", t))
    end)
 

@@ -98,7 +98,7 @@ describe("nothing is told", function()
 end)
 
 describe("a plan", function()
-   local REST = ": each worker has its own, and a crash forgets it; keep state with "
+   local REST = ": each worker has its own copy, and a crash loses it; keep state with "
       .. "map_with_state"
    local function check(text) return upvalues.check(half.plan(text)) end
 

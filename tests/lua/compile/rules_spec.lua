@@ -152,7 +152,7 @@ describe("the functions of an aggregate", function()
 
    it("agree with each other", function()
       assert.same({ sum = 6, n = 3 }, aggregate(merge_well))
-      assert.matches('merge gives something else than add\n.*'
+      assert.matches('merge and add give different results\n.*'
          .. '\n  add%(a, value%) = {"n":1,"sum":1}\n',
          aggregate(function(a, b) a.sum, a.n = a.sum + b.sum, a.n + 2 end))
    end)
@@ -182,7 +182,7 @@ describe("the functions of an aggregate", function()
          add = function(a, v) a[#a + 1] = v end,
          merge = function(a) return a end,
       } }.acc
-      assert.matches("merge gives something else", select(2, pcall(acc.add, acc.create(1), 2)))
+      assert.matches("merge and add give different", select(2, pcall(acc.add, acc.create(1), 2)))
    end)
 end)
 

@@ -162,7 +162,7 @@ describe("dead letters", function()
    it("are wanted by their reasons, in any order", function()
       assert.is_nil((run("values:print()\n-- dead\nreduce_by_key: returned nothing\n"
          .. 'map: no \\"luck\\"\n', came)))
-      assert.equal("dead letters differ (- wanted, + came):\n  - map: other\n"
+      assert.equal("dead letters differ (- expected, + actual):\n  - map: other\n"
          .. '  + map: no \\"luck\\"', (run("values:print()\n-- dead\nmap: other\n-- dead\n"
          .. "reduce_by_key: returned nothing\n", came)))
    end)
@@ -176,7 +176,7 @@ describe("dead letters", function()
 
    it("are none where none are wanted", function()
       assert.is_nil((run "values:print()\n-- batch\n1\n"))
-      assert.equal("dead letters differ (- wanted, + came):\n  + map: no \\\"luck\\\"\n"
+      assert.equal("dead letters differ (- expected, + actual):\n  + map: no \\\"luck\\\"\n"
          .. "  + reduce_by_key: returned nothing", (run("values:print()\n-- batch\n1\n", came)))
    end)
 end)

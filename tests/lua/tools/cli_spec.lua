@@ -262,7 +262,7 @@ describe("run --watch", function()
       assert.equal(1, code)
       assert.equal(3, #engine.launches - before)
       assert.same({ path }, engine.awaited)
-      assert.matches("no disk\ntidemill: waiting for .* to be saved; Ctrl%-C ends\n", err)
+      assert.matches("no disk\ntidemill: waiting for .* to be saved; Ctrl%-C exits\n", err)
    end)
 
    it("does the same with one that cannot be loaded", function()
@@ -291,9 +291,9 @@ describe("a warning", function()
          .. ":map(function(r) n = n + 1 return n end):print() return job"))
       local place = path .. ":1"
       assert.equal(("tidemill: warning: queue_stream at %s leads to no output and is not run\n"
-         .. "tidemill: warning: --set inptu: the script does not ask for it\n"
+         .. "tidemill: warning: --set inptu: the script does not use it\n"
          .. "tidemill: warning: map at %s assigns to the captured variable \"n\" (line 1): each "
-         .. "worker has its own, and a crash forgets it; keep state with map_with_state\n")
+         .. "worker has its own copy, and a crash loses it; keep state with map_with_state\n")
          :format(place, place), warnings("--set", "inptu=x", "PATH"))
    end)
 

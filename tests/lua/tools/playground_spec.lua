@@ -41,7 +41,7 @@ it("windows say what they need, and complete it", function()
    with_world(nil, function(world)
       local lines = enter(world, 'w, n = mill.stream{}:event_time("t"):map_to_pair(print)'
          .. ':tumbling("1h"), 1 return w')
-      assert.truthy(lines[1]:find("^%(windows: go on with what they compute"))
+      assert.truthy(lines[1]:find("^%(windows: add what to compute"))
       assert.is_true(world:is_stream(world.env.w))
       local unknown = world:methods(nil, 's:session("1h")')
       for _, names in ipairs { world:methods(world.env.w), unknown } do

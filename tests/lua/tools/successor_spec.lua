@@ -35,7 +35,7 @@ describe("the script that takes over", function()
    it("gets other values", function()
       local launch, said = prepare({ set = { input = "new", typo = "1" } }, {})
       assert.equal("new", launch.spec.args.input)
-      assert.same({ "--set typo: the script does not ask for it" }, said.warnings)
+      assert.same({ "--set typo: the script does not use it" }, said.warnings)
    end)
 
    it("can be a version that the store keeps", function()

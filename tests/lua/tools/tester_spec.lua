@@ -69,7 +69,7 @@ describe("a batch", function()
       local function refusal(body) return select(2, run(body)) end
       assert.equal(failed('FILE:2: t:input: the job has 2 sources; say which with '
          .. 't:input_to("name", ...): "text", "queue_stream"'), refusal("t:input('a')"))
-      assert.equal(failed('FILE:2: t:input_to: the job has no source "x"; there is "text", '
+      assert.equal(failed('FILE:2: t:input_to: the job has no source "x"; it has "text", '
          .. '"queue_stream"'),
          refusal("t:input_to('x', 'a')"))
       assert.equal(failed("FILE:2: t:input: a line is a string, not 5"),
@@ -115,20 +115,20 @@ describe("what is expected", function()
 
    it("is told where it differs, as often as it does", function()
       local _, out = run("t:advance()\n\nt:expect { 2, 1, 1, 5 }", STEPS)
-      assert.equal(failed("FILE:4: rows differ (- wanted, + came):\n  - 1\n  - 5\n  + 2"), out)
+      assert.equal(failed("FILE:4: rows differ (- expected, + actual):\n  - 1\n  - 5\n  + 2"), out)
       _, out = run("t:advance('6s')\nt:expect { 1, 2, 2 }", STEPS)
-      assert.equal(failed("FILE:3: rows differ (- wanted, + came):\n  + 3"), out)
+      assert.equal(failed("FILE:3: rows differ (- expected, + actual):\n  + 3"), out)
       _, out = run("t:advance()\nt:expect({}, 2)", STEPS)
-      assert.equal(failed('FILE:3: rows differ (- wanted, + came):\n  + ["a",1]'), out)
+      assert.equal(failed('FILE:3: rows differ (- expected, + actual):\n  + ["a",1]'), out)
    end)
 
    it("may be in order", function()
       assert.equal(0, (run("t:advance() t:expect_in_order { 1, 2, 2 }", STEPS)))
       local _, out = run("t:advance()\nt:expect_in_order { 2, 1, 2 }", STEPS)
-      assert.equal(failed("FILE:3: rows differ (- wanted, + came):\n  in another order:\n  1\n"
+      assert.equal(failed("FILE:3: rows differ (- expected, + actual):\n  in another order:\n  1\n"
          .. "  2\n  2"), out)
       _, out = run("t:advance()\nt:expect_in_order { 1, 2 }", STEPS)
-      assert.equal(failed("FILE:3: rows differ (- wanted, + came):\n  + 2"), out)
+      assert.equal(failed("FILE:3: rows differ (- expected, + actual):\n  + 2"), out)
    end)
 end)
 
@@ -251,7 +251,7 @@ it("an output is called by its number, name or folder", function()
    local steps = { { "1\n", "2\n" } }
    assert.equal(0, (main(text:format("t:expect({ 1 }, 'first') t:expect({ 2 }, 'out')"), steps)))
    assert.equal(0, (main(text:format("t:expect({ 2 }, { output = 2 })"), steps)))
-   assert.matches('t:expect: the job has no output 3; there is 1 to 2: "first", "out"\n',
+   assert.matches('t:expect: the job has no output 3; it has 1 to 2: "first", "out"\n',
       select(2, main(text:format("t:expect({ 2 }, 3)"), steps)))
 end)
 

@@ -42,7 +42,7 @@ after_each(function() engine.answers = {} end)
 it("names who holds the time", function()
    local out = ask { event_times = { EVENT } }
    assert.matches("the job keeps up: batches take 10 ms of 1.0 s\n", out)
-   assert.matches("\n   in/b holds it: nothing was read of it yet\n$", out)
+   assert.matches("\n   in/b holds it back: nothing has been read from it yet\n$", out)
 end)
 
 it("says that a job is behind, by what, or paused", function()
@@ -50,7 +50,7 @@ it("says that a job is behind, by what, or paused", function()
 the job takes no input: the disk is full
 3 results wait to be published
 batches take 2.0 s, longer than the interval of 1.0 s: the job is behind by 5.0 s
-   90 % of their time goes to map at a.lua:1 ... filter at a.lua:2, 900 ns for a record
+   90 % of their time goes to map at a.lua:1 ... filter at a.lua:2, 900 ns per record
    it is not compiled: a.lua:1: closures
 ]], ask { paused = "the disk is full", unpublished = 3, scheduling_delay = 5000,
       processing_delay = 2000 })
@@ -59,10 +59,10 @@ end)
 it("tells what becomes of an operator's records", function()
    assert.equal([[
 filter at a.lua:2: 10 records came, 3 filtered, 1 failed, 6 went on
-   its loop, map at a.lua:1 ... filter at a.lua:2, takes 900 ns for a record; it runs compiled
+   its loop, map at a.lua:1 ... filter at a.lua:2, takes 900 ns per record; it runs compiled
    no price
 ]], ask({}, "filter"))
-   assert.matches("10 records came, 2 late\n.*\nevent_time is at .*in/b holds it",
+   assert.matches("10 records came, 2 late\n.*\nevent_time is at .*in/b holds it back",
       ask({ event_times = { EVENT } }, "visits"))
    assert.equal(1, ask({}, "nope"))
 end)

@@ -78,7 +78,7 @@ it("it cannot be changed, measured or indexed by other than names", function()
       assert.truthy(half.failure(f)
          :find("a view is a record, neither a number nor a string; read its fields", 1, true))
    end
-   assert.truthy(half.failure(function() return e() end):find("no function", 1, true))
+   assert.truthy(half.failure(function() return e() end):find("not a function", 1, true))
    assert.truthy(half.failure(function() return e[1] end)
       :find("a view's fields have names, which are strings, not number", 1, true))
 end)

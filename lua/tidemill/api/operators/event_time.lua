@@ -42,7 +42,7 @@ local function method(stream, field, given)
       options.fail("event_time: comes before the first shuffle, and %s at %s is one", stage.kind,
          stage.line)
    elseif before.event then
-      options.fail("event_time: the stream has a time already, from %s", before.event[1].line)
+      options.fail("event_time: the stream already has a time, from %s", before.event[1].line)
    end
    local is_name = type(field) == "string"
    local node = {
@@ -57,7 +57,7 @@ end
 local function no_known_time(text, form)
    local reason = ffi.string(C.mill_text_time_reason(text, #text, form))
    error(("the time %q is %s"):format(text:sub(1, 100),
-      reason == "no time" and "none that is known" or reason), 0)
+      reason == "no time" and "not in a known format" or reason), 0)
 end
 
 --- The time that a value stands for: a number, a text or a 64-bit integer.
@@ -71,7 +71,7 @@ local function to_time(v, form)
       return of_number(tonumber(v), form)
    end
    error(v == nil and "the record has no time"
-      or ("the time is a %s, not a number or a text"):format(type(v)), 0)
+      or ("the time is a %s, not a number or a string"):format(type(v)), 0)
 end
 
 -- What the last record without its time has instead: the next one often has the same fields.

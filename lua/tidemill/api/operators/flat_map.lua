@@ -33,7 +33,7 @@ local function check_pairs(list, n)
       local e = list[i]
       if e == nil then return i - 1 end
       if type(e) ~= "table" then
-         error(("gave %s in its list, not {key, value}"):format(type(e)), 0)
+         error(("returned %s in its list, not {key, value}"):format(type(e)), 0)
       end
       if e[1] == nil or e[2] == nil or e[3] ~= nil then results.bad_pair(e[1], e[2], e[3]) end
    end

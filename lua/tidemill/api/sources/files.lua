@@ -51,7 +51,7 @@ function M.file_stream(_, dir, given)
    local checked = options.check("file_stream", FILE_OPTIONS, given)
    encodings.check("file_stream", checked.encoding)
    if checked.encoding and checked.format == "msgpack" then
-      options.fail("file_stream: encoding is an option of texts, and msgpack is none")
+      options.fail("file_stream: encoding is an option of text formats, not of msgpack")
    end
    return files(dir, formats.check("file_stream", checked, true))
 end

@@ -21,8 +21,8 @@ end
 return function(_, batches, given)
    check_batches(batches)
    if given ~= nil then
-      options.fail("queue_stream: it has no options; each list is one batch, so a batch that is to "
-         .. "be smaller is a shorter list")
+      options.fail("queue_stream: it has no options; each list is one batch, so use shorter lists "
+         .. "for smaller batches")
    end
    return { source = "queue", target = "", gives_values = true, options = {}, batches = batches }
 end

@@ -10,7 +10,7 @@ local OPTIONS = formats.schema {
 return function(nodes, given)
    for _, node in ipairs(nodes) do
       if node.kind == "stdin" then
-         options.fail("stdin: the job reads it already, at %s; use that stream again", node.line)
+         options.fail("stdin: the job already reads it, at %s; use that stream again", node.line)
       end
    end
    local checked = options.check("stdin", OPTIONS, given)

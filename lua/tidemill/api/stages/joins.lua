@@ -23,7 +23,8 @@ local function join_in_time(stream, other, given, name, keeps_left, keeps_right)
    if within and checked.until_time then
       options.fail('%s: until_time goes with within = "forever"', name)
    elseif not within and (keeps_left or keeps_right) then
-      options.fail("%s: within must end, because a record without a partner comes then", name)
+      options.fail("%s: within must be finite, because a record without a match is emitted when it "
+         .. "ends", name)
    elseif not within and not checked.until_time then
       options.fail('%s: within = "forever" needs until_time = function(left) that returns the time '
          .. "up to which the left record is kept", name)

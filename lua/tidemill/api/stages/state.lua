@@ -35,7 +35,7 @@ function State:exists() return self.is_there end
 
 local function change(state, what, value, is_there)
    if state.timing_out then
-      error(what .. ": the key times out; its state goes", 0)
+      error(what .. ": the key times out; its state is removed", 0)
    end
    state.value, state.is_there, state.is_unread, state.changed = value, is_there, false, true
 end
@@ -56,8 +56,9 @@ end
 --- clock. There is one timer a key: another time replaces it, nil cancels it.
 function State:wake_at(time)
    if not self.timer then
-      error("wake_at: is not in this version with timeout; without it, call state:wake_at in the "
-         .. "function of map_with_state itself, so that it is found there", 0)
+      error("wake_at: cannot be used with the option timeout; without that option, call "
+         .. "state:wake_at in the function of map_with_state itself, so that tidemill can detect "
+         .. "the call", 0)
    elseif time ~= nil and (type(time) ~= "number" or time ~= time or time < 0) then
       error("wake_at: needs a time in ms, or nil", 0)
    end
@@ -83,7 +84,7 @@ function M.timer_left(state)
 end
 
 function M.bad_emitter()
-   error("returned a value, and takes emit; it does one of them", 0)
+   error("returned a value, and takes emit; use only one of the two", 0)
 end
 
 function M.bad_emit()

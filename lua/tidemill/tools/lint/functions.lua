@@ -29,7 +29,7 @@ function M.globals(script, report)
    for _, chunk in pairs(script.chunks) do bytecode.each_function(chunk, visit) end
    for _, ins in ipairs(read) do
       if not known[ins.constant] and rawget(script.env, ins.constant) == nil then
-         report("T101", ins, ("there is no %q; define it above, or mend its name")
+         report("T101", ins, ("there is no %q; define it first, or fix the spelling")
             :format(ins.constant))
       end
    end
@@ -40,8 +40,8 @@ function M.captured(script, report)
    for _, f in ipairs(script.functions) do
       for _, change in ipairs(upvalues.find(f)) do
          change.path = debug.getinfo(f, "S").source:sub(2)
-         report("T103", change, ("%s the captured variable %q: each worker has its own, and a "
-            .. "crash forgets it; keep state with map_with_state"):format(change.how, change.name))
+         report("T103", change, ("%s the captured variable %q: each worker has its own copy, and a "
+            .. "crash loses it; keep state with map_with_state"):format(change.how, change.name))
       end
    end
 end
@@ -104,7 +104,7 @@ function M.orders(script, report)
       for _, loop in ipairs(sorts and {} or bytecode.loops_of_next(list)) do
          if appends(list, loop.from, loop.to) then
             report("T108", loop.place, "next goes through a table in no fixed order, and this loop "
-               .. "makes a list or a text of it; write `in pairs(t)`, which has an order")
+               .. "makes a list or a string from it; write `in pairs(t)`, which has an order")
          end
       end
    end

@@ -120,8 +120,8 @@ function M.reductions(script, report)
       if type(f) == "function" and not is_associative(f) then
          local info = debug.getinfo(f, "S")
          local place = { path = info.source:sub(2), line = info.linedefined }
-         report("T107", place, ("%s: f(f(2, 3), 7) is not f(2, f(3, 7)), and workers "
-            .. "reduce parts on their own; reduce a sum and a count, and compute the rest with "
+         report("T107", place, ("%s: f(f(2, 3), 7) is not f(2, f(3, 7)), and workers reduce parts "
+            .. "separately; reduce a sum and a count, and compute the rest with "
             .. "map_values"):format(node.kind))
       end
    end

@@ -71,8 +71,8 @@ local function explain(step, wanted, rows, came, output_count)
    end
    for _, tolerance in ipairs(step.tolerance and {} or ROUNDING) do
       if not rows_module.difference(wanted, rows, in_order, tonumber(tolerance)) then
-         out[#out + 1] = ("  the numbers are almost the same: { tolerance = %s } lets them differ")
-            :format(tolerance)
+         out[#out + 1] = ("  the numbers are almost the same: { tolerance = %s } accepts the "
+            .. "difference"):format(tolerance)
          break
       end
    end
@@ -89,7 +89,7 @@ function M.rows(launch, step, came, output_count)
    came[step.output] = {}
    local diff = rows_module.difference(wanted, rows, step.expect == "expect_in_order",
       step.tolerance)
-   return diff and ("%s: rows differ (- wanted, + came):\n%s%s"):format(step.line, diff,
+   return diff and ("%s: rows differ (- expected, + actual):\n%s%s"):format(step.line, diff,
       step.is_json and "" or explain(step, wanted, rows, came, output_count))
 end
 
@@ -118,7 +118,7 @@ function M.state(launch, step)
       diff = ("%s\n  %s"):format(diff, #others == 0 and "no key has a state"
          or "the key has no state; there are " .. table.concat(others, ", "))
    end
-   return ("%s: the state of %s differs (- wanted, + came):\n%s"):format(step.line,
+   return ("%s: the state of %s differs (- expected, + actual):\n%s"):format(step.line,
       to_json(launch, step.key), diff)
 end
 
@@ -183,7 +183,7 @@ function M.letters(launch, step, came, output_count)
    for j, letter in ipairs(letters) do
       if not taken_by[j] then out[#out + 1] = "  + " .. describe(launch, letter) end
    end
-   return #out > 0 and ("%s: %s differ (- wanted, + came):\n%s"):format(step.line, what,
+   return #out > 0 and ("%s: %s differ (- expected, + actual):\n%s"):format(step.line, what,
       table.concat(out, "\n")) or nil
 end
 

@@ -50,7 +50,7 @@ local function find_source(plan, name)
       options.fail("t:input: the job has %d sources; say which with t:input_to(\"name\", ...): %s",
          #plan.sources, names_of(plan.sources))
    elseif not source then
-      options.fail("t:input_to: the job has no source %s; there is %s", options.show(name),
+      options.fail("t:input_to: the job has no source %s; it has %s", options.show(name),
          names_of(plan.sources))
    elseif plan.sources[source].node.no_input then
       options.fail("t:input: %s", plan.sources[source].node.no_input)
@@ -68,7 +68,7 @@ local function line_of(node, record)
       options.fail("t:input: a line is a string, not %s", options.show(record))
    end
    options.fail("t:input: a line is a string, not a table; %s", #record > 0
-      and 'of several, each is an argument: t:input("first", "second")'
+      and 'pass several lines as separate arguments: t:input("first", "second")'
       or "write it as the source has it")
 end
 
@@ -192,7 +192,7 @@ local function find_output(plan, kind, output)
       local node = o.node
       if output == tostring(i) or output == node.name or output == node.target then return i end
    end
-   options.fail("t:%s: the job has no output %s; there is %s", kind, output,
+   options.fail("t:%s: the job has no output %s; it has %s", kind, output,
       #plan.outputs == 1 and "only one" or ("1 to %d: %s"):format(#plan.outputs,
       names_of(plan.outputs)))
 end

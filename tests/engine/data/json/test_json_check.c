@@ -84,8 +84,8 @@ static void others_fail_with_a_reason_and_a_place(void **state)
     fails("01", "something behind the value", 1);
     fails("1e400", "a number that is too large", 0);
     fails("\"a", "it ends too early", 2);
-    fails("\"\\x\"", "a wrong escape", 2);
-    fails("\"\\u12\"", "a wrong escape", 5);
+    fails("\"\\x\"", "an invalid escape", 2);
+    fails("\"\\u12\"", "an invalid escape", 5);
     fails("\"\\ud83d\"", "half of a surrogate pair", 7);
     fails("\"\\ud83d\\u0041\"", "half of a surrogate pair", 13);
     fails("\"\\ude00\"", "half of a surrogate pair", 7);

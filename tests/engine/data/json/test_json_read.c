@@ -96,7 +96,7 @@ static void wrong_values_are_bad_cells(void **state)
     struct reading *r = *state;
     assert_string_equal(walk(r, "{\"a\":nul,\"b\":1e999,\"c\":\"\\x\"}"),
                         "a=!no JSON value;b=!a number that is too large;"
-                        "c=!a string with a wrong escape;");
+                        "c=!a string with an invalid escape;");
 }
 
 static const char *find(struct reading *r, const char *text, const char *name)

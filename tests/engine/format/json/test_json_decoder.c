@@ -200,7 +200,7 @@ static void only_strict_looks_at_values_that_no_one_reads(void **state)
     text = read_text(r, lines, 0);
     assert_int_equal(r->count, 0);
     assert_string_equal(faults_of(r), "no value, at byte 12;a number that is too large, at byte 11;"
-                                      "a wrong escape, at byte 13;");
+                                      "an invalid escape, at byte 13;");
     records_destroy(r);
     memory_free(text);
 }

@@ -47,7 +47,7 @@ static void what_is_no_access_log_says_where(void **state)
                "h - - [10/Okt/2000:13:55:36 -0700] \"-\" 200 0\n"
                "h - - [10/Oct/2000:13:55:36 -0700] \"-\" abc 0\n",
                "ip",
-               "! no access log: at byte 1 there is not an address\n"
+               "! not an access log: at byte 1, expected an address\n"
                "! time: \"10/Okt/2000:13:55:36 -0700\" is no time\n"
                "! status: \"abc\" is no number\n");
 }

@@ -54,7 +54,7 @@ end)
 it("what is not a list of records is refused", function()
    for wrong, stream in pairs {
       ["returned string, not a list"] = "flat_map(function() return 'x' end)",
-      ["gave number in its list, not {key, value}"] =
+      ["returned number in its list, not {key, value}"] =
          "flat_map_to_pair(function() return { { 1, 2 }, 3 } end)",
       ["returned a key without a value"] =
          "flat_map_to_pair(function() return { { 1, 2 }, { 3 } } end)",

@@ -42,7 +42,7 @@ describe("file_stream", function()
       assert.equal('file_stream: the folder is a string, not ""', refusal('job:file_stream("")'))
       assert.equal('file_stream: strict is an option of format = "json"',
          refusal('job:file_stream("in", { strict = false })'))
-      assert.equal("file_stream: encoding is an option of texts, and msgpack is none",
+      assert.equal("file_stream: encoding is an option of text formats, not of msgpack",
          refusal('job:file_stream("in", { format = "msgpack", encoding = "latin1" })'))
       assert.truthy(refusal('job:file_stream("in", { encoding = "ansi" })'):find(
          'there is no encoding "ansi"; many older files are in "windows-1252"', 1, true))

@@ -13,8 +13,8 @@ describe("queue_stream", function()
    it("says what it cannot", function()
       assert.equal("queue_stream: the batches are a list of lists, not nil",
          refusal("job:queue_stream()"))
-      assert.equal("queue_stream: it has no options; each list is one batch, so a batch that is to "
-         .. "be smaller is a shorter list",
+      assert.equal("queue_stream: it has no options; each list is one batch, so use shorter lists "
+         .. "for smaller batches",
          refusal("job:queue_stream({ {} }, { max_records_per_batch = 5 })"))
       assert.equal("queue_stream: batch 2 is 5, not a list", refusal("job:queue_stream({ {}, 5 })"))
       for _, wrong in ipairs { "{ a = { 1 } }", "{ { 1 }, nil, { 3 } }" } do

@@ -12,7 +12,7 @@ describe("stdin", function()
    end)
 
    it("says what it cannot", function()
-      assert.equal("stdin: the job reads it already, at job.lua:1; use that stream again",
+      assert.equal("stdin: the job already reads it, at job.lua:1; use that stream again",
          refusal("job:stdin() job:stdin()"))
       assert.equal('stdin: format = "xml" is not allowed; it must be one of "text", "json", "csv", '
          .. '"pattern", "access_log", "msgpack"',

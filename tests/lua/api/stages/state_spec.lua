@@ -189,7 +189,7 @@ it("goes when its key times out, and cannot be changed then", function()
    local s = begin(groups, 0, -1)
    assert.is_true(s.timing_out)
    assert.equal(5, s:get())
-   local suffix = ": the key times out; its state goes"
+   local suffix = ": the key times out; its state is removed"
    assert.equal("update" .. suffix, half.failure(s.update, s, 1))
    assert.equal("remove" .. suffix, half.failure(s.remove, s))
    save(0)

@@ -20,7 +20,7 @@ describe("rows", function()
    it("are compared as values", function()
       assert.is_nil(rows({ rows = { { b = 1, a = { 2 } } } }, { '{ "a": [2.0], "b": 1 }' }))
       assert.is_nil(rows({ rows = { '{"b":1}' }, is_json = true }, { '{"b":1}' }))
-      assert.equal("a:1: rows differ (- wanted, + came):\n  - 1\n  + 2",
+      assert.equal("a:1: rows differ (- expected, + actual):\n  - 1\n  + 2",
          rows({ rows = { 1 } }, { "2" }))
    end)
 
@@ -28,7 +28,7 @@ describe("rows", function()
       local came = { { "1" } }
       local step = { expect = "expect", rows = { 1 }, output = 1, line = "a:1" }
       assert.is_nil(checks.rows(launch, step, came, 1))
-      assert.equal("a:1: rows differ (- wanted, + came):\n  - 1",
+      assert.equal("a:1: rows differ (- expected, + actual):\n  - 1",
          checks.rows(launch, step, came, 1))
    end)
 
@@ -38,7 +38,7 @@ describe("rows", function()
          cause { rows = { 1 }, unread_line = "a:7" })
       assert.matches('this is one row, and rows are a list: { { "a", 1 } }$',
          cause({ rows = { "a", 1 } }, { '["a",1]' }))
-      assert.matches("almost the same: { tolerance = 1e%-9 } lets them differ$",
+      assert.matches("almost the same: { tolerance = 1e%-9 } accepts the difference$",
          cause({ rows = { 0.3 } }, { "0.3000000001" }))
       local failed = '{"operator":"map at a:2","reason":"no","record":"x"}'
       local late = '{"operator":"count at a:3","reason":"late","record":"x"}'
@@ -66,9 +66,9 @@ describe("a state", function()
       assert.is_nil(state { key = "a", value = { n = 1.5 } })
       assert.is_nil(state { key = "a", value = { n = 1.4 }, tolerance = 0.2 })
       assert.is_nil(state { key = "b" })
-      assert.equal('a:1: the state of "a" differs (- wanted, + came):\n  + {"n":1.5}',
+      assert.equal('a:1: the state of "a" differs (- expected, + actual):\n  + {"n":1.5}',
          state { key = "a" })
-      assert.equal('a:1: the state of "b" differs (- wanted, + came):\n  - 1\n'
+      assert.equal('a:1: the state of "b" differs (- expected, + actual):\n  - 1\n'
          .. '  the key has no state; there are "a", 2', state { key = "b", value = 1 })
    end)
 
@@ -103,7 +103,7 @@ describe("records that were left out", function()
    end)
 
    it("are told if they differ", function()
-      assert.equal('a:1: dead letters differ (- wanted, + came):\n  - "y"\n'
+      assert.equal('a:1: dead letters differ (- expected, + actual):\n  - "y"\n'
          .. '  - {"key":"k"}\n'
          .. '  + "x" (map "clean" at a:2: a:2: no number)\n'
          .. '  + the key ["k",1] (reduce_by_key at a:3: nil)',
