@@ -78,7 +78,7 @@ function graphView(report) {
         nodes.map((to) => to.inputs.map((from) => edge(from, to, rateOf(report, from.i)))),
         nodes.map((node) => box(node, operators[node.i], report.errors)))),
       h("ul.legend", {}, h("li.c1", {}, "has state"), h("li.c3", {}, "has failed records"))),
-    card("wide", "Operators", "since the script began",
+    card("wide", "Operators", "since the script started",
       table(["operator", "in", "out", "failed", "late", "keys", "state"], operators.map((o) =>
         [o.operator, o.in, o.out, o.dead + o.skipped, o.late, o.state?.keys,
           o.state && format.bytes(o.state.bytes)]))),

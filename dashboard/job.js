@@ -76,5 +76,5 @@ function errorCard(error) {
 
 function errorsView({ errors }) {
   return errors.length > 0 ? errors.map(errorCard)
-    : card("wide", "Errors", "", empty("No record has failed or was late since the script began."));
+        : card("wide", "Errors", "", empty("No failed or late records since the script started."));
 }

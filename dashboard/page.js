@@ -73,7 +73,7 @@ function notice(report) {
   if (server.trouble?.status) return server.trouble.message;
   if (server.trouble) return "The job has ended or cannot be reached. This page keeps trying.";
   return page.error?.message
-    ?? (report?.job.hindrance && `No input is taken: ${report.job.hindrance}.`);
+    ?? (report?.job.hindrance && `The job takes no input: ${report.job.hindrance}.`);
 }
 
 function draw() {

@@ -44,7 +44,7 @@ function stateView() {
       h("select", { name: "operator", "aria-label": "Operator",
         onchange: (event) => event.target.form.requestSubmit() }, operators.map(option)),
       h("input", { name: "key", value: lookup.key, "aria-label": "Key", autocomplete: "off",
-        placeholder: "a key, or how it begins" }),
+        placeholder: "a key or its prefix" }),
       h("button.primary", {}, "Look up")),
     states.length === 0 ? empty("No state was found.")
       : table(["key", "state"], states.map(({ key, value }) => [code(key), code(value)])),
