@@ -7,7 +7,7 @@
 -- ads     CSV with a header: ad_id,campaign_id (scripts/data/ads/ads.csv); the file may be replaced
 -- output  a folder for rows [campaign, views, {"start_ms":, "end_ms":}]; else they are printed
 --
--- A window closes when events of a minute later have come; views that are later still are kept in
+-- A window closes when events from a minute later have arrived. Views that arrive after that go to
 -- late/ of the data directory.
 local mill = require "tidemill"
 

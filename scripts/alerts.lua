@@ -5,11 +5,11 @@
 --
 -- input   a folder of CSV files, header time,host,metric,value (scripts/data/samples/);
 --         time in ms or ISO 8601; metric cpu, memory or network, in per cent
--- hold    an alert begins when a metric was over its threshold for so many seconds (30)
+-- hold    an alert begins when a metric was over its threshold for this many seconds (30)
 -- output  a folder for JSON rows ["host metric", "begins" or "ends", time in ms]; else they are
 --         printed
 --
--- One value below the threshold ends what was being held; an alert ends only below a lower
+-- One value below the threshold restarts the hold time. An alert ends only below a lower
 -- threshold, so that a value at the threshold does not switch it on and off.
 local mill = require "tidemill"
 
@@ -20,7 +20,7 @@ local output = mill.arg("output")
 
 local job = mill.job("alerts", { batch = "1s" })
 
--- s.over: since when the metric is over its threshold; s.alert: whether that was said.
+-- s.over: since when the metric is over its threshold; s.alert: whether it was reported.
 local function watch(key, sample, state)
    local s = state:get() or {}
    local value, time = sample.value, sample.time

@@ -7,9 +7,9 @@
 --         result is failed or accepted
 -- output  a folder for JSON rows, the four logins of each break-in; else they are printed
 --
--- It shows how to find a pattern of events. The state of a user is as much of the pattern as has
--- come: the last failed logins, at most three. A timer forgets those that are too old, so users who
--- are gone cost nothing.
+-- It shows how to find a pattern of events. The state of a user is the part of the pattern seen
+-- so far: the last failed logins, at most three. A timer removes those that are too old, so
+-- inactive users cost nothing.
 local mill = require "tidemill"
 
 local WITHIN = 5 * 60 * 1000

@@ -22,7 +22,7 @@ local function example(e)
    return "model", { x = x, label = e.label }
 end
 
---- One step of gradient descent. @return the chance that the model gave to the right label
+--- One step of gradient descent. @return the predicted probability of the right label
 local function learn(weights, e)
    local sum = 0
    for i, x in ipairs(e.x) do sum = sum + (weights[i] or 0) * x end

@@ -1,10 +1,10 @@
--- Counts the words that a server sends, in each batch of a second.
+-- Counts the words that a server sends, in batches of one second.
 --
 --   nc -lk 9999                                  # in another terminal: type lines there
 --   tidemill run scripts/network_wordcount.lua
 --   tidemill run --set host=HOST --set port=PORT --set output=OUT scripts/network_wordcount.lua
 --
--- It connects to localhost:9999, and again when the server goes away. With an output folder the
+-- It connects to localhost:9999, and reconnects if the connection ends. With an output folder the
 -- counts are written there as JSON rows: ["word", 3].
 local mill = require "tidemill"
 

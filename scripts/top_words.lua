@@ -4,7 +4,7 @@
 --   tidemill run --once scripts/top_words.lua <scripts/text/sonnets.txt
 --   tidemill run --once --set output=OUT scripts/top_words.lua <scripts/text/sonnets.txt
 --
--- The most frequent word comes first; words that are as frequent come in the order of the alphabet.
+-- The most frequent word comes first; ties are in alphabetical order.
 -- With an output folder they are written there as JSON rows: ["word", 3].
 -- `--option batch=10s` shows them every ten seconds.
 local mill = require "tidemill"

@@ -4,12 +4,12 @@
 --   tidemill run --once --set output=OUT scripts/web_traffic.lua
 --
 -- input   a folder of access logs, common or combined (scripts/data/access/)
--- pattern which of its files (*); access.log* also reads the logs that were rotated before
+-- pattern which of its files (*); access.log* also reads rotated logs
 -- output  a folder for JSON rows [path, views, {"start_ms":, "end_ms":}]; without it they are shown
 --
 -- A view is a GET that was answered with 200 or 304; what follows a "?" does not count. A minute is
 -- shown once, ten seconds after it is over in the log; later lines are kept in late/ of the data
--- directory. Lines that are no log lines are dead letters.
+-- directory. Lines that are not log lines are dead letters.
 local mill = require "tidemill"
 
 local output = mill.arg("output")

@@ -1,5 +1,5 @@
--- Counts the words of the files in a folder from the job's first batch on: a running total for each
--- word, which outlives a restart.
+-- Counts the words of the files in a folder across all batches: a running total for each
+-- word, which survives a restart.
 --
 --   tidemill run --once --set input=DIR scripts/wordcount_stateful.lua
 --   tidemill run --once --set input=DIR --set output=OUT scripts/wordcount_stateful.lua
