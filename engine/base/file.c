@@ -63,7 +63,7 @@ static bool is_unknown(int why)
     return why == EINVAL || why == ENOSYS || why == EOPNOTSUPP;
 }
 
-int file_rename_new_by_look(const char *from, const char *to)
+int file_rename_new_by_stat(const char *from, const char *to)
 {
     struct stat s;
     if (lstat(to, &s) == 0) {
@@ -107,5 +107,5 @@ int file_rename_new(const char *from, const char *to)
     if (is_unknown(why)) {
         why = file_rename_new_by_link(from, to);
     }
-    return why == ENOSYS ? file_rename_new_by_look(from, to) : why;
+    return why == ENOSYS ? file_rename_new_by_stat(from, to) : why;
 }

@@ -24,7 +24,7 @@ int file_write(int fd, const void *bytes, size_t size, uint64_t offset)
  * Rename a file to a name that must be free. Linux does it in one step where the file system can.
  * Where it cannot (NFS, some FUSE) a link does the same in two: the new name, then the old one
  * goes; a kill between them leaves both, to one file. Where there are no links either (FAT, exFAT)
- * a look before is all that can be done: it sees every file but one that is made at that very
+ * a stat before is all that can be done: it sees every file but one that is made at that very
  * moment.
  * @return 0, or an errno; EEXIST: `to` is there, and nothing was done
  */
@@ -34,4 +34,4 @@ int file_rename_new(const char *from, const char *to);
  * @return as above; ENOSYS: this file system has no links */
 int file_rename_new_by_link(const char *from, const char *to);
 /** The last one, for tests. */
-int file_rename_new_by_look(const char *from, const char *to);
+int file_rename_new_by_stat(const char *from, const char *to);

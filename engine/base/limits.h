@@ -127,7 +127,7 @@
 #define LIMIT_HANDLER_MS        1000 /* a call of one; then it is stopped, and not called again */
 #define LIMIT_STAGES_MAX        128
 #define LIMIT_NUMBERS_MAX       32766 /* given in a store's life; 32767 is the dead letters' */
-#define LIMIT_MEMBERS_KEPT      1000  /* in a store; then outputs that are gone are forgotten */
+#define LIMIT_MEMBERS_KEPT      1000  /* in a store; then outputs that were removed are forgotten */
 
 /* RocksDB */
 #define LIMIT_MEMTABLE_BYTES    (16 * MIB)

@@ -3,7 +3,7 @@
  * and follows its rules.
  */
 
-/* What a message has beside its value: data/messages.h. Borrowed until the next chunk. */
+/* What a message has besides its value: data/messages.h. Borrowed until the next chunk. */
 struct mill_message {
     struct mill_slice topic;
     struct mill_slice key;

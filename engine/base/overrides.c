@@ -12,7 +12,7 @@ struct override_text {
 };
 
 #define OVERRIDE_AS_TEXT(name, option, idle) {option, idle},
-static const struct override_text texts[OVERRIDE_COUNT] = {CHOICES(OVERRIDE_AS_TEXT)};
+static const struct override_text texts[OVERRIDE_COUNT] = {OVERRIDES(OVERRIDE_AS_TEXT)};
 #undef OVERRIDE_AS_TEXT
 
 const char *override_option(enum override_kind kind)

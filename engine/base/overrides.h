@@ -1,9 +1,8 @@
 /*
- * What a person has decided on the command line about things that a start refuses by itself: each
- * is an option and the name of what it is about, e.g. --drop-state totals.
+ * Overrides: command-line options that allow what a start would otherwise refuse. Each is an
+ * option and the name of what it is about, e.g. --drop-state totals.
  *
- * Each refusal asks for its own decision and takes it; what was not taken by then had nothing to
- * decide, and that is said.
+ * Each check looks for its own override and marks it as taken. Unused overrides are reported.
  *
  * Owner: whoever read the command line; the list and the names are its own.
  */
@@ -15,8 +14,8 @@
 #include "base/buffer.h"
 #include "base/error.h"
 
-/* name, option, said when there was nothing to decide */
-#define CHOICES(X)                                                                                 \
+/* name, option, warning if it is unused */
+#define OVERRIDES(X)                                                                               \
     X(OVERRIDE_ACCEPT_LOSS, "--accept-loss", "the job has read no topic of that name")             \
     X(OVERRIDE_ADOPT, "--adopt", "it belongs to nobody else")                                      \
     X(OVERRIDE_ASSUME_PUBLISHED, "--assume-published",                                             \
@@ -30,7 +29,7 @@
     X(OVERRIDE_WAS, "--was", "it has that name already")
 
 #define OVERRIDE_AS_ENUM(name, option, idle) name,
-enum override_kind { CHOICES(OVERRIDE_AS_ENUM) OVERRIDE_COUNT };
+enum override_kind { OVERRIDES(OVERRIDE_AS_ENUM) OVERRIDE_COUNT };
 #undef OVERRIDE_AS_ENUM
 
 struct override {
@@ -46,14 +45,14 @@ struct overrides {
 
 /** "--adopt" */
 const char *override_option(enum override_kind kind);
-/** Why there was nothing to decide. Open to tests. */
+/** Why an override was not needed. Open to tests. */
 const char *override_idle(enum override_kind kind);
-/** Warn that there was nothing to decide. */
+/** Warn that an override was not needed. */
 void override_report_idle(enum override_kind kind, const char *name);
 /** @return OVERRIDE_COUNT when there is no such option */
 enum override_kind override_of_option(const char *option);
 
-/** The decision of a kind about a path, however its slashes are written. @param list  may be NULL
+/** The override of a kind about a path, however its slashes are written. @param list  may be NULL
  * @return NULL when there is none */
 struct override *overrides_find_path(const struct overrides *list, enum override_kind kind,
                                      const char *path);

@@ -62,7 +62,7 @@ static void on_exit(uv_process_t *process, int64_t code, int signal)
     struct child *c = process->data;
     char why[64];
     c->process = NULL;
-    c->state = CHILD_RESTS;
+    c->state = CHILD_IDLE;
     c->code = code_of(code, signal);
     process_close(process);
     if (c->code != 0 && !c->is_stopped) {
@@ -104,7 +104,7 @@ void child_stop(struct child *c)
     if (c->state == CHILD_RUNS) {
         uv_process_kill(c->process, SIGTERM);
     } else {
-        c->state = CHILD_RESTS;
+        c->state = CHILD_IDLE;
     }
 }
 

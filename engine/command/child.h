@@ -2,7 +2,7 @@
  * A program that runs as a child of this one, and is started again with growing waits when it
  * fails.
  *
- *     RESTS ──child_start──► RUNS ──fails──► WAITS ──1 s, 2 s ... 60 s──► RUNS
+ *     IDLE ───child_start──► RUNS ──fails──► WAITS ──1 s, 2 s ... 60 s──► RUNS
  *       ▲                     │
  *       └── it ended well, or was stopped
  *
@@ -16,7 +16,7 @@
 #include <stdint.h>
 #include <uv.h>
 
-enum child_state { CHILD_RESTS, CHILD_RUNS, CHILD_WAITS };
+enum child_state { CHILD_IDLE, CHILD_RUNS, CHILD_WAITS };
 
 struct child {
     uv_loop_t *loop;

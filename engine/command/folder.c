@@ -21,7 +21,7 @@ struct script {
     struct child child;
     struct watcher *watcher; /* while it does not run; may be NULL otherwise */
     struct disk_entry file;
-    bool is_there; /* in the folder, at the last look */
+    bool is_there; /* in the folder, at the last check */
 };
 
 struct folder_runner {
@@ -166,7 +166,7 @@ static bool follow(struct script *s, bool was_there)
     if (s->is_there && !was_there) {
         child_start(&s->child);
     } else if (!s->is_there && was_there) {
-        if (s->child.state != CHILD_RESTS) {
+        if (s->child.state != CHILD_IDLE) {
             log_info("%s is gone: its job is stopped", s->name);
         }
         child_stop(&s->child);
@@ -198,7 +198,7 @@ static void follow_all(struct folder_runner *f, const struct texts *names)
 }
 
 /* @return 0, or why the folder cannot be read: then all goes on as it is */
-static int look(struct folder_runner *f, struct error *e)
+static int scan_folder(struct folder_runner *f, struct error *e)
 {
     struct texts names = {NULL, 0};
     int rc = disk_list(&f->disk, f->path, add_name, &names, e);
@@ -218,14 +218,14 @@ static void on_changed(void *context)
 {
     struct folder_runner *f = context;
     struct error e;
-    if (!f->is_ending && look(f, &e) != 0) {
+    if (!f->is_ending && scan_folder(f, &e) != 0) {
         log_warn("%s; its jobs go on", e.message);
     }
 }
 
 /* --- the end --- */
 
-static void stop_if_all_rest(struct folder_runner *f)
+static void stop_if_all_idle(struct folder_runner *f)
 {
     bool any_runs = false;
     for (uint32_t i = 0; i < f->count; i++) {
@@ -243,7 +243,7 @@ static void on_ended(struct child *c)
     int failed = error_exit_code(MILL_EFAILED); /* others are those of a start */
     if (f->is_ending) {
         f->has_failed = f->has_failed || c->code == failed || c->code > 128;
-        stop_if_all_rest(f);
+        stop_if_all_idle(f);
     } else if (s->is_there && c->is_stopped) { /* it was gone for a while */
         child_start(c);
     } else if (s->is_there) {
@@ -263,7 +263,7 @@ static void on_signal(void *context)
         _exit(1); /* safe at any point, as the second signal to one job */
     }
     f->is_ending = true;
-    stop_if_all_rest(f);
+    stop_if_all_idle(f);
 }
 
 /* --- the run --- */
@@ -287,7 +287,7 @@ int folder_run(const char *path, char *const *arguments, struct error *e)
     loop_hear_signals(&f.loop);
     f.watcher = watcher_create(&f.loop.uv, on_changed, &f);
     watcher_set(f.watcher, paths, 1, now_ms());
-    int rc = look(&f, e);
+    int rc = scan_folder(&f, e);
     if (rc == 0) {
         uv_run(&f.loop.uv, UV_RUN_DEFAULT);
     }

@@ -22,7 +22,7 @@
 struct listed_job {
     char *name;
     char *data;
-    struct lock_look lock;
+    struct lock_status lock;
     struct control_client client;
     bool is_asked;
 };
@@ -149,7 +149,7 @@ int job_list_from_lua(lua_State *L)
         qsort(list.jobs, list.count, sizeof *list.jobs, compare_names);
     }
     for (uint32_t i = 0; i < list.count; i++) {
-        lock_file_look(list.jobs[i].data, &list.jobs[i].lock);
+        lock_file_read(list.jobs[i].data, &list.jobs[i].lock);
         ask(&list.jobs[i]);
     }
     int64_t deadline_us = clock_elapsed_us() + ANSWER_MS * INT64_C(1000);

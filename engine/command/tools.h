@@ -1,5 +1,5 @@
 /*
- * What the command line asks of the engine beside running a job, as functions of tidemill.engine:
+ * What the command line asks of the engine besides running a job, as functions of tidemill.engine:
  *
  *     engine.log_as(level, format, script)
  *                                    from now on: error|warn|info|debug, text|json; the name

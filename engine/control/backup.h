@@ -16,5 +16,5 @@
  *  @return 0; MILL_EINVAL: `to` is not empty, or there is no store; or why there is no backup */
 int backup_job(const char *data_folder, const char *to, uint64_t *epoch, struct error *e);
 
-/** The method: answer a call, while nothing is being committed. */
+/** Answer a call of the method `backup`, while nothing is being committed. */
 void backup_serve(const struct data_folder *d, struct control_call *call);

@@ -20,7 +20,7 @@ static int open_within(struct control_client *c, const char *folder, int64_t wai
                        struct error *e)
 {
     *c = (struct control_client){.folder = folder, .fd = -1, .wait_ms = LIMIT_CONTROL_WAIT_MS};
-    buffer_init(&c->in, LIMIT_CONTROL_ANSWER_BYTES + CONTROL_HEAD_BYTES + READ_BYTES);
+    buffer_init(&c->in, LIMIT_CONTROL_ANSWER_BYTES + CONTROL_HEADER_BYTES + READ_BYTES);
     return control_socket_connect(folder, wait_ms, &c->fd, e);
 }
 
@@ -99,7 +99,7 @@ static int send_all(struct asking *a, const struct buffer *request)
     return rc;
 }
 
-static int say_gone(const struct asking *a)
+static int report_job_ended(const struct asking *a)
 {
     return a->deadline_us == INT64_MAX
                ? error_set(a->e, MILL_ESTOPPED, "the job in %s has ended", a->client->folder)
@@ -118,7 +118,7 @@ static int receive(struct asking *a)
             return 0;
         }
         if (n == 0 || (errno != EAGAIN && errno != EINTR)) {
-            return say_gone(a);
+            return report_job_ended(a);
         }
         rc = wait_for(a, POLLIN);
         if (rc != 0) {

@@ -34,7 +34,7 @@ int control_frame_find(struct slice bytes, size_t max, struct control_frame *fra
     *frame = (struct control_frame){
         .size = SIZE_BYTES + size,
         .version = (uint8_t)bytes.data[SIZE_BYTES],
-        .map = {bytes.data + CONTROL_HEAD_BYTES, size - 1},
+        .map = {bytes.data + CONTROL_HEADER_BYTES, size - 1},
     };
     return frame->version == CONTROL_VERSION && !is_map(frame->map) ? MILL_ECORRUPT : 1;
 }

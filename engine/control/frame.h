@@ -4,7 +4,7 @@
  *
  *     u32    bytes after this one, big-endian
  *     u8     CONTROL_VERSION
- *     map    {method = "status", ...}            a request, with what the method needs
+ *     map    {verb = "status", ...}            a request: a method and its arguments
  *            {progress = "reading"}            the job works on it; any number of these, then
  *            {answer = value}                  the end of a request, or
  *            {error = "text", exit = 3}        why there is no answer, and the exit code for it
@@ -23,10 +23,10 @@
 #define CONTROL_VERSION 1
 
 /** Bytes of a frame before its map. */
-#define CONTROL_HEAD_BYTES 5
+#define CONTROL_HEADER_BYTES 5
 
 struct control_frame {
-    size_t size; /**< with its head */
+    size_t size; /**< with its header */
     uint8_t version;
     struct slice map; /**< borrowed. Of another version: whatever it is */
 };

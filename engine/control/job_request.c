@@ -26,7 +26,7 @@ static int ask_folder(const char *data_folder, const struct buffer *request,
                       job_request_reader read, struct buffer *answer, struct error *e)
 {
     struct data_folder d;
-    struct slice map = {request->data + CONTROL_HEAD_BYTES, request->size - CONTROL_HEAD_BYTES};
+    struct slice map = {request->data + CONTROL_HEADER_BYTES, request->size - CONTROL_HEADER_BYTES};
     int rc = data_folder_open_existing(&d, data_folder, e);
     if (rc == 0) {
         rc = read(&d, map, answer, e);

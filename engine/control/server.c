@@ -119,7 +119,7 @@ static struct sending *begin_frame(uint32_t name_count, const char *name)
 {
     struct sending *x = memory_zero(1, sizeof *x);
     x->write.data = x;
-    buffer_init(&x->frame, LIMIT_CONTROL_ANSWER_BYTES + CONTROL_HEAD_BYTES);
+    buffer_init(&x->frame, LIMIT_CONTROL_ANSWER_BYTES + CONTROL_HEADER_BYTES);
     control_frame_begin(&x->frame);
     mill_pack_map(&x->frame, name_count);
     pack_name(&x->frame, name);
@@ -327,7 +327,7 @@ static struct control_call *find_place(struct control_server *s)
 static void begin_client(struct control_server *s, struct control_call *c)
 {
     *c = (struct control_call){.server = s, .is_open = true, .since_ms = uv_now(s->options.loop)};
-    buffer_init(&c->in, LIMIT_CONTROL_REQUEST_BYTES + CONTROL_HEAD_BYTES + READ_BYTES);
+    buffer_init(&c->in, LIMIT_CONTROL_REQUEST_BYTES + CONTROL_HEADER_BYTES + READ_BYTES);
     int rc = uv_pipe_init(s->options.loop, &c->pipe, 0);
     check(rc == 0);
     c->pipe.data = c;

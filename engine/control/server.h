@@ -1,5 +1,5 @@
 /*
- * The control socket of a running job: clients on its loop ask methods, one at a time each.
+ * The control socket of a running job: clients on its loop call methods, each one at a time.
  *
  *     client ──frame──► the method's function ──► control_answer, now or later
  *                                          └──► control_progress, until then

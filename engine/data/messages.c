@@ -10,7 +10,7 @@
 #include "data/words.h"
 
 #define KEPT_BYTES_MAX   (4 * LIMIT_CHUNK_BYTES)
-#define PACKED_BYTES_MAX 64 /* of a message, beside its strings */
+#define PACKED_BYTES_MAX 64 /* of a message, besides its strings */
 
 void messages_init(struct messages *m)
 {
@@ -78,7 +78,7 @@ static struct message too_large(const struct message *message)
         .offset = message->offset,
         .time_ms = message->time_ms,
         .raw_hash = message->raw_hash,
-        .value = {message->value.data, size < MESSAGE_HEAD_BYTES ? size : MESSAGE_HEAD_BYTES},
+        .value = {message->value.data, size < MESSAGE_HEADER_BYTES ? size : MESSAGE_HEADER_BYTES},
         .fault = "the message is larger than 16 MiB",
     };
 }

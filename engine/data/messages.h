@@ -52,7 +52,7 @@ struct messages {
 };
 
 /** So much of a message that is too large goes into its dead letter. */
-#define MESSAGE_HEAD_BYTES 4096
+#define MESSAGE_HEADER_BYTES 4096
 /** The first byte of what messages_pack writes. Neither UTF-8 nor msgpack has it. */
 #define MESSAGES_PACKED 0xc1
 

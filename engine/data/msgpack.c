@@ -92,7 +92,7 @@ void msgpack_add_packed_record(struct buffer *b, struct slice json)
     mill_pack_record(b, json.data, n);
 }
 
-/* What one head byte announces. */
+/* What one header byte announces. */
 struct head {
     size_t skip;    /* bytes of content */
     uint64_t count; /* of elements, or of members */
@@ -101,7 +101,7 @@ struct head {
     bool is_bad; /* also extensions that we do not write */
 };
 
-/* Of the heads from 0xc0 on: the width of the size that follows, else the bytes of content. */
+/* Of the headers from 0xc0 on: the width of the size that follows, else the bytes of content. */
 static const uint8_t widths[32] = {0, 0, 0, 0, 1, 2, 4, 1, 2, 4, 0, 0, 0, 0, 0, 0,
                                    0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 2, 4, 2, 4, 2, 4};
 static const uint8_t contents[32] = {0, 0, 0, 0, 0, 0, 0, 0, 0,  0, 4, 8, 1, 2, 4, 8,

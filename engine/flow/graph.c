@@ -62,23 +62,23 @@ static uint32_t list_operator(const struct graph_segment *segment, uint32_t dept
     return id;
 }
 
-struct graph_place graph_place_of(const struct graph *g, const struct graph_segment *segment,
-                                  const struct mill_control *c)
+struct graph_location graph_location_of(const struct graph *g, const struct graph_segment *segment,
+                                        const struct mill_control *c)
 {
     uint32_t terminal = graph_terminal_operator(g, segment);
     uint32_t id = c->op & ~(uint32_t)(MILL_IN_LIST | MILL_READING | MILL_MIGRATING);
     if (c->depth > 0) {
-        return (struct graph_place){DOING_ELEMENT, list_operator(segment, c->depth), c->depth};
+        return (struct graph_location){DOING_ELEMENT, list_operator(segment, c->depth), c->depth};
     }
     if (id == 0) {
         id = segment->operator_count > 0 ? segment->operators[0] : terminal;
-        return (struct graph_place){DOING_RECORD, id != 0 ? id : segment->input_operator, 0};
+        return (struct graph_location){DOING_RECORD, id != 0 ? id : segment->input_operator, 0};
     }
     uint32_t depth = depth_of(segment, id, terminal);
     if ((c->op & MILL_IN_LIST) != 0) {
-        return (struct graph_place){DOING_ELEMENT, id, depth + 1};
+        return (struct graph_location){DOING_ELEMENT, id, depth + 1};
     }
-    return (struct graph_place){DOING_OPERATOR, id, depth};
+    return (struct graph_location){DOING_OPERATOR, id, depth};
 }
 
 /* The layout was compiled when the script was loaded, so this cannot fail. */
@@ -87,7 +87,7 @@ static struct decoder *create_pattern_decoder(const struct graph_source *source)
     struct pattern *pattern = NULL;
     int rc = pattern_compile(source->layout, strlen(source->layout), &pattern, NULL);
     check(rc == 0);
-    pattern_set_form(pattern, &source->form);
+    pattern_set_format(pattern, &source->form);
     return pattern_decoder_create(pattern);
 }
 

@@ -42,11 +42,11 @@ enum graph_terminal {
     TERMINAL_TEE,
     TERMINAL_STATE /**< nothing flows on: the stage's head keeps what it makes */
 };
-/** Between which forms of a state a function of the script can change it. */
-enum graph_reach {
-    REACH_NONE,
-    REACH_NEXT, /**< its own and that of the version next to it */
-    REACH_ANY   /**< it is told the other version */
+/** Between which formats of a state a function of the script can change it. */
+enum graph_migrates {
+    MIGRATES_NONE,
+    MIGRATES_NEXT, /**< its own and that of the version next to it */
+    MIGRATES_ANY   /**< it is told the other version */
 };
 enum graph_combine {
     COMBINE_LUA, /**< partial values are folded by the user's function */
@@ -99,9 +99,9 @@ struct graph_source {
     uint64_t bytes_max;   /**< that an epoch takes of it; 0: no limit */
     uint64_t records_max; /**< the same, lines or values */
     enum graph_record_format format;
-    bool is_strict;         /**< of RECORDS_JSON: check values that no one reads, too */
-    struct csv_options csv; /**< of RECORDS_CSV */
-    struct field_form form; /**< how values are written */
+    bool is_strict;           /**< of RECORDS_JSON: check values that no one reads, too */
+    struct csv_options csv;   /**< of RECORDS_CSV */
+    struct field_format form; /**< how values are written */
     const char *layout; /**< of RECORDS_PATTERN: the pattern (format/logs/pattern.h); it is right */
     struct settings settings; /**< what only its kind knows */
 };
@@ -116,7 +116,7 @@ static inline const char *graph_source_name(const struct graph_source *s)
  *  JSON_HEAD_BYTES, or all of it */
 bool graph_is_stream(const struct graph_source *s, struct slice head);
 
-/** A table beside the streams: mill.table. */
+/** A lookup table: mill.table. */
 struct graph_side {
     const char *path;
     const char *label;          /**< "mill.table at job.lua:3" */
@@ -147,8 +147,8 @@ struct graph_stage {
     bool has_state;     /**< the store keeps something for each key, under the operator's number */
     const char *detail; /**< options that the state depends on; NULL: only its windows */
     uint16_t version;   /**< of the format that its functions give the state; from 1 */
-    enum graph_reach migrates;      /**< from an earlier version to this one */
-    enum graph_reach migrates_back; /**< to an earlier version, or from a later one */
+    enum graph_migrates migrates;      /**< from an earlier version to this one */
+    enum graph_migrates migrates_back; /**< to an earlier version, or from a later one */
 
     /* Time. */
     int64_t every_ms; /**< its results come only so often: flow/batch_window.h; 0: in each epoch */
@@ -219,7 +219,7 @@ struct graph_output {
 
 enum on_error { ON_ERROR_DEAD_LETTER, ON_ERROR_FAIL, ON_ERROR_SKIP };
 
-enum late_choice { LATE_DEAD_LETTER, LATE_DROP };
+enum on_late { LATE_DEAD_LETTER, LATE_DROP };
 
 enum graph_happening { EVENT_BATCH_STARTED, EVENT_BATCH_COMPLETED, EVENT_ERROR, EVENT_STOPPED };
 
@@ -234,7 +234,7 @@ struct graph_options {
     uint32_t workers; /**< 0: as many as there are cores */
     uint64_t batch_bytes;
     enum on_error on_error;
-    enum late_choice late;
+    enum on_late late;
     double max_error_ratio;
     int64_t deadline_ms;
     uint32_t max_strikes;
@@ -290,7 +290,7 @@ enum graph_doing {
     DOING_ELEMENT /**< reading an element of the list that an operator gave */
 };
 
-struct graph_place {
+struct graph_location {
     enum graph_doing doing;
     uint32_t operator_id; /**< that is to blame when it fails. Of a record that cannot be read: that
                              which would have had it, or the one before; 0: neither */
@@ -298,8 +298,8 @@ struct graph_place {
 };
 
 /** Where a segment's loop is, by its control block. */
-struct graph_place graph_place_of(const struct graph *g, const struct graph_segment *segment,
-                                  const struct mill_control *c);
+struct graph_location graph_location_of(const struct graph *g, const struct graph_segment *segment,
+                                        const struct mill_control *c);
 
 /** The index of an operator with ROLE_STAGE among the stages. */
 uint32_t graph_stage_of(const struct graph *g, uint32_t operator_id);

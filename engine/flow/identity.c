@@ -273,7 +273,7 @@ static void read_identity(struct reader *in, uint8_t version, struct identity *i
     uint8_t flags = reader_u8(in);
     i->is_named = (flags & 1) != 0;
     i->is_present = (flags & 2) != 0;
-    i->migrates_back = (enum graph_reach)(flags >> 2 & 3);
+    i->migrates_back = (enum graph_migrates)(flags >> 2 & 3);
     i->identity = read_text(in);
     i->kind = read_text(in);
     i->target = version > 1 ? read_text(in) : NULL;

@@ -31,15 +31,15 @@ struct identity {
     uint16_t number; /**< in the store's keys; 0: not given yet */
     uint32_t index;  /**< of the graph's source, stage, output or event time */
     bool is_named;
-    bool is_present; /**< part of the running script; what is gone keeps its number */
+    bool is_present; /**< part of the running script; what was removed keeps its number */
     bool is_new;     /**< not in the store yet */
     bool any_order;  /**< of several without names, it does not matter which is which; not stored */
-    uint16_t version;          /**< of a state's form; 1 if the script does not say */
-    uint16_t version_before;   /**< some values may still have this one; 0: none has */
-    uint8_t changed_percent;   /**< how many have the other one, about; not stored */
-    bool has_failed;           /**< `migrate` failed for some; not stored */
-    enum graph_reach migrates; /**< as in the graph; not stored */
-    enum graph_reach migrates_back;
+    uint16_t version;             /**< of a state's format; 1 if the script does not say */
+    uint16_t version_before;      /**< some values may still have this one; 0: none has */
+    uint8_t changed_percent;      /**< how many have the other one, about; not stored */
+    bool has_failed;              /**< `migrate` failed for some; not stored */
+    enum graph_migrates migrates; /**< as in the graph; not stored */
+    enum graph_migrates migrates_back;
     uint16_t operator_id;   /**< of a state, in the script */
     uint16_t back_operator; /**< another script's, whose migrate_back is used; 0: none is */
     char *identity;

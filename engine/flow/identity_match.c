@@ -312,7 +312,7 @@ static int check_renamed(const struct identity_set *old, const struct identity_s
     return 0;
 }
 
-static int refuse_gone(const struct identity *o, struct error *e)
+static int refuse_removed(const struct identity *o, struct error *e)
 {
     return error_set(e, MILL_EREFUSED,
                      "the state of \"%s\" (%s) is in the store, but the script has no such "
@@ -321,23 +321,23 @@ static int refuse_gone(const struct identity *o, struct error *e)
                      o->identity, o->line, o->identity, o->identity);
 }
 
-static void add_gone(struct identity_set *set, const struct identity *o)
+static void add_removed(struct identity_set *set, const struct identity *o)
 {
-    struct identity *gone = identity_set_add(set);
-    *gone = *o;
-    gone->identity = memory_text(o->identity);
-    gone->was = memory_text(o->was);
-    gone->kind = memory_text(o->kind);
-    gone->target = memory_text(o->target);
-    gone->detail = memory_text(o->detail);
-    gone->place = memory_text(o->place);
-    gone->line = memory_text(o->line);
-    gone->content = memory_text(o->content);
-    gone->is_present = false;
+    struct identity *removed = identity_set_add(set);
+    *removed = *o;
+    removed->identity = memory_text(o->identity);
+    removed->was = memory_text(o->was);
+    removed->kind = memory_text(o->kind);
+    removed->target = memory_text(o->target);
+    removed->detail = memory_text(o->detail);
+    removed->place = memory_text(o->place);
+    removed->line = memory_text(o->line);
+    removed->content = memory_text(o->content);
+    removed->is_present = false;
 }
 
-/* What is gone keeps its number; a stateful operator that is gone is refused. */
-static int keep_the_gone(const struct identity_set *old, struct identity_set *set, struct error *e)
+/* What was removed keeps its number; a stateful operator that was removed is refused. */
+static int keep_removed(const struct identity_set *old, struct identity_set *set, struct error *e)
 {
     OWNED bool *taken = taken_numbers(set);
     int rc = 0;
@@ -347,9 +347,9 @@ static int keep_the_gone(const struct identity_set *old, struct identity_set *se
             continue;
         }
         if (o->category == IDENTITY_STATE && o->is_present) {
-            rc = refuse_gone(o, e);
+            rc = refuse_removed(o, e);
         } else {
-            add_gone(set, o);
+            add_removed(set, o);
         }
     }
     return rc;
@@ -402,6 +402,6 @@ int identity_match(const struct identity_set *old, struct identity_set *set, str
         rc = rc == 0 ? check_taken_once(set, e) : rc;
         rc = rc == 0 ? check_renamed(old, set, e) : rc;
     }
-    rc = rc == 0 ? keep_the_gone(old, set, e) : rc;
+    rc = rc == 0 ? keep_removed(old, set, e) : rc;
     return rc == 0 ? give_numbers(set, e) : rc;
 }

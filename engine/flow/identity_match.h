@@ -3,7 +3,7 @@
  *
  * Every start on an existing store compares. What has the same identity keeps its state, what is
  * new starts empty. Refused, with lines to paste:
- *   - a stateful operator that is gone;
+ *   - a stateful operator that was removed;
  *   - unnamed ones of a kind (of sources and outputs: of a kind and target) that occurs more than
  *     once, when their number or order changed, as far as their details, places and contents tell.
  * Not print and to_stdout: what they prepare says all that publishing it needs;
@@ -21,7 +21,7 @@
 
 /**
  * Give the new set's members their numbers: those of the old ones that they are, or fresh ones.
- * Old members that are gone and must not be forgotten are added, not present.
+ * Old members that were removed and must not be forgotten are added, not present.
  * @param old  of the store; empty for a new one
  * @return 0, or MILL_EREFUSED with what to write into the script
  */

@@ -4,10 +4,10 @@
 #include "base/hash.h"
 #include "state/table.h"
 
-#define HEAD_BYTES_MAX 64
-#define KIND_MASK      0x0f
-#define HAS_TIMES      0x10
-#define INPUT_SHIFT    5
+#define HEADER_BYTES_MAX 64
+#define KIND_MASK        0x0f
+#define HAS_TIMES        0x10
+#define INPUT_SHIFT      5
 
 static inline char *put_varint(char *at, uint64_t n)
 {
@@ -37,7 +37,7 @@ static size_t value_size(const struct mill_cell *cell)
     return cell->kind == MILL_NUMBER ? sizeof cell->num : cell->len;
 }
 
-static char *put_head(char *at, const struct shuffle_entry *entry, bool has_times)
+static char *put_header(char *at, const struct shuffle_entry *entry, bool has_times)
 {
     uint64_t tag = (uint64_t)entry->input << INPUT_SHIFT | entry->cell.kind;
     at = put_varint(at, has_times ? tag | HAS_TIMES : tag);
@@ -50,9 +50,9 @@ static char *put_head(char *at, const struct shuffle_entry *entry, bool has_time
 void packed_run_add(struct buffer *into, const struct shuffle_entry *entry, bool has_times)
 {
     size_t size = value_size(&entry->cell);
-    int rc = buffer_reserve(into, HEAD_BYTES_MAX + entry->key_size + size);
+    int rc = buffer_reserve(into, HEADER_BYTES_MAX + entry->key_size + size);
     check(rc == 0);
-    char *key = put_head(into->data + into->size, entry, has_times);
+    char *key = put_header(into->data + into->size, entry, has_times);
     char *value = key + entry->key_size;
     memcpy(key, entry->key, entry->key_size);
     if (entry->cell.kind == MILL_NUMBER) {
@@ -63,7 +63,7 @@ void packed_run_add(struct buffer *into, const struct shuffle_entry *entry, bool
     into->size = (size_t)(value + size - into->data);
 }
 
-static void take_head(struct reader *r, struct shuffle_entry *entry)
+static void take_header(struct reader *r, struct shuffle_entry *entry)
 {
     uint64_t tag = take_varint(r);
     entry->input = (uint16_t)(tag >> INPUT_SHIFT);
@@ -90,7 +90,7 @@ int packed_run_next(struct packed_run *run, struct shuffle_entry *entry, struct 
     }
     const uint8_t *bytes = (const uint8_t *)run->entries.data;
     struct reader r = {bytes, bytes + run->entries.size, false};
-    take_head(&r, entry);
+    take_header(&r, entry);
     size_t size = entry->key_size + value_size(&entry->cell);
     size_t left = (size_t)(r.end - r.at);
     if (r.failed || size > left || !is_valid(entry, run->shard)) {

@@ -52,7 +52,7 @@ void rows_clear(struct mill_rows *r)
 }
 
 /* Space for the size before a row. */
-static size_t head_bytes(const struct mill_rows *r)
+static size_t header_bytes(const struct mill_rows *r)
 {
     return r->framing == ROWS_FRAMED ? sizeof(uint32_t) : 0;
 }
@@ -97,13 +97,13 @@ struct buffer *mill_row_begin(struct mill_rows *r)
     if (r->outlet != NULL && r->data.size > OUTLET_BYTES_MIN && begins_piece(r)) {
         (void)write_out(r); /* r->error keeps a failure */
     }
-    (void)!buffer_append(&r->data, zeros, head_bytes(r));
+    (void)!buffer_append(&r->data, zeros, header_bytes(r));
     return &r->data;
 }
 
 void mill_row_add_text(struct mill_rows *r, struct buffer *text, bool is_json)
 {
-    r->mended += is_json && json_make_utf8(text, 0);
+    r->repaired += is_json && json_make_utf8(text, 0);
     r->data.failed = r->data.failed || text->failed;
     mill_pack_string(&r->data, text->data, text->size);
 }
@@ -125,9 +125,9 @@ static void extend_piece(struct mill_rows *r, size_t size)
 static int frame_row(struct mill_rows *r, const struct buffer *key)
 {
     if (r->is_json) {
-        r->mended += json_make_utf8(&r->data, r->row_start + head_bytes(r));
+        r->repaired += json_make_utf8(&r->data, r->row_start + header_bytes(r));
     }
-    size_t row_size = r->data.size - r->row_start - head_bytes(r);
+    size_t row_size = r->data.size - r->row_start - header_bytes(r);
     if (r->data.failed || row_size > r->row_max) {
         return MILL_ELIMIT;
     }

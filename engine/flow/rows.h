@@ -56,7 +56,7 @@ struct mill_rows {
     struct rows_outlet *outlet; /**< or NULL; the host sets it after rows_clear */
     uint64_t written;           /**< bytes in the spill file, or that the outlet took */
     uint64_t
-        mended; /**< JSON rows with bytes that were not UTF-8; whoever reports them clears it */
+        repaired; /**< JSON rows with bytes that were not UTF-8; whoever reports them clears it */
     struct error error; /**< of the first write that failed, until rows_clear */
 };
 

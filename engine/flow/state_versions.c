@@ -15,10 +15,10 @@ static int refuse_third(const struct identity *o, const struct identity *i, stru
         i->line, o->identity, i->version, o->changed_percent, o->version_before, o->version, wait);
 }
 
-static bool reaches(enum graph_reach reach, uint16_t from, uint16_t to)
+static bool can_migrate(enum graph_migrates range, uint16_t from, uint16_t to)
 {
     bool is_next = from + 1 == to || to + 1 == from;
-    return reach == REACH_ANY || (reach == REACH_NEXT && is_next);
+    return range == MIGRATES_ANY || (range == MIGRATES_NEXT && is_next);
 }
 
 /* There is a function, but for other versions. */
@@ -34,8 +34,8 @@ static int refuse_gap(const struct identity *o, const struct identity *i, uint16
         i->line, o->identity, from, i->version, is_back ? "migrate_back" : "migrate");
 }
 
-static int refuse_form(const struct identity *o, const struct identity *i, uint16_t from,
-                       struct error *e)
+static int refuse_version(const struct identity *o, const struct identity *i, uint16_t from,
+                          struct error *e)
 {
     static const char forward[] = "migrate = function(old, key) return new end";
     static const char back[] = "migrate_back = function(new, key) return old end\n"
@@ -55,16 +55,16 @@ static int refuse_form(const struct identity *o, const struct identity *i, uint1
 }
 
 /* Another script's operator whose migrate_back can be used. The store keeps that script until all
- * values have the form of before. */
+ * values have the format of before. */
 static uint16_t find_back(const struct identity *o, const struct identity *i)
 {
-    if (i->migrates_back != REACH_NONE) {
+    if (i->migrates_back != MIGRATES_NONE) {
         return 0;
     }
     bool is_new = i->version != o->version;
-    return !is_new                                             ? o->back_operator
-           : reaches(o->migrates_back, o->version, i->version) ? o->operator_id
-                                                               : 0;
+    return !is_new                                                 ? o->back_operator
+           : can_migrate(o->migrates_back, o->version, i->version) ? o->operator_id
+                                                                   : 0;
 }
 
 int state_version_match(const struct identity *old, struct identity *state, struct error *e)
@@ -78,12 +78,12 @@ int state_version_match(const struct identity *old, struct identity *state, stru
     state->version_before = from;
     state->back_operator = from > state->version ? find_back(old, state) : 0;
     bool is_back = from > state->version;
-    enum graph_reach own = is_back ? state->migrates_back : state->migrates;
-    if (from == 0 || state->back_operator > 0 || reaches(own, from, state->version)) {
+    enum graph_migrates own = is_back ? state->migrates_back : state->migrates;
+    if (from == 0 || state->back_operator > 0 || can_migrate(own, from, state->version)) {
         return 0;
     }
-    bool has_function = own != REACH_NONE || (is_back && old->migrates_back != REACH_NONE);
-    return has_function ? refuse_gap(old, state, from, e) : refuse_form(old, state, from, e);
+    bool has_function = own != MIGRATES_NONE || (is_back && old->migrates_back != MIGRATES_NONE);
+    return has_function ? refuse_gap(old, state, from, e) : refuse_version(old, state, from, e);
 }
 
 int state_versions_match(const struct identity_set *old, struct identity_set *set, struct error *e)

@@ -1,15 +1,15 @@
 /*
  * Whether a script can use the states that the store has: an operator says which version of a
- * state's form its functions know, and the store knows the version of each state.
+ * state's format its functions know, and the store knows the version of each state.
  *
- * `migrate` makes a script's form of the one before, and `migrate_back` the form before of a
+ * `migrate` makes a script's format of the one before, and `migrate_back` the format before of a
  * script's own. A script that goes back has usually no `migrate_back`, because it was written
- * before the new form. So that of the script that ran last is used, which the store has.
+ * before the new format. So that of the script that ran last is used, which the store has.
  *
  * Such a function works between its script's version and the one next to it. If it takes the other
  * version as an argument, it works between any two.
  *
- * Until all values of a state have the new form, the store has two versions of it
+ * Until all values of a state have the new format, the store has two versions of it
  * (identity.version_before), and no third one can come. Going back to the one before is possible at
  * any time.
  *

@@ -30,7 +30,7 @@ struct decoder;
 
 enum decoder_result {
     DECODER_RECORD,  /**< its fields are in the columns */
-    DECODER_NOTHING, /**< no record: an empty line, a head */
+    DECODER_NOTHING, /**< no record: an empty line, a header */
     DECODER_BAD,     /**< no record, and d->reason says why */
     /** The fields have other names from this row on, and the chunk has records already: it ends
      * here, and the row is read again as the next one's first. */
@@ -108,10 +108,10 @@ struct decoder {
                             In: empty */
     struct slice rest; /**< the same: where more records stand in the row, from the next one on */
     const char *reason;    /**< after DECODER_BAD; valid until the next read */
-    size_t head_size;      /**< out of head(): so many bytes at the beginning have no records */
-    const char *head_mark; /**< out of head(): a line that begins with it names the fields of all
+    size_t head_size;      /**< out of header(): so many bytes at the beginning have no records */
+    const char *head_mark; /**< out of header(): a line that begins with it names the fields of all
                                 lines after it. Before a block, the last one of them is given to
-                                head(), too. NULL: there are none */
+                                header(), too. NULL: there are none */
     bool is_binary;        /**< its records are not text */
     bool is_file;          /**< in: the text is of a file, so the decoder may refuse it. Received
                                 input is kept: it would be refused at each start */

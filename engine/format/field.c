@@ -31,17 +31,17 @@ int32_t field_find(const struct field *fields, uint32_t count, struct slice name
 
 /* --- numbers --- */
 
-static bool is_currency_of(const struct field_form *form, struct slice currency)
+static bool is_currency_of(const struct field_format *form, struct slice currency)
 {
     return currency.size == 0 || slice_is(currency, form->currency);
 }
 
 /* Texts that no double can hold ("1e400") and "inf" or "0x10" are refused. */
-static const char *read_other_number(const struct field_form *known, struct slice text,
+static const char *read_other_number(const struct field_format *known, struct slice text,
                                      struct mill_cell *cell)
 {
-    struct number_form form;
-    number_form_read(text, known->mark, &form);
+    struct number_format form;
+    number_format_read(text, known->mark, &form);
     if (form.shape == NUMBER_EITHER && form.size == 0) {
         return "thousands or a fraction; decimal = \".\" or \",\" decides";
     }
@@ -55,7 +55,7 @@ static const char *read_other_number(const struct field_form *known, struct slic
                                   : "no number";
 }
 
-static const char *read_number(const struct field_form *known, struct slice text,
+static const char *read_number(const struct field_format *known, struct slice text,
                                struct mill_cell *cell)
 {
     bool is_usual = known->mark <= NUMBER_MARK_POINT || memchr(text.data, '.', text.size) == NULL;

@@ -4,7 +4,7 @@
  *
  *     string    the bytes
  *     number    12, -1.5, 2e3; a whole number beyond 2^53 as an exact 64-bit integer; and the forms
- *               of format/number_form.h
+ *               of format/number_format.h
  *     boolean   true, yes, y, t, on, 1; false, no, n, f, off, 0; in any case
  *     time      as data/time/timestamp.h reads it, in milliseconds
  *
@@ -18,7 +18,7 @@
 
 #include "base/bytes.h"
 #include "base/ffi.h"
-#include "format/number_form.h"
+#include "format/number_format.h"
 
 enum field_type { FIELD_STRING, FIELD_NUMBER, FIELD_BOOLEAN, FIELD_TIME };
 
@@ -26,7 +26,7 @@ enum field_type { FIELD_STRING, FIELD_NUMBER, FIELD_BOOLEAN, FIELD_TIME };
 
 /** How the values of a column are written, where they do not show it themselves. All zero: nothing
  * is known. */
-struct field_form {
+struct field_format {
     enum number_mark mark;
     bool has_null; /**< the script says what stands for no value: no other word does */
     char currency[FIELD_CURRENCY_BYTES]; /**< numbers may have this one; '\0' after it */
@@ -36,7 +36,7 @@ struct field_form {
 struct field {
     struct slice name;
     enum field_type type;
-    struct field_form form;
+    struct field_format form;
     bool is_hidden; /**< another one before it has its name: nobody sees it */
 };
 

@@ -117,7 +117,7 @@ struct range {
     uint32_t limit;
 };
 
-/* A list has its length first, so they are packed aside. */
+/* A list has its length first, so they are packed into another buffer. */
 static int pack_range(const struct job *job, const struct stage_ops *ops, const struct range *r,
                       struct buffer *into, struct error *e)
 {

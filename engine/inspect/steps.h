@@ -1,7 +1,7 @@
 /*
  * Shows what the steps of a running job give, for `tidemill peek` and `trace`: its script runs once
- * more on the latest records, or on a given one, in memory and beside the job (reload/trial.h). So
- * the job pays nothing while nobody looks, and nothing that is looked at has an effect.
+ * more on the recent records, or on a given one, in memory and in the background (reload/trial.h).
+ * So the job pays nothing while nobody looks, and nothing that is looked at has an effect.
  *
  * @thread the coordinator
  */

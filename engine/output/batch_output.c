@@ -29,7 +29,7 @@ static int prepare(struct output *o, const struct output_epoch *epoch, struct ro
     return outbox_prepare(o, &m, rows, manifest, e);
 }
 
-/* It never rests: the function is called for a batch without rows too. */
+/* It is never idle: the function is called for a batch without rows too. */
 const struct output_ops output_for_each_batch = {
     .name = "for_each_batch",
     .size = sizeof(struct output),

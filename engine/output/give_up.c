@@ -13,7 +13,7 @@
 #define FLUSH_BYTES ((size_t)256 * 1024)
 #define TEXT_BYTES  ((size_t)1 << 30)
 
-void give_up_begin(struct give_up *g, const struct output_place *place)
+void give_up_begin(struct give_up *g, const struct output_env *place)
 {
     *g = (struct give_up){.place = place, .batch = store_batch_create()};
     g->folder = text_path(place->data_folder, "given_up");
@@ -176,7 +176,7 @@ int give_up_manifests(struct give_up *g, give_up_wants_fn wants, void *context, 
     return rc;
 }
 
-int give_up_gone(struct give_up *g, uint16_t output, struct error *e)
+int give_up_removed(struct give_up *g, uint16_t output, struct error *e)
 {
     int rc = 0;
     for (const struct output_ops *const *kind = output_kinds; *kind != NULL && rc == 0; kind++) {

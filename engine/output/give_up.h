@@ -9,7 +9,7 @@
  *
  * A kill before the batch has given up nothing; the next start saves the rows again.
  *
- *     give_up_begin ─► give_up_manifests, give_up_gone ─► give_up_commit ─► give_up_end
+ *     give_up_begin ─► give_up_manifests, give_up_removed ─► give_up_commit ─► give_up_end
  *
  * @thread the coordinator, before the publisher is opened
  */
@@ -26,7 +26,7 @@
 #include "state/store.h"
 
 struct give_up {
-    const struct output_place *place;
+    const struct output_env *place;
     char *folder; /**< where the rows are kept */
     struct store_batch *batch;
     struct texts rest;  /**< files that nobody needs after the batch */
@@ -36,7 +36,7 @@ struct give_up {
 };
 
 /** @param place  borrowed; as the outputs have it */
-void give_up_begin(struct give_up *g, const struct output_place *place);
+void give_up_begin(struct give_up *g, const struct output_env *place);
 void give_up_end(struct give_up *g);
 
 /** Asked for each manifest that waits. */
@@ -44,7 +44,7 @@ typedef bool (*give_up_wants_fn)(void *context, const struct manifest *m);
 /** Save the rows of those that are wanted, and add their removal to the batch. Rows that cannot be
  * read are given up too, with a message. @return 0, MILL_ENOSPC, MILL_EIO, MILL_ECORRUPT */
 int give_up_manifests(struct give_up *g, give_up_wants_fn wants, void *context, struct error *e);
-/** The same for what an output that is gone has left unfinished. @param output  its number */
-int give_up_gone(struct give_up *g, uint16_t output, struct error *e);
+/** The same for what an output that was removed has left unfinished. @param output  its number */
+int give_up_removed(struct give_up *g, uint16_t output, struct error *e);
 /** Write the batch, when there is anything in it. */
 int give_up_commit(struct give_up *g, struct error *e);

@@ -55,7 +55,7 @@ const struct manifest_ops *manifest_ops_of(const struct manifest *m)
     return ops;
 }
 
-char *manifest_find_file(const struct output_place *place, const struct manifest *m)
+char *manifest_find_file(const struct output_env *place, const struct manifest *m)
 {
     const struct manifest_ops *ops = manifest_ops_of(m);
     return ops->find_file == NULL ? outbox_find_file(place, m) : ops->find_file(place, m);
@@ -77,7 +77,7 @@ int manifest_read(struct slice bytes, struct manifest *m, struct error *e)
     return rc;
 }
 
-int output_open(const struct output_place *place, const struct graph_output *graph, uint16_t number,
+int output_open(const struct output_env *place, const struct graph_output *graph, uint16_t number,
                 struct output **result, struct error *e)
 {
     const struct output_ops *ops = output_ops_of(graph);

@@ -19,7 +19,7 @@ enum mark_verdict mark_judge(const struct mark *found, const struct mark_bounds 
     return found->epoch < ours->published ? MARK_BEHIND : MARK_GOOD;
 }
 
-bool mark_is_settled_by(enum mark_verdict verdict, enum override_kind override)
+bool mark_is_resolved_by(enum mark_verdict verdict, enum override_kind override)
 {
     bool is_lost = verdict == MARK_MISSING || verdict == MARK_BEHIND;
     return (override == OVERRIDE_ADOPT && (verdict == MARK_FOREIGN || verdict == MARK_AHEAD)) ||

@@ -41,9 +41,9 @@ enum mark_verdict {
 enum mark_verdict mark_judge(const struct mark *found, const struct mark_bounds *ours);
 
 /** Whether an option of the command line lets a job go on despite a verdict. */
-bool mark_is_settled_by(enum mark_verdict verdict, enum override_kind override);
+bool mark_is_resolved_by(enum mark_verdict verdict, enum override_kind override);
 
-/** Explain a mark that is neither good nor unused, and name the options that settle it.
+/** Explain a mark that is neither good nor unused, and name the options that resolve it.
  *  @return MILL_EREFUSED */
 int mark_refuse(const struct mark *found, const struct mark_bounds *ours, const char *target,
                 struct error *e);

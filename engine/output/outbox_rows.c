@@ -1,12 +1,12 @@
 #include "output/outbox_rows.h"
 
-#define HEAD_BYTES sizeof(uint32_t)
-#define READ_BYTES ((size_t)256 * 1024)
+#define HEADER_BYTES sizeof(uint32_t)
+#define READ_BYTES   ((size_t)256 * 1024)
 
 int outbox_rows_open(struct outbox_rows *r, const struct publication *p, struct error *e)
 {
     *r = (struct outbox_rows){.disk = p->place->disk, .file = {.fd = -1}};
-    buffer_init(&r->window, HEAD_BYTES + LIMIT_RECORD_BYTES_MAX + READ_BYTES);
+    buffer_init(&r->window, HEADER_BYTES + LIMIT_RECORD_BYTES_MAX + READ_BYTES);
     if (p->path == NULL) {
         r->rest = p->manifest->rows;
         return 0;
@@ -55,7 +55,8 @@ static int read_more(struct outbox_rows *r, struct error *e)
 
 int outbox_rows_next(struct outbox_rows *r, struct slice *row, struct error *e)
 {
-    while (r->rest.size < HEAD_BYTES || r->rest.size - HEAD_BYTES < bytes_get_u32(r->rest.data)) {
+    while (r->rest.size < HEADER_BYTES ||
+           r->rest.size - HEADER_BYTES < bytes_get_u32(r->rest.data)) {
         int rc = read_more(r, e);
         if (rc == 0 && r->rest.size > 0) {
             return error_set(e, MILL_ECORRUPT, "a row that waits to be published is damaged");
@@ -64,7 +65,7 @@ int outbox_rows_next(struct outbox_rows *r, struct slice *row, struct error *e)
             return rc;
         }
     }
-    *row = (struct slice){r->rest.data + HEAD_BYTES, bytes_get_u32(r->rest.data)};
-    r->rest = (struct slice){row->data + row->size, r->rest.size - HEAD_BYTES - row->size};
+    *row = (struct slice){r->rest.data + HEADER_BYTES, bytes_get_u32(r->rest.data)};
+    r->rest = (struct slice){row->data + row->size, r->rest.size - HEADER_BYTES - row->size};
     return 1;
 }

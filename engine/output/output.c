@@ -75,7 +75,7 @@ struct rows_outlet *outbox_begin(const struct output *o, uint64_t epoch)
     return piece_file_create(o->place->disk, path);
 }
 
-static int write_file(const struct output_place *place, const char *name, struct rows_reader *rows,
+static int write_file(const struct output_env *place, const char *name, struct rows_reader *rows,
                       struct rows_sum *sum, struct error *e)
 {
     const struct disk *disk = place->disk;
@@ -92,7 +92,7 @@ static int write_file(const struct output_place *place, const char *name, struct
 }
 
 /* Write the file, or finish the one that the workers have begun. */
-static int prepare_file(const struct output_place *place, struct manifest *m,
+static int prepare_file(const struct output_env *place, struct manifest *m,
                         struct rows_reader *rows, struct rows_sum *sum, struct error *e)
 {
     int rc = 0;
@@ -129,7 +129,7 @@ int outbox_prepare(const struct output *o, struct manifest *m, struct rows_reade
     return rc == 0 ? output_add_manifest(o, m, manifest, e) : rc;
 }
 
-char *outbox_find_file(const struct output_place *place, const struct manifest *m)
+char *outbox_find_file(const struct output_env *place, const struct manifest *m)
 {
     return m->file.size == 0
                ? NULL

@@ -10,8 +10,8 @@
  * manifest, which outlives the script that has the output, and the program that wrote it. So a
  * manifest has its own manifest_ops, found by a number that never changes.
  *
- * Owner: the coordinator. Preparing runs aside from its thread, one output at a time; publishing
- * runs on a third thread, beside everything else.
+ * Owner: the coordinator. Preparing runs on a pool thread, one output at a time; publishing
+ * runs on a third thread, concurrently with everything else.
  */
 #pragma once
 
@@ -48,7 +48,7 @@ struct output_sinks {
 };
 
 /** What all outputs of a job share. It outlives them. */
-struct output_place {
+struct output_env {
     const struct disk *disk;
     const char *job_name;
     const char *data_folder;
@@ -70,7 +70,7 @@ struct output_epoch {
 
 /** A manifest that is being published. */
 struct publication {
-    const struct output_place *place;
+    const struct output_env *place;
     const struct manifest *manifest;
     const char *path;      /**< of the file with the rows; NULL: they are inline */
     struct output *output; /**< that prepared it; NULL: the script does not have it any more */
@@ -85,7 +85,7 @@ struct manifest_ops {
     bool needs_output;         /**< without the script's output nothing can publish it */
     /** The file with the rows, when it is not in outbox/ of the data folder: NULL means that it is.
      *  @owns the caller */
-    char *(*find_file)(const struct output_place *place, const struct manifest *m);
+    char *(*find_file)(const struct output_env *place, const struct manifest *m);
     /** Publish it. Doing so twice gives the same as once, or is documented as "at least once". Rows
      *  in outbox/ were compared with their checksum, or are as they are read. NULL: nothing is
      *  published, and the manifest of a later epoch counts the rows. */
@@ -93,8 +93,8 @@ struct manifest_ops {
 };
 
 /** Outputs that the store knows, but that the job does not have (any more). */
-struct output_gone {
-    const struct output_place *place;
+struct output_removed {
+    const struct output_env *place;
     struct output *const *outputs; /**< that it has */
     uint32_t output_count;
 };
@@ -126,20 +126,20 @@ struct output_ops {
     /** Whether it uses this temporary file of its folder. */
     bool (*keeps)(const struct output *o, const char *name);
     /** Remove the temporary files of its folder that nobody needs. */
-    int (*sweep)(struct output *o, bool (*keeps)(void *context, const char *name), void *context,
-                 struct error *e);
-    /** At a start: have published what outputs that are gone left unfinished. */
-    int (*finish_gone)(const struct output_gone *gone, struct error *e);
-    /** Take back what an output that is gone left unfinished: append its manifest, and add its
+    int (*clean_up)(struct output *o, bool (*keeps)(void *context, const char *name), void *context,
+                    struct error *e);
+    /** At a start: have published what outputs that were removed left unfinished. */
+    int (*finish_removed)(const struct output_removed *removed, struct error *e);
+    /** Take back what an output that was removed left unfinished: append its manifest, and add its
      *  removal to the batch. */
-    int (*give_up)(const struct output_place *place, uint16_t number, struct buffer *manifest,
+    int (*give_up)(const struct output_env *place, uint16_t number, struct buffer *manifest,
                    struct store_batch *batch, struct error *e);
 };
 
 /** First member of every output. */
 struct output {
     const struct output_ops *ops;
-    const struct output_place *place;
+    const struct output_env *place;
     const struct graph_output *graph;
     uint16_t number;      /**< in the store */
     const char *folder;   /**< that it writes to; NULL: none */
@@ -193,7 +193,7 @@ int outbox_prepare(const struct output *o, struct manifest *m, struct rows_reade
                    struct buffer *manifest, struct error *e);
 
 /** The file of such rows; NULL: they are inline. @owns the caller */
-char *outbox_find_file(const struct output_place *place, const struct manifest *m);
+char *outbox_find_file(const struct output_env *place, const struct manifest *m);
 
 /* --- rows as bytes, with a checksum over all of them --- */
 
@@ -232,7 +232,7 @@ const struct output_ops *output_ops_of(const struct graph_output *graph);
 /** The kind of a manifest that manifest_read or an output gave. */
 const struct manifest_ops *manifest_ops_of(const struct manifest *m);
 /** The file with the rows of a manifest; NULL: they are inline. @owns the caller */
-char *manifest_find_file(const struct output_place *place, const struct manifest *m);
+char *manifest_find_file(const struct output_env *place, const struct manifest *m);
 /** Rows that a manifest will publish. */
 uint64_t manifest_waiting_rows(const struct manifest *m);
 
@@ -247,5 +247,5 @@ int manifest_read(struct slice bytes, struct manifest *m, struct error *e)
  * @param number  of the output in the store
  * @return 0; MILL_EREFUSED and what the disk says, with nothing open
  */
-int output_open(const struct output_place *place, const struct graph_output *graph, uint16_t number,
+int output_open(const struct output_env *place, const struct graph_output *graph, uint16_t number,
                 struct output **result, struct error *e);

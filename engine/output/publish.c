@@ -77,17 +77,17 @@ int publisher_check(const struct disk *disk, const char *data_folder, uint64_t s
     return rc;
 }
 
-static int finish_gone(const struct publisher *p, struct error *e)
+static int finish_removed(const struct publisher *p, struct error *e)
 {
-    struct output_gone gone = {p->place, p->outputs, p->output_count};
+    struct output_removed removed = {p->place, p->outputs, p->output_count};
     int rc = 0;
     for (const struct output_ops *const *kind = output_kinds; *kind != NULL && rc == 0; kind++) {
-        rc = (*kind)->finish_gone == NULL ? 0 : (*kind)->finish_gone(&gone, e);
+        rc = (*kind)->finish_removed == NULL ? 0 : (*kind)->finish_removed(&removed, e);
     }
     return rc;
 }
 
-int publisher_open(struct publisher *p, const struct output_place *place,
+int publisher_open(struct publisher *p, const struct output_env *place,
                    struct output *const *outputs, uint32_t output_count, struct error *e)
 {
     *p = (struct publisher){.place = place, .outputs = outputs, .output_count = output_count};
@@ -96,7 +96,7 @@ int publisher_open(struct publisher *p, const struct output_place *place,
     struct published_epoch_store store = {place->store_id, place->epoch};
     int rc = published_epoch_open(&p->published, place->disk, place->data_folder, store, e);
     rc = rc == 0 ? check_published(&p->published, place->data_folder, place->epoch, e) : rc;
-    rc = rc == 0 ? finish_gone(p, e) : rc;
+    rc = rc == 0 ? finish_removed(p, e) : rc;
     return rc == 0 ? load(p, e) : rc;
 }
 
@@ -308,7 +308,7 @@ static bool keeps(void *context, const char *name)
     return kept;
 }
 
-static int sweep_outbox_file(void *context, const char *name)
+static int clean_up_outbox_file(void *context, const char *name)
 {
     struct publisher *p = context;
     if (!is_waiting(p, name, true)) {
@@ -318,12 +318,12 @@ static int sweep_outbox_file(void *context, const char *name)
     return 0;
 }
 
-int publisher_sweep(struct publisher *p, struct error *e)
+int publisher_clean_up(struct publisher *p, struct error *e)
 {
     int rc = 0;
     for (uint32_t i = 0; i < p->output_count && rc == 0; i++) {
         struct output *o = p->outputs[i];
-        rc = o->ops->sweep == NULL ? 0 : o->ops->sweep(o, keeps, p, e);
+        rc = o->ops->clean_up == NULL ? 0 : o->ops->clean_up(o, keeps, p, e);
     }
-    return rc == 0 ? disk_list(p->place->disk, p->place->outbox, sweep_outbox_file, p, e) : rc;
+    return rc == 0 ? disk_list(p->place->disk, p->place->outbox, clean_up_outbox_file, p, e) : rc;
 }

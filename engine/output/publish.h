@@ -1,6 +1,6 @@
 /*
  * Publishing: what was committed goes out, in the order of epochs, and in an epoch in that of the
- * outputs' numbers. One manifest goes after the other, aside from the workers.
+ * outputs' numbers. One manifest goes after the other, on a background thread.
  *
  * The mark of what was published is that it leaves OUTBOX, with the next epoch's commit. So after a
  * crash the last few manifests are published again: files have their names already, but standard
@@ -27,7 +27,7 @@
 struct publisher_item; /* a manifest that waits */
 
 struct publisher {
-    const struct output_place *place;
+    const struct output_env *place;
     struct output *const *outputs; /**< of the job, all open; borrowed */
     uint32_t output_count;
     struct remotes remotes;
@@ -38,7 +38,7 @@ struct publisher {
     atomic_bool is_stopped;
     struct publisher_item *done; /**< published, not yet in a commit; oldest first */
     struct publisher_item *done_tail;
-    uint64_t waiting; /**< manifests from head on */
+    uint64_t waiting; /**< manifests from header on */
 };
 
 /** Before anything of the outputs is touched. @return 0, MILL_EREFUSED: the store was rewound */
@@ -46,17 +46,18 @@ int publisher_check(const struct disk *disk, const char *data_folder, uint64_t s
                     uint64_t epoch, struct error *e);
 
 /**
- * Open the publisher of a store: finish what outputs that are gone have left, and read what waits.
+ * Open the publisher of a store: finish what outputs that were removed have left, and read what
+ * waits.
  * @param place    borrowed, as the outputs have it
  * @param outputs  of the job; borrowed
  * @return 0, MILL_EREFUSED when the store was rewound, MILL_ECORRUPT, MILL_EIO
  */
-int publisher_open(struct publisher *p, const struct output_place *place,
+int publisher_open(struct publisher *p, const struct output_env *place,
                    struct output *const *outputs, uint32_t output_count, struct error *e);
 void publisher_close(struct publisher *p);
 
 /** Remove the files that nobody needs: those of epochs that were never committed. */
-int publisher_sweep(struct publisher *p, struct error *e);
+int publisher_clean_up(struct publisher *p, struct error *e);
 
 /** A manifest was committed. Its bytes are copied. @param is_stored  false: rows for standard
  * output of an epoch that is not in the store, so nothing is noted of them */

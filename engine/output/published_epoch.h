@@ -1,5 +1,5 @@
 /*
- * The published epoch: the newest epoch of which anything was published, in the file EPOCHS beside
+ * Keeps the newest epoch of which anything was published, in the file EPOCHS beside
  * the store. If the store ends below it, it was rewound: restored from a copy, or cut by a damaged
  * log. It is refused, because it would publish other rows under numbers that were used before.
  *

@@ -14,8 +14,8 @@
 
 /* --- opening, and preparing rows --- */
 
-/* A choice is used once. An output that is opened again, after a reload has failed, must not take
- * its target back from a store that has adopted it since. */
+/* An override is used once. An output that is opened again, after a reload has failed, must not
+ * take its target back from a store that has adopted it since. */
 static void take_override(struct remote *r, enum override_kind kind)
 {
     struct override *c = overrides_find_path(r->base.place->overrides, kind, r->base.graph->target);
@@ -26,7 +26,7 @@ static void take_override(struct remote *r, enum override_kind kind)
 
 static int read_notes(struct remote *r, struct error *e)
 {
-    const struct output_place *place = r->base.place;
+    const struct output_env *place = r->base.place;
     int rc = remote_notes_open(place->store, r->base.graph->target, &r->stored, e);
     uint64_t published = published_epoch_read(place->disk, place->data_folder);
     r->in_batch = r->stored;
@@ -102,12 +102,12 @@ static enum mark_verdict verdict_of(const struct remote *r)
     return mark_judge(&r->mark, &ours);
 }
 
-/* The choice that settles the mark; OVERRIDE_COUNT: none does. */
+/* The override that resolves the mark; OVERRIDE_COUNT: none does. */
 static enum override_kind find_override(const struct remote *r)
 {
     enum override_kind kind = 0;
     while (kind < OVERRIDE_COUNT &&
-           !(r->overrides[kind] && mark_is_settled_by(verdict_of(r), kind))) {
+           !(r->overrides[kind] && mark_is_resolved_by(verdict_of(r), kind))) {
         kind++;
     }
     return kind;
@@ -116,7 +116,7 @@ static enum override_kind find_override(const struct remote *r)
 /* The mark is that of a store which --fresh has replaced with ours. */
 static bool is_inherited(const struct remote *r)
 {
-    const struct output_place *place = r->base.place;
+    const struct output_env *place = r->base.place;
     return verdict_of(r) == MARK_FOREIGN && !r->was_reached && r->sent == 0 &&
            remote_notes_is_former(place->disk, place->data_folder, r->mark.store_id);
 }

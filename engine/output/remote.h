@@ -77,7 +77,7 @@ struct remote {
     struct remote_notes in_batch;
 };
 
-/* --- for the tables of a kind: output_ops.open, close, prepare, rests; manifest_ops.publish.
+/* --- for the tables of a kind: output_ops.open, close, prepare, is_idle; manifest_ops.publish.
  * A kind with its own open or close calls these first. --- */
 
 int remote_open(struct output *o, struct error *e);

@@ -25,7 +25,7 @@ int remote_notes_open(struct store *store, const char *target, struct remote_not
                       struct error *e);
 void remote_notes_put(struct store_batch *batch, const char *target,
                       const struct remote_notes *notes);
-/** Whether the store has notes of a target that a choice names.
+/** Whether the store has notes of a target that an override names.
  *  @param names  gets the names of all such targets, as override_refuse takes them */
 bool remote_notes_have(struct store *store, const char *target, struct buffer *names);
 

@@ -77,7 +77,7 @@ static struct graph_output *describe(struct arena *arena, const struct manifest 
     return settings_decode(m->name, arena, &g->settings) ? g : NULL;
 }
 
-int remotes_provide(struct remotes *all, const struct output_place *place, const struct manifest *m,
+int remotes_provide(struct remotes *all, const struct output_env *place, const struct manifest *m,
                     struct error *e)
 {
     if (find_kind(m) == NULL || remotes_find(all, m) != NULL) {
@@ -134,7 +134,7 @@ int64_t remotes_due_us(const struct remotes *all)
     return due_us;
 }
 
-int remotes_rest(struct remotes *all, struct error *e)
+int remotes_maintain(struct remotes *all, struct error *e)
 {
     int rc = 0;
     for (uint32_t i = 0; i < all->count && rc == 0; i++) {

@@ -1,6 +1,6 @@
 /*
- * The remote outputs of a job (output/remote.h): those of the script, and *stand-ins* for targets
- * that the script no longer has while rows still wait for them. A stand-in is made from the
+ * The remote outputs of a job (output/remote.h): those of the script, and substitutes for targets
+ * that the script no longer has while rows still wait for them. A substitute is made from the
  * settings in a manifest, so the rows go where they were meant to go.
  *
  * Owner: the publisher. Each function says on which thread it runs, unless that is the coordinator.
@@ -15,13 +15,13 @@
 struct remote;
 
 struct remotes {
-    struct remote **items; /**< the script's, which are borrowed; then the stand-ins */
+    struct remote **items; /**< the script's, which are borrowed; then the substitutes */
     uint32_t count;
     uint32_t capacity;
     uint32_t script_count;
     _Atomic uint32_t reached_count; /**< of the script's */
     const atomic_bool *is_stopped;
-    struct arena arena; /**< the graphs of the stand-ins */
+    struct arena arena; /**< the graphs of the substitutes */
 };
 
 /** @param outputs  all of the script. @param is_stopped  borrowed: the job is ending */
@@ -29,8 +29,8 @@ void remotes_open(struct remotes *all, struct output *const *outputs, uint32_t c
                   const atomic_bool *is_stopped);
 void remotes_close(struct remotes *all);
 
-/** Open a stand-in for a manifest of the store, if it needs one. */
-int remotes_provide(struct remotes *all, const struct output_place *place, const struct manifest *m,
+/** Open a substitute for a manifest of the store, if it needs one. */
+int remotes_provide(struct remotes *all, const struct output_env *place, const struct manifest *m,
                     struct error *e);
 /** The output that publishes a manifest; NULL: it is not for a remote target. @thread any */
 struct output *remotes_find(const struct remotes *all, const struct manifest *m);
@@ -45,8 +45,9 @@ bool remotes_are_refused(const struct remotes *all);
 
 /** When a mark must be renewed next, by clock_elapsed_us; INT64_MAX: never. @thread any */
 int64_t remotes_due_us(const struct remotes *all);
-/** No rows wait: renew the marks that are due, and disconnect the stand-ins. @thread publishing */
-int remotes_rest(struct remotes *all, struct error *e);
+/** No rows wait: renew the marks that are due, and disconnect the substitutes. @thread publishing
+ */
+int remotes_maintain(struct remotes *all, struct error *e);
 
 /** Add the notes that have changed to a batch. @thread the one that commits */
 void remotes_commit_into(struct remotes *all, struct store_batch *batch);

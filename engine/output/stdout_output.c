@@ -47,7 +47,7 @@ static int prepare_print(struct output *o, const struct output_epoch *epoch,
     return rc;
 }
 
-/* It never rests: a batch without rows is shown too. */
+/* It is never idle: a batch without rows is shown too. */
 const struct output_ops output_print = {
     .name = "print",
     .size = sizeof(struct output),

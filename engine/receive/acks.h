@@ -42,7 +42,7 @@ struct acks {
 
 int acks_start(struct acks *r, struct receiver *x, void (*give)(const struct ack *),
                struct error *e);
-/** Sync, give the last acks, and free all. Does nothing unless it is started. */
+/** Sync, send the last acks, and free all. Does nothing unless it is started. */
 void acks_stop(struct acks *r);
 
 /** Append whole lines as one record, so that a crash keeps all or none of them.
@@ -51,7 +51,7 @@ bool acks_store(struct acks *r, struct slice lines, struct ack ack);
 /** For receiver_ops.update. A refused sender may wait until the job is ready, so the receiver
  * counts as blocked only until the next commit, or for a few seconds. */
 void acks_update(struct acks *r);
-/** Give the acks that are due: receiver_ops.heard. */
+/** Send the acks that are due: receiver_ops.heard. */
 void acks_give(struct acks *r);
 /** The peer is gone. `give` may call this. */
 void acks_forget(struct acks *r, const void *peer);

@@ -4,24 +4,24 @@
 #include "data/json/json_lines.h"
 #include "format/avro/avro_binary.h"
 
-#define FRAME_HEAD_BYTES 8
-#define PIECE_HEAD_BYTES 4
-#define PIECES_MAX       (1 << 20) /* Java fills pieces of 8 KiB; text or TLS asks for far more */
-#define MD5_BYTES        16
+#define FRAME_HEADER_BYTES 8
+#define PIECE_HEADER_BYTES 4
+#define PIECES_MAX         (1 << 20) /* Java fills pieces of 8 KiB; text or TLS asks for far more */
+#define MD5_BYTES          16
 
 /* --- frames --- */
 
-static enum flume_progress take_head_byte(struct flume_frames *f, uint8_t byte)
+static enum flume_progress take_header_byte(struct flume_frames *f, uint8_t byte)
 {
     f->head = f->head << 8 | byte;
     f->head_size++;
-    if (f->head_size == FRAME_HEAD_BYTES) {
+    if (f->head_size == FRAME_HEADER_BYTES) {
         f->head_size = 0;
         f->serial = (uint32_t)(f->head >> 32);
         f->pieces_left = (uint32_t)f->head;
         return f->pieces_left > PIECES_MAX ? FLUME_NO_FRAME : FLUME_NEEDS_MORE;
     }
-    if (f->head_size == PIECE_HEAD_BYTES && f->pieces_left > 0) {
+    if (f->head_size == PIECE_HEADER_BYTES && f->pieces_left > 0) {
         f->head_size = 0;
         f->pieces_left--;
         f->bytes_left = (uint32_t)f->head;
@@ -35,7 +35,7 @@ enum flume_progress flume_frames_take(struct flume_frames *f, struct slice *rest
     while (progress == FLUME_NEEDS_MORE && rest->size > 0) {
         size_t size = 1;
         if (f->bytes_left == 0) {
-            progress = take_head_byte(f, (uint8_t)*rest->data);
+            progress = take_header_byte(f, (uint8_t)*rest->data);
         } else {
             size = rest->size < f->bytes_left ? rest->size : f->bytes_left;
             (void)!buffer_append(&f->call, rest->data, size);
@@ -150,10 +150,10 @@ size_t flume_write_answer(char frame[FLUME_ANSWER_BYTES_MAX], uint32_t serial, b
     /* Each is a zero byte: the handshake's BOTH and three nulls; no metadata, no error, and OK. */
     enum { HANDSHAKE_BYTES = 4, RESULT_BYTES = 3, STATUS_FAILED = 2 };
     uint32_t piece_size = has_handshake ? HANDSHAKE_BYTES + RESULT_BYTES : RESULT_BYTES;
-    size_t size = FRAME_HEAD_BYTES + PIECE_HEAD_BYTES + piece_size;
+    size_t size = FRAME_HEADER_BYTES + PIECE_HEADER_BYTES + piece_size;
     memset(frame, 0, size);
     bytes_put_u64(frame, (uint64_t)serial << 32 | 1);
-    bytes_put_u32(frame + FRAME_HEAD_BYTES, piece_size);
+    bytes_put_u32(frame + FRAME_HEADER_BYTES, piece_size);
     frame[size - 1] = is_ok ? 0 : STATUS_FAILED;
     return size;
 }

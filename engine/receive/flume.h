@@ -17,7 +17,7 @@ struct flume_frames {
     uint32_t serial;
     uint32_t pieces_left;
     uint32_t bytes_left; /**< of the piece */
-    uint64_t head;       /**< the bytes of a frame's or a piece's head so far */
+    uint64_t head;       /**< the bytes of a frame's or a piece's header so far */
     uint8_t head_size;
 };
 
@@ -27,14 +27,14 @@ enum flume_progress { FLUME_NEEDS_MORE, FLUME_HAS_CALL, FLUME_TOO_LARGE, FLUME_N
 enum flume_progress flume_frames_take(struct flume_frames *f, struct slice *rest);
 
 /** What becomes of an event. */
-enum flume_form {
+enum flume_format {
     FLUME_EVENT,     /**< {"headers":{...},"body":"..."} */
     FLUME_BODY,      /**< its body, which may have several lines */
     FLUME_JSON_BODY, /**< its body in one line */
 };
 
 struct flume_call {
-    enum flume_form form;
+    enum flume_format form;
     bool has_handshake;
     bool takes_token;     /**< the header "token" does not go into the lines */
     struct slice token;   /**< out: that header, if all events have the same; else empty */

@@ -21,14 +21,14 @@ _Static_assert(EXEC_PROGRAM_FD == PROCESS_EXTRA_FD, "the child writes its status
 static int say_missing(const char *name, const char *path, struct error *e)
 {
     struct stat s;
-    bool is_beside = strchr(name, '/') != NULL;
-    if (strchr(name, ' ') != NULL && (!is_beside || stat(path, &s) != 0)) {
+    bool has_path = strchr(name, '/') != NULL;
+    if (strchr(name, ' ') != NULL && (!has_path || stat(path, &s) != 0)) {
         return error_set(e, MILL_EREFUSED,
                          "cannot start \"%s\": there is no such program; write each argument as a "
                          "text of its own: program{\"tail\", \"-F\", \"app.log\"}",
                          name);
     }
-    if (!is_beside) {
+    if (!has_path) {
         return error_set(e, MILL_EREFUSED,
                          "cannot start %s: PATH has no such program; write ./%s if it is beside "
                          "the script",

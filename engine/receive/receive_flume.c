@@ -16,7 +16,7 @@ static const char no_flume[] =
 struct receive_flume {
     struct receive_listen listen;
     struct acks acks;
-    enum flume_form form;
+    enum flume_format form;
 };
 
 struct sink {

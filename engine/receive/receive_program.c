@@ -175,7 +175,7 @@ static void on_start(uv_timer_t *timer)
 /* --- its end --- */
 
 /* It ran, and all that it printed was read. */
-static void gone(struct stream_set *set, bool has_sent)
+static void disconnected(struct stream_set *set, bool has_sent)
 {
     (void)has_sent;
     struct receive_program *x = of(set->x);
@@ -347,7 +347,7 @@ static int start(struct receiver *base, struct error *e)
     struct receive_program *x = of(base);
     stream_set_init(&x->set, base);
     x->set.may_end = may_end;
-    x->set.gone = gone;
+    x->set.disconnected = disconnected;
     uv_timer_init(base->all->options.loop, &x->timer);
     x->timer.data = x;
     x->attempt = 0;

@@ -147,7 +147,7 @@ static void resolve(struct receive_socket *s)
 }
 
 /* The connection has ended. */
-static void gone(struct stream_set *set, bool has_sent)
+static void disconnected(struct stream_set *set, bool has_sent)
 {
     struct receive_socket *s = of(set->x);
     if (s->base.all->options.once_ms > 0) {
@@ -163,7 +163,7 @@ static int start(struct receiver *base, struct error *e)
     (void)e;
     struct receive_socket *s = of(base);
     stream_set_init(&s->set, base);
-    s->set.gone = gone;
+    s->set.disconnected = disconnected;
     uv_timer_init(base->all->options.loop, &s->timer);
     s->timer.data = s;
     s->attempt = 0;

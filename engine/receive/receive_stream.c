@@ -166,8 +166,8 @@ void stream_peer_end(struct stream_peer *p)
     }
     p->lines = NULL;
     stream_peer_close(p);
-    if (s->gone != NULL) {
-        s->gone(s, has_sent);
+    if (s->disconnected != NULL) {
+        s->disconnected(s, has_sent);
     }
 }
 

@@ -66,7 +66,7 @@ struct stream_set {
      *  NULL: it ends at once */
     bool (*may_end)(struct stream_peer *p);
     /** A peer has ended and is forgotten. NULL: there is nothing to do */
-    void (*gone)(struct stream_set *s, bool has_sent);
+    void (*disconnected)(struct stream_set *s, bool has_sent);
 };
 
 void stream_set_init(struct stream_set *s, struct receiver *x);

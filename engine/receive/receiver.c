@@ -168,8 +168,8 @@ void receivers_drop(struct receivers *r, uint32_t at)
     struct receiver *x = r->list[at];
     stop_and_sync(x);
     free_parts(x); /* the job may go on for long */
-    r->gone = memory_grow(r->gone, (r->gone_count + 1) * sizeof(struct receiver *));
-    r->gone[r->gone_count++] = x;
+    r->stopped = memory_grow(r->stopped, (r->stopped_count + 1) * sizeof(struct receiver *));
+    r->stopped[r->stopped_count++] = x;
     r->list[at] = r->list[--r->count];
 }
 
@@ -185,10 +185,10 @@ void receivers_close(struct receivers *r)
     for (uint32_t i = 0; i < r->count; i++) {
         destroy(r->list[i]);
     }
-    for (uint32_t i = 0; i < r->gone_count; i++) {
-        destroy(r->gone[i]);
+    for (uint32_t i = 0; i < r->stopped_count; i++) {
+        destroy(r->stopped[i]);
     }
-    memory_free(r->gone);
+    memory_free(r->stopped);
     *r = (struct receivers){.count = 0};
 }
 

@@ -92,8 +92,8 @@ struct receivers {
     struct receivers_options options;
     struct receiver *list[LIMIT_SOURCES_MAX];
     uint32_t count;
-    struct receiver **gone; /**< stopped; the loop may still call them */
-    uint32_t gone_count;
+    struct receiver **stopped; /**< stopped; the loop may still call them */
+    uint32_t stopped_count;
     bool has_begun;
     bool is_stopping;      /**< a signal ends the job: peers that end now are not missed */
     uint64_t epoch;        /**< the last that was committed */
@@ -108,7 +108,7 @@ void receivers_open(struct receivers *r, const struct receivers_options *options
                     const struct graph *graph, struct source *const *sources);
 /** Another script takes over. Receivers whose source and settings stay notice nothing; others end,
  *  and new ones begin.
- *  @param may_return  the script of before may go on: where that is possible, its receivers only
+ *  @param may_return  the previous script may go on: where that is possible, its receivers only
  *                     read nothing until the next call. Their sources stay open
  *  @return 0, or why one cannot receive */
 int receivers_follow(struct receivers *r, const struct graph *graph, struct source *const *sources,

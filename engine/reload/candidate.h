@@ -1,5 +1,5 @@
 /*
- * A script that is loaded beside the one that runs: a Lua state of its own with the script's
+ * A script that is loaded while another one runs: a Lua state of its own with the script's
  * launch, and the records that it can be tried on (reload/trial.h).
  *
  *     coordinator   candidate_open, push the request and a source text, candidate_take_records
@@ -38,6 +38,6 @@ void candidate_push_given(struct candidate *b, const struct source_text *own,
  */
 int candidate_load(struct candidate *b, struct job_options *options, struct error *e);
 
-/** Copy the latest records of the sources, and keep the store open. */
+/** Copy the recent records of the sources, and keep the store open. */
 void candidate_take_records(struct candidate *b, struct runner *r);
 void candidate_give_records(struct candidate *b, struct runner *r);

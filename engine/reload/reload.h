@@ -1,9 +1,9 @@
 /*
  * Reloading: another script, or the same one after it was saved, takes over in a running job.
  *
- * It is loaded beside the job, on a thread of libuv's pool (reload/candidate.h), and compared with
- * the store: what is refused at a start is refused here. Then it is tried on the latest records
- * (reload/trial.h), and gets its workers. At the end of the running epoch it takes over
+ * It is loaded while the job runs, on a thread of libuv's pool (reload/candidate.h), and compared
+ * with the store: what is refused at a start is refused here. Then it is tried on the recent
+ * records (reload/trial.h), and gets its workers. At the end of the running epoch it takes over
  * (run/handover.h).
  *
  * In a cluster it first waits until all instances agree (cluster/agreement.h).

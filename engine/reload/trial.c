@@ -125,7 +125,7 @@ static int run_epoch(struct trial *t, struct error *e)
     return 0;
 }
 
-/* The script of before would have lost as many of these records, but for chance. */
+/* The previous script would have lost as many of these records, but for chance. */
 static bool fails_as_before(const struct trial *t, const struct epoch_record *last)
 {
     const struct commit *c = &t->run.driver.commit;

@@ -1,9 +1,9 @@
 /*
- * Tries a script before it takes over: one epoch over the latest records of its sources, on the
+ * Tries a script before it takes over: one epoch over the recent records of its sources, on the
  * state that the store has now. Nothing is written, published, or handed to a function of
  * for_each_batch.
  *
- * @thread any, beside a job that runs. It may take seconds
+ * @thread any, while the job runs. It may take seconds
  */
 #pragma once
 
@@ -20,7 +20,7 @@ struct trial_looker {
  *  @param options  of the script that is to run
  *  @param records  by source, as a queue has them
  *  @param data  a copy of the job's, whose view_count counts the trial
- *  @param looker  NULL: nobody looks, so records that fail are judged
+ *  @param inspector  NULL: there is none, so records that fail are judged
  *  @return 0; or why it should not run: it fails, or an operator fails for more than half of the
  *          records that come to it;
  *          MILL_ESTOPPED: the job ends */

@@ -27,7 +27,7 @@ struct stamp {
 struct watched {
     char *path;
     struct stamp seen; /* when it was reported, or given to watcher_set */
-    struct stamp now;  /* at the last look */
+    struct stamp now;  /* at the last check */
 };
 
 struct folder {
@@ -77,8 +77,8 @@ static bool is_missing(const struct watched *f)
     return f->now.inode == 0;
 }
 
-/* @return whether any file has changed since the last look */
-static bool look(struct watcher *w)
+/* @return whether any file has changed since the last check */
+static bool check_files(struct watcher *w)
 {
     bool has_changed = false;
     for (uint32_t i = 0; i < w->count; i++) {
@@ -210,7 +210,7 @@ static void watch_folders(struct watcher *w)
     }
 }
 
-/* --- when to look --- */
+/* --- when to check --- */
 
 static void on_timer(uv_timer_t *timer);
 
@@ -227,11 +227,11 @@ static void wait(struct watcher *w, bool is_soon)
     }
 }
 
-/* @return whether a file has changed since the last look. What changes while its folder is left
+/* @return whether a file has changed since the last check. What changes while its folder is left
  * and watched again is seen by the next one. */
-static bool look_around(struct watcher *w)
+static bool rewatch_and_check(struct watcher *w)
 {
-    bool has_changed = look(w);
+    bool has_changed = check_files(w);
     if (has_changed) {
         watch_folders(w);
     }
@@ -241,7 +241,7 @@ static bool look_around(struct watcher *w)
 static void on_timer(uv_timer_t *timer)
 {
     struct watcher *w = timer->data;
-    bool has_changed = look_around(w);
+    bool has_changed = rewatch_and_check(w);
     bool is_saved = !has_changed && take_saved(w);
     wait(w, has_changed);
     if (is_saved) {
@@ -249,7 +249,7 @@ static void on_timer(uv_timer_t *timer)
     }
 }
 
-/* However much happens in a folder, there are at most two looks in QUIET_MS. */
+/* However much happens in a folder, there are at most two checks in QUIET_MS. */
 static void on_event(uv_fs_event_t *events, const char *name, int what, int status)
 {
     struct watcher *w = ((struct folder *)events->data)->owner;
@@ -257,7 +257,7 @@ static void on_event(uv_fs_event_t *events, const char *name, int what, int stat
     (void)what;
     (void)status;
     if (!w->is_soon) {
-        (void)look_around(w);
+        (void)rewatch_and_check(w);
         wait(w, true);
     }
 }
@@ -301,7 +301,7 @@ void watcher_set(struct watcher *w, char *const *paths, uint32_t count, int64_t 
     for (uint32_t i = 0; i < count; i++) {
         w->files[i].path = memory_text(paths[i]);
     }
-    (void)look(w);
+    (void)check_files(w);
     watch_folders(w);
     for (uint32_t i = 0; i < count; i++) {
         struct watched *f = &w->files[i];

@@ -3,12 +3,12 @@
  *
  *     handover_offer    a script that is prepared: it waits for the end of the running epoch
  *     handover_begin    between two epochs: it opens the job, and runs the next epoch
- *     handover_end      that epoch is committed: the script of before is closed
+ *     handover_end      that epoch is committed: the previous script is closed
  *     handover_fail, handover_go_back
- *                        ...or it cannot be: the script of before runs it again
+ *                        ...or it cannot be: the previous script runs it again
  *
  * The new script is on probation for one epoch. Until it is committed, nothing is published, and
- * the script of before keeps its workers. So at most two scripts are alive.
+ * the previous script keeps its workers. So at most two scripts are alive.
  *
  * Owner: the coordinator.
  */
@@ -18,7 +18,7 @@
 #include "run/publishing.h"
 #include "run/script_run.h"
 
-/** Hears how it went. @param e  why the script of before goes on; or NULL: the new one runs */
+/** Hears how it went. @param e  why the previous script goes on; or NULL: the new one runs */
 typedef void (*handover_fn)(void *context, const struct error *e);
 
 struct handover {

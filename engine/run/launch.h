@@ -6,7 +6,7 @@
  *     launch:key(), launch:value()                buffers, as pointers for the FFI
  *     launch:key_text(), launch:value_text()      what is in them, as strings
  *     launch:add_batch(source)                    value: one batch of a queue_stream
- *     launch:begin_initial(stage, version)        its initial states follow, of that form
+ *     launch:begin_initial(stage, version)        its initial states follow, of that format
  *     launch:add_initial(stage)                   key, value: an initial state
  *     engine.call_loader(f, handler)              like xpcall; also stops an endless script
  *     engine.call_typed(f, handler)               the same for what somebody typed; see

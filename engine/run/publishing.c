@@ -40,7 +40,7 @@ static int publish_all(struct publishing *p)
         p->failures = rc == 1 ? 0 : p->failures;
         p->down_waits = rc == 1 ? 0 : p->down_waits;
     } while (rc == 1 && !atomic_load(&p->must_pause));
-    return rc == 0 ? remotes_rest(&p->job->publisher.remotes, &p->error) : rc;
+    return rc == 0 ? remotes_maintain(&p->job->publisher.remotes, &p->error) : rc;
 }
 
 static void run(void *context)
@@ -82,7 +82,7 @@ static void advise(struct publishing *p)
                  epoch, override);
 }
 
-/* Somebody may mend the script meanwhile. */
+/* Somebody may fix the script meanwhile. */
 static void wait_for_script(struct publishing *p)
 {
     advise(p);

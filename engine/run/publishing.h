@@ -1,5 +1,5 @@
 /*
- * Publishing beside the epochs: one manifest after the other on a thread of libuv's pool.
+ * Publishing while epochs run: one manifest after the other on a thread of libuv's pool.
  *
  * A function of for_each_batch that fails is called again, three times, with growing waits; then
  * the job fails, and the batch stays in the outbox. A full disk is waited for, and so is a remote

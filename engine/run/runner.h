@@ -8,7 +8,7 @@
  *     ending.c       how a job ends
  *     handover.c    another script takes over
  *     loop.c         the event loop
- *     publishing.c   what was committed goes out, beside the epochs
+ *     publishing.c   what was committed goes out while epochs run
  *     events.c       the functions of job:on
  *
  * docs/internals/run.md tells more. @thread the coordinator
@@ -96,7 +96,7 @@ void runner_begin_next(struct runner *r);
  *  @return 0; MILL_EREFUSED: another one does, or the job ends; then it stays the caller's */
 int runner_handover(struct runner *r, struct script_run *next, handover_fn ended, void *context,
                     struct error *e);
-/** What epochs of this runner have around them. */
+/** The callbacks that this runner gives to its driver. */
 struct driver_callbacks runner_callbacks(struct runner *r);
 /** End the job with the running epoch, as the first signal does. Called again: nothing */
 void runner_stop(struct runner *r);

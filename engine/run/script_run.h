@@ -2,7 +2,7 @@
  * A script at work: its open job, its epochs, and the functions of job:on. A runner opens one.
  * Another script may take over later:
  *
- *     load ─► prepare ─► take_over ─► its first epoch ─► the script of before is closed,
+ *     load ─► prepare ─► take_over ─► its first epoch ─► the previous script is closed,
  *                                                     └─► or goes on, if the new one failed: resume
  *
  * Owner: the coordinator.
@@ -41,7 +41,7 @@ int script_run_take_over(struct script_run *s, struct script_run *before, struct
 /** Go on, since another script has taken over and committed nothing. No task of it runs. */
 int script_run_resume(struct script_run *s, struct script_run *other, struct error *e);
 /** Stop it, and start the same script on its data folder, as it is between two runs of the program.
- *  No work aside and no publishing runs. @return as script_run_open */
+ *  No background work and no publishing may be running. @return as script_run_open */
 int script_run_restart(struct script_run *s, struct error *e);
-/** No work aside and no publishing runs. One that is all zero is fine. */
+/** No background work and no publishing may be running. One that is all zero is fine. */
 void script_run_close(struct script_run *s);

@@ -1,6 +1,6 @@
 /*
- * The trials of other scripts (reload/trial.h) that run beside a job. A trial may take seconds, so
- * the job keeps a list of them, and stops them when it ends.
+ * The trials of other scripts (reload/trial.h) that run while a job does. A trial may take seconds,
+ * so the job keeps a list of them, and stops them when it ends.
  *
  * @thread any
  */

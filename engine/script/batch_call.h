@@ -1,5 +1,5 @@
 /*
- * Calls functions of the script beside the workers, in a separate Lua state and with a timeout:
+ * Calls functions of the script outside the workers, in a separate Lua state and with a timeout:
  * those of for_each_batch and of job:on.
  *
  * The first call creates the state. A call that runs past its timeout destroys it, and the next one

@@ -6,7 +6,7 @@
 #include "base/text.h"
 #include "data/cell.h"
 #include "data/json/json.h"
-#include "script/record_place.h"
+#include "script/record_location.h"
 
 #define FRAME_START "\n\tat "
 #define KEY_SHOWN   100 /* bytes of a key in a message */
@@ -19,7 +19,7 @@ const char *dead_letter_label(const struct host *h, uint32_t operator_id)
     return operator_id == 0 ? "reading" : h->graph->operators[operator_id].label;
 }
 
-/* Whether the form of a state was being changed. */
+/* Whether the format of a state was being changed. */
 static bool is_migrating(const struct host *h)
 {
     return (h->control.op & MILL_MIGRATING) != 0;
@@ -127,7 +127,7 @@ static void add_position(struct buffer *b, const struct host *h, uint32_t index)
         add_group(b, h, index);
         return;
     }
-    struct record_place p = record_place_find(h, index);
+    struct record_location p = record_location_find(h, index);
     add_source(b, h);
     add_number(b, "offset", p.offset);
     if (p.has_ordinal) {
@@ -166,7 +166,8 @@ static int end(struct mill_rows *rows, struct buffer *b, struct error *e)
     return 0;
 }
 
-/* A script that cannot change the form of a state must not begin: what it commits cannot be undone.
+/* A script that cannot change the format of a state must not begin: what it commits cannot be
+ * undone.
  */
 static int fail_trial(struct host *h, uint32_t operator_id, struct slice key, const char *message,
                       struct error *e)
@@ -185,14 +186,14 @@ static int fail_trial(struct host *h, uint32_t operator_id, struct slice key, co
 
 /* Count why, for the messages of the run. */
 static void count_reason(struct host *h, uint32_t operator_id, const char *message,
-                         const struct record_place *place)
+                         const struct record_location *place)
 {
     bool is_kept = h->graph->options.on_error == ON_ERROR_DEAD_LETTER;
     if (h->graph->options.on_error == ON_ERROR_FAIL) {
-        record_place_keep(h, place);
+        record_location_keep(h, place);
     }
-    record_place_count(h, is_kept ? REASON_DEAD_LETTER : REASON_SKIPPED, operator_id,
-                       without_segment(message), place);
+    record_location_count(h, is_kept ? REASON_DEAD_LETTER : REASON_SKIPPED, operator_id,
+                          without_segment(message), place);
 }
 
 static struct buffer *begin_dead(struct host *h, uint32_t operator_id, const char *message)
@@ -255,7 +256,7 @@ static int decide_for_key(struct host *h, uint32_t stage, const char *message, s
 /* An element that could not be read does not count as given by its list. A record that could not be
  * read at the end of its segment counts as arrived. */
 static void count_unread(struct host *h, const struct graph_segment *s,
-                         const struct graph_place *at)
+                         const struct graph_location *at)
 {
     struct mill_counter *c = &h->counts.operators[at->operator_id];
     bool is_list = at->doing == DOING_ELEMENT ||
@@ -284,8 +285,8 @@ static void add_element(struct buffer *b, const struct host *h, uint32_t depth)
     json_add_text(b, "]");
 }
 
-/* Whether a group's state, or a part of a window, stays in the store with another form. */
-static bool keeps_old_form(const struct host *h, const struct graph_segment *s, uint32_t index)
+/* Whether a group's state, or a part of a window, stays in the store with another format. */
+static bool keeps_old_version(const struct host *h, const struct graph_segment *s, uint32_t index)
 {
     const struct mill_group *g = &h->chunk.groups[index];
     bool is_old = (g->changed & GROUP_OLD) != 0;
@@ -307,11 +308,12 @@ static const char *why_late(const struct host *h, uint32_t segment)
 int dead_letter_of_late(struct host *h, uint32_t segment, struct error *e)
 {
     const char *why = why_late(h, segment);
-    struct graph_place at = graph_place_of(h->graph, &h->graph->segments[segment], &h->control);
-    uint32_t root = record_place_root(h, segment);
-    struct record_place place = record_place_find(h, root);
+    struct graph_location at =
+        graph_location_of(h->graph, &h->graph->segments[segment], &h->control);
+    uint32_t root = record_location_root(h, segment);
+    struct record_location place = record_location_find(h, root);
     h->counts.operators[at.operator_id].late++;
-    record_place_count(h, REASON_LATE, at.operator_id, why, &place);
+    record_location_count(h, REASON_LATE, at.operator_id, why, &place);
     if (h->graph->options.late == LATE_DROP) {
         return 0;
     }
@@ -325,15 +327,15 @@ int dead_letter_of_late(struct host *h, uint32_t segment, struct error *e)
 int dead_letter_of_segment(struct host *h, uint32_t segment, const char *message, struct error *e)
 {
     const struct graph_segment *s = &h->graph->segments[segment];
-    struct graph_place at = graph_place_of(h->graph, s, &h->control);
-    uint32_t root = record_place_root(h, segment);
-    struct record_place place = record_place_find(h, root);
+    struct graph_location at = graph_location_of(h->graph, s, &h->control);
+    uint32_t root = record_location_root(h, segment);
+    struct record_location place = record_location_find(h, root);
     if (h->epoch.is_trial && is_migrating(h)) {
         return fail_trial(h, at.operator_id, place.key, message, e);
     }
     count_unread(h, s, &at);
     int rc = decide(h, at.operator_id, message, e);
-    if (s->input == INPUT_GROUPS && keeps_old_form(h, s, root)) {
+    if (s->input == INPUT_GROUPS && keeps_old_version(h, s, root)) {
         h->counts.unmigrated++;
     }
     count_reason(h, at.operator_id, message, &place);
@@ -349,10 +351,10 @@ int dead_letter_of_segment(struct host *h, uint32_t segment, const char *message
 int dead_letter_of_record(struct host *h, uint32_t operator_id, uint64_t offset,
                           struct slice record, const char *message, struct error *e)
 {
-    offset = record_place_offset(h, offset);
+    offset = record_location_offset(h, offset);
     int rc = decide(h, operator_id, message, e);
     count_reason(h, operator_id, message,
-                 &(struct record_place){.offset = offset, .record = record});
+                 &(struct record_location){.offset = offset, .record = record});
     if (rc <= 0) {
         return rc;
     }
@@ -368,7 +370,7 @@ int dead_letter_of_key(struct host *h, uint32_t stage, struct slice key, const c
 {
     int rc = decide_for_key(h, stage, message, e);
     uint32_t operator_id = h->graph->stages[stage].operator_id;
-    count_reason(h, operator_id, message, &(struct record_place){.key = key});
+    count_reason(h, operator_id, message, &(struct record_location){.key = key});
     if (rc <= 0) {
         return rc;
     }

@@ -26,7 +26,7 @@
 const char *dead_letter_label(const struct host *h, uint32_t operator_id);
 
 /** The element at h->control of a segment failed. @param message  with the user's frames
- *  @return 0; MILL_EFAILED, if on_error ends the job; MILL_ELIMIT, if there are too many letters;
+ *  @return 0; MILL_EFAILED, if on_error ends the job; MILL_ELIMIT, if there are too many of them;
  * or the code of a failed write. So do the functions below */
 int dead_letter_of_segment(struct host *h, uint32_t segment, const char *message, struct error *e);
 

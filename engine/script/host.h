@@ -60,12 +60,12 @@ struct host_options {
     const struct embedded_module *modules;
     const struct source_text *source;
     const struct graph *graph;
-    const struct identity_set *identities; /**< borrowed; NULL: no state has another form */
+    const struct identity_set *identities; /**< borrowed; NULL: no state has another format */
     const struct host_back *backs;         /**< borrowed */
     uint32_t back_count;
     struct side_tables *sides;     /**< borrowed; NULL: their rows are not looked up */
     struct letter_space *letters;  /**< borrowed; NULL: there may be any number */
-    struct recent_records *latest; /**< borrowed; NULL: nobody wants the latest records */
+    struct recent_records *latest; /**< borrowed; NULL: nobody wants the recent records */
     const char *spill_folder;
     bool jit_off;
     bool trace;   /**< record what LuaJIT compiles, for host_trace_report */
@@ -101,7 +101,7 @@ struct host_epoch {
 /** A segment in the Lua state: functions in the registry. */
 struct host_segment {
     int function;          /**< LUA_NOREF: the segment runs in C */
-    int checked;           /**< its form that can skip an element; LUA_NOREF until first needed */
+    int checked;           /**< its format that can skip an element; LUA_NOREF until first needed */
     uint32_t *known_slots; /**< counts words in C: their slots by word number; or NULL */
 };
 
@@ -147,7 +147,7 @@ struct host_counts {
     uint64_t records;               /**< read from sources */
     uint64_t bytes;
     uint64_t errors;        /**< dead letters and skips */
-    uint64_t unmigrated;    /**< of these: a state stays in the store with another form */
+    uint64_t unmigrated;    /**< of these: a state stays in the store with another format */
     struct reasons reasons; /**< of these, and of late records */
 };
 

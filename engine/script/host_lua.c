@@ -110,9 +110,9 @@ static void set_stages(lua_State *L, const struct host *h)
     lua_setfield(L, -2, "calendars");
 }
 
-/* By stage, what brings states of another form into the script's: {f=, version=}. f is the name of
- * a node's field, or the function of another script, which is in the list already. `version` is
- * that of the form which the function's script does not have. The list is on top of the stack. */
+/* By stage, what brings states of another format into the script's: {f=, version=}. f is the name
+ * of a node's field, or the function of another script, which is in the list already. `version` is
+ * that of the format which the function's script does not have. The list is on top of the stack. */
 static void name_migrations(lua_State *L, const struct host *h)
 {
     for (uint32_t i = 0; i < h->graph->stage_count && h->options.identities != NULL; i++) {

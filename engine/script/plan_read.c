@@ -46,7 +46,7 @@ static const char *get_text(lua_State *L, const char *field, struct arena *arena
 }
 
 /* The index of a field's text in a list of words that ends with NULL. */
-static int get_choice(lua_State *L, const char *field, const char *const *words)
+static int get_enum(lua_State *L, const char *field, const char *const *words)
 {
     lua_getfield(L, -1, field);
     const char *text = lua_tostring(L, -1);
@@ -62,7 +62,7 @@ static int get_choice(lua_State *L, const char *field, const char *const *words)
 
 static const char *const role_words[] = {"unused", "source", "single", "flat",
                                          "union",  "stage",  "output", NULL};
-static const char *const reach_words[] = {"none", "next", "any", NULL};
+static const char *const migrates_words[] = {"none", "next", "any", NULL};
 static const char *const spread_words[] = {"keys", "inputs", "partitions", "evenly", NULL};
 static const char *const combine_words[] = {"lua", "count", "sum",     "min",
                                             "max", "avg",   "summary", NULL};
@@ -174,7 +174,7 @@ static void read_operator(lua_State *L, struct arena *arena, void *element)
     o->was = get_text(L, "was", arena);
     o->place = get_text(L, "place", arena);
     o->content = get_text(L, "content", arena);
-    o->role = (enum graph_role)get_choice(L, "role", role_words);
+    o->role = (enum graph_role)get_enum(L, "role", role_words);
     o->inputs = read_numbers(L, "inputs", arena, &o->input_count);
 }
 
@@ -237,7 +237,7 @@ static void read_csv(lua_State *L, struct arena *arena, struct csv_options *o)
 }
 
 /* The options were checked when the script was loaded. */
-static void read_form(lua_State *L, struct arena *arena, struct field_form *form)
+static void read_field_format(lua_State *L, struct arena *arena, struct field_format *form)
 {
     const char *decimal = get_text(L, "decimal", arena);
     const char *wrong =
@@ -251,10 +251,10 @@ static void read_form(lua_State *L, struct arena *arena, struct field_form *form
 
 static void read_format(lua_State *L, struct arena *arena, struct graph_source *s)
 {
-    s->format = (enum graph_record_format)get_choice(L, "format", record_format_words);
+    s->format = (enum graph_record_format)get_enum(L, "format", record_format_words);
     s->is_strict = get_boolean(L, "strict");
     s->layout = get_text(L, "layout", arena);
-    read_form(L, arena, &s->form);
+    read_field_format(L, arena, &s->form);
     if (s->format == RECORDS_CSV) {
         s->csv.form = s->form;
         lua_getfield(L, -1, "csv");
@@ -317,14 +317,14 @@ static void read_window(lua_State *L, struct arena *arena, struct graph_stage *s
     lua_getfield(L, -1, "window");
     s->has_windows = lua_istable(L, -1);
     if (s->has_windows) {
-        enum window_kind kind = (enum window_kind)get_choice(L, "kind", window_words);
+        enum window_kind kind = (enum window_kind)get_enum(L, "kind", window_words);
         s->window =
             window_shape(kind, (int64_t)get_number(L, "size"), (int64_t)get_number(L, "slide"));
         s->is_by_batch = get_boolean(L, "is_by_batch");
         s->is_endless = get_boolean(L, "is_endless");
         s->zone = get_text(L, "zone", arena);
         if (s->zone != NULL) {
-            s->unit = (enum calendar_unit)get_choice(L, "unit", unit_words);
+            s->unit = (enum calendar_unit)get_enum(L, "unit", unit_words);
         }
     }
     lua_pop(L, 1);
@@ -345,7 +345,7 @@ static const struct summary_form *read_summary(lua_State *L, struct arena *arena
         lua_getfield(L, -1, "name");
         struct slice name = {lua_tostring(L, -1), lua_objlen(L, -1)};
         lua_pop(L, 1);
-        summary_add_part(&bytes, (enum summary_kind)get_choice(L, "kind", summary_words), name);
+        summary_add_part(&bytes, (enum summary_kind)get_enum(L, "kind", summary_words), name);
         lua_pop(L, 1);
     }
     lua_pop(L, 1);
@@ -367,14 +367,14 @@ static void read_stage(lua_State *L, struct arena *arena, void *element)
     s->has_seal = get_boolean(L, "has_seal");
     s->is_local = get_boolean(L, "is_local");
     s->detail = get_text(L, "detail", arena);
-    s->spread = (enum spread)get_choice(L, "spread", spread_words);
+    s->spread = (enum spread)get_enum(L, "spread", spread_words);
     s->every_ms = (int64_t)get_number(L, "every");
     s->input_every_ms = (int64_t)get_number(L, "input_every");
-    s->combine = (enum graph_combine)get_choice(L, "combine", combine_words);
+    s->combine = (enum graph_combine)get_enum(L, "combine", combine_words);
     s->summary = s->combine == COMBINE_SUMMARY ? read_summary(L, arena) : NULL;
     s->version = (uint16_t)get_u32(L, "version");
-    s->migrates = (enum graph_reach)get_choice(L, "migrates", reach_words);
-    s->migrates_back = (enum graph_reach)get_choice(L, "migrates_back", reach_words);
+    s->migrates = (enum graph_migrates)get_enum(L, "migrates", migrates_words);
+    s->migrates_back = (enum graph_migrates)get_enum(L, "migrates_back", migrates_words);
     s->settings = read_settings(L, arena);
     s->has_elements = settings_flag(&s->settings, "is_list");
     s->ttl_ms = (int64_t)settings_count_or_zero(&s->settings, "ttl_ms");
@@ -387,12 +387,12 @@ static void read_segment(lua_State *L, struct arena *arena, void *element)
     struct graph_segment *s = element;
     s->operators = read_numbers(L, "operators", arena, &s->operator_count);
     s->depths = read_numbers(L, "depths", arena, &s->operator_count);
-    s->input = (enum graph_input)get_choice(L, "input", input_words);
+    s->input = (enum graph_input)get_enum(L, "input", input_words);
     s->from = get_u32(L, "from") - 1;
     uint32_t splitter = get_u32(L, "splitter");
     s->splitter = splitter > 0 ? splitter - 1 : 0;
     s->input_operator = get_u32(L, "input_operator");
-    s->terminal = (enum graph_terminal)get_choice(L, "terminal", terminal_words);
+    s->terminal = (enum graph_terminal)get_enum(L, "terminal", terminal_words);
     s->to = get_u32(L, "to") - 1;
     s->to_input = (uint16_t)get_u32(L, "to_input");
     s->depth = get_u32(L, "depth");
@@ -417,7 +417,7 @@ static void read_output(lua_State *L, struct arena *arena, void *element)
 static void read_handler(lua_State *L, struct arena *arena, void *element)
 {
     struct graph_handler *h = element;
-    h->event = (enum graph_happening)get_choice(L, "event", event_words);
+    h->event = (enum graph_happening)get_enum(L, "event", event_words);
     h->label = get_text(L, "label", arena);
 }
 
@@ -429,8 +429,8 @@ static void read_options(lua_State *L, struct graph_options *o)
     o->workers = (uint32_t)lua_tonumber(L, -1);
     lua_pop(L, 1);
     o->batch_bytes = (uint64_t)get_number(L, "batch_bytes");
-    o->on_error = (enum on_error)get_choice(L, "on_error", error_words);
-    o->late = (enum late_choice)get_choice(L, "late", late_words);
+    o->on_error = (enum on_error)get_enum(L, "on_error", error_words);
+    o->late = (enum on_late)get_enum(L, "late", late_words);
     o->max_error_ratio = get_number(L, "max_error_ratio");
     o->deadline_ms = (int64_t)get_number(L, "deadline");
     o->max_strikes = get_u32(L, "max_strikes");

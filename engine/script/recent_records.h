@@ -1,5 +1,5 @@
 /*
- * The latest records of each source, as text: what a script that is to take over is tried on
+ * The recent records of each source, as text: what a script that is to take over is tried on
  * (reload/trial.h). Workers note the end of what they read, one piece after the other; a worker
  * that finds another one at it does not wait.
  *
@@ -30,15 +30,15 @@ void recent_records_deinit(struct recent_records *l);
 /** Another script has other sources. */
 void recent_records_clear(struct recent_records *l);
 
-/** Lines were read, after the file's head. */
+/** Lines were read, after the file's header. */
 void recent_records_note(struct recent_records *l, uint32_t source, struct slice lines);
 /** The same for a source of messages. */
 void recent_records_note_messages(struct recent_records *l, uint32_t source,
                                   const struct messages *m);
-/** The head of the file that is read: it may be empty. */
+/** The header of the file that is read: it may be empty. */
 void recent_records_note_head(struct recent_records *l, uint32_t source, struct slice head);
 
-/** Append the head that was read last. @return 0, MILL_ELIMIT */
+/** Append the header that was read last. @return 0, MILL_ELIMIT */
 int recent_records_copy_head(struct recent_records *l, uint32_t source, struct buffer *into);
-/** Append a source's latest records, after their head. @return 0, MILL_ELIMIT */
+/** Append a source's recent records, after their header. @return 0, MILL_ELIMIT */
 int recent_records_copy(struct recent_records *l, uint32_t source, struct buffer *into);

@@ -10,7 +10,7 @@
 #include "script/dead_letter.h"
 #include "script/host_epoch.h"
 #include "script/host_lua.h"
-#include "script/record_place.h"
+#include "script/record_location.h"
 
 static int run(struct host *h, uint32_t segment, uint32_t from, uint32_t to, struct error *e);
 
@@ -64,8 +64,8 @@ static int make_room(struct host *h, uint32_t segment, struct error *e)
 
 static int expire(struct host *h, uint32_t segment, uint32_t operator_id, struct error *e)
 {
-    struct record_place place = record_place_find(h, record_place_root(h, segment));
-    record_place_keep(h, &place);
+    struct record_location place = record_location_find(h, record_location_root(h, segment));
+    record_location_keep(h, &place);
     skip_mark(h, segment);
     return error_set(e, MILL_EDEADLINE, "%s: a call ran past its deadline",
                      dead_letter_label(h, operator_id));
@@ -105,7 +105,7 @@ static void warn_of_repeat(const struct host *h, const struct graph_segment *s, 
 }
 
 /* Try the element once more, with the whole heap for itself. */
-static int retry_with_memory(struct host *h, uint32_t segment, const struct graph_place *at,
+static int retry_with_memory(struct host *h, uint32_t segment, const struct graph_location *at,
                              struct error *e)
 {
     const struct graph_segment *s = &h->graph->segments[segment];
@@ -183,8 +183,8 @@ static int handle_error(struct host *h, uint32_t segment, int lua_rc, struct err
     if (rc != 0) {
         return rc;
     }
-    const struct graph_place at =
-        graph_place_of(h->graph, &h->graph->segments[segment], &h->control);
+    const struct graph_location at =
+        graph_location_of(h->graph, &h->graph->segments[segment], &h->control);
     bool no_memory = lua_rc == LUA_ERRMEM || h->lua.heap.over;
     heap_forgive(&h->lua.heap);
     if (watch_is_late(&h->watch)) {
@@ -312,6 +312,6 @@ int segment_run(struct host *h, uint32_t segment, uint32_t count, struct error *
     for (uint32_t i = 0; has_skips && i < count && rc == 0; i++) {
         rc = segment_run_one(h, segment, i, e); /* the checked loop gets only the skipped */
     }
-    record_place_count_bytes(h, count);
+    record_location_count_bytes(h, count);
     return rc;
 }

@@ -183,7 +183,7 @@ static void poll_table(struct side_tables *t, struct side_table *table)
 {
     struct listed_file now;
     struct error e = {0};
-    if (file_look(table->graph->path, &now) != 0) {
+    if (file_stat(table->graph->path, &now) != 0) {
         warn_once(table);
         return;
     }

@@ -32,7 +32,7 @@ static struct {
     lua_State *owner;                     /* has the profiler while no state is being stopped */
     _Atomic(struct watch *) stopping_one; /* has it otherwise */
     struct watch *watches;
-    int64_t looked_us; /* time of the last check */
+    int64_t checked_us; /* time of the last check */
     watchdog_stuck_fn on_stuck;
     void *context;
 } dog = {.lock = PTHREAD_MUTEX_INITIALIZER, .wake = PTHREAD_COND_INITIALIZER};
@@ -277,9 +277,9 @@ static void look_at(struct watch *w, int64_t now_us)
 
 static void look_at_all(int64_t now_us)
 {
-    int64_t pause_us = now_us - dog.looked_us;
+    int64_t pause_us = now_us - dog.checked_us;
     int64_t lost_us = pause_us > PAUSE_US ? pause_us - PAUSE_US : 0;
-    dog.looked_us = now_us;
+    dog.checked_us = now_us;
     for (struct watch *w = dog.watches; w != NULL; w = w->next) {
         w->since_us += lost_us;
         look_at(w, now_us);
@@ -308,9 +308,9 @@ static void sleep_while_idle(void)
         pthread_cond_wait(&dog.wake, &dog.lock);
     }
     atomic_store(&dog.sleeps, false);
-    dog.looked_us = clock_elapsed_us();
+    dog.checked_us = clock_elapsed_us();
     for (struct watch *w = dog.watches; w != NULL; w = w->next) {
-        w->since_us = dog.looked_us;
+        w->since_us = dog.checked_us;
         w->used_us = -1; /* work between two calls belongs to neither */
     }
 }
@@ -344,7 +344,7 @@ void watch_enter(struct watch *w)
     }
 }
 
-static void wait_for_next_look(void)
+static void wait_for_next_check(void)
 {
     struct timespec until;
     clock_gettime(CLOCK_MONOTONIC, &until);
@@ -360,12 +360,12 @@ static void *run(void *unused)
 {
     (void)unused;
     pthread_mutex_lock(&dog.lock);
-    dog.looked_us = clock_elapsed_us();
+    dog.checked_us = clock_elapsed_us();
     while (!dog.stopping) {
         if (all_are_idle()) {
             sleep_while_idle();
         }
-        wait_for_next_look();
+        wait_for_next_check();
         look_at_all(clock_elapsed_us());
     }
     pthread_mutex_unlock(&dog.lock);

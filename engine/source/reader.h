@@ -57,7 +57,7 @@ struct source_reader_ops {
     struct source_done (*done)(struct source_reader *r);
 
     /** Between begin and next: the first bytes of the partition, up to `size`, for decoders that
-     *  take names from there. Borrowed until the next call. NULL: no partition has a head */
+     *  take names from there. Borrowed until the next call. NULL: no partition has a header */
     int (*head)(struct source_reader *r, size_t size, struct slice *head, struct error *e);
     /** While a piece is read: the line of the file in which an offset of it lies, from 1; 0: it is
      * not known. This may read all of the file that is before the piece. NULL: there are no files

@@ -308,8 +308,8 @@ static int begin_touched(struct element_run *w, const struct shuffle_entry *entr
     int rc = finish_owner(w, e);
     set_owner_of_entry(w, entry);
     w->part_number = 0;
-    rc = rc == 0 ? idle_keys_look_part(&w->idle, owner_key(w), e) : rc;
-    if (rc == 0 && w->updates && !idle_keys_is_gone(&w->idle, 0)) {
+    rc = rc == 0 ? idle_keys_lookup_part(&w->idle, owner_key(w), e) : rc;
+    if (rc == 0 && w->updates && !idle_keys_is_expired(&w->idle, 0)) {
         rc = contribute_old_stored(w, e);
         rc = rc == 0 ? contribute_all_stored(w, e) : rc;
     }
@@ -357,7 +357,7 @@ static int scan_closing(struct element_run *w, struct error *e)
     return until == 0 ? 0 : shard_each_due(w->c->task, until, take_stored, w, e);
 }
 
-/* Whether the values of an entry have the present form. Those of a part came in one epoch. */
+/* Whether the values of an entry have the present format. Those of a part came in one epoch. */
 static int look_at_form(void *context, struct slice key, struct slice value, struct error *e)
 {
     const struct element_run *w = context;

@@ -102,7 +102,7 @@ static bool read_note(const struct idle_keys *k, uint32_t i, struct note *n)
     return true;
 }
 
-int idle_keys_look(struct idle_keys *k, uint32_t count, struct error *e)
+int idle_keys_lookup(struct idle_keys *k, uint32_t count, struct error *e)
 {
     int rc = k->is_on ? state_lookup_run(&k->lookup, k->c->task->store, count, e) : 0;
     for (uint32_t i = 0; i < count && k->is_on && rc == 0; i++) {
@@ -152,7 +152,7 @@ static int look_at(struct idle_keys *k, struct slice entry, struct error *e)
     struct slice key = {entry.data + IDLE_KEY_HEAD_BYTES, entry.size - IDLE_KEY_HEAD_BYTES};
     struct note n;
     k->lookup.keys[0] = stage_chunk_state_key(k->c, key);
-    int rc = idle_keys_look(k, 1, e);
+    int rc = idle_keys_lookup(k, 1, e);
     store_batch_remove(shard_changes(k->c->task), STORE_STATE, entry);
     if (rc != 0 || !read_note(k, 0, &n) || n.indexed_ms != time_ms) {
         return rc;
@@ -305,7 +305,7 @@ int idle_keys_end(struct idle_keys *k, int rc, struct error *e)
 
 /* --- keys with records --- */
 
-bool idle_keys_is_gone(const struct idle_keys *k, uint32_t i)
+bool idle_keys_is_expired(const struct idle_keys *k, uint32_t i)
 {
     struct note n;
     return k->is_on && read_note(k, i, &n) && n.last_ms < k->since_ms;
@@ -344,13 +344,13 @@ static struct slice key_of(const struct idle_keys *k, struct slice part)
     return buffer_slice(key);
 }
 
-int idle_keys_look_part(struct idle_keys *k, struct slice part, struct error *e)
+int idle_keys_lookup_part(struct idle_keys *k, struct slice part, struct error *e)
 {
     if (!k->is_on) {
         return 0;
     }
     k->lookup.keys[0] = stage_chunk_state_key(k->c, key_of(k, part));
-    return idle_keys_look(k, 1, e);
+    return idle_keys_lookup(k, 1, e);
 }
 
 void idle_keys_note_part(struct idle_keys *k, struct slice part, uint64_t last_ms)

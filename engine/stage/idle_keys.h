@@ -5,7 +5,7 @@
  *     a record comes          ─► the key begins anew if it was too old; its time is noted
  *
  * The running values are where they are without a ttl: at time 0 among the entries by time
- * (state/keys.h). Beside them the store has:
+ * (state/keys.h). The store also has:
  *
  *     operator, key group, key                -> time of the last record u64, `indexed` u64
  *     operator, shard + 0x6000, time, key     -> nothing: where the key stands among all, by time
@@ -50,16 +50,16 @@ int idle_keys_end(struct idle_keys *k, int rc, struct error *e);
 
 /** Look up keys that have records: k->lookup.keys[0..count), as stage_chunk_state_key gives them.
  * The functions below take their index. @return 0, MILL_ECORRUPT, MILL_EIO */
-int idle_keys_look(struct idle_keys *k, uint32_t count, struct error *e);
+int idle_keys_lookup(struct idle_keys *k, uint32_t count, struct error *e);
 /** The key was forgotten: what the store has of it does not count. */
-bool idle_keys_is_gone(const struct idle_keys *k, uint32_t i);
+bool idle_keys_is_expired(const struct idle_keys *k, uint32_t i);
 /** Note the key's records in this epoch. @param last_ms  time of the last one, of a stream with
  * event time */
 void idle_keys_note(struct idle_keys *k, uint32_t i, struct slice key, uint64_t last_ms);
 
 /** The same of a single key, given as a part (data/key.h). Its index is 0 then. */
-int idle_keys_look_part(struct idle_keys *k, struct slice part, struct error *e);
+int idle_keys_lookup_part(struct idle_keys *k, struct slice part, struct error *e);
 void idle_keys_note_part(struct idle_keys *k, struct slice part, uint64_t last_ms);
 
-/** Whether no key is to be forgotten: part of stage_ops.rests. */
+/** Whether no key is to be forgotten: part of stage_ops.is_idle. */
 bool idle_keys_rest(const struct graph_stage *stage, const struct stage_task *t);

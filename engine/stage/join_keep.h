@@ -2,10 +2,10 @@
  * The records of one key of a join while its epoch's records run: reads them from the store, and
  * writes back what has changed.
  *
- *     join_keep_begin   the key's head
+ *     join_keep_begin   the key's header
  *     join_keep_load    the records that new ones may meet, or that expire
  *     join_keep_add     a new record
- *     join_keep_end     what is left: new records next to the head, or in a new part
+ *     join_keep_end     what is left: new records next to the header, or in a new part
  *
  * Records have the bytes that the look-up, the shuffle or join_keep_load gave them, until
  * join_keep_forget.
@@ -56,8 +56,8 @@ struct join_keep {
     double longer_ms;  /**< by which `within` has grown since its records were written */
     size_t bytes;      /**< of its records, with those that were not read */
     size_t checked;    /**< bytes of the shard's changes at the last delta_check */
-    bool is_changed;   /**< the head must be written */
-    uint64_t is_read;  /**< bits by place in head.parts */
+    bool is_changed;   /**< the header must be written */
+    uint64_t is_read;  /**< bits by place in header.parts */
     uint64_t is_stale; /**< the same: a record has changed since the part was written */
 };
 

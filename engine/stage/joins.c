@@ -5,7 +5,7 @@
  *
  *     shuffles of all workers ───────┐
  *     keys whose time has come ──────┴─merge─► keys, with their new records
- *                                                 │  heads, looked up in key order (join_kept.h)
+ *                                                 │  headers, looked up in key order (join_kept.h)
  *                                                 ▼
  *           records of the other side, from the store ─► pairs: a group for each ─► segments
  *                                                 └────► what may still meet others ─► the store

@@ -5,12 +5,12 @@
 #include "stage/shard.h"
 #include "state/keys.h"
 
-#define PLACE_BYTES_MAX (LIMIT_KEY_BYTES_MAX + KIB)
-#define BYTES_OF_KEY    256 /* a larger state counts like several keys */
+#define POSITION_BYTES_MAX (LIMIT_KEY_BYTES_MAX + KIB)
+#define BYTES_OF_KEY       256 /* a larger state counts like several keys */
 
-/* --- where a sweep is --- */
+/* --- the position of a scan --- */
 
-struct place {
+struct position {
     uint16_t version;
     bool is_over;
     uint64_t script;
@@ -18,14 +18,14 @@ struct place {
     struct slice next; /* borrowed */
 };
 
-/* @return 0, MILL_ENOENT: the sweep has not begun; MILL_ECORRUPT, MILL_EIO */
-static int read_place(struct store *store, uint16_t number, uint32_t shard, struct buffer *bytes,
-                      struct place *p, struct error *e)
+/* @return 0, MILL_ENOENT: the scan has not begun; MILL_ECORRUPT, MILL_EIO */
+static int read_position(struct store *store, uint16_t number, uint32_t shard, struct buffer *bytes,
+                         struct position *p, struct error *e)
 {
     char key[STATE_KEY_HEAD_BYTES];
     store_migration_key(key, number, shard);
     buffer_clear(bytes);
-    *p = (struct place){0};
+    *p = (struct position){0};
     int rc = store_get(store, STORE_STATE, (struct slice){key, sizeof key}, bytes, e);
     if (rc != 0) {
         return rc;
@@ -40,8 +40,8 @@ static int read_place(struct store *store, uint16_t number, uint32_t shard, stru
     return in.failed ? error_set(e, MILL_ECORRUPT, "the place of a sweep is damaged") : 0;
 }
 
-/* Whether it is the place of a sweep to this version, which another script need not do again. */
-static bool is_valid(const struct place *p, uint16_t version, uint64_t script)
+/* Whether it is the position of a scan to this version, which another script need not do again. */
+static bool is_valid(const struct position *p, uint16_t version, uint64_t script)
 {
     return p->version == version && (p->failed == 0 || script == 0 || p->script == script);
 }
@@ -49,7 +49,7 @@ static bool is_valid(const struct place *p, uint16_t version, uint64_t script)
 static void write_place(const struct migration *s)
 {
     const struct stage_task *t = s->chunk->task;
-    OWNED_BUFFER bytes = {.max = PLACE_BYTES_MAX};
+    OWNED_BUFFER bytes = {.max = POSITION_BYTES_MAX};
     int rc = bytes_add_u16(&bytes, s->chunk->stage->version);
     rc = rc == 0 ? bytes_add_u8(&bytes, s->is_over) : rc;
     rc = rc == 0 ? bytes_add_u64(&bytes, t->migration.script) : rc;
@@ -128,13 +128,13 @@ int migration_begin(struct migration *s, const struct stage_chunk *c, migration_
 {
     const struct stage_task *t = c->task;
     *s = (struct migration){.chunk = c, .failed_before = c->h->counts.unmigrated};
-    buffer_init(&s->next, PLACE_BYTES_MAX);
+    buffer_init(&s->next, POSITION_BYTES_MAX);
     if (t->migration.max == 0) {
         return 0;
     }
-    struct place p;
-    OWNED_BUFFER bytes = {.max = PLACE_BYTES_MAX};
-    int rc = read_place(t->store, t->operator_number, t->shard, &bytes, &p, e);
+    struct position p;
+    OWNED_BUFFER bytes = {.max = POSITION_BYTES_MAX};
+    int rc = read_position(t->store, t->operator_number, t->shard, &bytes, &p, e);
     if (rc == 0 && is_valid(&p, c->stage->version, t->migration.script)) {
         s->is_over = p.is_over;
         s->failed = p.failed;
@@ -162,7 +162,7 @@ void migration_end(struct migration *s)
 /* --- all shards --- */
 
 /* Of a shard's key groups, those that are done. Not known of entries by time. */
-static uint32_t groups_done(const struct place *p, uint32_t shard)
+static uint32_t groups_done(const struct position *p, uint32_t shard)
 {
     uint32_t all = KEY_GROUP_COUNT / SHARD_COUNT;
     if (p->is_over) {
@@ -178,10 +178,10 @@ struct migration_progress migration_look(struct store *store, uint16_t operator_
 {
     struct migration_progress all = {.is_over = true};
     uint32_t groups = 0;
-    OWNED_BUFFER bytes = {.max = PLACE_BYTES_MAX};
+    OWNED_BUFFER bytes = {.max = POSITION_BYTES_MAX};
     for (uint32_t shard = 0; shard < SHARD_COUNT; shard++) {
-        struct place p;
-        bool has_begun = read_place(store, operator_number, shard, &bytes, &p, NULL) == 0 &&
+        struct position p;
+        bool has_begun = read_position(store, operator_number, shard, &bytes, &p, NULL) == 0 &&
                          is_valid(&p, version, script);
         all.is_over = all.is_over && has_begun && p.is_over;
         all.failed += has_begun ? p.failed : 0;

@@ -1,18 +1,18 @@
 /*
- * Changing the form of all states of a stage, some in each epoch.
+ * Changing the format of all states of a stage, some in each epoch.
  *
- * A state gets its present form when a record of its key comes. The sweep is for the others. It
+ * A state gets its present format when a record of its key comes. A scan migrates the others. It
  * goes through a shard's entries in the order of the store, and gives the next ones to the stage.
  * The stage treats their keys as if their time had come: it reads them, the loop changes the
  * states, and the stage writes them. So all this is part of the epoch's change. A state takes
  * some 5 us, so LIMIT_MIGRATION_PER_MS of them take a few percent of a worker's time.
  *
- * Where the sweep is stands in the store, for each shard (state/keys.h):
+ * The store has the position of the scan, for each shard (state/keys.h):
  *
  *     version u16: what the states become; is_over u8; script u64: the hash of its text;
  *     failed u64: how often `migrate` failed; the key from which it goes on, as a string
  *
- * A state for which `migrate` fails stays as it is, and the sweep goes on. Another script may do
+ * A state for which `migrate` fails stays as it is, and the scan goes on. Another script may do
  * better, so then it begins again.
  *
  * @thread the host's worker; migration_look: the coordinator
@@ -38,23 +38,23 @@ struct migration {
 };
 
 /** @param key, value  of an entry, borrowed. @return 0 to go on; MIGRATION_WAITS: the entry keeps
- * its form until it is removed, and the sweep comes back to it */
+ * its format until it is removed, and the scan comes back to it */
 typedef int (*migration_fn)(void *context, struct slice key, struct slice value, struct error *e);
 
 /** Give the next entries of a shard, as many as an epoch takes. None if all states have the present
- * form. Call migration_end when the stage has run.
+ * format. Call migration_end when the stage has run.
  * @param give  NULL: the stage reads all its states anyway
  * @return 0, what `give` returned, MILL_ECORRUPT, MILL_EIO */
 int migration_begin(struct migration *s, const struct stage_chunk *c, migration_fn give,
                     void *context, struct error *e);
-/** Add to the shard's changes where the sweep is, and free its memory. */
+/** Add to the shard's changes where the scan is, and free its memory. */
 void migration_end(struct migration *s);
 
-/** How far a sweep is, in all shards. */
+/** How far a scan is, in all shards. */
 struct migration_progress {
     bool is_over;
     uint32_t percent;
-    uint64_t failed; /**< 0: no state has another form when it is over */
+    uint64_t failed; /**< 0: no state has another format when it is over */
 };
 
 /** @param version  what the states become

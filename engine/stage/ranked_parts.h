@@ -2,8 +2,9 @@
  * Parts of windows of top(n), which keep the best records (data/aggregate/ranked.h), merged without
  * Lua.
  *
- * While some of the values in the store may have another form, functions of the script must change
- * them first. Then the segments of the stage merge the parts, as they do for other aggregates.
+ * While some of the values in the store may have another format, functions of the script must
+ * change them first. Then the segments of the stage merge the parts, as they do for other
+ * aggregates.
  *
  * @thread the host's worker
  */

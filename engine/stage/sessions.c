@@ -70,8 +70,8 @@ struct session_run {
 
 /* --- keys whose time has come --- */
 
-/* The values of its sessions may have another form. */
-static int add_swept(void *context, struct slice entry, struct slice value, struct error *e)
+/* The values of its sessions may have another format. */
+static int add_migrating(void *context, struct slice entry, struct slice value, struct error *e)
 {
     struct session_run *w = context;
     (void)value;
@@ -344,7 +344,7 @@ static int run(struct stage_chunk *c, struct error *e)
     state_lookup_init(&w.lookup, KEYS_MAX);
     open_sessions_init(&w.open, c);
     shuffle_init(&w.due, c->h->options.spill_folder, DUE_BYTES_MAX);
-    int rc = migration_begin(&migration, c, add_swept, &w, e);
+    int rc = migration_begin(&migration, c, add_migrating, &w, e);
     rc = rc == 0 ? collect_due(&w, e) : rc;
     rc = rc == 0 ? shard_read(c->task, &w.due, run_entries, &w, e) : rc;
     migration_end(&migration);

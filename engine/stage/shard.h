@@ -41,7 +41,7 @@ int shard_each_between(const struct stage_task *t, uint64_t from_ms, uint64_t en
 bool shard_has_due(const struct stage_task *t, uint64_t end_ms);
 
 /** Let a stage look at a key that may have no records: add a mark to its own shuffle.
- * @param entry  of the store: a head, then the key
+ * @param entry  of the store: a header, then the key
  * @param what   names the key in a message. @return 0, MILL_ECORRUPT, as shuffle_add */
 int shard_mark(struct mill_shuffle *own, struct slice entry, size_t head_size, const char *what,
                struct error *e);

@@ -21,7 +21,7 @@ uint32_t snapshots_of(const struct graph *g, uint32_t stage);
 struct snapshot_change {
     struct slice key;
     struct mill_cell state; /**< borrowed; MILL_EMPTY: there is none any more */
-    uint16_t old_version;   /**< of its form, if it is not the script's; else 0 */
+    uint16_t old_version;   /**< of its format, if it is not the script's; else 0 */
     uint64_t number;        /**< of several changes of a key, the one with the highest counts */
 };
 

@@ -38,9 +38,9 @@ struct stage_initial {
     uint32_t value_size;
 };
 
-/** What an epoch does for states whose form has changed: stage/migration.h. */
+/** What an epoch does for states whose format has changed: stage/migration.h. */
 struct stage_migration {
-    uint64_t max;    /**< states of a shard in this epoch; 0: all have the present form */
+    uint64_t max;    /**< states of a shard in this epoch; 0: all have the present format */
     uint64_t script; /**< hash of its text */
 };
 
@@ -66,7 +66,7 @@ struct stage_task {
     struct delta *delta;
     const struct stage_initial *initial; /**< of an operator that is new, by key group and key */
     uint32_t initial_count;
-    uint16_t initial_version; /**< of their form, if it is not the script's; else 0 */
+    uint16_t initial_version; /**< of their format, if it is not the script's; else 0 */
 
     /* Of stages with windows; as window_scaled gives them. */
     int64_t before_ms;       /**< the watermark in force before the epoch: closed up to here */

@@ -42,7 +42,7 @@ struct window_run {
     bool updates;        /* a row in each epoch in which a window changed, not when it closes */
     bool slides;         /* windows overlap, and C combines their panes: flow/pane_queue.h */
     bool has_run;        /* a window gave a result */
-    struct mill_shuffle swept; /* panes in the store whose parts get another form */
+    struct mill_shuffle migrating; /* panes in the store whose parts get another format */
     struct mill_shuffle closing;
     struct mill_shuffle slid;   /* the windows made of `closing`, if they overlap */
     struct state_lookup lookup; /* of panes with records */
@@ -141,14 +141,14 @@ static int load(struct window_run *w, struct error *e)
             w->idle.lookup.keys[i] = stage_chunk_state_key(w->c, stage_group_key(g));
         }
     }
-    int rc = idle_keys_look(&w->idle, w->c->group_count, e);
+    int rc = idle_keys_lookup(&w->idle, w->c->group_count, e);
     rc = rc == 0 ? state_lookup_run(&w->lookup, w->c->task->store, count, e) : rc;
     uint32_t at = 0;
     for (uint32_t i = 0; i < w->c->group_count && rc == 0; i++) {
         struct mill_group *g = &h->chunk.groups[i];
         struct slice value = may_be_stored(w, g) ? w->lookup.found[at++] : (struct slice){0};
-        bool is_gone = (g->changed & GROUP_WAITS) == 0 && idle_keys_is_gone(&w->idle, i);
-        if (value.data != NULL && !is_gone) {
+        bool is_expired = (g->changed & GROUP_WAITS) == 0 && idle_keys_is_expired(&w->idle, i);
+        if (value.data != NULL && !is_expired) {
             struct mill_cell *stored = &h->chunk.cells[g->first];
             rc = window_part_get(w->c, value, stored, e);
             rc = rc == 0 && w->updates ? set_parts_return(w->c, g, stored, e) : rc;
@@ -184,7 +184,7 @@ static int keep(struct window_run *w, uint32_t i, struct error *e)
 {
     const struct mill_group *g = &w->c->h->chunk.groups[i];
     bool waits = (g->changed & GROUP_WAITS) != 0;
-    if ((g->changed & GROUP_CHANGED) == 0 || (waits && idle_keys_is_gone(&w->idle, i))) {
+    if ((g->changed & GROUP_CHANGED) == 0 || (waits && idle_keys_is_expired(&w->idle, i))) {
         return 0; /* it is a dead letter, and the store stays as it is */
     }
     if (!waits) {
@@ -229,14 +229,14 @@ static bool is_of(const struct mill_group *g, const struct shuffle_entry *entry)
            memcmp(g->key, entry->key + PANE_HEAD_BYTES, g->key_len) == 0;
 }
 
-static int add_swept(void *context, struct slice entry, struct slice value, struct error *e)
+static int add_migrating(void *context, struct slice entry, struct slice value, struct error *e)
 {
     struct window_run *w = context;
     if (value_version_take(&value) == w->c->stage->version) {
         return 0;
     }
     char head[PANE_HEAD_BYTES];
-    struct buffer *key = &w->c->h->value; /* with the head, it may be longer than a key */
+    struct buffer *key = &w->c->h->value; /* with the header, it may be longer than a key */
     pane_head_put(head, bytes_get_u64(entry.data + 4), bytes_get_u16(entry.data + 12));
     buffer_clear(key);
     int rc = buffer_append(key, head, sizeof head);
@@ -245,13 +245,13 @@ static int add_swept(void *context, struct slice entry, struct slice value, stru
                  : rc;
     check(rc == 0);
     struct shuffle_entry mark = {
-        /* the part is there only for its form */
+        /* the part is there only for its format */
         .key = key->data,
         .key_size = (uint32_t)key->size,
         .key_group = first_group_of_shard(w->c->task->shard),
         .cell = {.kind = MILL_NUMBER},
     };
-    return add_entry(w, &w->swept, &mark, e);
+    return add_entry(w, &w->migrating, &mark, e);
 }
 
 static int read_touched(void *context, struct merge *m, struct error *e)
@@ -466,11 +466,11 @@ static int run(struct stage_chunk *c, struct error *e)
     state_lookup_init(&w.lookup, STAGE_CHUNK_GROUPS_MAX);
     shuffle_init(&w.closing, c->h->options.spill_folder, CLOSING_BYTES_MAX);
     shuffle_init(&w.slid, c->h->options.spill_folder, CLOSING_BYTES_MAX);
-    shuffle_init(&w.swept, c->h->options.spill_folder, CLOSING_BYTES_MAX);
+    shuffle_init(&w.migrating, c->h->options.spill_folder, CLOSING_BYTES_MAX);
     struct migration migration;
-    int rc = migration_begin(&migration, c, add_swept, &w, e);
+    int rc = migration_begin(&migration, c, add_migrating, &w, e);
     rc = rc == 0 ? idle_keys_begin(&w.idle, c, false, e) : rc;
-    rc = rc == 0 ? shard_read(c->task, &w.swept, read_touched, &w, e) : rc;
+    rc = rc == 0 ? shard_read(c->task, &w.migrating, read_touched, &w, e) : rc;
     rc = rc == 0 ? scan_closing(&w, e) : rc;
     rc = rc == 0 && w.slides ? shard_read_own(c->task, &w.closing, slide_all, &w, e) : rc;
     struct mill_shuffle *closed = w.slides ? &w.slid : &w.closing;
@@ -478,7 +478,7 @@ static int run(struct stage_chunk *c, struct error *e)
     rc = rc == 0 ? run_empty(&w, e) : rc;
     rc = idle_keys_end(&w.idle, rc, e);
     migration_end(&migration);
-    shuffle_deinit(&w.swept);
+    shuffle_deinit(&w.migrating);
     shuffle_deinit(&w.closing);
     shuffle_deinit(&w.slid);
     state_lookup_deinit(&w.lookup);

@@ -66,8 +66,8 @@ struct with_state {
 
 /* --- keys and values of the store --- */
 
-/* Its state may have another form. */
-static int add_swept(void *context, struct slice entry, struct slice value, struct error *e)
+/* Its state may have another format. */
+static int add_migrating(void *context, struct slice entry, struct slice value, struct error *e)
 {
     struct with_state *w = context;
     struct slice state = {value.data + VALUE_HEAD_BYTES, value.size - VALUE_HEAD_BYTES};
@@ -465,7 +465,7 @@ static int run(struct stage_chunk *c, struct error *e)
     buffer_init(&w.left_value, LIMIT_STATE_VALUE_BYTES_MAX + 64);
     shuffle_init(&w.expired, c->h->options.spill_folder, EXPIRED_BYTES_MAX);
     c->h->input.due_ms = (double)w.now_ms - 1;
-    int rc = migration_begin(&w.migration, c, add_swept, &w, e);
+    int rc = migration_begin(&w.migration, c, add_migrating, &w, e);
     if (rc == 0 && (w.timeout_ms > 0 || w.has_timers)) {
         rc = shard_mark_due(c->task, w.now_ms, &w.expired, STORED_KEY, e);
     }

@@ -7,7 +7,7 @@
 
 #include "base/memory.h"
 #include "base/text.h"
-#include "output/files/reclaim.h"
+#include "output/files/resync.h"
 #include "output/files/target.h"
 #include "output/give_up.h"
 #include "output/output.h"
@@ -73,7 +73,7 @@ static int look_at_folder(void *context, const char *folder)
     return 0;
 }
 
-/* @param folder  out: as META has it, owned by the caller; NULL: the choice names a remote
+/* @param folder  out: as META has it, owned by the caller; NULL: the override names a remote
  * target, whose output takes it (output/remote.h) */
 static int find_folder(struct job *job, const struct override *c, char **folder, struct error *e)
 {
@@ -97,7 +97,7 @@ static int override_folder(struct job *job, struct override *c, struct error *e)
     OWNED char *folder = NULL;
     bool again = c->kind == OVERRIDE_PUBLISH_AGAIN;
     int rc = find_folder(job, c, &folder, e);
-    rc = rc == 0 && folder != NULL ? reclaim_folder(&job->place, folder, again, e) : rc;
+    rc = rc == 0 && folder != NULL ? resync_folder(&job->place, folder, again, e) : rc;
     c->is_taken = c->is_taken || rc == 1;
     return rc == 1 ? 0 : rc;
 }
@@ -231,7 +231,7 @@ static int give_up_open_files(struct job *job, struct give_up *g, struct error *
         if (c->kind == OVERRIDE_DROP_OUTPUT) {
             const struct identity *o = find_output(job, c->name, strlen(c->name));
             uint64_t before = g->manifests;
-            rc = o->is_present ? 0 : give_up_gone(g, o->number, e);
+            rc = o->is_present ? 0 : give_up_removed(g, o->number, e);
             c->is_taken = c->is_taken || g->manifests > before;
         }
     }

@@ -1,16 +1,16 @@
 /*
- * Mending: a start that was refused is made again with what a person has decided (base/overrides.h)
+ * Applies the overrides (base/overrides.h) with which a refused start is repeated. They are
  * about input files, and about rows that wait to be published and the folders that they go to.
  *
  *     --reread FILE, --skip-file FILE    a file that is smaller than what was read of it
- *     --drop-output NAME                 rows that wait for an output that is gone from the script
+ *     --drop-output NAME                 rows that wait for an output that was removed
  *     --skip-epoch [NAME=]N              rows of an epoch that cannot be published
  *     --assume-published FOLDER, --publish-again FOLDER
  *                                        an output folder that is not what it was
  *     --adopt FOLDER                     one that another store has written to
  *
  * Those about files take effect with the first epoch's batch, the others at once, in a batch of
- * their own (output/give_up.h, reclaim.h, adoption.h). Those about the script and its states are in
+ * their own (output/give_up.h, resync.h, adoption.h). Those about the script and its states are in
  * compare.h.
  *
  * A name that nothing has is an error, with the names that there are. A decision that no refusal

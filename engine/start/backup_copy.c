@@ -40,7 +40,7 @@ static int take_store(const struct data_folder *d, const char *into, struct erro
 /* Rows in the folders of outputs. */
 static int take_waiting(const struct data_folder *d, const char *into, struct error *e)
 {
-    const struct output_place place = {
+    const struct output_env place = {
         .disk = &d->disk, .data_folder = d->path, .store_id = d->store_id, .store = d->store};
     OWNED char *path = text_path(into, WAITING_FOLDER);
     return waiting_link(&place, path, e);

@@ -119,7 +119,7 @@ static int check_state(const struct override *c, const struct identity_set *befo
     return is_known ? 0 : override_refuse(c, "state in the store", &names, e);
 }
 
-/* A choice that names something unknown is an error, whether it is needed or not. */
+/* An override that names something unknown is an error, whether it is needed or not. */
 static int check_overrides(const struct job *job, enum override_kind kind, struct error *e)
 {
     const struct overrides *list = job->options.overrides;
@@ -134,7 +134,7 @@ static int check_overrides(const struct job *job, enum override_kind kind, struc
     return rc;
 }
 
-/* How many of a state's values have its new form. */
+/* How many of a state's values have its new format. */
 static void look_at_sweeps(struct job *job)
 {
     struct identity_set *before = &job->changes.before;
@@ -149,7 +149,7 @@ static void look_at_sweeps(struct job *job)
     }
 }
 
-/* A test of the script may begin with states of another form. */
+/* A test of the script may begin with states of another format. */
 static int match_initials(struct job *job, struct error *e)
 {
     int rc = 0;
@@ -161,7 +161,7 @@ static int match_initials(struct job *job, struct error *e)
         if (initial != NULL && initial->count > 0) {
             struct identity before = *i;
             before.version = initial->version;
-            before.migrates_back = REACH_NONE;
+            before.migrates_back = MIGRATES_NONE;
             rc = state_version_match(&before, i, e);
         }
     }

@@ -7,7 +7,7 @@
  * (base/overrides.h):
  *
  *     --adopt SCRIPT       the data directory goes over to this script
- *     --drop-state NAME    the state of an operator that is gone from the script goes
+ *     --drop-state NAME    the state of an operator that was removed from the script goes
  *     --was NAME=OLD       a source, operator or output goes on as what had another name
  *
  * Nothing is opened, written or removed, so a script can be compared while another one runs. The
@@ -20,9 +20,9 @@
 
 #include "start/job.h"
 
-/** Compare a job that is not open (job_init). Choices that are needed are
+/** Compare a job that is not open (job_init). Overrides that are needed are
  * taken.
- *  @return 0; MILL_EREFUSED; MILL_EINVAL: a choice names something that does not exist;
+ *  @return 0; MILL_EREFUSED; MILL_EINVAL: an override names something that does not exist;
  *  MILL_ESCRIPT, MILL_ECORRUPT, MILL_EIO */
 int compare_with_store(struct job *job, struct error *e);
 

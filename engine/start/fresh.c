@@ -140,7 +140,7 @@ static int write_bare_marker(struct data_folder *d, const char *what, struct err
 }
 
 /* A store that was removed by hand has left its number of epochs, which is no other store's. */
-static int look_for_rest(struct data_folder *d, struct error *e)
+static int check_leftovers(struct data_folder *d, struct error *e)
 {
     OWNED char *path = text_path(d->path, PUBLISHED_EPOCH);
     struct disk_entry entry;
@@ -165,7 +165,7 @@ int fresh_start(struct data_folder *d, struct error *e)
     } else if (rc == 0 && opened != MILL_ENOENT) {
         rc = write_bare_marker(d, "cannot be opened", e);
     } else if (rc == 0) {
-        rc = look_for_rest(d, e);
+        rc = check_leftovers(d, e);
     }
     return rc == 0 ? fresh_finish(d, e) : rc;
 }

@@ -58,7 +58,7 @@ struct job_options {
     const struct job_queue *queues;     /**< by source; only of queues */
     const struct job_initial *initials; /**< by stage */
     const struct overrides *overrides;  /**< about refusals; taken ones are marked; or NULL */
-    struct recent_records *latest;      /**< where workers note their latest records; or NULL */
+    struct recent_records *latest;      /**< where workers note their recent records; or NULL */
     const struct share *share;          /**< of a cluster; NULL: the job runs alone */
     const struct committer *committer;  /**< epoch/commit.h; NULL: that of the local store */
     const struct exchange_ops *exchange_ops; /**< epoch/exchange.h; set if `share` is */
@@ -83,7 +83,7 @@ struct job_changes {
     bool has_script;            /**< the text or path is not the store's newest */
     bool is_new_text;           /**< ...the text, and there was another: it is on probation */
     bool has_values;            /**< --set, --option or --allow are not the store's newest */
-    bool is_decided;            /**< a choice waits for the commit, which is made for it */
+    bool is_decided;            /**< an override waits for the commit, which is made for it */
     uint16_t dropped[LIMIT_STAGES_MAX]; /**< numbers of states */
     uint32_t dropped_count;
     struct removed_logs removed_logs;
@@ -102,7 +102,7 @@ struct job {
     struct source *sources[LIMIT_SOURCES_MAX];
     struct reasons unread; /**< files and sources that could not be read, since the last commit */
 
-    struct output_place place;
+    struct output_env place;
     struct output *outputs[GRAPH_OUTPUTS_MAX]; /**< as in the graph */
     uint32_t output_count;                     /**< that are open: all, or with `capture` none */
     struct publisher publisher;
@@ -113,7 +113,7 @@ struct job {
 /** A job that is not open yet: it can be compared with the store (compare.h). job_close is needed.
  */
 void job_init(struct job *job, struct data_folder *data, const struct job_options *options);
-/** What the job's workers are made of; without `letters`. */
+/** What the job's workers are made of; without `dead_letters`. */
 struct host_options job_host_options(const struct job *job);
 /** A source is not in the store yet. That it cannot be reached may be a mistake in the script. */
 bool job_has_new_source(const struct job *job);

@@ -123,11 +123,11 @@ void lock_file_release(int fd, uint64_t epoch)
     close(fd);
 }
 
-void lock_file_look(const char *folder, struct lock_look *result)
+void lock_file_read(const char *folder, struct lock_status *result)
 {
     struct flock lock = whole_file();
     struct holder h;
-    *result = (struct lock_look){.is_held = false};
+    *result = (struct lock_status){.is_held = false};
     int fd = open_lock(folder, O_RDONLY);
     if (fd < 0) {
         return;

@@ -21,10 +21,10 @@
  */
 int lock_file_take(const char *folder, const char *script, int *fd, struct error *e);
 
-/** Give the lock back. @param epoch  the job's newest, for lock_file_look; 0: not known */
+/** Give the lock back. @param epoch  the job's newest, for lock_file_read; 0: not known */
 void lock_file_release(int fd, uint64_t epoch);
 
-struct lock_look {
+struct lock_status {
     bool is_held;   /**< the job runs, or its data directory is read */
     pid_t pid;      /**< by whom; 0: nobody who can be seen from here */
     char *script;   /**< that the job runs, or ran last; NULL: not known. @owns the caller */
@@ -32,7 +32,7 @@ struct lock_look {
 };
 
 /** Look at the lock without taking it, not even for a moment. All zero where there is none. */
-void lock_file_look(const char *folder, struct lock_look *result);
+void lock_file_read(const char *folder, struct lock_status *result);
 
 /** Who holds the lock. @param pid  out: 0 when nobody does
  *  @return 0; MILL_ENOENT: there is no lock; MILL_EREFUSED: somebody who cannot be seen from here

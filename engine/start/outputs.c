@@ -33,10 +33,10 @@ static int show_rows(void *context, const struct publication *p, struct error *e
     return job->options.show_rows(job->options.context, p, e);
 }
 
-int outputs_find_place(struct job *job, struct error *e)
+int outputs_find_env(struct job *job, struct error *e)
 {
     struct data_folder *d = job->data;
-    job->place = (struct output_place){
+    job->place = (struct output_env){
         .disk = &d->disk,
         .job_name = job->graph->name,
         .data_folder = d->path,
@@ -210,7 +210,7 @@ int outputs_open(struct job *job, struct error *e)
     int rc = open_all(job, e);
     rc = rc == 0 ? open_publisher(job, e) : rc;
     rc = rc == 0 ? publisher_each(&job->publisher, refuse_orphan, &orphan) : rc;
-    rc = rc == 0 ? publisher_sweep(&job->publisher, e) : rc;
+    rc = rc == 0 ? publisher_clean_up(&job->publisher, e) : rc;
     return rc == 0 ? take_up_backup(job, e) : rc;
 }
 

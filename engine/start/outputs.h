@@ -1,6 +1,6 @@
 /*
  * Opening all outputs of a job, the dead letters and late records among them, and the publisher.
- * What a crash left is closed or removed: open files of outputs that are gone or have moved,
+ * What a crash left is closed or removed: open files of outputs that were removed or have moved,
  * temporary files that no manifest names.
  *
  * @thread the coordinator
@@ -11,7 +11,7 @@
 
 /** Find the store's place among those that have written to the outputs: sets job.place.
  *  @return 0, MILL_EREFUSED: the store was rewound */
-int outputs_find_place(struct job *job, struct error *e);
+int outputs_find_env(struct job *job, struct error *e);
 /** @return 0; MILL_EREFUSED: a folder is not what it was, two outputs share one, or rows wait for a
  *  function that is gone; what the disk and the store say */
 int outputs_open(struct job *job, struct error *e);

@@ -29,7 +29,7 @@ struct sweeping {
     const struct identity_set *committed;
 };
 
-static int sweep_folder(void *context, const char *name)
+static int clean_up_folder(void *context, const char *name)
 {
     struct sweeping *s = context;
     char *end = NULL;
@@ -41,21 +41,22 @@ static int sweep_folder(void *context, const char *name)
     return 0;
 }
 
-int removed_logs_sweep(struct data_folder *d, const struct identity_set *committed, struct error *e)
+int removed_logs_clean_up(struct data_folder *d, const struct identity_set *committed,
+                          struct error *e)
 {
     /* When all numbers were given, one of before may be a new source's. */
     if (d->in_memory || committed->next_number > LIMIT_NUMBERS_MAX) {
         return 0;
     }
     struct sweeping s = {d, committed};
-    int rc = disk_list(&d->disk, d->received, sweep_folder, &s, e);
+    int rc = disk_list(&d->disk, d->received, clean_up_folder, &s, e);
     return rc == MILL_ENOENT ? 0 : rc;
 }
 
-/* --- which are gone --- */
+/* --- which were removed --- */
 
 /* @return 0 when all of it was read; MILL_ENOENT: it has no log */
-static int look(struct data_folder *d, const struct identity *i, struct error *e)
+static int check_log(struct data_folder *d, const struct identity *i, struct error *e)
 {
     OWNED char *folder = text_format("%s/%u", d->received, i->number);
     struct receiver_log_options log = {
@@ -83,7 +84,7 @@ void removed_logs_find(struct data_folder *d, struct identity_set *set, struct r
         if (i->category != IDENTITY_SOURCE || i->is_present) {
             continue;
         }
-        int rc = look(d, i, &e);
+        int rc = check_log(d, i, &e);
         if (rc == 0) {
             g->numbers[g->count++] = i->number;
             identity_set_remove(set, k);

@@ -1,5 +1,5 @@
 /*
- * What is gone from the script, but not from the store.
+ * What was removed from the script, but not from the store.
  *
  * Outputs: the store remembers them, so that they keep their numbers and names when they come back.
  * A job that names its target by the day would fill it with them, so there is a limit.
@@ -9,8 +9,8 @@
  * then its folder goes. When it comes back it is a new source, with a number of its own.
  *
  *     script without it ─► removed_logs_find ─► commit: graph, "l" ─► removed_logs_committed
- *                                                       ▲ killed here: removed_logs_sweep at the
- *                                                         next start
+ *                                                       ▲ killed here: removed_logs_clean_up at
+ *                                                         the next start
  *
  * A log with something that no epoch has read stays, with its source, and each start says so: a
  * line that is in a log counts once, so it is not dropped before somebody has said so (--fresh).
@@ -38,11 +38,11 @@ struct removed_logs {
  *                   source whose first epoch did not come to its end: its log stays
  * @return 0, or why a folder cannot be listed; one that cannot be removed is warned about
  */
-int removed_logs_sweep(struct data_folder *d, const struct identity_set *committed,
-                       struct error *e);
+int removed_logs_clean_up(struct data_folder *d, const struct identity_set *committed,
+                          struct error *e);
 
 /**
- * Take out of a matched graph the sources that are gone and whose logs were read.
+ * Take out of a matched graph the sources that were removed and whose logs were read.
  * @param g  out. More than it has room for stay for the next start
  */
 void removed_logs_find(struct data_folder *d, struct identity_set *set, struct removed_logs *g);
@@ -52,8 +52,8 @@ void removed_logs_commit_into(const struct removed_logs *g, struct store_batch *
 /** The batch was written: remove their folders. */
 void removed_logs_committed(struct removed_logs *g, struct data_folder *d);
 
-/** When the store has more than LIMIT_MEMBERS_KEPT members: forget the outputs that are gone and
- * have nothing left in it, neither rows that wait nor an open file. Sources and operators stay: the
- * store has what they have read, and their state.
+/** When the store has more than LIMIT_MEMBERS_KEPT members: forget the outputs that were removed
+ * and have nothing left in it, neither rows that wait nor an open file. Sources and operators stay:
+ * the store has what they have read, and their state.
  *  @param set  of the store. @return 0, or what the store says */
 int removed_forget(struct store *store, struct identity_set *set, struct error *e);

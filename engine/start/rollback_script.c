@@ -4,7 +4,7 @@
 #include "start/versions.h"
 #include "state/keys.h"
 
-/* Whether the store is on this way back already. */
+/* Whether the store is being rolled back like this already. */
 static bool is_kept(const struct identity_set *before, const struct identity *state)
 {
     const struct identity *o = identity_numbered(before, IDENTITY_STATE, state->number);

@@ -1,9 +1,9 @@
 /*
- * The way back from a new form of a state, for a script that does not know it: `migrate_back` of
+ * Rolls a state back from a new format, for a script that does not know it: `migrate_back` of
  * the script that ran last (flow/state_versions.h).
  *
  * The first epoch keeps a copy of that script in the store, for each state. It stays there until
- * the state has one form again, however often the job's own script changes.
+ * the state has one format again, however often the job's own script changes.
  *
  * @thread the coordinator
  */

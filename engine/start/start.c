@@ -79,11 +79,11 @@ int job_take_over(struct job *job, struct job *before, struct error *e)
     if (before != NULL) { /* it is on probation, and needs an epoch to end that */
         job->changes.is_new_text = job->changes.is_decided = true;
     }
-    rc = rc == 0 ? removed_logs_sweep(job->data, &job->changes.before, e) : rc;
+    rc = rc == 0 ? removed_logs_clean_up(job->data, &job->changes.before, e) : rc;
     for (uint32_t i = 0; i < job->graph->source_count && rc == 0; i++) {
         rc = open_source(job, i, before, e);
     }
-    rc = rc == 0 && !job->options.capture ? outputs_find_place(job, e) : rc;
+    rc = rc == 0 && !job->options.capture ? outputs_find_env(job, e) : rc;
     rc = rc == 0 ? apply_overrides(job, e) : rc;
     rc = rc == 0 ? open_outputs(job, e) : rc;
     if (rc == 0) {
@@ -108,7 +108,7 @@ int job_resume(struct job *job, struct job *other, struct error *e)
     }
     outputs_close(other);
     outputs_close(job);
-    int rc = outputs_find_place(job, e);
+    int rc = outputs_find_env(job, e);
     return rc == 0 ? open_outputs(job, e) : rc;
 }
 

@@ -127,15 +127,15 @@ static size_t find_damage(struct walk *w)
  * checksum, so looking at every byte finds nothing that is none. */
 static bool record_begins_in_block(const struct walk *w)
 {
-    struct walk look = *w;
-    for (look.at = w->piece_start + 1; look.at < w->at; look.at++) {
-        if (left_in_block(&look) < HEADER_BYTES) {
+    struct walk ahead = *w;
+    for (ahead.at = w->piece_start + 1; ahead.at < w->at; ahead.at++) {
+        if (left_in_block(&ahead) < HEADER_BYTES) {
             return false;
         }
-        uint8_t kind = look.bytes[look.at + KIND_AT];
-        size_t size = piece_size(&look);
-        if ((kind == PIECE_WHOLE || kind == PIECE_FIRST) && size <= left_in_block(&look) &&
-            is_valid(&look, size)) {
+        uint8_t kind = ahead.bytes[ahead.at + KIND_AT];
+        size_t size = piece_size(&ahead);
+        if ((kind == PIECE_WHOLE || kind == PIECE_FIRST) && size <= left_in_block(&ahead) &&
+            is_valid(&ahead, size)) {
             return true;
         }
     }
@@ -230,7 +230,7 @@ static int cut(const struct disk *d, const char *path, size_t size, struct error
     return rc;
 }
 
-static int mend(const struct disk *d, const char *path, struct error *e)
+static int repair(const struct disk *d, const char *path, struct error *e)
 {
     OWNED_BUFFER log = {.max = READ_BYTES_MAX};
     int rc = disk_read(d, path, &log, e);
@@ -254,7 +254,7 @@ int store_log_repair(const char *folder, struct error *e)
     int rc = disk_list(&disk_real, folder, keep_newest, &newest, e);
     if (rc == 0 && newest != NULL) {
         OWNED char *path = text_path(folder, newest);
-        rc = mend(&disk_real, path, e);
+        rc = repair(&disk_real, path, e);
     }
     memory_free(newest);
     return rc;

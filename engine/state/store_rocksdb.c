@@ -73,9 +73,9 @@ static int open_and_repair(struct rocksdb_store *s, bool create, struct error *e
     if (rc != MILL_ECORRUPT) {
         return rc;
     }
-    int mended = store_log_repair(s->path, e);
-    if (mended != 1) {
-        return mended == 0 ? rc : mended;
+    int repaired = store_log_repair(s->path, e);
+    if (repaired != 1) {
+        return repaired == 0 ? rc : repaired;
     }
     error_clear(e);
     return open_database(s, create, e);

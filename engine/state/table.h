@@ -34,7 +34,7 @@
 /** What a slot is of. */
 enum table_panes {
     TABLE_KEYS,  /**< a key */
-    TABLE_PANES, /**< a key in a pane: its bytes are a pane's head, then the key's */
+    TABLE_PANES, /**< a key in a pane: its bytes are a pane's header, then the key's */
     TABLE_TIMES, /**< the same, and the slot knows its last time */
     TABLE_SPANS  /**< the same, and the slot knows its first and last time */
 };
@@ -45,7 +45,7 @@ void pane_head_put(char head[PANE_HEAD_BYTES], uint64_t pane_ms, uint16_t key_gr
 uint64_t pane_head_time(const char *head);
 uint16_t pane_head_group(const char *head);
 
-/** Of a window that keeps what a key has one by one, a slot is of an *element*: pane's head, the
+/** Of a window that keeps what a key has one by one, a slot is of an *element*: pane's header, the
  * key as a part (data/key.h), then what tells the elements of the key apart. */
 #define ELEMENT_KEY_BYTES_MAX (PANE_HEAD_BYTES + 3 * LIMIT_KEY_BYTES_MAX + 2)
 

@@ -1,9 +1,9 @@
 /*
- * The version of a state's form, in front of the stored value:
+ * The version of a state's format, in front of the stored value:
  *
  *     0xc1 (no msgpack begins with it), version u16, msgpack
  *
- * A value without it has version 1. So the states of scripts that never change their form, and
+ * A value without it has version 1. So the states of scripts that never change their format, and
  * those of older programs, are msgpack alone.
  */
 #pragma once

@@ -1,6 +1,6 @@
 /*
  * Rows are appended as JSON text. When they fill twice the limit, and before they are written,
- * `settle` sorts them, most wanted first, and keeps what fits.
+ * `sort_and_trim` sorts them, most wanted first, and keeps what fits.
  */
 #include "web/chart.h"
 
@@ -193,7 +193,7 @@ static void keep_first(struct chart *c, uint32_t count)
     }
 }
 
-static void settle(struct chart *c)
+static void sort_and_trim(struct chart *c)
 {
     if (c->count == 0) {
         return;
@@ -348,7 +348,7 @@ void chart_add(struct chart *c, struct slice bytes, bool is_keyed, int64_t batch
     }
     append(c, row);
     if (c->bytes >= 2 * LIMIT_CHART_BYTES) {
-        settle(c);
+        sort_and_trim(c);
     }
 }
 
@@ -356,7 +356,7 @@ void chart_add(struct chart *c, struct slice bytes, bool is_keyed, int64_t batch
 
 const char *chart_write(struct chart *c, struct buffer *into)
 {
-    settle(c);
+    sort_and_trim(c);
     uint64_t shown = c->kind->has_history || c->count < c->rows_max ? c->count : c->rows_max;
     bool is_cut = shown < c->count || c->bytes >= LIMIT_CHART_BYTES ||
                   (shown > 0 && c->cut_ms >= c->rows[shown - 1].time_ms);

@@ -94,7 +94,7 @@ void event_stream_stop(struct event_stream *f)
     }
 }
 
-static void on_viewer_gone(void *viewer)
+static void on_viewer_closed(void *viewer)
 {
     *(struct viewer *)viewer = (struct viewer){NULL, 0, 0};
 }
@@ -105,7 +105,7 @@ void event_stream_add_viewer(struct event_stream *f, struct http_call *call)
         if (v->call == NULL) {
             v->call = call;
             http_answer_header(call, "X-Accel-Buffering", "no"); /* for nginx */
-            http_stream_begin(call, "text/event-stream", on_viewer_gone, v);
+            http_stream_begin(call, "text/event-stream", on_viewer_closed, v);
             update_some(f, v, 1);
             return;
         }

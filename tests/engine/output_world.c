@@ -96,7 +96,7 @@ void world_set(struct output_world *w, const char *name, double number)
 
 int world_open(struct output_world *w)
 {
-    w->place = (struct output_place){
+    w->place = (struct output_env){
         .disk = &w->disk,
         .job_name = "job",
         .data_folder = "data",
@@ -109,7 +109,7 @@ int world_open(struct output_world *w)
     w->error = (struct error){0};
     int rc = output_open(&w->place, &w->graph, 5, &w->output, &w->error);
     rc = rc == 0 ? publisher_open(&w->publisher, &w->place, &w->output, 1, &w->error) : rc;
-    return rc == 0 ? publisher_sweep(&w->publisher, &w->error) : rc;
+    return rc == 0 ? publisher_clean_up(&w->publisher, &w->error) : rc;
 }
 
 void world_close(struct output_world *w)

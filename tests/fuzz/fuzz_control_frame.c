@@ -17,7 +17,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         check(rc == 0 || rc == MILL_ELIMIT || rc == MILL_ECORRUPT);
         return 0;
     }
-    check(frame.size <= size && frame.map.size == frame.size - CONTROL_HEAD_BYTES);
+    check(frame.size <= size && frame.map.size == frame.size - CONTROL_HEADER_BYTES);
     check(frame.map.size <= MAX);
     struct slice method = cell_find(frame.map, "verb");
     check(method.size < frame.size);

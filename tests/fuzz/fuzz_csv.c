@@ -2,7 +2,7 @@
  * that was found stays the same when the file grows.
  * Input: a byte of options, then the text. */
 #include "format/csv/csv_decoder.h"
-#include "format/csv/csv_form.h"
+#include "format/csv/csv_format.h"
 #include "fuzz/fuzz.h"
 #include "fuzz/reading.h"
 
@@ -14,10 +14,10 @@ static void check_form(const struct csv_options *o, struct slice text)
                               .has_head = o->has_head,
                               .column_count = o->columns.count,
                               .names = o->reads};
-    struct csv_form half;
-    struct csv_form whole;
-    bool is_certain = csv_form_find((struct slice){text.data, text.size / 2}, &hints, &half);
-    (void)csv_form_find(text, &hints, &whole);
+    struct csv_format half;
+    struct csv_format whole;
+    bool is_certain = csv_format_find((struct slice){text.data, text.size / 2}, &hints, &half);
+    (void)csv_format_find(text, &hints, &whole);
     check(whole.rows_at <= text.size);
     check(!is_certain || (half.rows_at == whole.rows_at && half.separator == whole.separator));
 }

@@ -5,7 +5,7 @@
 #include "base/check.h"
 #include "base/memory.h"
 #include "data/json/json_number.h"
-#include "format/number_form.h"
+#include "format/number_format.h"
 #include "fuzz/fuzz.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
@@ -13,10 +13,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (size == 0) {
         return 0;
     }
-    struct number_form form;
+    struct number_format form;
     char *text = memory_alloc(size); /* so that what is read after it is seen */
     memcpy(text, data + 1, size - 1);
-    number_form_read((struct slice){text, size - 1}, (enum number_mark)(*data % 4), &form);
+    number_format_read((struct slice){text, size - 1}, (enum number_mark)(*data % 4), &form);
     check(form.size <= sizeof form.text);
     check((form.shape == NUMBER_NONE) <= (form.size == 0));
     struct slice number = {form.text, form.size};

@@ -38,7 +38,7 @@ static void check_file(const struct input_file *file, size_t step)
     check(size <= whole_size && memcmp(whole, parts, size) == 0);
     check(size + step > TEXT_MAX || (rc == rc_of_parts && size == whole_size));
     bool is_whole = rc == 0 && whole_size < TEXT_MAX;
-    check(text_stream_form(s)->kind != FILE_ENCODED || !is_whole ||
+    check(text_stream_format(s)->kind != FILE_ENCODED || !is_whole ||
           utf8_is_valid(whole, whole_size));
     text_stream_destroy(s);
     memory_free(whole);

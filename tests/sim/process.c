@@ -134,7 +134,7 @@ static int call_batch(void *context, const struct output *o, const struct manife
 static int open_outputs(struct sim *s, struct error *e)
 {
     struct process *p = &s->process;
-    p->place = (struct output_place){
+    p->place = (struct output_env){
         .disk = &s->disk,
         .data_folder = DATA_FOLDER,
         .outbox = OUTBOX_FOLDER,
@@ -162,7 +162,7 @@ static int open_all(struct sim *s, struct error *e)
         rc = publisher_open(&p->publisher, &p->place, p->outputs, all_outputs(s), e);
         p->is_open = true;
     }
-    return rc == 0 ? publisher_sweep(&p->publisher, e) : rc;
+    return rc == 0 ? publisher_clean_up(&p->publisher, e) : rc;
 }
 
 static void begin(struct sim *s)

@@ -1,6 +1,6 @@
 /*
  * A script may add aggregates to a summarize{}, and remove some. What was kept before is brought
- * into its form: what both have goes on, and the others begin.
+ * into its schema: what both have goes on, and the others begin.
  */
 #pragma once
 

@@ -114,7 +114,7 @@ static void read_string(struct reading *r)
     }
 }
 
-static void read_choice(struct reading *r, const struct avro_type *type)
+static void read_union(struct reading *r, const struct avro_type *type)
 {
     uint64_t index = (uint64_t)take_long(r);
     if (!require(r, index < type->count, "an enum or a union has no such member")) {
@@ -140,7 +140,7 @@ static void read_fields(struct reading *r, const struct avro_type *type)
 }
 
 /* Arrays and maps come in blocks. @return the elements of the next one; 0 after the last */
-static uint64_t take_block_head(struct reading *r)
+static uint64_t take_block_header(struct reading *r)
 {
     int64_t count = take_long(r);
     if (count < 0) {
@@ -151,7 +151,7 @@ static uint64_t take_block_head(struct reading *r)
 
 static void read_elements(struct reading *r, const struct avro_type *type)
 {
-    uint64_t left = take_block_head(r);
+    uint64_t left = take_block_header(r);
     while (left > 0 && is_good(r)) {
         if (type->kind == AVRO_MAP) {
             read_string(r);
@@ -159,7 +159,7 @@ static void read_elements(struct reading *r, const struct avro_type *type)
         }
         read_value(r, type->element);
         json_add_text(r->out, ",");
-        left = left > 1 ? left - 1 : take_block_head(r);
+        left = left > 1 ? left - 1 : take_block_header(r);
     }
 }
 
@@ -205,7 +205,7 @@ static void read_value(struct reading *r, const struct avro_type *type)
         break;
     case AVRO_ENUM:
     case AVRO_UNION:
-        read_choice(r, type);
+        read_union(r, type);
         break;
     case AVRO_RECORD:
     case AVRO_ARRAY:

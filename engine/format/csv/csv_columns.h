@@ -27,7 +27,7 @@ struct csv_options {
     struct csv_names spellings; /**< all texts of the script that may be names of fields */
     const struct field *types;  /**< of columns, by name; the others are strings */
     uint32_t type_count;
-    struct field_form form;     /**< how values are written, by the script's options */
+    struct field_format form;   /**< how values are written, by the script's options */
     struct csv_dialect dialect; /**< separator 0: the file's first lines decide */
     bool has_head;              /**< with `columns`: the first line is no record */
     bool is_multiline;          /**< quoted fields may hold line ends */
@@ -41,7 +41,7 @@ struct csv_options {
 struct csv_columns {
     struct field *fields; /**< LIMIT_COLUMNS_MAX; names point into `head` */
     uint32_t count;
-    const char *wrong;                 /**< why the line is no head, or NULL */
+    const char *wrong;                 /**< why the line is no header, or NULL */
     const char *type_unknown;          /**< the name of a type that no column has, or NULL */
     struct slice reads[CSV_READS_MAX]; /**< names of fields that the script reads */
     uint32_t read_count;
@@ -49,9 +49,9 @@ struct csv_columns {
     struct csv_names spellings;
     struct field *types;
     uint32_t type_count;
-    struct field_form form; /**< of their values */
-    struct arena kept;      /**< texts of the options, and of `reads` */
-    struct buffer head;     /**< the line */
+    struct field_format form; /**< of their values */
+    struct arena kept;        /**< texts of the options, and of `reads` */
+    struct buffer head;       /**< the line */
 };
 
 /** @param options  copied */

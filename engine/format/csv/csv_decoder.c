@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "format/csv/csv_form.h"
+#include "format/csv/csv_format.h"
 #include "format/csv/csv_values.h"
 #include "format/named_decoder.h"
 
@@ -23,15 +23,15 @@ struct csv_decoder {
     bool names_in_head;
     bool is_multiline;
     uint32_t least_refused; /* a file is refused that lacks all fields, if they are so many */
-    struct csv_form form;   /* its head is not valid any more */
-    size_t head_at;         /* where the head begins in the file */
+    struct csv_format form; /* its header is not valid any more */
+    size_t head_at;         /* where the header begins in the file */
     bool has_json;          /* instead of a table */
     bool lacks_null;        /* it has \N, which is no value if the option `null` says so */
     bool was_given_head;    /* the file's beginning, by take_head */
     char doubt[NAMED_REASON_BYTES]; /* a value that can be two things, or empty */
     bool is_judged;                 /* whether the form is clear, and has what the script reads */
     struct slice text;              /* the piece */
-    const char *head;               /* where the head is in the piece, or NULL */
+    const char *head;               /* where the header is in the piece, or NULL */
     const char *rows;               /* where its rows begin */
     struct slice open;              /* the last record with a line end in quotes */
 };
@@ -65,7 +65,7 @@ static bool has_database_null(struct csv_decoder *c, struct slice text)
     bool has_one = false;
     for (int row = 0; row < LOOKED_AT_MAX && !has_one; row++) {
         uint32_t count =
-            csv_form_row(&c->dialect, c->is_multiline, text, &at, fields, LIMIT_COLUMNS_MAX);
+            csv_format_row(&c->dialect, c->is_multiline, text, &at, fields, LIMIT_COLUMNS_MAX);
         for (uint32_t i = 0; i < count && i < c->columns.count; i++) {
             bool is_text = c->columns.fields[i].type == FIELD_STRING && !fields[i].is_quoted;
             has_one = has_one || (is_text && slice_is(fields[i].text, "\\N"));
@@ -79,7 +79,7 @@ static bool has_database_null(struct csv_decoder *c, struct slice text)
 static void learn_values(struct csv_decoder *c, struct slice text)
 {
     struct csv_doubt doubt;
-    struct field_form given = c->columns.form;
+    struct field_format given = c->columns.form;
     c->doubt[0] = '\0';
     if ((!c->base.base.is_file && !c->names_in_head) || c->form.is_w3c) {
         return;
@@ -108,7 +108,7 @@ static bool is_json(struct slice head)
 }
 
 /* @return whether no further text could change the form */
-static bool set_form(struct csv_decoder *c, struct slice text)
+static bool set_format(struct csv_decoder *c, struct slice text)
 {
     struct csv_hints hints = {
         .separator = c->given.separator,
@@ -120,7 +120,7 @@ static bool set_form(struct csv_decoder *c, struct slice text)
     };
     size_t mark = mark_size(text);
     text = (struct slice){text.data + mark, text.size - mark};
-    bool is_certain = csv_form_find(text, &hints, &c->form);
+    bool is_certain = csv_format_find(text, &hints, &c->form);
     c->head_at =
         c->form.head.data == NULL ? SIZE_MAX : mark + (size_t)(c->form.head.data - text.data);
     c->dialect = c->given;
@@ -206,7 +206,7 @@ static void begin(struct decoder *d, struct slice text, uint64_t offset)
 {
     struct csv_decoder *c = of(d);
     if (offset == 0 && !c->was_given_head) {
-        (void)set_form(c, text);
+        (void)set_format(c, text);
     }
     bool has_head = c->head_at >= offset && c->head_at - offset < text.size;
     c->text = text;
@@ -219,7 +219,7 @@ static void begin(struct decoder *d, struct slice text, uint64_t offset)
 static bool take_head(struct decoder *d, struct slice text)
 {
     struct csv_decoder *c = of(d);
-    bool is_certain = set_form(c, text);
+    bool is_certain = set_format(c, text);
     c->was_given_head = true;
     d->head_mark = c->form.is_w3c ? W3C_FIELDS : NULL;
     d->head_size = c->form.rows_at;

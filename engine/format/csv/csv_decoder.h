@@ -1,7 +1,7 @@
 /*
- * The decoder of CSV (format/csv/csv.h): it finds the form of each file (format/csv/csv_form.h) and
- * reads its columns by their names (format/csv/csv_columns.h). All records of a file have as many
- * fields as it has columns; empty fields after them do not count.
+ * The decoder of CSV (format/csv/csv.h): it finds the form of each file (format/csv/csv_format.h)
+ * and reads its columns by their names (format/csv/csv_columns.h). All records of a file have as
+ * many fields as it has columns; empty fields after them do not count.
  *
  * A file that begins as W3C logs do (format/csv/csv.h) has its names in the line "#Fields:"; its
  * rows have tabs or blanks between their fields when no separator was given, and "-" for no value.

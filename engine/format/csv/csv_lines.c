@@ -106,7 +106,7 @@ static bool is_comment(const struct csv_line *line)
     return is_blank(next) || next == '#' || next == '-' || next == '=' || next == '!';
 }
 
-/* A comment that has the fields of the line after it is a head: "# id,name". */
+/* A comment that has the fields of the line after it is a header: "# id,name". */
 static void drop_comment(struct csv_lines *l, const struct csv_line *next)
 {
     const struct csv_line *last = l->count == 0 ? NULL : &l->items[l->count - 1];

@@ -1,6 +1,6 @@
 /*
  * The first lines of a table of text, and how many fields each has with each separator that is
- * possible. The form of a table (csv_form.h) is found from these figures.
+ * possible. The form of a table (csv_format.h) is found from these figures.
  *
  * Pure. @thread any
  */

@@ -5,7 +5,7 @@
 #include "base/ffi.h"
 #include "base/limits.h"
 #include "base/memory.h"
-#include "format/csv/csv_form.h"
+#include "format/csv/csv_format.h"
 #include "format/field.h"
 
 #define ROWS_MAX 200 /* that are looked at */
@@ -29,14 +29,14 @@ static bool is_number(struct slice text)
     return is_digit(at, end) && !has_zeros && field_read(&number, text, &cell) == NULL;
 }
 
-static void look_at_rows(struct slice text, const struct csv_form *form, uint8_t *contents)
+static void look_at_rows(struct slice text, const struct csv_format *form, uint8_t *contents)
 {
     struct csv_dialect dialect = {.separator = form->separator, .is_padded = form->is_padded};
     struct csv_field *fields = memory_zero(LIMIT_COLUMNS_MAX, sizeof *fields);
     size_t at = form->rows_at;
     uint32_t count = 1;
     for (int row = 0; row < ROWS_MAX && count > 0; row++) {
-        count = csv_form_row(&dialect, false, text, &at, fields, LIMIT_COLUMNS_MAX);
+        count = csv_format_row(&dialect, false, text, &at, fields, LIMIT_COLUMNS_MAX);
         for (uint32_t i = 0; i < count && i < LIMIT_COLUMNS_MAX; i++) {
             if (fields[i].text.size > 0 && contents[i] != HAS_TEXTS) {
                 contents[i] = is_number(fields[i].text) ? HAS_NUMBERS : HAS_TEXTS;
@@ -51,10 +51,10 @@ uint32_t mill_csv_numbers(const char *text, size_t size, struct mill_slice *name
 {
     uint8_t contents[LIMIT_COLUMNS_MAX] = {HAS_NOTHING};
     struct csv_hints hints = {.separator = '\0'};
-    struct csv_form form;
+    struct csv_format form;
     struct csv_field name;
     uint32_t count = 0;
-    (void)csv_form_find((struct slice){text, size}, &hints, &form);
+    (void)csv_format_find((struct slice){text, size}, &hints, &form);
     look_at_rows((struct slice){text, size}, &form, contents);
     struct csv_dialect dialect = {.separator = form.separator, .is_padded = form.separator != '\t'};
     struct slice left = form.is_w3c ? (struct slice){NULL, 0} : form.head;

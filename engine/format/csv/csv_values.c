@@ -5,7 +5,7 @@
 #include "base/limits.h"
 #include "data/time/date_text.h"
 #include "data/time/timestamp.h"
-#include "format/csv/csv_form.h"
+#include "format/csv/csv_format.h"
 
 /* So much is looked at. The first part of it is enough for most files. */
 #define ROWS_MAX  1000
@@ -23,15 +23,15 @@ static bool is_learned(const struct field *f)
     return f->type == FIELD_NUMBER || f->type == FIELD_TIME;
 }
 
-static bool is_mark_open(const struct field_form *form)
+static bool is_mark_open(const struct field_format *form)
 {
     return form->mark == NUMBER_MARK_USUAL || form->mark == NUMBER_MARK_OPEN;
 }
 
-static void learn_number(struct field_form *form, struct slice text, struct findings *all)
+static void learn_number(struct field_format *form, struct slice text, struct findings *all)
 {
-    struct number_form found;
-    number_form_read(text, form->mark, &found);
+    struct number_format found;
+    number_format_read(text, form->mark, &found);
     if (found.currency.size > 0 && form->currency[0] == '\0' && found.shape != NUMBER_NONE) {
         memcpy(form->currency, found.currency.data, found.currency.size);
         form->currency[found.currency.size] = '\0';
@@ -43,7 +43,7 @@ static void learn_number(struct field_form *form, struct slice text, struct find
     }
 }
 
-static void learn_date(struct field_form *form, struct slice text, struct findings *all)
+static void learn_date(struct field_format *form, struct slice text, struct findings *all)
 {
     struct civil found;
     enum date_shape shape = date_text_read(text, DATE_ORDER_OPEN, &found);
@@ -74,7 +74,7 @@ static void learn_other_columns(struct field *fields, uint32_t count,
 {
     for (uint32_t i = 0; i < count; i++) {
         if (!is_learned(&fields[i]) && values[i].text.data != NULL) {
-            struct field_form form = {.mark = NUMBER_MARK_USUAL};
+            struct field_format form = {.mark = NUMBER_MARK_USUAL};
             struct findings found = {.mark = NUMBER_MARK_USUAL};
             learn_number(&form, values[i].text, &found);
             learn_date(&form, values[i].text, &found);
@@ -89,7 +89,7 @@ static void learn_other_columns(struct field *fields, uint32_t count,
 static void share(struct field *fields, uint32_t count, const struct findings *all)
 {
     for (uint32_t i = 0; i < count; i++) {
-        struct field_form *form = &fields[i].form;
+        struct field_format *form = &fields[i].form;
         if (is_mark_open(form) && all->mark != NUMBER_MARK_USUAL) {
             form->mark = all->mark;
         }
@@ -135,7 +135,8 @@ static bool pass_over(const struct csv_beginning *t, enum pass pass, struct fiel
 {
     size_t at = t->rows_at;
     for (uint32_t row = 0; row < ROWS_MAX; row++) {
-        uint32_t found = csv_form_row(t->dialect, t->is_multiline, t->text, &at, t->values, count);
+        uint32_t found =
+            csv_format_row(t->dialect, t->is_multiline, t->text, &at, t->values, count);
         if (found == 0) {
             return false;
         }
@@ -152,7 +153,7 @@ static bool pass_over(const struct csv_beginning *t, enum pass pass, struct fiel
     return false;
 }
 
-bool csv_values_learn(struct field *fields, uint32_t count, const struct field_form *given,
+bool csv_values_learn(struct field *fields, uint32_t count, const struct field_format *given,
                       const struct csv_beginning *file, struct csv_doubt *doubt)
 {
     struct findings all = {.mark = NUMBER_MARK_USUAL};

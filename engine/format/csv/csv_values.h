@@ -40,5 +40,5 @@ struct csv_beginning {
  * @param doubt   out: the first value that has one
  * @return whether there is a doubt: then the file cannot be read
  */
-bool csv_values_learn(struct field *fields, uint32_t count, const struct field_form *given,
+bool csv_values_learn(struct field *fields, uint32_t count, const struct field_format *given,
                       const struct csv_beginning *file, struct csv_doubt *doubt);

@@ -51,7 +51,7 @@ static void add_range(struct pen *p, uint32_t count, uint8_t least, uint8_t most
     p->at += count;
 }
 
-static void add_gap(struct pen *p, const struct json_place *gap)
+static void add_gap(struct pen *p, const struct json_key *gap)
 {
     for (uint32_t i = 0; i < gap->size; i++) {
         add_range(p, 1, (uint8_t)gap->key[i], (uint8_t)gap->key[i]);
@@ -84,7 +84,7 @@ static void end_run(struct pen *p, int32_t field)
     p->run++;
 }
 
-static void draw(struct json_fixed_layout *s, const struct json_place *gaps, uint32_t count)
+static void draw(struct json_fixed_layout *s, const struct json_key *gaps, uint32_t count)
 {
     struct pen p = {.s = s, .run = s->runs};
     memset(s->runs, 0, sizeof s->runs);
@@ -102,7 +102,7 @@ static void draw(struct json_fixed_layout *s, const struct json_place *gaps, uin
     s->run_count = (uint32_t)(p.run - s->runs);
 }
 
-void json_fixed_layout_adapt(struct json_fixed_layout *s, const struct json_place *gaps,
+void json_fixed_layout_adapt(struct json_fixed_layout *s, const struct json_key *gaps,
                              const struct slice *values, uint32_t count)
 {
     bool is_new = s->run_count == 0;

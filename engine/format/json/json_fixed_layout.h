@@ -19,12 +19,12 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
-#include "format/json/json_place.h"
+#include "format/json/json_key.h"
 
 #define JSON_FIXED_LAYOUT_VALUES_MAX  31
 #define JSON_FIXED_LAYOUT_VALUE_BYTES 64 /* longer values are free */
 #define JSON_FIXED_LAYOUT_BYTES                                                                    \
-    ((JSON_FIXED_LAYOUT_VALUES_MAX + 1) * (JSON_PLACE_BYTES + JSON_FIXED_LAYOUT_VALUE_BYTES + 16))
+    ((JSON_FIXED_LAYOUT_VALUES_MAX + 1) * (JSON_KEY_BYTES + JSON_FIXED_LAYOUT_VALUE_BYTES + 16))
 
 struct decoder_rows;
 
@@ -66,7 +66,7 @@ static inline void json_fixed_layout_clear(struct json_fixed_layout *s)
 }
 
 /** Learn from a line of the layout. @param gaps  one more than values */
-void json_fixed_layout_adapt(struct json_fixed_layout *s, const struct json_place *gaps,
+void json_fixed_layout_adapt(struct json_fixed_layout *s, const struct json_key *gaps,
                              const struct slice *values, uint32_t count);
 
 /** Read rows into their columns, up to the first that does not fit; its cells may have changed.

@@ -8,7 +8,7 @@
 
 #define JUDGED_AFTER 256
 #define MISSED_MAX   (JUDGED_AFTER / 4)
-#define RESTS_FOR    8192
+#define PAUSE_LINES  8192
 
 /* --- reading --- */
 
@@ -17,17 +17,17 @@ static bool read_line(const struct json_layout *layout, struct slice line, struc
 {
     const char *at = line.data;
     const char *end = line.data + line.size;
-    const struct json_place *gap = layout->gaps;
+    const struct json_key *gap = layout->gaps;
     for (uint32_t i = 0; i < layout->value_count; i++, gap++) {
         bool is_sure = false;
         const char *value = at + gap->size;
-        at = json_place_has(gap, at) ? plain_end_of_value(value, end, &is_sure) : NULL;
+        at = json_key_has(gap, at) ? plain_end_of_value(value, end, &is_sure) : NULL;
         if (at == NULL) {
             return false;
         }
         values[i] = (struct slice){value, (size_t)(at - value)};
     }
-    return (size_t)(end - at) == gap->size && json_place_has(gap, at);
+    return (size_t)(end - at) == gap->size && json_key_has(gap, at);
 }
 
 static void judge(struct json_layouts *l, uint32_t fitted, uint32_t missed)
@@ -35,7 +35,7 @@ static void judge(struct json_layouts *l, uint32_t fitted, uint32_t missed)
     l->tried += fitted + missed;
     l->missed += missed;
     if (l->tried >= JUDGED_AFTER) {
-        l->rest = l->missed > MISSED_MAX ? RESTS_FOR : 0;
+        l->pause_left = l->missed > MISSED_MAX ? PAUSE_LINES : 0;
         l->tried = l->missed = 0;
     }
 }
@@ -48,8 +48,8 @@ static void try_next(struct json_layouts *l)
 bool json_layouts_read(struct json_layouts *l, struct slice line, struct slice *tokens,
                        uint32_t count)
 {
-    if (l->rest > 0) {
-        l->rest--;
+    if (l->pause_left > 0) {
+        l->pause_left--;
         return false;
     }
     struct slice values[JSON_LAYOUT_VALUES_MAX];
@@ -77,7 +77,7 @@ bool json_layouts_read(struct json_layouts *l, struct slice line, struct slice *
 
 void json_layouts_fill(struct json_layouts *l, struct decoder_rows *rows)
 {
-    for (uint32_t left = l->rest == 0 ? l->count : 0; left > 0 && rows->count > 0;) {
+    for (uint32_t left = l->pause_left == 0 ? l->count : 0; left > 0 && rows->count > 0;) {
         uint32_t read = json_fixed_layout_fill(&l->fixed_layouts[l->newest], rows);
         judge(l, read, 0);
         left = read > 0 ? l->count - 1 : left - 1;
@@ -127,17 +127,17 @@ static bool learn(struct json_layout *layout, struct slice line, const struct sl
         bool is_sure = false;
         const char *value = find_value(at, end);
         const char *next = value == NULL ? NULL : plain_end_of_value(value, end, &is_sure);
-        if (next == NULL || !is_end_of_value(*next) || value - at > JSON_PLACE_BYTES ||
+        if (next == NULL || !is_end_of_value(*next) || value - at > JSON_KEY_BYTES ||
             layout->value_count == JSON_LAYOUT_VALUES_MAX) {
             return false;
         }
-        json_place_set(&layout->gaps[layout->value_count++], at, (uint32_t)(value - at),
-                       field_at(value, tokens, count));
+        json_key_set(&layout->gaps[layout->value_count++], at, (uint32_t)(value - at),
+                     field_at(value, tokens, count));
         at = next;
     }
-    bool has_end = end - at <= JSON_PLACE_BYTES;
+    bool has_end = end - at <= JSON_KEY_BYTES;
     if (has_end) {
-        json_place_set(&layout->gaps[layout->value_count], at, (uint32_t)(end - at), -1);
+        json_key_set(&layout->gaps[layout->value_count], at, (uint32_t)(end - at), -1);
     }
     return has_end && layout->value_count > 0;
 }
@@ -146,7 +146,7 @@ void json_layouts_learn(struct json_layouts *l, struct slice line, const struct 
                         uint32_t count)
 {
     struct json_layout learned;
-    if (l->rest > 0 || !learn(&learned, line, tokens, count)) {
+    if (l->pause_left > 0 || !learn(&learned, line, tokens, count)) {
         return;
     }
     l->items[l->oldest] = learned;

@@ -19,7 +19,7 @@
 
 #include "base/bytes.h"
 #include "format/json/json_fixed_layout.h"
-#include "format/json/json_place.h"
+#include "format/json/json_key.h"
 
 #define JSON_LAYOUTS_MAX       4
 #define JSON_LAYOUT_VALUES_MAX JSON_FIXED_LAYOUT_VALUES_MAX
@@ -27,7 +27,7 @@
 struct json_layout {
     uint32_t value_count;
     /** Each has the field of the value behind it, -1 if nobody wants it. One more than values. */
-    struct json_place gaps[JSON_LAYOUT_VALUES_MAX + 1];
+    struct json_key gaps[JSON_LAYOUT_VALUES_MAX + 1];
 };
 
 /** All zero: none is known. */
@@ -35,17 +35,17 @@ struct json_layouts {
     struct json_layout items[JSON_LAYOUTS_MAX];
     struct json_fixed_layout fixed_layouts[JSON_LAYOUTS_MAX]; /**< of each */
     uint32_t count;
-    uint32_t newest; /**< the one that fitted last */
-    uint32_t oldest; /**< the one that is learned over next */
-    uint32_t tried;  /**< lines since the layouts were last judged, */
-    uint32_t missed; /**< and those of them that did not fit */
-    uint32_t rest;   /**< so many lines come before another is tried: few fitted */
+    uint32_t newest;     /**< the one that fitted last */
+    uint32_t oldest;     /**< the one that is learned over next */
+    uint32_t tried;      /**< lines since the layouts were last judged, */
+    uint32_t missed;     /**< and those of them that did not fit */
+    uint32_t pause_left; /**< so many lines come before another is tried: few fitted */
 };
 
 /** Whether lines are tried at all now. */
 static inline bool json_layouts_are_tried(const struct json_layouts *l)
 {
-    return l->rest == 0;
+    return l->pause_left == 0;
 }
 
 /**

@@ -18,8 +18,8 @@
 extern "C" {
 #include "base/check.h"
 #include "data/json/json_escape.h"
+#include "format/json/json_key.h"
 #include "format/json/json_layout.h"
-#include "format/json/json_place.h"
 }
 
 namespace ondemand = simdjson::ondemand;
@@ -56,14 +56,14 @@ struct json_walk {
     struct batch batch;
     const struct slice *names = nullptr;
     uint32_t name_count = 0;
-    struct json_place places[places_max];
+    struct json_key places[places_max];
     uint32_t place_count = 0;
     struct json_layouts layouts = {};
     char reason[128];
 };
 
 static_assert(simdjson::SIMDJSON_PADDING <= LIMIT_TEXT_PADDING, "padding");
-static_assert(JSON_PLACE_BYTES < LIMIT_TEXT_PADDING, "a key may be compared beyond a line's end");
+static_assert(JSON_KEY_BYTES < LIMIT_TEXT_PADDING, "a key may be compared beyond a line's end");
 
 /* --- keys --- */
 
@@ -91,9 +91,9 @@ __attribute__((noinline)) static int32_t find_field(struct json_walk *w, const c
     }
     size_t size = static_cast<size_t>(end - key);
     int32_t field = find_name(w, key, size);
-    if (at < places_max && at <= w->place_count && size < JSON_PLACE_BYTES &&
+    if (at < places_max && at <= w->place_count && size < JSON_KEY_BYTES &&
         memchr(key, '\\', size) == nullptr) {
-        json_place_set(&w->places[at], key, static_cast<uint32_t>(size + 1), field);
+        json_key_set(&w->places[at], key, static_cast<uint32_t>(size + 1), field);
         w->place_count += at == w->place_count;
     }
     return field;
@@ -102,7 +102,7 @@ __attribute__((noinline)) static int32_t find_field(struct json_walk *w, const c
 /* Which field stands behind a key. @param key  behind its opening quote */
 static inline int32_t field_of(struct json_walk *w, const char *key, uint32_t at)
 {
-    if (__builtin_expect(at < w->place_count && json_place_has(&w->places[at], key), 1)) {
+    if (__builtin_expect(at < w->place_count && json_key_has(&w->places[at], key), 1)) {
         return w->places[at].field;
     }
     return find_field(w, key, at);

@@ -158,7 +158,7 @@ const struct field *pattern_fields(const struct pattern *p, uint32_t *count)
     return p->fields;
 }
 
-void pattern_set_form(struct pattern *p, const struct field_form *form)
+void pattern_set_format(struct pattern *p, const struct field_format *form)
 {
     for (uint32_t i = 0; i < p->field_count; i++) {
         p->fields[i].form = *form;

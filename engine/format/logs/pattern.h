@@ -35,7 +35,7 @@ void pattern_destroy(struct pattern *p);
 const struct field *pattern_fields(const struct pattern *p, uint32_t *count);
 
 /** How the values of all fields are written. */
-void pattern_set_form(struct pattern *p, const struct field_form *form);
+void pattern_set_format(struct pattern *p, const struct field_format *form);
 
 /**
  * Match a whole line.

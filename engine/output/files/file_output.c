@@ -69,7 +69,7 @@ static int load_roll(struct file_output *f, struct error *e)
 /* Parts of other stores in the folder are refused, unless a person has taken them over. */
 static int open_target(struct file_output *f, struct error *e)
 {
-    const struct output_place *place = f->base.place;
+    const struct output_env *place = f->base.place;
     const char *folder = f->target.folder;
     struct adoption adoption;
     struct override *override = overrides_find_path(place->overrides, OVERRIDE_ADOPT, folder);
@@ -89,7 +89,7 @@ static int open_target(struct file_output *f, struct error *e)
 static void read_settings(struct file_output *f)
 {
     const struct graph_output *g = f->base.graph;
-    const struct output_place *place = f->base.place;
+    const struct output_env *place = f->base.place;
     OWNED char *folder = settings_flag(&g->settings, "in_data_folder")
                              ? text_path(place->data_folder, g->target)
                              : memory_text(g->target);
@@ -135,10 +135,10 @@ static void close_files(struct output *o)
     target_deinit(&f->target);
 }
 
-static int sweep(struct output *o, bool (*keeps)(void *context, const char *name), void *context,
-                 struct error *e)
+static int clean_up(struct output *o, bool (*keeps)(void *context, const char *name), void *context,
+                    struct error *e)
 {
-    return target_sweep(&of(o)->target, keeps, context, e);
+    return target_clean_up(&of(o)->target, keeps, context, e);
 }
 
 static bool keeps(const struct output *o, const char *name)
@@ -352,7 +352,7 @@ const struct output_ops output_to_files = {
     .committed = committed,
     .rests = rests,
     .keeps = keeps,
-    .sweep = sweep,
-    .finish_gone = open_file_finish,
+    .clean_up = clean_up,
+    .finish_removed = open_file_finish,
     .give_up = open_file_give_up,
 };

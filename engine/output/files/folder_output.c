@@ -50,10 +50,10 @@ static void close_folder(struct output *o)
     memory_free(f->names);
 }
 
-static int sweep(struct output *o, bool (*keeps)(void *context, const char *name), void *context,
-                 struct error *e)
+static int clean_up(struct output *o, bool (*keeps)(void *context, const char *name), void *context,
+                    struct error *e)
 {
-    return target_sweep(&of(o)->target, keeps, context, e);
+    return target_clean_up(&of(o)->target, keeps, context, e);
 }
 
 static bool keeps(const struct output *o, const char *name)
@@ -120,7 +120,7 @@ static int prepare(struct output *o, const struct output_epoch *epoch, struct ro
     return rc == 0 ? 0 : error_prefix(e, "%s: ", o->graph->label);
 }
 
-/* It never rests: a batch without rows has a folder too. */
+/* It is never idle: a batch without rows has a folder too. */
 const struct output_ops output_save_as_text_files = {
     .name = "save_as_text_files",
     .size = sizeof(struct folder_output),
@@ -130,5 +130,5 @@ const struct output_ops output_save_as_text_files = {
     .close = close_folder,
     .prepare = prepare,
     .keeps = keeps,
-    .sweep = sweep,
+    .clean_up = clean_up,
 };

@@ -71,7 +71,7 @@ int part_write_epoch(const struct target *t, struct manifest *m, char name[PART_
 /* --- publishing --- */
 
 /* The engine's own outputs are in the data folder, which may have moved since. */
-static char *find_folder(const struct output_place *place, const struct manifest *m)
+static char *find_folder(const struct output_env *place, const struct manifest *m)
 {
     char *folder = memory_copy(m->folder.data, m->folder.size);
     if (m->output != REJECT_OUTPUTS_DEAD_NUMBER && m->output != REJECT_OUTPUTS_LATE_NUMBER) {
@@ -83,13 +83,13 @@ static char *find_folder(const struct output_place *place, const struct manifest
     return moved;
 }
 
-void part_target(const struct output_place *place, const struct manifest *m, struct target *t)
+void part_target(const struct output_env *place, const struct manifest *m, struct target *t)
 {
     OWNED char *folder = find_folder(place, m);
     target_init(t, place->disk, folder, place->store_id);
 }
 
-char *part_find_file(const struct output_place *place, const struct manifest *m)
+char *part_find_file(const struct output_env *place, const struct manifest *m)
 {
     if (m->file.size == 0) {
         return NULL;
@@ -135,12 +135,12 @@ int part_publish(const struct publication *p, const struct target *t, const char
 {
     struct disk_entry entry;
     int rc = disk_look(t->disk, p->path, &entry, e);
-    /* After the look: the folder may go away before either. */
+    /* After the check: the folder may go away before either. */
     rc = rc == 0 ? target_check(t, e) : rc;
     if (rc != 0 || !entry.exists) {
         return rc; /* a part that is gone from a folder of ours has its name */
     }
-    /* Before any of it goes out: a second look later would be too late. */
+    /* Before any of it goes out: a second check later would be too late. */
     rc = p->is_old ? manifest_rows_check(t->disk, p->manifest, p->path, e) : 0;
     rc = rc == 0 ? FAILPOINT_RESULT(file_output_before_rename, e) : rc;
     rc = rc == 0 ? disk_rename_new(t->disk, p->path, to, e) : rc;

@@ -161,15 +161,15 @@ static struct manifest manifest_of(const struct open_file *f, const char *open_n
 /* --- at a start --- */
 
 struct finishing {
-    const struct output_gone *gone;
+    const struct output_removed *removed;
     struct store_batch *batch;
     struct error *e;
 };
 
-static bool goes_on(const struct output_gone *gone, uint16_t number)
+static bool goes_on(const struct output_removed *removed, uint16_t number)
 {
-    for (uint32_t i = 0; i < gone->output_count; i++) {
-        if (gone->outputs[i]->number == number && gone->outputs[i]->has_hidden_rows) {
+    for (uint32_t i = 0; i < removed->output_count; i++) {
+        if (removed->outputs[i]->number == number && removed->outputs[i]->has_hidden_rows) {
             return true;
         }
     }
@@ -202,8 +202,8 @@ static int add_closing(struct finishing *f, const struct manifest *m)
 static int finish(void *context, const struct open_file *file)
 {
     struct finishing *f = context;
-    const struct output_place *place = f->gone->place;
-    if (goes_on(f->gone, file->output)) {
+    const struct output_env *place = f->removed->place;
+    if (goes_on(f->removed, file->output)) {
         return 0;
     }
     OWNED char *folder_text = memory_copy(file->folder.data, file->folder.size);
@@ -223,12 +223,12 @@ static int finish(void *context, const struct open_file *file)
     return rc;
 }
 
-int open_file_finish(const struct output_gone *gone, struct error *e)
+int open_file_finish(const struct output_removed *removed, struct error *e)
 {
-    struct finishing f = {gone, store_batch_create(), e};
-    int rc = open_file_each(gone->place->store, finish, &f, e);
+    struct finishing f = {removed, store_batch_create(), e};
+    int rc = open_file_each(removed->place->store, finish, &f, e);
     if (rc == 0 && store_batch_bytes(f.batch) > 0) {
-        rc = store_write(gone->place->store, f.batch, true, e);
+        rc = store_write(removed->place->store, f.batch, true, e);
     }
     store_batch_destroy(f.batch);
     return rc;
@@ -236,7 +236,7 @@ int open_file_finish(const struct output_gone *gone, struct error *e)
 
 /* --- giving up --- */
 
-int open_file_give_up(const struct output_place *place, uint16_t number, struct buffer *manifest,
+int open_file_give_up(const struct output_env *place, uint16_t number, struct buffer *manifest,
                       struct store_batch *batch, struct error *e)
 {
     struct open_file f = {.output = number};

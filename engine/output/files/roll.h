@@ -55,13 +55,13 @@ int roll_decode(struct slice bytes, struct open_file *f, struct error *e)
 int roll_cut(const struct roll *r, const struct target *t, uint16_t output, XXH3_state_t *sum,
              struct error *e);
 
-/* Open files of outputs that are gone from the script, or that write elsewhere now. A start closes
- * them where they are, and they are published like others; or a person gives them up. */
+/* Open files of outputs that were removed from the script, or that write elsewhere now. A start
+ * closes them where they are, and they are published like others; or a person gives them up. */
 
-/** output_ops.finish_gone */
-int open_file_finish(const struct output_gone *gone, struct error *e);
+/** output_ops.finish_removed */
+int open_file_finish(const struct output_removed *removed, struct error *e);
 /** output_ops.give_up */
-int open_file_give_up(const struct output_place *place, uint16_t number, struct buffer *manifest,
+int open_file_give_up(const struct output_env *place, uint16_t number, struct buffer *manifest,
                       struct store_batch *batch, struct error *e);
 
 /** Called for each open file that the store has a record of; nonzero ends it. */

@@ -116,7 +116,7 @@ int target_explain(const struct target *t, int rc, struct error *e)
     return MILL_EREFUSED;
 }
 
-struct look {
+struct scan {
     const struct target *t;
     uint64_t epoch;
     struct error *e;
@@ -125,15 +125,15 @@ struct look {
 };
 
 /* A store that is older than its results would use their names again for other rows. */
-static int refuse_later(const struct look *look)
+static int refuse_later(const struct scan *scan)
 {
-    const char *folder = look->t->folder;
-    return error_set(look->e, MILL_EREFUSED,
+    const char *folder = scan->t->folder;
+    return error_set(scan->e, MILL_EREFUSED,
                      "%s has results up to epoch %" PRIu64 ", but the store ends at epoch %" PRIu64
                      ": the data directory is older than its results, as a backup is. Remove the "
                      "newer results, to make them again from the input, with --publish-again %s; "
                      "or bring the newer data directory back; or start over with --fresh",
-                     folder, look->newest, look->epoch, folder);
+                     folder, scan->newest, scan->epoch, folder);
 }
 
 static bool is_adopted(const struct target *t, const char *store8)
@@ -143,42 +143,42 @@ static bool is_adopted(const struct target *t, const char *store8)
 
 static int refuse_foreign(void *context, const char *name)
 {
-    struct look *look = context;
+    struct scan *scan = context;
     char store8[STORE8_BYTES + 1];
     uint64_t epoch = 0;
     if (text_starts_with(name, HIDDEN_PREFIX) &&
-        strcmp(name + strlen(HIDDEN_PREFIX), look->t->store8) != 0 &&
-        !is_adopted(look->t, name + strlen(HIDDEN_PREFIX))) {
-        return error_set(look->e, MILL_EREFUSED,
+        strcmp(name + strlen(HIDDEN_PREFIX), scan->t->store8) != 0 &&
+        !is_adopted(scan->t, name + strlen(HIDDEN_PREFIX))) {
+        return error_set(scan->e, MILL_EREFUSED,
                          "%s: another store writes here (%s); give this job another folder, or "
                          "take it over with --adopt %s",
-                         look->t->folder, name, look->t->folder);
+                         scan->t->folder, name, scan->t->folder);
     }
     if (!target_parse_part(name, store8, &epoch)) {
         return 0;
     }
-    bool is_ours = strcmp(store8, look->t->store8) == 0;
-    if (!is_ours && is_adopted(look->t, store8)) {
+    bool is_ours = strcmp(store8, scan->t->store8) == 0;
+    if (!is_ours && is_adopted(scan->t, store8)) {
         return 0;
     }
     if (!is_ours) {
-        return error_set(look->e, MILL_EREFUSED,
+        return error_set(scan->e, MILL_EREFUSED,
                          "%s holds parts of another store (%s): its data directory was deleted or "
                          "is elsewhere; give this job an empty folder, or take it over with "
                          "--adopt %s",
-                         look->t->folder, name, look->t->folder);
+                         scan->t->folder, name, scan->t->folder);
     }
-    look->newest = epoch > look->newest ? epoch : look->newest;
+    scan->newest = epoch > scan->newest ? epoch : scan->newest;
     return 0;
 }
 
 static int look_at_part(void *context, const char *name)
 {
-    struct look *look = context;
+    struct scan *scan = context;
     char store8[STORE8_BYTES + 1];
     uint64_t epoch = 0;
-    bool is_ours = target_parse_part(name, store8, &epoch) && strcmp(store8, look->t->store8) == 0;
-    look->newest = is_ours && epoch > look->newest ? epoch : look->newest;
+    bool is_ours = target_parse_part(name, store8, &epoch) && strcmp(store8, scan->t->store8) == 0;
+    scan->newest = is_ours && epoch > scan->newest ? epoch : scan->newest;
     return 0;
 }
 
@@ -192,17 +192,17 @@ static bool is_batch_of(const char *name, const char *prefix)
     return digits > 0 && (name[size + 1 + digits] == '\0' || name[size + 1 + digits] == '.');
 }
 
-static int look_into_batch(void *context, const char *name)
+static int scan_batch(void *context, const char *name)
 {
-    struct look *look = context;
-    if (!is_batch_of(name, look->prefix)) {
+    struct scan *scan = context;
+    if (!is_batch_of(name, scan->prefix)) {
         return 0;
     }
     struct disk_entry entry;
-    OWNED char *batch = text_path(look->t->folder, name);
-    int rc = disk_look(look->t->disk, batch, &entry, look->e);
+    OWNED char *batch = text_path(scan->t->folder, name);
+    int rc = disk_look(scan->t->disk, batch, &entry, scan->e);
     if (rc == 0 && entry.is_folder) {
-        rc = disk_list(look->t->disk, batch, look_at_part, look, look->e);
+        rc = disk_list(scan->t->disk, batch, look_at_part, scan, scan->e);
         rc = rc == MILL_ENOENT ? 0 : rc; /* it was removed meanwhile */
     }
     return rc;
@@ -282,11 +282,10 @@ int target_each(struct store *store, target_fn fn, void *context, struct error *
 static int refuse_others(const struct target *t, uint64_t epoch, const char *prefix,
                          struct error *e)
 {
-    struct look look = {.t = t, .epoch = epoch, .e = e, .prefix = prefix};
-    int rc =
-        disk_list(t->disk, t->folder, prefix == NULL ? refuse_foreign : look_into_batch, &look, e);
+    struct scan scan = {.t = t, .epoch = epoch, .e = e, .prefix = prefix};
+    int rc = disk_list(t->disk, t->folder, prefix == NULL ? refuse_foreign : scan_batch, &scan, e);
     rc = rc == MILL_ENOENT ? 0 : rc;
-    return rc == 0 && look.newest > epoch ? refuse_later(&look) : rc;
+    return rc == 0 && scan.newest > epoch ? refuse_later(&scan) : rc;
 }
 
 /* The first note lets --fresh find a folder whose claim was cut short. Only after the second one
@@ -311,27 +310,27 @@ int target_open(struct target *t, struct store *store, uint64_t epoch, const cha
     return rc == 0 && noted != NOTED_CLAIMED ? target_claim(t, store, e) : rc;
 }
 
-struct sweep {
+struct clean_up {
     struct target *t;
     target_keep_fn keep;
     void *context;
     struct error *e;
 };
 
-static int sweep_one(void *context, const char *name)
+static int clean_up_one(void *context, const char *name)
 {
-    struct sweep *sweep = context;
-    if (strcmp(name, STORE_FILE) == 0 || sweep->keep(sweep->context, name)) {
+    struct clean_up *clean_up = context;
+    if (strcmp(name, STORE_FILE) == 0 || clean_up->keep(clean_up->context, name)) {
         return 0;
     }
-    OWNED char *path = target_hidden_path(sweep->t, name);
-    return disk_remove(sweep->t->disk, path, sweep->e);
+    OWNED char *path = target_hidden_path(clean_up->t, name);
+    return disk_remove(clean_up->t->disk, path, clean_up->e);
 }
 
-int target_sweep(struct target *t, target_keep_fn keep, void *context, struct error *e)
+int target_clean_up(struct target *t, target_keep_fn keep, void *context, struct error *e)
 {
-    struct sweep sweep = {t, keep, context, e};
-    int rc = disk_list(t->disk, t->hidden, sweep_one, &sweep, e);
+    struct clean_up clean_up = {t, keep, context, e};
+    int rc = disk_list(t->disk, t->hidden, clean_up_one, &clean_up, e);
     return rc != 0 ? rc : FAILPOINT_RESULT(open_after_sweep, e);
 }
 

@@ -68,7 +68,7 @@ int target_each(struct store *store, target_fn fn, void *context, struct error *
 /** Whether a temporary file is still needed. */
 typedef bool (*target_keep_fn)(void *context, const char *name);
 /** Remove the other temporary files: epochs that were never committed left them. */
-int target_sweep(struct target *t, target_keep_fn keep, void *context, struct error *e);
+int target_clean_up(struct target *t, target_keep_fn keep, void *context, struct error *e);
 
 /** Path of a file in the hidden folder. @owns the caller */
 char *target_hidden_path(const struct target *t, const char *name);

@@ -92,7 +92,7 @@ static int each(struct store *store, waiting_fn fn, void *context, struct error 
 /* --- for a backup --- */
 
 struct linking {
-    const struct output_place *place;
+    const struct output_env *place;
     const char *folder;
     struct error *e;
 };
@@ -137,7 +137,7 @@ static int link_one(void *context, const struct waiting *w)
     return rc;
 }
 
-int waiting_link(const struct output_place *place, const char *folder, struct error *e)
+int waiting_link(const struct output_env *place, const char *folder, struct error *e)
 {
     struct linking l = {place, folder, e};
     int rc = disk_make_folder(place->disk, folder, e);
@@ -163,7 +163,7 @@ void waiting_unlink(const char *folder)
     (void)disk_list(&disk_real, folder, unlink_one, path, NULL);
 }
 
-bool waiting_needs(const struct output_place *place, const char *name)
+bool waiting_needs(const struct output_env *place, const char *name)
 {
     struct disk_entry entry;
     if (!text_starts_with(name, SECOND_NAME)) {
@@ -176,7 +176,7 @@ bool waiting_needs(const struct output_place *place, const char *name)
 /* --- for a start on a backup --- */
 
 struct bringing {
-    const struct output_place *place;
+    const struct output_env *place;
     const struct target *target;
     struct error *e;
 };
@@ -201,7 +201,7 @@ static int bring_one(void *context, const struct waiting *w)
     return rc;
 }
 
-int waiting_bring_back(const struct output_place *place, const struct target *t, struct error *e)
+int waiting_bring_back(const struct output_env *place, const struct target *t, struct error *e)
 {
     struct bringing b = {place, t, e};
     return each(place->store, bring_one, &b, e);

@@ -30,7 +30,7 @@ struct dialect {
     /** Returns a row if the database's encoding lacks some characters. NULL: it never does. */
     const char *is_narrow;
     const char *types[COLUMN_LIST];
-    bool keeps_digits; /**< as in struct row batch */
+    bool keeps_digits; /**< as in struct row_batch */
 };
 
 /** First member of an output to an SQL database. */

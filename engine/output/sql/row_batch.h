@@ -1,6 +1,6 @@
 /*
  * A row batch holds rows of an epoch, cut into the columns of a table. With a key, it keeps only
- * the last row of each key. An epoch that does not fit is written row batch by row batch, in one
+ * the last row of each key. An epoch that does not fit is written in several row batches, in one
  * transaction.
  *
  *     ["ann", {"n": 1}]              user │ n │ city

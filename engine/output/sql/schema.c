@@ -46,7 +46,7 @@ static int change(struct sql_output *o, const char *statement, struct error *e)
     return rc == 0 ? 0 : error_prefix(e, "%.1000s; has failed: ", statement);
 }
 
-/* Waiting does not mend a wrong name, but it helps if another job has just created the table. */
+/* Waiting does not fix a wrong name, but it helps if another job has just created the table. */
 static int create(struct sql_output *o, const char *statement, struct error *e)
 {
     int rc = o->dialect->run(o, statement, NULL, 0, NULL, e);

@@ -3,7 +3,7 @@
  *
  *     BEGIN
  *     UPDATE tidemill_marks SET epoch = n WHERE output = ... AND epoch < n
- *     the rows, row batch by row batch; those that are refused go into tidemill_refused
+ *     the rows, one row batch at a time; those that are refused go into tidemill_refused
  *     COMMIT
  *
  * The UPDATE locks the mark. If the answer to a COMMIT was lost, the next attempt waits there until

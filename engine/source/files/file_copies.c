@@ -74,7 +74,7 @@ static bool compare(const struct copies *c, struct known_file *copy, const struc
     uint64_t bytes_max = c->w->once || is_packed ? UINT64_MAX : COMPARED_MAX;
     enum file_prefix prefix = file_prefix_compare(&file, log, &copy->compared, bytes_max);
     struct listed_file now;
-    bool is_cut = file_look_open(log->fd, &now) != 0 || now.size < log->size;
+    bool is_cut = file_fstat(log->fd, &now) != 0 || now.size < log->size;
     copy->must_compare = prefix == PREFIX_SO_FAR;
     copy->is_dirty = true;
     return is_cut || prefix == PREFIX_WHOLE || prefix == PREFIX_SO_FAR;

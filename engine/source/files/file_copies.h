@@ -12,5 +12,5 @@
 
 #include "source/files/file_watch.h"
 
-/** After file_registry_settle: find the copies among the files that were not read yet. */
+/** After file_registry_finish: find the copies among the files that were not read yet. */
 void file_copies_find(struct file_watch *w);

@@ -15,7 +15,7 @@
 #include "source/files/file_list.h"
 #include "source/files/known_file.h"
 
-/* What two files have in common beside their content. */
+/* What two files have in common besides their content. */
 #define FILE_HAS_NAME    0x1
 #define FILE_HAS_ROTATED 0x2 /* its name is that of the rotated log: file_name_is_rotated */
 #define FILE_HAS_TIME    0x4 /* it was last changed at the same time */

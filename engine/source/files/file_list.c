@@ -14,7 +14,7 @@
 
 #define NS_PER_S 1000000000
 
-#define LOOK_MASK (STATX_TYPE | STATX_NLINK | STATX_INO | STATX_SIZE | STATX_MTIME | STATX_BTIME)
+#define STAT_MASK (STATX_TYPE | STATX_NLINK | STATX_INO | STATX_SIZE | STATX_MTIME | STATX_BTIME)
 
 void file_list_init(struct file_list *l)
 {
@@ -44,7 +44,7 @@ static int64_t ns_of(const struct statx_timestamp *t)
 static int look_at(int folder_fd, const char *name, int flags, struct listed_file *file)
 {
     struct statx s;
-    if (statx(folder_fd, name, flags, LOOK_MASK, &s) != 0) {
+    if (statx(folder_fd, name, flags, STAT_MASK, &s) != 0) {
         return errno == ENOENT || errno == ENOTDIR || errno == ELOOP ? MILL_ENOENT : MILL_EIO;
     }
     if (!S_ISREG(s.stx_mode)) {
@@ -62,17 +62,17 @@ static int look_at(int folder_fd, const char *name, int flags, struct listed_fil
     return 0;
 }
 
-int file_look(const char *path, struct listed_file *file)
+int file_stat(const char *path, struct listed_file *file)
 {
     return look_at(AT_FDCWD, path, 0, file);
 }
 
-int file_look_open(int fd, struct listed_file *file)
+int file_fstat(int fd, struct listed_file *file)
 {
     return look_at(fd, "", AT_EMPTY_PATH, file);
 }
 
-int file_list_look(const char *folder, int64_t *changed_ns)
+int file_list_changed_at(const char *folder, int64_t *changed_ns)
 {
     struct statx s;
     if (statx(AT_FDCWD, folder, 0, STATX_MTIME, &s) != 0) {
@@ -202,7 +202,7 @@ void file_list_add_outside(struct file_list *l, const char *folder, const char *
 {
     struct listed_file file;
     char *path = text_path(folder, name);
-    if (file_look(path, &file) == 0) {
+    if (file_stat(path, &file) == 0) {
         file.is_outside = true;
         append(l, &file, name);
     }

@@ -68,13 +68,14 @@ void file_list_search_outside(struct file_list *l, const char *folder, const cha
                               file_wanted_fn is_wanted, const void *context);
 
 /** When a folder was last changed, since 1970. @return 0, MILL_ENOENT or MILL_EIO */
-int file_list_look(const char *folder, int64_t *changed_ns) __attribute__((warn_unused_result));
+int file_list_changed_at(const char *folder, int64_t *changed_ns)
+    __attribute__((warn_unused_result));
 
 /** Look at one file; `name` stays NULL. @return 0, MILL_ENOENT: no regular file is there, or
  *  MILL_EIO */
-int file_look(const char *path, struct listed_file *file) __attribute__((warn_unused_result));
+int file_stat(const char *path, struct listed_file *file) __attribute__((warn_unused_result));
 /** The same of an open file. */
-int file_look_open(int fd, struct listed_file *file) __attribute__((warn_unused_result));
+int file_fstat(int fd, struct listed_file *file) __attribute__((warn_unused_result));
 
 /**
  * True unless the two are certainly different files. A device's number may change with a reboot or

@@ -83,11 +83,11 @@ static void sleep_until(int64_t elapsed_us)
     }
 }
 
-static void look_again(const struct file_watch *w, struct known_file *f)
+static void stat_again(const struct file_watch *w, struct known_file *f)
 {
     struct listed_file now;
     char *path = file_watch_path(w, f);
-    f->is_still = file_look(path, &now) == 0 && file_identity_equal(&now.identity, &f->identity) &&
+    f->is_still = file_stat(path, &now) == 0 && file_identity_equal(&now.identity, &f->identity) &&
                   now.size == f->size && now.mtime_ns == f->mtime_ns;
     if (!f->is_still && (f->flags & FILE_PACKED) != 0) {
         log_info("%s is still being written: it is left to the next run", path);
@@ -112,7 +112,7 @@ static void wait_for_last_lines(struct file_watch *w, int64_t listed_us)
     sleep_until(listed_us + w->still_ms * 1000);
     for (uint32_t i = 0; i < r->count; i++) {
         if (may_change(&r->files[i])) {
-            look_again(w, &r->files[i]);
+            stat_again(w, &r->files[i]);
         }
     }
 }
@@ -131,7 +131,7 @@ static int list(struct file_watch *w, int64_t now_ms, struct error *e)
     file_recognize(w);
     refuse_shrunk(w);
     bool is_read = r->source.was_polled || !w->new_files_only;
-    rc = file_registry_settle(r, is_read, e);
+    rc = file_registry_finish(r, is_read, e);
     if (rc == 0) {
         file_watch_skip_chosen(w);
         take_heads(w);

@@ -121,7 +121,7 @@ static int skip_to_line(struct file_reader *r, struct error *e)
 }
 
 /* The source sees only the packed bytes. */
-static int find_form(struct file_reader *r, struct error *e)
+static int find_format(struct file_reader *r, struct error *e)
 {
     struct slice text = {NULL, 0};
     bool is_json = r->block.graph != NULL && r->block.graph->format == RECORDS_JSON;
@@ -134,7 +134,7 @@ static int begin_text(struct file_reader *r, struct error *e)
 {
     r->must_begin = false;
     if (r->w.file->is_packed) {
-        int rc = find_form(r, e);
+        int rc = find_format(r, e);
         rc = rc == 0 ? text_window_unpack(&r->w, r->block.start, e) : rc;
         r->is_through = rc == 0;
         r->end = r->w.limit;

@@ -227,7 +227,7 @@ static bool must_search(struct file_watch *w)
     struct timespec now;
     int64_t changed_ns = 0;
     if (strcmp(w->pattern, "*") == 0 || w->registry.count == 0 ||
-        file_list_look(w->folder, &changed_ns) != 0) {
+        file_list_changed_at(w->folder, &changed_ns) != 0) {
         return false;
     }
     clock_gettime(CLOCK_REALTIME, &now);

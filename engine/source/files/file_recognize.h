@@ -15,5 +15,5 @@
 
 #include "source/files/file_watch.h"
 
-/** Between file_registry_match and _settle, after file_watch_check. */
+/** Between file_registry_match and _finish, after file_watch_check. */
 void file_recognize(struct file_watch *w);

@@ -101,7 +101,7 @@ static struct known_file *find_identity(struct file_registry *r, const struct fi
     return NULL;
 }
 
-/* Only a guess: the first bytes will tell (known_file_take_form). */
+/* Only a guess: the first bytes will tell (known_file_take_format). */
 static void set_packed(struct known_file *f)
 {
     f->flags = (uint8_t)(f->flags & ~FILE_PACKED);
@@ -366,7 +366,7 @@ static void forget_missed(struct file_registry *r)
     r->count = kept;
 }
 
-int file_registry_settle(struct file_registry *r, bool is_read, struct error *e)
+int file_registry_finish(struct file_registry *r, bool is_read, struct error *e)
 {
     int rc = 0;
     if (r->was_moved) {

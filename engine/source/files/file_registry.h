@@ -4,7 +4,7 @@
  * A listing is taken in three steps, because only opening a file tells whether it is still the
  * known one, and new files are numbered only after that:
  *
- *     match ──► next_check* (the caller opens each: accept, retire, block) ──► move* ──► settle
+ *     match ──► next_check* (the caller opens each: accept, retire, block) ──► move* ──► finish
  *
  * - A file with a known identity is the known one, whatever its name: a renamed file is not new.
  * - A file that was read is checked if its size or time changed.
@@ -15,7 +15,7 @@
  *   minutes. A listing without any files does not count: the folder may not be mounted.
  * - Two names of one file are one file. The first name in the listing counts.
  *
- * Pure: no files, no clock. Owner: one file source. Pointers to files hold until the next settle.
+ * Pure: no files, no clock. Owner: one file source. Pointers to files hold until the next finish.
  */
 #pragma once
 
@@ -51,7 +51,7 @@ struct file_registry {
     bool has_few_touched; /**< no other file is to be written, or has next_... of its own */
     struct file_numbers forgotten; /**< serials that are to be removed from the store */
 
-    /* Of a listing, between match and settle. */
+    /* Of a listing, between match and finish. */
     const struct file_list *list;
     struct file_moment when;
     uint32_t *matches; /**< for each listed file: index of the known one, or NEW, or ALIAS */
@@ -75,7 +75,7 @@ int file_registry_load(struct file_registry *r, uint16_t source, struct store *s
 /** @return NULL when no such file is known */
 struct known_file *file_registry_find(struct file_registry *r, uint32_t serial);
 
-/** Begin with a listing. @param list  borrowed until settle */
+/** Begin with a listing. @param list  borrowed until finish */
 void file_registry_match(struct file_registry *r, const struct file_list *list,
                          const struct file_moment *when);
 /** Files were added to the list. */
@@ -88,7 +88,7 @@ void file_registry_match_more(struct file_registry *r);
 struct known_file *file_registry_next_check(struct file_registry *r, uint32_t *at);
 /** It is the known one: take over what the listing says. */
 void file_registry_accept(struct file_registry *r, struct known_file *f);
-/** It was written again: settle gives it a new serial. */
+/** It was written again: finish gives it a new serial. */
 void file_registry_retire(struct file_registry *r, struct known_file *f);
 /** The known file for a listed one. @return NULL: it is not known */
 struct known_file *file_registry_listed(const struct file_registry *r, uint32_t i);
@@ -102,7 +102,7 @@ void file_registry_move(struct file_registry *r, struct known_file *f, uint32_t 
  * @param is_read  false: new files are registered as never to be read
  * @return 0, or MILL_ELIMIT: all serial numbers were given
  */
-int file_registry_settle(struct file_registry *r, bool is_read, struct error *e)
+int file_registry_finish(struct file_registry *r, bool is_read, struct error *e)
     __attribute__((warn_unused_result));
 
 /** Read the file again from its start: the next listing gives it a new serial. */

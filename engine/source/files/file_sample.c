@@ -66,7 +66,7 @@ static bool read_head(struct file_sampler *s)
     if (file_read(file->fd, s->head, sizeof s->head, 0, &size) != 0 || size == 0) {
         return false;
     }
-    file->form = file_form_find(s->head, size, &s->reading);
+    file->form = file_format_find(s->head, size, &s->reading);
     file->is_packed = file->form.kind != FILE_PLAIN;
     if (file->is_packed) {
         file_head_take(&sample->packed, s->head, size);
@@ -86,7 +86,7 @@ const struct file_sample *file_sampler_take(struct file_sampler *s, const char *
     struct file_sample *sample = &s->sample;
     close_last(s);
     sample->file.fd = file_open(path);
-    if (sample->file.fd < 0 || file_look_open(sample->file.fd, &sample->now) != 0 ||
+    if (sample->file.fd < 0 || file_fstat(sample->file.fd, &sample->now) != 0 ||
         !file_identity_equal(&sample->now.identity, &listed->identity)) {
         return NULL;
     }

@@ -90,7 +90,7 @@ static bool has_file(const struct file_watch *w, const char *path)
     struct listed_file now;
     char *own = text_path(w->folder, name_of(path));
     bool is_there = strcmp(own, path) == 0 && file_list_shows(name_of(path), w->pattern) &&
-                    file_look(path, &now) == 0;
+                    file_stat(path, &now) == 0;
     memory_free(own);
     return is_there;
 }
@@ -190,7 +190,7 @@ static bool is_open(const struct file_watch *w, struct known_file *f)
     bool is_read = (f->flags & (FILE_NEVER | FILE_RETIRED)) == 0;
     enum input_opening opening =
         is_read ? input_file_open(path, f, &w->reading, &file, NULL) : INPUT_UNREADABLE;
-    bool is_another = opening == INPUT_GONE && file_look(path, &now) == 0;
+    bool is_another = opening == INPUT_GONE && file_stat(path, &now) == 0;
     bool is_assumed =
         opening == INPUT_OPENED && ((f->flags & FILE_ASSUMED) != 0 || f->copy_of != 0);
     input_file_close(file);
@@ -214,7 +214,7 @@ static int reread(struct file_watch *w, struct known_file *f, const char *path)
 static bool has_unread(const struct known_file *f, const char *path)
 {
     struct listed_file now;
-    return (f->flags & FILE_NEVER) == 0 && file_look(path, &now) == 0 &&
+    return (f->flags & FILE_NEVER) == 0 && file_stat(path, &now) == 0 &&
            now.size > known_file_read(f);
 }
 

@@ -61,12 +61,12 @@ static bool is_tail_equal(const struct input_file *file, const struct known_file
 }
 
 /* In text without a line feed, more of it is needed to tell how lines end. */
-static struct file_form look_further(const struct input_file *file)
+static struct file_format detect_with_more(const struct input_file *file)
 {
-    char *text = memory_alloc(FILE_FORM_BYTES);
+    char *text = memory_alloc(FILE_FORMAT_BYTES);
     size_t size = 0;
-    int rc = file_read(file->fd, text, FILE_FORM_BYTES, 0, &size);
-    struct file_form form = file_form_find(text, rc == 0 ? size : 0, &file->reading);
+    int rc = file_read(file->fd, text, FILE_FORMAT_BYTES, 0, &size);
+    struct file_format form = file_format_find(text, rc == 0 ? size : 0, &file->reading);
     memory_free(text);
     return form;
 }
@@ -77,20 +77,20 @@ static bool is_blank(const char *path, const char *head, size_t size)
     return file_name_is_packed(path) && memchr(head, '\0', size) != NULL;
 }
 
-static void take_form(struct input_file *file, const char *path, struct known_file *known,
-                      const char *head, size_t size)
+static void take_format(struct input_file *file, const char *path, struct known_file *known,
+                        const char *head, size_t size)
 {
-    file->form = file_form_find(head, size, &file->reading);
+    file->form = file_format_find(head, size, &file->reading);
     if (file->form.kind == FILE_OLD_MAC && size == FILE_HEAD_BYTES) {
-        file->form = look_further(file);
+        file->form = detect_with_more(file);
     }
     if (file->form.kind == FILE_PLAIN && is_blank(path, head, size)) {
-        file->form = (struct file_form){.kind = FILE_OTHER,
-                                        .what = "damaged",
-                                        .advice = "it does not begin like a packed file"};
+        file->form = (struct file_format){.kind = FILE_OTHER,
+                                          .what = "damaged",
+                                          .advice = "it does not begin like a packed file"};
     }
-    file->is_open = file_form_is_open(head, size);
-    known_file_take_form(known, file->form.kind);
+    file->is_open = file_format_is_open(head, size);
+    known_file_take_format(known, file->form.kind);
     file->is_packed = (known->flags & FILE_PACKED) != 0;
     file->read = known->packed_size;
     file->size = known->size;
@@ -102,7 +102,7 @@ enum input_opening input_file_check(struct input_file *file, const char *path,
     struct listed_file now;
     char head[FILE_HEAD_BYTES];
     size_t head_size = 0;
-    int rc = file_look_open(file->fd, &now);
+    int rc = file_fstat(file->fd, &now);
     if (rc == MILL_ENOENT || (rc == 0 && !file_identity_equal(&now.identity, &known->identity))) {
         error_set(e, MILL_ENOENT, "%s is another file now", path);
         return INPUT_GONE;
@@ -122,7 +122,7 @@ enum input_opening input_file_check(struct input_file *file, const char *path,
         known->is_dirty = true;
     }
     if (result == INPUT_OPENED) {
-        take_form(file, path, known, head, head_size);
+        take_format(file, path, known, head, head_size);
     }
     return result;
 }
@@ -159,7 +159,7 @@ void input_file_close(struct input_file *file)
 bool input_file_is_shorter(const struct input_file *file, const char *path, struct error *why)
 {
     struct listed_file now;
-    if (file_look_open(file->fd, &now) != 0 || now.size < file->size) {
+    if (file_fstat(file->fd, &now) != 0 || now.size < file->size) {
         return true;
     }
     size_t size = strlen(why->message);
@@ -187,7 +187,7 @@ bool input_file_is_stream(const struct input_file *file, uint64_t size,
 static uint64_t find_last_end(const struct input_file *file, uint64_t from)
 {
     char bytes[4096]; /* whole characters of each size */
-    struct slice end = file_form_line_end(&file->form);
+    struct slice end = file_format_line_end(&file->form);
     uint64_t first = (from + end.size - 1) / end.size * end.size;
     uint64_t to = file->size / end.size * end.size;
     while (to > first) {
@@ -216,7 +216,7 @@ bool input_file_ends_unfinished(const struct input_file *file)
 {
     char last[4];
     size_t got = 0;
-    struct slice end = file_form_line_end(&file->form);
+    struct slice end = file_format_line_end(&file->form);
     return file->size > 0 &&
            (file->size < end.size ||
             file_read(file->fd, last, end.size, file->size - end.size, &got) != 0 ||

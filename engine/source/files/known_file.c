@@ -107,9 +107,9 @@ void known_file_continue(struct known_file *f, const struct file_content *c,
     f->next_tail = f->tail;
 }
 
-void known_file_take_form(struct known_file *f, enum file_kind kind)
+void known_file_take_format(struct known_file *f, enum file_kind kind)
 {
-    bool is_live = file_form_is_live(kind);
+    bool is_live = file_format_is_live(kind);
     bool was_packed = (f->flags & FILE_PACKED) != 0;
     bool was_read = f->offset > 0 || f->packed_size > 0;
     bool is_packed = was_read ? was_packed || is_live : kind != FILE_PLAIN;

@@ -28,7 +28,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "source/files/file_form.h"
+#include "source/files/file_format.h"
 #include "source/files/file_list.h"
 
 #define FILE_HEAD_BYTES 4096
@@ -158,11 +158,11 @@ static inline bool known_file_is_lost(const struct known_file *f)
 }
 
 /**
- * The first bytes of the file tell its form. What was unpacked or converted before goes on like
+ * The first bytes of the file tell its format. What was unpacked or converted before goes on like
  * that. If an older version or script has read the lines of a `live` one as they are, the rest is
  * converted.
  */
-void known_file_take_form(struct known_file *f, enum file_kind kind);
+void known_file_take_format(struct known_file *f, enum file_kind kind);
 
 /** Bytes of the file that were read. */
 uint64_t known_file_read(const struct known_file *f);

@@ -131,8 +131,8 @@ static size_t find_last(const char *text, size_t size, const char *needle, size_
 }
 
 /* Search the lines that begin in [p->offset, block->start). Each has a line end before it. */
-static int look_on(struct later_heads *h, const struct source_block *block, struct place *p,
-                   const char *mark, struct error *e)
+static int search_on(struct later_heads *h, const struct source_block *block, struct place *p,
+                     const char *mark, struct error *e)
 {
     char needle[LATER_HEAD_MARK_MAX + 2];
     size_t needle_size = (size_t)snprintf(needle, sizeof needle, "\n%s", mark);
@@ -164,7 +164,7 @@ int later_head_find(struct later_heads *h, const struct source_block *block, con
     if (file_of(block)->is_packed) {
         begin_stream(h, file_of(block));
     }
-    int rc = look_on(h, block, p, mark, e);
+    int rc = search_on(h, block, p, mark, e);
     if (rc != 0 || p->line == 0) {
         return rc;
     }

@@ -12,7 +12,7 @@
 #include <stdint.h>
 
 #include "flow/reasons.h"
-#include "source/files/file_form.h"
+#include "source/files/file_format.h"
 
 #define LINE_PLACES_KEPT 8
 

@@ -9,7 +9,7 @@ static bool give_up(struct known_file *known)
     return false;
 }
 
-static void say_other(struct file_watch *w, const char *path, const struct file_form *form,
+static void say_other(struct file_watch *w, const char *path, const struct file_format *form,
                       struct known_file *known)
 {
     if (!known->was_warned) {
@@ -49,11 +49,11 @@ static void say_unreadable(struct file_watch *w, const char *path, const struct 
     if (text->form.kind == FILE_OTHER) {
         file_watch_say(w, path, "%s is packed, and in it is %s: %s", path, text->form.what,
                        text->form.advice);
-    } else if (file_form_is_packed(text->form.kind)) {
+    } else if (file_format_is_packed(text->form.kind)) {
         file_watch_say(w, path, "%s is packed twice, and is left out: unpack it once", path);
     } else {
         file_watch_say(w, path, "%s is not a valid %s file; nothing is read of it until it changes",
-                       path, file_form_ending(text->packing));
+                       path, file_format_ending(text->packing));
     }
 }
 
@@ -68,7 +68,7 @@ bool packed_file_done(struct file_watch *w, const struct file_range *range,
         file_watch_say(w, range->path,
                        "%s: its last %" PRIu64
                        " bytes are not %s and are left out; what was packed before them is read",
-                       range->path, text->rest, file_form_name(text->packing));
+                       range->path, text->rest, file_format_name(text->packing));
         known->was_warned = true;
     }
     /* An unfinished record of several lines is left: only the text knows where it begins. */

@@ -20,7 +20,7 @@ struct text_stream {
     struct unpacker *unpacker; /* NULL until the first packed file */
     bool is_packed;
 
-    struct file_form form; /* of the unpacked text */
+    struct file_format form; /* of the unpacked text */
     bool is_old_mac;
     bool was_return; /* the last byte was a carriage return, and became a line feed */
 
@@ -32,7 +32,7 @@ struct text_stream {
 
     size_t next; /* in `bytes` */
     size_t left;
-    char bytes[FILE_FORM_BYTES]; /* of the unpacked text */
+    char bytes[FILE_FORMAT_BYTES]; /* of the unpacked text */
 };
 
 static struct text_stream *create(void)
@@ -129,7 +129,7 @@ static int convert(struct text_stream *s, char *into, size_t size, size_t *got)
 
 static void replace(struct text_stream *s)
 {
-    size_t unit = file_form_line_end(&s->form).size;
+    size_t unit = file_format_line_end(&s->form).size;
     size_t size = s->left < unit ? s->left : unit;
     s->next += size;
     s->left -= size;
@@ -209,26 +209,26 @@ static size_t end_lines(struct text_stream *s, char *text, size_t size)
 static bool has_old_line_ends(struct text_stream *s)
 {
     static const struct file_reading utf8 = {NULL, false};
-    char *text = memory_alloc(FILE_FORM_BYTES);
+    char *text = memory_alloc(FILE_FORMAT_BYTES);
     size_t got = 0;
     size_t next = s->next;
     size_t left = s->left;
-    (void)convert(s, text, FILE_FORM_BYTES, &got);
+    (void)convert(s, text, FILE_FORMAT_BYTES, &got);
     s->next = next;
     s->left = left;
     (void)iconv(s->iconv, NULL, NULL, NULL, NULL);
-    bool is_old = file_form_find(text, got, &utf8).kind == FILE_OLD_MAC;
+    bool is_old = file_format_find(text, got, &utf8).kind == FILE_OLD_MAC;
     memory_free(text);
     return is_old;
 }
 
 /* --- a file --- */
 
-static void find_form(struct text_stream *s, const struct input_file *file)
+static void find_format(struct text_stream *s, const struct input_file *file)
 {
     s->is_packed = false;
     (void)fill(s); /* a failure comes again when it is read on */
-    enum file_kind packing = file_form_packing(s->bytes, s->left);
+    enum file_kind packing = file_format_packing(s->bytes, s->left);
     if (packing != FILE_PLAIN) {
         unpacker_begin(&s->unpacker, packing, s->fd, s->size);
         s->is_packed = true;
@@ -237,7 +237,7 @@ static void find_form(struct text_stream *s, const struct input_file *file)
     }
     /* It was opened with more bytes than those that count now. */
     bool is_known = !s->is_packed && file->form.kind != FILE_PLAIN;
-    s->form = is_known ? file->form : file_form_find(s->bytes, s->left, &file->reading);
+    s->form = is_known ? file->form : file_format_find(s->bytes, s->left, &file->reading);
 }
 
 void text_stream_begin(struct text_stream **s, const struct input_file *file, uint64_t from)
@@ -248,7 +248,7 @@ void text_stream_begin(struct text_stream **s, const struct input_file *file, ui
     t->size = file->size;
     t->next = t->left = t->one_size = 0;
     t->was_return = false;
-    find_form(t, file);
+    find_format(t, file);
     t->is_old_mac = t->form.kind == FILE_OLD_MAC;
     if (t->form.kind == FILE_ENCODED) {
         t->next = t->form.mark;
@@ -257,7 +257,7 @@ void text_stream_begin(struct text_stream **s, const struct input_file *file, ui
         t->is_old_mac = has_old_line_ends(t);
     }
     if (from > 0) {
-        size_t unit = file_form_line_end(&t->form).size;
+        size_t unit = file_format_line_end(&t->form).size;
         check(!t->is_packed);
         t->at = (from + unit - 1) / unit * unit; /* half of a character may have been read */
         t->left = 0;
@@ -283,7 +283,7 @@ uint64_t text_stream_rest(const struct text_stream *s)
     return s->is_packed ? unpacker_rest(s->unpacker) : 0;
 }
 
-const struct file_form *text_stream_form(const struct text_stream *s)
+const struct file_format *text_stream_format(const struct text_stream *s)
 {
     return &s->form;
 }

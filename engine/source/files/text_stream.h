@@ -1,6 +1,6 @@
 /*
  * The one way from a file's bytes to its text: it is unpacked, brought to UTF-8, and its lines end
- * with a line feed. The first bytes say which of the steps a file needs (file_form.h).
+ * with a line feed. The first bytes say which of the steps a file needs (file_format.h).
  *
  *     file ─► unpacker ─► iconv ─► line ends ─► text
  *
@@ -40,8 +40,8 @@ int text_stream_read(struct text_stream *s, void *into, size_t size, size_t *got
 /** At the end: how many bytes at the end of a packed file are not packed, and were left out. */
 uint64_t text_stream_rest(const struct text_stream *s);
 
-/** The form of the unpacked text. FILE_OTHER, or packed again: there is no text. */
-const struct file_form *text_stream_form(const struct text_stream *s);
+/** The format of the unpacked text. FILE_OTHER, or packed again: there is no text. */
+const struct file_format *text_stream_format(const struct text_stream *s);
 
 /** The text is the file's bytes: none of the steps is needed. */
 bool text_stream_is_plain(const struct text_stream *s);

@@ -118,15 +118,15 @@ int text_window_head(struct text_window *w, size_t size, struct slice *head, str
  * goes on: 0, or the offset */
 static uint64_t begin_stream(struct text_window *w, uint64_t start)
 {
-    bool goes_on = file_form_is_live(w->file->form.kind) && w->file->read > 0;
+    bool goes_on = file_format_is_live(w->file->form.kind) && w->file->read > 0;
     text_stream_begin(&w->stream, w->file, goes_on ? w->file->read : 0);
     return goes_on ? start : 0;
 }
 
 static bool has_text(const struct text_window *w)
 {
-    enum file_kind kind = text_stream_form(w->stream)->kind;
-    return kind != FILE_OTHER && !file_form_is_packed(kind);
+    enum file_kind kind = text_stream_format(w->stream)->kind;
+    return kind != FILE_OTHER && !file_format_is_packed(kind);
 }
 
 /* Read all of it, from `from` on. @return 0, MILL_ECORRUPT: that is not possible, or as fail() */
@@ -175,7 +175,7 @@ int text_window_unpack(struct text_window *w, uint64_t start, struct error *e)
     *text = (struct packed_text){.is_unreadable = false};
     uint64_t from = begin_stream(w, start);
     text->packing = w->file->form.kind;
-    text->form = *text_stream_form(w->stream);
+    text->form = *text_stream_format(w->stream);
     int rc = has_text(w) ? measure(w, from, e) : MILL_ECORRUPT;
     if (rc == MILL_ECORRUPT) {
         text->is_unreadable = true;

@@ -91,7 +91,7 @@ static void end_at_rest(struct unpacker *u)
     u->left = 0;
 }
 
-/* A member that is cut off within its first bytes is no rest. */
+/* A member that is cut off within its first bytes is not trailing data. */
 static bool is_member(const struct unpacker *u)
 {
     static const char *const magics[] = {
@@ -102,7 +102,7 @@ static bool is_member(const struct unpacker *u)
     };
     const char *magic = magics[u->kind];
     size_t size = strlen(magic) < u->left ? strlen(magic) : u->left;
-    return file_form_packing(u->next, u->left) == u->kind ||
+    return file_format_packing(u->next, u->left) == u->kind ||
            (u->at == u->packed_size && u->left < MAGIC_BYTES && memcmp(u->next, magic, size) == 0);
 }
 

@@ -71,13 +71,13 @@ static int read_text(const struct input_file *file, const char *path, size_t siz
 {
     struct text_stream *s = NULL;
     text_stream_begin(&s, file, 0);
-    const struct file_form *form = text_stream_form(s);
+    const struct file_format *form = text_stream_format(s);
     int rc = 0;
     if (text_stream_is_plain(s)) {
         rc = read_bytes(file->fd, path, size_max, into, as, e);
     } else if (form->kind == FILE_OTHER) {
         rc = error_set(e, MILL_EREFUSED, "%s is %s: %s", path, form->what, form->advice);
-    } else if (file_form_is_packed(form->kind)) {
+    } else if (file_format_is_packed(form->kind)) {
         rc = error_set(e, MILL_EREFUSED, "%s is packed twice: unpack it once", path);
     } else {
         rc = read_stream(s, path, size_max, into, e);
@@ -98,7 +98,7 @@ int whole_file_read(const char *path, const struct file_reading *reading, size_t
     }
     buffer_clear(into);
     int rc = 0;
-    if (file_look_open(fd, as) != 0) {
+    if (file_fstat(fd, as) != 0) {
         rc = error_set(e, MILL_EREFUSED, "%s is not a file", path);
     } else if (reading == NULL) {
         rc = read_bytes(fd, path, size_max, into, as, e);
@@ -106,7 +106,7 @@ int whole_file_read(const char *path, const struct file_reading *reading, size_t
         struct input_file file = {.fd = fd, .size = as->size, .reading = *reading};
         rc = read_text(&file, path, size_max, into, as, e);
     }
-    if (rc == 0 && (file_look_open(fd, &after) != 0 || !whole_file_is_same(as, &after))) {
+    if (rc == 0 && (file_fstat(fd, &after) != 0 || !whole_file_is_same(as, &after))) {
         rc = fail_as_changed(path, e);
     }
     if (rc == 0) {

@@ -22,7 +22,7 @@ void converter_close(struct converter *c)
 }
 
 /* @return false: the thread is to end */
-static bool rest(struct client_thread *t, uint32_t attempt)
+static bool wait_to_retry(struct client_thread *t, uint32_t attempt)
 {
     int64_t wait_ms = backoff_ms(WAIT_MS_MIN, WAIT_MS_MAX, attempt, backoff_random());
     LOCKED(&t->lock);
@@ -35,7 +35,8 @@ static int wait_for_registry(struct converter *c, struct message *message, struc
     log_warn("%s: %s; waiting for the registry", c->thread->label, e->message);
     int rc = MILL_EDOWN;
     for (uint32_t attempt = 0; rc == MILL_EDOWN; attempt++) {
-        rc = rest(c->thread, attempt) ? confluent_read(c->reader, message, e) : MILL_ESTOPPED;
+        rc = wait_to_retry(c->thread, attempt) ? confluent_read(c->reader, message, e)
+                                               : MILL_ESTOPPED;
     }
     if (rc == 0) {
         log_info("%s: the registry answers again", c->thread->label);

@@ -12,17 +12,17 @@
 /* A question cannot be interrupted, so a stop may wait as long. Slow brokers get more time. */
 #define ASK_MS_MIN     1000
 #define ASK_MS_MAX     4000
-#define ROUND_US       500000 /* between two reports, and after a partition list that failed */
+#define ROUND_US       500000 /* between two reports, and after a failed listing */
 #define LAST_REPORT_US 3000000
 #define PROBE_STEP_US  10000
-#define QUIET_US       5000000 /* before it warns of partition lists that fail */
+#define QUIET_US       5000000 /* before it warns of failed listings */
 
 struct discovery {
     struct client_thread thread;
     struct partition_list_request request;
     regex_t pattern;
     int64_t every_us;
-    int64_t timeout_us; /* with --once: it gives up when partition lists have failed for so long;
+    int64_t timeout_us; /* with --once: it gives up when listings have failed for so long;
                            else 0 */
 
     /* Under the lock. */
@@ -33,13 +33,13 @@ struct discovery {
 
     /* The thread's own. */
     int64_t due_us;
-    int64_t failing_since_us; /* 0: the last partition list succeeded */
+    int64_t failing_since_us; /* 0: the last listing succeeded */
     bool has_warned;
     rd_kafka_queue_t *answers;
     rd_kafka_topic_partition_list_t *reported; /* the group has not answered yet; or NULL */
 };
 
-/* --- partition lists --- */
+/* --- listing partitions --- */
 
 /* @return 0: it will be tried again */
 static int judge_failure(struct discovery *s, int64_t begun_us, struct error *e)
@@ -257,7 +257,7 @@ static int open_client(struct discovery *s, const struct source_options *o, stru
         {"isolation.level", "read_committed"},
         {"session.timeout.ms", "1000"},
         {"socket.timeout.ms", "5000"},
-        {o->capture ? "group.id" : NULL, ""}, /* a look at the input leaves no trace */
+        {o->capture ? "group.id" : NULL, ""}, /* sampling the input leaves no trace */
         {NULL, NULL},
     };
     struct kafka_client_spec spec = {RD_KAFKA_CONSUMER, o->label, &o->graph->settings,

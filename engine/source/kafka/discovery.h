@@ -1,7 +1,7 @@
 /*
- * The discovery thread takes a partition list every few seconds, and so decides which partitions a
- * source reads: all of its topics'. It also reports committed offsets to a consumer group, for
- * tools that show lag. It never joins that group, and never reads offsets from it.
+ * The discovery thread lists the partitions every few seconds, and so decides which of them a
+ * source reads: all that its topics have. It also reports committed offsets to a consumer group,
+ * for tools that show lag. It never joins that group, and never reads offsets from it.
  *
  * Owner: the coordinator, which calls all of these functions. Only discovery_close waits.
  */

@@ -322,14 +322,14 @@ static void take_assignment(struct fetcher *f)
 }
 
 /* Wait a while if there is nothing to read, or no room. @return whether it did */
-static bool rest(struct fetcher *f)
+static bool wait_for_room(struct fetcher *f)
 {
     LOCKED(&f->thread.lock);
-    bool must_rest = f->lane_count == 0 || f->ready_count >= LIMIT_KAFKA_MESSAGE_BATCHES_READY;
-    if (must_rest && f->assigned.items == NULL) {
+    bool must_wait = f->lane_count == 0 || f->ready_count >= LIMIT_KAFKA_MESSAGE_BATCHES_READY;
+    if (must_wait && f->assigned.items == NULL) {
         client_thread_wait(&f->thread, clock_elapsed_us() + 1000000);
     }
-    return must_rest;
+    return must_wait;
 }
 
 /* Empty librdkafka's queue. If that was full, its threads sleep for up to a second before they
@@ -350,7 +350,7 @@ static void *run(void *context)
     while (client_thread_goes_on(&f->thread)) {
         take_assignment(f);
         tend_lanes(f);
-        if (!rest(f)) {
+        if (!wait_for_room(f)) {
             serve(f);
         }
     }

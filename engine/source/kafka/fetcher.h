@@ -1,5 +1,5 @@
 /*
- * The fetcher reads the ranges of partitions that it is given, and makes message batches of their
+ * The fetcher reads the ranges of partitions that it is given, and makes batches of their
  * messages. It does not decide what is read, and it belongs to no consumer group.
  *
  *     brokers ─► librdkafka's queue ─► cursors ─► message batches that are ready ─► fetcher_take

@@ -1,11 +1,11 @@
 /*
  * Topics of Kafka as a source: job:kafka.
  *
- *     discovery thread ── which partitions, from where ──► positions ◄── the store
- *                                                      │
- *     fetcher ─────────── message batches ─────────────────► block queue ──► blocks
+ *     discovery ── which partitions, from where ──► positions ◄── the store
+ *                                                       │
+ *     fetcher ──────────── message batches ───────► block queue ──► blocks
  *
- * The discovery thread and the fetcher have threads of their own. This file joins the parts, on the
+ * Discovery and the fetcher have a thread each. This file joins the parts, on the
  * coordinator's thread. Offsets are committed with the state, so each message counts once.
  * In a cluster, the source reads only the partitions of the instance's shards.
  */
@@ -37,7 +37,7 @@ struct kafka_source {
     struct discovery *discovery;
     struct block_queue block_queue;
     bool reports;       /* offsets go to the consumer group */
-    bool is_discovered; /* a partition list has succeeded in this run */
+    bool is_discovered; /* partitions were listed in this run */
     bool is_cut_off;    /* the last one has failed */
 
     /* Sets of shards. A job that runs alone has all of them. */
@@ -62,7 +62,7 @@ static const struct kafka_source *seen(const struct source *s)
 
 /* --- which partitions are read --- */
 
-/* If a partition list has used `start` for other shards, a new partition's oldest offset is not
+/* If a listing has used `start` for other shards, a new partition's oldest offset is not
  * known. */
 static struct kafka_partition *add_partition(struct kafka_source *s,
                                              const struct partition_list *found,

@@ -89,7 +89,7 @@ static void end_range(struct partition_cursor *t)
 }
 
 /* The cursor has all messages before an offset. */
-static inline void reach(struct partition_cursor *t, uint64_t offset)
+static inline void advance_to(struct partition_cursor *t, uint64_t offset)
 {
     t->is_sure = true;
     t->may_skip = false;
@@ -115,7 +115,7 @@ static void check_mark(struct partition_cursor *t, const struct message *m)
     if (position_after(m).mark_hash != t->at.mark_hash) {
         t->state = PARTITION_CURSOR_REPLACED;
     } else if (t->at.mark_end == t->at.next) {
-        reach(t, t->at.next);
+        advance_to(t, t->at.next);
     }
 }
 
@@ -128,7 +128,7 @@ void partition_cursor_message(struct partition_cursor *t, const struct message *
         check_mark(t, m);
         return;
     }
-    reach(t, m->offset);
+    advance_to(t, m->offset);
     if (t->state == PARTITION_CURSOR_DONE) {
         return;
     }
@@ -137,7 +137,7 @@ void partition_cursor_message(struct partition_cursor *t, const struct message *
     }
     messages_add(&open_message_batch(t)->messages, m);
     t->at.next = m->offset + 1;
-    reach(t, t->at.next);
+    advance_to(t, t->at.next);
 }
 
 void partition_cursor_end(struct partition_cursor *t, uint64_t offset)
@@ -149,7 +149,7 @@ void partition_cursor_end(struct partition_cursor *t, uint64_t offset)
         partition_cursor_out_of_range(t);
         return;
     }
-    reach(t, offset);
+    advance_to(t, offset);
     if (t->range->to == OFFSET_UNKNOWN) {
         t->at.next = offset;
         seal(t, true);

@@ -1,9 +1,9 @@
 /*
- * A partition list answers which partitions a source reads, where a new one begins, and where each
+ * A partition list says which partitions a source reads, where a new one begins, and where each
  * one ends now. It follows the source's settings: `topics` or `pattern`, `start`, `start_ms`, and
  * "offset.TOPIC-N".
  *
- * Owner: the thread that takes it, until it passes it on.
+ * Owner: the thread that makes it, until it passes it on.
  */
 #pragma once
 

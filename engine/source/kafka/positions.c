@@ -8,7 +8,7 @@
 /* The hash covers only what is kept of a message that is too large. */
 struct kafka_position position_after(const struct message *m)
 {
-    size_t size = m->value.size < MESSAGE_HEAD_BYTES ? m->value.size : MESSAGE_HEAD_BYTES;
+    size_t size = m->value.size < MESSAGE_HEADER_BYTES ? m->value.size : MESSAGE_HEADER_BYTES;
     uint64_t hash = hash_bytes_seeded(size > 0 ? m->value.data : "", size, (uint64_t)m->time_ms);
     return (struct kafka_position){m->offset + 1, m->offset + 1,
                                    m->raw_hash != 0 ? m->raw_hash : hash};

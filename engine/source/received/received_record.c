@@ -12,12 +12,12 @@ enum { AT_CONNECTION = 16, AT_TEXT = 24, AT_LINE_SIZE = 32 };
 
 static uint64_t checksum(const char *head, const void *bytes, size_t size, uint64_t seed)
 {
-    uint64_t of_head = hash_bytes_seeded(head + AT_SIZE, RECEIVED_HEAD_BYTES - AT_SIZE, seed);
-    return hash_bytes_seeded(bytes, size, of_head);
+    uint64_t of_header = hash_bytes_seeded(head + AT_SIZE, RECEIVED_HEADER_BYTES - AT_SIZE, seed);
+    return hash_bytes_seeded(bytes, size, of_header);
 }
 
 void received_record_encode(const struct received_record *r, uint64_t seed, const void *bytes,
-                            char head[RECEIVED_HEAD_BYTES])
+                            char head[RECEIVED_HEADER_BYTES])
 {
     check(r->size <= RECEIVED_BYTES_MAX);
     bytes_put_u32(head + AT_SIZE, r->size);
@@ -30,7 +30,7 @@ void received_record_encode(const struct received_record *r, uint64_t seed, cons
     bytes_put_u64(head + AT_SUM, checksum(head, bytes, r->size, seed));
 }
 
-bool received_record_decode(const char head[RECEIVED_HEAD_BYTES], struct received_record *r)
+bool received_record_decode(const char head[RECEIVED_HEADER_BYTES], struct received_record *r)
 {
     unsigned kind = (unsigned char)head[AT_KIND];
     *r = (struct received_record){
@@ -44,8 +44,8 @@ bool received_record_decode(const char head[RECEIVED_HEAD_BYTES], struct receive
     return kind >= RECEIVED_LINES && kind <= RECEIVED_PART && r->size <= RECEIVED_BYTES_MAX;
 }
 
-bool received_record_is_whole(const char head[RECEIVED_HEAD_BYTES], const void *bytes, size_t size,
-                              uint64_t seed)
+bool received_record_is_whole(const char head[RECEIVED_HEADER_BYTES], const void *bytes,
+                              size_t size, uint64_t seed)
 {
     return bytes_get_u64(head + AT_SUM) == checksum(head, bytes, size, seed);
 }
@@ -56,7 +56,7 @@ bool received_record_is_whole(const char head[RECEIVED_HEAD_BYTES], const void *
 #define KEPT_BYTES_MAX (4 * STEP_BYTES)
 
 #define WINDOW_BYTES_MAX                                                                           \
-    (RECEIVED_HEAD_BYTES + RECEIVED_BYTES_MAX + STEP_BYTES + LIMIT_TEXT_PADDING)
+    (RECEIVED_HEADER_BYTES + RECEIVED_BYTES_MAX + STEP_BYTES + LIMIT_TEXT_PADDING)
 
 void received_walk_init(struct received_walk *w)
 {
@@ -116,17 +116,17 @@ static int fill(struct received_walk *w, size_t size, struct error *e)
 int received_walk_next(struct received_walk *w, struct received_record *record, struct slice *bytes,
                        struct error *e)
 {
-    int rc = fill(w, RECEIVED_HEAD_BYTES, e);
+    int rc = fill(w, RECEIVED_HEADER_BYTES, e);
     if (rc != 0) {
         return rc;
     }
-    if (held(w) < RECEIVED_HEAD_BYTES) {
+    if (held(w) < RECEIVED_HEADER_BYTES) {
         return held(w) == 0 ? 0 : MILL_ENOENT;
     }
     if (!received_record_decode(here(w), record)) {
         return MILL_ECORRUPT;
     }
-    size_t size = RECEIVED_HEAD_BYTES + (size_t)record->size;
+    size_t size = RECEIVED_HEADER_BYTES + (size_t)record->size;
     rc = fill(w, size, e);
     if (rc != 0) {
         return rc;
@@ -134,7 +134,7 @@ int received_walk_next(struct received_walk *w, struct received_record *record, 
     if (held(w) < size) {
         return MILL_ENOENT;
     }
-    *bytes = (struct slice){here(w) + RECEIVED_HEAD_BYTES, record->size};
+    *bytes = (struct slice){here(w) + RECEIVED_HEADER_BYTES, record->size};
     if (!received_record_is_whole(here(w), bytes->data, bytes->size,
                                   received_seed(w->key, w->at))) {
         return MILL_ECORRUPT;

@@ -29,7 +29,7 @@ enum received_kind {
     RECEIVED_PART,      /**< a part of an unfinished line; it has no text */
 };
 
-#define RECEIVED_HEAD_BYTES     40
+#define RECEIVED_HEADER_BYTES   40
 #define RECEIVED_BYTES_MAX      ((size_t)LIMIT_RECORD_BYTES_MAX + 2) /* a line with its end */
 #define RECEIVED_TOO_LONG_BYTES 4096 /* what is kept of a line that is too long */
 
@@ -51,13 +51,13 @@ static inline uint64_t received_text_bytes(const struct received_record *r)
 
 /** @param seed  of the log and the place: received_seed() */
 void received_record_encode(const struct received_record *r, uint64_t seed, const void *bytes,
-                            char head[RECEIVED_HEAD_BYTES]);
+                            char head[RECEIVED_HEADER_BYTES]);
 /** Read the fields, as the walk and tests do. Only those are checked that a reader relies on.
- * @return false: it is no head */
-bool received_record_decode(const char head[RECEIVED_HEAD_BYTES], struct received_record *r);
-/** Whether the checksum fits the head, the bytes and the place: for the walk and tests. */
-bool received_record_is_whole(const char head[RECEIVED_HEAD_BYTES], const void *bytes, size_t size,
-                              uint64_t seed);
+ * @return false: it is no header */
+bool received_record_decode(const char head[RECEIVED_HEADER_BYTES], struct received_record *r);
+/** Whether the checksum fits the header, the bytes and the place: for the walk and tests. */
+bool received_record_is_whole(const char head[RECEIVED_HEADER_BYTES], const void *bytes,
+                              size_t size, uint64_t seed);
 
 /** @param key  of the log  @param at  the record's place in it */
 static inline uint64_t received_seed(uint64_t key, uint64_t at)

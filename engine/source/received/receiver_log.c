@@ -12,7 +12,7 @@
 /* The index leads readers to a record at most so far before what they look for. */
 #define INDEX_STEP_BYTES ((uint64_t)64 * KIB)
 
-#define APPEND_BYTES_MAX (RECEIVED_HEAD_BYTES + RECEIVED_BYTES_MAX)
+#define APPEND_BYTES_MAX (RECEIVED_HEADER_BYTES + RECEIVED_BYTES_MAX)
 
 /* Memory that is kept between records. A large one may have needed more. */
 #define KEPT_BYTES_MAX ((size_t)4 * LIMIT_RECEIVE_BYTES)
@@ -186,7 +186,7 @@ static bool has_room(struct receiver_log *l, size_t size)
 {
     pthread_mutex_lock(&l->lock);
     uint64_t bytes = l->segments.count == 0 ? 0 : l->end - l->segments.items[0]->start;
-    bool has = bytes + RECEIVED_HEAD_BYTES + size <= l->bytes_max;
+    bool has = bytes + RECEIVED_HEADER_BYTES + size <= l->bytes_max;
     pthread_mutex_unlock(&l->lock);
     return has;
 }
@@ -234,7 +234,7 @@ static int prepare_segment(struct receiver_log *l, struct error *e)
 
 static int encode(struct receiver_log *l, const struct received_record *r, const void *bytes)
 {
-    char head[RECEIVED_HEAD_BYTES];
+    char head[RECEIVED_HEADER_BYTES];
     received_record_encode(r, received_seed(l->options.key, l->end), bytes, head);
     buffer_trim(&l->record, KEPT_BYTES_MAX);
     int rc = buffer_append(&l->record, head, sizeof head);
@@ -442,14 +442,14 @@ uint64_t receiver_log_segment_start(struct receiver_log *l)
     return start;
 }
 
-static struct receiver_place place_in(const struct receiver_segment *g, uint64_t at)
+static struct receiver_position position_in(const struct receiver_segment *g, uint64_t at)
 {
-    return (struct receiver_place){g->start, g->text, at, g->end};
+    return (struct receiver_position){g->start, g->text, at, g->end};
 }
 
-struct receiver_place receiver_log_find(struct receiver_log *l, uint64_t text)
+struct receiver_position receiver_log_find(struct receiver_log *l, uint64_t text)
 {
-    struct receiver_place place = {0};
+    struct receiver_position place = {0};
     pthread_mutex_lock(&l->lock);
     uint32_t low = 0;
     uint32_t high = l->index_count;
@@ -463,15 +463,15 @@ struct receiver_place receiver_log_find(struct receiver_log *l, uint64_t text)
     }
     if (low > 0) {
         uint64_t at = l->index[low - 1].at;
-        place = place_in(receiver_segments_at(&l->segments, at), at);
+        place = position_in(receiver_segments_at(&l->segments, at), at);
     } else if (l->segments.count > 0) {
-        place = place_in(l->segments.items[0], l->segments.items[0]->start);
+        place = position_in(l->segments.items[0], l->segments.items[0]->start);
     }
     pthread_mutex_unlock(&l->lock);
     return place;
 }
 
-bool receiver_log_next(struct receiver_log *l, struct receiver_place *place)
+bool receiver_log_next(struct receiver_log *l, struct receiver_position *place)
 {
     bool found = false;
     pthread_mutex_lock(&l->lock);
@@ -479,7 +479,7 @@ bool receiver_log_next(struct receiver_log *l, struct receiver_place *place)
         const struct receiver_segment *g = l->segments.items[i];
         found = g->start > place->start;
         if (found) {
-            *place = place_in(g, g->start);
+            *place = position_in(g, g->start);
         }
     }
     pthread_mutex_unlock(&l->lock);

@@ -31,7 +31,7 @@
 struct receiver_log; /* opaque */
 
 /** A record to begin reading at. */
-struct receiver_place {
+struct receiver_position {
     uint64_t start; /**< of the segment */
     uint64_t text;  /**< of the segment: with `start`, its name */
     uint64_t at;    /**< of the record */
@@ -76,8 +76,8 @@ uint64_t receiver_log_segment_start(struct receiver_log *l);
 
 /** For readers: the record that has a place of the text; at the text's end, the log's end. The
  * place must not be released. */
-struct receiver_place receiver_log_find(struct receiver_log *l, uint64_t text);
+struct receiver_position receiver_log_find(struct receiver_log *l, uint64_t text);
 /** The next segment's first record. @return false: there is none yet */
-bool receiver_log_next(struct receiver_log *l, struct receiver_place *place);
+bool receiver_log_next(struct receiver_log *l, struct receiver_position *place);
 /** As it was opened with. */
 const struct receiver_log_options *receiver_log_options_of(const struct receiver_log *l);

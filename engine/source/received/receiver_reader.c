@@ -29,7 +29,7 @@ struct receiver_reader {
     struct source_reader base;
     struct source_block block;
     struct receiver_log *log;
-    struct receiver_place place;
+    struct receiver_position place;
     struct received_walk walk;
     struct disk_file file;
     bool is_open;

@@ -13,7 +13,7 @@
 
 typedef int (*rename_fn)(const char *from, const char *to);
 
-static const rename_fn ways[] = {file_rename_new, file_rename_new_by_link, file_rename_new_by_look};
+static const rename_fn ways[] = {file_rename_new, file_rename_new_by_link, file_rename_new_by_stat};
 
 struct fixture {
     char *folder;
@@ -118,7 +118,7 @@ static void a_folder_cannot_be_linked_but_looked_at(void **state)
     struct fixture *x = *state;
     assert_int_equal(mkdir(x->from, 0777), 0);
     assert_int_equal(file_rename_new_by_link(x->from, x->to), ENOSYS);
-    assert_int_equal(file_rename_new_by_look(x->from, x->to), 0);
+    assert_int_equal(file_rename_new_by_stat(x->from, x->to), 0);
     assert_int_equal(access(x->to, F_OK), 0);
 }
 

@@ -54,7 +54,7 @@ static void one_that_ends_well_rests(void **state)
     begin(&w, "true", NULL);
     child_start(&w.child); /* it runs already */
     uv_run(&w.loop, UV_RUN_DEFAULT);
-    assert_true(w.ends == 1 && w.child.state == CHILD_RESTS && w.child.code == 0);
+    assert_true(w.ends == 1 && w.child.state == CHILD_IDLE && w.child.code == 0);
     child_start(&w.child);
     assert_int_equal(w.child.state, CHILD_RUNS);
     end(&w);
@@ -70,11 +70,11 @@ static void one_that_fails_is_started_again_later_and_later(void **state)
         assert_true(w.child.state == CHILD_WAITS && w.child.failures == i && w.child.code == 1);
     }
     assert_in_range(uv_timer_get_due_in(w.child.wait), 1500, 2499); /* 2 s, and its jitter */
-    child_start(&w.child); /* at once */
+    child_start(&w.child);                                          /* at once */
     assert_int_equal(w.child.state, CHILD_RUNS);
     uv_run(&w.loop, UV_RUN_DEFAULT);
     child_stop(&w.child);
-    assert_int_equal(w.child.state, CHILD_RESTS);
+    assert_int_equal(w.child.state, CHILD_IDLE);
     end(&w);
 }
 
@@ -85,11 +85,11 @@ static void one_that_is_stopped_stays_so(void **state)
     begin(&w, "sleep", "1000");
     child_stop(&w.child);
     uv_run(&w.loop, UV_RUN_DEFAULT);
-    assert_true(w.child.state == CHILD_RESTS && w.child.is_stopped && w.child.code == 0);
+    assert_true(w.child.state == CHILD_IDLE && w.child.is_stopped && w.child.code == 0);
     child_start(&w.child);
     uv_process_kill(w.child.process, SIGTERM); /* somebody else does it */
     uv_run(&w.loop, UV_RUN_DEFAULT);
-    assert_true(w.child.state == CHILD_RESTS && !w.child.is_stopped);
+    assert_true(w.child.state == CHILD_IDLE && !w.child.is_stopped);
     child_start(&w.child);
     uv_process_kill(w.child.process, SIGSEGV);
     uv_run(&w.loop, UV_RUN_DEFAULT);
@@ -97,7 +97,7 @@ static void one_that_is_stopped_stays_so(void **state)
     child_start(&w.child);
     child_kill(&w.child);
     uv_run(&w.loop, UV_RUN_DEFAULT);
-    assert_true(w.ends == 4 && w.child.state == CHILD_RESTS);
+    assert_true(w.ends == 4 && w.child.state == CHILD_IDLE);
     end(&w);
 }
 

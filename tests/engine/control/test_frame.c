@@ -59,7 +59,7 @@ static void a_large_frame_is_refused_by_its_first_bytes(void **state)
     (void)state;
     struct buffer b = make_request();
     struct control_frame frame;
-    size_t map_size = b.size - CONTROL_HEAD_BYTES;
+    size_t map_size = b.size - CONTROL_HEADER_BYTES;
     assert_int_equal(find(b.data, b.size, map_size, &frame), 1);
     assert_int_equal(find(b.data, b.size, map_size - 1, &frame), MILL_ELIMIT);
     assert_int_equal(find("\xff\xff\xff\xff", 4, LIMIT_CONTROL_REQUEST_BYTES, &frame), MILL_ELIMIT);

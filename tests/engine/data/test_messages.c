@@ -61,7 +61,7 @@ static void of_one_that_is_too_large_the_head_is_kept(void **state)
     OWNED char *bytes = memory_zero(1, LIMIT_RECORD_BYTES_MAX + 1);
     OWNED_MESSAGES m = some_messages(0);
     messages_add(&m, &(struct message){.value = {bytes, LIMIT_RECORD_BYTES_MAX + 1}});
-    assert_int_equal(messages_get(&m, 0).value.size, MESSAGE_HEAD_BYTES);
+    assert_int_equal(messages_get(&m, 0).value.size, MESSAGE_HEADER_BYTES);
     assert_string_equal(messages_get(&m, 0).fault, "the message is larger than 16 MiB");
 }
 

@@ -37,12 +37,12 @@ static struct graph_segment lists(void)
 }
 
 static void check_place(const struct graph_segment *s, uint32_t op, uint32_t pending,
-                        struct graph_place wanted)
+                        struct graph_location wanted)
 {
     struct graph_output outputs[] = {{.operator_id = 9}};
     struct graph g = {.outputs = outputs, .output_count = 1};
     struct mill_control c = {.op = op, .depth = pending};
-    struct graph_place at = graph_place_of(&g, s, &c);
+    struct graph_location at = graph_location_of(&g, s, &c);
     assert_int_equal(at.doing, wanted.doing);
     assert_int_equal(at.operator_id, wanted.operator_id);
     assert_int_equal(at.depth, wanted.depth);
@@ -52,38 +52,40 @@ static void an_operator_is_as_deep_as_the_lists_around_it(void **state)
 {
     (void)state;
     struct graph_segment s = lists();
-    check_place(&s, 3, 0, (struct graph_place){DOING_OPERATOR, 3, 0});
-    check_place(&s, 5, 0, (struct graph_place){DOING_OPERATOR, 5, 0});
-    check_place(&s, 7, 0, (struct graph_place){DOING_OPERATOR, 7, 1});
-    check_place(&s, 8, 0, (struct graph_place){DOING_OPERATOR, 8, 2});
-    check_place(&s, 9, 0, (struct graph_place){DOING_OPERATOR, 9, 2});
-    check_place(&s, 4, 0, (struct graph_place){DOING_OPERATOR, 4, 0}); /* a stage's, as head */
+    check_place(&s, 3, 0, (struct graph_location){DOING_OPERATOR, 3, 0});
+    check_place(&s, 5, 0, (struct graph_location){DOING_OPERATOR, 5, 0});
+    check_place(&s, 7, 0, (struct graph_location){DOING_OPERATOR, 7, 1});
+    check_place(&s, 8, 0, (struct graph_location){DOING_OPERATOR, 8, 2});
+    check_place(&s, 9, 0, (struct graph_location){DOING_OPERATOR, 9, 2});
+    check_place(&s, 4, 0, (struct graph_location){DOING_OPERATOR, 4, 0}); /* a stage's, as head */
 }
 
 static void an_element_is_one_list_deeper_than_what_gave_it(void **state)
 {
     (void)state;
     struct graph_segment s = lists();
-    check_place(&s, 5 + MILL_IN_LIST, 0, (struct graph_place){DOING_ELEMENT, 5, 1});
-    check_place(&s, 7 + MILL_IN_LIST, 0, (struct graph_place){DOING_ELEMENT, 7, 2});
-    check_place(&s, 7 + MILL_IN_LIST + MILL_READING, 0, (struct graph_place){DOING_ELEMENT, 7, 2});
+    check_place(&s, 5 + MILL_IN_LIST, 0, (struct graph_location){DOING_ELEMENT, 5, 1});
+    check_place(&s, 7 + MILL_IN_LIST, 0, (struct graph_location){DOING_ELEMENT, 7, 2});
+    check_place(&s, 7 + MILL_IN_LIST + MILL_READING, 0,
+                (struct graph_location){DOING_ELEMENT, 7, 2});
     /* The loop has not yet come to where C sent it. */
-    check_place(&s, 0, 1, (struct graph_place){DOING_ELEMENT, 5, 1});
-    check_place(&s, MILL_READING, 2, (struct graph_place){DOING_ELEMENT, 7, 2});
-    check_place(&s, 5 + MILL_IN_LIST + MILL_READING, 2, (struct graph_place){DOING_ELEMENT, 7, 2});
+    check_place(&s, 0, 1, (struct graph_location){DOING_ELEMENT, 5, 1});
+    check_place(&s, MILL_READING, 2, (struct graph_location){DOING_ELEMENT, 7, 2});
+    check_place(&s, 5 + MILL_IN_LIST + MILL_READING, 2,
+                (struct graph_location){DOING_ELEMENT, 7, 2});
 }
 
 static void a_record_is_read_for_who_would_have_had_it(void **state)
 {
     (void)state;
     struct graph_segment s = lists();
-    check_place(&s, 0, 0, (struct graph_place){DOING_RECORD, 3, 0});
+    check_place(&s, 0, 0, (struct graph_location){DOING_RECORD, 3, 0});
     s.terminal = TERMINAL_TEE; /* which has no operator: it must not be taken for number 0 */
-    check_place(&s, MILL_READING, 0, (struct graph_place){DOING_RECORD, 3, 0});
+    check_place(&s, MILL_READING, 0, (struct graph_location){DOING_RECORD, 3, 0});
     struct graph_segment bare = {.terminal = TERMINAL_OUTPUT};
-    check_place(&bare, MILL_READING, 0, (struct graph_place){DOING_RECORD, 9, 0});
+    check_place(&bare, MILL_READING, 0, (struct graph_location){DOING_RECORD, 9, 0});
     bare = (struct graph_segment){.terminal = TERMINAL_TEE, .input_operator = 2};
-    check_place(&bare, MILL_READING, 0, (struct graph_place){DOING_RECORD, 2, 0});
+    check_place(&bare, MILL_READING, 0, (struct graph_location){DOING_RECORD, 2, 0});
 }
 
 static void a_segment_ends_at_a_stage_s_or_an_output_s_operator(void **state)

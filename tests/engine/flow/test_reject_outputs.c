@@ -3,7 +3,7 @@
 #include "flow/reject_outputs.h"
 #include "testing.h"
 
-static struct graph graph_with(bool has_windows, enum late_choice late, struct arena *arena)
+static struct graph graph_with(bool has_windows, enum on_late late, struct arena *arena)
 {
     static struct graph_output output = {.kind = "print", .label = "print at job.lua:1"};
     static struct graph_stage stages[1];

@@ -4,10 +4,10 @@
 #include "identity_world.h"
 
 /* Twice: for any versions. */
-static enum graph_reach reach_of(const char *can, char function)
+static enum graph_migrates reach_of(const char *can, char function)
 {
     const char *found = strchr(can, function);
-    return found == NULL ? REACH_NONE : found[1] == function ? REACH_ANY : REACH_NEXT;
+    return found == NULL ? MIGRATES_NONE : found[1] == function ? MIGRATES_ANY : MIGRATES_NEXT;
 }
 
 /* Start a script whose operator has a version. @param can  "" or what it has: ">" migrate, "<"

@@ -204,9 +204,9 @@ static void what_an_output_that_is_gone_left_open_is_given_up(void **state)
     assert_int_equal(disk_make_folder(&w->disk, "out/" WORLD_HIDDEN, NULL), 0);
     put_file(w, "out/" WORLD_HIDDEN "/open-4-0000000002", "[1]\n");
     give_up_begin(&g, &w->place);
-    assert_int_equal(give_up_gone(&g, 9, NULL), 0);
+    assert_int_equal(give_up_removed(&g, 9, NULL), 0);
     assert_int_equal(g.manifests, 0);
-    assert_int_equal(give_up_gone(&g, 4, NULL), 0);
+    assert_int_equal(give_up_removed(&g, 4, NULL), 0);
     assert_int_equal(give_up_commit(&g, NULL), 0);
     give_up_end(&g);
     expect_file(w, "data/given_up/0000000002-4-open-4-0000000002", "[1]\n");
@@ -220,11 +220,11 @@ static int begin(void **state)
 {
     int rc = output_world_begin(state);
     struct output_world *w = *state;
-    w->place = (struct output_place){.disk = &w->disk,
-                                     .data_folder = "data",
-                                     .outbox = "data/outbox",
-                                     .store_id = WORLD_STORE_ID,
-                                     .store = w->store};
+    w->place = (struct output_env){.disk = &w->disk,
+                                   .data_folder = "data",
+                                   .outbox = "data/outbox",
+                                   .store_id = WORLD_STORE_ID,
+                                   .store = w->store};
     return rc;
 }
 

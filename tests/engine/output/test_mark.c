@@ -35,13 +35,13 @@ static void the_options_that_a_refusal_names_settle_it(void **state)
         int named = 0;
         for (enum override_kind kind = 0; kind < OVERRIDE_COUNT; kind++) {
             bool is_named = strstr(e.message, override_option(kind)) != NULL;
-            assert_true(!is_named || mark_is_settled_by(cases[i].verdict, kind));
+            assert_true(!is_named || mark_is_resolved_by(cases[i].verdict, kind));
             named += is_named;
         }
         assert_int_equal(named > 0, cases[i].verdict != MARK_GOOD);
     }
-    assert_false(mark_is_settled_by(MARK_FOREIGN, OVERRIDE_PUBLISH_AGAIN));
-    assert_false(mark_is_settled_by(MARK_MISSING, OVERRIDE_ADOPT));
+    assert_false(mark_is_resolved_by(MARK_FOREIGN, OVERRIDE_PUBLISH_AGAIN));
+    assert_false(mark_is_resolved_by(MARK_MISSING, OVERRIDE_ADOPT));
 }
 
 static void a_mark_says_where_to_go_on(void **state)

@@ -17,7 +17,7 @@ static void rows_of_a_file_come_back_whole(void **state)
     }
     assert_int_equal(disk_replace(&w->disk, "data/rows", bytes.data, bytes.size, NULL), 0);
 
-    struct output_place place = {.disk = &w->disk};
+    struct output_env place = {.disk = &w->disk};
     struct publication p = {
         .place = &place, .manifest = &(struct manifest){0}, .path = "data/rows"};
     struct outbox_rows rows;

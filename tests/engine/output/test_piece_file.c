@@ -20,7 +20,7 @@ struct world {
     struct disk disk;
     char *folder; /* of the real disk */
     char *path;
-    struct output_place place;
+    struct output_env place;
     struct output output;
     struct rows_outlet *outlet;
     struct mill_rows rows[WORKERS];
@@ -31,7 +31,7 @@ struct world {
 static void use_outbox(struct world *w, const char *folder)
 {
     static const struct output_ops ops = {.writes_pieces = true};
-    w->place = (struct output_place){.disk = &w->disk, .outbox = folder};
+    w->place = (struct output_env){.disk = &w->disk, .outbox = folder};
     w->output = (struct output){.ops = &ops, .place = &w->place, .number = 2};
     w->path = text_path(folder, "0000000007-2");
     buffer_init(&w->encoded, MANIFEST_BYTES_MAX);

@@ -26,10 +26,10 @@ static void a_mark_is_written_again_when_it_is_due(void **state)
     assert_int_equal(fake_publish(&f, w, 1), 0);
     assert_in_range(remotes_due_us(&f.all) - clock_elapsed_us(), 1, 60000000);
     t.mark.epoch = 0;
-    assert_int_equal(remotes_rest(&f.all, &w->error), 0);
+    assert_int_equal(remotes_maintain(&f.all, &w->error), 0);
     assert_int_equal(t.mark.epoch, 0);
     f.remote.renew_us = 0;
-    assert_int_equal(remotes_rest(&f.all, &w->error), 0);
+    assert_int_equal(remotes_maintain(&f.all, &w->error), 0);
     assert_int_equal(t.mark.epoch, 1);
     fake_close(&f);
 }

@@ -78,8 +78,8 @@ static void its_script_is_known_too(void **state)
     close(fd);
     assert_int_equal(lock_file_take(folder, NULL, &fd, NULL), 0); /* to read the data */
     close(fd);
-    struct lock_look look;
-    lock_file_look(folder, &look);
+    struct lock_status look;
+    lock_file_read(folder, &look);
     assert_true(!look.is_held && look.pid == 0);
     assert_string_equal(look.script, "/jobs/a.lua");
     memory_free(look.script);
@@ -88,12 +88,12 @@ static void its_script_is_known_too(void **state)
 static void a_look_takes_nothing(void **state)
 {
     (void)state;
-    struct lock_look look;
-    lock_file_look(folder, &look);
+    struct lock_status look;
+    lock_file_read(folder, &look);
     assert_true(!look.is_held && look.pid == 0 && look.script == NULL);
     assert_int_equal(folder_count(folder), 0);
     pid_t child = lock_holder_begin(folder, SIG_DFL);
-    lock_file_look(folder, &look);
+    lock_file_read(folder, &look);
     assert_true(look.is_held && look.pid == child && look.script == NULL);
     finish(child);
 }

@@ -11,7 +11,7 @@ static const struct graph graph = {.outputs = &described, .output_count = 1};
 
 static void *show_seven(void *unused)
 {
-    static const struct output_place place;
+    static const struct output_env place;
     struct output output = {.graph = &described};
     struct manifest m = {.rows = {"\0\0\0\1\7", 5}, .byte_count = 5, .row_count = 1};
     assert_int_equal(

@@ -19,7 +19,7 @@ static bool learn(char separator, const char *text)
     static struct csv_field values[3];
     struct csv_dialect dialect = {.separator = separator};
     enum number_mark mark = separator == ';' ? NUMBER_MARK_OPEN : NUMBER_MARK_USUAL;
-    struct field_form given = {.mark = mark};
+    struct field_format given = {.mark = mark};
     fields[0] = (struct field){.name = {"n", 1}, .type = FIELD_NUMBER};
     fields[1] = (struct field){.name = {"t", 1}, .type = FIELD_TIME};
     fields[2] = (struct field){.name = {"s", 1}, .type = FIELD_STRING};

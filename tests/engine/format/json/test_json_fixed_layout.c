@@ -177,11 +177,10 @@ static void the_widest_layout_has_room(void **state)
     OWNED_BUFFER line = {.max = 8 * KIB};
     for (int i = 0; i < JSON_FIXED_LAYOUT_VALUES_MAX; i++) {
         assert_int_equal(buffer_printf(&line, "%c\"%0*d\":\"%0*d\"", i == 0 ? '{' : ',',
-                                       JSON_PLACE_BYTES - 4, i, JSON_FIXED_LAYOUT_VALUE_BYTES - 2,
-                                       i),
+                                       JSON_KEY_BYTES - 4, i, JSON_FIXED_LAYOUT_VALUE_BYTES - 2, i),
                          0);
     }
-    assert_int_equal(buffer_printf(&line, "%*s", JSON_PLACE_BYTES, "}"), 0);
+    assert_int_equal(buffer_printf(&line, "%*s", JSON_KEY_BYTES, "}"), 0);
     struct reading r;
     begin(&r);
     teach(&r, line.data);

@@ -32,7 +32,7 @@ static void a_part_can_be_published_again(void **state)
 static void dead_letters_are_where_the_data_folder_is(void **state)
 {
     struct output_world *w = *state;
-    const struct output_place place = {.disk = &w->disk, .data_folder = "moved"};
+    const struct output_env place = {.disk = &w->disk, .data_folder = "moved"};
     struct manifest m = {.output = REJECT_OUTPUTS_DEAD_NUMBER, .folder = {"old/dead_letters", 16}};
     struct target t;
     part_target(&place, &m, &t);

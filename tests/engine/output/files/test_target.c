@@ -362,7 +362,7 @@ static void what_nobody_names_is_swept(void **state)
     write(w, HIDDEN "/epoch-1-0000000003", "x");
     write(w, HIDDEN "/epoch-1-0000000004", "x");
     write(w, HIDDEN "/STORE.tmp", "x");
-    assert_int_equal(target_sweep(&w->target, keep_one, &asked, NULL), 0);
+    assert_int_equal(target_clean_up(&w->target, keep_one, &asked, NULL), 0);
     assert_int_equal(asked, 3);
     assert_true(exists(w, HIDDEN "/epoch-1-0000000003"));
     assert_false(exists(w, HIDDEN "/epoch-1-0000000004"));
@@ -377,7 +377,7 @@ static void a_sweep_that_fails_says_so(void **state)
     assert_int_equal(open_at(w, 0), 0);
     write(w, HIDDEN "/epoch-1-0000000004", "x");
     fake_disk_fail(w->fake, 2, MILL_EIO);
-    assert_int_equal(target_sweep(&w->target, keep_one, &asked, &w->error), MILL_EIO);
+    assert_int_equal(target_clean_up(&w->target, keep_one, &asked, &w->error), MILL_EIO);
 }
 
 static void removing_takes_the_store_s_own_only(void **state)

@@ -22,7 +22,7 @@ struct world {
     char *data;
     struct disk disk;
     struct store *store;
-    struct output_place place;
+    struct output_env place;
 };
 
 static char *path_of(const struct world *w, const char *name)
@@ -37,7 +37,7 @@ static int begin(void **state)
     w->disk = disk_real;
     w->store = store_create_memory();
     w->data = path_of(w, "data");
-    w->place = (struct output_place){
+    w->place = (struct output_env){
         .disk = &w->disk, .data_folder = w->data, .store_id = STORE_ID, .store = w->store};
     *state = w;
     return 0;

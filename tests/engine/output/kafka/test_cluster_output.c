@@ -5,7 +5,7 @@
 static void it_has_no_manifest_and_no_target_to_reach(void **state)
 {
     (void)state;
-    struct output_place place = {.share = &(struct share){0}};
+    struct output_env place = {.share = &(struct share){0}};
     struct graph_output graph = {.kind = "to_kafka"};
     struct output *o = NULL;
     OWNED_BUFFER manifest = {.max = KIB};

@@ -95,10 +95,10 @@ static void only_regular_files_and_links_to_them_count(void **state)
     assert_int_equal(f->list.files[0].size, 5);
     struct listed_file target;
     char *inner = text_path(sub, "inner");
-    assert_int_equal(file_look(inner, &target), 0);
+    assert_int_equal(file_stat(inner, &target), 0);
     assert_true(file_identity_equal(&target.identity, &f->list.files[0].identity));
-    assert_int_equal(file_look(pipe_path, &target), MILL_ENOENT);
-    assert_int_equal(file_look(dangling, &target), MILL_ENOENT);
+    assert_int_equal(file_stat(pipe_path, &target), MILL_ENOENT);
+    assert_int_equal(file_stat(dangling, &target), MILL_ENOENT);
     memory_free(inner);
     memory_free(sub);
     memory_free(pipe_path);
@@ -171,8 +171,8 @@ static void an_open_file_is_looked_at_by_its_descriptor(void **state)
     int fd = open(path, O_RDONLY);
     remove_file(f->folder, "a");
     struct listed_file file;
-    assert_int_equal(file_look(path, &file), MILL_ENOENT);
-    assert_int_equal(file_look_open(fd, &file), 0);
+    assert_int_equal(file_stat(path, &file), MILL_ENOENT);
+    assert_int_equal(file_fstat(fd, &file), 0);
     assert_int_equal(file.size, 3);
     close(fd);
     memory_free(path);

@@ -48,7 +48,7 @@ static void know(struct fixture *f, const uint64_t *sizes, uint32_t count, bool 
     struct file_list list = {.files = files, .count = count};
     struct file_moment when = {.now_ms = 1000000, .elapsed_us = 1};
     file_registry_match(&f->registry, &list, &when);
-    assert_int_equal(file_registry_settle(&f->registry, true, NULL), 0);
+    assert_int_equal(file_registry_finish(&f->registry, true, NULL), 0);
     memory_free(files);
 }
 

@@ -61,7 +61,7 @@ static void match(struct fixture *f)
 
 static void settle(struct fixture *f)
 {
-    assert_int_equal(file_registry_settle(&f->registry, true, NULL), 0);
+    assert_int_equal(file_registry_finish(&f->registry, true, NULL), 0);
 }
 
 /* A listing of which no file needs to be looked into. */
@@ -515,7 +515,7 @@ static void files_registered_as_never_stay_so(void **state)
     struct fixture *f = *state;
     put(f, "a", 10, 4, 1);
     match(f);
-    assert_int_equal(file_registry_settle(&f->registry, false, NULL), 0);
+    assert_int_equal(file_registry_finish(&f->registry, false, NULL), 0);
     assert_true(f->registry.source.was_polled);
     commit(f);
     restart(f);
@@ -705,7 +705,7 @@ static void when_all_numbers_are_given_it_says_so(void **state)
     f->registry.source.next_serial = UINT32_MAX - 2;
     put(f, "a", 10, 4, 1);
     match(f);
-    assert_int_equal(file_registry_settle(&f->registry, true, &e), MILL_ELIMIT);
+    assert_int_equal(file_registry_finish(&f->registry, true, &e), MILL_ELIMIT);
     assert_non_null(strstr(e.message, "no more can be numbered"));
 }
 

@@ -40,7 +40,7 @@ static const struct file_sample *take(struct fixture *f, const char *name)
 {
     struct listed_file listed = {0};
     char *path = text_path(f->folder, name);
-    assert_int_equal(file_look(path, &listed), 0);
+    assert_int_equal(file_stat(path, &listed), 0);
     const struct file_sample *s = file_sampler_take(f->sampler, path, &listed);
     memory_free(path);
     return s;

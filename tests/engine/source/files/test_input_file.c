@@ -35,7 +35,7 @@ static int end(void **state)
 static void know(struct fixture *f)
 {
     struct listed_file listed;
-    assert_int_equal(file_look(f->path, &listed), 0);
+    assert_int_equal(file_stat(f->path, &listed), 0);
     f->known.identity = listed.identity;
     f->known.size = listed.size;
     f->known.mtime_ns = listed.mtime_ns;

@@ -79,7 +79,7 @@ static void each_gives_back_what_was_packed(void **state)
     }
     for (enum file_kind kind = FILE_GZIP; kind <= FILE_BZIP2; kind++) {
         size_t size = pack(kind, text, SIZE, packed, 2 * SIZE);
-        assert_int_equal(file_form_packing(packed, size), kind);
+        assert_int_equal(file_format_packing(packed, size), kind);
         void *decoder = NULL;
         for (size_t step = 7; step <= SIZE; step = step * 11) {
             size_t got = 0;

@@ -178,7 +178,7 @@ static void a_packed_file_that_has_no_text_says_what_it_has(void **state)
     assert_int_equal(BZ2_bzBuffToBuffCompress(packed, &size, tar, sizeof tar, 1, 0, 0), BZ_OK);
     use(f, packed, size);
     text_stream_begin(&f->stream, &f->file, 0);
-    assert_string_equal(text_stream_form(f->stream)->what, "a tar archive");
+    assert_string_equal(text_stream_format(f->stream)->what, "a tar archive");
 }
 
 static void a_damaged_file_fails_where_it_is_damaged(void **state)

@@ -11,7 +11,7 @@
 
 static void expect_round_trip(const struct received_record *given)
 {
-    char head[RECEIVED_HEAD_BYTES];
+    char head[RECEIVED_HEADER_BYTES];
     char *bytes = memory_zero(given->size + 1, 1);
     struct received_record r;
     received_record_encode(given, SEED, bytes, head);
@@ -46,25 +46,25 @@ static void each_flipped_bit_is_found(void **state)
     (void)state;
     static const struct received_record given = {
         .kind = RECEIVED_LINES, .connection = 3, .text = 1000, .size = 6};
-    char all[RECEIVED_HEAD_BYTES + 6];
-    memcpy(all + RECEIVED_HEAD_BYTES, "a\nbc\n\n", 6);
-    received_record_encode(&given, SEED, all + RECEIVED_HEAD_BYTES, all);
+    char all[RECEIVED_HEADER_BYTES + 6];
+    memcpy(all + RECEIVED_HEADER_BYTES, "a\nbc\n\n", 6);
+    received_record_encode(&given, SEED, all + RECEIVED_HEADER_BYTES, all);
     for (size_t bit = 0; bit < sizeof all * 8; bit++) {
         struct received_record r;
         all[bit / 8] = (char)(all[bit / 8] ^ (1 << bit % 8));
         bool is_good = received_record_decode(all, &r) && r.size == 6 &&
-                       received_record_is_whole(all, all + RECEIVED_HEAD_BYTES, 6, SEED);
+                       received_record_is_whole(all, all + RECEIVED_HEADER_BYTES, 6, SEED);
         assert_false(is_good);
         all[bit / 8] = (char)(all[bit / 8] ^ (1 << bit % 8));
     }
-    assert_true(received_record_is_whole(all, all + RECEIVED_HEAD_BYTES, 6, SEED));
+    assert_true(received_record_is_whole(all, all + RECEIVED_HEADER_BYTES, 6, SEED));
 }
 
 static void a_record_belongs_to_its_place_in_its_log(void **state)
 {
     (void)state;
     static const struct received_record given = {.kind = RECEIVED_LINES, .size = 2};
-    char head[RECEIVED_HEAD_BYTES];
+    char head[RECEIVED_HEADER_BYTES];
     received_record_encode(&given, received_seed(7, 100), "a\n", head);
     assert_true(received_record_is_whole(head, "a\n", 2, received_seed(7, 100)));
     assert_false(received_record_is_whole(head, "a\n", 2, received_seed(7, 101)));
@@ -74,7 +74,7 @@ static void a_record_belongs_to_its_place_in_its_log(void **state)
 static void what_cannot_be_a_head_is_none(void **state)
 {
     (void)state;
-    char head[RECEIVED_HEAD_BYTES] = {0};
+    char head[RECEIVED_HEADER_BYTES] = {0};
     struct received_record r;
     assert_false(received_record_decode(head, &r)); /* what a torn file is filled up with */
     memset(head, 0xff, sizeof head);
@@ -130,13 +130,14 @@ static int end(void **state)
 /* A record of `size` times the letter. */
 static void add(struct fixture *f, char letter, size_t size)
 {
-    char *all = memory_alloc(RECEIVED_HEAD_BYTES + size);
-    memset(all + RECEIVED_HEAD_BYTES, letter, size);
+    char *all = memory_alloc(RECEIVED_HEADER_BYTES + size);
+    memset(all + RECEIVED_HEADER_BYTES, letter, size);
     struct received_record r = {.kind = RECEIVED_LINES, .size = (uint32_t)size};
-    received_record_encode(&r, received_seed(KEY, START + f->size), all + RECEIVED_HEAD_BYTES, all);
+    received_record_encode(&r, received_seed(KEY, START + f->size), all + RECEIVED_HEADER_BYTES,
+                           all);
     assert_int_equal(
-        disk_write(&f->x.disk, &f->file, all, RECEIVED_HEAD_BYTES + size, f->size, NULL), 0);
-    f->size += RECEIVED_HEAD_BYTES + size;
+        disk_write(&f->x.disk, &f->file, all, RECEIVED_HEADER_BYTES + size, f->size, NULL), 0);
+    f->size += RECEIVED_HEADER_BYTES + size;
     memory_free(all);
 }
 
@@ -181,7 +182,7 @@ static void records_of_any_size_come_in_order(void **state)
         assert_int_equal(next(f), 0);
         assert_int_equal(f->walk.at, START + f->size);
     }
-    walk_from(f, RECEIVED_HEAD_BYTES, f->size);
+    walk_from(f, RECEIVED_HEADER_BYTES, f->size);
     expect(f, 'b', 1);
 }
 
@@ -225,7 +226,7 @@ static void damage_ends_it(void **state)
     add(f, 'a', 7);
     uint64_t first = f->size;
     add(f, 'b', 9);
-    static const uint64_t places[] = {0, 8, 12, 20, RECEIVED_HEAD_BYTES};
+    static const uint64_t places[] = {0, 8, 12, 20, RECEIVED_HEADER_BYTES};
     for (size_t i = 0; i < sizeof places / sizeof *places; i++) {
         char byte = 0;
         size_t size = 1;

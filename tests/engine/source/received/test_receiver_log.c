@@ -30,7 +30,7 @@ static void what_is_appended_is_read(void **state)
     assert_int_equal(received_append(x, RECEIVED_BROKEN, 2, "half", 4), 0);
     received_lines(x, "c\n");
     assert_int_equal(receiver_log_text_end(x->log), 10);
-    assert_int_equal(receiver_log_end(x->log), 4 * RECEIVED_HEAD_BYTES + 11);
+    assert_int_equal(receiver_log_end(x->log), 4 * RECEIVED_HEADER_BYTES + 11);
     received_expect(x, 0, "a\nb\n[half]c\n");
     assert_int_equal(received_reopen(x, 0, 0), 0);
     received_expect(x, 0, "a\nb\n[half]c\n");

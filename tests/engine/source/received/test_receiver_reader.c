@@ -190,7 +190,7 @@ static void damage_is_named(void **state)
     struct received *x = *state;
     received_lines(x, "a\n");
     received_lines(x, "b\n");
-    received_harm(x, 0, 0, 2 * RECEIVED_HEAD_BYTES + 2, 1);
+    received_harm(x, 0, 0, 2 * RECEIVED_HEADER_BYTES + 2, 1);
     struct buffer all;
     struct source_done done;
     buffer_init(&all, 100);

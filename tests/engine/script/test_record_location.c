@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "job_world.h"
-#include "script/record_place.h"
+#include "script/record_location.h"
 
 static const struct reason *only_reason(struct job_world *j)
 {

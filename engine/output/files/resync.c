@@ -1,4 +1,4 @@
-#include "output/files/reclaim.h"
+#include "output/files/resync.h"
 
 #include <inttypes.h>
 
@@ -53,7 +53,7 @@ static int look_at_open_file(void *context, const struct open_file *f)
         return 0;
     }
     add_missing(m, f->roll.rows, f->roll.first_epoch);
-    return give_up_gone(&m->give_up, f->output, m->e);
+    return give_up_removed(&m->give_up, f->output, m->e);
 }
 
 /* For give_up_manifests, which is to give up nothing: a part that is missing next to a good STORE
@@ -104,7 +104,7 @@ static int claim_again(struct missing *m, bool is_lost)
  * @param count  out: files of later epochs, which are removed */
 static int go_back(struct missing *m, uint64_t *count)
 {
-    const struct output_place *place = m->give_up.place;
+    const struct output_env *place = m->give_up.place;
     int rc = target_remove_later(&m->target, place->epoch, count, m->e);
     if (rc == 0 && *count > 0) {
         log_warn("%s: %" PRIu64 " files of epochs after %" PRIu64
@@ -114,8 +114,7 @@ static int go_back(struct missing *m, uint64_t *count)
     return rc == 0 ? waiting_bring_back(place, &m->target, m->e) : rc;
 }
 
-int reclaim_folder(const struct output_place *place, const char *folder, bool again,
-                   struct error *e)
+int resync_folder(const struct output_env *place, const char *folder, bool again, struct error *e)
 {
     struct missing m = {.e = e};
     target_init(&m.target, place->disk, folder, place->store_id);

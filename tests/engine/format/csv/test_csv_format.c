@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "format/csv/csv_form.h"
+#include "format/csv/csv_format.h"
 #include "testing.h"
 
 static struct slice of(const char *text)
@@ -22,9 +22,9 @@ static struct slice line_at(struct slice text, size_t at)
 /* @param expected  the separator, the head, and the first row, with a blank between them */
 static void has_form_with(const char *text, const struct csv_hints *hints, const char *expected)
 {
-    struct csv_form form;
+    struct csv_format form;
     char shown[512];
-    (void)csv_form_find(of(text), hints, &form);
+    (void)csv_format_find(of(text), hints, &form);
     struct slice row = line_at(of(text), form.rows_at);
     snprintf(shown, sizeof shown, "%c%.*s %.*s %.*s", form.separator, form.rival != '\0',
              &form.rival, (int)form.head.size, form.head.data, (int)row.size, row.data);
@@ -137,12 +137,12 @@ static void rows_are_split_for_a_look_at_their_values(void **state)
     struct csv_field fields[2];
     size_t at = 4;
     (void)state;
-    assert_int_equal(csv_form_row(&dialect, false, text, &at, fields, 2), 2);
+    assert_int_equal(csv_format_row(&dialect, false, text, &at, fields, 2), 2);
     assert_true(slice_is(fields[0].text, "1,5"));
     assert_true(slice_is(fields[1].text, "x;y"));
-    assert_int_equal(csv_form_row(&dialect, false, text, &at, fields, 2), 2);
+    assert_int_equal(csv_format_row(&dialect, false, text, &at, fields, 2), 2);
     assert_true(slice_is(fields[1].text, "3"));
-    assert_int_equal(csv_form_row(&dialect, false, text, &at, fields, 2), 0);
+    assert_int_equal(csv_format_row(&dialect, false, text, &at, fields, 2), 0);
 }
 
 static void write_table(struct chance *r, char *into)
@@ -163,12 +163,12 @@ static void a_form_stays_when_the_text_grows(void **state)
     for (uint32_t round = 0; round < rounds(4000); round++) {
         char text[256];
         struct csv_hints hints = {.names = {names, round % 2}};
-        struct csv_form whole;
+        struct csv_format whole;
         write_table(&r, text);
-        (void)csv_form_find(of(text), &hints, &whole);
+        (void)csv_format_find(of(text), &hints, &whole);
         for (size_t size = 0; size < strlen(text); size++) {
-            struct csv_form part;
-            if (csv_form_find((struct slice){text, size}, &hints, &part)) {
+            struct csv_format part;
+            if (csv_format_find((struct slice){text, size}, &hints, &part)) {
                 assert_int_equal(part.rows_at, whole.rows_at);
                 assert_int_equal(part.separator, whole.separator);
                 assert_int_equal(part.rival, whole.rival);

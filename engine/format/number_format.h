@@ -37,7 +37,7 @@ enum number_shape {
 #define NUMBER_TEXT_MAX     100
 #define NUMBER_CURRENCY_MAX 4
 
-struct number_form {
+struct number_format {
     enum number_shape shape;
     uint32_t size; /**< of the text */
     char text[NUMBER_TEXT_MAX + 4];
@@ -50,4 +50,4 @@ struct number_form {
  * @param form  out: `text` is as JSON has it, but for NUMBER_NONE, and where nothing decides. Then
  *              its size is 0
  */
-void number_form_read(struct slice text, enum number_mark mark, struct number_form *form);
+void number_format_read(struct slice text, enum number_mark mark, struct number_format *form);

@@ -1,4 +1,4 @@
-#include "format/csv/csv_form.h"
+#include "format/csv/csv_format.h"
 
 #include <string.h>
 #include <strings.h>
@@ -45,7 +45,7 @@ static uint32_t count_most_names(const struct finder *f, const struct csv_line *
     return most;
 }
 
-/* --- the head --- */
+/* --- the header --- */
 
 /* "Orders of May,,": one text beside empty fields. @return the separator's number, or -1 */
 static int find_lone_text(const struct finder *f, const struct csv_line *l)
@@ -160,13 +160,13 @@ static uint32_t find_possible(const struct finder *f, const struct csv_line *hea
     return possible;
 }
 
-/* The separator with which the rows have as many fields as the head. Rows that fit with none of
+/* The separator with which the rows have as many fields as the header. Rows that fit with none of
  * those that are left say nothing.
  * @param from      the number of the first row
  * @param possible  a bit for each separator
  * @return whether no further row could change it */
 static bool find_separator(const struct finder *f, const struct csv_line *head, uint32_t from,
-                           uint32_t possible, struct csv_form *form)
+                           uint32_t possible, struct csv_format *form)
 {
     bool has_fit = false;
     for (uint32_t i = from; i < f->lines.count && count_set(possible) > 1; i++) {
@@ -186,10 +186,10 @@ static bool find_separator(const struct finder *f, const struct csv_line *head, 
     return others == 0 || f->lines.is_full;
 }
 
-/* --- the form --- */
+/* --- the format --- */
 
 /* "id, name, price": then blanks belong to the separator. */
-static bool is_padded(const struct csv_form *form)
+static bool is_padded(const struct csv_format *form)
 {
     struct csv_dialect d = {.separator = form->separator};
     struct csv_field field;
@@ -203,7 +203,7 @@ static bool is_padded(const struct csv_form *form)
     return all;
 }
 
-static void set_head(struct finder *f, uint32_t head, struct csv_form *form)
+static void set_head(struct finder *f, uint32_t head, struct csv_format *form)
 {
     const struct csv_line *l = &f->lines.items[head];
     form->head = l->text;
@@ -212,7 +212,7 @@ static void set_head(struct finder *f, uint32_t head, struct csv_form *form)
 }
 
 /* The script names the columns, so each line has as many fields. */
-static bool find_with_columns(struct finder *f, struct csv_form *form)
+static bool find_with_columns(struct finder *f, struct csv_format *form)
 {
     uint32_t count = f->hints->column_count;
     struct csv_line like = {.fields = {count, count, count, count}};
@@ -226,7 +226,7 @@ static bool find_with_columns(struct finder *f, struct csv_form *form)
     return find_separator(f, &like, has_head, all, form) && f->lines.items[0].is_whole;
 }
 
-static bool find_form(struct finder *f, struct csv_form *form)
+static bool find_format(struct finder *f, struct csv_format *form)
 {
     bool is_certain = false;
     if (f->lines.count == 0) {
@@ -262,16 +262,16 @@ static size_t take_separator_line(struct finder *f)
     return l.end;
 }
 
-/* The head of a W3C log is among its first lines, which begin with #.
+/* The header of a W3C log is among its first lines, which begin with #.
  * @return where the lines after them begin */
-static size_t pass_directives(const struct finder *f, size_t at, struct csv_form *form)
+static size_t pass_directives(const struct finder *f, size_t at, struct csv_format *form)
 {
     struct csv_line l = csv_line_read(&f->lines, at);
     while (w3c_is_directive(l.text)) {
         struct slice names;
         at = l.end;
         if (form->head.data == NULL && w3c_has_fields(l.text, &names)) {
-            *form = (struct csv_form){.is_w3c = true, .head = names, .rows_at = at};
+            *form = (struct csv_format){.is_w3c = true, .head = names, .rows_at = at};
             form->separator = w3c_separator(names, names);
             form->has_rows = l.is_whole;
         }
@@ -295,27 +295,27 @@ static void init_lines(struct csv_lines *l, struct slice text, const struct csv_
     }
 }
 
-bool csv_form_find(struct slice text, const struct csv_hints *hints, struct csv_form *form)
+bool csv_format_find(struct slice text, const struct csv_hints *hints, struct csv_format *form)
 {
     struct finder f = {.hints = hints};
     init_lines(&f.lines, text, hints);
-    *form = (struct csv_form){0};
+    *form = (struct csv_format){0};
     size_t at = pass_directives(&f, take_separator_line(&f), form);
     if (form->is_w3c && hints->column_count == 0) {
         return form->has_rows;
     }
-    *form = (struct csv_form){.rows_at = at};
+    *form = (struct csv_format){.rows_at = at};
     csv_lines_read(&f.lines, at, false);
-    bool is_certain = find_form(&f, form);
+    bool is_certain = find_format(&f, form);
     if (!is_certain) {
         csv_lines_read(&f.lines, at, true);
-        (void)find_form(&f, form);
+        (void)find_format(&f, form);
     }
     return is_certain;
 }
 
-uint32_t csv_form_row(const struct csv_dialect *dialect, bool is_multiline, struct slice text,
-                      size_t *at, struct csv_field *fields, uint32_t fields_max)
+uint32_t csv_format_row(const struct csv_dialect *dialect, bool is_multiline, struct slice text,
+                        size_t *at, struct csv_field *fields, uint32_t fields_max)
 {
     struct csv_hints hints = {
         .separator = dialect->separator, .escape = dialect->escape, .is_multiline = is_multiline};

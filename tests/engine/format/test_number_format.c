@@ -5,14 +5,14 @@
 #include <string.h>
 
 #include "base/memory.h"
-#include "format/number_form.h"
+#include "format/number_format.h"
 #include "testing.h"
 
 static enum number_shape read(const char *text, enum number_mark mark, char *into)
 {
-    struct number_form form;
+    struct number_format form;
     char *exact = exact_copy(text, strlen(text));
-    number_form_read((struct slice){exact, strlen(text)}, mark, &form);
+    number_format_read((struct slice){exact, strlen(text)}, mark, &form);
     snprintf(into, NUMBER_TEXT_MAX + 5, "%.*s", (int)form.size, form.text);
     memory_free(exact);
     return form.shape;
@@ -91,8 +91,8 @@ static void a_currency_is_told(void **state)
     (void)state;
     static const char *const texts[] = {"€ 12,50", "12,50 €", "-€12,50", "€-12,50", "(12,50 €)"};
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
-        struct number_form form;
-        number_form_read((struct slice){texts[i], strlen(texts[i])}, NUMBER_MARK_USUAL, &form);
+        struct number_format form;
+        number_format_read((struct slice){texts[i], strlen(texts[i])}, NUMBER_MARK_USUAL, &form);
         assert_int_equal(form.shape, NUMBER_COMMAS);
         assert_true(slice_is(form.currency, "€"));
         assert_int_equal(form.text[0] == '-', i >= 2);
@@ -112,8 +112,8 @@ static void others_are_no_numbers(void **state)
     }
     char digits[NUMBER_TEXT_MAX + 2];
     memset(digits, '1', sizeof digits);
-    struct number_form form;
-    number_form_read((struct slice){digits, sizeof digits}, NUMBER_MARK_USUAL, &form);
+    struct number_format form;
+    number_format_read((struct slice){digits, sizeof digits}, NUMBER_MARK_USUAL, &form);
     assert_int_equal(form.shape, NUMBER_NONE);
 }
 

@@ -1,4 +1,4 @@
-#include "script/record_place.h"
+#include "script/record_location.h"
 
 #include <string.h>
 
@@ -13,22 +13,23 @@
 #define LONG_US       100000
 #define KEY_BYTES_MAX ((size_t)8 * LIMIT_KEY_BYTES_MAX) /* as JSON */
 
-uint64_t record_place_offset(const struct host *h, uint64_t byte)
+uint64_t record_location_offset(const struct host *h, uint64_t byte)
 {
     const struct messages *m = h->position.messages;
     return m == NULL ? byte
                      : m->entries[messages_find(m, byte - h->position.text_offset, 0)].offset;
 }
 
-struct record_place record_place_find(const struct host *h, uint32_t index)
+struct record_location record_location_find(const struct host *h, uint32_t index)
 {
-    struct record_place p = {0};
+    struct record_location p = {0};
     const struct host_position *at = &h->position;
     switch (at->input) {
     case INPUT_LINES:
     case INPUT_RECORDS:
         p.record = (struct slice){h->input.lines[index].ptr, h->input.lines[index].len};
-        p.offset = record_place_offset(h, at->text_offset + (uint64_t)(p.record.data - at->text));
+        p.offset =
+            record_location_offset(h, at->text_offset + (uint64_t)(p.record.data - at->text));
         break;
     case INPUT_WORDS:
         p.record = splitter_line(at->splitter, index, &p.ordinal);
@@ -49,7 +50,7 @@ struct record_place record_place_find(const struct host *h, uint32_t index)
     return p;
 }
 
-uint32_t record_place_root(const struct host *h, uint32_t segment)
+uint32_t record_location_root(const struct host *h, uint32_t segment)
 {
     const struct graph_segment *s = &h->graph->segments[segment];
     return s->input == INPUT_TEE ? h->tees[s->from].origin[h->control.i] : h->control.i;
@@ -64,7 +65,8 @@ uint32_t mill_source(const struct mill_control *c, struct mill_slice *name, doub
     if (h->position.input == INPUT_GROUPS || h->position.partition_name == NULL) {
         return MILL_SHUFFLED;
     }
-    struct record_place place = record_place_find(h, record_place_root(h, h->position.segment));
+    struct record_location place =
+        record_location_find(h, record_location_root(h, h->position.segment));
     const char *text = h->position.partition_name;
     *name = (struct mill_slice){.ptr = text, .len = (uint32_t)strlen(text)};
     *offset = (double)place.offset;
@@ -122,7 +124,7 @@ bool mill_message_get(const struct mill_control *c, struct mill_message *found)
     if (all == NULL) {
         return false;
     }
-    uint32_t row = record_place_root(h, h->position.segment);
+    uint32_t row = record_location_root(h, h->position.segment);
     size_t at = (size_t)(h->input.lines[row].ptr - h->position.text);
     struct message m = messages_get(all, messages_find(all, at, row));
     *found = (struct mill_message){
@@ -154,7 +156,7 @@ static char *key_text(struct slice key)
     return text;
 }
 
-static void fill_in(const struct host *h, const struct record_place *place,
+static void fill_in(const struct host *h, const struct record_location *place,
                     struct reason_place *first)
 {
     *first = (struct reason_place){.epoch = h->epoch.number,
@@ -180,14 +182,14 @@ static void fill_in(const struct host *h, const struct record_place *place,
     }
 }
 
-void record_place_keep(struct host *h, const struct record_place *place)
+void record_location_keep(struct host *h, const struct record_location *place)
 {
     memory_free(h->failure.at.name);
     fill_in(h, place, &h->failure.at);
 }
 
-void record_place_count(struct host *h, enum reason_kind kind, uint32_t operator_id,
-                        const char *message, const struct record_place *place)
+void record_location_count(struct host *h, enum reason_kind kind, uint32_t operator_id,
+                           const char *message, const struct record_location *place)
 {
     if (operator_id == 0) {
         uint32_t from = h->position.source;
@@ -203,24 +205,24 @@ void record_place_count(struct host *h, enum reason_kind kind, uint32_t operator
 /* Dead letters have another way to show bytes. */
 static uint64_t take_repaired(struct host *h)
 {
-    uint64_t mended = 0;
+    uint64_t repaired = 0;
     for (uint32_t i = 0; i < h->graph->output_count; i++) {
-        mended += i == h->graph->dead_letters ? 0 : h->rows[i].mended;
-        h->rows[i].mended = 0;
+        repaired += i == h->graph->dead_letters ? 0 : h->rows[i].repaired;
+        h->rows[i].repaired = 0;
     }
-    return mended;
+    return repaired;
 }
 
-void record_place_count_bytes(struct host *h, uint32_t count)
+void record_location_count_bytes(struct host *h, uint32_t count)
 {
     if (take_repaired(h) == 0) {
         return;
     }
     for (uint32_t i = 0; i < count; i++) {
-        struct record_place place = record_place_find(h, i);
+        struct record_location place = record_location_find(h, i);
         struct slice text = place.key.size > 0 ? place.key : place.record;
         if (text.size > 0 && !utf8_is_valid(text.data, text.size)) {
-            record_place_count(h, REASON_BYTES, 0, "its text is not UTF-8", &place);
+            record_location_count(h, REASON_BYTES, 0, "its text is not UTF-8", &place);
         }
     }
 }
@@ -238,7 +240,7 @@ static void mark_key(const struct host *h, uint32_t index, struct host_skip *ski
 
 static void mark_record(const struct host *h, uint32_t index, struct host_skip *skip)
 {
-    struct record_place p = record_place_find(h, index);
+    struct record_location p = record_location_find(h, index);
     skip->partition = h->position.partition;
     skip->offset = p.offset;
     skip->ordinal = p.has_ordinal ? p.ordinal : ANY;
@@ -247,9 +249,9 @@ static void mark_record(const struct host *h, uint32_t index, struct host_skip *
 void skip_mark(struct host *h, uint32_t segment)
 {
     const struct graph_segment *s = &h->graph->segments[segment];
-    struct graph_place at = graph_place_of(h->graph, s, &h->control);
+    struct graph_location at = graph_location_of(h->graph, s, &h->control);
     struct host_skip *skip = &h->failure.expired;
-    uint32_t root = record_place_root(h, segment);
+    uint32_t root = record_location_root(h, segment);
     memory_free(skip->key);
     /* If the record was only being read, no function is to blame: the next run may be faster. */
     *skip = (struct host_skip){.operator_id = at.doing == DOING_OPERATOR ? at.operator_id : 0,
@@ -289,7 +291,7 @@ static bool names(const struct host *h, const struct host_skip *skip, uint32_t i
         return g->ordinal == skip->ordinal && g->key_len == skip->key_size &&
                memcmp(g->key, skip->key, skip->key_size) == 0;
     }
-    struct record_place p = record_place_find(h, index);
+    struct record_location p = record_location_find(h, index);
     return p.offset == skip->offset && (skip->ordinal == ANY || skip->ordinal == p.ordinal);
 }
 

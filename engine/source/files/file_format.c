@@ -1,4 +1,4 @@
-#include "source/files/file_form.h"
+#include "source/files/file_format.h"
 
 #include <stdint.h>
 #include <string.h>
@@ -83,7 +83,7 @@ static bool is_zstd_note(const char *head, size_t size)
 }
 
 /* Workbooks and documents are zip archives, too. */
-static struct file_form name_zip(const char *head, size_t size)
+static struct file_format name_zip(const char *head, size_t size)
 {
     static const struct {
         const char *part;
@@ -98,11 +98,11 @@ static struct file_form name_zip(const char *head, size_t size)
     };
     for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
         if (memmem(head, size, kinds[i].part, strlen(kinds[i].part)) != NULL) {
-            return (struct file_form){
+            return (struct file_format){
                 .kind = FILE_OTHER, .what = kinds[i].what, .advice = kinds[i].advice};
         }
     }
-    return (struct file_form){.kind = FILE_OTHER, .what = "a zip archive", .advice = UNPACK};
+    return (struct file_format){.kind = FILE_OTHER, .what = "a zip archive", .advice = UNPACK};
 }
 
 /* What follows a word of a binary file has bytes that no text has. */
@@ -123,7 +123,7 @@ static bool is_magic(const struct magic *m, const char *head, size_t size)
     return !m->is_word || !is_text(head + m->size, size - m->size);
 }
 
-enum file_kind file_form_packing(const void *head, size_t size)
+enum file_kind file_format_packing(const void *head, size_t size)
 {
     return begins(head, size, "\x1f\x8b\x08", 3)                                   ? FILE_GZIP
            : begins(head, size, "\xfd\x37zXZ\0", 6)                                ? FILE_XZ
@@ -132,18 +132,18 @@ enum file_kind file_form_packing(const void *head, size_t size)
                                                                                    : FILE_PLAIN;
 }
 
-static struct file_form find_magic(const char *head, size_t size)
+static struct file_format find_magic(const char *head, size_t size)
 {
     if (begins(head, size, "PK\x03\x04", 4) || begins(head, size, "PK\x05\x06", 4)) {
         return name_zip(head, size);
     }
     for (size_t i = 0; i < sizeof others / sizeof *others; i++) {
         if (is_magic(&others[i], head, size)) {
-            return (struct file_form){
+            return (struct file_format){
                 .kind = FILE_OTHER, .what = others[i].what, .advice = others[i].advice};
         }
     }
-    return (struct file_form){.kind = FILE_PLAIN};
+    return (struct file_format){.kind = FILE_PLAIN};
 }
 
 /* --- encodings --- */
@@ -174,25 +174,26 @@ static bool is_by_chance(const char *head, size_t size)
     return size % 2 != 0 && memchr(head, '\n', size) != NULL && memchr(head, '\0', size) == NULL;
 }
 
-static struct file_form find_encoding(const char *head, size_t size, const char *given)
+static struct file_format find_encoding(const char *head, size_t size, const char *given)
 {
     if (begins(head, size, "\xff\xfe\0\0", 4)) {
-        return (struct file_form){.kind = FILE_ENCODED, .encoding = "UTF-32LE", .mark = 4};
+        return (struct file_format){.kind = FILE_ENCODED, .encoding = "UTF-32LE", .mark = 4};
     }
     if (begins(head, size, "\xff\xfe", 2) && !is_by_chance(head, size)) {
-        return (struct file_form){.kind = FILE_ENCODED, .encoding = "UTF-16LE", .mark = 2};
+        return (struct file_format){.kind = FILE_ENCODED, .encoding = "UTF-16LE", .mark = 2};
     }
     if (begins(head, size, "\xfe\xff", 2) && !is_by_chance(head, size)) {
-        return (struct file_form){.kind = FILE_ENCODED, .encoding = "UTF-16BE", .mark = 2};
+        return (struct file_format){.kind = FILE_ENCODED, .encoding = "UTF-16BE", .mark = 2};
     }
     if (begins(head, size, "\xef\xbb\xbf", 3)) {
-        return (struct file_form){.kind = FILE_PLAIN};
+        return (struct file_format){.kind = FILE_PLAIN};
     }
     bool has_zeros = memchr(head, '\0', size) != NULL;
     const char *found = has_zeros && is_utf16(head, size, 1)   ? "UTF-16LE"
                         : has_zeros && is_utf16(head, size, 0) ? "UTF-16BE"
                                                                : given;
-    return (struct file_form){.kind = found == NULL ? FILE_PLAIN : FILE_ENCODED, .encoding = found};
+    return (struct file_format){.kind = found == NULL ? FILE_PLAIN : FILE_ENCODED,
+                                .encoding = found};
 }
 
 /* --- line ends --- */
@@ -204,9 +205,10 @@ static bool is_old_mac(const char *head, size_t size)
     return first != NULL && first + 1 < head + size && memchr(head, '\n', size) == NULL;
 }
 
-struct file_form file_form_find(const void *head, size_t size, const struct file_reading *reading)
+struct file_format file_format_find(const void *head, size_t size,
+                                    const struct file_reading *reading)
 {
-    struct file_form form = {.kind = file_form_packing(head, size)};
+    struct file_format form = {.kind = file_format_packing(head, size)};
     if (reading->is_binary || form.kind != FILE_PLAIN) {
         return form;
     }
@@ -220,12 +222,12 @@ struct file_form file_form_find(const void *head, size_t size, const struct file
     return form;
 }
 
-bool file_form_is_open(const void *head, size_t size)
+bool file_format_is_open(const void *head, size_t size)
 {
     return size < OPEN_BYTES && memchr(head, '\n', size) == NULL;
 }
 
-struct slice file_form_line_end(const struct file_form *form)
+struct slice file_format_line_end(const struct file_format *form)
 {
     static const struct {
         const char *encoding;
@@ -244,24 +246,24 @@ struct slice file_form_line_end(const struct file_form *form)
     return (struct slice){form->kind == FILE_OLD_MAC ? "\r" : "\n", 1};
 }
 
-const char *file_form_name(enum file_kind kind)
+const char *file_format_name(enum file_kind kind)
 {
     static const char *const names[] = {
         [FILE_GZIP] = "gzip", [FILE_XZ] = "xz", [FILE_ZSTD] = "zstd", [FILE_BZIP2] = "bzip2"};
-    return file_form_is_packed(kind) ? names[kind] : NULL;
+    return file_format_is_packed(kind) ? names[kind] : NULL;
 }
 
-const char *file_form_ending(enum file_kind kind)
+const char *file_format_ending(enum file_kind kind)
 {
     static const char *const endings[] = {
         [FILE_GZIP] = ".gz", [FILE_XZ] = ".xz", [FILE_ZSTD] = ".zst", [FILE_BZIP2] = ".bz2"};
-    return file_form_is_packed(kind) ? endings[kind] : NULL;
+    return file_format_is_packed(kind) ? endings[kind] : NULL;
 }
 
 size_t mill_file_unpacked_name(const char *name, size_t size)
 {
-    for (enum file_kind kind = FILE_GZIP; file_form_is_packed(kind); kind++) {
-        const char *ending = file_form_ending(kind);
+    for (enum file_kind kind = FILE_GZIP; file_format_is_packed(kind); kind++) {
+        const char *ending = file_format_ending(kind);
         size_t length = strlen(ending);
         if (size >= length && strncasecmp(name + size - length, ending, length) == 0) {
             return size - length;

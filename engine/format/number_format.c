@@ -1,4 +1,4 @@
-#include "format/number_form.h"
+#include "format/number_format.h"
 
 #include <string.h>
 
@@ -198,7 +198,7 @@ static enum number_shape find_shape(const struct parts *p, bool *has_fraction)
 
 /* --- as JSON has it: no plus, no zeros before others, a digit before the point --- */
 
-static void write(const struct parts *p, bool has_fraction, struct number_form *form)
+static void write(const struct parts *p, bool has_fraction, struct number_format *form)
 {
     uint32_t whole = has_fraction ? p->places[p->mark_count - 1] : p->digit_count;
     uint32_t from = 0;
@@ -223,7 +223,7 @@ static void write(const struct parts *p, bool has_fraction, struct number_form *
     form->size = (uint32_t)(at + p->exponent.size - form->text);
 }
 
-void number_form_read(struct slice text, enum number_mark mark, struct number_form *form)
+void number_format_read(struct slice text, enum number_mark mark, struct number_format *form)
 {
     struct parts p = {.exponent = {"", 0}};
     int signs = 0;

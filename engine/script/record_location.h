@@ -13,7 +13,7 @@
 #include "flow/reasons.h"
 #include "script/host.h"
 
-struct record_place {
+struct record_location {
     uint64_t offset; /**< in the partition */
     bool has_ordinal;
     uint32_t ordinal;    /**< among the words of the line, or the values of the block */
@@ -22,24 +22,24 @@ struct record_place {
 };
 
 /** The offset of a record. It is the byte at which it begins, unless it is a message. */
-uint64_t record_place_offset(const struct host *h, uint64_t byte);
+uint64_t record_location_offset(const struct host *h, uint64_t byte);
 
 /** @param index  in the chunk at the source or stage */
-struct record_place record_place_find(const struct host *h, uint32_t index);
+struct record_location record_location_find(const struct host *h, uint32_t index);
 
 /** @return the index, in the chunk at the source or stage, of the record at h->control */
-uint32_t record_place_root(const struct host *h, uint32_t segment);
+uint32_t record_location_root(const struct host *h, uint32_t segment);
 
 /** Keep the place of the record that ends the running task, in h->failure.at. */
-void record_place_keep(struct host *h, const struct record_place *place);
+void record_location_keep(struct host *h, const struct record_location *place);
 
 /** Count why a record failed or was late. @param operator_id  0: it could not be read */
-void record_place_count(struct host *h, enum reason_kind kind, uint32_t operator_id,
-                        const char *message, const struct record_place *place);
+void record_location_count(struct host *h, enum reason_kind kind, uint32_t operator_id,
+                           const char *message, const struct record_location *place);
 
 /** Outputs have written rows of the running chunk: count the records whose text is not UTF-8.
  *  @param count  of the chunk at the source or stage */
-void record_place_count_bytes(struct host *h, uint32_t count);
+void record_location_count_bytes(struct host *h, uint32_t count);
 
 /* Skips: elements that ran past their deadline. The next run of the epoch finds them again, by
  * position or key, and does not call the function that took too long. */

@@ -3,14 +3,14 @@
 #include <string.h>
 
 #include "base/memory.h"
-#include "source/files/file_form.h"
+#include "source/files/file_format.h"
 #include "testing.h"
 
-static struct file_form find(const char *head, size_t size, const char *encoding)
+static struct file_format find(const char *head, size_t size, const char *encoding)
 {
     const struct file_reading reading = {encoding, false};
     char *exact = exact_copy(head, size);
-    struct file_form form = file_form_find(exact, size, &reading);
+    struct file_format form = file_format_find(exact, size, &reading);
     memory_free(exact);
     return form;
 }
@@ -28,12 +28,12 @@ static void packed_files_are_told_from_each_other(void **state)
     assert_int_equal(FIND("\x28\xb5\x2f\xfd\x24").kind, FILE_ZSTD);
     assert_int_equal(FIND("\x50\x2a\x4d\x18\x04").kind, FILE_ZSTD);
     assert_int_equal(FIND("BZh91AY&SY").kind, FILE_BZIP2);
-    assert_string_equal(file_form_ending(FILE_ZSTD), ".zst");
-    assert_string_equal(file_form_name(FILE_BZIP2), "bzip2");
-    assert_null(file_form_ending(FILE_PLAIN));
+    assert_string_equal(file_format_ending(FILE_ZSTD), ".zst");
+    assert_string_equal(file_format_name(FILE_BZIP2), "bzip2");
+    assert_null(file_format_ending(FILE_PLAIN));
 }
 
-static void is_other(struct file_form form, const char *what)
+static void is_other(struct file_format form, const char *what)
 {
     assert_int_equal(form.kind, FILE_OTHER);
     assert_string_equal(form.what, what);
@@ -76,7 +76,7 @@ static void texts_are_plain(void **state)
     assert_int_equal(FIND("./ab\0./c\0./def\0").kind, FILE_PLAIN);
 }
 
-static void is_encoded(struct file_form form, const char *encoding, size_t mark)
+static void is_encoded(struct file_format form, const char *encoding, size_t mark)
 {
     assert_int_equal(form.kind, FILE_ENCODED);
     assert_string_equal(form.encoding, encoding);
@@ -119,26 +119,26 @@ static void other_formats_are_only_unpacked(void **state)
 {
     (void)state;
     const struct file_reading binary = {NULL, true};
-    assert_int_equal(file_form_find("\x81\xa1\r\x01", 4, &binary).kind, FILE_PLAIN);
-    assert_int_equal(file_form_find("\xff\xfe"
-                                    "a\0",
-                                    4, &binary)
+    assert_int_equal(file_format_find("\x81\xa1\r\x01", 4, &binary).kind, FILE_PLAIN);
+    assert_int_equal(file_format_find("\xff\xfe"
+                                      "a\0",
+                                      4, &binary)
                          .kind,
                      FILE_PLAIN);
-    assert_int_equal(file_form_find("\x1f\x8b\x08\0", 4, &binary).kind, FILE_GZIP);
+    assert_int_equal(file_format_find("\x1f\x8b\x08\0", 4, &binary).kind, FILE_GZIP);
 }
 
 static void a_few_bytes_may_become_anything(void **state)
 {
     (void)state;
-    assert_true(file_form_is_open("BZ", 2));
-    assert_false(file_form_is_open("B\n", 2));
-    assert_false(file_form_is_open("BZhang and", 10));
+    assert_true(file_format_is_open("BZ", 2));
+    assert_false(file_format_is_open("B\n", 2));
+    assert_false(file_format_is_open("BZhang and", 10));
 }
 
-static void is_line_end(struct file_form form, const char *end, size_t size)
+static void is_line_end(struct file_format form, const char *end, size_t size)
 {
-    struct slice found = file_form_line_end(&form);
+    struct slice found = file_format_line_end(&form);
     assert_int_equal(found.size, size);
     assert_memory_equal(found.data, end, size);
 }

@@ -2,9 +2,9 @@
  * What a file is, told by its first bytes: plain text, packed text, text in another encoding, or
  * something that is not text at all, such as a workbook. The name does not count.
  *
- *     bytes ─► unpacked ─► UTF-8 ─► line feeds         each step only where the form asks for it
+ *     bytes ─► unpacked ─► UTF-8 ─► line feeds         each step only where the format asks for it
  *
- * Pure. The first bytes of an unpacked file tell the form of its text in the same way.
+ * Pure. The first bytes of an unpacked file tell the format of its text in the same way.
  */
 #pragma once
 
@@ -15,7 +15,7 @@
 
 /** In text without a line feed, so many bytes must have none before a carriage return ends lines:
  *  some programs redraw a line many times before they end it. */
-#define FILE_FORM_BYTES ((size_t)64 * 1024)
+#define FILE_FORMAT_BYTES ((size_t)64 * 1024)
 
 enum file_kind {
     FILE_PLAIN, /* UTF-8 with line feeds, or what can only be read like that */
@@ -28,7 +28,7 @@ enum file_kind {
     FILE_OTHER    /* not text, and nothing that can be unpacked */
 };
 
-struct file_form {
+struct file_format {
     enum file_kind kind;
     const char *encoding; /**< FILE_ENCODED: its name for iconv; borrowed if it was given */
     size_t mark;          /**< FILE_ENCODED: bytes of the byte order mark */
@@ -42,31 +42,32 @@ struct file_reading {
     bool is_binary;       /**< the files are not text: they are unpacked, and no more */
 };
 
-/** @param size  FILE_FORM_BYTES, or the whole file if it is smaller. Less is enough for all but
+/** @param size  FILE_FORMAT_BYTES, or the whole file if it is smaller. Less is enough for all but
  *               FILE_OLD_MAC */
-struct file_form file_form_find(const void *head, size_t size, const struct file_reading *reading);
+struct file_format file_format_find(const void *head, size_t size,
+                                    const struct file_reading *reading);
 
-/** The file may still be written, and has too few bytes to tell its form. */
-bool file_form_is_open(const void *head, size_t size);
+/** The file may still be written, and has too few bytes to tell its format. */
+bool file_format_is_open(const void *head, size_t size);
 
 /** Only how a file is packed, or one member of it. @return FILE_PLAIN: it is not */
-enum file_kind file_form_packing(const void *head, size_t size);
+enum file_kind file_format_packing(const void *head, size_t size);
 
-static inline bool file_form_is_packed(enum file_kind kind)
+static inline bool file_format_is_packed(enum file_kind kind)
 {
     return kind >= FILE_GZIP && kind <= FILE_BZIP2;
 }
 
 /** Whether lines can be read while the file grows: it is converted, and not unpacked. */
-static inline bool file_form_is_live(enum file_kind kind)
+static inline bool file_format_is_live(enum file_kind kind)
 {
     return kind == FILE_ENCODED || kind == FILE_OLD_MAC;
 }
 
 /** How a line ends in the bytes of a file that is not packed. Its size is that of all characters,
  * or of the smallest ones. */
-struct slice file_form_line_end(const struct file_form *form);
+struct slice file_format_line_end(const struct file_format *form);
 
 /** How a file is packed, "gzip", and the ending of such files, ".gz". NULL: it is not packed */
-const char *file_form_name(enum file_kind kind);
-const char *file_form_ending(enum file_kind kind);
+const char *file_format_name(enum file_kind kind);
+const char *file_format_ending(enum file_kind kind);

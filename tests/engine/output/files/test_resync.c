@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "output/files/reclaim.h"
+#include "output/files/resync.h"
 #include "output_world.h"
 
 #define STORE "out/" WORLD_HIDDEN "/STORE"
@@ -12,7 +12,7 @@
 static int reclaim(struct output_world *w, bool again)
 {
     w->error = (struct error){0};
-    return reclaim_folder(&w->place, "out", again, &w->error);
+    return resync_folder(&w->place, "out", again, &w->error);
 }
 
 /* An epoch is committed and not published. */
