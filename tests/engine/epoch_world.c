@@ -49,14 +49,14 @@ void epochs_plan(struct epochs *x, const char *options, const char *script)
     run_plan(x->run, options, script);
 }
 
-/* --- the surroundings --- */
+/* --- the callbacks --- */
 
 static void run_in_background(void *context)
 {
     struct epochs *x = context;
-    x->asides++;
-    if (x->before_aside != NULL) {
-        x->before_aside(x);
+    x->background_runs++;
+    if (x->before_background != NULL) {
+        x->before_background(x);
     }
     driver_work(&x->driver);
     driver_worked(&x->driver);

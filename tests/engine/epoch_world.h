@@ -1,5 +1,5 @@
 /*
- * Epochs without a loop, threads or real time: the surroundings of a driver do at once what it asks
+ * Epochs without a loop, threads or real time: the callbacks of a driver do at once what it asks
  * for, and time passes only when there is nothing else to wait for.
  *
  *     epochs_plan(x, "", "values:count():to_stdout()");
@@ -26,9 +26,9 @@ struct epochs {
     int64_t wake_us;
     enum epochs_state state; /* what the last step has come to */
     struct epoch_report report;
-    uint32_t count;  /* of committed epochs */
-    uint32_t asides; /* how often something was prepared or written */
-    void (*before_aside)(struct epochs *x);
+    uint32_t count;           /* of committed epochs */
+    uint32_t background_runs; /* how often something was prepared or written */
+    void (*before_background)(struct epochs *x);
     struct error error;
 };
 

@@ -290,7 +290,7 @@ static void with_once_a_stop_drops_what_is_not_prepared(void **state)
     run_queue(x->run, "[1]");
     run_queue(x->run, "[1]");
     epochs_open(x);
-    x->before_aside = stop; /* too late for this epoch */
+    x->before_background = stop; /* too late for this epoch */
     epochs_commit(x);
     assert_int_equal(driver_begin(&x->driver, &x->error), 1);
     x->driver.goal = DRIVER_GOAL_CONTINUE;
@@ -368,7 +368,7 @@ static void a_commit_that_has_begun_completes_after_a_drop(void **state)
     epochs_plan(x, "", "values:count():to_stdout()");
     run_queue(x->run, "[1]");
     epochs_open(x);
-    x->before_aside = drop_while_committing;
+    x->before_background = drop_while_committing;
     epochs_commit(x);
     assert_true(x->driver.status == DRIVER_ENDED && x->driver.last.number == 1);
 }
@@ -379,7 +379,7 @@ static void a_dropped_epoch_does_not_wait_for_space(void **state)
     epochs_plan(x, "", "values:count():to_stdout()");
     run_queue(x->run, "[1]");
     epochs_open(x);
-    x->before_aside = drop_while_committing;
+    x->before_background = drop_while_committing;
     store_memory_fail(x->data.store, 1, MILL_ENOSPC);
     assert_int_equal(driver_begin(&x->driver, &x->error), 1);
     work_while_running(&x->driver);
