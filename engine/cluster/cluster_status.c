@@ -1,6 +1,7 @@
 #include "cluster/cluster_status.h"
 
 #include "base/text.h"
+#include "data/pack.h"
 #include "source/kafka/partition_list.h"
 
 #define PARTITION_LIST_MS 5000
@@ -145,4 +146,50 @@ const char *cluster_status_state(const struct cluster_status *c, uint32_t shard)
         return "unassigned";
     }
     return strcmp(owner, c->claims[shard]) == 0 ? "ready" : "restoring";
+}
+
+/* --- as msgpack --- */
+
+static void pack_shard(const struct cluster_status *c, uint32_t shard, struct buffer *into)
+{
+    const char *owner = cluster_status_owner(c, shard);
+    mill_pack_map(into, owner == NULL ? 2 : 3);
+    pack_number(into, "shard", shard);
+    pack_text(into, "state", cluster_status_state(c, shard));
+    if (owner != NULL) {
+        pack_text(into, "instance", owner);
+    }
+}
+
+static void pack_partition(const struct cluster_status_partition *p, struct buffer *into)
+{
+    mill_pack_map(into, 6);
+    pack_text(into, "topic", p->topic);
+    pack_number(into, "partition", p->number);
+    pack_number(into, "shard", p->shard);
+    pack_text(into, "role", p->role);
+    pack_number(into, "offset", p->offset < 0 ? -1 : (double)p->offset);
+    pack_number(into, "end", p->end < 0 ? -1 : (double)p->end);
+}
+
+void cluster_status_pack(const struct cluster_status *c, struct buffer *into)
+{
+    mill_pack_map(into, 5);
+    pack_text(into, "cluster", settings_text(&c->share->settings, "id"));
+    pack_text(into, "instance", c->share->instance);
+    pack_name(into, "instances");
+    mill_pack_array(into, c->members.count);
+    for (uint32_t i = 0; i < c->members.count; i++) {
+        pack_name(into, c->members.items[i].name);
+    }
+    pack_name(into, "shards");
+    mill_pack_array(into, SHARD_COUNT);
+    FOR_EACH_SHARD (shard, SHARDS_ALL) {
+        pack_shard(c, shard, into);
+    }
+    pack_name(into, "partitions");
+    mill_pack_array(into, c->count);
+    for (uint32_t i = 0; i < c->count; i++) {
+        pack_partition(&c->partitions[i], into);
+    }
 }

@@ -42,7 +42,17 @@ void cluster_status_deinit(struct cluster_status *c);
 /** Ask the brokers; this blocks. @return as kafka_wait_end and partition_list_take */
 int cluster_status_take(struct cluster_status *c, struct error *e);
 
-/** @return the name of the instance that has a shard; NULL: the group is rebalancing */
+/**
+ * Append the status as a msgpack map:
+ *
+ *     cluster, instance   names
+ *     instances           list of names
+ *     shards              list of {shard, state, instance}; without instance if it has none
+ *     partitions          list of {topic, partition, shard, role, offset, end}; -1 is "not known"
+ */
+void cluster_status_pack(const struct cluster_status *c, struct buffer *into);
+
+/** Open to tests. @return the name of the shard's instance; NULL: the group is rebalancing */
 const char *cluster_status_owner(const struct cluster_status *c, uint32_t shard);
-/** @return "unassigned", "restoring" or "ready" */
+/** Open to tests. @return "unassigned", "restoring" or "ready" */
 const char *cluster_status_state(const struct cluster_status *c, uint32_t shard);

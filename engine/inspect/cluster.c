@@ -15,54 +15,6 @@ struct look {
     struct error error;
 };
 
-/* --- the answer --- */
-
-static void pack_shard(const struct cluster_status *c, uint32_t shard, struct buffer *into)
-{
-    const char *owner = cluster_status_owner(c, shard);
-    mill_pack_map(into, owner == NULL ? 2 : 3);
-    pack_number(into, "shard", shard);
-    pack_text(into, "state", cluster_status_state(c, shard));
-    if (owner != NULL) {
-        pack_text(into, "instance", owner);
-    }
-}
-
-static void pack_partition(const struct cluster_status_partition *p, struct buffer *into)
-{
-    mill_pack_map(into, 6);
-    pack_text(into, "topic", p->topic);
-    pack_number(into, "partition", p->number);
-    pack_number(into, "shard", p->shard);
-    pack_text(into, "role", p->role);
-    pack_number(into, "offset", p->offset < 0 ? -1 : (double)p->offset);
-    pack_number(into, "end", p->end < 0 ? -1 : (double)p->end);
-}
-
-static void pack_cluster_status(const struct cluster_status *c, struct buffer *into)
-{
-    mill_pack_map(into, 5);
-    pack_text(into, "cluster", settings_text(&c->share->settings, "id"));
-    pack_text(into, "instance", c->share->instance);
-    pack_name(into, "instances");
-    mill_pack_array(into, c->members.count);
-    for (uint32_t i = 0; i < c->members.count; i++) {
-        pack_name(into, c->members.items[i].name);
-    }
-    pack_name(into, "shards");
-    mill_pack_array(into, SHARD_COUNT);
-    FOR_EACH_SHARD (shard, SHARDS_ALL) {
-        pack_shard(c, shard, into);
-    }
-    pack_name(into, "partitions");
-    mill_pack_array(into, c->count);
-    for (uint32_t i = 0; i < c->count; i++) {
-        pack_partition(&c->partitions[i], into);
-    }
-}
-
-/* --- asking --- */
-
 static void on_work(void *context)
 {
     struct look *x = context;
@@ -75,7 +27,7 @@ static void on_taken(void *context)
     OWNED_BUFFER answer = {.max = LIMIT_CONTROL_ANSWER_BYTES};
     x->runner->cluster_status_count--;
     if (x->rc == 0) {
-        pack_cluster_status(&x->cluster_status, &answer);
+        cluster_status_pack(&x->cluster_status, &answer);
     }
     if (x->runner->ending.end == RUNNER_RUNS) {
         x->done(x->context, &answer, x->rc == 0 ? NULL : &x->error);

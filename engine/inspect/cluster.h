@@ -1,11 +1,6 @@
 /*
- * Answers `tidemill jobs --cluster`. A thread of libuv's pool asks the brokers
- * (cluster/cluster_status.h). The answer is false if the job runs alone, and otherwise a map:
- *
- *     cluster, instance   names
- *     instances           list of names
- *     shards              list of {shard, state, instance}; without instance if it has none
- *     partitions          list of {topic, partition, shard, role, offset, end}; -1 is "not known"
+ * Answers `tidemill jobs --cluster`. It asks the brokers in the background. The answer is false if
+ * the job runs alone, and otherwise the map of cluster_status_pack.
  *
  * @thread the coordinator
  */
