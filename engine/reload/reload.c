@@ -11,6 +11,7 @@
 #include "reload/candidate.h"
 #include "reload/script_tests.h"
 #include "reload/trial.h"
+#include "run/background.h"
 #include "script/values.h"
 #include "source/source_reload.h"
 #include "start/changes.h"
@@ -35,9 +36,8 @@ struct reload {
     struct job_queue *records; /* by source: what the script is tried on */
     const struct graph_source *running[LIMIT_SOURCES_MAX]; /* by source; NULL: it is new */
     bool is_check;
-    bool is_accepted; /* by the cluster: the script of before cannot go on */
-    bool is_tested;   /* its own tests run first */
-    uv_work_t work;
+    bool is_accepted;              /* by the cluster: the script of before cannot go on */
+    bool is_tested;                /* its own tests run first */
     int (*step)(struct reload *x); /* what the other thread does */
     struct error error;
 };
@@ -158,20 +158,18 @@ static int prepare(struct reload *x)
     return rc == 0 ? script_run_prepare(x->run, &x->callbacks, &x->error) : rc;
 }
 
-static void on_work(uv_work_t *work)
+static void on_work(void *context)
 {
-    struct reload *x = work->data;
+    struct reload *x = context;
     if (x->step(x) == 0) {
         error_clear(&x->error);
     }
 }
 
-static void run_in_background(struct reload *x, int (*step)(struct reload *x),
-                              uv_after_work_cb done)
+static void run_in_background(struct reload *x, int (*step)(struct reload *x), background_fn done)
 {
     x->step = step;
-    int rc = uv_queue_work(&x->runner->loop.uv, &x->work, on_work, done);
-    check(rc == 0);
+    background_run(&x->runner->loop.uv, on_work, done, x);
 }
 
 /* --- what a person reads --- */
@@ -264,9 +262,8 @@ static void drop_all(struct runner *r)
 }
 
 /* @return false: it has ended */
-static bool goes_on(struct reload *x, int status)
+static bool goes_on(struct reload *x)
 {
-    check(status == 0);
     if (x->runner->ending.end != RUNNER_RUNS) {
         drop_all(x->runner);
         return false;
@@ -299,12 +296,12 @@ static void on_decided(void *context, const struct error *e)
     }
 }
 
-static void on_prepared(uv_work_t *work, int status)
+static void on_prepared(void *context)
 {
-    struct reload *x = work->data;
+    struct reload *x = context;
     struct agreement *a = x->runner->agreement;
     end_trial(x);
-    if (!goes_on(x, status)) {
+    if (!goes_on(x)) {
         return;
     }
     if (a == NULL) {
@@ -357,10 +354,10 @@ static int check_cluster(struct reload *x)
 
 /* Compare the script with what the job has committed, which must be something. The store is closed
  * while the disk is full. */
-static void on_comparable(uv_work_t *work, int status)
+static void on_comparable(void *context)
 {
-    struct reload *x = work->data;
-    if (!goes_on(x, status)) {
+    struct reload *x = context;
+    if (!goes_on(x)) {
         return;
     }
     if (x->runner->now->job.changes.has_graph && publishing_cannot_reach(&x->runner->publishing)) {
@@ -390,16 +387,16 @@ static void on_comparable(uv_work_t *work, int status)
     }
 }
 
-static void on_loaded(uv_work_t *work, int status)
+static void on_loaded(void *context)
 {
-    struct reload *x = work->data;
+    struct reload *x = context;
     if (x->watcher.reads != NULL) {
         say_files(x);
     }
     if (x->error.code == 0) {
         say_warnings(x);
     }
-    on_comparable(work, status);
+    on_comparable(x);
 }
 
 /* --- beginning --- */
@@ -463,7 +460,6 @@ static void enqueue(struct runner *r, struct reload *x, const struct reload_watc
     x->runner = r;
     x->watcher = *watcher;
     x->callbacks = runner_callbacks(r);
-    x->work.data = x;
     while (*last != NULL) {
         last = &(*last)->next;
     }

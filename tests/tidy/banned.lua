@@ -27,6 +27,8 @@ local RULES = {
       says = "use receive/process.h" },
    { calls = "uv_spawn", allowed = only { ["engine/receive/process.c"] = true },
       says = "use receive/process.h" },
+   { calls = "uv_queue_work", allowed = only { ["engine/run/background.c"] = true },
+      says = "use run/background.h" },
    { calls = "pthread_create uv_thread_create", allowed = only { ["engine/base/thread.h"] = true },
       says = "use base/thread.h" },
 }
@@ -75,6 +77,7 @@ return {
          engine_file('/* "fine" */ strcpy(a, b);\n'), engine_file("if (!system(x)) {\n"),
          { ["engine/run/a.c"] = 'fprintf(stderr, "x");\n' },
          engine_file("uv_spawn(l, p, &o);\n"), engine_file("posix_spawn(&p, f, 0, 0, a, e);\n"),
+         { ["engine/run/a.c"] = "uv_queue_work(l, w, f, g);\n" },
          engine_file("pthread_create(&t, NULL, f, x);\n"),
       },
       keeps = {
@@ -84,6 +87,7 @@ return {
          { ["engine/base/memory.c"] = "void *p = malloc(1); exit(1);\n" },
          { ["engine/run/a.c"] = "_exit(1);\n" },
          { ["engine/receive/process.c"] = "uv_spawn(l, p, &o);\n" },
+         { ["engine/run/background.c"] = "uv_queue_work(l, w, f, g);\n" },
          { ["engine/base/thread.h"] = "pthread_create(&t, NULL, f, x);\n" },
       },
    },
