@@ -29,7 +29,7 @@ const char *override_idle(enum override_kind kind)
 
 void override_report_idle(enum override_kind kind, const char *name)
 {
-    log_warn("%s %s has nothing to do: %s", override_option(kind), name, override_idle(kind));
+    log_warn("%s %s has no effect: %s", override_option(kind), name, override_idle(kind));
 }
 
 enum override_kind override_of_option(const char *option)
@@ -64,9 +64,9 @@ int override_refuse(const struct override *c, const char *what, const struct buf
 {
     const char *option = override_option(c->kind);
     return names->size == 0
-               ? error_set(e, MILL_EINVAL, "%s %s: there is no such %s, nor any other", option,
-                           c->name, what)
-               : error_set(e, MILL_EINVAL, "%s %s: there is no such %s; there is: %.*s%s", option,
-                           c->name, what, (int)names->size, names->data,
+               ? error_set(e, MILL_EINVAL, "%s %s: there is no such %s, and there are no others",
+                           option, c->name, what)
+               : error_set(e, MILL_EINVAL, "%s %s: there is no such %s; choose from: %.*s%s",
+                           option, c->name, what, (int)names->size, names->data,
                            names->failed ? ", and more" : "");
 }

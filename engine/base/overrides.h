@@ -17,15 +17,15 @@
 /* name, option, warning if it is unused */
 #define OVERRIDES(X)                                                                               \
     X(OVERRIDE_ACCEPT_LOSS, "--accept-loss", "the job has read no topic of that name")             \
-    X(OVERRIDE_ADOPT, "--adopt", "it belongs to nobody else")                                      \
+    X(OVERRIDE_ADOPT, "--adopt", "it has no other owner")                                          \
     X(OVERRIDE_ASSUME_PUBLISHED, "--assume-published",                                             \
       "nothing that was written there is missing")                                                 \
     X(OVERRIDE_DROP_OUTPUT, "--drop-output", "the script has it, or no rows wait for it")          \
     X(OVERRIDE_DROP_STATE, "--drop-state", "the script has it")                                    \
     X(OVERRIDE_PUBLISH_AGAIN, "--publish-again", "nothing that was written there is missing")      \
-    X(OVERRIDE_REREAD, "--reread", "it is not smaller than what was read of it")                   \
-    X(OVERRIDE_SKIP_EPOCH, "--skip-epoch", "no rows of it wait")                                   \
-    X(OVERRIDE_SKIP_FILE, "--skip-file", "it was read to its end, or is left out already")         \
+    X(OVERRIDE_REREAD, "--reread", "it is not smaller than the part already read")                 \
+    X(OVERRIDE_SKIP_EPOCH, "--skip-epoch", "it has no unpublished rows")                           \
+    X(OVERRIDE_SKIP_FILE, "--skip-file", "it was read to its end, or is already left out")         \
     X(OVERRIDE_WAS, "--was", "it has that name already")
 
 #define OVERRIDE_AS_ENUM(name, option, idle) name,

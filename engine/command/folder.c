@@ -219,7 +219,7 @@ static void on_changed(void *context)
     struct folder_runner *f = context;
     struct error e;
     if (!f->is_ending && scan_folder(f, &e) != 0) {
-        log_warn("%s; its jobs go on", e.message);
+        log_warn("%s; its jobs keep running", e.message);
     }
 }
 
@@ -294,6 +294,6 @@ int folder_run(const char *path, char *const *arguments, struct error *e)
     close_all(&f);
     memory_free(paths[0]);
     return rc == 0 && f.has_failed
-               ? error_set(e, MILL_EFAILED, "a job in %s has failed at its end", path)
+               ? error_set(e, MILL_EFAILED, "a job in %s failed while stopping", path)
                : rc;
 }

@@ -104,7 +104,8 @@ static int check_unique(const struct identity_set *set, struct error *e)
         for (uint32_t b = a + 1; b < set->count; b++) {
             if (set->items[a].category == set->items[b].category &&
                 same(set->items[a].identity, set->items[b].identity)) {
-                return error_set(e, MILL_ESCRIPT, "%s and %s have one identity, \"%s\"; name them",
+                return error_set(e, MILL_ESCRIPT,
+                                 "%s and %s have the same identity, \"%s\"; name them",
                                  set->items[a].line, set->items[b].line, set->items[a].identity);
             }
         }

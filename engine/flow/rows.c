@@ -284,7 +284,7 @@ static int fill(struct rows_cursor *c, size_t needed, struct error *e)
         }
         rc = buffer_append(&c->held, bytes.data, bytes.size);
         if (rc != 0) {
-            return error_set(e, MILL_ECORRUPT, "a row is larger than a row may be");
+            return error_set(e, MILL_ECORRUPT, "a row is larger than the limit");
         }
     }
     return 1;

@@ -8,11 +8,11 @@ static int refuse_third(const struct identity *o, const struct identity *i, stru
         o->has_failed ? "Some values could not be changed: the dead letters say why. Mend that "
                         "script's function, and run it until all are"
                       : "Run that script until all are (--stored runs it, whatever the file has)";
-    return error_set(
-        e, MILL_EREFUSED,
-        "%s: the state of \"%s\" cannot become version %d yet: %d %% of its values were "
-        "changed from version %d to %d. %s",
-        i->line, o->identity, i->version, o->changed_percent, o->version_before, o->version, wait);
+    return error_set(e, MILL_EREFUSED,
+                     "%s: the state of \"%s\" cannot become version %d yet: %d %% of its values "
+                     "were migrated from version %d to %d. %s",
+                     i->line, o->identity, i->version, o->changed_percent, o->version_before,
+                     o->version, wait);
 }
 
 static bool can_migrate(enum graph_migrates range, uint16_t from, uint16_t to)
@@ -38,8 +38,8 @@ static int refuse_version(const struct identity *o, const struct identity *i, ui
                           struct error *e)
 {
     static const char forward[] = "migrate = function(old, key) return new end";
-    static const char back[] = "migrate_back = function(new, key) return old end\n"
-                               "If its functions know that version already, write it: version = ";
+    static const char back[] = "migrate_back = function(new, key) return old end\nIf its functions "
+                               "already handle that version, declare it: version = ";
     bool is_back = from > i->version;
     char known[8] = "";
     if (is_back) {

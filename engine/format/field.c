@@ -125,7 +125,7 @@ static const char *read_time(const struct mill_time_form *form, struct slice tex
     *cell = cell_number((double)ms);
     bool is_first_minutes = ms > 0 && ms < 100000; /* of 1970: no record is from there */
     if (is_first_minutes && form->unit == TIME_UNIT_BY_SIZE && timestamp_is_serial(text)) {
-        return "a date as the number of a spreadsheet; unit = \"serial\" reads it, \"ms\" takes "
+        return "a date as a spreadsheet's serial number; unit = \"serial\" reads it, \"ms\" takes "
                "it for milliseconds";
     }
     return reason;

@@ -103,7 +103,8 @@ static int stored_key(uint16_t number, struct slice wanted, struct buffer *key, 
 {
     char head[STATE_KEY_HEAD_BYTES] = {0};
     if (buffer_append(key, head, sizeof head) != 0 || !add_key(wanted, key)) {
-        return error_set(e, MILL_EINVAL, "this is no key: text, a number, true, false or a list");
+        return error_set(e, MILL_EINVAL,
+                         "this is not a key; a key is text, a number, true, false or a list");
     }
     uint64_t hash = hash_key(key->data + sizeof head, key->size - sizeof head);
     store_state_head(key->data, number, (uint16_t)key_group_of(hash));

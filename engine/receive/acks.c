@@ -54,8 +54,7 @@ int acks_start(struct acks *r, struct receiver *x, void (*give)(const struct ack
 bool acks_store(struct acks *r, struct slice lines, struct ack ack)
 {
     if (receiver_is_full(r->x)) {
-        log_warn_once(r->x->name,
-                      "%s: the job does not keep up; senders are told to try again later",
+        log_warn_once(r->x->name, "%s: the job cannot keep up; senders are told to try again later",
                       r->x->name);
         return false;
     }

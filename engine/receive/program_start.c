@@ -25,7 +25,7 @@ static int say_missing(const char *name, const char *path, struct error *e)
     if (strchr(name, ' ') != NULL && (!has_path || stat(path, &s) != 0)) {
         return error_set(e, MILL_EREFUSED,
                          "cannot start \"%s\": there is no such program; write each argument as a "
-                         "text of its own: program{\"tail\", \"-F\", \"app.log\"}",
+                         "separate string: program{\"tail\", \"-F\", \"app.log\"}",
                          name);
     }
     if (!has_path) {
@@ -38,7 +38,7 @@ static int say_missing(const char *name, const char *path, struct error *e)
         return error_set(e, MILL_EREFUSED, "cannot start %s: there is no %s", name, path);
     }
     return error_set(e, MILL_EREFUSED,
-                     "cannot start %s: its first line names a program that is not there (if it "
+                     "cannot start %s: its first line names a program that does not exist (if it "
                      "looks right, it ends with a carriage return)",
                      name);
 }
@@ -59,8 +59,8 @@ static int say_why(int failed, const char *name, const char *path, struct error 
     }
     if (failed == ENOEXEC) {
         return error_set(e, MILL_EREFUSED,
-                         "cannot start %s: the system does not know how; its first line names what "
-                         "runs it, such as #!/usr/bin/env python3",
+                         "cannot start %s: the system cannot execute it; its first line must name "
+                         "an interpreter, such as #!/usr/bin/env python3",
                          name);
     }
     return error_set_system(e, failed, "cannot start %s", name);

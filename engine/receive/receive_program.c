@@ -226,8 +226,9 @@ static void end_rest(struct receive_program *x)
         return;
     }
     if (x->ends_sent == 0) {
-        log_warn(x->process != NULL ? "%s has closed its output, but goes on; it gets SIGTERM"
-                                    : "%s has ended, but what it started goes on and gets SIGTERM",
+        log_warn(x->process != NULL
+                     ? "%s has closed its output, but is still running; it gets SIGTERM"
+                     : "%s has ended, but its child processes are still running and get SIGTERM",
                  x->label);
     }
     program_signal(x->group, x->ends_sent == 0 ? SIGTERM : SIGKILL);

@@ -29,7 +29,7 @@ static void stop(struct receiver *x)
     }
     x->is_started = false;
     if (!x->is_forgotten && line_receiver_break(x->lines, &e) != 0) {
-        log_warn("%s: %s; what its peers had begun to send is lost", x->name, e.message);
+        log_warn("%s: %s; partly received input is lost", x->name, e.message);
     }
 }
 

@@ -128,7 +128,7 @@ static void say_if_out(struct watcher *w, int rc)
     if (is_out && !w->said_is_out) {
         w->said_is_out = true;
         log_warn("the system has no watches left for files (fs.inotify.max_user_watches or "
-                 "max_user_instances), so they are looked at twice a second");
+                 "max_user_instances), so they are polled twice a second");
     }
 }
 

@@ -86,7 +86,7 @@ static void advise(struct publishing *p)
 static void wait_for_script(struct publishing *p)
 {
     advise(p);
-    log_error("%s. The job goes on, and tries again in a minute or after a reload",
+    log_error("%s. The job keeps running, and tries again in a minute or after a reload",
               p->error.message);
     uv_timer_start(&p->timer, on_retry, LONG_WAIT_MS, 0);
 }

@@ -96,11 +96,11 @@ static void warn_of_repeat(const struct host *h, const struct graph_segment *s, 
 {
     if (s->terminal == TERMINAL_STAGE) {
         const char *label = dead_letter_label(h, id);
-        log_warn_once(label,
-                      "%s: a call was stopped for want of memory, and is repeated. If it had "
-                      "changed its running value in place, the record counts twice; raise "
-                      "memory_max",
-                      label);
+        log_warn_once(
+            label,
+            "%s: a call was stopped for lack of memory, and is repeated. If it had changed its "
+            "running value in place, the record counts twice; raise memory_max",
+            label);
     }
 }
 

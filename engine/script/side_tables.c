@@ -173,7 +173,7 @@ void side_tables_close(struct side_tables *t)
 static void warn_once(struct side_table *table)
 {
     if (!table->was_warned) {
-        log_warn("%s: %s is not there; its rows stay as they are", table->graph->label,
+        log_warn("%s: %s is missing; its rows stay as they are", table->graph->label,
                  table->graph->path);
         table->was_warned = true;
     }

@@ -250,8 +250,7 @@ int backup_check(const struct data_folder *d, struct error *e)
     int rc = disk_look(&d->disk, path, &entry, e);
     if (rc == 0 && entry.exists) {
         return error_set(e, MILL_EREFUSED,
-                         "%s is a backup that was broken off: remove it, and make it again",
-                         d->path);
+                         "%s is an incomplete backup: remove it, and make it again", d->path);
     }
     remove_left(d);
     return rc;

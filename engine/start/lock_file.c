@@ -52,8 +52,8 @@ static int refuse(int fd, const char *folder, struct error *e)
     struct holder h;
     read_holder(fd, &h);
     return error_set(e, MILL_EREFUSED,
-                     "%s is in use by another engine (process %s%s%s); stop it first, or give this "
-                     "one another name or its own --data",
+                     "%s is in use by another tidemill (process %s%s%s); stop it first, or give "
+                     "this one another name or its own --data",
                      folder, h.pid[0] != '\0' ? h.pid : "unknown", h.script[0] != '\0' ? ", " : "",
                      h.script);
 }

@@ -84,7 +84,7 @@ job:queue_stream { { 1 } }:map(function(n) return id .. n end):to_stdout()
 return job
 """)
     result = place.run("run", "--once", "job.lua").exits(2)
-    result.says(r"job\.lua: the script builds another job each time it runs: map at job\.lua:5 differs")
+    result.says(r"job\.lua: the script builds a different job each time it runs: map at job\.lua:5 differs")
     check(result.out == b"", "rows came: {}", result.out)
 
 

@@ -177,7 +177,7 @@ end)"""
 @test(each=["it is tried again", "it was given up"])
 def rows_wait_for_a_function_that_does_not_fail(place, when):
     """The next script's function gets what its predecessor could not take."""
-    says = "trying again" if when == "it is tried again" else "The job goes on, and tries"
+    says = "trying again" if when == "it is tried again" else "The job keeps running, and tries"
     with Live(place, HANDS_OVER.replace("FAILS", "false"), "allow = {'io'}") as job:
         job.save(HANDS_OVER.replace("FAILS", "true"))
         job.ask().exits(0)

@@ -12,7 +12,7 @@ from test_reload import NUMBERS, Reloads, counts, sums
 
 def idle(end, option):
     """It went well, and the option is said to have had nothing to decide."""
-    return end.exits(0).says(rf"{option} has nothing to do")
+    return end.exits(0).says(rf"{option} has no effect")
 
 
 # --- another script -------------------------------------------------------------------------------
@@ -141,7 +141,7 @@ def skip_file_leaves_a_file_out_that_became_smaller(place):
 def a_file_that_is_not_smaller_is_left_as_it_is(place, option):
     truncated_job(place)
     end = jobs.run_once(place, "job.lua", option, "in/b.txt")
-    end.exits(3).says(r"--reread in/a\.txt", rf"{option} in/b\.txt has nothing to do")
+    end.exits(3).says(r"--reread in/a\.txt", rf"{option} in/b\.txt has no effect")
     check_equal(len(jobs.lines_out(place)), 4, "lines")
 
 
@@ -173,7 +173,7 @@ def drop_output_of_one_that_the_script_has_changes_nothing(place):
     job = Reloads(place)
     job.run(FAILING, "a 1\n").exits(1)
     end = jobs.run_once(place, "job.lua", "--drop-output", "send").exits(1)
-    end.says("--drop-output send has nothing to do: the script has it", "--skip-epoch send=1")
+    end.says("--drop-output send has no effect: the script has it", "--skip-epoch send=1")
 
 
 @test(each=["1", "send=1"])
@@ -252,8 +252,8 @@ def an_epoch_that_does_not_wait_is_an_error_with_those_that_do(place):
     job.run(FAILING, "a 1\n").exits(1)
     for choice in ("nope", "0", "99", "send=99", "nope=1"):
         end = jobs.run_once(place, "job.lua", "--skip-epoch", choice).exits(2)
-        end.says("no such output; there is: send" if "nope=" in choice
-                 else "no such epoch whose rows wait; there is: 1")
+        end.says("no such output; choose from: send" if "nope=" in choice
+                 else "no such epoch whose rows wait; choose from: 1")
 
 
 # --- output folders -------------------------------------------------------------------------------
@@ -309,7 +309,7 @@ def a_folder_that_was_emptied_is_written_to_again(place, choice):
     empty(place, how)
     place.append("in/a.txt", "2\n")
     jobs.run_once(place).exits(3).says(f"{option} out")
-    jobs.run_once(place, "job.lua", option, "out").exits(0).says("out is the job's again; 0 rows")
+    jobs.run_once(place, "job.lua", option, "out").exits(0).says("out belongs to the job again; 0 rows")
     check_equal(jobs.lines_out(place), [b"2"], "lines")
     place.append("in/a.txt", "3\n")
     idle(jobs.run_once(place, "job.lua", option, "out"), f"{option} out")
@@ -514,11 +514,11 @@ def a_stored_version_that_is_not_there_is_an_error(place):
 
 # --- names that nothing has -----------------------------------------------------------------------
 
-UNKNOWN = {"--adopt": r"script or folder.*there is: job\.lua, out",
-           "--drop-state": "state.*there is: update_state_by_key",
-           "--assume-published": "folder.*there is:.*out", "--publish-again": "folder.*out",
-           "--drop-output": "output.*there is: to_files:out",
-           "--reread": "file.*nor any other", "--skip-file": "file.*nor any other"}
+UNKNOWN = {"--adopt": r"script or folder.*choose from: job\.lua, out",
+           "--drop-state": "state.*choose from: update_state_by_key",
+           "--assume-published": "folder.*choose from:.*out", "--publish-again": "folder.*out",
+           "--drop-output": "output.*choose from: to_files:out",
+           "--reread": "file.*and there are no others", "--skip-file": "file.*and there are no others"}
 
 
 @test(each=UNKNOWN)

@@ -142,7 +142,7 @@ def once_fails_with_the_program_after_its_lines(place):
 def what_it_left_behind_ends_too(place):
     """It has ended, but a program that it started has its pipe."""
     job_of(place, "'sh', '-c', 'sleep 1000 & echo begin $!'")
-    jobs.run_once(place).exits(0).says("has ended, but what it started goes on and gets SIGTERM")
+    jobs.run_once(place).exits(0).says("has ended, but its child processes are still running and get SIGTERM")
     (pid,) = begun(place)
     wait_until(lambda: not is_alive(pid), "the other one has ended")
 

@@ -154,7 +154,7 @@ def a_full_log_is_said_and_peers_wait(place, source):
     data = b"".join(b"%09d\n" % n for n in range(500_000))
     sender = threading.Thread(target=lambda: (peer.write(data), peer.close()))
     sender.start()
-    running.wait_for_text("received/1 is full: the job does not keep up; nothing is received until "
+    running.wait_for_text("received/1 is full: the job cannot keep up; nothing is received until "
                           "there is room")
     time.sleep(0.3)
     least = 600_000 - 256 * 1024 - 1_000  # one read did not fit, nor the heads of records

@@ -70,7 +70,7 @@ def a_wrong_file_changes_nothing_and_is_said(place):
     running.wait_for_text("ads.csv: line 3: 1 fields; there are 2 columns; the rows stay")
     send(place, 2, "a\n", 2)
     os.remove(place / "ads.csv")
-    running.wait_for_text("ads.csv is not there; its rows stay as they are")
+    running.wait_for_text("ads.csv is missing; its rows stay as they are")
     send(place, 3, "a\n", 3)
     running.signal(signal.SIGTERM).wait().exits(0)
     check_equal(rows_of(place), [["a", "c1"]] * 3, "rows")

@@ -39,7 +39,7 @@ def to_kafka_goes_on_after_fresh(place):
     job = Copy(place).add()
     job.once().exits(0)
     job.once("--fresh").exits(0).says("keeps the rows that it got before --fresh")
-    job.once("--adopt", job.target).exits(0).says("has nothing to do")
+    job.once("--adopt", job.target).exits(0).says("has no effect")
     check_equal(job.values(), job.lines * 2, "the topic")
 
 

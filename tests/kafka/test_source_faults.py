@@ -137,7 +137,7 @@ def without_a_broker_a_job_answers_and_stops_and_once_gives_up(place):
         job.start("--once").wait_for_handler().signal(signal.SIGINT).wait().exits(1).says(
             "unread messages are left")
         job.once(program=DEBUG, env={"TIDEMILL_TEST_KAFKA_WAIT_MS": "500"}).exits(1).says(
-            "have not told the offsets")
+            "have not reported the offsets")
 
 
 @test

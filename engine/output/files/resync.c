@@ -93,9 +93,9 @@ static int claim_again(struct missing *m, bool is_lost)
     if (rc != 0) {
         return rc;
     }
-    log_warn("%s is the job's again; %" PRIu64
+    log_warn("%s belongs to the job again; %" PRIu64
              " rows that waited for it count as published. What was published there before is not "
-             "made again: only --fresh does that",
+             "computed again: only --fresh does that",
              m->target.folder, m->rows);
     return 1;
 }

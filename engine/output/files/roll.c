@@ -87,8 +87,8 @@ static int cut(const struct roll *r, const struct disk *disk, const char *path, 
     XXH3_64bits_reset(sum);
     rc = sum_up(disk, &file, r->length, sum, e);
     if (rc == 0 && XXH3_64bits_digest(sum) != r->checksum) {
-        rc = error_set(e, MILL_ECORRUPT, "%s is damaged: it holds other rows than were committed",
-                       path);
+        rc = error_set(e, MILL_ECORRUPT,
+                       "%s is damaged: it holds rows that differ from the committed ones", path);
     }
     rc = rc == 0 ? disk_truncate(disk, &file, r->length, e) : rc;
     /* An epoch without rows may publish it as it is. */
@@ -107,7 +107,7 @@ int roll_cut(const struct roll *r, const struct target *t, uint16_t output, XXH3
     int rc = cut(r, t->disk, path, sum, e);
     if (rc == MILL_EREFUSED || rc == MILL_ECORRUPT) {
         OWNED char *folder = text_shell_word(t->folder);
-        error_prefix(e, "bring it back, or go on without it with --assume-published %s: ", folder);
+        error_prefix(e, "restore it, or continue without it with --assume-published %s: ", folder);
     }
     return rc;
 }

@@ -97,8 +97,8 @@ int target_check(const struct target *t, struct error *e)
                                                  : "missing";
         return error_set(e, MILL_EREFUSED,
                          "%s: this store has written here, but %s/" STORE_FILE
-                         " is %s; not mounted? Bring the folder back, or choose: "
-                         "--assume-published %s or --publish-again %s",
+                         " is %s; not mounted? Restore the folder, or choose: --assume-published "
+                         "%s or --publish-again %s",
                          t->folder, t->hidden, what, t->folder, t->folder);
     }
     return rc;

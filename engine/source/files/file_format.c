@@ -30,7 +30,7 @@ struct magic {
         bytes, sizeof(bytes) - 1, at, false, what, advice                                          \
     }
 
-#define UNPACK       "unpack it, and give the files that are in it"
+#define UNPACK       "unpack it, and use the files in it"
 #define PACK_ANOTHER "unpack it, or pack it with gzip, xz, zstd or bzip2"
 #define EXPORT       "export its tables as CSV"
 #define CONVERT      "convert it to CSV or JSON, for example with DuckDB"

@@ -137,7 +137,7 @@ static int fail(int why, const char *folder, struct error *e)
 {
     switch (why) {
     case ENOENT:
-        return error_set(e, MILL_ENOENT, "the input folder %s does not exist; make it", folder);
+        return error_set(e, MILL_ENOENT, "the input folder %s does not exist; create it", folder);
     case ENOTDIR:
         return error_set(e, MILL_EIO,
                          "the input %s is not a folder; name the folder that holds "
@@ -145,8 +145,8 @@ static int fail(int why, const char *folder, struct error *e)
                          folder);
     case EACCES:
         return error_set(e, MILL_EIO,
-                         "the input folder %s cannot be listed: permission denied; "
-                         "give the right to read and enter it",
+                         "the input folder %s cannot be listed: permission denied; grant read and "
+                         "execute permission",
                          folder);
     default:
         error_set_system(e, why, "cannot list the input folder %s", folder);

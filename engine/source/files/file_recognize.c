@@ -179,9 +179,10 @@ static void say_what_was_assumed(const struct recognizer *c)
     char *path = file_watch_path(c->w, f);
     char *others = c->assumed == 1 ? memory_text("")
                                    : text_format(" (and %" PRIu32 " more files)", c->assumed - 1);
-    log_warn("%s%s is another file now, but begins with all that was read of it, %" PRIu64
-             " bytes: it is read on from there; --reread %s reads it from its start",
-             path, others, f->offset, path);
+    log_warn(
+        "%s%s is another file now, but begins with the %" PRIu64
+        " bytes already read: reading continues from there; --reread %s reads it from its start",
+        path, others, f->offset, path);
     memory_free(others);
     memory_free(path);
 }
@@ -196,7 +197,7 @@ static void say_what_is_lost(struct file_watch *w)
         if (!f->is_listed && is_new && f->copy_of == 0 && f->size > read && f->head.size > 0) {
             char *path = file_watch_path(w, f);
             file_watch_say(w, path, "%s %s, and %" PRIu64 " bytes of it were not read", path,
-                           f->is_cut ? "was written anew" : "is gone", f->size - read);
+                           f->is_cut ? "was rewritten" : "is gone", f->size - read);
             memory_free(path);
         }
     }

@@ -20,7 +20,7 @@ static enum input_opening fail_to_read(const char *path, struct error *e)
 
 static enum input_opening fail_as_rewritten(const char *path, struct error *e)
 {
-    error_set(e, MILL_ENOENT, "%s was written anew after it was listed", path);
+    error_set(e, MILL_ENOENT, "%s was rewritten after it was listed", path);
     return INPUT_REWRITTEN;
 }
 
@@ -36,8 +36,8 @@ static enum input_opening compare(const struct known_file *known, const char *pa
         break;
     }
     error_set(e, MILL_EREFUSED,
-              "%s has %llu bytes now, and %llu were read of it before; --reread %s reads it again "
-              "from its start, --skip-file %s leaves it out",
+              "%s has %llu bytes now, and %llu were already read; --reread %s reads it again from "
+              "its start, --skip-file %s leaves it out",
               path, (unsigned long long)size, (unsigned long long)known_file_read(known), path,
               path);
     return INPUT_SHRUNK;

@@ -52,8 +52,9 @@ static void say_unreadable(struct file_watch *w, const char *path, const struct 
     } else if (file_format_is_packed(text->form.kind)) {
         file_watch_say(w, path, "%s is packed twice, and is left out: unpack it once", path);
     } else {
-        file_watch_say(w, path, "%s is not a valid %s file; nothing is read of it until it changes",
-                       path, file_format_ending(text->packing));
+        file_watch_say(w, path,
+                       "%s is not a valid %s file; nothing is read from it until it changes", path,
+                       file_format_ending(text->packing));
     }
 }
 

@@ -47,8 +47,8 @@ static int fail(const struct text_window *w, int rc, struct error *e)
     switch (rc) {
     case MILL_EREFUSED:
         return error_set(e, rc,
-                         "%s is smaller than what was planned to be read: it was cut short "
-                         "meanwhile; start again to go on",
+                         "%s is smaller than expected: it was truncated while it was read; start "
+                         "again to continue",
                          w->name);
     case MILL_ECORRUPT:
         return error_set(e, MILL_EIO, "%s changed while it was read", w->name);

@@ -52,7 +52,7 @@ static int judge_failure(struct discovery *s, int64_t begun_us, struct error *e)
     }
     s->failing_since_us = s->failing_since_us != 0 ? s->failing_since_us : begun_us;
     int64_t failing_us = clock_elapsed_us() - s->failing_since_us;
-    error_prefix(e, "the brokers at %s have not told the offsets for %d s: ",
+    error_prefix(e, "the brokers at %s have not reported the offsets for %d s: ",
                  settings_text(s->request.settings, "brokers"), (int)(failing_us / 1000000));
     if (s->timeout_us > 0 && failing_us >= s->timeout_us) {
         e->code = MILL_EFAILED;
@@ -144,8 +144,8 @@ static void end_report(struct discovery *s, rd_kafka_resp_err_t code)
     bool may_pass = kafka_error_is_temporary(code);
     if (code != 0 && !may_pass) {
         log_warn_once("the group of a Kafka source",
-                      "%s: the consumer group does not take the offsets (%s), so other tools show "
-                      "a wrong lag; the option group.id names another group",
+                      "%s: the consumer group rejects the offsets (%s), so other tools show a "
+                      "wrong lag; the option group.id names another group",
                       s->thread.label, kafka.err2str(code));
     }
     LOCKED(&s->thread.lock);

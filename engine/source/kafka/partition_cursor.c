@@ -176,8 +176,9 @@ void partition_cursor_out_of_range(struct partition_cursor *t)
 static char *describe_loss(const struct partition_cursor *t, uint64_t first)
 {
     if (t->state == PARTITION_CURSOR_REPLACED) {
-        return text_format("offset %" PRIu64 " has another message than the job read there, so the "
-                           "topic was created again, or this is another cluster",
+        return text_format("offset %" PRIu64
+                           " has a different message from the one the job read there, so the topic "
+                           "was created again, or this is another cluster",
                            t->at.mark_end - 1);
     }
     if (first > t->at.next) {
@@ -185,8 +186,8 @@ static char *describe_loss(const struct partition_cursor *t, uint64_t first)
                            "them, usually by the topic's retention",
                            t->at.next, first - 1);
     }
-    return text_format("it ends before offset %" PRIu64 ", where the job would go on; perhaps the "
-                       "topic was created again",
+    return text_format("it ends before offset %" PRIu64
+                       ", where the job would continue; perhaps the topic was created again",
                        t->at.next);
 }
 
@@ -196,8 +197,8 @@ int partition_cursor_skip(struct partition_cursor *t, uint64_t first, struct err
     OWNED char *loss = describe_loss(t, first);
     if (!t->may_skip) {
         return error_set(e, MILL_EREFUSED,
-                         "%s-%d: %s. --accept-loss %s keeps the state and goes on with the oldest "
-                         "message; --fresh starts over",
+                         "%s-%d: %s. --accept-loss %s keeps the state and continues with the "
+                         "oldest message; --fresh starts over",
                          r->topic, r->number, loss, r->topic);
     }
     error_set(e, MILL_EREFUSED, "%s-%d: %s; going on from offset %" PRIu64, r->topic, r->number,

@@ -257,8 +257,8 @@ int receiver_log_append(struct receiver_log *l, struct received_record *r, const
 {
     check(size <= RECEIVED_BYTES_MAX);
     if (!has_room(l, size)) {
-        return error_set(e, MILL_ELIMIT, "%s: %s is full: the job does not keep up",
-                         l->options.name, l->options.folder);
+        return error_set(e, MILL_ELIMIT, "%s: %s is full: the job cannot keep up", l->options.name,
+                         l->options.folder);
     }
     r->text = l->text; /* only the writer changes it */
     r->size = (uint32_t)size;

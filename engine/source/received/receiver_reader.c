@@ -122,8 +122,9 @@ static int fail(const struct receiver_reader *r, int rc, struct error *e)
         return rc;
     }
     return error_set(e, MILL_ECORRUPT,
-                     "%s: the received data in %s/%016" PRIx64 "-%016" PRIx64 ".log is damaged at "
-                     "byte %" PRIu64 "; bring the file back, or start over with --fresh",
+                     "%s: the received data in %s/%016" PRIx64 "-%016" PRIx64
+                     ".log is damaged at byte %" PRIu64
+                     "; restore the file, or start over with --fresh",
                      r->block.partition_name, receiver_log_options_of(r->log)->folder,
                      r->place.start, r->place.text, r->walk.at - r->place.start);
 }

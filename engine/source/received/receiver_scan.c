@@ -266,8 +266,9 @@ static int judge(struct receiver_scan *s, const struct receiver_log_options *o, 
         return refuse(o, at, e);
     }
     return error_set(e, MILL_ECORRUPT,
-                     "%s: the received data in %s/%016" PRIx64 "-%016" PRIx64 ".log is damaged at "
-                     "byte %" PRIu64 "; bring the file back, or start over with --fresh",
+                     "%s: the received data in %s/%016" PRIx64 "-%016" PRIx64
+                     ".log is damaged at byte %" PRIu64
+                     "; restore the file, or start over with --fresh",
                      o->name, o->folder, here->start, here->text, at - here->start);
 }
 

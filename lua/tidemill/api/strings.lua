@@ -31,7 +31,7 @@ end
 --- Whether s begins with a text.
 function M.starts_with(s, text)
    if type(s) ~= "string" then refuse("starts_with", "the text", s) end
-   if type(text) ~= "string" then refuse("starts_with", "what it begins with", text) end
+   if type(text) ~= "string" then refuse("starts_with", "the prefix", text) end
    local found = C.mill_text_starts(s, #s, text, #text)
    return found
 end
@@ -39,7 +39,7 @@ end
 --- Whether s ends with a text.
 function M.ends_with(s, text)
    if type(s) ~= "string" then refuse("ends_with", "the text", s) end
-   if type(text) ~= "string" then refuse("ends_with", "what it ends with", text) end
+   if type(text) ~= "string" then refuse("ends_with", "the suffix", text) end
    local found = C.mill_text_ends(s, #s, text, #text)
    return found
 end
@@ -47,7 +47,7 @@ end
 --- Whether s contains a text.
 function M.contains(s, text)
    if type(s) ~= "string" then refuse("contains", "the text", s) end
-   if type(text) ~= "string" then refuse("contains", "what it contains", text) end
+   if type(text) ~= "string" then refuse("contains", "the substring", text) end
    local found = C.mill_text_contains(s, #s, text, #text)
    return found
 end
@@ -56,8 +56,8 @@ end
 --- An empty `left` means the beginning of s, an empty `right` its end.
 function M.between(s, left, right)
    if type(s) ~= "string" then refuse("between", "the text", s) end
-   if type(left) ~= "string" then refuse("between", "what is left of it", left) end
-   if type(right) ~= "string" then refuse("between", "what is right of it", right) end
+   if type(left) ~= "string" then refuse("between", "the left delimiter", left) end
+   if type(right) ~= "string" then refuse("between", "the right delimiter", right) end
    local from = C.mill_text_find(s, #s, 0, left, #left)
    if from == NOWHERE then return nil end
    from = from + #left

@@ -123,10 +123,10 @@ function M.check(plan, wanted, path)
    for number in wanted:gmatch "%d+" do numbers[#numbers + 1] = number end
    repeat i = i + 1 until not plan.operators[i] or of_node(plan.operators[i].node) ~= numbers[i]
    local operator = plan.operators[i]
-   error(("%s: the script builds another job each time it runs: %s differs. Every worker runs it, "
-      .. "so what it builds must not depend on addresses (tostring of a table, tables as keys) or "
-      .. "on anything outside that changes. If it reads a file that was changed since the job was "
-      .. "started, start the job again"):format(path, operator and operator.label
+   error(("%s: the script builds a different job each time it runs: %s differs. Every worker runs "
+      .. "it, so what it builds must not depend on addresses (tostring of a table, tables as keys) "
+      .. "or on anything outside that changes. If it reads a file that was changed since the job "
+      .. "was started, start the job again"):format(path, operator and operator.label
       or "the number of operators"), 0)
 end
 

@@ -35,7 +35,7 @@ function M.add(job, wanted)
       for _, node in ipairs(nodes) do
          if not node.output then names[#names + 1] = node.name or node.kind end
       end
-      error(("the job has no step %q; there is: %s"):format(wanted, table.concat(names, ", ")), 0)
+      error(("the job has no step %q; it has: %s"):format(wanted, table.concat(names, ", ")), 0)
    end
 end
 

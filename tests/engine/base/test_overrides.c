@@ -45,7 +45,8 @@ static void a_name_that_nothing_has_is_refused_with_what_there_is(void **state)
     struct buffer names;
     buffer_init(&names, 10);
     assert_int_equal(override_refuse(&c, "state", &names, &e), MILL_EINVAL);
-    assert_string_equal(e.message, "--drop-state x: there is no such state, nor any other");
+    assert_string_equal(e.message,
+                        "--drop-state x: there is no such state, and there are no others");
     buffer_init(&names, 10);
     override_add_name(&names, "one");
     override_add_name(&names, "two");
@@ -53,7 +54,7 @@ static void a_name_that_nothing_has_is_refused_with_what_there_is(void **state)
     override_add_name(&names, "4");
     override_refuse(&c, "state", &names, &e);
     assert_string_equal(e.message,
-                        "--drop-state x: there is no such state; there is: one, two, and more");
+                        "--drop-state x: there is no such state; choose from: one, two, and more");
     buffer_deinit(&names);
 }
 

@@ -49,7 +49,7 @@ static void two_with_one_identity_are_a_script_error(void **state)
     struct world *w = *state;
     assert_int_equal(start_states(w, "update map_with_state=update"), MILL_ESCRIPT);
     assert_non_null(strstr(w->error.message, "update at job.lua:1 and map_with_state at job.lua:2 "
-                                             "have one identity, \"update\"; name them"));
+                                             "have the same identity, \"update\"; name them"));
 }
 
 /* --- storing --- */

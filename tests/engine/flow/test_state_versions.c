@@ -81,7 +81,7 @@ static void a_third_form_has_to_wait(void **state)
     accepted_version(w, 2, ">", 1);
     refused_version(
         w, 3, ">",
-        "cannot become version 3 yet: 0 % of its values were changed from version 1 to 2");
+        "cannot become version 3 yet: 0 % of its values were migrated from version 1 to 2");
 }
 
 static void the_rollback_script_is_open_at_any_time(void **state)

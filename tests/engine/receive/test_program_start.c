@@ -133,13 +133,13 @@ static void what_cannot_start_is_named_with_the_way_on(void **state)
     struct world *w = *state;
     expect_refusal(w, "receiver", "PATH has no such program; write ./receiver if it is beside");
     expect_refusal(w, "./receiver", "cannot start ./receiver: there is no /");
-    expect_refusal(w, "tail -F app.log", "write each argument as a text of its own");
+    expect_refusal(w, "tail -F app.log", "write each argument as a separate string");
     write_script(w, "print(1)\n", 0600);
     expect_refusal(w, "./receiver", "it is not executable; chmod +x /");
     write_script(w, "print(1)\n", 0700);
-    expect_refusal(w, "./receiver", "its first line names what runs it");
+    expect_refusal(w, "./receiver", "its first line must name an interpreter");
     write_script(w, "#!/bin/sh\r\n", 0700);
-    expect_refusal(w, "./receiver", "names a program that is not there (if it looks right");
+    expect_refusal(w, "./receiver", "names a program that does not exist (if it looks right");
     expect_refusal(w, "/", "cannot start /: it is a folder");
 }
 

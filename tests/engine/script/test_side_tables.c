@@ -166,9 +166,9 @@ static void a_file_that_is_gone_is_said_once_and_may_come_back(void **state)
     side_tables_poll(f->tables);
     side_tables_poll(f->tables);
     log_to(NULL, NULL, LOG_ERROR);
-    char *first = strstr(logged, "is not there; its rows stay as they are");
+    char *first = strstr(logged, "is missing; its rows stay as they are");
     assert_non_null(first);
-    assert_null(strstr(first + 1, "is not there"));
+    assert_null(strstr(first + 1, "is missing"));
     assert_string_equal(find(&f->reader, "a"), "{\"id\":\"a\",\"v\":\"1\"}");
     put(f, "id,v\na,9\n");
     side_tables_poll(f->tables);

@@ -60,10 +60,10 @@ static void a_function_that_fails_holds_the_job_up_until_its_rows_are_given_up(v
     assert_int_equal(start(x, writing, 0, NULL), MILL_EREFUSED);
     said(x, "--drop-output send");
     assert_int_equal(start(x, sending, OVERRIDE_SKIP_EPOCH, "send=2"), MILL_EINVAL);
-    said(x, "there is: 1");
+    said(x, "choose from: 1");
     assert_int_equal(start(x, sending, OVERRIDE_SKIP_EPOCH, "other=1"), MILL_EINVAL);
     assert_int_equal(start(x, sending, OVERRIDE_DROP_OUTPUT, "nope"), MILL_EINVAL);
-    said(x, "there is: send");
+    said(x, "choose from: send");
     assert_int_equal(start(x, sending, OVERRIDE_SKIP_EPOCH, "send=1"), 0);
     assert_string_equal(run_list(x, "data/given_up"), "0000000001-2.json");
     assert_string_equal(run_read(x, "data/given_up/0000000001-2.json"), "1\n2\n");

@@ -68,7 +68,7 @@ static void a_copy_that_was_broken_off_is_refused(void **state)
     memory_free(b.folder);
     assert_int_equal(data_folder_open(&d, run_path(x, "data/backup"), NULL, true, &x->error),
                      MILL_EREFUSED);
-    assert_non_null(strstr(x->error.message, "broken off"));
+    assert_non_null(strstr(x->error.message, "an incomplete backup"));
     assert_int_equal(data_folder_open_existing(&d, run_path(x, "data"), &x->error), 0);
     assert_null(strstr(run_list(x, "data"), "backup"));
     data_folder_close(&d);

@@ -208,9 +208,9 @@ static void what_is_not_there_cannot_be_dropped(void **state)
     struct run *x = *state;
     run(x, showing);
     assert_int_equal(decide(x, showing, OVERRIDE_DROP_STATE, "totals"), MILL_EINVAL);
-    assert_non_null(strstr(x->error.message, "there is: update_state_by_key"));
+    assert_non_null(strstr(x->error.message, "choose from: update_state_by_key"));
     assert_int_equal(decide(x, showing, OVERRIDE_ADOPT, "elsewhere"), MILL_EINVAL);
-    assert_non_null(strstr(x->error.message, "there is: job.lua"));
+    assert_non_null(strstr(x->error.message, "choose from: job.lua"));
     assert_int_equal(decide(x, showing, OVERRIDE_REREAD, "in/a"), MILL_EINVAL);
 }
 

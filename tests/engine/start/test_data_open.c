@@ -31,7 +31,7 @@ static void a_second_engine_is_refused(void **state)
     assert_int_equal(data_folder_open(&first, path, NULL, false, &e), 0);
     assert_int_equal(data_folder_open(&second, path, NULL, false, &e), MILL_EREFUSED);
     snprintf(pid, sizeof pid, "(process %ld)", (long)getpid());
-    assert_non_null(strstr(e.message, "is in use by another engine"));
+    assert_non_null(strstr(e.message, "is in use by another tidemill"));
     assert_non_null(strstr(e.message, pid));
     data_folder_close(&first);
     assert_int_equal(data_folder_open(&second, path, NULL, true, &e), 0);

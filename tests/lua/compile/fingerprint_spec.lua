@@ -36,7 +36,7 @@ end)
 it("a job that differs between runs is refused, with the operator", function()
    local text = "local id = tostring({}) lines:map(function(l) return id .. l end):to_stdout()"
    local err = half.plan_refusal(text, { fingerprint = of(text) })
-   assert.truthy(err:find("job.lua: the script builds another job each time it runs: "
+   assert.truthy(err:find("job.lua: the script builds a different job each time it runs: "
       .. "map at job.lua:1 differs", 1, true), err)
 end)
 

@@ -30,7 +30,7 @@ describe("steps", function()
    end)
 
    it("must be there", function()
-      assert.matches('no step "nope"; there is: text_file_stream, clean',
+      assert.matches('no step "nope"; it has: text_file_stream, clean',
          half.failure(plan, "nope"))
    end)
 end)

@@ -213,7 +213,7 @@ static void a_folder_without_rights_is_an_error_that_says_which_are_wanted(void 
         rights_restore();
         assert_int_equal(rc, MILL_EIO);
         assert_non_null(strstr(e.message, f->folder));
-        assert_non_null(strstr(e.message, "give the right to read and enter it"));
+        assert_non_null(strstr(e.message, "grant read and execute permission"));
         assert_int_equal(f->list.count, 0);
     }
     assert_int_equal(chmod(f->folder, 0777), 0);

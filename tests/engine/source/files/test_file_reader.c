@@ -311,8 +311,8 @@ static void a_file_that_was_cut_after_the_plan_is_refused(void **state)
     struct source_block block = block_of(f, 0, 1000);
     assert_int_equal(read_until_it_fails(f, &block, &e), MILL_EREFUSED);
     assert_string_equal(e.message,
-                        "FILE is smaller than what was planned to be read: it was cut short "
-                        "meanwhile; start again to go on");
+                        "FILE is smaller than expected: it was truncated while it was read; "
+                        "start again to continue");
     cut_file(f->folder, "a", 700);
     block = block_of(f, 0, 600); /* its last line would go on to the limit */
     assert_int_equal(read_until_it_fails(f, &block, &e), MILL_EREFUSED);

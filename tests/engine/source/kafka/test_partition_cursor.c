@@ -91,7 +91,7 @@ static void a_suspect_partition_cursor_checks_its_newest_message(void **state)
     give(5, "of another topic");
     give(6, "of another topic");
     assert_int_equal(partition_cursor_skip(&t, 0, &e), MILL_EREFUSED);
-    assert_non_null(strstr(e.message, "t-0: offset 5 has another message"));
+    assert_non_null(strstr(e.message, "t-0: offset 5 has a different message"));
     finish("5 >6;");
 }
 
