@@ -88,8 +88,6 @@ static inline bool runner_is_ending(const struct runner *r)
 int runner_open(struct runner *r, const struct runner_options *options, struct error *e);
 /** Run until the end. @return 0, or what ended it */
 int runner_run(struct runner *r, struct error *e);
-/** Begin the next epoch, or wait until it may begin. For runner_run.c. */
-void runner_begin_next(struct runner *r);
 /** Let another script take over at the end of the running epoch. It was prepared with
  *  runner_callbacks (run/script_run.h), and belongs to the runner from now on.
  *  @param ended  hears how it went, unless this fails
