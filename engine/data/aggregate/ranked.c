@@ -87,8 +87,9 @@ bool ranked_next(struct slice entries, size_t *at, struct ranked *rank)
     for (uint32_t i = 0; i < 4 && good; i++) {
         good = read_number(fields[TIME + i], &rank->place[i]);
     }
+    bool has_number = fields[NUMBER].size > 0;
     return good && read_number(fields[SCORE], &rank->score) &&
-           read_number(fields[NUMBER], &rank->number);
+           (!has_number || read_number(fields[NUMBER], &rank->number));
 }
 
 struct mill_cell ranked_value(const struct ranked *rank)

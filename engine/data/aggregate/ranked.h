@@ -5,6 +5,9 @@
  * block, score, number, true. The number orders the entries of one record; `true`, which may be
  * missing, says that the value is a string with the msgpack of the value in it. Aggregates in Lua
  * read and write the same (api/stages/accumulators.lua).
+ *
+ * In format 1 (state/keys.h), an entry whose value is not packed ends with the score. Its number is
+ * 0, and entries of one record keep their order in the list.
  */
 #pragma once
 

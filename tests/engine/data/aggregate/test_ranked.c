@@ -63,6 +63,15 @@ static void an_entry_without_a_value_is_a_map(void **state)
     assert_int_equal(ranked_value(&back).kind, MILL_EMPTY);
 }
 
+static void an_entry_of_format_1_ends_with_its_score(void **state)
+{
+    (void)state;
+    struct ranked back;
+    size_t at = 1;
+    assert_true(ranked_next((struct slice){"\x91\x96\7\1\2\3\4\5", 8}, &at, &back));
+    assert_true(back.score == 5 && back.number == 0 && ranked_value(&back).num == 7);
+}
+
 static void other_bytes_are_damage(void **state)
 {
     (void)state;
@@ -70,6 +79,7 @@ static void other_bytes_are_damage(void **state)
         {"\x91\x95\7\1\2\3\4", 7},          /* no score */
         {"\x91\x97\7\xa1x\2\3\4\5\6", 10},  /* a time that is no number */
         {"\x91\x81\xa1x\7", 5},             /* a field that has no number */
+        {"\x91\x97\7\1\2\3\4\5\xc3", 9},    /* a number that is a boolean */
         {"\x91\7", 2},                      /* no entry */
         {"\x91\x99\1\1\1\1\1\1\1\1\1", 11}, /* too many fields */
     };
@@ -97,6 +107,7 @@ TEST_SUITE()
         cmocka_unit_test(entries_are_as_lua_writes_them),
         cmocka_unit_test(a_record_of_any_size_is_one_value),
         cmocka_unit_test(an_entry_without_a_value_is_a_map),
+        cmocka_unit_test(an_entry_of_format_1_ends_with_its_score),
         cmocka_unit_test(other_bytes_are_damage),
         cmocka_unit_test(larger_scores_come_first_then_earlier_places),
     };
