@@ -2,9 +2,7 @@
 workers, in whatever batches, and over restarts."""
 import collections
 import json
-import pathlib
 import random
-import tarfile
 
 import control
 import jobs
@@ -86,62 +84,6 @@ def a_record_that_is_kept_for_ever_outlives_the_end_of_the_input(place):
     place.write("in/2.txt", "a k 20 2\nb k 30 3\n")
     jobs.run_once(place, "job.lua").exits(0)
     check_equal(sorted(rows_out(place).elements()), [("k", "10:1", "30:3"), ("k", "20:2", "30:3")], "rows")
-
-
-STORE = pathlib.Path(__file__).parent / "stores" / "joins.tar.gz"
-
-RELEASED = """local mill = require "tidemill"
-
-local job = mill.job("job")
-
-local function parse(line) return line:match("^(%S+) (%S+) (%d+) (%d+)$") end
-
-local timed = job:stdin():event_time(function(line) return tonumber((select(3, parse(line)))) end,
-   { max_delay = "1h" })
-
-local function side(name)
-   return timed:filter(function(line) return parse(line) == name end)
-      :map_to_pair(function(line)
-         local _, key, time, number = parse(line)
-         return key, { at = tonumber(time), name = ("%s:%s"):format(time, number) }
-      end)
-end
-
-local function show(name, stream)
-   stream:map(function(key, v)
-      return { name, key, v.left and v.left.name or "", v.right and v.right.name or "" }
-   end):to_stdout()
-end
-
-show("near", side("a"):full_outer_join(side("b"), { within = "40ms" }))
-show("until", side("a"):join(side("b"), {
-   within = "forever",
-   until_time = function(a) return a.at + 40 end,
-}))
-
-return job
-"""
-
-
-@test
-def a_store_of_the_released_program_goes_on(place):
-    """It was made of the first 150 events, with --keep-open."""
-    with tarfile.open(STORE) as store:
-        store.extractall(place.folder, filter="data")
-    place.write("job.lua", RELEASED)
-    events = make_events(7, 300, 1000)
-    place.write("rest", "".join(" ".join(map(str, event)) + "\n" for event in events[150:]))
-    with open(place / "rest", "rb") as rest:
-        came = jobs.run_once(place, stdin=rest).exits(0)
-    wanted = [["near", key, left or "", right or ""]
-              for key, left, right in join_all(events, 40, (True, True))]
-    wanted += [["until", key, left, right] for key, left, right in join_all(events, 40, (False, False))
-               if int(left.split(":")[0]) <= int(right.split(":")[0])]
-    first = set(map(tuple, join_all(events[:150], 40, (False, False))))
-    wanted = [row for row in wanted if tuple(row[1:]) not in first]
-    rows = [json.loads(line) for line in came.out.splitlines()]
-    check(first and len(wanted) > 100, "there are hardly any rows")
-    check_equal(sorted(rows), sorted(wanted), "rows")
 
 
 @test

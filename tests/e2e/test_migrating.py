@@ -1,10 +1,6 @@
 """A script may change the form of a state: what it makes of old values, what is refused, and what
 becomes of values that it cannot change."""
-import collections
-import pathlib
-import random
 import signal
-import tarfile
 
 import jobs
 import oracle
@@ -340,69 +336,3 @@ def a_list_keeps_its_form_until_its_window_closes(place):
     run(3, "x 21\n").exits(0)  # nothing waits any more
     run(4, "x 31\n").exits(0)
     check_equal([row[1] for row in job.rows()], [[12, 3, 3], [3], [4]], "lists")
-
-
-# --- data directories of the first release --------------------------------------------------------
-
-STATE = pathlib.Path(__file__).parent / "stores" / "state.tar.gz"
-
-# Counts in four kinds of state: as numbers, or as tables with --set form=2.
-RELEASED = """local mill = require "tidemill"
-
-local has_tables = mill.arg("form", "1") == "2"
-local job = mill.job("job")
-
-local function plus(a, b)
-   if not has_tables then return (a or 0) + b end
-   return { n = (a and a.n or 0) + (type(b) == "table" and b.n or b) }
-end
-
-local function form(options)
-   if has_tables then
-      options.version = 2
-      options.migrate = function(old) return { n = old } end
-   end
-   return options
-end
-
-local words = job:stdin()
-   :event_time(function(line) return line:match("%d+$") end, { max_delay = "1h" })
-   :map_to_pair(function(line) return line:match("%S+"), has_tables and { n = 1 } or 1 end)
-
-words:map_with_state(function(key, v, state)
-   state:update(plus(state:get(), v))
-   return key, state:get()
-end, form { gives = "pairs", timeout = "1000d" }):to_stdout()
-words:update_state_by_key(function(values, s)
-   return #values > 0 and plus(s, #values) or s
-end, form { emit = "changed" }):to_stdout()
-words:sliding("100ms", "50ms"):reduce(plus, form {}):to_stdout()
-words:session("20ms"):aggregate({
-   init = function() return plus(nil, 0) end, add = plus, merge = plus,
-}, form {}):to_stdout()
-
-return job
-"""
-
-
-def released_lines():
-    chance = random.Random(4)
-    return [f"k{chance.randrange(4)} {chance.randrange(0, 1000)}\n".encode() for _ in range(200)]
-
-
-@test
-def states_of_the_first_release_change_their_form(place):
-    """Its program made the store, of the first 120 lines, with --keep-open. A run over all lines
-    says what must come of the rest."""
-    with tarfile.open(STATE) as store:
-        store.extractall(place.folder, filter="data")
-    place.write("job.lua", RELEASED)
-    lines, rows = released_lines(), {}
-    for name, part in ((".tidemill/job", lines[120:]), ("whole", lines)):
-        place.write("input", b"".join(part))
-        with open(place / "input", "rb") as text:
-            end = jobs.run_once(place, "job.lua", "--set", "form=2", "--data", name, stdin=text)
-        rows[name] = [repr(row) for row in oracle.json_rows(end.exits(0).out)]
-    came, wanted = (collections.Counter(rows[name]) for name in rows)
-    first = wanted - came  # rows of map_with_state for the first lines
-    check_equal((came - wanted, sum(first.values())), (collections.Counter(), 120), "rows")

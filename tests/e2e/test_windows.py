@@ -2,9 +2,7 @@
 batches, by however many workers, and over restarts."""
 import collections
 import os
-import pathlib
 import random
-import tarfile
 import time
 
 import jobs
@@ -112,124 +110,6 @@ def the_order_of_rows_does_not_depend_on_the_workers(place, name):
                       "--option", "batch_bytes=8KiB").exits(0)
         came.append(oracle.part_rows(place / "out"))
     check(came[0] == came[1] == came[2], "the rows differ")
-
-
-STORES = pathlib.Path(__file__).parent / "stores"
-
-READ = """local mill = require "tidemill"
-
-local job = mill.job("job")
-
-local function parse(line) return line:match("^(%S+) (%d+) (%d+)$") end
-
-local keyed = job:stdin()
-   :event_time(function(line) return select(2, parse(line)) end, { max_delay = "1h" })
-   :map_to_pair(function(line)
-      local key, _, value = parse(line)
-      return key, tonumber(value)
-   end)
-
-local function show(name, stream)
-   stream:map(function(key, value, window) return { name, key, value, window } end):to_stdout()
-end
-"""
-
-RELEASED = READ + """
-show("tumbling distinct", keyed:tumbling("100ms"):distinct())
-show("tumbling list", keyed:tumbling("100ms"):list())
-show("sliding distinct", keyed:sliding("100ms", "20ms"):distinct())
-show("sliding list", keyed:sliding("100ms", "20ms"):list())
-
-return job
-"""
-
-
-def released_lines():
-    chance = random.Random(1)
-    return [f"k{chance.randrange(4)} {chance.randrange(0, 1000)} {chance.randrange(9)}\n".encode()
-            for _ in range(200)]
-
-
-@test
-def a_store_of_the_first_format_goes_on(place):
-    """It was made by the released program, of the first 120 lines, with --keep-open."""
-    with tarfile.open(STORES / "windows.tar.gz") as store:
-        store.extractall(place.folder, filter="data")
-    place.write("job.lua", RELEASED)
-    lines = released_lines()
-    place.write("rest", b"".join(lines[120:]))
-    with open(place / "rest", "rb") as rest:
-        came = jobs.run_once(place, stdin=rest).exits(0)
-    wanted = []
-    for name in ("tumbling distinct", "tumbling list", "sliding distinct", "sliding list"):
-        _, make = WINDOWS[name.split()[0]]
-        rows, _ = windows_oracle.run([lines], make(), name.split()[1], 10**6, 2**30)
-        wanted += [[name.encode(), *row] for row in rows]
-    for row in wanted:
-        row[3] = dict(sorted(row[3].items()))  # as a table is written
-    check(canonical(oracle.json_rows(came.out)) == canonical(wanted), "the rows differ")
-
-
-def go_on(place, archive, script, aggregate):
-    """The program of commit 1def4ff0 made the store, of the first 120 lines, with --keep-open.
-    @return the run over the other lines, and the rows that the windows must give"""
-    with tarfile.open(STORES / archive) as store:
-        store.extractall(place.folder, filter="data")
-    place.write("job.lua", script)
-    lines = released_lines()
-    place.write("rest", b"".join(lines[120:]))
-    with open(place / "rest", "rb") as rest:
-        came = jobs.run_once(place, stdin=rest).exits(0)
-    wanted = []
-    for name in ("tumbling", "sliding", "session"):
-        rows, _ = windows_oracle.run([lines], WINDOWS[name][1](), aggregate, 10**6, 2**30)
-        wanted += [[name.encode(), key, value, dict(sorted(window.items()))] for key, value, window in rows]
-    return came, wanted
-
-
-OLD_SUMMARIES = READ + f"""
-local row = {SUMMARIZE.removeprefix("summarize ")}
-show("tumbling", keyed:tumbling("100ms"):summarize(row))
-show("sliding", keyed:sliding("100ms", "20ms"):summarize(row))
-show("session", keyed:session("12ms"):summarize(row))
-show("running", keyed:running():summarize(row))
-
-return job
-"""
-
-
-@test
-def summaries_of_the_second_format_go_on(place):
-    lines = released_lines()
-    came, wanted = go_on(place, "summaries.tar.gz", OLD_SUMMARIES, "summarize")
-    for key in {windows_oracle.parse(line)[0] for line in lines[120:]}:
-        records = [windows_oracle.parse(line) for line in lines]
-        row = windows_oracle.summary([(t, v) for k, t, v in records if k == key])
-        wanted.append([b"running", key, row])
-    check(canonical(oracle.json_rows(came.out)) == canonical(wanted), "the rows differ")
-
-
-OLD_TOPS = READ + """
-show("tumbling", keyed:tumbling("100ms"):top(3))
-show("sliding", keyed:sliding("100ms", "20ms"):top(3))
-show("session", keyed:session("12ms"):top(3))
-show("running", keyed:running { ttl = "1h" }:top(3))
-show("tables", keyed:map_values(function(v) return { v } end):running()
-   :top(3, function(t) return t[1] end))
-
-return job
-"""
-
-
-@test
-def tops_of_the_second_format_go_on(place):
-    lines = released_lines()
-    came, wanted = go_on(place, "tops.tar.gz", OLD_TOPS, "top")
-    records = [windows_oracle.parse(line) for line in lines]
-    for key in {key for key, _, _ in records[120:]}:
-        best = sorted((v for k, _, v in records if k == key), reverse=True)[:3]
-        wanted += [[b"running", key, best], [b"tables", key, [[v] for v in best]]]
-    check(canonical(oracle.json_rows(came.out)) == canonical(wanted), "the rows differ")
 
 
 @test(each=["tumbling", "sliding", "session"])

@@ -1,0 +1,76 @@
+"""Rows that a release left waiting for PostgreSQL and Redis (tests/released).
+
+An archive also has the content of the database, with the mark that the release wrote there.
+"""
+import json
+import subprocess
+import sys
+
+import servers
+import targets
+from harness import REPOSITORY
+
+sys.path.append(str(REPOSITORY / "tests/released"))
+
+from released import Job, Waiting, add_tests  # noqa: E402
+
+
+class Database(Waiting):
+    target = None
+
+    def step(self, number):
+        saved = self.place / "database"
+        if self.target is None:
+            self.target = self.kind(self.place)
+            self.options = (*Job.options, "--set", f"url={self.url()}")
+            if saved.exists():
+                self.load(saved.read_text())
+        super().step(number)
+        saved.write_text(self.dump())
+
+
+class Postgres(Database):
+    name, kind = "postgres", targets.Postgres
+
+    def url(self):
+        return self.target.place().strip('"')
+
+    def dump(self):
+        text = subprocess.check_output(
+            [servers.Postgres.programs / "pg_dump", "--inserts", "--no-owner", "-h", servers.HOST,
+             "-p", str(self.target.port), "-U", "mill", "-t", f"{self.target.schema}.*",
+             "postgres"], text=True)
+        kept = [line for line in text.splitlines()
+                if line and not line.startswith(("--", "\\", "SET ", "SELECT "))]
+        return "\n".join(kept).replace(f" {self.target.schema}.", " ")
+
+    def load(self, text):
+        self.target.sql(text)
+
+    def rows(self, _=None):
+        return [n for n, in self.target.sql("SELECT id FROM log")]
+
+
+class Redis(Database):
+    name, kind = "redis", targets.Redis
+
+    def url(self):
+        return f"redis://{servers.HOST}:{self.target.port}/{self.target.number}"
+
+    def dump(self):
+        client = self.target.client
+        return json.dumps({key: client.lrange(key, 0, -1) if key == "log" else client.get(key)
+                           for key in client.keys()})
+
+    def load(self, text):
+        for key, value in json.loads(text).items():
+            if key == "log":
+                self.target.client.rpush(key, *value)
+            else:
+                self.target.client.set(key, value)
+
+    def rows(self, _=None):
+        return [json.loads(row)["id"] for row in self.target.client.lrange("log", 0, -1)]
+
+
+add_tests(Postgres, Redis)

@@ -1,0 +1,160 @@
+"""Jobs whose data directories a release writes, and with which this program must go on.
+
+A job has three steps. A release does the first, and perhaps a later release the second; each leaves
+unfinished work behind. archives/ has the results. A test does the steps that are left, and checks
+all rows. docs/internals/releases.md says more.
+"""
+import collections
+import json
+import pathlib
+import re
+import shutil
+import signal
+
+import archives
+import events
+import oracle
+from harness import DEBUG, RELEASE, check, check_equal, test
+
+HERE = pathlib.Path(__file__).resolve().parent
+ARCHIVES, SCRIPTS = HERE / "archives", HERE / "scripts"
+LAST = events.PORTIONS - 1
+UNRELEASED = "this program"
+JOBS = {}
+
+
+class Job:
+    """A subclass with a `name` is a job, and its script is scripts/NAME.lua."""
+    name = None
+    options = ("--clock", "virtual")
+    has_late = False
+    fails_in = ()  # names of archives whose second step ends with an error, a fault of its release
+
+    def __init_subclass__(cls):
+        if "name" in vars(cls):
+            JOBS[cls.name] = cls
+
+    def __init__(self, place, program, can_kill=True):
+        """@param can_kill: the program has failpoints"""
+        self.place, self.program, self.can_kill = place, program, can_kill
+
+    @classmethod
+    def since(cls):
+        return re.match(r"-- Since ([\d.]+)\. ", (SCRIPTS / f"{cls.name}.lua").read_text())[1]
+
+    def install(self):
+        shutil.copy(SCRIPTS / f"{self.name}.lua", self.place / "job.lua")
+        shutil.copy(SCRIPTS / "common.lua", self.place / "common.lua")
+
+    def resume(self, archive):
+        archives.unpack(archive, self.place.folder)
+        for name, path in (("job.lua", f"{self.name}.lua"), ("common.lua", "common.lua")):
+            check((self.place / name).read_bytes() == (SCRIPTS / path).read_bytes(),
+                  "scripts/{} has changed since its release; add a new job instead", path)
+
+    # --- steps
+
+    def finish(self, first):
+        for number in range(first, events.PORTIONS):
+            self.step(number)
+        self.check()
+
+    def step(self, number):
+        self.feed(number)
+        self.once(*(("--keep-open",) if number < LAST else ()))
+
+    def feed(self, number):
+        lines = [json.dumps(e) + "\n" for e in events.portion(number, self.has_late)]
+        self.place.write(f"in/{number}.json", "".join(lines))
+
+    def start(self, *more, **how):
+        return self.place.start("run", "--option", "workers=2", *self.options, *more, "job.lua",
+                                program=self.program, **how)
+
+    def once(self, *more, **how):
+        result = self.start("--once", *more, **how).wait().exits(0)
+        self.keep_output(result)
+        return result
+
+    def kill_at(self, failpoint, *more, **environment):
+        """Run until the failpoint, such as "publish_before:kill@1"; without one, to the end."""
+        if not self.can_kill:
+            return self.once(*more)
+        running = self.start("--once", *more, env={"TIDEMILL_FAILPOINT": failpoint, **environment})
+        return self.keep_output(running.wait(may_die=True).exits(-signal.SIGKILL))
+
+    def keep_output(self, result):
+        if result.out:
+            self.place.append("stdout", result.out)
+
+    # --- checks
+
+    def portions(self):
+        """The events that count."""
+        return [[e for e in events.portion(n, self.has_late) if e["k"] != 4]
+                for n in range(events.PORTIONS)]
+
+    def rows(self, folder="out"):
+        return [json.loads(line) for line in oracle.part_bytes(self.place / folder).splitlines()]
+
+    def wanted(self):
+        """All rows of all steps, in any order."""
+        return events.ids()
+
+    def check(self):
+        check_same_rows(self.rows(), self.wanted(), "out")
+        check_equal(oracle.dead_letters(self.place / ".tidemill/job"), [], "dead letters")
+
+
+def check_same_rows(came, wanted, what):
+    def count(rows):  # 2.0 is 2
+        texts = (json.dumps(row, sort_keys=True) for row in rows)
+        return collections.Counter(re.sub(r"\.0\b", "", text) for text in texts)
+    check(wanted, "{}: the oracle has no rows", what)
+    came, wanted = count(came), count(wanted)
+    check(came == wanted, "{}: {} rows are missing, such as {}; {} are wrong, such as {}", what,
+          (wanted - came).total(), sorted(wanted - came)[:4],
+          (came - wanted).total(), sorted(came - wanted)[:4])
+
+
+class Waiting(Job):
+    """Each step but the last leaves a batch that is committed and not published. The first one
+    publishes a batch before, so that the output has a mark."""
+
+    def step(self, number):
+        if number == LAST:
+            return super().step(number)
+        portion = [json.dumps(e) + "\n" for e in events.portion(number)]
+        self.place.write(f"in/{number}a.json", "".join(portion[:10]))
+        self.once()
+        self.place.write(f"in/{number}b.json", "".join(portion[10:]))
+        return self.kill_at("publish_before:kill@1")
+
+
+class Case:
+    """@param origin: the releases that did the first steps, such as "0.1.0+0.2.0\""""
+
+    def __init__(self, job, origin):
+        self.job, self.origin = job, origin
+        self.__name__ = f"{job.name} of {origin}"
+
+    def run(self, place):
+        if self.origin == UNRELEASED:
+            job, done = self.job(place, DEBUG), 0
+            job.install()
+        else:
+            job, done = self.job(place, RELEASE, can_kill=False), len(self.origin.split("+"))
+            job.resume(ARCHIVES / self.origin / f"{job.name}.tar.gz")
+        job.finish(done)
+
+
+def add_tests(*jobs):
+    """A test for each archive of these jobs. A job without one begins with this program."""
+    cases = []
+    for job in jobs:
+        origins = sorted(path.parent.name for path in ARCHIVES.glob(f"*/{job.name}.tar.gz"))
+        cases += [Case(job, origin) for origin in origins or [UNRELEASED]]
+
+    @test(each=cases)
+    def a_released_data_directory_goes_on(place, case):
+        case.run(place)

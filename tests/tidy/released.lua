@@ -1,0 +1,167 @@
+--- Whatever a data directory can hold has a job in tests/released, and each job has an archive of
+--- each release that can run it (docs/internals/releases.md).
+local API, SCRIPTS = "lua/tidemill/api/", "tests/released/scripts/"
+
+--- What a script has that uses a kind of stage; false if the kind stores nothing.
+local STAGES = {
+   batches = false, lists = false, partitions = false, tables = false, top = false,
+   elements = ":list%(", inverse = "_window%([%w.]+, subtract", joins = ":join%(",
+   sessions = ":session%(", snapshots = ":state_snapshots%(", update = ":update_state_by_key%(",
+   windows = ":tumbling%(", with_state = ":map_with_state%(",
+}
+
+--- The same for kinds of sources that have no method of their name.
+local SOURCES = {
+   files = ":file_stream%(", listen = '"tcp://', queue = ":queue_stream", rate = ":rate_stream",
+   socket = ":socket_text_stream%(", syslog = '"syslog://', webhook = ':listen%("http://',
+}
+
+local function call_of(name) return ":" .. name .. " ?[({]" end
+
+--- The names that patterns find in a file of the API. None at all is a finding: it has changed.
+local function names_in(tree, found, path, ...)
+   local names = {}
+   for _, pattern in ipairs { ... } do
+      for text in (tree.files[API .. path] or ""):gmatch(pattern) do
+         for name in text:gmatch("[%w_]+") do names[#names + 1] = name end
+      end
+   end
+   if #names == 0 then found[#found + 1] = "this rule finds no names in " .. API .. path end
+   return names
+end
+
+local function text_of(tree, folder)
+   local texts = {}
+   for _, text in tree:each(function(p) return p:sub(1, #folder) == folder end) do
+      texts[#texts + 1] = text:gsub("%-%-[^\n]*", "")
+   end
+   return table.concat(texts, "\n")
+end
+
+local function find_without_job(tree)
+   local found, scripts = {}, text_of(tree, SCRIPTS)
+   local function names(...) return ipairs(names_in(tree, found, ...)) end
+   local function need(what, pattern)
+      if pattern and not scripts:find(pattern) then
+         found[#found + 1] = ("no script of %s has %s"):format(SCRIPTS, what)
+      end
+   end
+   for _, kind in names("stages.lua", '([%w_]+) = require "tidemill%.api%.stages%.') do
+      if STAGES[kind] == nil then
+         found[#found + 1] = "STAGES of tests/tidy/released.lua lacks the stage " .. kind
+      end
+      need("a stage of the kind " .. kind, STAGES[kind])
+   end
+   for _, window in names("windows.lua", "Stream%.([%w_]+)", "function Stream:([%w_]+)") do
+      for _, aggregate in names("windows.lua", "Windows:([%w_]+)", "Windows%.(%l[%w_]*) =",
+         "ipairs (%b{}) do[^=]-Windows%[name%]") do
+         need(("%s():%s()"):format(window, aggregate),
+            ":" .. window .. "%b()" .. call_of(aggregate))
+      end
+   end
+   for _, list in ipairs {
+      { "batch_windows.lua", "function methods%.([%w_]+)" },
+      { "stages/timed_joins.lua", "function M%.METHODS%.([%w_]+)" },
+      { "sources.lua", "\n   ([%w_]+) = " }, { "outputs.lua", "\n   ([%w_]+) = " },
+   } do
+      for _, name in names(list[1], list[2]) do need(name, call_of(name)) end
+   end
+   for kind in text_of(tree, API .. "sources/"):gmatch('%f[%w_]source = "([%w_]+)"') do
+      need("a source of the kind " .. kind, SOURCES[kind] or call_of(kind))
+   end
+   return found
+end
+
+local function order_of(version)
+   return ("%05d%05d%05d"):format(version:match("(%d+)%.(%d+)%.(%d+)"))
+end
+
+--- The archives that a job must have. The changelog's first section is not released yet.
+local function origins_since(tree, since)
+   local releases, origins = {}, {}
+   for version in (tree.files["CHANGELOG.md"] or ""):gmatch("\n## (%d+%.%d+%.%d+)") do
+      releases[#releases + 1] = version
+   end
+   for i = 2, #releases do
+      if order_of(releases[i]) >= order_of(since) then
+         origins[#origins + 1] = releases[i]
+         for later = 2, i - 1 do origins[#origins + 1] = releases[i] .. "+" .. releases[later] end
+      end
+   end
+   return origins
+end
+
+local function find_without_archive(tree)
+   local found, classes = {}, {}
+   for _, text in tree:each(function(p)
+      return p:find("^tests/released/test_.*%.py$") or p:find("^tests/%w+/test_released%.py$")
+   end) do
+      for name in text:gmatch('\n    name[%w_, ]* = "([%w_]+)"') do classes[name] = true end
+   end
+   for path, text in tree:each(function(p) return p:find("^" .. SCRIPTS .. ".*%.lua$") end) do
+      local name, since = path:match("([^/]+)%.lua$"), text:match("^%-%- Since (%d+%.%d+%.%d+)%. ")
+      if name ~= "common" and not (since and classes[name]) then
+         found[#found + 1] = path .. ' needs a first line "-- Since VERSION. ...", and a job'
+      end
+      for _, origin in ipairs(since and origins_since(tree, since) or {}) do
+         local archive = ("tests/released/archives/%s/%s.tar.gz"):format(origin, name)
+         if not tree.files[archive] then
+            found[#found + 1] = archive .. " is missing; tools/released writes it"
+         end
+      end
+   end
+   return found
+end
+
+--- A tree with one of everything, and with changes. `false` removes a file.
+local function example(changes)
+   local files = {
+      [API .. "stages.lua"] = 'top = require "tidemill.api.stages.top"',
+      [API .. "windows.lua"] = "Stream.tumbling = f function Windows:count() end",
+      [API .. "batch_windows.lua"] = "function methods.window()",
+      [API .. "stages/timed_joins.lua"] = "function M.METHODS.join_latest()",
+      [API .. "sources.lua"] = "{\n   stdin = f,\n}",
+      [API .. "outputs.lua"] = "{\n   print = f,\n}",
+      [SCRIPTS .. "a.lua"] = "-- Since 0.1.0. Not :to_x()\n"
+         .. 'job:stdin():tumbling("1s"):count():window():join_latest():print()',
+      ["tests/released/test_a.py"] = '\n    name = "a"\n    name = "b"',
+      ["CHANGELOG.md"] = "\n## 0.3.0\n## 0.2.0 - then\n## 0.1.0",
+      ["tests/released/archives/0.1.0/a.tar.gz"] = "",
+      ["tests/released/archives/0.2.0/a.tar.gz"] = "",
+      ["tests/released/archives/0.1.0+0.2.0/a.tar.gz"] = "",
+   }
+   for path, text in pairs(changes) do files[path] = text or nil end
+   return files
+end
+
+return {
+   {
+      name = "released: each kind of state, source and output has a job in tests/released",
+      find = find_without_job,
+      breaks = {
+         example { [API .. "stages.lua"] = 'x = require "tidemill.api.stages.x"' },
+         example { [API .. "stages.lua"] = 'joins = require "tidemill.api.stages.joins"' },
+         example { [API .. "windows.lua"] = "Stream.tumbling, Stream.x = f Windows:count" },
+         example { [API .. "windows.lua"] = "Stream.tumbling = f Windows:count Windows:x" },
+         example { [API .. "windows.lua"] = 'Stream.tumbling ipairs { "x" } do Windows[name]' },
+         example { [API .. "batch_windows.lua"] = "function methods.x()" },
+         example { [API .. "sources.lua"] = "{\n   x = f,\n}" },
+         example { [API .. "sources/x.lua"] = 'source = "x"' },
+         example { [API .. "outputs.lua"] = "{\n   to_x = f,\n}" },
+         example { [API .. "outputs.lua"] = false },
+      },
+      keeps = { example {} },
+   },
+   {
+      name = "released: each job has the archives of the releases that can run it",
+      find = find_without_archive,
+      breaks = {
+         example { ["tests/released/archives/0.2.0/a.tar.gz"] = false },
+         example { ["tests/released/archives/0.1.0+0.2.0/a.tar.gz"] = false },
+         example { [SCRIPTS .. "b.lua"] = "-- Since 0.2.0. " },
+         example { [SCRIPTS .. "b.lua"] = "-- No version." },
+         example { [SCRIPTS .. "c.lua"] = "-- Since 0.3.0. No class has its name." },
+      },
+      keeps = { example {}, example { [SCRIPTS .. "b.lua"] = "-- Since 0.3.0. " } },
+   },
+}
