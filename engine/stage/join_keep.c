@@ -5,7 +5,6 @@
 
 #include "base/check.h"
 #include "base/hash.h"
-#include "stage/join_old.h"
 #include "stage/shard.h"
 #include "state/keys.h"
 #include "state/parts.h"
@@ -76,12 +75,7 @@ int join_keep_begin(struct join_keep *k, struct slice key, struct slice stored, 
     k->head.indexed_ms = k->head.part_count = 0;
     k->head.closed_ms = k->head.within_ms = -1;
     k->head.loose = (struct slice){"", 0};
-    int rc = 0;
-    if (k->exists && join_head_is_one(stored)) {
-        rc = join_head_read(stored, &k->head, e);
-    } else if (k->exists) {
-        rc = join_old_read(k->c, stored, &k->head, &k->arena, e);
-    }
+    int rc = k->exists ? join_head_read(stored, &k->head, e) : 0;
     adopt_within(k);
     k->bytes = k->head.loose.size;
     for (uint32_t i = 0; i < k->head.part_count && rc == 0; i++) {

@@ -5,13 +5,10 @@
 #include "base/check.h"
 #include "base/ffi.h"
 
-/* The first byte of a head. Older values begin with the first byte of a time, which is 0. */
-#define FORM       2
-#define FORM_SHORT 1 /* without within_ms */
+#define FORM 2 /* the first byte of a head */
 
 #define RECORD_HEAD_BYTES 21
 #define HEAD_BYTES        26
-#define SHORT_HEAD_BYTES  18
 #define PART_BYTES        41
 #define IS_RIGHT          1
 #define IS_MATCHED        2
@@ -99,19 +96,6 @@ int join_record_next(struct slice records, size_t *at, struct join_record *r, st
     return 1;
 }
 
-/* The bytes before the list of parts; 0: it is no head. */
-static size_t head_size(struct slice value)
-{
-    int form = value.size > 0 ? (uint8_t)value.data[0] : 0;
-    size_t size = form == FORM ? HEAD_BYTES : form == FORM_SHORT ? SHORT_HEAD_BYTES : 0;
-    return size <= value.size ? size : 0;
-}
-
-bool join_head_is_one(struct slice value)
-{
-    return head_size(value) > 0;
-}
-
 static void put_part(char *at, const struct join_part *p)
 {
     at[0] = (char)p->side;
@@ -138,19 +122,19 @@ static struct join_part get_part(const char *at)
 
 int join_head_read(struct slice value, struct join_head *h, struct error *e)
 {
-    size_t head = head_size(value);
-    uint32_t count = head > 0 ? (uint8_t)value.data[17] : UINT32_MAX;
-    if (count > JOIN_PARTS_MAX || value.size - head < (size_t)count * PART_BYTES) {
+    bool is_head = value.size >= HEAD_BYTES && value.data[0] == FORM;
+    uint32_t count = is_head ? (uint8_t)value.data[17] : UINT32_MAX;
+    if (count > JOIN_PARTS_MAX || value.size - HEAD_BYTES < (size_t)count * PART_BYTES) {
         return damaged(e);
     }
     h->indexed_ms = bytes_get_u64(value.data + 1);
     h->closed_ms = get_double(value.data + 9);
-    h->within_ms = head == HEAD_BYTES ? get_double(value.data + 18) : -1;
+    h->within_ms = get_double(value.data + 18);
     h->part_count = count;
     for (uint32_t i = 0; i < count; i++) {
-        h->parts[i] = get_part(value.data + head + (size_t)i * PART_BYTES);
+        h->parts[i] = get_part(value.data + HEAD_BYTES + (size_t)i * PART_BYTES);
     }
-    size_t size = head + (size_t)count * PART_BYTES;
+    size_t size = HEAD_BYTES + (size_t)count * PART_BYTES;
     h->loose = (struct slice){value.data + size, value.size - size};
     return 0;
 }

@@ -67,8 +67,6 @@ int join_record_add(struct buffer *b, const struct join_record *r)
 /** The record at *at, which moves behind it. @return 1; 0 at the end; MILL_ECORRUPT */
 int join_record_next(struct slice records, size_t *at, struct join_record *r, struct error *e);
 
-/** Whether a value is in the form that is here. Older programs wrote another: stage/join_old.h */
-bool join_head_is_one(struct slice value);
 /** @return 0, MILL_ECORRUPT */
 int join_head_read(struct slice value, struct join_head *h, struct error *e);
 /** Append the head without its loose records, which follow. @return 0, or MILL_ELIMIT */

@@ -3,7 +3,6 @@
 #include "base/hash.h"
 #include "data/msgpack.h"
 #include "stage/join_kept.h"
-#include "stage/join_old.h"
 #include "state/keys.h"
 
 struct side {
@@ -66,12 +65,6 @@ static int add_head(struct side sides[2], const struct stage_shown *shown)
 
 void join_show(const struct stage_shown *shown, struct buffer *into)
 {
-    struct slice value = shown->value;
-    if (!join_head_is_one(value)) {
-        (void)!buffer_append(into, value.data + JOIN_OLD_HEAD_BYTES,
-                             value.size - JOIN_OLD_HEAD_BYTES);
-        return;
-    }
     struct side sides[2] = {{.count = 0}, {.count = 0}};
     buffer_init(&sides[0].records, into->max);
     buffer_init(&sides[1].records, into->max);

@@ -1,8 +1,7 @@
 /*
  * What people see of a key of a join (tidemill state): [left, right], each a list of its records as
  * [time, value, whether it met one, is_text]. The third is only known of a side whose lonely
- * records are given. A text is the JSON of a record. This is also the form of stage/join_old.h,
- * whose values are shown as they are.
+ * records are given. A text is the JSON of a record.
  */
 #pragma once
 

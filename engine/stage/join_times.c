@@ -46,11 +46,8 @@ static int mark_list(const struct marking *m, struct slice keys, struct error *e
 static int mark(void *context, struct slice key, struct slice value, struct error *e)
 {
     const struct marking *m = context;
-    bool is_list = key.size == STORE_LIST_KEY_BYTES &&
-                   bytes_get_u16(key.data + DEADLINE_TIME_END) == STORE_LIST_GROUP;
     store_batch_remove(m->changes, STORE_STATE, key);
-    return is_list ? mark_list(m, value, e)
-                   : shard_mark(m->own, key, DEADLINE_KEY_HEAD_BYTES, WHAT, e);
+    return mark_list(m, value, e);
 }
 
 int join_times_mark(struct join_times *t, struct mill_shuffle *own, struct error *e)

@@ -37,7 +37,7 @@ void join_times_init(struct join_times *t, const struct stage_task *task, uint64
 void join_times_deinit(struct join_times *t);
 
 /** Mark the keys of all lists that have come in a shuffle of the stage's own, and remove the lists.
- *  Entries of older programs, one for each key, too. @return 0, MILL_ECORRUPT, MILL_EIO */
+ *  @return 0, MILL_ECORRUPT, MILL_EIO */
 int join_times_mark(struct join_times *t, struct mill_shuffle *own, struct error *e);
 
 /**

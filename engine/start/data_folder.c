@@ -64,7 +64,13 @@ static int read_version(struct data_folder *d, struct error *e)
                          ", this one reads %d); use that one, or start over with --fresh",
                          d->path, version, STORE_FORMAT_VERSION);
     }
-    /* What an older one has is read as it is: state/keys.h */
+    if (version >= 2 && version <= 4) {
+        return error_set(e, MILL_EREFUSED,
+                         "%s was written by a development version of tidemill (format %" PRIu32
+                         "), which this one cannot read; use that one, or start over with --fresh",
+                         d->path, version);
+    }
+    /* The values of an older release are read as they are: state/keys.h */
     return version < STORE_FORMAT_VERSION ? write_version(d, e) : 0;
 }
 

@@ -51,11 +51,10 @@
 #include "base/bytes.h"
 #include "state/store.h"
 
-/* 1   lists and sets of windows are one value for each pane and key: stage/element_old.h
- * 2   their elements have places of their own; joins keep one value for each key: stage/join_old.h
- * 3   joins keep records in parts
- * 4   summarize{} keeps columns: data/aggregate/summary.h
- * 5   a write may be half in the log and half in files: state/store_bulk.h */
+/* The formats that were released (docs/internals/releases.md):
+ * 1   0.1.0. Lists and sets of windows are one value for each pane and key (stage/element_old.h),
+ *     and entries of top may lack a field (data/aggregate/ranked.h)
+ * 5   0.2.0. A store that began in format 1 may still have such values */
 #define STORE_FORMAT_VERSION 5
 
 /** Room for any key of META, OUTBOX or REDO but "t". */

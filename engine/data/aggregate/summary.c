@@ -7,7 +7,7 @@
 #include "base/memory.h"
 #include "data/cell.h"
 
-#define MARK        SUMMARY_MARK
+#define MARK        1 /* the first byte of a value */
 #define HEAD_BYTES  (1 + sizeof(uint32_t))
 #define PLACE_BYTES (4 * sizeof(uint64_t))
 

@@ -71,9 +71,6 @@ static inline bool summary_has_entry(enum summary_kind kind)
 /** Whether an entry takes the place of the one that is there. */
 bool summary_takes(enum summary_kind kind, const double place[4], const double there[4]);
 
-/** The first byte of a value. No map or array of msgpack begins with it, as older ones do. */
-#define SUMMARY_MARK 1
-
 /** The bytes of a value's form. Empty: it has none. */
 struct slice summary_form_of(struct slice bytes);
 

@@ -2,7 +2,6 @@
 
 #include "base/error.h"
 #include "base/memory.h"
-#include "data/aggregate/summary_old.h"
 
 /* The same aggregate in another form. @return its index; form->count: there is none */
 static uint32_t find_part(const struct summary_form *form, const struct summary_part *part)
@@ -82,8 +81,7 @@ int summary_adopt(const struct summary_form *form, struct slice *bytes, struct b
         return summary_read(form, *bytes, &read) ? 0 : MILL_ECORRUPT;
     }
     buffer_clear(into);
-    bool is_old = bytes->size > 0 && bytes->data[0] != SUMMARY_MARK;
-    int rc = is_old ? summary_old_read(form, *bytes, into) : adopt_form(form, *bytes, into);
+    int rc = adopt_form(form, *bytes, into);
     *bytes = buffer_slice(into);
     return rc;
 }

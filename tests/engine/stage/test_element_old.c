@@ -1,6 +1,6 @@
 /* Goal: what list() and distinct() kept before their elements had places of their own is read: each
  * value once, with its place; other bytes are damage. Method: such values as the released program
- * wrote them, cut anywhere. tests/e2e/test_windows.py opens one of its stores. */
+ * wrote them, cut anywhere. tests/released opens its stores. */
 #include <string.h>
 
 #include "data/msgpack.h"

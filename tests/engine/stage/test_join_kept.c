@@ -33,7 +33,6 @@ static void a_head_comes_back_with_its_records(void **state)
     struct join_record r;
     size_t at = 0;
     write_head(&b);
-    assert_true(join_head_is_one(buffer_slice(&b)));
     assert_int_equal(join_head_read(buffer_slice(&b), &h, NULL), 0);
     assert_true(h.indexed_ms == 7 && h.closed_ms == -1 && h.part_count == 2);
     assert_true(h.parts[0].number == 3 && h.parts[0].size == 100 && isinf(h.parts[0].lonely_ms));
@@ -78,13 +77,12 @@ static void what_is_cut_is_damaged(void **state)
     buffer_deinit(&b);
 }
 
-static void a_head_of_the_first_form_has_no_within(void **state)
+static void a_head_of_another_form_is_damaged(void **state)
 {
     (void)state;
-    const char bytes[18] = {1, [8] = 77};
+    const char bytes[26] = {1, [8] = 77};
     struct join_head h;
-    assert_int_equal(join_head_read((struct slice){bytes, sizeof bytes}, &h, NULL), 0);
-    assert_true(h.indexed_ms == 77 && h.within_ms < 0 && h.loose.size == 0);
+    assert_int_equal(join_head_read((struct slice){bytes, sizeof bytes}, &h, NULL), MILL_ECORRUPT);
 }
 
 static void a_shuffled_value_has_its_times(void **state)
@@ -107,7 +105,7 @@ TEST_SUITE()
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_head_comes_back_with_its_records),
         cmocka_unit_test(what_is_cut_is_damaged),
-        cmocka_unit_test(a_head_of_the_first_form_has_no_within),
+        cmocka_unit_test(a_head_of_another_form_is_damaged),
         cmocka_unit_test(a_shuffled_value_has_its_times),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

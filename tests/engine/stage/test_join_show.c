@@ -1,11 +1,10 @@
-/* Goal: people see the records of a key in two lists, whatever form it is stored in.
+/* Goal: people see the records of a key in two lists.
  * Method: heads with loose records. That parts are read, too, is shown by tests/e2e/test_joins.py,
  * with a store. */
 #include <string.h>
 
 #include "base/ffi.h"
 #include "stage/join_kept.h"
-#include "stage/join_old.h"
 #include "stage/join_show.h"
 #include "testing.h"
 
@@ -45,19 +44,10 @@ static void records_stand_on_their_sides(void **state)
     buffer_deinit(&b);
 }
 
-static void values_of_older_programs_are_shown_as_they_are(void **state)
-{
-    (void)state;
-    char value[JOIN_OLD_HEAD_BYTES + 3] = {0};
-    memcpy(value + JOIN_OLD_HEAD_BYTES, "\x92\x90\x90", 3);
-    shows((struct slice){value, sizeof value}, "\x92\x90\x90", 3);
-}
-
 TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(records_stand_on_their_sides),
-        cmocka_unit_test(values_of_older_programs_are_shown_as_they_are),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -132,6 +132,18 @@ static void a_newer_format_is_refused(void **state)
         strstr(x->e.message, "written by a newer tidemill (format 6, this one reads 5)"));
 }
 
+static void formats_that_were_never_released_are_refused(void **state)
+{
+    struct fixture *x = *state;
+    char version[] = "\0\0\0?\0\0\0\0\0\0\0\1";
+    assert_int_equal(open_again(x), 0);
+    for (version[3] = 2; version[3] <= 4; version[3]++) {
+        put(x, "version", version, 12);
+        assert_int_equal(data_folder_reopen(&x->d, &x->e), MILL_EREFUSED);
+        assert_non_null(strstr(x->e.message, "a development version of tidemill"));
+    }
+}
+
 /* So that the older program does not misread what this one writes. */
 static void an_older_format_becomes_this_one(void **state)
 {
@@ -204,11 +216,17 @@ static void one_in_memory_leaves_nothing(void **state)
 TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
-        TEST(a_new_directory_has_everything), TEST(a_store_keeps_its_id),
-        TEST(two_stores_have_two_ids),        TEST(it_comes_back_at_its_newest_epoch),
-        TEST(a_newer_format_is_refused),      TEST(an_older_format_becomes_this_one),
-        TEST(a_damaged_version_is_told),      TEST(parts_that_no_commit_names_are_gone),
-        TEST(what_was_spilled_is_gone),       TEST(one_in_memory_leaves_nothing),
+        TEST(a_new_directory_has_everything),
+        TEST(a_store_keeps_its_id),
+        TEST(two_stores_have_two_ids),
+        TEST(it_comes_back_at_its_newest_epoch),
+        TEST(a_newer_format_is_refused),
+        TEST(formats_that_were_never_released_are_refused),
+        TEST(an_older_format_becomes_this_one),
+        TEST(a_damaged_version_is_told),
+        TEST(parts_that_no_commit_names_are_gone),
+        TEST(what_was_spilled_is_gone),
+        TEST(one_in_memory_leaves_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
