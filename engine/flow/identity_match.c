@@ -289,7 +289,7 @@ static const char *harm_of_new(const struct identity *i, const struct identity *
         return "read its input again from the start";
     }
     bool is_same_place = i->category == IDENTITY_EVENT && same(i->place, o->place);
-    return is_same_place ? "begin without a time, and open windows again that were closed" : NULL;
+    return is_same_place ? "begin without a time, and reopen closed windows" : NULL;
 }
 
 /* What got a name together with other changes would begin anew. */

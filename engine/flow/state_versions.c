@@ -5,8 +5,8 @@
 static int refuse_third(const struct identity *o, const struct identity *i, struct error *e)
 {
     const char *wait =
-        o->has_failed ? "Some values could not be changed: the dead letters say why. Mend that "
-                        "script's function, and run it until all are"
+        o->has_failed ? "Some values could not be migrated: the dead letters say why. Fix that "
+                        "script's function, and run it until all are migrated"
                       : "Run that script until all are (--stored runs it, whatever the file has)";
     return error_set(e, MILL_EREFUSED,
                      "%s: the state of \"%s\" cannot become version %d yet: %d %% of its values "

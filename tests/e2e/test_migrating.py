@@ -142,7 +142,7 @@ def a_state_that_cannot_be_changed_stays_and_blocks_no_other(place):
     job.run(TABLE % FAILING, "x").exits(0)  # the sweep goes through all
     check_equal([x["values"] for x in jobs.letters_of(place)], [[1], [1], []], "dead letters")
     third = TABLE % "version = 3, migrate = function(old) return old end"
-    job.run(third, "x").exits(3).says("100 % of its values", "Some values could not be changed")
+    job.run(third, "x").exits(3).says("100 % of its values", "Some values could not be migrated")
     job.run(TABLE % FORWARD, "x").exits(0)  # a mended function
     job.run(third, ["bad"]).exits(0)
     check_equal(job.rows()[-1], ["bad", 3, "bad"], "the row of the state that could not be changed")

@@ -306,7 +306,7 @@ def an_event_time_of_another_name_keeps_its_windows(place):
     more = ":to_files('out')\nlines:count():print()"
     event_job(place, "timed(lines):named('clock')", more)
     place.write("in/b", "k 3000\n")
-    jobs.run_once(place).exits(3).says("open windows again that were closed",
+    jobs.run_once(place).exits(3).says("reopen closed windows",
                                        'was = "event_time"')
     event_job(place, "timed(lines):named('clock', {was = 'event_time'})", more)
     jobs.run_once(place).exits(0)

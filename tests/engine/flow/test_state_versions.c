@@ -117,7 +117,7 @@ static void with_one_form_again_any_other_may_come(void **state)
     accepted_version(w, 3, ">", 2);
     w->store.items[0].changed_percent = 100;
     w->store.items[0].has_failed = true;
-    refused_version(w, 4, ">", "Some values could not be changed");
+    refused_version(w, 4, ">", "Some values could not be migrated");
 }
 
 static void a_function_changes_the_next_version_unless_it_is_told_which(void **state)
