@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "epoch/rejects_text.h"
+#include "source/source_cluster.h"
 
 /* --- the states --- */
 
@@ -97,7 +98,7 @@ int driver_reassign(struct driver *d, struct error *e)
     int rc = d->commit.exchange->ops->reassign(d->commit.exchange, e);
     for (uint32_t i = 0; i < d->job->graph->source_count && rc == 0; i++) {
         struct source *s = d->job->sources[i];
-        rc = s->ops->reassign(s, d->job->data->store, e);
+        rc = s->ops->cluster->reassign(s, d->job->data->store, e);
     }
     return rc == 0 ? times_reassign(&d->commit.times, d->commit.exchange, e) : rc;
 }

@@ -10,12 +10,11 @@
 static struct stage_task task_of(const struct stages *s, uint32_t stage, int64_t clock_ms)
 {
     const struct job *job = s->job;
-    const struct graph_stage *g = &job->graph->stages[stage];
     struct stage_task t = {.stage = stage, .clock_ms = clock_ms, .store = job->data->store};
     t.ignored_shards = job->options.share == NULL ? 0 : ~job->options.share->shards;
-    if (g->has_state || g->shows > 0) {
-        const struct identity *state =
-            identity_find(&job->identities, IDENTITY_STATE, g->has_state ? stage : g->shows - 1);
+    uint32_t owner = stage_state_owner(job->graph, stage);
+    if (owner != STAGE_NONE) {
+        const struct identity *state = identity_find(&job->identities, IDENTITY_STATE, owner);
         t.operator_number = state->number;
         t.version_before = state->version_before;
     }
@@ -179,7 +178,7 @@ bool stages_rest(struct stages *s, int64_t clock_ms)
         const struct graph_stage *g = &s->job->graph->stages[i];
         struct stage_task t = task_of(s, i, clock_ms);
         all_rest = stage_ops_of(g)->rests != NULL && shards_rest(s, &t) &&
-                   (g->has_elements || !has_old_states(s, &t)); /* these only wait */
+                   (stage_migrates_lazily(g) || !has_old_states(s, &t));
     }
     return all_rest;
 }

@@ -288,7 +288,7 @@ void times_fill_task(const struct times *t, struct stage_task *task)
                                  : least_of(t, task, STAGE_WATERMARK_NEXT);
         task->stored_until_ms = WATERMARK_END;
     }
-    if (s->ttl_ms > 0) {
+    if (s->is_endless) {
         task->watermark_ms = WATERMARK_NONE; /* the window never closes */
         task->idle_ms =
             s->event_count > 0 ? least_of(t, task, STAGE_WATERMARK_BEFORE) : task->clock_ms;
@@ -301,7 +301,7 @@ void times_end_stages(struct times *t, const struct pool *pool)
     uint32_t host_count = pool_hosts(pool, hosts);
     for (uint32_t i = 0; i < t->job->graph->stage_count && t->closes_all; i++) {
         const struct graph_stage *s = &t->job->graph->stages[i];
-        for (uint32_t w = 0; w < host_count && s->ttl_ms == 0; w++) {
+        for (uint32_t w = 0; w < host_count && !s->is_endless; w++) {
             for (uint32_t k = 0; k < s->event_count; k++) {
                 watermark_close(&t->marks[s->events[k]], hosts[w]->stages[i].window_end);
             }

@@ -165,11 +165,6 @@ struct graph_stage {
     struct window_shape window;
     const char *zone; /**< time zone of days, weeks or months; NULL: none */
     enum calendar_unit unit;
-
-    /* Copies of settings, for epoch/. */
-    bool has_elements;
-    int64_t ttl_ms;
-    uint32_t shows;
 };
 
 /** Whether it has windows that end by event time. */

@@ -376,9 +376,6 @@ static void read_stage(lua_State *L, struct arena *arena, void *element)
     s->migrates = (enum graph_migrates)get_enum(L, "migrates", migrates_words);
     s->migrates_back = (enum graph_migrates)get_enum(L, "migrates_back", migrates_words);
     s->settings = read_settings(L, arena);
-    s->has_elements = settings_flag(&s->settings, "is_list");
-    s->ttl_ms = (int64_t)settings_count_or_zero(&s->settings, "ttl_ms");
-    s->shows = (uint32_t)settings_count_or_zero(&s->settings, "shows");
     read_window(L, arena, s);
 }
 

@@ -95,15 +95,6 @@ struct source_options {
     bool queues_only;   /**< a test: `batches` are the input of every source */
 };
 
-/** A partition of a source in a cluster. */
-struct source_spot {
-    const char *topic; /**< borrowed from the source */
-    int32_t number;
-    uint32_t shard;
-    uint64_t next; /**< the first offset that the running epoch has not read */
-    bool exists;   /**< the brokers have confirmed it */
-};
-
 /** How a source's own thread tells the coordinator that next_block has news. */
 struct source_wakeup {
     void (*ring)(void *context); /**< NULL: nobody listens. @thread any */
@@ -151,12 +142,7 @@ struct source_ops {
     const struct source_report_ops *report;      /**< source/source_report.h */
     const struct source_override_ops *overrides; /**< source/source_overrides.h */
     const struct source_reload_ops *reload;      /**< source/source_reload.h */
-
-    /* Only sources that can be in a cluster have these two. */
-    /** Forget all that was not committed, and go on from the notes of the share's shards. */
-    int (*reassign)(struct source *s, struct store *store, struct error *e);
-    /** @return false: it stands for partitions that are not known yet */
-    bool (*locate)(const struct source *s, uint64_t partition, struct source_spot *spot);
+    const struct source_cluster_ops *cluster;    /**< source/source_cluster.h */
 };
 
 /** Optional steps of an epoch. Call them through the source_...() of the same name, below. The

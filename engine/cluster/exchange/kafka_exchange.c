@@ -8,6 +8,7 @@
 #include "cluster/exchange/stage_address.h"
 #include "cluster/kafka_inbox.h"
 #include "flow/merge.h"
+#include "source/source_cluster.h"
 #include "state/shard_notes.h"
 
 #define MESSAGE_MARK    "\xffmill" /* no text begins like this */
@@ -347,7 +348,7 @@ static void list_offset(void *context, uint64_t partition, enum watermark_place 
     const struct listing *l = context;
     struct source_spot at;
     (void)place;
-    if (l->source->ops->locate(l->source, partition, &at) && at.exists &&
+    if (l->source->ops->cluster->locate(l->source, partition, &at) && at.exists &&
         kafka.topic_partition_list_find(l->offsets, at.topic, at.number) == NULL) {
         kafka.topic_partition_list_add(l->offsets, at.topic, at.number)->offset = (int64_t)at.next;
     }

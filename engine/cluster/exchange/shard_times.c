@@ -1,6 +1,7 @@
 #include "cluster/exchange/shard_times.h"
 
 #include "base/text.h"
+#include "source/source_cluster.h"
 #include "stage/shard.h"
 #include "state/shard_notes.h"
 
@@ -10,7 +11,7 @@ static const struct source *locate(const struct job *job, const struct watermark
 {
     for (uint32_t i = 0; i < job->graph->source_count; i++) {
         const struct source *s = job->sources[i];
-        if (s->store_id == p->source && s->ops->locate(s, p->partition, at)) {
+        if (s->store_id == p->source && s->ops->cluster->locate(s, p->partition, at)) {
             return s;
         }
     }
@@ -43,7 +44,7 @@ static void load_partition(void *context, uint64_t partition, enum watermark_pla
     struct loading *l = context;
     struct source_spot at;
     (void)place;
-    if (l->rc != 0 || !l->source->ops->locate(l->source, partition, &at)) {
+    if (l->rc != 0 || !l->source->ops->cluster->locate(l->source, partition, &at)) {
         return;
     }
     OWNED char *name = name_note(l->job, l->event, l->source, &at);

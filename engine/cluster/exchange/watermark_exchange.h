@@ -37,7 +37,7 @@ struct watermark_exchange {
 /** Whether a stage gets its records through the repartition topic. Others stay in the instance. */
 static inline bool stage_is_exchanged(const struct graph_stage *s)
 {
-    return s->spread == SPREAD_KEYS && s->shows == 0;
+    return s->spread == SPREAD_KEYS && !s->is_local;
 }
 
 /** @param stages, events  for each one a name that all instances agree on */

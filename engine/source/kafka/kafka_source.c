@@ -17,6 +17,7 @@
 #include "client/confluent_reader.h"
 #include "source/kafka/block_queue.h"
 #include "source/kafka/discovery.h"
+#include "source/source_cluster.h"
 #include "source/source_overrides.h"
 #include "source/source_reload.h"
 #include "source/source_report.h"
@@ -473,6 +474,11 @@ static const struct source_reload_ops reload_ops = {
     .probe = probe,
 };
 
+static const struct source_cluster_ops cluster_ops = {
+    .reassign = reassign,
+    .locate = locate,
+};
+
 const struct source_ops kafka_source = {
     .open = open_source,
     .plan = plan,
@@ -488,6 +494,5 @@ const struct source_ops kafka_source = {
     .report = &report_ops,
     .overrides = &override_ops,
     .reload = &reload_ops,
-    .reassign = reassign,
-    .locate = locate,
+    .cluster = &cluster_ops,
 };
