@@ -125,7 +125,7 @@ static int prepare_output(struct commit *c, const struct epoch *epoch, uint32_t 
     commit_open_rows(c, output, &reader);
     buffer_clear(manifest);
     bool has_work = reader.row_count > 0 || is_due(c, output) ||
-                    !output_rests(c->job->outputs[output], false, epoch->clock_ms);
+                    !output_is_idle(c->job->outputs[output], false, epoch->clock_ms);
     int rc =
         has_work ? output_prepare(c->job->outputs[output], &of, &reader, manifest, &c->error) : 0;
     if (output == c->job->graph->dead_letters) {
@@ -329,10 +329,10 @@ bool commit_is_needless(struct commit *c, const struct epoch *epoch)
 {
     bool all_rest = may_be_unstored(c, epoch);
     for (uint32_t i = 0; i < c->job->output_count && all_rest; i++) {
-        all_rest = output_rests(c->job->outputs[i], is_due(c, i), epoch->clock_ms);
+        all_rest = output_is_idle(c->job->outputs[i], is_due(c, i), epoch->clock_ms);
     }
     for (uint32_t i = 0; i < c->job->graph->source_count && all_rest; i++) {
-        all_rest = source_rests(c->job->sources[i]);
+        all_rest = source_is_idle(c->job->sources[i]);
     }
     return all_rest && has_no_changes(c);
 }

@@ -57,7 +57,7 @@ int driver_prepare(struct driver *d, struct job *job, const struct clock *clock,
         .epoch = {.phase = EPOCH_DONE, .stage_count = 2 * job->graph->stage_count},
     };
     struct host_options options = job_host_options(job);
-    options.letters = job->options.capture ? NULL : &d->commit.rejects.letters;
+    options.dead_letters = job->options.capture ? NULL : &d->commit.rejects.dead_letters;
     return pool_open(&d->pool, &options, job->graph->options.workers, callbacks->notify,
                      callbacks->context, e);
 }

@@ -72,7 +72,7 @@ static bool do_next(struct pool_worker *w)
     t->rc = run(w, t);
     if (t->rc != 0) {
         t->at = w->host->failure.at;
-        w->host->failure.at = (struct reason_place){0};
+        w->host->failure.at = (struct reason_location){0};
     }
     pthread_mutex_lock(&p->lock);
     if (t->rc == MILL_EDEADLINE || (t->rc == 0 && t->kind == TASK_RENEW)) {

@@ -38,7 +38,7 @@ struct task {
     struct stage_task stage;   /**< TASK_SEAL (stage only), TASK_SHARD */
     int rc;                    /**< out */
     struct error error;        /**< out */
-    struct reason_place at;    /**< out: the record that made it fail; epoch 0: none */
+    struct reason_location at; /**< out: the record that made it fail; epoch 0: none */
 };
 
 struct pool;

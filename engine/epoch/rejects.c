@@ -21,8 +21,8 @@ void rejects_close(struct rejects *r)
 
 void rejects_begin(struct rejects *r)
 {
-    atomic_store(&r->letters.bytes, r->dead_bytes);
-    atomic_store(&r->letters.is_full, false);
+    atomic_store(&r->dead_letters.bytes, r->dead_bytes);
+    atomic_store(&r->dead_letters.is_full, false);
 }
 
 /* The compiled loops count dropped late records, and report where an epoch's first one is. */
@@ -138,7 +138,8 @@ static int load_kept(struct rejects *r, struct error *e)
 
 int rejects_open(struct rejects *r, struct job *job, struct error *e)
 {
-    *r = (struct rejects){.job = job, .letters = {.max = job->graph->options.dead_letters_max}};
+    *r =
+        (struct rejects){.job = job, .dead_letters = {.max = job->graph->options.dead_letters_max}};
     int rc = job->options.queues_only ? 0 : load_kept(r, e); /* a trial has no stored rejects */
     return rc == 0 && job->output_count > 0
                ? disk_list(&job->data->disk, job->data->dead_letters, add_size, r, e)
@@ -149,7 +150,7 @@ int rejects_open(struct rejects *r, struct job *job, struct error *e)
 
 bool rejects_is_full(const struct rejects *r)
 {
-    return atomic_load(&r->letters.is_full);
+    return atomic_load(&r->dead_letters.is_full);
 }
 
 void rejects_add_main(const struct rejects *r, struct error *e)
@@ -175,7 +176,7 @@ void rejects_explain_full(struct rejects *r, const struct pool *pool, uint64_t e
               "the dead letters in %s would have more bytes than dead_letters_max = %" PRIu64
               " allows; nothing of epoch %" PRIu64 " was committed. Mend the script and start "
               "again, %sor raise the limit with --option dead_letters_max=SIZE",
-              r->job->data->dead_letters, r->letters.max, epoch,
+              r->job->data->dead_letters, r->dead_letters.max, epoch,
               r->dead_bytes > 0 ? "move the files part-* away, " : "");
     rejects_add_main(r, e);
 }

@@ -17,14 +17,14 @@
 #include "start/job.h"
 
 struct rejects {
-    struct job *job;             /**< borrowed */
-    struct letter_space letters; /**< the bytes of dead letters, and their limit */
-    uint64_t dead_bytes;         /**< of committed epochs */
-    struct reasons epoch;        /**< of the epoch that was prepared last */
-    struct reasons fresh;        /**< committed, and not printed yet */
-    struct reasons run;          /**< since the start */
-    uint64_t kept;               /**< the number of unprinted rejects in the store */
-    uint64_t kept_next;          /**< the same, after the running commit */
+    struct job *job;                       /**< borrowed */
+    struct dead_letter_space dead_letters; /**< the bytes of dead letters, and their limit */
+    uint64_t dead_bytes;                   /**< of committed epochs */
+    struct reasons epoch;                  /**< of the epoch that was prepared last */
+    struct reasons fresh;                  /**< committed, and not printed yet */
+    struct reasons run;                    /**< since the start */
+    uint64_t kept;                         /**< the number of unprinted rejects in the store */
+    uint64_t kept_next;                    /**< the same, after the running commit */
 };
 
 /** Warn about rejects that the previous process did not print. The job is open.

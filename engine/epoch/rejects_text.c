@@ -25,10 +25,10 @@ uint64_t rejects_line(const struct job *job, const struct reason *reason, uint64
 /* --- for people --- */
 
 /* "in/a.log:17": the position of the first record. */
-static void add_place(const struct job *job, const struct reason *reason, uint64_t line,
-                      struct buffer *b)
+static void add_location(const struct job *job, const struct reason *reason, uint64_t line,
+                         struct buffer *b)
 {
-    const struct reason_place *first = &reason->first;
+    const struct reason_location *first = &reason->first;
     const char *name = first->name == NULL ? "" : first->name;
     if (first->source == REASON_NO_SOURCE && first->name == NULL) {
         (void)!buffer_printf(b, "the result of batch %" PRIu64, first->epoch);
@@ -38,7 +38,7 @@ static void add_place(const struct job *job, const struct reason *reason, uint64
     } else if (line > 0) {
         (void)!buffer_printf(b, "%s:%" PRIu64, name, line);
     } else {
-        source_add_place(job->sources[first->source], first, b);
+        source_add_location(job->sources[first->source], first, b);
     }
 }
 
@@ -57,7 +57,7 @@ void rejects_add_first(const struct job *job, const struct reason *reason, uint6
         (void)!buffer_append_text(b, reason->text);
         return;
     }
-    add_place(job, reason, line, b);
+    add_location(job, reason, line, b);
     if (reason->kind != REASON_LATE && reason->kind != REASON_BYTES) {
         (void)!buffer_printf(b, ": %s", reason->text);
     }
@@ -131,7 +131,7 @@ static const char *kept_in(const struct job *job, const struct reason *reason)
 uint32_t rejects_fields(const struct job *job, const struct reason *reason, uint64_t line,
                         struct rejects_field fields[REJECTS_FIELDS_MAX])
 {
-    const struct reason_place *first = &reason->first;
+    const struct reason_location *first = &reason->first;
     bool has_source = first->source != REASON_NO_SOURCE;
     uint32_t count = 0;
     fields[count++] = (struct rejects_field){"kind", kind_names[reason->kind], 0};
@@ -173,13 +173,13 @@ void rejects_add_json(const struct job *job, const struct reason *reason, uint64
 }
 
 /* Tests compare the text of errors, as they do rows. */
-void rejects_say_place(const struct job *job, const struct reason_place *at, struct error *e)
+void rejects_say_place(const struct job *job, const struct reason_location *at, struct error *e)
 {
     if (at->epoch == 0 || job->options.capture) {
         return;
     }
     struct reason reason = {.kind = REASON_SKIPPED, .first = *at};
     OWNED_BUFFER place = {.max = ERROR_MESSAGE_BYTES_MAX};
-    add_place(job, &reason, rejects_line(job, &reason, LIMIT_LINE_COUNT_BYTES), &place);
+    add_location(job, &reason, rejects_line(job, &reason, LIMIT_LINE_COUNT_BYTES), &place);
     error_prefix(e, "%.*s: ", (int)place.size, place.data);
 }

@@ -38,4 +38,4 @@ void rejects_add_json(const struct job *job, const struct reason *reason, uint64
 
 /** Prefix a task's error with the position of the record that caused it. @param at  epoch 0: none
  */
-void rejects_say_place(const struct job *job, const struct reason_place *at, struct error *e);
+void rejects_say_place(const struct job *job, const struct reason_location *at, struct error *e);

@@ -46,7 +46,7 @@ static bool has_old_states(struct stages *s, const struct stage_task *t)
     const struct graph *g = s->job->graph;
     uint16_t version = g->stages[t->stage].version;
     struct migration_progress p =
-        migration_look(t->store, t->operator_number, version, s->job->script_hash);
+        migration_read_progress(t->store, t->operator_number, version, s->job->script_hash);
     if (p.is_over && *migration == MIGRATION_ON && !s->job->options.capture) {
         report_end(&g->operators[g->stages[t->stage].operator_id], version, p.failed);
     }
@@ -158,13 +158,13 @@ static bool shards_rest(const struct stages *s, const struct stage_task *common)
     const struct graph_stage *g = &s->job->graph->stages[common->stage];
     const struct stage_ops *ops = stage_ops_of(g);
     if (s->exchange == NULL) {
-        return ops->rests(g, common);
+        return ops->is_idle(g, common);
     }
     uint32_t shards = shards_of(s, common->stage);
     FOR_EACH_SHARD (shard, shards) {
         struct stage_task t = task_of_shard(s, common, shard);
         t.ignored_shards = ~(1u << shard);
-        if (t.initial_count > 0 || !ops->rests(g, &t)) {
+        if (t.initial_count > 0 || !ops->is_idle(g, &t)) {
             return false;
         }
     }
@@ -177,7 +177,7 @@ bool stages_rest(struct stages *s, int64_t clock_ms)
     for (uint32_t i = 0; i < s->job->graph->stage_count && all_rest; i++) {
         const struct graph_stage *g = &s->job->graph->stages[i];
         struct stage_task t = task_of(s, i, clock_ms);
-        all_rest = stage_ops_of(g)->rests != NULL && shards_rest(s, &t) &&
+        all_rest = stage_ops_of(g)->is_idle != NULL && shards_rest(s, &t) &&
                    (stage_migrates_lazily(g) || !has_old_states(s, &t));
     }
     return all_rest;

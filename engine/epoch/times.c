@@ -174,7 +174,7 @@ struct found {
     uint16_t source;
 };
 
-static void on_partition(void *context, uint64_t partition, enum watermark_place place)
+static void on_partition(void *context, uint64_t partition, enum watermark_progress place)
 {
     const struct found *f = context;
     watermark_found(f->mark, f->source, partition, place);

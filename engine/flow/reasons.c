@@ -212,7 +212,7 @@ struct reason *reasons_count(struct reasons *r, enum reason_kind kind, uint32_t 
     return append(r, &like);
 }
 
-static bool is_earlier(const struct reason_place *a, const struct reason_place *b)
+static bool is_earlier(const struct reason_location *a, const struct reason_location *b)
 {
     return a->epoch != b->epoch ? a->epoch < b->epoch : a->order < b->order;
 }

@@ -31,7 +31,7 @@ enum reason_kind {
 #define REASON_HEAD_BYTES 40
 
 /** Where a record is. */
-struct reason_place {
+struct reason_location {
     uint64_t epoch;
     uint64_t order;  /**< of its block or shard in the epoch: which of two came first */
     uint32_t source; /**< index, or REASON_NO_SOURCE */
@@ -50,7 +50,7 @@ struct reason {
     uint64_t identity; /**< 0: the operator's other reasons, taken together */
     uint64_t count;
     char *text; /**< of the first: one line; owned */
-    struct reason_place first;
+    struct reason_location first;
     uint64_t printed;   /**< how many were printed already, and... */
     int64_t printed_us; /**< ...when: kept by whoever prints them */
 };

@@ -27,10 +27,10 @@ static struct settings settings_of(struct arena *arena, uint64_t bytes_max)
     return (struct settings){copy, sizeof items / sizeof *items};
 }
 
-static uint32_t add(struct graph *g, const struct graph_output *letters)
+static uint32_t add(struct graph *g, const struct graph_output *output)
 {
     struct graph_output *o = &g->outputs[g->output_count];
-    *o = *letters;
+    *o = *output;
     o->kind = "to_files";
     o->format = "json";
     return g->output_count++;

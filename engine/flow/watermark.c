@@ -86,7 +86,7 @@ void watermark_read(struct watermark *w, uint16_t source, uint64_t partition)
 }
 
 void watermark_found(struct watermark *w, uint16_t source, uint64_t partition,
-                     enum watermark_place place)
+                     enum watermark_progress place)
 {
     struct watermark_partition *p = find(w, source, partition);
     p->place = place;

@@ -62,7 +62,7 @@ struct decoder_ops {
     void (*begin)(struct decoder *d, struct slice text, uint64_t offset);
 
     /**
-     * Before each block of a partition: the partition's beginning, up to LIMIT_HEAD_BYTES of it.
+     * Before each block of a partition: the partition's beginning, up to LIMIT_HEADER_BYTES of it.
      * NULL: it is not needed.
      * @return false: more is needed than was given, if there is more
      */
@@ -107,20 +107,20 @@ struct decoder {
     struct slice part; /**< out of read(): the part of the row that is the record; empty: all of it.
                             In: empty */
     struct slice rest; /**< the same: where more records stand in the row, from the next one on */
-    const char *reason;    /**< after DECODER_BAD; valid until the next read */
-    size_t head_size;      /**< out of header(): so many bytes at the beginning have no records */
-    const char *head_mark; /**< out of header(): a line that begins with it names the fields of all
-                                lines after it. Before a block, the last one of them is given to
+    const char *reason;      /**< after DECODER_BAD; valid until the next read */
+    size_t head_size;        /**< out of header(): so many bytes at the beginning have no records */
+    const char *header_mark; /**< out of header(): a line that begins with it names the fields of
+                                all lines after it. Before a block, the last one of them is given to
                                 header(), too. NULL: there are none */
-    bool is_binary;        /**< its records are not text */
-    bool is_file;          /**< in: the text is of a file, so the decoder may refuse it. Received
-                                input is kept: it would be refused at each start */
-    bool is_stream;        /**< in, of JSON: line ends do not separate the records of this text */
-    bool is_whole;         /**< in: what cut() gets ends where its last record ends, as at the end
-                                of a file, or where a record becomes larger than it may be */
-    bool is_broken;        /**< out of cut(): the rest of the partition cannot be told apart. Its
-                                beginning is the last row, and bad */
-    const char *own_end;   /**< in: a record that begins at or behind it is not cut */
+    bool is_binary;          /**< its records are not text */
+    bool is_file;            /**< in: the text is of a file, so the decoder may refuse it. Received
+                                  input is kept: it would be refused at each start */
+    bool is_stream;          /**< in, of JSON: line ends do not separate the records of this text */
+    bool is_whole;           /**< in: what cut() gets ends where its last record ends, as at the end
+                                  of a file, or where a record becomes larger than it may be */
+    bool is_broken;          /**< out of cut(): the rest of the partition cannot be told apart. Its
+                                  beginning is the last row, and bad */
+    const char *own_end;     /**< in: a record that begins at or behind it is not cut */
     const char *readable_end; /**< bytes in front of it may be read, also those behind a row */
     char refusal[DECODER_REFUSAL_BYTES]; /**< of decoder_refuse(); empty: the file can be read */
     char notice[DECODER_REFUSAL_BYTES];  /**< of decoder_notice(), until it is printed */

@@ -185,7 +185,7 @@ uint32_t records_take(struct mill_records *r, struct slice text, const struct mi
                       uint32_t count)
 {
     r->decoder->is_stream = r->decoder->is_whole = true;
-    records_begin(r, text, LIMIT_HEAD_BYTES, LIMIT_TEXT_PADDING); /* no row is a file's header */
+    records_begin(r, text, LIMIT_HEADER_BYTES, LIMIT_TEXT_PADDING); /* no row is a file's header */
     arena_reset(&r->arena);
     r->count = r->fault_count = 0;
     for (uint32_t i = 0; i < count; i++) {

@@ -188,20 +188,20 @@ static void backup(void *context, struct control_call *call, struct slice reques
     }
 }
 
-static void answer_look(void *context, const struct buffer *answer, const struct error *e)
+static void answer_inspection(void *context, const struct buffer *answer, const struct error *e)
 {
     control_answer(context, answer, e);
 }
 
 static void steps(void *context, struct control_call *call, struct slice request)
 {
-    inspect_steps_begin(context, request, answer_look, call);
+    inspect_steps_begin(context, request, answer_inspection, call);
 }
 
 static void cluster(void *context, struct control_call *call, struct slice request)
 {
     (void)request;
-    inspect_cluster_begin(context, answer_look, call);
+    inspect_cluster_begin(context, answer_inspection, call);
 }
 
 const struct control_method inspect_methods[] = {

@@ -131,10 +131,10 @@ static void look_at(void *context, const struct driver *d)
 static void on_work(void *context)
 {
     struct look *x = context;
-    struct trial_looker looker = {look_at, x};
+    struct trial_inspector inspector = {look_at, x};
     int rc = candidate_load(&x->candidate, &x->options, &x->error);
     rc = rc == 0 ? trial_run(&x->runner->trials, &x->options, x->candidate.records,
-                             &x->candidate.data, &looker, &x->error)
+                             &x->candidate.data, &inspector, &x->error)
                  : rc;
     if (rc == 0) {
         error_clear(&x->error);
@@ -190,7 +190,7 @@ static struct slice text_of_record(struct runner *r, uint32_t source, struct mil
 {
     struct buffer text;
     buffer_init(&text, RECENT_RECORDS_BYTES + record.len + 1);
-    bool is_known = recent_records_copy_head(&r->latest, source, &text) == 0 &&
+    bool is_known = recent_records_copy_header(&r->latest, source, &text) == 0 &&
                     record.len > text.size &&
                     memcmp(record.ptr, text.data == NULL ? "" : text.data, text.size) == 0;
     if (is_known) {

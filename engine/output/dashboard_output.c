@@ -40,7 +40,7 @@ static int prepare(struct output *o, const struct output_epoch *epoch, struct ro
     return outbox_prepare(o, &m, rows, manifest, e);
 }
 
-static bool rests(const struct output *o, int64_t clock_ms)
+static bool is_idle(const struct output *o, int64_t clock_ms)
 {
     (void)o, (void)clock_ms;
     return true;
@@ -53,5 +53,5 @@ const struct output_ops output_to_dashboard = {
     .manifests = {&chart_ops},
     .open = open_chart,
     .prepare = prepare,
-    .rests = rests,
+    .is_idle = is_idle,
 };

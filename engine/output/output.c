@@ -34,9 +34,9 @@ void output_committed(struct output *o)
     }
 }
 
-bool output_rests(const struct output *o, bool is_due, int64_t clock_ms)
+bool output_is_idle(const struct output *o, bool is_due, int64_t clock_ms)
 {
-    return o->ops->rests == NULL ? !is_due : o->ops->rests(o, clock_ms);
+    return o->ops->is_idle == NULL ? !is_due : o->ops->is_idle(o, clock_ms);
 }
 
 struct manifest output_manifest(const struct output *o, const struct output_epoch *epoch,
@@ -83,7 +83,8 @@ static int write_file(const struct output_env *place, const char *name, struct r
     struct disk_file file;
     int rc = disk_open(disk, path, DISK_CREATE, &file, e);
     rc = rc == 0 ? FAILPOINT_RESULT(outbox_write, e) : rc;
-    rc = rc == 0 ? rows_file_write(&(struct rows_place){.disk = disk, .file = &file}, rows, sum, e)
+    rc = rc == 0 ? rows_file_write(&(struct rows_destination){.disk = disk, .file = &file}, rows,
+                                   sum, e)
                  : rc;
     rc = rc == 0 ? FAILPOINT_RESULT(outbox_before_sync, e) : rc;
     rc = rc == 0 ? disk_sync(disk, &file, e) : rc;
@@ -161,7 +162,7 @@ static int each_piece(XXH3_state_t *state, struct rows_reader *rows, manifest_ro
 
 static int write_piece(void *context, struct slice bytes, struct error *e)
 {
-    struct rows_place *to = context;
+    struct rows_destination *to = context;
     int rc = FAILPOINT_RESULT(file_output_write, e);
     if (rc == 0) {
         rc = disk_write(to->disk, to->file, bytes.data, bytes.size, to->offset, e);
@@ -170,10 +171,10 @@ static int write_piece(void *context, struct slice bytes, struct error *e)
     return rc;
 }
 
-int rows_file_write(const struct rows_place *to, struct rows_reader *rows, struct rows_sum *sum,
-                    struct error *e)
+int rows_file_write(const struct rows_destination *to, struct rows_reader *rows,
+                    struct rows_sum *sum, struct error *e)
 {
-    struct rows_place next = *to;
+    struct rows_destination next = *to;
     return each_piece(to->file_sum, rows, write_piece, &next, sum, e);
 }
 

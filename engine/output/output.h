@@ -122,7 +122,7 @@ struct output_ops {
     int (*commit_into)(struct output *o, struct store_batch *batch);
     void (*committed)(struct output *o);
     /** Whether an epoch without rows gives it nothing to do. NULL: each epoch does. */
-    bool (*rests)(const struct output *o, int64_t clock_ms);
+    bool (*is_idle)(const struct output *o, int64_t clock_ms);
     /** Whether it uses this temporary file of its folder. */
     bool (*keeps)(const struct output *o, const char *name);
     /** Remove the temporary files of its folder that nobody needs. */
@@ -168,7 +168,7 @@ void output_committed(struct output *o);
  * @param is_due  what comes before it gives results in this epoch, if only none:
  * graph_output.every_ms
  */
-bool output_rests(const struct output *o, bool is_due, int64_t clock_ms);
+bool output_is_idle(const struct output *o, bool is_due, int64_t clock_ms);
 
 /** A manifest of the output for an epoch, still without rows. @param ops  what is to become of it
  */
@@ -204,7 +204,7 @@ struct rows_sum {
 };
 
 /** Where rows are appended to an open file. */
-struct rows_place {
+struct rows_destination {
     const struct disk *disk;
     struct disk_file *file;
     uint64_t offset;
@@ -213,8 +213,8 @@ struct rows_place {
 };
 
 /** Append all rows; not synced. */
-int rows_file_write(const struct rows_place *to, struct rows_reader *rows, struct rows_sum *sum,
-                    struct error *e);
+int rows_file_write(const struct rows_destination *to, struct rows_reader *rows,
+                    struct rows_sum *sum, struct error *e);
 
 /** Append all rows to a buffer; open to tests. @return 0, MILL_ELIMIT (they do not fit), MILL_EIO
  */

@@ -82,7 +82,7 @@ int remote_prepare(struct output *o, const struct output_epoch *epoch, struct ro
     return rows->row_count == 0 ? 0 : outbox_prepare(o, &m, rows, manifest, e);
 }
 
-bool remote_rests(const struct output *o, int64_t clock_ms)
+bool remote_is_idle(const struct output *o, int64_t clock_ms)
 {
     (void)o;
     (void)clock_ms;

@@ -84,7 +84,7 @@ int remote_open(struct output *o, struct error *e);
 void remote_close(struct output *o);
 int remote_prepare(struct output *o, const struct output_epoch *epoch, struct rows_reader *rows,
                    struct buffer *manifest, struct error *e);
-bool remote_rests(const struct output *o, int64_t clock_ms);
+bool remote_is_idle(const struct output *o, int64_t clock_ms);
 int remote_publish(const struct publication *p, struct error *e);
 
 /** The job is ending: return from the function of remote_ops, with any error. */

@@ -65,7 +65,7 @@ static int prepare_all(struct output *o, const struct output_epoch *epoch, struc
     return rows->row_count == 0 ? 0 : outbox_prepare(o, &m, rows, manifest, e);
 }
 
-static bool rests(const struct output *o, int64_t clock_ms)
+static bool is_idle(const struct output *o, int64_t clock_ms)
 {
     (void)o;
     (void)clock_ms;
@@ -79,5 +79,5 @@ const struct output_ops output_to_stdout = {
     .manifests = {&stream_ops},
     .writes_pieces = true,
     .prepare = prepare_all,
-    .rests = rests,
+    .is_idle = is_idle,
 };

@@ -160,7 +160,7 @@ static int judge(const struct trial *t, const struct epoch_record *last, struct 
 
 int trial_run(struct trials *all, const struct job_options *options,
               const struct job_queue *records, const struct data_folder *data,
-              const struct trial_looker *looker, struct error *e)
+              const struct trial_inspector *inspector, struct error *e)
 {
     struct trial t = {.data = *data};
     t.data.store = store_create_view(data->store);
@@ -170,8 +170,8 @@ int trial_run(struct trials *all, const struct job_options *options,
         rc = trials_add(all, &t.entry, &t.run.driver.pool) ? run_epoch(&t, e) : 0;
         rc = trials_remove(all, &t.entry) ? rc : error_set(e, MILL_ESTOPPED, "the job is ending");
     }
-    if (rc == 0 && looker != NULL) {
-        looker->look(looker->context, &t.run.driver);
+    if (rc == 0 && inspector != NULL) {
+        inspector->inspect(inspector->context, &t.run.driver);
     } else if (rc == 0) {
         rc = judge(&t, &data->last, e);
     }

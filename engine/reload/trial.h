@@ -11,8 +11,8 @@
 #include "run/trials.h"
 
 /** Looks at an epoch that was tried. */
-struct trial_looker {
-    void (*look)(void *context, const struct driver *d);
+struct trial_inspector {
+    void (*inspect)(void *context, const struct driver *d);
     void *context;
 };
 
@@ -26,4 +26,4 @@ struct trial_looker {
  *          MILL_ESTOPPED: the job ends */
 int trial_run(struct trials *all, const struct job_options *options,
               const struct job_queue *records, const struct data_folder *data,
-              const struct trial_looker *looker, struct error *e);
+              const struct trial_inspector *inspector, struct error *e);

@@ -60,7 +60,7 @@ static int follow(struct handover *h, struct error *e)
     return receivers_follow(h->receivers, job->graph, job->sources, h->before != NULL, e);
 }
 
-/* The script of before goes on, and the new one is closed. */
+/* The previous script goes on, and the new one is closed. */
 static int go_back(struct handover *h, struct error *e)
 {
     struct script_run *failed = *h->now;

@@ -10,8 +10,8 @@
 #include "source/source_report.h"
 #include "state/state_size.h"
 
-#define PARTITIONS_MAX 20 /* of a source, or an event time, that are shown */
-#define FIRST_LOOK     8  /* epochs: by then a busy loop is compiled */
+#define PARTITIONS_MAX   20 /* of a source, or an event time, that are shown */
+#define FIRST_CODE_CHECK 8  /* epochs: by then a busy loop is compiled */
 
 static void forget_code(struct stats *s)
 {
@@ -72,7 +72,7 @@ void stats_add(struct stats *s, const struct driver *d, const struct epoch_repor
     s->last = *report;
     s->epochs++;
     /* The first who asks a busy job should learn something, too. */
-    if (s->wants_code || (s->epochs == FIRST_LOOK && !d->job->options.capture)) {
+    if (s->wants_code || (s->epochs == FIRST_CODE_CHECK && !d->job->options.capture)) {
         look_at_code(s, d);
     }
 }

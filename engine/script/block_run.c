@@ -14,7 +14,7 @@
 #include "script/native_count.h"
 #include "script/segment.h"
 
-#define HEAD_BYTES_MIN ((size_t)4 * KIB)
+#define HEADER_BYTES_MIN ((size_t)4 * KIB)
 
 /* --- chunks --- */
 
@@ -376,7 +376,8 @@ static int run_messages(struct host *h, const struct source_piece *piece, struct
 /* --- blocks --- */
 
 /* A decoder that finds the names of fields at the beginning of a file needs it for every block. */
-static int give_head(struct host *h, struct source_reader *reader, uint64_t start, struct error *e)
+static int give_header(struct host *h, struct source_reader *reader, uint64_t start,
+                       struct error *e)
 {
     const struct mill_records *r = h->chunk.records[h->position.source];
     struct decoder *d = r == NULL ? NULL : r->decoder;
@@ -389,18 +390,18 @@ static int give_head(struct host *h, struct source_reader *reader, uint64_t star
     if (d == NULL || !d->is_file || d->ops->head == NULL) {
         return 0;
     }
-    int rc = reader->ops->head(reader, HEAD_BYTES_MIN, &head, e);
+    int rc = reader->ops->head(reader, HEADER_BYTES_MIN, &head, e);
     bool is_enough = d->ops->head(d, head);
-    if (rc == 0 && !is_enough && head.size == HEAD_BYTES_MIN) {
-        rc = reader->ops->head(reader, LIMIT_HEAD_BYTES, &head, e);
+    if (rc == 0 && !is_enough && head.size == HEADER_BYTES_MIN) {
+        rc = reader->ops->head(reader, LIMIT_HEADER_BYTES, &head, e);
         (void)d->ops->head(d, head);
     }
     if (rc == 0 && h->options.latest != NULL) {
         head.size = d->head_size < head.size ? d->head_size : head.size;
-        recent_records_note_head(h->options.latest, h->position.source, head);
+        recent_records_note_header(h->options.latest, h->position.source, head);
     }
-    if (rc == 0 && start > 0 && d->head_mark != NULL) {
-        rc = reader->ops->later_head(reader, d->head_mark, &later, e);
+    if (rc == 0 && start > 0 && d->header_mark != NULL) {
+        rc = reader->ops->later_header(reader, d->header_mark, &later, e);
     }
     if (rc == 0 && later.size > 0) {
         (void)d->ops->head(d, later);
@@ -430,7 +431,7 @@ static int run_piece(struct host *h, struct source_piece *piece, struct error *e
 static int run_pieces(struct host *h, struct source_reader *reader, uint64_t start, struct error *e)
 {
     struct source_piece piece = {.used = 0};
-    int rc = give_head(h, reader, start, e);
+    int rc = give_header(h, reader, start, e);
     rc = rc == 0 ? reader->ops->next(reader, &piece, e) : rc;
     while (rc == 1) {
         rc = run_piece(h, &piece, e);

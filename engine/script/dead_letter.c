@@ -204,7 +204,7 @@ static struct buffer *begin_dead(struct host *h, uint32_t operator_id, const cha
 /* @return 0, or MILL_ELIMIT: all dead letters together have become too many */
 static int end_dead(struct host *h, struct buffer *b, struct error *e)
 {
-    struct letter_space *space = h->options.letters;
+    struct dead_letter_space *space = h->options.dead_letters;
     struct mill_rows *rows = &h->rows[h->graph->dead_letters];
     uint64_t size = b->size - rows->row_start;
     if (space != NULL && atomic_fetch_add(&space->bytes, size) + size > space->max) {
@@ -216,7 +216,7 @@ static int end_dead(struct host *h, struct buffer *b, struct error *e)
 
 /* A stage's operator first takes the records of the epoch, and at its end gives the merged keys to
  * the segments after it: what it does then is counted in `heads`. */
-static bool is_head(const struct host *h, uint32_t operator_id)
+static bool is_header(const struct host *h, uint32_t operator_id)
 {
     return h->position.input == INPUT_GROUPS &&
            h->graph->stages[h->position.source].operator_id == operator_id;
@@ -225,8 +225,8 @@ static bool is_head(const struct host *h, uint32_t operator_id)
 /* Count a failure. @return 1 to write a letter, 0 to write none, or MILL_EFAILED */
 static int decide(struct host *h, uint32_t operator_id, const char *message, struct error *e)
 {
-    struct mill_counter *c = is_head(h, operator_id) ? &h->counts.heads[h->position.source]
-                                                     : &h->counts.operators[operator_id];
+    struct mill_counter *c = is_header(h, operator_id) ? &h->counts.heads[h->position.source]
+                                                       : &h->counts.operators[operator_id];
     h->counts.errors++;
     switch (h->graph->options.on_error) {
     case ON_ERROR_FAIL:

@@ -43,7 +43,7 @@
 #include "state/table.h"
 
 /** How many bytes the dead letters of all workers have, with those of earlier epochs. */
-struct letter_space {
+struct dead_letter_space {
     atomic_ullong bytes;
     atomic_bool is_full; /**< a letter did not fit: the epoch cannot be committed */
     uint64_t max;
@@ -63,9 +63,9 @@ struct host_options {
     const struct identity_set *identities; /**< borrowed; NULL: no state has another format */
     const struct host_back *backs;         /**< borrowed */
     uint32_t back_count;
-    struct side_tables *sides;     /**< borrowed; NULL: their rows are not looked up */
-    struct letter_space *letters;  /**< borrowed; NULL: there may be any number */
-    struct recent_records *latest; /**< borrowed; NULL: nobody wants the recent records */
+    struct side_tables *sides;              /**< borrowed; NULL: their rows are not looked up */
+    struct dead_letter_space *dead_letters; /**< borrowed; NULL: there may be any number */
+    struct recent_records *latest;          /**< borrowed; NULL: nobody wants the recent records */
     const char *spill_folder;
     bool jit_off;
     bool trace;   /**< record what LuaJIT compiles, for host_trace_report */
@@ -181,7 +181,7 @@ struct host_position {
 /** What went wrong, for whoever runs the task or the epoch again. */
 struct host_failure {
     struct host_skip expired;    /**< after MILL_EDEADLINE: the element */
-    struct reason_place at;      /**< the record that ended a task; epoch 0: none did */
+    struct reason_location at;   /**< the record that ended a task; epoch 0: none did */
     struct error fatal;          /**< set by a loop that ends with an error that ends the job */
     struct mill_control retried; /**< the last element that was tried again for want of memory */
 };

@@ -232,7 +232,7 @@ static void read_csv(lua_State *L, struct arena *arena, struct csv_options *o)
         const char *null = get_text(L, "null", arena);
         o->dialect.null = (struct slice){null, strlen(null)};
     }
-    o->has_head = get_boolean(L, "header");
+    o->has_header = get_boolean(L, "header");
     o->is_multiline = get_boolean(L, "multiline");
 }
 

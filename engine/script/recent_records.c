@@ -67,7 +67,7 @@ void recent_records_note_messages(struct recent_records *l, uint32_t source,
     }
 }
 
-void recent_records_note_head(struct recent_records *l, uint32_t source, struct slice head)
+void recent_records_note_header(struct recent_records *l, uint32_t source, struct slice head)
 {
     if (pthread_mutex_trylock(&l->lock) == 0) {
         keep(&l->heads[source], head);
@@ -86,7 +86,7 @@ int recent_records_copy(struct recent_records *l, uint32_t source, struct buffer
     return rc;
 }
 
-int recent_records_copy_head(struct recent_records *l, uint32_t source, struct buffer *into)
+int recent_records_copy_header(struct recent_records *l, uint32_t source, struct buffer *into)
 {
     pthread_mutex_lock(&l->lock);
     int rc = buffer_append(into, l->heads[source].data, l->heads[source].size);

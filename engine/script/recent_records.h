@@ -36,9 +36,9 @@ void recent_records_note(struct recent_records *l, uint32_t source, struct slice
 void recent_records_note_messages(struct recent_records *l, uint32_t source,
                                   const struct messages *m);
 /** The header of the file that is read: it may be empty. */
-void recent_records_note_head(struct recent_records *l, uint32_t source, struct slice head);
+void recent_records_note_header(struct recent_records *l, uint32_t source, struct slice head);
 
 /** Append the header that was read last. @return 0, MILL_ELIMIT */
-int recent_records_copy_head(struct recent_records *l, uint32_t source, struct buffer *into);
+int recent_records_copy_header(struct recent_records *l, uint32_t source, struct buffer *into);
 /** Append a source's recent records, after their header. @return 0, MILL_ELIMIT */
 int recent_records_copy(struct recent_records *l, uint32_t source, struct buffer *into);

@@ -157,11 +157,11 @@ static char *key_text(struct slice key)
 }
 
 static void fill_in(const struct host *h, const struct record_location *place,
-                    struct reason_place *first)
+                    struct reason_location *first)
 {
-    *first = (struct reason_place){.epoch = h->epoch.number,
-                                   .order = h->rows[h->graph->dead_letters].order,
-                                   .source = REASON_NO_SOURCE};
+    *first = (struct reason_location){.epoch = h->epoch.number,
+                                      .order = h->rows[h->graph->dead_letters].order,
+                                      .source = REASON_NO_SOURCE};
     if (place->key.size > 0) {
         first->name = key_text(place->key);
         return;

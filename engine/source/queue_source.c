@@ -256,7 +256,8 @@ static void count(const struct source *base, struct source_count *count)
     count->files += q->position < q->count ? q->count - q->position : 0;
 }
 
-static bool add_place(const struct source *base, const struct reason_place *at, struct buffer *b)
+static bool add_location(const struct source *base, const struct reason_location *at,
+                         struct buffer *b)
 {
     const struct queue_source *q = (const struct queue_source *)base;
     if (q->count == 0 || q->batches[0].is_text) {
@@ -268,7 +269,7 @@ static bool add_place(const struct source *base, const struct reason_place *at, 
 
 static const struct source_report_ops report_ops = {
     .count = count,
-    .add_place = add_place,
+    .add_location = add_location,
 };
 
 const struct source_ops queue_source = {

@@ -312,7 +312,8 @@ static int open_source(const struct source_options *o, struct source **result, s
     return 0;
 }
 
-static bool add_place(const struct source *base, const struct reason_place *at, struct buffer *b)
+static bool add_location(const struct source *base, const struct reason_location *at,
+                         struct buffer *b)
 {
     (void)base;
     (void)!buffer_printf(b, "value %" PRIu64, at->offset + at->ordinal + 1);
@@ -324,7 +325,7 @@ static const struct source_epoch_ops epoch_ops = {
 };
 
 static const struct source_report_ops report_ops = {
-    .add_place = add_place,
+    .add_location = add_location,
 };
 
 const struct source_ops rate_source = {

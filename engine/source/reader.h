@@ -66,8 +66,8 @@ struct source_reader_ops {
     /** The same: the number of the connection that sent what is at an offset. NULL: nobody did */
     uint64_t (*client)(struct source_reader *r, uint64_t offset);
     /** The same: the last line before the block that begins with `mark`. Empty: there is none. */
-    int (*later_head)(struct source_reader *r, const char *mark, struct slice *line,
-                      struct error *e);
+    int (*later_header)(struct source_reader *r, const char *mark, struct slice *line,
+                        struct error *e);
 };
 
 /** First member of every reader. */

@@ -60,9 +60,9 @@ bool source_wants_commit(const struct source *s)
     return epoch_ops(s)->wants_commit != NULL && epoch_ops(s)->wants_commit(s);
 }
 
-bool source_rests(const struct source *s)
+bool source_is_idle(const struct source *s)
 {
-    return epoch_ops(s)->rests == NULL || epoch_ops(s)->rests(s);
+    return epoch_ops(s)->is_idle == NULL || epoch_ops(s)->is_idle(s);
 }
 
 #define NUMBERS_MAX 8

@@ -103,7 +103,8 @@ struct source_wakeup {
 
 struct source;
 
-typedef void (*source_partition_fn)(void *context, uint64_t partition, enum watermark_place place);
+typedef void (*source_partition_fn)(void *context, uint64_t partition,
+                                    enum watermark_progress place);
 
 /** A kind of source. Every source has all of these functions. */
 struct source_ops {
@@ -156,7 +157,7 @@ struct source_epoch_ops {
                       struct error *why);              /* never */
     int (*prepare)(struct source *s, struct error *e); /* nothing to sync */
     bool (*wants_commit)(const struct source *s);      /* never */
-    bool (*rests)(const struct source *s);             /* always */
+    bool (*is_idle)(const struct source *s);           /* always */
 };
 
 /** First member of every source. */
@@ -208,7 +209,7 @@ int source_prepare(struct source *s, struct error *e);
 bool source_wants_commit(const struct source *s);
 /** True when an epoch in which nothing was read need not be stored for this source: the store knows
  * all that it has written. */
-bool source_rests(const struct source *s);
+bool source_is_idle(const struct source *s);
 
 /**
  * Load how far committed epochs have read a source: some numbers in one record of the store, META

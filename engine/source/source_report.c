@@ -38,13 +38,13 @@ bool source_has_lines(const struct source *s)
     return report_ops(s)->find_line != NULL;
 }
 
-uint64_t source_find_line(struct source *s, const struct reason_place *at, uint64_t bytes_max)
+uint64_t source_find_line(struct source *s, const struct reason_location *at, uint64_t bytes_max)
 {
     return report_ops(s)->find_line == NULL ? 0 : report_ops(s)->find_line(s, at, bytes_max);
 }
 
 /* How the record begins, in quotes; or its offset, if that is not text. */
-static void add_head(const struct reason_place *at, struct buffer *b)
+static void add_head(const struct reason_location *at, struct buffer *b)
 {
     size_t size = at->head_size;
     while (size > 0 && !text_is_utf8(at->head, size) && size + 4 > at->head_size) {
@@ -59,9 +59,9 @@ static void add_head(const struct reason_place *at, struct buffer *b)
     (void)!buffer_append_text(b, at->head_size == REASON_HEAD_BYTES ? "..." : "");
 }
 
-void source_add_place(const struct source *s, const struct reason_place *at, struct buffer *b)
+void source_add_location(const struct source *s, const struct reason_location *at, struct buffer *b)
 {
-    if (report_ops(s)->add_place == NULL || !report_ops(s)->add_place(s, at, b)) {
+    if (report_ops(s)->add_location == NULL || !report_ops(s)->add_location(s, at, b)) {
         (void)!buffer_append_text(b, at->name == NULL ? "" : at->name);
         add_head(at, b);
     }

@@ -39,9 +39,10 @@ struct source_count {
 struct source_report_ops {
     void (*count)(const struct source *s, struct source_count *count); /* nothing to count */
     /* It has no files. */
-    uint64_t (*find_line)(struct source *s, const struct reason_place *at, uint64_t bytes_max);
+    uint64_t (*find_line)(struct source *s, const struct reason_location *at, uint64_t bytes_max);
     /* The record's first bytes are shown instead; also if it returns false. */
-    bool (*add_place)(const struct source *s, const struct reason_place *at, struct buffer *b);
+    bool (*add_location)(const struct source *s, const struct reason_location *at,
+                         struct buffer *b);
     char *(*name_partition)(struct source *s, uint64_t partition); /* it has only one */
 };
 
@@ -55,9 +56,10 @@ void source_count_unread(struct source_count *c, const struct source_unread *par
 bool source_has_lines(const struct source *s);
 /** The line of a file in which a record begins, from 1. @param bytes_max  read at most to find it
  *  @return 0: it is in no file, or not known */
-uint64_t source_find_line(struct source *s, const struct reason_place *at, uint64_t bytes_max);
+uint64_t source_find_line(struct source *s, const struct reason_location *at, uint64_t bytes_max);
 /** Append where a record is: "in/a.log, byte 17"; 'stdin: "how it begins"'. */
-void source_add_place(const struct source *s, const struct reason_place *at, struct buffer *b);
+void source_add_location(const struct source *s, const struct reason_location *at,
+                         struct buffer *b);
 
 /** What messages call a partition, e.g. a file's path. @owns the caller. @return NULL: it has no
  * name of its own */

@@ -19,10 +19,10 @@ static int run(struct stage_chunk *c, struct error *e)
     return rc == 0 ? stage_chunk_run_rows(c, &b->results, e) : rc;
 }
 
-static bool rests(const struct graph_stage *stage, const struct stage_task *t)
+static bool is_idle(const struct graph_stage *stage, const struct stage_task *t)
 {
     (void)stage;
     return !t->is_due;
 }
 
-const struct stage_ops stage_batches = {.name = "batches", .run = run, .rests = rests};
+const struct stage_ops stage_batches = {.name = "batches", .run = run, .is_idle = is_idle};

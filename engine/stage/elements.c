@@ -486,9 +486,9 @@ static int run(struct stage_chunk *c, struct error *e)
     return rc;
 }
 
-static bool rests(const struct graph_stage *stage, const struct stage_task *t)
+static bool is_idle(const struct graph_stage *stage, const struct stage_task *t)
 {
-    return panes_rest(stage, t) && idle_keys_rest(stage, t);
+    return panes_are_idle(stage, t) && idle_keys_none_due(stage, t);
 }
 
 static bool is_list(const struct graph_stage *stage)
@@ -500,6 +500,6 @@ const struct stage_ops stage_elements = {
     .name = "elements",
     .migrates_lazily = is_list,
     .run = run,
-    .rests = rests,
+    .is_idle = is_idle,
     .open_windows = panes_open_windows,
 };

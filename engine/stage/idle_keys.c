@@ -188,7 +188,7 @@ static int look_at_all(struct idle_keys *k, struct error *e)
     return rc;
 }
 
-bool idle_keys_rest(const struct graph_stage *stage, const struct stage_task *t)
+bool idle_keys_none_due(const struct graph_stage *stage, const struct stage_task *t)
 {
     uint64_t since_ms = since_of(stage, t);
     FOR_EACH_SHARD (shard, since_ms > 0 ? ~t->ignored_shards : 0) {

@@ -18,7 +18,7 @@
  * others are right; without a ttl it is removed. When it is missing, all keys count as if they had
  * a record now.
  *
- * @thread the host's worker; idle_keys_rest: the coordinator
+ * @thread the host's worker; idle_keys_none_due: the coordinator
  */
 #pragma once
 
@@ -62,4 +62,4 @@ int idle_keys_lookup_part(struct idle_keys *k, struct slice part, struct error *
 void idle_keys_note_part(struct idle_keys *k, struct slice part, uint64_t last_ms);
 
 /** Whether no key is to be forgotten: part of stage_ops.is_idle. */
-bool idle_keys_rest(const struct graph_stage *stage, const struct stage_task *t);
+bool idle_keys_none_due(const struct graph_stage *stage, const struct stage_task *t);

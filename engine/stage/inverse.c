@@ -315,7 +315,7 @@ static int run(struct stage_chunk *c, struct error *e)
     return rc;
 }
 
-static bool rests(const struct graph_stage *stage, const struct stage_task *t)
+static bool is_idle(const struct graph_stage *stage, const struct stage_task *t)
 {
     (void)stage;
     return !t->is_due || (!state_scan_finds_any(t) && !shard_has_due(t, UINT64_MAX));
@@ -325,4 +325,4 @@ const struct stage_ops stage_inverse = {.name = "inverse",
                                         .has_values = true,
                                         .value_head = VALUE_HEAD_BYTES,
                                         .run = run,
-                                        .rests = rests};
+                                        .is_idle = is_idle};

@@ -301,11 +301,11 @@ static int run(struct stage_chunk *c, struct error *e)
     return rc;
 }
 
-static bool rests(const struct graph_stage *stage, const struct stage_task *t)
+static bool is_idle(const struct graph_stage *stage, const struct stage_task *t)
 {
     (void)stage;
     return !t->is_due || !shard_has_due(t, (uint64_t)(due_of(t) + 1));
 }
 
 const struct stage_ops stage_joins = {
-    .name = "joins", .has_values = true, .show = join_show, .run = run, .rests = rests};
+    .name = "joins", .has_values = true, .show = join_show, .run = run, .is_idle = is_idle};

@@ -173,8 +173,8 @@ static uint32_t groups_done(const struct position *p, uint32_t shard)
     return is_by_key ? bytes_get_u16(p->next.data + 2) - first_group_of_shard(shard) : 0;
 }
 
-struct migration_progress migration_look(struct store *store, uint16_t operator_number,
-                                         uint16_t version, uint64_t script)
+struct migration_progress migration_read_progress(struct store *store, uint16_t operator_number,
+                                                  uint16_t version, uint64_t script)
 {
     struct migration_progress all = {.is_over = true};
     uint32_t groups = 0;

@@ -15,7 +15,7 @@
  * A state for which `migrate` fails stays as it is, and the scan goes on. Another script may do
  * better, so then it begins again.
  *
- * @thread the host's worker; migration_look: the coordinator
+ * @thread the host's worker; migration_read_progress: the coordinator
  */
 #pragma once
 
@@ -59,5 +59,5 @@ struct migration_progress {
 
 /** @param version  what the states become
  *  @param script   hash of the text that runs now; 0: of the one that ran last */
-struct migration_progress migration_look(struct store *store, uint16_t operator_number,
-                                         uint16_t version, uint64_t script);
+struct migration_progress migration_read_progress(struct store *store, uint16_t operator_number,
+                                                  uint16_t version, uint64_t script);

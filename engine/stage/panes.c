@@ -17,7 +17,7 @@ uint64_t panes_closing_until(const struct graph_stage *stage, const struct stage
     return is_same || open_from < 0 ? 0 : (uint64_t)open_from;
 }
 
-bool panes_rest(const struct graph_stage *stage, const struct stage_task *t)
+bool panes_are_idle(const struct graph_stage *stage, const struct stage_task *t)
 {
     uint64_t until = panes_closing_until(stage, t);
     return until == 0 || !shard_has_due(t, until);

@@ -13,6 +13,6 @@
 uint64_t panes_closing_until(const struct graph_stage *stage, const struct stage_task *t);
 
 /** As stage_ops.is_idle. */
-bool panes_rest(const struct graph_stage *stage, const struct stage_task *t);
+bool panes_are_idle(const struct graph_stage *stage, const struct stage_task *t);
 /** As stage_ops.open_windows. */
 uint64_t panes_open_windows(const struct graph_stage *stage, const struct stage_task *t);

@@ -58,11 +58,11 @@ static int run(struct stage_chunk *c, struct error *e)
     return shard_read(c->task, NULL, run_records, c, e);
 }
 
-static bool rests(const struct graph_stage *stage, const struct stage_task *t)
+static bool is_idle(const struct graph_stage *stage, const struct stage_task *t)
 {
     (void)stage;
     (void)t;
     return true;
 }
 
-const struct stage_ops stage_partitions = {.name = "partitions", .run = run, .rests = rests};
+const struct stage_ops stage_partitions = {.name = "partitions", .run = run, .is_idle = is_idle};

@@ -361,7 +361,7 @@ static int run(struct stage_chunk *c, struct error *e)
 
 /* --- without records --- */
 
-static bool rests(const struct graph_stage *stage, const struct stage_task *t)
+static bool is_idle(const struct graph_stage *stage, const struct stage_task *t)
 {
     (void)stage;
     uint64_t until = due_until(t);
@@ -371,6 +371,6 @@ static bool rests(const struct graph_stage *stage, const struct stage_task *t)
 const struct stage_ops stage_sessions = {
     .name = "sessions",
     .run = run,
-    .rests = rests,
+    .is_idle = is_idle,
     .open_windows = open_sessions_count,
 };

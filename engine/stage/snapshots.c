@@ -135,11 +135,11 @@ static int run(struct stage_chunk *c, struct error *e)
     return c->task->is_due ? shard_read(c->task, NULL, run_told, c, e) : 0;
 }
 
-static bool rests(const struct graph_stage *stage, const struct stage_task *t)
+static bool is_idle(const struct graph_stage *stage, const struct stage_task *t)
 {
     (void)stage;
     return !t->is_due || !state_scan_finds_any(t);
 }
 
 const struct stage_ops stage_snapshots = {
-    .name = "snapshots", .state_owner = state_owner, .run = run, .rests = rests};
+    .name = "snapshots", .state_owner = state_owner, .run = run, .is_idle = is_idle};

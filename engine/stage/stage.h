@@ -114,7 +114,7 @@ struct stage_ops {
 
     /** Whether an epoch without records changes and gives nothing. Only the task's store, number
      * and times are set. NULL: it never does. @thread coordinator */
-    bool (*rests)(const struct graph_stage *stage, const struct stage_task *t);
+    bool (*is_idle)(const struct graph_stage *stage, const struct stage_task *t);
 
     /** How many windows are open in the store, by the task's watermark_ms. NULL: it has none.
      * @thread coordinator */

@@ -66,9 +66,9 @@ static int run(struct stage_chunk *c, struct error *e)
     return shard_read(c->task, NULL, run_records, c, e);
 }
 
-static bool rests(const struct graph_stage *stage, const struct stage_task *t)
+static bool is_idle(const struct graph_stage *stage, const struct stage_task *t)
 {
     return !t->is_due || !emits_if_empty(stage);
 }
 
-const struct stage_ops stage_tables = {.name = "tables", .run = run, .rests = rests};
+const struct stage_ops stage_tables = {.name = "tables", .run = run, .is_idle = is_idle};

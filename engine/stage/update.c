@@ -135,11 +135,11 @@ static int run(struct stage_chunk *c, struct error *e)
     return rc;
 }
 
-static bool rests(const struct graph_stage *stage, const struct stage_task *t)
+static bool is_idle(const struct graph_stage *stage, const struct stage_task *t)
 {
     (void)stage;
     return !t->is_due || !state_scan_finds_any(t);
 }
 
 const struct stage_ops stage_update = {
-    .name = "update", .visits_keys = true, .has_values = true, .run = run, .rests = rests};
+    .name = "update", .visits_keys = true, .has_values = true, .run = run, .is_idle = is_idle};

@@ -485,15 +485,15 @@ static int run(struct stage_chunk *c, struct error *e)
     return rc;
 }
 
-static bool rests(const struct graph_stage *stage, const struct stage_task *t)
+static bool is_idle(const struct graph_stage *stage, const struct stage_task *t)
 {
-    return panes_rest(stage, t) && idle_keys_rest(stage, t) &&
+    return panes_are_idle(stage, t) && idle_keys_none_due(stage, t) &&
            !(t->is_due && emits_if_empty(stage));
 }
 
 const struct stage_ops stage_windows = {
     .name = "windows",
     .run = run,
-    .rests = rests,
+    .is_idle = is_idle,
     .open_windows = panes_open_windows,
 };

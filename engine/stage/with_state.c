@@ -481,10 +481,10 @@ static int run(struct stage_chunk *c, struct error *e)
     return rc;
 }
 
-static bool rests(const struct graph_stage *stage, const struct stage_task *t)
+static bool is_idle(const struct graph_stage *stage, const struct stage_task *t)
 {
     return !t->is_due || !shard_has_due(t, now_of(stage, t));
 }
 
 const struct stage_ops stage_with_state = {
-    .name = "with_state", .has_values = true, .value_head = 16, .run = run, .rests = rests};
+    .name = "with_state", .has_values = true, .value_head = 16, .run = run, .is_idle = is_idle};

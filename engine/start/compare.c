@@ -135,14 +135,14 @@ static int check_overrides(const struct job *job, enum override_kind kind, struc
 }
 
 /* How many of a state's values have its new format. */
-static void look_at_sweeps(struct job *job)
+static void check_migrations(struct job *job)
 {
     struct identity_set *before = &job->changes.before;
     for (uint32_t k = 0; k < before->count; k++) {
         struct identity *i = &before->items[k];
         if (i->version_before > 0) {
             struct migration_progress p =
-                migration_look(job->data->store, i->number, i->version, 0);
+                migration_read_progress(job->data->store, i->number, i->version, 0);
             i->changed_percent = (uint8_t)p.percent;
             i->has_failed = p.failed > 0;
         }
@@ -265,7 +265,7 @@ static int compare_members(struct job *job, struct error *e)
 {
     struct job_changes *changes = &job->changes;
     int rc = load_identities(job, e);
-    look_at_sweeps(job);
+    check_migrations(job);
     rc = rc == 0 ? removed_forget(job->data->store, &changes->before, e) : rc;
     rc = rc == 0 ? check_overrides(job, OVERRIDE_DROP_STATE, e) : rc;
     rc = rc == 0 ? match(job, e) : rc;

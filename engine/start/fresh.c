@@ -201,7 +201,7 @@ static int remove_hidden_folder(void *context, const char *name)
 }
 
 /* Those of a store that could not be read are still there: nobody knew its id. */
-static int remove_letters(struct data_folder *d, const char *folder, struct error *e)
+static int remove_rejected(struct data_folder *d, const char *folder, struct error *e)
 {
     struct emptying em = {folder, e};
     int rc = disk_list(&d->disk, folder, remove_hidden_folder, &em, e);
@@ -219,8 +219,8 @@ static int remove_store(struct data_folder *d, struct error *e)
         rc = tree_remove(path, e);
     }
     rc = rc == 0 ? data_folder_empty(d, d->outbox, e) : rc;
-    rc = rc == 0 ? remove_letters(d, d->dead_letters, e) : rc;
-    rc = rc == 0 ? remove_letters(d, d->late, e) : rc;
+    rc = rc == 0 ? remove_rejected(d, d->dead_letters, e) : rc;
+    rc = rc == 0 ? remove_rejected(d, d->late, e) : rc;
     rc = rc == 0 ? disk_sync_folder(&d->disk, d->path, e) : rc;
     return rc == 0 ? FAILPOINT_RESULT(fresh_after_store, e) : rc;
 }

@@ -15,14 +15,14 @@ void charts_init(struct charts *b)
     pthread_mutex_init(&b->lock, NULL);
 }
 
-static void clear(struct charts_place *place)
+static void clear(struct charts_slot *place)
 {
     if (place->chart != NULL) {
         chart_destroy(place->chart);
         arena_deinit(&place->arena);
         buffer_deinit(&place->json);
     }
-    *place = (struct charts_place){.version = 0};
+    *place = (struct charts_slot){.version = 0};
 }
 
 void charts_deinit(struct charts *b)
@@ -33,7 +33,7 @@ void charts_deinit(struct charts *b)
     pthread_mutex_destroy(&b->lock);
 }
 
-static struct charts_place *find(struct charts *b, const struct settings *settings)
+static struct charts_slot *find(struct charts *b, const struct settings *settings)
 {
     for (size_t i = 0; i < LIMIT_OUTPUTS_MAX; i++) {
         if (b->places[i].version > 0 && settings_are_equal(&b->places[i].settings, settings)) {
@@ -44,10 +44,10 @@ static struct charts_place *find(struct charts *b, const struct settings *settin
 }
 
 /* When earlier scripts have used up all places, the chart that was quiet for longest gives way. */
-static struct charts_place *make_place(struct charts *b, const struct settings *settings)
+static struct charts_slot *make_slot(struct charts *b, const struct settings *settings)
 {
     LOCKED(&b->lock);
-    struct charts_place *place = b->places;
+    struct charts_slot *place = b->places;
     for (size_t i = 1; i < LIMIT_OUTPUTS_MAX; i++) {
         place = b->places[i].version < place->version ? &b->places[i] : place;
     }
@@ -58,7 +58,7 @@ static struct charts_place *make_place(struct charts *b, const struct settings *
     return place;
 }
 
-static void post(struct charts *b, struct charts_place *place, const char *label)
+static void post(struct charts *b, struct charts_slot *place, const char *label)
 {
     struct buffer json = {.max = 2 * LIMIT_CHART_BYTES};
     const char *fault = chart_write(place->chart, &json);
@@ -75,8 +75,8 @@ static void post(struct charts *b, struct charts_place *place, const char *label
 int charts_show(struct charts *b, const struct publication *p, struct error *e)
 {
     const struct graph_output *output = p->output->graph;
-    struct charts_place *place = find(b, &output->settings); /* no other thread changes places */
-    place = place != NULL ? place : make_place(b, &output->settings);
+    struct charts_slot *place = find(b, &output->settings); /* no other thread changes places */
+    place = place != NULL ? place : make_slot(b, &output->settings);
     struct outbox_rows rows;
     struct slice row;
     int rc = outbox_rows_open(&rows, p, e);
@@ -94,7 +94,7 @@ bool charts_write(struct charts *b, const struct graph *g, uint64_t *version, st
     bool has_any = false;
     (void)!buffer_append_text(into, "[");
     for (const struct graph_output *o = g->outputs; o < g->outputs + g->output_count; o++) {
-        const struct charts_place *place = find(b, &o->settings);
+        const struct charts_slot *place = find(b, &o->settings);
         if (place != NULL && place->version > *version) {
             (void)!buffer_append_text(into, has_any ? "," : "");
             (void)!buffer_append(into, place->json.data, place->json.size);
@@ -108,7 +108,7 @@ bool charts_write(struct charts *b, const struct graph *g, uint64_t *version, st
 
 /* --- from a stop to the next start --- */
 
-static void save_chart(const struct charts_place *place, struct buffer *into)
+static void save_chart(const struct charts_slot *place, struct buffer *into)
 {
     OWNED_BUFFER settings = {.max = SAVED_BYTES_MAX};
     into->failed |= settings_encode(&place->settings, &settings) != 0;
@@ -125,7 +125,7 @@ int charts_save(struct charts *b, const struct graph *g, struct store *s, uint64
     OWNED_BUFFER saved = {.max = SAVED_BYTES_MAX};
     (void)!bytes_add_u64(&saved, epoch);
     for (const struct graph_output *o = g->outputs; o < g->outputs + g->output_count; o++) {
-        const struct charts_place *place = find(b, &o->settings);
+        const struct charts_slot *place = find(b, &o->settings);
         if (place != NULL) {
             save_chart(place, &saved);
         }
@@ -145,7 +145,7 @@ static void restore_charts(struct charts *b, struct reader *from)
     arena_init(&arena);
     while (reader_left(from) > 0 && settings_decode(reader_string(from), &arena, &settings) &&
            !from->failed) {
-        struct charts_place *place = make_place(b, &settings);
+        struct charts_slot *place = make_slot(b, &settings);
         chart_restore(place->chart, from);
         post(b, place, "to_dashboard");
     }

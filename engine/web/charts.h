@@ -12,7 +12,7 @@
 
 #include "output/output.h"
 
-struct charts_place {
+struct charts_slot {
     struct arena arena;
     struct settings settings;
     struct chart *chart; /**< only the publishing thread uses it */
@@ -23,7 +23,7 @@ struct charts_place {
 struct charts {
     pthread_mutex_t lock;
     uint64_t version;
-    struct charts_place places[LIMIT_OUTPUTS_MAX];
+    struct charts_slot places[LIMIT_OUTPUTS_MAX];
 };
 
 void charts_init(struct charts *b);

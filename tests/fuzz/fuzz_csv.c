@@ -11,7 +11,7 @@ static void check_form(const struct csv_options *o, struct slice text)
     struct csv_hints hints = {.separator = o->dialect.separator,
                               .escape = o->dialect.escape,
                               .is_multiline = o->is_multiline,
-                              .has_head = o->has_head,
+                              .has_header = o->has_header,
                               .column_count = o->columns.count,
                               .names = o->reads};
     struct csv_format half;
@@ -38,7 +38,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         .types = types,
         .type_count = flags & 1 && flags & 2 ? 2 : 0,
         .dialect.separator = flags & 4 ? ';' : '\0',
-        .has_head = (flags & 9) != 1,
+        .has_header = (flags & 9) != 1,
         .is_multiline = (flags & 16) != 0,
         .dialect.escape = flags & 32 ? '\\' : '\0',
         .dialect.null = flags & 64 ? (struct slice){"\\N", 2} : (struct slice){NULL, 0},

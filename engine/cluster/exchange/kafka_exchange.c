@@ -343,7 +343,7 @@ struct listing {
 };
 
 /* Two sources may read the same topic. The group learns the first one's offset. */
-static void list_offset(void *context, uint64_t partition, enum watermark_place place)
+static void list_offset(void *context, uint64_t partition, enum watermark_progress place)
 {
     const struct listing *l = context;
     struct source_spot at;

@@ -39,7 +39,7 @@ struct loading {
     struct error *error;
 };
 
-static void load_partition(void *context, uint64_t partition, enum watermark_place place)
+static void load_partition(void *context, uint64_t partition, enum watermark_progress place)
 {
     struct loading *l = context;
     struct source_spot at;

@@ -128,7 +128,7 @@ static const char *split(struct csv_columns *c, const struct csv_dialect *dialec
     const char *reason = NULL;
     struct csv_dialect d = *dialect;
     if (c->head.size == 0) {
-        return CSV_NO_HEAD;
+        return CSV_NO_HEADER;
     }
     d.null = (struct slice){NULL, 0};
     d.is_padded = d.separator != ' ' && d.separator != '\t';
@@ -245,7 +245,7 @@ void csv_columns_init(struct csv_columns *c, const struct csv_options *options)
 {
     *c = (struct csv_columns){0};
     arena_init(&c->kept);
-    buffer_init(&c->head, LIMIT_HEAD_BYTES);
+    buffer_init(&c->head, LIMIT_HEADER_BYTES);
     c->fields = memory_zero(LIMIT_COLUMNS_MAX, sizeof *c->fields);
     keep_types(c, options);
     c->form = options->form;

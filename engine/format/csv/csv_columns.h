@@ -29,14 +29,14 @@ struct csv_options {
     uint32_t type_count;
     struct field_format form;   /**< how values are written, by the script's options */
     struct csv_dialect dialect; /**< separator 0: the file's first lines decide */
-    bool has_head;              /**< with `columns`: the first line is no record */
+    bool has_header;            /**< with `columns`: the first line is no record */
     bool is_multiline;          /**< quoted fields may hold line ends */
     bool needs_reads;           /**< a file is refused that lacks the one field in `reads` */
 };
 
 #define CSV_READS_MAX (2 * LIMIT_FIELDS_MAX)
 
-#define CSV_NO_HEAD "the file's first line has no names of columns"
+#define CSV_NO_HEADER "the file's first line has no names of columns"
 
 struct csv_columns {
     struct field *fields; /**< LIMIT_COLUMNS_MAX; names point into `head` */

@@ -19,15 +19,15 @@ struct csv_decoder {
     struct csv_dialect given;   /* by the script */
     struct csv_dialect dialect; /* of the file's rows; of a W3C log, of the row that is read */
     char w3c_names;             /* what stands between the names of a W3C log */
-    bool has_head;
-    bool names_in_head;
+    bool has_header;
+    bool names_in_header;
     bool is_multiline;
     uint32_t least_refused; /* a file is refused that lacks all fields, if they are so many */
     struct csv_format form; /* its header is not valid any more */
-    size_t head_at;         /* where the header begins in the file */
+    size_t header_at;       /* where the header begins in the file */
     bool has_json;          /* instead of a table */
     bool lacks_null;        /* it has \N, which is no value if the option `null` says so */
-    bool was_given_head;    /* the file's beginning, by take_head */
+    bool was_given_header;  /* the file's beginning, by take_head */
     char doubt[NAMED_REASON_BYTES]; /* a value that can be two things, or empty */
     bool is_judged;                 /* whether the form is clear, and has what the script reads */
     struct slice text;              /* the piece */
@@ -81,7 +81,7 @@ static void learn_values(struct csv_decoder *c, struct slice text)
     struct csv_doubt doubt;
     struct field_format given = c->columns.form;
     c->doubt[0] = '\0';
-    if ((!c->base.base.is_file && !c->names_in_head) || c->form.is_w3c) {
+    if ((!c->base.base.is_file && !c->names_in_header) || c->form.is_w3c) {
         return;
     }
     /* Programs write semicolons where a comma stands before fractions, but not only there. */
@@ -114,24 +114,24 @@ static bool set_format(struct csv_decoder *c, struct slice text)
         .separator = c->given.separator,
         .escape = c->given.escape,
         .is_multiline = c->is_multiline,
-        .has_head = c->has_head,
-        .column_count = c->names_in_head ? 0 : c->columns.count,
+        .has_header = c->has_header,
+        .column_count = c->names_in_header ? 0 : c->columns.count,
         .names = c->columns.known,
     };
     size_t mark = mark_size(text);
     text = (struct slice){text.data + mark, text.size - mark};
     bool is_certain = csv_format_find(text, &hints, &c->form);
-    c->head_at =
+    c->header_at =
         c->form.head.data == NULL ? SIZE_MAX : mark + (size_t)(c->form.head.data - text.data);
     c->dialect = c->given;
     c->dialect.separator = c->form.separator;
     c->dialect.is_padded = c->form.is_padded;
     c->w3c_names = c->form.separator;
     c->is_judged = false;
-    c->has_json = c->names_in_head && is_json(c->form.head);
-    if (c->names_in_head) {
+    c->has_json = c->names_in_header && is_json(c->form.head);
+    if (c->names_in_header) {
         struct slice head = c->form.head;
-        bool is_cut = mark + text.size >= LIMIT_HEAD_BYTES && head.data != NULL &&
+        bool is_cut = mark + text.size >= LIMIT_HEADER_BYTES && head.data != NULL &&
                       head.data + head.size == text.data + text.size;
         set_columns(c, head, c->form.separator);
         c->columns.wrong = is_cut ? "a first line of more than 1 MiB" : c->columns.wrong;
@@ -181,7 +181,7 @@ static void judge(struct csv_decoder *c)
         decoder_refuse(&c->base.base, "it has JSON and no columns; format = \"json\" reads it");
     } else if (is_ready && c->form.rival != '\0') {
         refuse_unclear(c);
-    } else if (is_ready && c->names_in_head) {
+    } else if (is_ready && c->names_in_header) {
         judge_columns(c);
     }
     if (is_ready && c->doubt[0] != '\0') {
@@ -205,13 +205,13 @@ static const char *place_of(struct slice text, uint64_t offset, uint64_t place)
 static void begin(struct decoder *d, struct slice text, uint64_t offset)
 {
     struct csv_decoder *c = of(d);
-    if (offset == 0 && !c->was_given_head) {
+    if (offset == 0 && !c->was_given_header) {
         (void)set_format(c, text);
     }
-    bool has_head = c->head_at >= offset && c->head_at - offset < text.size;
+    bool has_header = c->header_at >= offset && c->header_at - offset < text.size;
     c->text = text;
     c->open = (struct slice){NULL, 0};
-    c->head = has_head ? text.data + (c->head_at - offset) : NULL;
+    c->head = has_header ? text.data + (c->header_at - offset) : NULL;
     c->rows = c->form.is_w3c ? text.data : place_of(text, offset, c->form.rows_at);
     judge(c);
 }
@@ -220,8 +220,8 @@ static bool take_head(struct decoder *d, struct slice text)
 {
     struct csv_decoder *c = of(d);
     bool is_certain = set_format(c, text);
-    c->was_given_head = true;
-    d->head_mark = c->form.is_w3c ? W3C_FIELDS : NULL;
+    c->was_given_header = true;
+    d->header_mark = c->form.is_w3c ? W3C_FIELDS : NULL;
     d->head_size = c->form.rows_at;
     return is_certain;
 }
@@ -329,7 +329,7 @@ static const char *split(struct named_decoder *d, struct slice row, struct csv_f
     const char *reason = c->columns.wrong;
     uint32_t columns = c->columns.count;
     if (reason != NULL) {
-        return CSV_NO_HEAD;
+        return CSV_NO_HEADER;
     }
     if (c->open.data != NULL && is_in_open(c, row)) {
         return "the rest of a quoted field; multiline = true reads line ends in quotes";
@@ -347,7 +347,7 @@ static const char *split(struct named_decoder *d, struct slice row, struct csv_f
 }
 
 /* @return whether the names are wrong; then there is a reason */
-static bool refuse_head(struct csv_decoder *c)
+static bool refuse_header(struct csv_decoder *c)
 {
     c->base.base.reason = c->columns.wrong;
     if (c->columns.wrong == NULL && c->columns.type_unknown != NULL) {
@@ -382,7 +382,7 @@ static enum decoder_result read_directive(struct csv_decoder *c, struct slice ro
     }
     c->w3c_names = w3c_separator(names, names);
     set_columns(c, names, c->w3c_names);
-    return refuse_head(c) ? DECODER_BAD : DECODER_NOTHING;
+    return refuse_header(c) ? DECODER_BAD : DECODER_NOTHING;
 }
 
 /* Blanks, or separators without anything between them. */
@@ -408,9 +408,9 @@ static enum decoder_result read_row(struct decoder *d, struct slice row,
                                     struct arena *arena)
 {
     struct csv_decoder *c = of(d);
-    bool is_head = c->head != NULL && row.data <= c->head && c->head < row.data + row.size;
-    if (is_head) {
-        return refuse_head(c) ? DECODER_BAD : DECODER_NOTHING;
+    bool is_header = c->head != NULL && row.data <= c->head && c->head < row.data + row.size;
+    if (is_header) {
+        return refuse_header(c) ? DECODER_BAD : DECODER_NOTHING;
     }
     if (row.data < c->rows || is_bare(c, row)) {
         return DECODER_NOTHING;
@@ -474,10 +474,10 @@ struct decoder *csv_decoder_create(const struct csv_options *options)
     }
     c->dialect = c->given;
     c->is_multiline = options->is_multiline;
-    c->names_in_head = options->columns.count == 0;
-    c->has_head = options->has_head;
+    c->names_in_header = options->columns.count == 0;
+    c->has_header = options->has_header;
     c->least_refused = options->needs_reads ? 1 : 2;
-    c->columns.wrong = c->names_in_head ? CSV_NO_HEAD : NULL;
+    c->columns.wrong = c->names_in_header ? CSV_NO_HEADER : NULL;
     named_decoder_set_fields(&c->base, c->columns.fields, c->columns.count);
     return &c->base.base;
 }

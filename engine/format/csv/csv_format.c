@@ -96,8 +96,8 @@ static uint32_t find_after_lone_texts(const struct finder *f, uint32_t separator
     for (uint32_t i = 1; i < f->lines.count; i++) {
         const struct csv_line *l = &f->lines.items[i];
         if (l->filled[separator] > 1) {
-            bool is_head = first->fields[separator] > 2 || has_letters(f, l, separator);
-            return is_head && csv_lines_fit_with(first, l, separator) ? i : 0;
+            bool is_header = first->fields[separator] > 2 || has_letters(f, l, separator);
+            return is_header && csv_lines_fit_with(first, l, separator) ? i : 0;
         }
     }
     return 0;
@@ -122,7 +122,7 @@ static uint32_t find_after_titles(const struct finder *f)
 }
 
 /* @param is_certain  out: no further line could change it */
-static uint32_t find_head(const struct finder *f, bool *is_certain)
+static uint32_t find_header(const struct finder *f, bool *is_certain)
 {
     uint32_t named = find_named(f);
     *is_certain = named < f->lines.count || f->lines.is_full;
@@ -203,7 +203,7 @@ static bool is_padded(const struct csv_format *form)
     return all;
 }
 
-static void set_head(struct finder *f, uint32_t head, struct csv_format *form)
+static void set_header(struct finder *f, uint32_t head, struct csv_format *form)
 {
     const struct csv_line *l = &f->lines.items[head];
     form->head = l->text;
@@ -218,12 +218,12 @@ static bool find_with_columns(struct finder *f, struct csv_format *form)
     struct csv_line like = {.fields = {count, count, count, count}};
     uint32_t all = count == 1 ? 1 : (UINT32_C(1) << f->lines.separator_count) - 1;
     bool names_itself = count_most_names(f, &f->lines.items[0]) == count;
-    bool has_head = f->hints->has_head || names_itself;
+    bool has_header = f->hints->has_header || names_itself;
     form->has_rows = true;
-    if (has_head) {
-        set_head(f, 0, form);
+    if (has_header) {
+        set_header(f, 0, form);
     }
-    return find_separator(f, &like, has_head, all, form) && f->lines.items[0].is_whole;
+    return find_separator(f, &like, has_header, all, form) && f->lines.items[0].is_whole;
 }
 
 static bool find_format(struct finder *f, struct csv_format *form)
@@ -236,8 +236,8 @@ static bool find_format(struct finder *f, struct csv_format *form)
     if (f->hints->column_count > 0) {
         return find_with_columns(f, form);
     }
-    uint32_t head = find_head(f, &is_certain);
-    set_head(f, head, form);
+    uint32_t head = find_header(f, &is_certain);
+    set_header(f, head, form);
     const struct csv_line *l = &f->lines.items[head];
     is_certain = find_separator(f, l, head + 1, find_possible(f, l), form) && is_certain;
     form->is_padded = is_padded(form);

@@ -28,7 +28,7 @@ struct csv_hints {
     char separator; /**< 0: the lines decide between , ; | and tab */
     char escape;    /**< as in struct csv_dialect */
     bool is_multiline;
-    bool has_head;          /**< with column_count: the first line is no row */
+    bool has_header;        /**< with column_count: the first line is no row */
     uint32_t column_count;  /**< the script names the columns; 0: a line does */
     struct csv_names names; /**< of fields that the script reads, or of its columns: the line
                                  that has them is the header */
@@ -49,7 +49,7 @@ struct csv_format {
  * @param text  the beginning of a file, without a byte order mark
  * @param form  out: always set, as well as the text allows
  * @return false: more text could change the format. With what there is, the text has no row yet, or
- * a form that is not clear
+ * a format that is not clear
  */
 bool csv_format_find(struct slice text, const struct csv_hints *hints, struct csv_format *form);
 

@@ -300,7 +300,7 @@ static int prepare(struct output *o, const struct output_epoch *epoch, struct ro
     return rc == 0 ? 0 : error_prefix(e, "%s: ", o->graph->label);
 }
 
-static bool rests(const struct output *o, int64_t clock_ms)
+static bool is_idle(const struct output *o, int64_t clock_ms)
 {
     const struct file_output *f = (const struct file_output *)o;
     return !f->roll.is_open || !is_old_by(f, &f->roll, clock_ms);
@@ -350,7 +350,7 @@ const struct output_ops output_to_files = {
     .prepare = prepare,
     .commit_into = commit_into,
     .committed = committed,
-    .rests = rests,
+    .is_idle = is_idle,
     .keeps = keeps,
     .clean_up = clean_up,
     .finish_removed = open_file_finish,

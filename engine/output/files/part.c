@@ -35,7 +35,7 @@ static int write_rows(const struct target *t, const struct part *part, const cha
                       struct rows_reader *rows, struct rows_sum *sum, struct error *e)
 {
     struct disk_file file;
-    struct rows_place to = {t->disk, &file, part->offset, part->sum};
+    struct rows_destination to = {t->disk, &file, part->offset, part->sum};
     int rc = disk_open(t->disk, path, part->offset == 0 ? DISK_CREATE : DISK_UPDATE, &file, e);
     rc = rc == 0 && part->offset > 0 ? disk_truncate(t->disk, &file, part->offset, e) : rc;
     rc = rc == 0 ? rows_file_write(&to, rows, sum, e) : rc;

@@ -171,5 +171,5 @@ const struct output_ops output_to_http = {
     .open = remote_open,
     .close = remote_close,
     .prepare = remote_prepare,
-    .rests = remote_rests,
+    .is_idle = remote_is_idle,
 };

@@ -37,7 +37,7 @@ static int send_rows(struct output *o, struct rows_reader *rows, struct kafka_pr
     return rc;
 }
 
-static bool rests(const struct output *o, int64_t clock_ms)
+static bool is_idle(const struct output *o, int64_t clock_ms)
 {
     (void)o;
     (void)clock_ms;
@@ -55,5 +55,5 @@ const struct output_ops output_to_kafka_in_cluster = {
     .framing = ROWS_FRAMED,
     .close = close_output,
     .send = send_rows,
-    .rests = rests,
+    .is_idle = is_idle,
 };

@@ -201,5 +201,5 @@ const struct output_ops output_to_kafka = {
     .open = open_output,
     .close = close_output,
     .prepare = remote_prepare,
-    .rests = remote_rests,
+    .is_idle = remote_is_idle,
 };

@@ -224,5 +224,5 @@ const struct output_ops output_to_redis = {
     .open = remote_open,
     .close = database_close,
     .prepare = remote_prepare,
-    .rests = remote_rests,
+    .is_idle = remote_is_idle,
 };

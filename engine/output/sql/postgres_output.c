@@ -307,5 +307,5 @@ const struct output_ops output_to_postgres = {
     .open = open_output,
     .close = database_close,
     .prepare = remote_prepare,
-    .rests = remote_rests,
+    .is_idle = remote_is_idle,
 };

@@ -195,5 +195,5 @@ const struct output_ops output_to_sqlite = {
     .open = open_output,
     .close = database_close,
     .prepare = remote_prepare,
-    .rests = remote_rests,
+    .is_idle = remote_is_idle,
 };

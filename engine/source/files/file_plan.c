@@ -264,7 +264,7 @@ void file_plan_rewind(struct file_plan *p)
     p->in_flight = 0;
 }
 
-static enum watermark_place place_of(const struct known_file *known)
+static enum watermark_progress place_of(const struct known_file *known)
 {
     struct known_file f = *known;
     f.offset = f.next_offset;

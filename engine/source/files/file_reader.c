@@ -12,7 +12,7 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "format/json/json_cut.h"
-#include "source/files/later_head.h"
+#include "source/files/later_header.h"
 #include "source/files/line_counter.h"
 #include "source/files/text_window.h"
 #include "source/reader.h"
@@ -31,11 +31,11 @@ struct file_reader {
     bool must_begin; /* nothing of the block was read yet */
     bool is_through;
     struct source_done done;
-    struct later_heads *later_heads; /* NULL until the first block that needs it */
-    char fault[128];                 /* of a line that is too long */
-    struct line_counter *counter;    /* NULL until a script asks for a line */
-    uint64_t counted_to;             /* line ends up to this offset... */
-    uint64_t line_ends;              /* ...of the block's file */
+    struct later_headers *later_headers; /* NULL until the first block that needs it */
+    char fault[128];                     /* of a line that is too long */
+    struct line_counter *counter;        /* NULL until a script asks for a line */
+    uint64_t counted_to;                 /* line ends up to this offset... */
+    uint64_t line_ends;                  /* ...of the block's file */
 };
 
 static struct file_reader *of(struct source_reader *r)
@@ -50,7 +50,7 @@ static void init(struct source_reader *base)
 
 static void deinit(struct source_reader *base)
 {
-    later_heads_destroy(of(base)->later_heads);
+    later_headers_destroy(of(base)->later_headers);
     line_counter_destroy(of(base)->counter);
     text_window_deinit(&of(base)->w);
 }
@@ -85,14 +85,14 @@ static int head(struct source_reader *base, size_t size, struct slice *text, str
     return text_window_head(&of(base)->w, size, text, e);
 }
 
-static int later_head(struct source_reader *base, const char *mark, struct slice *line,
-                      struct error *e)
+static int later_header(struct source_reader *base, const char *mark, struct slice *line,
+                        struct error *e)
 {
     struct file_reader *r = of(base);
-    if (r->later_heads == NULL) {
-        r->later_heads = later_heads_create(r->w.is_unwanted);
+    if (r->later_headers == NULL) {
+        r->later_headers = later_headers_create(r->w.is_unwanted);
     }
-    return later_head_find(r->later_heads, &r->block, mark, line, e);
+    return later_header_find(r->later_headers, &r->block, mark, line, e);
 }
 
 /* Find the first line that begins in the block. The line end before it is in [start - 1, end - 2].
@@ -388,6 +388,6 @@ const struct source_reader_ops file_reader = {
     .next = next,
     .done = done,
     .head = head,
-    .later_head = later_head,
+    .later_header = later_header,
     .line = line,
 };

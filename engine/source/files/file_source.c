@@ -447,12 +447,13 @@ static void count(const struct source *base, struct source_count *count)
     }
 }
 
-static uint64_t find_line(struct source *base, const struct reason_place *at, uint64_t bytes_max)
+static uint64_t find_line(struct source *base, const struct reason_location *at, uint64_t bytes_max)
 {
     return line_number_find(&of(base)->lines, at, bytes_max);
 }
 
-static bool add_place(const struct source *base, const struct reason_place *at, struct buffer *b)
+static bool add_location(const struct source *base, const struct reason_location *at,
+                         struct buffer *b)
 {
     (void)base;
     (void)!buffer_printf(b, "%s, byte %" PRIu64, at->name, at->offset);
@@ -485,7 +486,7 @@ static const struct source_epoch_ops epoch_ops = {
 static const struct source_report_ops report_ops = {
     .count = count,
     .find_line = find_line,
-    .add_place = add_place,
+    .add_location = add_location,
     .name_partition = name_partition,
 };
 

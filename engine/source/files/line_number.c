@@ -28,7 +28,7 @@ static size_t read_text(const struct text *t, char *into, size_t size, uint64_t 
     return rc == 0 ? got : 0;
 }
 
-static bool has_record(const struct text *t, const struct reason_place *record)
+static bool has_record(const struct text *t, const struct reason_location *record)
 {
     char bytes[REASON_HEAD_BYTES];
     size_t size = record->head_size;
@@ -36,20 +36,21 @@ static bool has_record(const struct text *t, const struct reason_place *record)
            (size == 0 || memcmp(bytes, record->head, size) == 0);
 }
 
-static struct line_place *find_place(struct line_numbers *n, const struct reason_place *record)
+static struct line_position *find_place(struct line_numbers *n,
+                                        const struct reason_location *record)
 {
-    for (uint32_t i = 0; i < LINE_PLACES_KEPT; i++) {
-        struct line_place *p = &n->places[i];
+    for (uint32_t i = 0; i < LINE_POSITIONS_KEPT; i++) {
+        struct line_position *p = &n->places[i];
         if (p->offset > 0 && p->offset <= record->offset && p->partition == record->partition) {
             return p;
         }
     }
-    struct line_place *p = &n->places[n->next++ % LINE_PLACES_KEPT];
-    *p = (struct line_place){.partition = record->partition};
+    struct line_position *p = &n->places[n->next++ % LINE_POSITIONS_KEPT];
+    *p = (struct line_position){.partition = record->partition};
     return p;
 }
 
-static void count_on(const struct text *t, struct line_place *p, uint64_t end)
+static void count_on(const struct text *t, struct line_position *p, uint64_t end)
 {
     char *text = memory_alloc(STEP_BYTES);
     size_t got = 1;
@@ -63,14 +64,14 @@ static void count_on(const struct text *t, struct line_place *p, uint64_t end)
 }
 
 static uint64_t find_line(struct line_numbers *n, const struct text *t,
-                          const struct reason_place *record, uint64_t bytes_max)
+                          const struct reason_location *record, uint64_t bytes_max)
 {
-    struct line_place start = {0}; /* a packed file can only be read from there */
+    struct line_position start = {0}; /* a packed file can only be read from there */
     bool is_packed = t->stream != NULL;
     if (is_packed ? record->offset > bytes_max : !has_record(t, record)) {
         return 0;
     }
-    struct line_place *p = is_packed ? &start : find_place(n, record);
+    struct line_position *p = is_packed ? &start : find_place(n, record);
     count_on(t, p, p->offset + least_offset(record->offset - p->offset, bytes_max));
     return p->offset == record->offset && has_record(t, record) ? p->lines + 1 : 0;
 }
@@ -88,7 +89,7 @@ static struct text_stream *begin_packed(const struct line_numbers *n, int fd, ui
     return NULL;
 }
 
-uint64_t line_number_find(struct line_numbers *n, const struct reason_place *record,
+uint64_t line_number_find(struct line_numbers *n, const struct reason_location *record,
                           uint64_t bytes_max)
 {
     struct text t = {.fd = file_open(record->name)};

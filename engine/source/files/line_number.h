@@ -14,9 +14,9 @@
 #include "flow/reasons.h"
 #include "source/files/file_format.h"
 
-#define LINE_PLACES_KEPT 8
+#define LINE_POSITIONS_KEPT 8
 
-struct line_place {
+struct line_position {
     uint64_t partition;
     uint64_t offset; /**< lines before this were counted; 0: an unused place */
     uint64_t lines;  /**< line ends before it */
@@ -24,12 +24,12 @@ struct line_place {
 
 struct line_numbers {
     struct file_reading reading; /**< how the source reads its files */
-    struct line_place places[LINE_PLACES_KEPT];
+    struct line_position places[LINE_POSITIONS_KEPT];
     uint32_t next; /**< the place that is used next */
 };
 
 /** @param record  its `name` is the file's path
  *  @param bytes_max  read at most; the next call goes on from there
  *  @return the line, from 1; 0: it is not known */
-uint64_t line_number_find(struct line_numbers *n, const struct reason_place *record,
+uint64_t line_number_find(struct line_numbers *n, const struct reason_location *record,
                           uint64_t bytes_max);

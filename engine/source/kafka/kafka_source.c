@@ -344,7 +344,8 @@ static void count(const struct source *base, struct source_count *count)
     }
 }
 
-static bool add_place(const struct source *base, const struct reason_place *at, struct buffer *b)
+static bool add_location(const struct source *base, const struct reason_location *at,
+                         struct buffer *b)
 {
     (void)base;
     (void)!buffer_printf(b, "%s, offset %" PRIu64, at->name, at->offset);
@@ -461,7 +462,7 @@ static const struct source_epoch_ops epoch_ops = {
 
 static const struct source_report_ops report_ops = {
     .count = count,
-    .add_place = add_place,
+    .add_location = add_location,
     .name_partition = name_partition,
 };
 

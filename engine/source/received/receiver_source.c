@@ -298,7 +298,7 @@ static bool has_ended(const struct source *base)
 }
 
 /* All that was received is synced, and the newest committed epoch says so. */
-static bool rests(const struct source *base)
+static bool is_idle(const struct source *base)
 {
     const struct receiver_source *s = of_const(base);
     uint64_t end = receiver_log_end(s->log);
@@ -317,7 +317,7 @@ static const struct source_epoch_ops epoch_ops = {
     .prepare = prepare,
     .is_waiting = is_waiting,
     .has_ended = has_ended,
-    .rests = rests,
+    .is_idle = is_idle,
 };
 
 static const struct source_report_ops report_ops = {

@@ -329,9 +329,9 @@ static void the_scan_and_the_library_agree_on_any_bytes(void **state)
         char bytes[24];
         size_t size = 1 + chance_below(&c, sizeof bytes);
         for (size_t k = 0; k < size; k++) {
-            bool is_head = chance_below(&c, 3) > 0;
+            bool is_header = chance_below(&c, 3) > 0;
             bytes[k] =
-                (char)(is_head ? heads[chance_below(&c, sizeof heads)] : chance_below(&c, 4));
+                (char)(is_header ? heads[chance_below(&c, sizeof heads)] : chance_below(&c, 4));
         }
         size_t ours = 0;
         size_t theirs = 0;

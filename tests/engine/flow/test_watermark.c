@@ -283,7 +283,7 @@ enum { PARTITIONS = 4, EPOCHS = 40 };
 struct past {
     int64_t seen[PARTITIONS];
     int64_t quiet[PARTITIONS]; /* how long nothing came, at its end */
-    enum watermark_place place[PARTITIONS];
+    enum watermark_progress place[PARTITIONS];
     int64_t largest;
     int64_t watermark;
     bool alone;
@@ -342,7 +342,7 @@ static void random_epochs_follow_the_rule(void **state)
         struct past p = {.largest = NONE, .watermark = NONE};
         for (int i = 0; i < PARTITIONS; i++) {
             p.seen[i] = NONE;
-            p.place[i] = (enum watermark_place)chance_below(&c, 3);
+            p.place[i] = (enum watermark_progress)chance_below(&c, 3);
         }
         for (int n = 0; n < EPOCHS; n++) {
             int64_t elapsed = chance_below(&c, 20);

@@ -39,7 +39,7 @@ static void a_kind_without_functions_has_nothing_to_do(void **state)
     assert_int_equal(output_commit_into(o, batch), 0);
     assert_int_equal(store_batch_bytes(batch), 0);
     output_committed(o);
-    assert_false(output_rests(o, true, 0));
+    assert_false(output_is_idle(o, true, 0));
     store_batch_destroy(batch);
     output_close(o);
 }
@@ -220,8 +220,9 @@ static void rows_are_written_behind_what_is_there(void **state)
     add_rows(x, 1000);
     assert_int_equal(disk_write(&x->disk, &x->file, "before", 6, 0, NULL), 0);
     rows_reader_open(&reader, &x->list, 1);
-    assert_int_equal(
-        rows_file_write(&(struct rows_place){&x->disk, &x->file, 6, NULL}, &reader, &sum, NULL), 0);
+    assert_int_equal(rows_file_write(&(struct rows_destination){&x->disk, &x->file, 6, NULL},
+                                     &reader, &sum, NULL),
+                     0);
     rows_reader_close(&reader);
     sum_is(x, &sum, 1000);
     buffer_init(&found, 64 * MIB);
@@ -238,8 +239,9 @@ static void no_rows_have_a_sum_too(void **state)
     struct rows_reader reader;
     struct rows_sum sum = {.row_count = 9};
     rows_reader_open(&reader, &x->list, 1);
-    assert_int_equal(
-        rows_file_write(&(struct rows_place){&x->disk, &x->file, 0, NULL}, &reader, &sum, NULL), 0);
+    assert_int_equal(rows_file_write(&(struct rows_destination){&x->disk, &x->file, 0, NULL},
+                                     &reader, &sum, NULL),
+                     0);
     rows_reader_close(&reader);
     sum_is(x, &sum, 0);
 }
@@ -255,7 +257,7 @@ static void a_write_that_fails_ends_it(void **state)
     uint32_t before = fake_disk_operations(x->fake);
     rows_reader_open(&reader, &x->list, 1);
     assert_int_equal(
-        rows_file_write(&(struct rows_place){&x->disk, &x->file, 0, NULL}, &reader, &sum, &e),
+        rows_file_write(&(struct rows_destination){&x->disk, &x->file, 0, NULL}, &reader, &sum, &e),
         MILL_ENOSPC);
     rows_reader_close(&reader);
     assert_int_equal(e.code, MILL_ENOSPC);

@@ -298,7 +298,7 @@ static void formats_have_their_options(void **state)
     assert_int_equal(s[0].csv.type_count, 1);
     assert_true(slice_is(s[0].csv.types[0].name, "a"));
     assert_int_equal(s[0].csv.types[0].type, FIELD_NUMBER);
-    assert_true(s[0].csv.dialect.separator == ';' && s[0].csv.has_head && s[0].csv.is_multiline);
+    assert_true(s[0].csv.dialect.separator == ';' && s[0].csv.has_header && s[0].csv.is_multiline);
     assert_int_equal(s[1].format, RECORDS_PATTERN);
     assert_string_equal(s[1].layout, "<a>");
     assert_int_equal(s[2].format, RECORDS_ACCESS_LOG);

@@ -15,7 +15,7 @@ static void note(uint32_t source, const char *lines)
 
 static void note_head(const char *lines)
 {
-    recent_records_note_head(&latest, 0, (struct slice){lines, strlen(lines)});
+    recent_records_note_header(&latest, 0, (struct slice){lines, strlen(lines)});
 }
 
 static void has(uint32_t source, const char *expected)

@@ -40,7 +40,7 @@ static void a_word_has_its_line(void **state)
               "lines:flat_map(mill.words):map(function(w) if w == 'x' then error('no') end"
               " return w end):to_stdout()",
               "a b\n c x d\n");
-    const struct reason_place *first = &only_reason(j)->first;
+    const struct reason_location *first = &only_reason(j)->first;
     assert_true(first->offset == 4 && first->ordinal == 1);
     assert_true(first->head_size == 6 && memcmp(first->head, " c x d", 6) == 0);
 }

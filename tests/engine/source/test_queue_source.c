@@ -114,16 +114,16 @@ static void each_epoch_gets_the_next_batch_whole(void **state)
     assert_int_equal(f->source->ops->next_block(f->source, &block, NULL), 0);
 }
 
-static void note_place(void *context, uint64_t partition, enum watermark_place place)
+static void note_place(void *context, uint64_t partition, enum watermark_progress place)
 {
     assert_int_equal(partition, 0);
-    *(enum watermark_place *)context = place;
+    *(enum watermark_progress *)context = place;
 }
 
 static void it_has_ended_with_its_last_batch(void **state)
 {
     struct fixture *f = *state;
-    enum watermark_place place = PARTITION_WAITS;
+    enum watermark_progress place = PARTITION_WAITS;
     for (int left = 3; left > 0; left--) {
         f->source->ops->each_partition(f->source, note_place, &place);
         assert_int_equal(place, PARTITION_IS_OPEN);

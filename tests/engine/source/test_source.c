@@ -120,7 +120,7 @@ static void a_source_may_leave_calls_out(void **state)
     assert_false(source_is_waiting(&r.base));
     assert_false(source_wants_commit(&r.base));
     assert_false(source_has_ended(&r.base));
-    assert_true(source_rests(&r.base));
+    assert_true(source_is_idle(&r.base));
     assert_int_equal(source_find_line(&r.base, NULL, 1), 0);
     assert_int_equal(source_apply_override(&r.base, NULL), MILL_ENOENT);
     source_add_override_names(&r.base, NULL);
@@ -198,12 +198,12 @@ static void what_was_received_shows_how_it_begins(void **state)
     char name[] = "stdin";
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
-        struct reason_place at = {.name = name, .offset = 9};
+        struct reason_location at = {.name = name, .offset = 9};
         at.head_size = (uint32_t)strlen(cases[i].head);
         memcpy(at.head, cases[i].head, at.head_size);
         struct buffer b;
         buffer_init(&b, 1000);
-        source_add_place(&s, &at, &b);
+        source_add_location(&s, &at, &b);
         assert_int_equal(buffer_append_byte(&b, 0), 0);
         assert_string_equal(b.data, cases[i].expected);
         buffer_deinit(&b);

@@ -114,9 +114,9 @@ static void it_rests_until_a_key_is_due(void **state)
     make(j, "{ttl = '2s'}:count()");
     job_epoch(j, "[\"a\"]");
     struct stage_task t = {.operator_number = 1, .store = j->store, .idle_ms = 3000};
-    assert_true(idle_keys_rest(&j->graph.stages[0], &t));
+    assert_true(idle_keys_none_due(&j->graph.stages[0], &t));
     t.idle_ms = 3001;
-    assert_false(idle_keys_rest(&j->graph.stages[0], &t));
+    assert_false(idle_keys_none_due(&j->graph.stages[0], &t));
 }
 
 TEST_SUITE()

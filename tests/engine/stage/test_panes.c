@@ -27,22 +27,22 @@ static struct stage_task task_of(const struct job_world *j, int64_t before_ms, i
     };
 }
 
-static bool rests(const struct job_world *j, int64_t before_ms, int64_t watermark_ms)
+static bool is_idle(const struct job_world *j, int64_t before_ms, int64_t watermark_ms)
 {
     struct stage_task t = task_of(j, before_ms, watermark_ms);
-    return panes_rest(&j->graph.stages[0], &t);
+    return panes_are_idle(&j->graph.stages[0], &t);
 }
 
 static void a_stage_rests_until_a_pane_closes(void **state)
 {
     struct job_world *j = *state;
     open_windows(j, "tumbling('10ms'):count()", "[[\"a\",21],[\"b\",45]]");
-    assert_true(rests(j, WATERMARK_NONE, WATERMARK_NONE));
-    assert_true(rests(j, WATERMARK_NONE, 5));
-    assert_true(rests(j, 5, 29));
-    assert_false(rests(j, 29, 30));
-    assert_true(rests(j, 31, 39)); /* it has closed it before */
-    assert_false(rests(j, 31, WATERMARK_END));
+    assert_true(is_idle(j, WATERMARK_NONE, WATERMARK_NONE));
+    assert_true(is_idle(j, WATERMARK_NONE, 5));
+    assert_true(is_idle(j, 5, 29));
+    assert_false(is_idle(j, 29, 30));
+    assert_true(is_idle(j, 31, 39)); /* it has closed it before */
+    assert_false(is_idle(j, 31, WATERMARK_END));
 }
 
 static uint64_t count(struct job_world *j, const char *windows, int64_t watermark_ms)

@@ -26,11 +26,11 @@ static struct decoder *typed(const char *name, enum field_type type)
     return csv_decoder_create(&options);
 }
 
-static struct decoder *with_columns(bool has_head)
+static struct decoder *with_columns(bool has_header)
 {
     struct slice columns[] = {{"a", 1}, {"b", 1}};
     return csv_decoder_create(&(struct csv_options){
-        .dialect.separator = ',', .columns = {columns, 2}, .has_head = has_head});
+        .dialect.separator = ',', .columns = {columns, 2}, .has_header = has_header});
 }
 
 static void the_first_line_names_the_columns(void **state)

@@ -119,7 +119,7 @@ static void columns_of_the_script_need_no_head(void **state)
     has_form_with("1,5;2\n3;4\n", &hints, ";  1,5;2");
     has_form_with("1;2\n3;4\n", &hints, ";  1;2");
     has_form_with("id,price\n3,4\n", &hints, ", id,price 3,4");
-    hints.has_head = true;
+    hints.has_header = true;
     has_form_with("x,y\n3,4\n", &hints, ", x,y 3,4");
 }
 

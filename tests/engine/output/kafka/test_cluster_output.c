@@ -15,7 +15,7 @@ static void it_has_no_manifest_and_no_target_to_reach(void **state)
                                     &(struct rows_reader){.row_count = 1}, &manifest, NULL),
                      0);
     assert_int_equal(manifest.size, 0);
-    assert_true(output_rests(o, true, 0));
+    assert_true(output_is_idle(o, true, 0));
     output_close(o);
 }
 

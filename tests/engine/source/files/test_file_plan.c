@@ -415,7 +415,7 @@ static void with_a_limit_of_lines_files_are_planned_as_they_are_needed(void **st
 /* Goal: each file waits, is open or has ended, as what was read of it says; in order of names only
  * the last that was begun counts. Method: files of a registry made by hand. */
 
-static void note(void *context, uint64_t partition, enum watermark_place place)
+static void note(void *context, uint64_t partition, enum watermark_progress place)
 {
     char *text = context;
     size_t size = strlen(text);

@@ -680,10 +680,10 @@ static void a_record_without_a_line_has_its_offset(void **state)
     struct fixture *f = *state;
     struct buffer b;
     char name[] = "gone";
-    struct reason_place at = {.name = name, .offset = 2};
+    struct reason_location at = {.name = name, .offset = 2};
     buffer_init(&b, 100);
     assert_int_equal(source_find_line(f->source, &at, 100), 0);
-    source_add_place(f->source, &at, &b);
+    source_add_location(f->source, &at, &b);
     assert_memory_equal(b.data, "gone, byte 2", b.size);
     buffer_deinit(&b);
 }

@@ -47,10 +47,10 @@ static void write_file(const struct world *w, const char *text, size_t size)
 static uint64_t find(struct world *w, uint64_t partition, uint64_t offset, const char *head,
                      uint64_t bytes_max)
 {
-    struct reason_place wanted = {.partition = partition,
-                                  .name = w->path,
-                                  .offset = offset,
-                                  .head_size = (uint32_t)strlen(head)};
+    struct reason_location wanted = {.partition = partition,
+                                     .name = w->path,
+                                     .offset = offset,
+                                     .head_size = (uint32_t)strlen(head)};
     memcpy(wanted.head, head, wanted.head_size);
     return line_number_find(&w->numbers, &wanted, bytes_max);
 }

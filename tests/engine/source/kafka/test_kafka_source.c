@@ -39,7 +39,7 @@ static void commit(struct topic_world *w, struct source *s)
     s->ops->committed(s);
 }
 
-static void count_holder(void *context, uint64_t partition, enum watermark_place place)
+static void count_holder(void *context, uint64_t partition, enum watermark_progress place)
 {
     (void)partition;
     *(int *)context += place != PARTITION_ENDED;

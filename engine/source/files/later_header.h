@@ -13,23 +13,23 @@
 #include "base/error.h"
 #include "source/source.h"
 
-struct later_heads; /* opaque */
+struct later_headers; /* opaque */
 
 /** @param is_unwanted  borrowed; not 0: a search ends. NULL: never */
-struct later_heads *later_heads_create(const atomic_int *is_unwanted);
+struct later_headers *later_headers_create(const atomic_int *is_unwanted);
 /** Does nothing for NULL. */
-void later_heads_destroy(struct later_heads *h);
+void later_headers_destroy(struct later_headers *h);
 
 /**
  * The last line that begins with a mark, and begins before a block. The file's first line does not
  * count.
- * @param mark  how it begins, up to LATER_HEAD_MARK_MAX bytes
- * @param line  out: with its line end, and up to LIMIT_HEAD_BYTES of it; empty: there is none.
+ * @param mark  how it begins, up to LATER_HEADER_MARK_MAX bytes
+ * @param line  out: with its line end, and up to LIMIT_HEADER_BYTES of it; empty: there is none.
  *              Valid until the next call
  * @return 0, MILL_EIO, MILL_ESTOPPED. A file that became shorter is no error here, but one for the
  *         reader of the block
  */
-int later_head_find(struct later_heads *h, const struct source_block *block, const char *mark,
-                    struct slice *line, struct error *e) __attribute__((warn_unused_result));
+int later_header_find(struct later_headers *h, const struct source_block *block, const char *mark,
+                      struct slice *line, struct error *e) __attribute__((warn_unused_result));
 
-#define LATER_HEAD_MARK_MAX 32
+#define LATER_HEADER_MARK_MAX 32

@@ -1,4 +1,4 @@
-#include "source/files/later_head.h"
+#include "source/files/later_header.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -20,24 +20,24 @@ struct place {
     uint64_t line;   /* offset of the last one with the mark; 0: there is none */
 };
 
-struct later_heads {
+struct later_headers {
     struct place places[PLACES];
     const atomic_int *is_unwanted;
-    char *text;                 /* LIMIT_HEAD_BYTES */
+    char *text;                 /* LIMIT_HEADER_BYTES */
     struct text_stream *stream; /* NULL until the first packed file */
     uint64_t stream_at;         /* so many bytes were unpacked... */
     size_t have;                /* ...of which `text` has the last ones */
 };
 
-struct later_heads *later_heads_create(const atomic_int *is_unwanted)
+struct later_headers *later_headers_create(const atomic_int *is_unwanted)
 {
-    struct later_heads *h = memory_zero(1, sizeof *h);
+    struct later_headers *h = memory_zero(1, sizeof *h);
     h->is_unwanted = is_unwanted;
-    h->text = memory_alloc(LIMIT_HEAD_BYTES);
+    h->text = memory_alloc(LIMIT_HEADER_BYTES);
     return h;
 }
 
-void later_heads_destroy(struct later_heads *h)
+void later_headers_destroy(struct later_headers *h)
 {
     if (h != NULL) {
         text_stream_destroy(h->stream);
@@ -53,7 +53,7 @@ static const struct input_file *file_of(const struct source_block *block)
     return block->input;
 }
 
-static void begin_stream(struct later_heads *h, const struct input_file *file)
+static void begin_stream(struct later_headers *h, const struct input_file *file)
 {
     text_stream_begin(&h->stream, file, 0);
     h->stream_at = 0;
@@ -61,7 +61,7 @@ static void begin_stream(struct later_heads *h, const struct input_file *file)
 }
 
 /* Unpack more; `kept` bytes of the text stay before it. */
-static int unpack(struct later_heads *h, size_t kept, size_t size)
+static int unpack(struct later_headers *h, size_t kept, size_t size)
 {
     size_t got = 0;
     int rc = text_stream_read(h->stream, h->text + kept, size - kept, &got);
@@ -71,7 +71,7 @@ static int unpack(struct later_heads *h, size_t kept, size_t size)
 }
 
 /* A packed file can only be read on, so everything before the offset is unpacked. */
-static int read_packed(struct later_heads *h, const struct input_file *file, size_t size,
+static int read_packed(struct later_headers *h, const struct input_file *file, size_t size,
                        uint64_t offset, size_t *got)
 {
     int rc = 0;
@@ -80,7 +80,7 @@ static int read_packed(struct later_heads *h, const struct input_file *file, siz
     }
     while (rc == 0 && h->stream_at < offset) {
         uint64_t before = h->stream_at;
-        rc = unpack(h, 0, (size_t)least_offset(LIMIT_HEAD_BYTES, offset - before));
+        rc = unpack(h, 0, (size_t)least_offset(LIMIT_HEADER_BYTES, offset - before));
         if (h->stream_at == before) {
             *got = 0;
             return rc;
@@ -94,7 +94,7 @@ static int read_packed(struct later_heads *h, const struct input_file *file, siz
 }
 
 /* @param got  out: fewer than asked for where the file ends */
-static int read_text(struct later_heads *h, const struct source_block *block, size_t size,
+static int read_text(struct later_headers *h, const struct source_block *block, size_t size,
                      uint64_t offset, size_t *got, struct error *e)
 {
     if (h->is_unwanted != NULL && atomic_load(h->is_unwanted) != 0) {
@@ -107,7 +107,7 @@ static int read_text(struct later_heads *h, const struct source_block *block, si
 
 /* --- lines --- */
 
-static struct place *place_of(struct later_heads *h, const struct source_block *block)
+static struct place *place_of(struct later_headers *h, const struct source_block *block)
 {
     struct place *p = &h->places[block->partition % PLACES];
     bool is_known = p->offset > 0 && p->offset <= block->start && p->source == block->source &&
@@ -131,10 +131,10 @@ static size_t find_last(const char *text, size_t size, const char *needle, size_
 }
 
 /* Search the lines that begin in [p->offset, block->start). Each has a line end before it. */
-static int search_on(struct later_heads *h, const struct source_block *block, struct place *p,
+static int search_on(struct later_headers *h, const struct source_block *block, struct place *p,
                      const char *mark, struct error *e)
 {
-    char needle[LATER_HEAD_MARK_MAX + 2];
+    char needle[LATER_HEADER_MARK_MAX + 2];
     size_t needle_size = (size_t)snprintf(needle, sizeof needle, "\n%s", mark);
     check(needle_size < sizeof needle);
     while (p->offset < block->start) {
@@ -155,8 +155,8 @@ static int search_on(struct later_heads *h, const struct source_block *block, st
     return 0;
 }
 
-int later_head_find(struct later_heads *h, const struct source_block *block, const char *mark,
-                    struct slice *line, struct error *e)
+int later_header_find(struct later_headers *h, const struct source_block *block, const char *mark,
+                      struct slice *line, struct error *e)
 {
     size_t got = 0;
     struct place *p = place_of(h, block);
@@ -168,7 +168,7 @@ int later_head_find(struct later_heads *h, const struct source_block *block, con
     if (rc != 0 || p->line == 0) {
         return rc;
     }
-    rc = read_text(h, block, LIMIT_HEAD_BYTES, p->line, &got, e);
+    rc = read_text(h, block, LIMIT_HEADER_BYTES, p->line, &got, e);
     const char *newline = rc == 0 && got > 0 ? memchr(h->text, '\n', got) : NULL;
     *line = (struct slice){h->text, newline == NULL ? got : (size_t)(newline + 1 - h->text)};
     return rc;

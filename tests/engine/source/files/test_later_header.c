@@ -10,17 +10,17 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "source/files/input_file.h"
-#include "source/files/later_head.h"
+#include "source/files/later_header.h"
 #include "testing.h"
 
 #define MARK       "#Fields:"
-#define TEXT_BYTES (3 * LIMIT_HEAD_BYTES)
+#define TEXT_BYTES (3 * LIMIT_HEADER_BYTES)
 
 struct world {
     char *folder;
     char *path;
     char *text;
-    struct later_heads *heads;
+    struct later_headers *heads;
     struct input_file file;
 };
 
@@ -30,7 +30,7 @@ static int begin(void **state)
     w->folder = folder_create();
     w->path = text_path(w->folder, "a");
     w->text = memory_alloc(TEXT_BYTES);
-    w->heads = later_heads_create(NULL);
+    w->heads = later_headers_create(NULL);
     *state = w;
     return 0;
 }
@@ -38,7 +38,7 @@ static int begin(void **state)
 static int end(void **state)
 {
     struct world *w = *state;
-    later_heads_destroy(w->heads);
+    later_headers_destroy(w->heads);
     folder_remove(w->folder);
     memory_free(w->text);
     memory_free(w->path);
@@ -89,7 +89,7 @@ static void finds(struct world *w, uint64_t partition, size_t start)
     struct source_block block = {
         .partition = partition, .partition_name = w->path, .input = &w->file, .start = start};
     struct slice line;
-    assert_int_equal(later_head_find(w->heads, &block, MARK, &line, NULL), 0);
+    assert_int_equal(later_header_find(w->heads, &block, MARK, &line, NULL), 0);
     size_t wanted = look_back(w, start);
     if (wanted == 0) {
         assert_int_equal(line.size, 0);
