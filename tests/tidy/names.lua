@@ -1,8 +1,18 @@
 --- Names that follow from somewhere: failpoints, subjects of commits; and what keeps a header from
---- counting twice.
+--- counting twice. The glossary stays short, and words that have a usual name stay out of the code.
 local tree_of = require "tree"
 
 local SUBJECT_CHARACTERS_MAX = 50
+local GLOSSARY_TERMS_MAX = 30
+
+-- A private word, and the usual one.
+local RETIRED = {
+   ballot = "vote", bulletin = "shard table", census = "status", conservation = "accounting",
+   courier = "control topic", keeper = "rebalancer", mend = "repair or override",
+   parcel = "message batch", patience = "timeout", pulse = "time series", receipt = "ack",
+   reclaim = "resync", stencil = "fixed layout", surveyor = "discovery", tray = "produce batch",
+   vetting = "script check",
+}
 
 -- LuaJIT reads them too: they have no macros, base/ffi.h is what C includes.
 local WITHOUT_GUARD = {
@@ -30,6 +40,27 @@ local function find_unsorted(tree)
       last = name
    end
    if last == "" then found[1] = "no failpoint was found" end
+   return found
+end
+
+local function find_terms(tree)
+   local _, count = (tree.files["docs/glossary.md"] or ""):gsub("\n| %*%*", "")
+   if count >= 1 and count <= GLOSSARY_TERMS_MAX then return {} end
+   return { ("docs/glossary.md has %d terms, not 1 to %d"):format(count, GLOSSARY_TERMS_MAX) }
+end
+
+local function find_retired(tree)
+   local found = {}
+   for path, text in tree:each_bare() do
+      local is_reported = {}
+      for word in text:lower():gmatch("%a+") do
+         local usual = RETIRED[word] or word:byte(-1) == ("s"):byte() and RETIRED[word:sub(1, -2)]
+         if usual and not is_reported[word] then
+            is_reported[word] = true
+            found[#found + 1] = ('%s: "%s" in a name; write "%s"'):format(path, word, usual)
+         end
+      end
+   end
    return found
 end
 
@@ -68,7 +99,25 @@ local function failpoints(...)
    return { ["engine/base/failpoint.h"] = text }
 end
 
+local function glossary(count)
+   return { ["docs/glossary.md"] = "| term | meaning |\n" .. ("| **a** | b |\n"):rep(count) }
+end
+
+local function source(text) return { ["engine/flow/a.c"] = text } end
+
 return {
+   {
+      name = "names: the glossary has at most 30 terms",
+      find = find_terms,
+      breaks = { glossary(31), glossary(0), source "" },
+      keeps = { glossary(30) },
+   },
+   {
+      name = "names: retired words are in no identifier",
+      find = find_retired,
+      breaks = { source "void keeper_open(void);", source "#define LIMIT_PARCELS_MAX 4" },
+      keeps = { source 'int stray_count; /* keeper */ char *a = "ballot";' },
+   },
    {
       name = "names: a header has #pragma once",
       find = find_guards,
