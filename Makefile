@@ -1,5 +1,5 @@
 # The commands of this project. `make` builds build/tidemill; the rest is in CONTRIBUTING.md.
-.PHONY: all run test test-slow bench check setup setup-for-tests install uninstall package clean
+.PHONY: all run test test-all test-slow test-bare bench check setup install uninstall package clean
 
 MAKEFLAGS += --no-print-directory
 JOBS := $(shell nproc)
@@ -13,22 +13,26 @@ all: setup
 setup:
 	@tools/setup
 
-setup-for-tests:
-	@tools/setup --for-tests
-
 run: all
 	build/tidemill run --once --set input=scripts/text scripts/wordcount.lua
 
-test: setup-for-tests
-	@tools/test
+test:
+	@tools/test quick
 
-test-slow: setup-for-tests
+test-all:
+	@tools/test all
+
+test-slow:
 	@tools/test slow
 
+test-bare:
+	@tools/bare
+
 bench: all
+	@tools/setup --for-peers
 	@bench/run
 
-check: setup-for-tests
+check:
 	@tools/check
 
 # Builds only when nothing is built: root installs what somebody else has made.

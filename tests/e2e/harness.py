@@ -1,5 +1,5 @@
 """What the end-to-end and the crash tests stand on: a folder for each test, the program run in it
-as a user would, and a runner that prints the protocol of tools/test.
+as a user would, and a runner that prints the protocol of tests/tiers.
 
 A test is a function with @test; its name, with blanks, says what it shows. It gets a Place, uses
 it, and raises Wrong when something is not as it should be. Tests run side by side, so a test may
@@ -49,6 +49,11 @@ class Skip(Exception):
 def check(condition, text, *values):
     if not condition:
         raise Wrong(text.format(*values) if values else text)
+
+
+def check_cost(condition, text, *values):
+    """A bound on processor time or wake-ups holds only on a quiet machine: in `make test-slow`."""
+    check(condition or not SLOW, text, *values)
 
 
 def check_equal(came, wanted, what):
@@ -160,7 +165,7 @@ class Running:
         ended = os.WEXITED | os.WNOWAIT | os.WNOHANG
         wait_until(lambda: os.waitid(os.P_PID, self.pid, ended), "it ends", TIMEOUT_S)
         used = processor_s(self.pid) - begin
-        check(used < seconds, "it took {:.1f} s of processor time", used)
+        check_cost(used < seconds, "it took {:.1f} s of processor time", used)
         return self.wait(may_die=may_die)
 
     def wait(self, timeout=TIMEOUT_S, may_die=False):
@@ -233,18 +238,20 @@ TESTS = []
 
 
 class Test:
-    def __init__(self, function, argument, is_slow, is_last):
-        self.function, self.argument = function, argument
+    def __init__(self, function, argument, is_slow, is_last, is_in_sample):
+        self.function, self.argument, self.is_in_sample = function, argument, is_in_sample
         self.is_slow, self.is_last = is_slow, is_last
         shown = "" if argument is None else f": {getattr(argument, '__name__', argument)}"
         self.name = function.__name__.strip("_").replace("_", " ") + shown
 
 
-def test(function=None, *, each=(None,), slow=False, last=False):
+def test(function=None, *, each=(None,), slow=False, last=False, sample=1):
     """Make a function a test, or one test for each of several values of its second parameter.
-    slow: only with TIDEMILL_TEST_SLOW=yes. last: after all others, when all others were run."""
+    slow: only with TIDEMILL_TEST_SLOW=yes. last: after all others, when all others were run.
+    sample: how many of the values `make test` takes; 0 for a test that takes seconds."""
     def add(f):
-        TESTS.extend(Test(f, argument, slow, last) for argument in each)
+        TESTS.extend(Test(f, argument, slow, last, i < sample and not last)
+                     for i, argument in enumerate(each))
         return f
     return add(function) if function else add
 
@@ -363,9 +370,10 @@ def main(description):
     parser.add_argument("--jobs", type=int, default=(os.cpu_count() or 1) + 2,
                         help="tests at a time (they mostly wait for the disk)")
     parser.add_argument("--keep", action="store_true", help="keep the folders of failed tests")
+    parser.add_argument("--sample", action="store_true", help="only those of `make test`")
     parser.add_argument("--list", action="store_true", help="name the tests and end")
     options = parser.parse_args()
-    tests = chosen(options.patterns)
+    tests = [t for t in chosen(options.patterns) if t.is_in_sample or not options.sample]
     if options.list:
         print("\n".join(t.name for t in tests))
         return 0

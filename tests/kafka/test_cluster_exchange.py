@@ -128,7 +128,7 @@ def cluster_stages_give_what_they_give_alone_while_shards_move(place):
     job.check()
 
 
-@test(slow=True)
+@test
 def cluster_time_waits_for_the_slowest_partition_wherever_it_moves(place):
     job = Timed(place, COUNTS)
     job.send_events([(0, 0, 0), (0, 9000, 0), (1, 1500, 0), (2, 9000, 0)])
@@ -144,7 +144,7 @@ def cluster_time_waits_for_the_slowest_partition_wherever_it_moves(place):
     job.expect(0, 1, 1000).expect(1, 2, 1000).expect(2, 1, 1000).check()
 
 
-@test(slow=True)
+@test
 def cluster_time_follows_the_clock_when_idle_and_then_nothing_is_written(place):
     job = Timed(place, COUNTS + ' job:on("batch_completed", function() print("batch") end)',
                 idle="1s")
@@ -164,7 +164,7 @@ def cluster_time_follows_the_clock_when_idle_and_then_nothing_is_written(place):
     job.wait_until(is_silent, "no transactions are made")
 
 
-@test(slow=True)
+@test
 def cluster_sources_start_once_and_find_new_partitions(place):
     job = Timed(place, 'show("n", all)', source='start = "latest"')
     job.send_events([(0, 0, 1), (1, 0, 2)])
@@ -181,7 +181,7 @@ def cluster_sources_start_once_and_find_new_partitions(place):
     job.check()
 
 
-@test(slow=True)
+@test
 def cluster_shuffles_large_values(place):
     job = Timed(place, """show("size", all:map_values(function(n) return ("x"):rep(n) end)
        :map_with_state(function(key, text) return { key, #text } end)
@@ -193,7 +193,7 @@ def cluster_shuffles_large_values(place):
     job.check()
 
 
-@test(slow=True)
+@test
 def cluster_epochs_that_run_again_keep_what_has_arrived(place):
     job = Timed(place, """show("sum", all:map_with_state(function(key, n, state)
        while key == "k0" do end

@@ -18,7 +18,7 @@ def start_two(fleet, **options_of_b):
     fleet.wait_for_shares("ab")
 
 
-@test(slow=True)
+@test
 def a_cluster_refuses_a_script_that_it_could_not_go_on_with(place):
     with Fleet(place, broker.shared()) as fleet:
         start_two(fleet)
@@ -36,7 +36,7 @@ def a_cluster_refuses_a_script_that_it_could_not_go_on_with(place):
         fleet.finish()
 
 
-@test(slow=True, each=["cluster_after_drain", "cluster_before_swap", "handover_after_open"])
+@test(each=["cluster_after_drain", "cluster_before_swap", "handover_after_open"])
 def a_cluster_completes_a_reload_whose_instance_dies(place, failpoint):
     with Fleet(place, broker.shared()) as fleet:
         start_two(fleet, program=DEBUG, env={"TIDEMILL_FAILPOINT": f"{failpoint}:kill@1"})
@@ -48,7 +48,7 @@ def a_cluster_completes_a_reload_whose_instance_dies(place, failpoint):
         fleet.finish()
 
 
-@test(slow=True)
+@test
 def a_cluster_brings_instances_that_missed_reloads_up_to_date(place):
     with Fleet(place, broker.shared(), standby=True) as fleet:
         for name in "abc":
@@ -71,7 +71,7 @@ def a_cluster_brings_instances_that_missed_reloads_up_to_date(place):
         fleet.finish()
 
 
-@test(slow=True)
+@test
 def a_cluster_reloads_when_instances_start_with_a_new_script(place):
     with Fleet(place, broker.shared()) as fleet:
         start_two(fleet)
@@ -86,7 +86,7 @@ def a_cluster_reloads_when_instances_start_with_a_new_script(place):
         fleet.finish()
 
 
-@test(slow=True)
+@test
 def a_cluster_reloads_while_paused_and_takes_one_of_two_scripts(place):
     with Fleet(place, broker.shared()) as fleet:
         start_two(fleet)
@@ -100,7 +100,7 @@ def a_cluster_reloads_while_paused_and_takes_one_of_two_scripts(place):
         fleet.finish()
 
 
-@test(slow=True)
+@test
 def a_cluster_gives_up_a_reload_that_takes_too_long(place):
     with Fleet(place, broker.shared()) as fleet:
         start_two(fleet, program=DEBUG, env={"TIDEMILL_TEST_VOTE_MS": "1000"})
@@ -109,7 +109,7 @@ def a_cluster_gives_up_a_reload_that_takes_too_long(place):
         fleet.finish()
 
 
-@test(slow=True)
+@test
 def a_cluster_whose_script_cannot_run_takes_an_adopted_one(place):
     with Fleet(place, broker.shared()) as fleet:
         fleet.start("a")

@@ -41,7 +41,7 @@ def cluster_state_is_restored_rolled_forward_and_missed(place):
     job.send().check()
 
 
-@test(slow=True)
+@test
 def cluster_state_behind_an_open_transaction_is_waited_for_with_a_warning(place):
     job = Counting(place, broker.shared())
     job.run("a")
@@ -57,7 +57,7 @@ def cluster_state_behind_an_open_transaction_is_waited_for_with_a_warning(place)
     job.stop("b").says("find-hanging")
 
 
-@test(slow=True)
+@test
 def cluster_state_is_rebuilt_when_removals_were_compacted_away(place):
     job = Counting(place, broker.shared())
     job.run("a")
@@ -75,7 +75,7 @@ def cluster_state_is_rebuilt_when_removals_were_compacted_away(place):
     job.run("a").says("older than delete.retention.ms; rebuilding")
 
 
-@test(slow=True)
+@test
 def cluster_state_of_an_earlier_life_is_rebuilt(place):
     job = Counting(place, broker.shared())
     job.run("a")
@@ -88,7 +88,7 @@ def cluster_state_of_an_earlier_life_is_rebuilt(place):
     job.run("a").says("differs from the changelog; rebuilding")
 
 
-@test(slow=True)
+@test
 def cluster_state_may_be_larger_than_a_usual_message(place):
     job = Counting(place, broker.shared(), padding=15 << 20, state="initial = { ant = { 40 } }")
     job.counts["ant"] = 40
@@ -96,7 +96,7 @@ def cluster_state_may_be_larger_than_a_usual_message(place):
     job.run("b", ["ant", "bee"])
 
 
-@test(slow=True)
+@test
 def cluster_state_refuses_a_changelog_that_loses_messages(place):
     job = Counting(place, broker.shared())
     job.run("a")
@@ -105,7 +105,7 @@ def cluster_state_refuses_a_changelog_that_loses_messages(place):
 
 
 @test(each=["kafka_after_messages", "kafka_before_commit", "kafka_after_commit",
-            "commit_after_write"], slow=True)
+            "commit_after_write"])
 def cluster_state_goes_to_a_successor_after_a_kill_at(place, failpoint):
     job = Counting(place, broker.shared(), cluster=PATIENT, more="rows:to_stdout()")
     dying = job.start("a", TIDEMILL_FAILPOINT=f"{failpoint}:kill@5")
@@ -115,7 +115,7 @@ def cluster_state_goes_to_a_successor_after_a_kill_at(place, failpoint):
     check_equal(set(job.wanted) - printed, set(), "rows that were never printed")
 
 
-@test(each=["before", "after"], slow=True)
+@test(each=["before", "after"])
 def cluster_state_follows_a_commit_whose_answer_is_lost(place, lost):
     with Proxy(broker.shared()) as proxy:
         job = Counting(place, broker.shared(), address=proxy.address)
@@ -130,7 +130,7 @@ def cluster_state_follows_a_commit_whose_answer_is_lost(place, lost):
         job.stop("a").says("going on from what the brokers have committed")
 
 
-@test(slow=True)
+@test
 def cluster_state_is_safe_from_an_instance_that_wakes_up_in_a_transaction(place):
     with Proxy(broker.shared()) as proxy:
         job = Counting(place, broker.shared(), address=proxy.address,
@@ -150,7 +150,7 @@ def cluster_state_is_safe_from_an_instance_that_wakes_up_in_a_transaction(place)
         job.send().check()
 
 
-@test(slow=True)
+@test
 def cluster_state_may_be_copied_for_a_new_instance(place):
     job = Counting(place, broker.shared())
     job.run("a")
@@ -162,7 +162,7 @@ def cluster_state_may_be_copied_for_a_new_instance(place):
     job.stop("b").says_not("rebuilding")
 
 
-@test(slow=True)
+@test
 def cluster_state_trims_the_repartition_topic(place):
     job = Counting(place, broker.shared())
     job.start("a", TIDEMILL_TEST_CHORES_MS="200")
@@ -174,7 +174,7 @@ def cluster_state_trims_the_repartition_topic(place):
     job.run("b")
 
 
-@test(slow=True)
+@test
 def cluster_state_trims_nothing_for_offsets_that_were_reset(place):
     job = Counting(place, broker.shared())
     job.run("a")
@@ -193,7 +193,7 @@ def cluster_state_trims_nothing_for_offsets_that_were_reset(place):
     job.run("a").says(f"repartition-0, offset {end - 1}: ignoring")
 
 
-@test(slow=True)
+@test
 def cluster_state_passes_over_what_other_programs_write(place):
     job = Counting(place, broker.shared())
     job.run("a")
@@ -207,7 +207,7 @@ def cluster_state_passes_over_what_other_programs_write(place):
     job.run("a").says_not("rebuilding")
 
 
-@test(slow=True)
+@test
 def cluster_state_is_missed_when_a_changelog_has_lost_its_beginning(place):
     job = Counting(place, broker.shared())
     job.run("a")
@@ -221,7 +221,7 @@ def cluster_state_is_missed_when_a_changelog_has_lost_its_beginning(place):
     job.start("b").wait().exits(3).says("has lost its first messages")
 
 
-@test(slow=True)
+@test
 def cluster_state_without_its_positions_reads_nothing_again(place):
     job = Counting(place, broker.shared())
     job.run("a")
@@ -237,7 +237,7 @@ GATED = """local gate = os.getenv("GATE")
 while gate and not io.open(gate) do os.execute("sleep 0.05") end"""
 
 
-@test(slow=True)
+@test
 def cluster_state_is_not_judged_by_an_instance_with_an_old_script(place):
     job = Counting(place, broker.shared())
     job.start("a", "--allow", "io", "--allow", "os")
@@ -258,7 +258,7 @@ def cluster_state_is_not_judged_by_an_instance_with_an_old_script(place):
     job.stop("b").says_not("changelog-others.*delete that topic")
 
 
-@test(slow=True)
+@test
 def cluster_state_stays_whole_when_an_instance_stops_without_brokers(place):
     with Proxy(broker.shared()) as proxy:
         job = Counting(place, broker.shared(), address=proxy.address)
@@ -273,7 +273,7 @@ def cluster_state_stays_whole_when_an_instance_stops_without_brokers(place):
         job.run("a")
 
 
-@test(slow=True)
+@test
 def cluster_state_outlives_a_full_disk(place):
     job = Counting(place, broker.shared())
     full = job.start("a", TIDEMILL_FAILPOINT="commit_before_write:enospc@4+")
@@ -293,7 +293,7 @@ side("left"):join(side("right"), {{ within = "1h" }})
 """
 
 
-@test(slow=True)
+@test
 def cluster_state_has_the_large_parts_of_a_join(place):
     kafka = broker.shared()
     events, pairs = kafka.topic(), kafka.topic()
@@ -310,7 +310,7 @@ def cluster_state_has_the_large_parts_of_a_join(place):
         job.stop(data)
 
 
-@test(slow=True)
+@test
 def cluster_state_that_was_dropped_does_not_come_back(place):
     job = Counting(place, broker.shared())
     job.run("b")
@@ -331,7 +331,7 @@ def cluster_state_that_was_dropped_does_not_come_back(place):
     job.run("b")
 
 
-@test(slow=True)
+@test
 def cluster_state_outlives_a_fence_while_messages_are_on_their_way(place):
     """Under a sanitizer, this shows whether closing the producer frees memory twice."""
     with Proxy(broker.shared()) as proxy:

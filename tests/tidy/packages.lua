@@ -185,7 +185,7 @@ local function read_closure()
       if package.essential then visit(name) end
    end
    for _, name in ipairs(GIVEN) do visit(name) end
-   for _, name in ipairs(tree_of.lines_of("tools/setup --for-tests --list")) do visit(name) end
+   for _, name in ipairs(tree_of.lines_of("tools/setup --for-all-tests --list")) do visit(name) end
    return closure
 end
 

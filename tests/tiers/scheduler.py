@@ -1,0 +1,163 @@
+"""Runs the parts of a tier side by side, and adds up their results.
+
+A part is a program that prints what it likes, and at its end the line "# P passed, F failed".
+Lines that begin with "not ok" are failures, and those that begin with "skip " name a test that this
+machine cannot run. A part fails if it prints no count, or exits with an error and counts none.
+
+Parts start in the order of their list, once what they need has passed and the machine has room.
+Each says how many cores it keeps busy, so suites that wait run beside those that compute.
+"""
+import contextlib
+import dataclasses
+import os
+import re
+import signal
+import subprocess
+import time
+
+CORES = len(os.sched_getaffinity(0))
+# `cores` are averages. With some more work than cores, none stands idle while a part waits.
+LOAD_MAX = CORES * 1.5
+PROGRESS_S = 60
+FAILURE_LINES_MAX = 40
+GRACE_S = 20  # between SIGTERM and SIGKILL
+COUNT = re.compile(r"^# (\d+) passed, (\d+) failed$", re.MULTILINE)
+
+
+@dataclasses.dataclass
+class Part:
+    name: str
+    command: list
+    needs: tuple = ()  # names of parts before it
+    cores: float = 1
+    is_step: bool = False  # such as a build: its exit code is its result
+
+
+@dataclasses.dataclass
+class Result:
+    passed: int = 0
+    failed: int = 0
+    skips: list = dataclasses.field(default_factory=list)
+    failures: str = ""
+
+
+def first_failures(text):
+    """The first lines that say what has failed; without any, the end of the output."""
+    lines = [line[:300] for line in text.splitlines() if not line.startswith("ok ")]
+    first = next((i for i, line in enumerate(lines) if line.startswith("not ok")), None)
+    shown = lines[-FAILURE_LINES_MAX:] if first is None else lines[first:first + FAILURE_LINES_MAX]
+    rest = [] if first is None else lines[first + FAILURE_LINES_MAX:]
+    shown += [line for line in rest if line.startswith("not ok")][:FAILURE_LINES_MAX]
+    return "\n".join(shown)
+
+
+def result_of(part, code, text):
+    counts = COUNT.findall(text)
+    if part.is_step:
+        passed, failed = int(code == 0), int(code != 0)
+    elif counts:
+        passed, failed = map(int, counts[-1])
+        failed = failed or int(code != 0)
+    else:
+        passed, failed = 0, 1
+    ending = f"exit code {code}" + ("" if counts or part.is_step else ", and no count")
+    return Result(passed, failed, re.findall(r"^skip .*", text, re.MULTILINE),
+                  f"{first_failures(text)}\n({ending})" if failed else "")
+
+
+class Running:
+    """A part in a process group of its own, with its output in a file."""
+
+    def __init__(self, part, logs):
+        self.part, self.begun = part, time.monotonic()
+        self.log = logs / (re.sub(r"\W+", "-", part.name) + ".log")
+        with open(self.log, "wb") as log:
+            self.process = subprocess.Popen(part.command, stdin=subprocess.DEVNULL, stdout=log,
+                                            stderr=log, process_group=0)
+
+    def signal(self, number):
+        with contextlib.suppress(ProcessLookupError):
+            os.killpg(self.process.pid, number)
+
+    def poll(self, time_max_s):
+        """@return (result, seconds of processor time); None while it runs"""
+        pid, status, usage = os.wait4(self.process.pid, os.WNOHANG)
+        late_s = time.monotonic() - self.begun - time_max_s
+        if pid == 0:
+            if late_s > 0:
+                self.signal(signal.SIGKILL if late_s > GRACE_S else signal.SIGTERM)
+            return None
+        self.process.returncode = os.waitstatus_to_exitcode(status)
+        text = self.log.read_text("utf-8", "replace")
+        result = result_of(self.part, self.process.returncode, text)
+        if result.failed:
+            result.failures += f"\nit was ended after {time_max_s} s" if late_s > 0 else ""
+            result.failures += f"\nall of its output: {self.log}"
+        return result, usage.ru_utime + usage.ru_stime
+
+    def stop(self):
+        self.signal(signal.SIGINT)
+        with contextlib.suppress(subprocess.TimeoutExpired):
+            self.process.wait(2)
+        self.signal(signal.SIGKILL)
+
+
+class Scheduler:
+    def __init__(self, parts, logs, time_max_s=float("inf")):
+        self.waiting, self.running, self.results = list(parts), [], {}
+        self.logs, self.time_max_s = logs, time_max_s
+        self.begun = self.printed = time.monotonic()
+        names = [part.name for part in parts]
+        assert all(need in names[:i] for i, part in enumerate(parts) for need in part.needs)
+
+    def say(self, text):
+        self.printed = time.monotonic()
+        minutes, seconds = divmod(int(self.printed - self.begun), 60)
+        print(f"[{minutes:2}:{seconds:02}] {text}", flush=True)
+
+    def start_parts(self):
+        for part in [p for p in self.waiting if all(need in self.results for need in p.needs)]:
+            broken = [need for need in part.needs if self.results[need].failed]
+            load = sum(one.part.cores for one in self.running)
+            if broken:  # it would test what was built before
+                self.results[part.name] = Result(failed=1, failures=f"not run: {broken[0]} failed")
+            elif not self.running or load + part.cores <= LOAD_MAX:
+                self.running.append(Running(part, self.logs))
+            else:
+                continue
+            self.waiting.remove(part)
+
+    def collect_parts(self):
+        for one in list(self.running):
+            if ended := one.poll(self.time_max_s):
+                result, processor_s = ended
+                self.running.remove(one)
+                self.results[one.part.name] = result
+                self.say(f"{one.part.name}: {'FAILED: ' if result.failed else ''}{counts_of(result)} "
+                         f"({time.monotonic() - one.begun:.0f} s, {processor_s:.0f} s of CPU)")
+
+    def run(self):
+        """Skipped tests and failures are named at the end, where a log that is cut short has them.
+        @return whether all has passed"""
+        self.logs.mkdir(parents=True, exist_ok=True)
+        try:
+            while self.waiting or self.running:
+                self.start_parts()
+                time.sleep(0.05)
+                self.collect_parts()
+                if time.monotonic() - self.printed > PROGRESS_S:
+                    self.say("running: " + "; ".join(one.part.name for one in self.running))
+        finally:
+            for one in self.running:
+                one.stop()
+        results = self.results.values()
+        skips = [f"{line} ({name})" for name, result in self.results.items() for line in result.skips]
+        failures = [f"\n== {name}\n{r.failures}" for name, r in self.results.items() if r.failed]
+        total = Result(sum(r.passed for r in results), sum(r.failed for r in results), skips)
+        print("", *skips, *failures, counts_of(total), sep="\n", flush=True)
+        return total.failed == 0
+
+
+def counts_of(result):
+    skipped = f", {len(result.skips)} skipped" if result.skips else ""
+    return f"{result.passed} passed, {result.failed} failed{skipped}"

@@ -1,0 +1,74 @@
+#!/usr/bin/python3
+"""The scheduler never counts a part that went wrong as passed. Each test runs it on small parts."""
+import pathlib
+import signal
+import sys
+
+HERE = pathlib.Path(__file__).resolve().parent
+sys.path.append(str(HERE.parent / "e2e"))
+sys.dont_write_bytecode = True
+
+from harness import check, check_equal, start, test, wait_until  # noqa: E402
+
+GOOD = "echo '# 2 passed, 0 failed'"
+
+
+def schedule(place, parts, time_max_s=200):
+    """@param parts: (name, shell text, further fields)"""
+    return place.start("-B", "-c", f"""import pathlib, sys
+sys.path.append({str(HERE)!r})
+from scheduler import Part, Scheduler
+parts = [Part(name, ["sh", "-c", text], **more) for name, text, more in {parts!r}]
+sys.exit(not Scheduler(parts, pathlib.Path("logs"), {time_max_s}).run())""", program=sys.executable)
+
+
+def last_line(end):
+    return end.out.decode().splitlines()[-1]
+
+
+@test
+def counts_are_added_and_skips_are_named(place):
+    end = schedule(place, [("a", GOOD, {}), ("b", f"echo skip x: no root; {GOOD}", {})]).wait()
+    check_equal(last_line(end.exits(0)), "4 passed, 0 failed, 1 skipped", "the last line")
+    check(b"skip x: no root (b)" in end.out, "{}", end.out)
+
+
+WRONG = {"echo not ok x; echo '# 1 passed, 3 failed'": "1 passed, 3 failed",
+         "echo no count": "0 passed, 1 failed", f"{GOOD}; exit 1": "2 passed, 1 failed",
+         f"{GOOD}; kill -9 $$": "2 passed, 1 failed"}
+
+
+@test(each=WRONG)
+def a_part_fails(place, text):
+    check_equal(last_line(schedule(place, [("a", text, {})]).wait().exits(1)), WRONG[text], "the end")
+
+
+@test
+def a_part_that_hangs_is_ended(place):
+    end = schedule(place, [("a", "sleep 1000", {})], time_max_s=0.2).wait().exits(1)
+    check(b"it was ended after 0.2 s" in end.out, "{}", end.out)
+
+
+@test
+def nothing_runs_on_a_build_that_failed(place):
+    end = schedule(place, [("build", "false", {"is_step": True}),
+                           ("a", f"touch ran; {GOOD}", {"needs": ["build"]})]).wait().exits(1)
+    check_equal((last_line(end), (place / "ran").exists()), ("0 passed, 2 failed", False), "the end")
+
+
+@test
+def parts_that_wait_run_beside_each_other(place):
+    meet = "touch {}; until [ -e {} ]; do sleep 0.05; done; " + GOOD
+    schedule(place, [("a", meet.format("a", "b"), {"cores": 0.5}),
+                     ("b", meet.format("b", "a"), {"cores": 0.5})]).wait().exits(0)
+
+
+@test
+def an_interrupt_ends_the_parts(place):
+    running = schedule(place, [("a", "echo $$ >id; mv id pid; exec sleep 1000", {})])
+    wait_until((place / "pid").exists, "the part runs")
+    running.signal(signal.SIGINT).wait(may_die=True)
+    check(not pathlib.Path("/proc", (place / "pid").read_text().strip()).exists(), "it still runs")
+
+
+start(__doc__)
