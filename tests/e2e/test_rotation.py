@@ -291,17 +291,20 @@ echo 2 >> in/a
 
 
 MOUNTS = {"a remount without birth times": REMOUNT, "a copy into a container's layer": COPY_UP}
+# The mounts alone: a machine that refuses them skips the test, and any later failure is one.
+PROBES = {REMOUNT: REMOUNT.partition("echo 1")[0] + "umount in",
+          COPY_UP: COPY_UP.partition('"$PROGRAM"')[0]}
 
 
 @test(each=MOUNTS)
 def a_file_is_known_again_after(place, case):
     """In a name space of its own, so that nothing stays mounted."""
     jobs.copy_lines(place)
-    if os.getuid() != 0:
-        raise Skip("only root can mount")
+    (place / "probe").mkdir()
+    probe = place.run("-m", "sh", "-ec", f"cd probe; {PROBES[MOUNTS[case]]}", program="unshare")
+    if probe.code != 0:
+        raise Skip(f"this user cannot mount that here: {probe.err.strip().splitlines()[0]}")
     end = place.run("-m", "sh", "-exc", MOUNTS[case], program="unshare", env={"PROGRAM": RELEASE})
-    if "mount" in end.err.splitlines()[-1] and end.code != 0:
-        raise Skip("this machine does not mount it")
     end.exits(0)
     check_equal(jobs.lines_out(place), [b"1", b"2"], "lines")
 
