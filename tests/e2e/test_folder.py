@@ -9,7 +9,7 @@ import time
 import control
 import jobs
 import oracle
-from harness import check, check_equal, processor_s, test, wait_until
+from harness import check, check_cost, check_equal, processor_s, test, wait_until
 
 
 ENDLESS = """local job = require("tidemill").job("endless", {deadline = "1h"})
@@ -204,7 +204,7 @@ return job
 
 @test
 def idle_jobs_cost_nothing(place):
-    """Goal: 50 of them take at most 2 % of a core, and write nothing."""
+    """50 of them take at most 2 % of a core, and write nothing."""
     (place / "in").mkdir()
     for i in range(10):
         jobs.script(place, f"""lines:map_to_pair(function(s) return s, 1 end)
@@ -228,8 +228,8 @@ def idle_jobs_cost_nothing(place):
     time.sleep(5)
     after = used()
     check_equal(after[1] - before[1], 0, "bytes that were written")
-    check(after[0] - before[0] <= 0.02 / 50 * 10 * 5e9, "they took {} ms of 5 s",
-          (after[0] - before[0]) / 1e6)
+    check_cost(after[0] - before[0] <= 0.02 / 50 * 10 * 5e9, "they took {} ms of 5 s",
+               (after[0] - before[0]) / 1e6)
     running.signal(signal.SIGTERM).wait().exits(0)
 
 

@@ -8,7 +8,7 @@ import time
 
 import jobs
 import oracle
-from harness import check, check_equal, test, wait_until
+from harness import check, check_cost, check_equal, test, wait_until
 
 LOG_BATCHES = """:for_each_batch(function(rows, time, epoch)
    local f = io.open("batches", "a")
@@ -210,7 +210,7 @@ def a_job_that_waits_for_input_leaves_the_machine_alone(place):
     time.sleep(2)
     after = look_at(running)
     check_equal(after[0], before[0], "bytes written")
-    check(after[1] - before[1] <= 20, "{} wake-ups in 10 batches", after[1] - before[1])
+    check_cost(after[1] - before[1] <= 20, "{} wake-ups in 10 batches", after[1] - before[1])
     place.write("in/b", "mill\n")
     wait_until(lambda: len(jobs.lines_out(place)) == 2, "new input is read")
     running.signal(signal.SIGTERM).wait().exits(0)

@@ -49,10 +49,15 @@ void chance_bytes(struct chance *c, void *into, size_t size)
     }
 }
 
-uint32_t rounds(uint32_t fast)
+bool is_slow_tier(void)
 {
     const char *slow = getenv("TIDEMILL_TEST_SLOW");
-    return slow != NULL && slow[0] != '\0' ? fast * 20 : fast;
+    return slow != NULL && slow[0] != '\0';
+}
+
+uint32_t rounds(uint32_t fast)
+{
+    return is_slow_tier() ? fast * 20 : fast;
 }
 
 char *folder_create(void)

@@ -54,6 +54,13 @@ uint32_t chance_below(struct chance *c, uint32_t n);
 char chance_of(struct chance *c, const char *bytes);
 void chance_bytes(struct chance *c, void *into, size_t size);
 
+/** Whether this is `make test-slow`. */
+bool is_slow_tier(void);
+
+/** A bound on processor time holds only on a quiet machine, so only `make test-slow` asserts it.
+ * The expression is evaluated in every tier. */
+#define assert_cost(is_within_bound) assert_true((is_within_bound) || !is_slow_tier())
+
 /** How often a property is tried: `fast` times, in `make test-slow` 20 times as often. */
 uint32_t rounds(uint32_t fast);
 

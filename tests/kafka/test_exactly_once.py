@@ -10,7 +10,8 @@ import time
 
 import broker
 from copying import read_settled
-from harness import REPOSITORY, SLOW, WAIT_S, check, check_equal, processor_s, test, wait_until
+from harness import (REPOSITORY, SLOW, WAIT_S, check, check_cost, check_equal, processor_s, test,
+                     wait_until)
 from proxy import END_TXN, PRODUCE, Proxy
 
 SCRIPT = """local mill = require "tidemill"
@@ -137,7 +138,7 @@ def each_result_comes_once_from_topic_to_topic_whatever_fails(place):
     names = [fault.__name__ for fault in faults]
     for key in values.keys() | sums.keys():
         check_equal(sums[key], list(itertools.accumulate(values[key])), f"{key} after {names}")
-    check(max(storm.shares) < 0.05, "shares of a core while the broker was down: {}", storm.shares)
+    check_cost(max(storm.shares) < 0.05, "shares of a core while the broker was down: {}", storm.shares)
     print(f"# {sum(map(len, sums.values()))} results after {len(faults)} faults; at most "
           f"{max(storm.shares):.1%} of a core while the broker was down")
 

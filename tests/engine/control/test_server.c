@@ -238,7 +238,7 @@ static void who_does_not_read_is_closed(void **state)
     memory_free(text);
     int64_t begun_ms = processor_time_ms();
     control_answer(w.kept[0], &large, NULL);
-    assert_true(processor_time_ms() - begun_ms < 1000);
+    assert_cost(processor_time_ms() - begun_ms < 1000);
     turn_for(&w, 2 * WAIT_MS);
     char bytes[4096];
     size_t received = 0;

@@ -337,7 +337,7 @@ static void a_call_past_its_timeout_is_stopped_and_the_next_has_a_fresh_state(vo
     is_called_well(x, 1, false);
     int64_t begun = processor_time_ms();
     assert_int_equal(call(x, 2, false), MILL_EFAILED);
-    assert_true(processor_time_ms() - begun < 2000);
+    assert_cost(processor_time_ms() - begun < 2000);
     assert_string_equal(x->e.message, "the function ran past its timeout");
     is_called_well(x, 1, false);
 }

@@ -84,9 +84,6 @@ static int call(struct watched *w, const char *text, int64_t *took_ms)
     return rc;
 }
 
-/* Of a machine that has other things to do: one of three tries is in time. */
-#define IN_TIME(try) assert_true((try) || (try) || (try))
-
 static bool is_stopped_in_time(struct watched *w, const char *text)
 {
     int64_t took = 0;
@@ -100,7 +97,7 @@ static bool is_stopped_in_time(struct watched *w, const char *text)
 
 static void is_stopped(struct watched *w, const char *text)
 {
-    IN_TIME(is_stopped_in_time(w, text));
+    assert_cost(is_stopped_in_time(w, text));
 }
 
 static void a_compiled_loop_is_stopped(void **state)
@@ -140,7 +137,7 @@ static bool are_traces_stopped_in_time(struct watched *w)
 
 static void traces_of_earlier_calls_are_stopped_too(void **state)
 {
-    IN_TIME(are_traces_stopped_in_time(*state));
+    assert_cost(are_traces_stopped_in_time(*state));
 }
 
 struct racer {
@@ -179,7 +176,7 @@ static bool are_two_stopped_in_time(struct watched *all)
 
 static void two_at_once_are_both_stopped(void **state)
 {
-    IN_TIME(are_two_stopped_in_time(*state));
+    assert_cost(are_two_stopped_in_time(*state));
 }
 
 static int elapsed_ms(lua_State *L)
@@ -272,7 +269,7 @@ static bool is_stopped_at_once(struct watched *w)
 
 static void a_call_in_a_hurry_is_stopped_at_once(void **state)
 {
-    IN_TIME(is_stopped_at_once(*state));
+    assert_cost(is_stopped_at_once(*state));
 }
 
 static int wait_for_expiry(lua_State *L)
@@ -326,7 +323,7 @@ static bool is_forgiven_one_stopped_in_time(struct watched *w)
 
 static void a_state_that_is_forgiven_goes_on_and_is_watched_again(void **state)
 {
-    IN_TIME(is_forgiven_one_stopped_in_time(*state));
+    assert_cost(is_forgiven_one_stopped_in_time(*state));
 }
 
 /* What is late ends before it can be stopped, and another record begins. */

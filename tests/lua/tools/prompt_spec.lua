@@ -95,7 +95,8 @@ end)
 it("a megabyte that never ends is read in a moment", function()
    local begin = os.clock()
    for _ in prompt.entries_of("x = {\n" .. ("1,\n"):rep(350000)) do end -- luacheck: ignore 542
-   assert.truthy(os.clock() - begin < 5)
+   -- Only `make test-slow` asserts processor time.
+   assert.truthy(os.clock() - begin < 5 or os.getenv("TIDEMILL_TEST_SLOW") ~= "yes")
 end)
 
 it("no message acts on the terminal, and no script ends the prompt", function()
