@@ -2,16 +2,15 @@
 table in docs/reference/sources.md has a test for each row, between two runs and in a running job."""
 import gzip
 import os
-import pathlib
 import random
 import shutil
 import signal
 import subprocess
-import tarfile
 
+import archives
 import jobs
 import rotation
-from harness import RELEASE, Skip, check_equal, test, wait_until
+from harness import RELEASE, REPOSITORY, Skip, check_equal, test, wait_until
 
 PATTERNS = {"all names": "{}", "the log's name": '{pattern = "app.log"}'}
 CASES = {f"{way.__name__}, {name}": (way, pattern)
@@ -313,8 +312,7 @@ def a_file_is_known_again_after(place, case):
 
 def unpack_released(place):
     """A job that it ran over in/app.log (1 to 3) and in/old.log.gz (4 to 6), with its data."""
-    with tarfile.open(pathlib.Path(__file__).with_name("released.tar.gz")) as archive:
-        archive.extractall(place.folder)
+    archives.unpack(REPOSITORY / "tests/released/archives/0.1.0/logs.tar.gz", place.folder)
 
 
 @test
