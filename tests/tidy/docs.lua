@@ -8,6 +8,8 @@ local function is_page(path) return path:find("%.md$") ~= nil end
 -- Other pages name the files and variables of their examples.
 local function is_internals(path) return path:find("^docs/internals/.*%.md$") ~= nil end
 
+local function is_source(path) return new_tree.is_code(path) or path:find("%.py$") ~= nil end
+
 local function prose_of(text) return (text:gsub("\n```.-\n```", "\n")) end
 
 local function anchors_of(text)
@@ -65,11 +67,11 @@ end
 
 local function lost_names(tree)
    local found, words = {}, {}
-   for path, text in tree:each(new_tree.is_code) do
+   for path, text in tree:each(is_source) do
       for word in (path .. " " .. text):gmatch("[%w_]+") do words[word] = true end
    end
    for page, text in tree:each(is_internals) do
-      for name in prose_of(text):gmatch("`(%w+_[%w_]+)%(?%)?`") do
+      for name in prose_of(text):gmatch("`(%l%w*_[%w_]+)%(?%)?`") do
          if not words[name] then
             found[#found + 1] = ("%s: the code has no %s"):format(page, name)
          end
