@@ -184,6 +184,22 @@ def a_changed_script_keeps_its_program(place):
 
 
 @test
+def the_tests_of_a_reload_run_while_a_program_ends_again_and_again(place):
+    """Both are children of the job, and two threads wait for them."""
+    write_program(place, "#!/bin/sh\necho begin $$\n")
+    job = job_of(place, "'./receiver'")
+    script = job.read_text()
+    running, _ = start(place)
+    job.write_text(script.replace("return", "job:test('t', function() error('no') end) return"))
+    place.run("reload", "--test", "job").exits(1, 2, 3).says("tests of .*job.lua fail", "1 failed")
+    job.write_text(script.replace("return", "job:test('t', function() end) return"))
+    place.run("reload", "--test", "job").exits(0)
+    seen = len(begun(place))
+    wait_until(lambda: len(begun(place)) > seen, "the program's end was noticed")
+    running.signal(signal.SIGTERM).wait().exits(0)
+
+
+@test
 def looking_at_a_script_starts_nothing(place):
     write_program(place, "#!/bin/sh\ntouch began\n")
     job_of(place, "'./receiver'")
