@@ -130,7 +130,7 @@ static enum commit_result give_up(const struct kafka_committer *x, struct commit
     if (c->error.code != MILL_EDOWN) {
         return result == COMMIT_DONE ? COMMIT_UNKNOWN : result;
     }
-    log_warn("%s; going on from what the brokers have committed", c->error.message);
+    log_warn("%s; continuing from what the brokers have committed", c->error.message);
     return result;
 }
 
@@ -164,7 +164,8 @@ static int ask(struct commit *c, uint64_t epoch, struct error *e)
 {
     (void)epoch;
     if (c->error.code != MILL_EDOWN) {
-        return error_set(e, MILL_EIO, "a write to the store has failed; start this instance again");
+        return error_set(e, MILL_EIO,
+                         "a write to the data directory has failed; start this instance again");
     }
     error_clear(&c->error);
     c->result = COMMIT_NOT_DONE;

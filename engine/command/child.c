@@ -46,7 +46,7 @@ static void wait_to_start(struct child *c, const char *why)
     uint32_t wait_ms = backoff_ms(WAIT_MS_MIN, WAIT_MS_MAX, c->failures++, backoff_random());
     c->state = CHILD_WAITS;
     uv_timer_start(c->wait, on_wait, wait_ms, 0);
-    log_warn("%s %s; it is started again in %" PRIu32 " s, or when it is saved", c->name, why,
+    log_warn("%s %s; it restarts in %" PRIu32 " s, or when it is saved", c->name, why,
              wait_ms / 1000);
 }
 
@@ -69,7 +69,7 @@ static void on_exit(uv_process_t *process, int64_t code, int signal)
         snprintf(why, sizeof why, signal != 0 ? "was ended by signal %d" : "has failed", signal);
         wait_to_start(c, why);
     } else if (!c->is_stopped) {
-        log_info("%s has ended; it is started again when it is saved", c->name);
+        log_info("%s has ended; it restarts when it is saved", c->name);
     }
     c->ended(c);
 }

@@ -19,7 +19,7 @@ static void report(const struct runner *r, uint64_t epoch, const struct error *e
                    enum log_level level)
 {
     if (e == NULL) {
-        log_info("%s: reloaded, from epoch %" PRIu64 " on", r->now->job.options.share->label,
+        log_info("%s: reloaded, from batch %" PRIu64 " on", r->now->job.options.share->label,
                  epoch);
     } else {
         log_text(level, e->message);

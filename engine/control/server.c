@@ -240,9 +240,9 @@ static void take_request(struct control_call *c)
         return;
     }
     if (rc == MILL_ELIMIT) {
-        reject(c, "the request is too large, or is none");
+        reject(c, "the request is too large, or is not valid");
     } else if (rc < 0) {
-        reject(c, "this is no request");
+        reject(c, "this is not a request");
     } else if (frame.version != CONTROL_VERSION) {
         reject(c, "the job runs in another version of tidemill");
     } else if (frame.size < c->in.size) {

@@ -241,7 +241,7 @@ int commit_put_record(const struct commit *c, const struct epoch_record *record,
         meta_put(batch, store_key_history(number), buffer_slice(&value));
         trim_history(c->job->data->last.number, number, batch);
     }
-    return rc == 0 ? 0 : error_set(e, rc, "the record of the epoch is too large");
+    return rc == 0 ? 0 : error_set(e, rc, "the record of the batch is too large");
 }
 
 static void add_manifests(const struct commit *c, struct store_batch *batch)

@@ -192,7 +192,7 @@ static void retry_without(struct driver *d, const struct task *t)
     abandon(d);
     const struct host_skip *expired = &d->pool.workers[t->worker].host->failure.expired;
     if (commit_leave_out(&d->commit, &d->epoch, expired, &e) == 0) {
-        log_warn("%s; the epoch is run again without it", t->error.message);
+        log_warn("%s; the batch is run again without it", t->error.message);
     } else {
         retry(d, &e);
     }

@@ -35,6 +35,6 @@ int rerun_strike(struct rerun *r, uint32_t strikes_max, bool on_probation, const
     return r->strikes <= strikes_max
                ? 0
                : error_set(e, MILL_EFAILED,
-                           "%s, more often in one epoch than max_strikes = %" PRIu32, why->message,
+                           "%s, more often in one batch than max_strikes = %" PRIu32, why->message,
                            strikes_max);
 }

@@ -303,7 +303,7 @@ int identity_set_decode(struct slice bytes, struct identity_set *set, struct err
     uint8_t version = reader_u8(&in);
     if (!in.failed && version > SET_VERSION) {
         return error_set(e, MILL_EREFUSED,
-                         "the record of the graph in the store is of a newer tidemill; use that "
+                         "the job graph in the data directory is from a newer tidemill; use that "
                          "one, or start over with --fresh");
     }
     set->next_number = reader_u16(&in);
@@ -315,5 +315,5 @@ int identity_set_decode(struct slice bytes, struct identity_set *set, struct err
         return 0;
     }
     identity_set_deinit(set);
-    return error_set(e, MILL_ECORRUPT, "the record of the graph in the store is damaged");
+    return error_set(e, MILL_ECORRUPT, "the job graph in the data directory is damaged");
 }

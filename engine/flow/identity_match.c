@@ -216,8 +216,9 @@ static int match_by_identity(const struct identity_set *old, struct identity_set
             o = find_old(old, set, i);
         }
         if (o == NULL && i->was != NULL) {
-            return error_set(e, MILL_EREFUSED, "%s: the store has no \"%s\" that it could be",
-                             i->line, i->was);
+            return error_set(e, MILL_EREFUSED,
+                             "%s: the data directory has no \"%s\" to continue from", i->line,
+                             i->was);
         }
         if (o != NULL && i->category == IDENTITY_STATE && !same(o->kind, i->kind)) {
             return error_set(e, MILL_EREFUSED,
@@ -246,8 +247,7 @@ static int check_taken_once(const struct identity_set *set, struct error *e)
         for (uint32_t b = a + 1; b < set->count; b++) {
             if (set->items[a].number != 0 && set->items[a].number == set->items[b].number) {
                 return error_set(e, MILL_EREFUSED,
-                                 "%s and %s both go on with what the store has as \"%s\"; only one "
-                                 "can",
+                                 "%s and %s both continue from the stored \"%s\"; only one can",
                                  set->items[a].line, set->items[b].line,
                                  set->items[b].was != NULL   ? set->items[b].was
                                  : set->items[a].was != NULL ? set->items[a].was
@@ -377,11 +377,11 @@ static int give_numbers(struct identity_set *set, struct error *e)
         i->number = i->number == 0 ? free_number(set, taken) : i->number;
         taken[i->number] = true;
         if (i->number == 0) {
-            rc = error_set(e, MILL_EREFUSED,
-                           "%s: the store has known %d sources, operators and outputs, and has no "
-                           "number for another; use the targets of before, or start over with "
-                           "--fresh",
-                           i->line, LIMIT_NUMBERS_MAX);
+            rc = error_set(
+                e, MILL_EREFUSED,
+                "%s: the data directory has registered %d sources, operators and outputs, which is "
+                "the limit; use the previous targets, or start over with --fresh",
+                i->line, LIMIT_NUMBERS_MAX);
         }
     }
     return rc;

@@ -43,7 +43,7 @@ static const char *read_other_number(const struct field_format *known, struct sl
     struct number_format form;
     number_format_read(text, known->mark, &form);
     if (form.shape == NUMBER_EITHER && form.size == 0) {
-        return "thousands or a fraction; decimal = \".\" or \",\" decides";
+        return "thousands or a fraction; choose with decimal = \".\" or \",\"";
     }
     if (!is_currency_of(known, form.currency)) {
         return "an amount in a currency that the first ones do not have";
@@ -51,8 +51,8 @@ static const char *read_other_number(const struct field_format *known, struct sl
     *cell = json_number_cell((struct slice){form.text, form.size});
     bool is_percentage = form.shape == NUMBER_NONE && text.data[text.size - 1] == '%';
     return cell->kind != MILL_BAD ? NULL
-           : is_percentage        ? "no number: 50% can be 50 or 0.5"
-                                  : "no number";
+           : is_percentage        ? "not a number: 50% can be 50 or 0.5"
+                                  : "not a number";
 }
 
 static const char *read_number(const struct field_format *known, struct slice text,

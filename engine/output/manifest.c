@@ -112,7 +112,7 @@ int manifest_rows_check(const struct disk *disk, const struct manifest *m, const
     if (rc == MILL_ECORRUPT) {
         rc = error_set(e, MILL_ECORRUPT, "%.*s: the rows of epoch %" PRIu64 " are damaged (%s)",
                        (int)m->label.size, m->label.data, m->epoch,
-                       path != NULL ? path : "in the store");
+                       path != NULL ? path : "in the data directory");
     }
     return rc;
 }

@@ -36,13 +36,11 @@ static int refuse_lost(const struct mark *found, const struct mark_bounds *ours,
                            : text_format("ends at epoch %" PRIu64 " (it has lost data, or was "
                                          "restored from a backup)",
                                          found->epoch);
-    return error_set(
-        e, MILL_EREFUSED,
-        "%s %s, but this job has sent it rows up to epoch %" PRIu64
-        ". Go on with --assume-published %s (unconfirmed rows may be lost) or --publish-again "
-        "%s (they may arrive twice), or start over with "
-        "--fresh",
-        target, what, ours->sent, target, target);
+    return error_set(e, MILL_EREFUSED,
+                     "%s %s, but this job has sent it rows up to batch %" PRIu64
+                     ". Continue with --assume-published %s (unconfirmed rows may be lost) or "
+                     "--publish-again %s (they may arrive twice), or start over with --fresh",
+                     target, what, ours->sent, target, target);
 }
 
 int mark_refuse(const struct mark *found, const struct mark_bounds *ours, const char *target,

@@ -47,8 +47,8 @@ static bool read_slot(struct published_epoch *f, uint32_t index, const uint8_t *
 static int refuse(const struct published_epoch *f, const char *what, struct error *e)
 {
     return error_set(e, MILL_EREFUSED,
-                     "%s is %s: whether the store is as new as what was published cannot be told; "
-                     "bring the file back, or start over with --fresh",
+                     "%s is %s: cannot check that the data directory is as new as the published "
+                     "results; restore the file, or start over with --fresh",
                      f->path, what);
 }
 

@@ -35,7 +35,7 @@ int remote_notes_open(struct store *store, const char *target, struct remote_not
         return store_write(store, batch, true, e);
     }
     if (rc == MILL_ELIMIT || (rc == 0 && value.size != NOTES_BYTES)) {
-        return error_set(e, MILL_ECORRUPT, "the store's notes of %s are damaged", target);
+        return error_set(e, MILL_ECORRUPT, "the stored details of %s are damaged", target);
     }
     if (rc == 0) {
         *notes = (struct remote_notes){bytes_get_u64(value.data), bytes_get_u64(value.data + 8)};

@@ -135,7 +135,7 @@ static void say_end(struct receive_program *x, const char *cannot_start)
         return;
     }
     describe_end(x->end, how, sizeof how);
-    log_with(x->end == 0 ? LOG_INFO : LOG_WARN, NULL, "%s %s; it is started again", x->label, how);
+    log_with(x->end == 0 ? LOG_INFO : LOG_WARN, NULL, "%s %s; restarting it", x->label, how);
 }
 
 static void on_start(uv_timer_t *timer);

@@ -50,7 +50,7 @@ static void on_ended(void *context, uint64_t epoch, const struct error *e)
         return;
     }
     if (e == NULL) {
-        log_info("reloaded %s, from epoch %" PRIu64 " on", name_of(a), epoch);
+        log_info("reloaded %s, from batch %" PRIu64 " on", name_of(a), epoch);
     } else if (!a->is_outdated) {
         log_text(LOG_ERROR, e->message);
     }

@@ -206,5 +206,5 @@ int source_text_decode(struct slice bytes, struct source_text *s, struct error *
         return 0;
     }
     source_text_deinit(s);
-    return error_set(e, MILL_ECORRUPT, "a script's text in the store is damaged");
+    return error_set(e, MILL_ECORRUPT, "a script's text in the data directory is damaged");
 }

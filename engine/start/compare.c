@@ -116,7 +116,7 @@ static int check_state(const struct override *c, const struct identity_set *befo
             override_add_name(&names, i->identity);
         }
     }
-    return is_known ? 0 : override_refuse(c, "state in the store", &names, e);
+    return is_known ? 0 : override_refuse(c, "state in the data directory", &names, e);
 }
 
 /* An override that names something unknown is an error, whether it is needed or not. */

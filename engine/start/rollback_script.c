@@ -20,8 +20,8 @@ static int add(struct rollback_script *w, struct store *store, const struct iden
     int rc = version_read(store, key, &text, e);
     if (rc != 0) {
         return rc == MILL_ENOENT ? error_set(e, MILL_ECORRUPT,
-                                             "the store lacks the script that brings the state of "
-                                             "\"%s\" back",
+                                             "the data directory lacks the script that migrates "
+                                             "the state of \"%s\" back",
                                              state->identity)
                                  : rc;
     }

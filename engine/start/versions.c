@@ -20,7 +20,7 @@ int version_put(struct store_batch *batch, struct store_key key, const struct so
     OWNED_BUFFER value = {.max = TEXT_BYTES_MAX};
     int rc = source_text_encode(text, &value);
     if (rc != 0) {
-        return error_set(e, rc, "the script and its modules are too large for the store");
+        return error_set(e, rc, "the script and its modules are too large to be stored");
     }
     meta_put(batch, key, buffer_slice(&value));
     return 0;

@@ -185,7 +185,7 @@ static int read_part(struct store *store, uint64_t epoch, uint32_t part, struct 
     int rc = store_get(store, STORE_REDO, store_key_slice(&key), bytes, e);
     return rc != MILL_ENOENT ? rc
                              : error_set(e, MILL_ECORRUPT,
-                                         "a part of the state change of the last epoch is missing");
+                                         "a part of the state change of the last batch is missing");
 }
 
 int delta_read_part(struct store *store, uint64_t epoch, uint32_t part, struct store_batch *batch,
@@ -208,7 +208,7 @@ static int check_parts(struct store *store, const struct epoch_record *record, s
         checksum = hash_bytes(sums, sizeof sums);
     }
     if (rc == 0 && checksum != record->redo_checksum) {
-        rc = error_set(e, MILL_ECORRUPT, "the state change of the last epoch is damaged");
+        rc = error_set(e, MILL_ECORRUPT, "the state change of the last batch is damaged");
     }
     return rc;
 }

@@ -65,7 +65,8 @@ int epoch_record_decode(struct slice bytes, struct epoch_record *r, struct error
                 r->number > 0 && r->window_errors <= r->window_records;
     if (!good) {
         epoch_record_deinit(r);
-        return error_set(e, MILL_ECORRUPT, "the record of an epoch in the store is damaged");
+        return error_set(e, MILL_ECORRUPT,
+                         "the record of a batch in the data directory is damaged");
     }
     return 0;
 }

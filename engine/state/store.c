@@ -193,7 +193,7 @@ int store_copy(struct store *s, const char *path, struct error *e)
 {
     return s->viewed == NULL && s->ops->copy != NULL
                ? s->ops->copy(s, path, e)
-               : error_set(e, MILL_EINVAL, "a store in memory cannot be copied to %s", path);
+               : error_set(e, MILL_EINVAL, "state in memory cannot be copied to %s", path);
 }
 
 int store_get(struct store *s, enum store_family f, struct slice key, struct buffer *value,

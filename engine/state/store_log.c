@@ -241,9 +241,9 @@ static int repair(const struct disk *d, const char *path, struct error *e)
         rc = rc == 0 ? 1 : rc;
     }
     if (rc == 1) {
-        log_warn("store: cut off the last write, of which only a part is on disk; file=%s from=%zu "
-                 "to=%zu",
-                 path, start, log.size);
+        log_warn(
+            "discarded the last write, of which only a part is on disk; file=%s from=%zu to=%zu",
+            path, start, log.size);
     }
     return rc;
 }

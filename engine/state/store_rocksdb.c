@@ -146,7 +146,7 @@ static int rocksdb_store_get(struct store *base, enum store_family f, struct sli
         return store_status_fail(s->path, store_status_of(text), text, e);
     }
     if (found == NULL) {
-        return error_set(e, MILL_ENOENT, "store: no such key");
+        return error_set(e, MILL_ENOENT, "no such key in the data directory");
     }
     size_t size = 0;
     const char *bytes = rocksdb_pinnableslice_value(found, &size);

@@ -46,8 +46,8 @@ const char *store_status_advice(int code)
         return "it is damaged; restore the data directory from a backup, or start over with "
                "--fresh";
     case MILL_ESYNC:
-        return "the disk failed to keep a commit; look at the disk, then start again: it goes on "
-               "behind the last commit that the disk has";
+        return "the disk failed to keep a commit; check the disk, then start again: the job "
+               "continues after the last commit that the disk has";
     default:
         return "cannot read or write it; check the disk and the folder's permissions";
     }

@@ -131,7 +131,7 @@ int charts_save(struct charts *b, const struct graph *g, struct store *s, uint64
         }
     }
     if (saved.failed) {
-        return error_set(e, MILL_ELIMIT, "the charts are too large for the store");
+        return error_set(e, MILL_ELIMIT, "the charts are too large to be stored");
     }
     OWNED_BATCH *batch = store_batch_create();
     meta_put(batch, store_key_text(META_KEY), buffer_slice(&saved));

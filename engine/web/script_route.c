@@ -56,7 +56,7 @@ static void on_ended(void *context, uint64_t epoch, const struct error *e)
     if (s->call != NULL && e != NULL) {
         answer_error(s->call, 422, e->message);
     } else if (s->call != NULL) {
-        log_info("reloaded over HTTP; the new script runs from epoch %" PRIu64, epoch);
+        log_info("reloaded over HTTP; the new script runs from batch %" PRIu64, epoch);
         (void)!buffer_printf(&s->json, "],\"epoch\":%" PRIu64 "}", epoch);
         answer_json(s->call, 200, &s->json);
     }

@@ -35,7 +35,7 @@ def a_backup_is_made_whether_the_job_runs_or_not(place):
     place.write("job.lua", TOTALS)
     place.write("in/1", "1\n2\n")
     running = start(place)
-    backup(place, "at work").exits(0).says(r"at work is a backup of .tidemill/job, up to epoch \d+")
+    backup(place, "at work").exits(0).says(r"at work is a backup of .tidemill/job, up to batch \d+")
     backup(place, "at work").exits(2).says("is not empty")
     place.run("stop", "job").exits(0)
     running.wait().exits(0)
@@ -106,7 +106,7 @@ def back_up_at_work(place):
     written = write_lines(place, 0)
     client = place.start("backup", "job", "copy")
     written = write_lines(place, written)
-    epoch = int(re.search(r"up to epoch (\d+)", client.wait().exits(0).err)[1])
+    epoch = int(re.search(r"up to batch (\d+)", client.wait().exits(0).err)[1])
     wait_until(lambda: len(jobs.lines_out(place)) > written * 3 // 4, "the job is beyond it")
     running.kill()
     return epoch, write_lines(place, written, 5)
@@ -173,7 +173,7 @@ def a_backup_has_what_was_received(place):
     sender.start()
     wait_until(lambda: jobs.lines_out(place), "rows are there")
     said = backup(place, "copy").exits(0).err
-    epoch = int(re.search(r"up to epoch (\d+)", said)[1])
+    epoch = int(re.search(r"up to batch (\d+)", said)[1])
     sender.join()
     running.kill()
     before = parts(place, epoch)["out"]

@@ -145,17 +145,17 @@ def a_job_that_fails_is_started_again_without_touching_others(place):
     place.write("jobs/bad.lua", "local x = \n")
     running = place.start("run", "jobs")
     running.wait_for_text(r"bad.lua: jobs/bad.lua:\d+: unexpected symbol")
-    running.wait_for_text("bad.lua has failed; it is started again in 4 s, or when it is saved")
+    running.wait_for_text("bad.lua has failed; it restarts in 4 s, or when it is saved")
     [job] = children(running.pid)
     counter(place, "bad")  # it is started at once, and its failures are forgotten
     wait_for_epochs(place, "a", "bad")
     check(job in children(running.pid), "the other job was started again")
     [bad] = set(children(running.pid)) - {job}
     os.kill(bad, signal.SIGKILL)
-    running.wait_for_text("bad.lua was ended by signal 9; it is started again in 1 s")
+    running.wait_for_text("bad.lua was ended by signal 9; it restarts in 1 s")
     wait_for_epochs(place, "a", "bad")
     place.run("stop", "bad").exits(0)
-    running.wait_for_text("bad.lua has ended; it is started again when it is saved")
+    running.wait_for_text("bad.lua has ended; it restarts when it is saved")
     running.signal(signal.SIGTERM).wait().exits(0)
     check_rows(place, "a", "bad")
 

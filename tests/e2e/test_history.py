@@ -54,7 +54,7 @@ def a_running_job_goes_back_to_a_stored_version(place):
     running = place.start("run", "--stored", "job")
     control.wait_for_job(jobs.data_of(place))
     for n, (words, wanted) in enumerate(((["job"], 2), (["job"], 3), (["job", "3"], 1))):
-        place.run("undo", *words).exits(0).says("reloaded, from epoch")
+        place.run("undo", *words).exits(0).says("reloaded, from batch")
         place.write(f"in/more{n}", "more\n")
         wait_until(lambda: jobs.lines_out(place)[3 + n:], "its row is there")
         check_equal(jobs.lines_out(place)[3 + n:], [b"more%d" % wanted], "what it wrote")

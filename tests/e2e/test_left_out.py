@@ -130,7 +130,7 @@ def a_deadline_says_where_the_record_is(place):
     loop = "lines:map(function(s) while s == 'loop' do end return s end):to_stdout()"
     notice = r"in/a\.txt:10: map at job\.lua:4: a call ran past its deadline"
     jobs.script(place, loop, options="deadline = '300ms'")
-    jobs.run_once(place).exits(0).says(notice + "; the epoch is run again")
+    jobs.run_once(place).exits(0).says(notice + "; the batch is run again")
     jobs.script(place, loop, options="deadline = '300ms', max_strikes = 0")
     jobs.run_once(place, "job.lua", "--fresh").exits(1).says(notice + ", more often")
 

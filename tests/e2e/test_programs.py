@@ -61,7 +61,7 @@ def a_program_beside_the_script_is_started_again(place):
     lines = came(place).splitlines()
     check(all(re.fullmatch(rb"begin \d+ a b", line) for line in lines[::2]), "came {}", lines)
     check_equal(set(lines[1::2]), {b"last"}, "a last line without a line end")
-    check_equal(end.err.count("has ended; it is started again"), 1, "how often it is said")
+    check_equal(end.err.count("has ended; restarting it"), 1, "how often it is said")
 
 
 @test

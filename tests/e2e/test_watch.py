@@ -51,7 +51,7 @@ def a_saved_script_takes_over(place, save):
             save(place / "job.lua", job.text())
             job.runs = job.saved
             job.wait_for_script()
-        job.stop().says(r"reloaded job\.lua, from epoch \d+ on")
+        job.stop().says(r"reloaded job\.lua, from batch \d+ on")
     check_totals(place, job.check())
 
 

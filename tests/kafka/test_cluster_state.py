@@ -127,7 +127,7 @@ def cluster_state_follows_a_commit_whose_answer_is_lost(place, lost):
             job.send()
             trap.wait()
         job.send().check()
-        job.stop("a").says("going on from what the brokers have committed")
+        job.stop("a").says("continuing from what the brokers have committed")
 
 
 @test
@@ -346,4 +346,4 @@ def cluster_state_outlives_a_fence_while_messages_are_on_their_way(place):
             successor.init_transactions(WAIT_S)
             proxy.thaw()
             job.check()
-        job.stop("a").says("going on from what the brokers have committed")
+        job.stop("a").says("continuing from what the brokers have committed")

@@ -92,7 +92,7 @@ def retention_that_passes_the_offset_stops_the_job(place):
                     kafka.address, "--offset-json-file",
                     place.write("cuts.json", json.dumps({"version": 1, "partitions": cuts})))
     job.once().exits(3).says(f"{topic}-1: offsets 2 to 3 were deleted", f"--accept-loss {topic}")
-    job.gives(list("abcdef"), "--accept-loss", topic).says("going on from offset 4")
+    job.gives(list("abcdef"), "--accept-loss", topic).says("continuing from offset 4")
     job.gives(list("abcdef"))
 
 

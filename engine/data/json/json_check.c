@@ -156,7 +156,7 @@ static bool take_array(struct check_walk *w, int depth)
             return false;
         }
     } while (is_next(w, ','));
-    return take(w, ']', "neither , nor ] behind an element");
+    return take(w, ']', "no , or ] after an element");
 }
 
 static bool take_member(struct check_walk *w, int depth)
@@ -165,7 +165,7 @@ static bool take_member(struct check_walk *w, int depth)
     if (w->at == w->end || *w->at != '"') {
         return fail(w, "a member without a name");
     }
-    return take_string(w) && take(w, ':', "no : behind a name") && take_value(w, depth);
+    return take_string(w) && take(w, ':', "no : after a name") && take_value(w, depth);
 }
 
 static bool take_object(struct check_walk *w, int depth)
@@ -179,7 +179,7 @@ static bool take_object(struct check_walk *w, int depth)
             return false;
         }
     } while (is_next(w, ','));
-    return take(w, '}', "neither , nor } behind a member");
+    return take(w, '}', "no , or } after a member");
 }
 
 static bool take_value(struct check_walk *w, int depth)
@@ -218,7 +218,7 @@ const char *json_check(struct slice text, size_t *at)
     skip_blanks(&w);
     *at = (size_t)(w.at - text.data);
     if (w.at < w.end) {
-        return "something behind the value";
+        return "extra text after the value";
     }
     *at = 0;
     return text_is_utf8(text.data, text.size) ? NULL : "invalid UTF-8";

@@ -193,7 +193,7 @@ static void note_unit(enum time_unit unit, double number)
     static atomic_bool is_told[5];
     if (unit != TIME_UNIT_MS && !atomic_load_explicit(&is_told[unit], memory_order_relaxed) &&
         !atomic_exchange(&is_told[unit], true)) {
-        log_info("times like %.0f are read as %s since 1970; unit = \"%s\" or \"ms\" decides",
+        log_info("times like %.0f are read as %s since 1970; choose with unit = \"%s\" or \"ms\"",
                  number, words[unit], names[unit]);
     }
 }
@@ -300,10 +300,9 @@ static const char *read_other(struct slice text, const struct mill_time_form *fo
     case DATE_SHORT:
         return "a date with a short year; time_format = \"%d.%m.%y\" or another order reads it";
     case DATE_EITHER:
-        return form->order != DATE_ORDER_OPEN
-                   ? NULL
-                   : "a date with the day or the month first; time_format = \"%d/%m/%Y\" or "
-                     "\"%m/%d/%Y\" decides";
+        return form->order != DATE_ORDER_OPEN ? NULL
+                                              : "a date with the day or the month first; choose "
+                                                "with time_format = \"%d/%m/%Y\" or \"%m/%d/%Y\"";
     case DATE_CLEAR:
     case DATE_SHOWS_DAY:
     case DATE_SHOWS_MONTH:

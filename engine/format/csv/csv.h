@@ -41,7 +41,7 @@ struct csv_field {
 };
 
 #define CSV_OPEN_QUOTE       "a quoted field has no end"
-#define CSV_BEHIND_THE_QUOTE "text behind the closing quote of a field"
+#define CSV_BEHIND_THE_QUOTE "text after the closing quote of a field"
 
 /**
  * Split a record.

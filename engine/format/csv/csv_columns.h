@@ -36,7 +36,7 @@ struct csv_options {
 
 #define CSV_READS_MAX (2 * LIMIT_FIELDS_MAX)
 
-#define CSV_NO_HEADER "the file's first line has no names of columns"
+#define CSV_NO_HEADER "the file's first line has no column names"
 
 struct csv_columns {
     struct field *fields; /**< LIMIT_COLUMNS_MAX; names point into `head` */

@@ -150,7 +150,7 @@ static void refuse_unclear(struct csv_decoder *c)
     char b = c->form.rival;
     decoder_refuse(&c->base.base,
                    "its first lines have as many fields with \"%s\" between them as with \"%s\"; "
-                   "separator decides: separator = \"%s\"",
+                   "choose with separator = \"%s\"",
                    a == '\t' ? "\\t" : (char[]){a, '\0'}, b == '\t' ? "\\t" : (char[]){b, '\0'},
                    a == '\t' ? "\\t" : (char[]){a, '\0'});
 }
@@ -166,7 +166,7 @@ static void judge_columns(struct csv_decoder *c)
     }
     size_t topic = csv_columns_explain(&c->columns, text, sizeof text);
     if (missing == c->columns.read_count && missing >= c->least_refused) {
-        decoder_refuse(&c->base.base, "%s. If no line of the file names them, columns = {...} does",
+        decoder_refuse(&c->base.base, "%s. If no line of the file names them, set columns = {...}",
                        text);
     } else {
         decoder_notice(&c->base.base, topic, "%s", text);
@@ -188,7 +188,7 @@ static void judge(struct csv_decoder *c)
         decoder_refuse(&c->base.base, "%s", c->doubt);
     }
     if (is_ready && c->lacks_null && c->base.base.notice[0] == '\0') {
-        static const char text[] = "\\N is a text here; null = \"\\\\N\" reads it as no value";
+        static const char text[] = "\\N is a string here; null = \"\\\\N\" reads it as no value";
         decoder_notice(&c->base.base, sizeof text, "%s", text);
     }
 }

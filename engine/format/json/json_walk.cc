@@ -280,7 +280,7 @@ static const char *reason_of(error_code error)
     case simdjson::DEPTH_ERROR:
         return "nested deeper than 64";
     case simdjson::TRAILING_CONTENT:
-        return "something behind the record";
+        return "extra text after the record";
     case simdjson::INCOMPLETE_ARRAY_OR_OBJECT:
         return "it does not end with }";
     case simdjson::MEMALLOC:

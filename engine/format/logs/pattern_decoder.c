@@ -44,7 +44,7 @@ static const char *split_by_pattern(struct named_decoder *d, struct slice row,
     }
     int shown = (int)(wanted.size < WANTED_SHOWN ? wanted.size : WANTED_SHOWN);
     return named_decoder_refuse(
-        d, "the pattern matches up to byte %zu; behind it there is no \"%.*s\"", stopped, shown,
+        d, "the pattern matches up to byte %zu; after that there is no \"%.*s\"", stopped, shown,
         wanted.data);
 }
 

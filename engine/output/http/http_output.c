@@ -88,7 +88,7 @@ static int deliver(struct http_output *h, struct body *body, struct error *e)
     const struct graph_output *g = h->remote.base.graph;
     int rc = remote_is_stopped(&h->remote) ? MILL_ESTOPPED : post(h, body, e);
     if (rc == MILL_EREJECTED && settings_flag(&g->settings, "skip_refused")) {
-        log_warn("%s: epoch %" PRIu64 ", rows %" PRIu64 " to %" PRIu64 ": %s; skipped", g->label,
+        log_warn("%s: batch %" PRIu64 ", rows %" PRIu64 " to %" PRIu64 ": %s; skipped", g->label,
                  h->epoch, body->first_row + 1, body->first_row + body->row_count, e->message);
         error_clear(e);
         rc = 0;

@@ -150,7 +150,7 @@ static int take_mark_back(struct remote *r, struct error *e)
     struct error unused;
     if (put_mark(r, &r->mark, &unused) != 0) {
         e->code = MILL_EIO;
-        return error_prefix(e, "the rows of an epoch are lost: ");
+        return error_prefix(e, "the rows of a batch are lost: ");
     }
     return e->code = MILL_EDOWN;
 }

@@ -201,7 +201,7 @@ int partition_cursor_skip(struct partition_cursor *t, uint64_t first, struct err
                          "oldest message; --fresh starts over",
                          r->topic, r->number, loss, r->topic);
     }
-    error_set(e, MILL_EREFUSED, "%s-%d: %s; going on from offset %" PRIu64, r->topic, r->number,
+    error_set(e, MILL_EREFUSED, "%s-%d: %s; continuing from offset %" PRIu64, r->topic, r->number,
               loss, first);
     t->at = (struct kafka_position){.next = first};
     t->state = PARTITION_CURSOR_STOPPED;

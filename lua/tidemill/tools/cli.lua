@@ -275,7 +275,7 @@ function commands.backup(options)
    return with_data("backup", function()
       local epoch, err, code = engine.backup(options.data, options.folder)
       if not epoch then return code, err end
-      message(("%s is a backup of %s, up to epoch %d"):format(options.folder, options.data, epoch),
+      message(("%s is a backup of %s, up to batch %d"):format(options.folder, options.data, epoch),
          "info")
    end)(options)
 end

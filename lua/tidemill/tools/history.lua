@@ -45,9 +45,9 @@ end
 
 local function print_version(number, version, before)
    local time = version.time and printing.time(version.time)
-   local epoch = version.epoch and "from epoch " .. version.epoch
+   local epoch = version.epoch and "from batch " .. version.epoch
    printing.line(("%-2d  %s  %s  %s"):format(number, time or "time not known     ",
-      epoch or "epoch not known", printing.short_path(version.path)))
+      epoch or "batch not known", printing.short_path(version.path)))
    if not version.set then return end
    print_values("--set", version.set, before.set or {})
    print_values("--option", version.option, before.option or {})

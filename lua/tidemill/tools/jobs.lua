@@ -4,7 +4,7 @@ local printing = require "tidemill.tools.printing"
 
 local M = {}
 
-local HEAD = { "JOB", "STATE", "SINCE", "EPOCH", "RECORDS", "PID", "SCRIPT" }
+local HEAD = { "JOB", "STATE", "SINCE", "BATCH", "RECORDS", "PID", "SCRIPT" }
 
 local function state_of(job)
    if not job.status then return job.held and "silent" or "ended" end

@@ -93,13 +93,14 @@ function M.make(has_failpoints)
    run:flag("--test", "With --watch: run the script's tests first, and reload it if they pass.")
    run:flag("--fresh", "Delete the job's state and results, and start over.")
    run:flag("--keep-open", "With --once: leave open windows for the next run.")
-   run:option("--cut", "With --once: `time` ends epochs by the interval, too."):choices { "time" }
+   run:option("--cut", "With --once: `time` also ends batches at the batch interval.")
+      :choices { "time" }
    run:option("--clock", "machine (default) or virtual: time advances without waiting.")
       :choices { "machine", "virtual" }:default("machine")
    run:option("--data", "The data directory (default: .tidemill/<job>).")
-   run:option("--stored", "Run the script as the store keeps it, not its file: 1, the newest "
-      .. "(default), to 10. --set, --option and --allow are as they were then, unless they are "
-      .. "given. A job's name will do for SCRIPT."):argname("[N]"):convert(tonumber)
+   run:option("--stored", "Run a stored version of the script instead of its file: 1 (the newest, "
+      .. "default) to 10. --set, --option and --allow default to that version's values. SCRIPT may "
+      .. "be a job's name."):argname("[N]"):convert(tonumber)
    run:option("--http", "Serve the dashboard, metrics and state at this address: 127.0.0.1:8080, "
       .. "or 8080.")
       :argname("ADDRESS"):convert(http.address)
@@ -184,7 +185,7 @@ function M.make(has_failpoints)
       "Stop a running job, as SIGTERM does, and wait until it exits."))
 
    local history = add_job_command(parser, "history",
-      "List the versions of a job's script that the store keeps.")
+      "List the stored versions of a job's script.")
    history:option("--diff", "Show how version N (default: 1, the newest) and its modules differ "
       .. "from the previous version."):argname("[N]"):convert(tonumber)
    history:flag("--json", "Print a JSON object for each version.")
@@ -199,8 +200,8 @@ function M.make(has_failpoints)
    add_choices(reload)
    add_log_options(reload)
 
-   local undo = add_job_command(parser, "undo", "Let a version of the script that the store keeps "
-      .. "take over in a running job, as reload does. It runs with its own --set and --option.")
+   local undo = add_job_command(parser, "undo", "Reload a stored version of a running job's "
+      .. "script, with that version's --set and --option.")
    undo:argument("number", "Its number in `tidemill history` (default: 2, the previous version).")
       :args("?"):convert(tonumber)
    undo:flag("--check", "Only print what would change.")

@@ -212,7 +212,7 @@ function Prompt:interact(editor)
       if text and LEAVE[text:match("^%s*(%a*)[%s()]*$")] then break end
       was_cancelled = is_cancelled
       if is_cancelled then
-         write("Ctrl-C again, or Ctrl-D, leaves")
+         write("Ctrl-C again, or Ctrl-D, exits")
       elseif text and text:find("%S") then
          editor:remember(text)
          self:run(text)

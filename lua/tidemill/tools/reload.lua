@@ -22,7 +22,7 @@ function M.main(options, request)
    end
    local epoch, err, code = engine.ask(options.data, "reload", request, print)
    if not epoch then return code, err end
-   if not options.check then engine.log("info", ("reloaded, from epoch %.0f on"):format(epoch)) end
+   if not options.check then engine.log("info", ("reloaded, from batch %.0f on"):format(epoch)) end
    return 0
 end
 

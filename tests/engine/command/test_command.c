@@ -143,7 +143,7 @@ static void exit_codes_are_those_of_the_errors(void **state)
         "   .. ':to_files(\"' .. FOLDER .. '/out\")', {})\n"
         "assert(code == 0, message)\n"
         "code, message = try(keyed .. ':to_files(\"' .. FOLDER .. '/out\")', {})\n"
-        "assert(code == 3 and message:find('is in the store'), message)");
+        "assert(code == 3 and message:find('is in the data directory'), message)");
 }
 
 static void queues_and_initial_states_reach_the_job(void **state)

@@ -123,11 +123,11 @@ static void garbage_is_told_and_closed(void **state)
 {
     (void)state;
     static const struct garbage all[] = {
-        {"GET / HTTP/1.1\r\n\r\n", 18, "the request is too large, or is none"},
-        {"\xff\xff\xff\xff", 4, "the request is too large, or is none"},
-        {"\0\0\0\0", 4, "this is no request"},
-        {"\0\0\0\x02\x01\xc0", 6, "this is no request"},
-        {"\0\0\0\x04\x01\x81\xa1x", 8, "this is no request"},
+        {"GET / HTTP/1.1\r\n\r\n", 18, "the request is too large, or is not valid"},
+        {"\xff\xff\xff\xff", 4, "the request is too large, or is not valid"},
+        {"\0\0\0\0", 4, "this is not a request"},
+        {"\0\0\0\x02\x01\xc0", 6, "this is not a request"},
+        {"\0\0\0\x04\x01\x81\xa1x", 8, "this is not a request"},
         {"\0\0\0\x02\x09\x80", 6, "the job runs in another version of tidemill"},
         {"\0\0\0\x02\x01\x80\0", 7, "send one request at a time"},
         {"\0\0\0\x02\x01\x80", 6, "the job does not know the request \"\""},

@@ -35,7 +35,7 @@ static void more_than_max_strikes_end_the_job(void **state)
              "values:map(function(v) if v < 0 then while true do end end return v end):to_stdout()",
              "[-1,-2,-3]");
     assert_int_equal(epochs_step(x), EPOCHS_FAILED);
-    assert_non_null(strstr(x->error.message, "more often in one epoch than max_strikes = 2"));
+    assert_non_null(strstr(x->error.message, "more often in one batch than max_strikes = 2"));
     assert_int_equal(x->driver.last.number, 0);
 }
 

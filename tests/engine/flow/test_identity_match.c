@@ -121,7 +121,7 @@ static void a_was_that_never_was_is_refused(void **state)
 {
     struct world *w = *state;
     accepted(w, "update@a", "1new");
-    refused(w, "update=total<count@b", "the store has no \"count\" that it could be");
+    refused(w, "update=total<count@b", "the data directory has no \"count\" to continue from");
 }
 
 static void only_one_can_go_on_with_a_state(void **state)
@@ -129,7 +129,7 @@ static void only_one_can_go_on_with_a_state(void **state)
     struct world *w = *state;
     accepted(w, "update@a", "1new");
     refused(w, "update=x<update@a update=y<update@b",
-            "both go on with what the store has as "
+            "both continue from the stored "
             "\"update\"");
     refused(w, "update@a update=y<update@b", "update at job.lua:1 and update at job.lua:2 both");
 }
@@ -438,7 +438,8 @@ static void the_dead_letters_number_is_never_given(void **state)
     output_of(&s, "to_files", "7");
     output_of(&s, "to_files", "new");
     assert_int_equal(start(w, &s), MILL_EREFUSED);
-    says(w, "to_files at job.lua:2: the store has known 32766 sources, operators and outputs");
+    says(w, "to_files at job.lua:2: the data directory has registered 32766 sources, operators and "
+            "outputs");
     says(w, "start over with --fresh");
 }
 

@@ -88,14 +88,14 @@ static void what_is_no_number_says_so(void **state)
                                         "e5",  ".",     "+",     "0x1", "inf", "1.",
                                         "١",   "1.2.3", "1e400", "-5-", "()",  "-1e999"};
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
-        is_no(FIELD_NUMBER, texts[i], "no number");
+        is_no(FIELD_NUMBER, texts[i], "not a number");
     }
 }
 
 static void a_percentage_can_be_two_numbers(void **state)
 {
     (void)state;
-    is_no(FIELD_NUMBER, "12.5 %", "no number: 50% can be 50 or 0.5");
+    is_no(FIELD_NUMBER, "12.5 %", "not a number: 50% can be 50 or 0.5");
 }
 
 static void is_nothing(enum field_type type, const char *text)
@@ -115,8 +115,8 @@ static void words_for_nothing_are_no_value(void **state)
         is_nothing(FIELD_BOOLEAN, words[i]);
         is_nothing(FIELD_TIME, words[i]);
     }
-    is_no(FIELD_NUMBER, "na null", "no number");
-    is_no(FIELD_NUMBER, "nope", "no number");
+    is_no(FIELD_NUMBER, "na null", "not a number");
+    is_no(FIELD_NUMBER, "nope", "not a number");
 }
 
 static void a_number_that_can_be_two_asks_for_the_option(void **state)

@@ -53,7 +53,7 @@ static void names_find_their_fields(void **state)
 static void a_bad_value_is_bad_whoever_reads_it(void **state)
 {
     (void)state;
-    decodes_to(create(), "axb\n", "s", "! n: \"x\" is no number\n");
+    decodes_to(create(), "axb\n", "s", "! n: \"x\" is not a number\n");
     decodes_to(create(), "a.b\nabcd\n", "s", "a\n! 4 bytes\n");
 }
 

@@ -76,7 +76,7 @@ static void it_is_started_again(void **state)
     x->options.job.once = false;
     x->on_epoch = stop_after_three;
     assert_int_equal(run_program(x, ", batch = '10ms'", "echo x; exit 1"), 0);
-    const char *again = strstr(said, "has failed with exit code 1; it is started again\n");
+    const char *again = strstr(said, "has failed with exit code 1; restarting it\n");
     assert_non_null(again);
     assert_null(strstr(again + 1, "has failed")); /* it is said once */
 }

@@ -234,7 +234,7 @@ describe("another command", function()
    end)
 
    it("copies a job's data directory", function()
-      assert.same({ 0, "", "tidemill: b is a backup of .tidemill/totals, up to epoch 7\n" },
+      assert.same({ 0, "", "tidemill: b is a backup of .tidemill/totals, up to batch 7\n" },
          { run("backup", "totals", "b") })
       assert.same({ ".tidemill/totals", "b" }, engine.copied)
       assert.equal(0, (run("backup", "--data", "d", "b")))

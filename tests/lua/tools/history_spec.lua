@@ -30,24 +30,24 @@ describe("the list", function()
          { path = "/old.lua" },
       } }
       assert.equal([[
-1   time not known       from epoch 9  jobs/job.lua
+1   time not known       from batch 9  jobs/job.lua
    --set a=2 (before: 1)
    no --set b (before: 1)
    --set c=x
    no --option batch (before: 1s)
    --allow io, os
-2   time not known       from epoch 5  /job.lua
+2   time not known       from batch 5  /job.lua
    --set a=1
    --set b=1
    --option batch=1s
-3   time not known       epoch not known  /old.lua
+3   time not known       batch not known  /old.lua
 ]], run {})
       assert.equal("d", engine.asked.data)
    end)
 
    it("tells the time as the machine's clock shows it", function()
       engine.answers.history = { [0] = { version(nil, { time = 86400000, epoch = 1 }) } }
-      assert.equal(os.date("1   %Y-%m-%d %H:%M:%S  from epoch 1  /job.lua\n", 86400), run {})
+      assert.equal(os.date("1   %Y-%m-%d %H:%M:%S  from batch 1  /job.lua\n", 86400), run {})
    end)
 
    it("is an object for each version in JSON", function()

@@ -30,7 +30,7 @@ describe("jobs", function()
       local time = os.date("%Y-%m-%d %H:%M:%S", 0)
       assert.equal(0, code)
       assert.equal(([[
-JOB    STATE                     SINCE                EPOCH  RECORDS     PID  SCRIPT
+JOB    STATE                     SINCE                BATCH  RECORDS     PID  SCRIPT
 ads    runs                      TIME  12     3000000000  7    jobs/ads.lua
 full   paused: the disk is full  TIME  2      0           8    /full.lua
 hangs  silent                    TIME  3      -           -    -

@@ -74,7 +74,7 @@ it("a person types lines, and leaves", function()
    assert.same({ 0, "mill>    .. mill> 6\nmill> \n", "" },
       { type_lines("f = function()", "end", "6") })
    assert.same({ "f = function()\nend", "6" }, engine.remembered)
-   local cancels = "mill> Ctrl-C again, or Ctrl-D, leaves\n"
+   local cancels = "mill> Ctrl-C again, or Ctrl-D, exits\n"
    assert.same({ 0, cancels .. "mill> 1\n" .. cancels .. "mill> \n", "" },
       { type_lines(false, "1", false, false, "2") })
    assert.same({ 0, "mill>    .. mill>    .. mill> 1\nmill> \n", "" },

@@ -13,7 +13,7 @@ describe("a reload", function()
       local code, out, err = half.capture(reload.main, { data = "d" }, { script = "job.lua" })
       assert.equal(0, code)
       assert.equal("= total: keeps its state\n", out)
-      assert.equal("tidemill: reloaded, from epoch 7 on\n", err)
+      assert.equal("tidemill: reloaded, from batch 7 on\n", err)
       assert.same({ data = "d", verb = "reload", fields = { script = "/real/job.lua" } },
          engine.asked)
    end)

@@ -222,7 +222,7 @@ function M.make(rt, shared, captured, is_frank, migration, has_timers)
       if v == nil and state.is_there then v = null end
       changes = rt.set_state(g, v, captured)
       if changes and trial.is_open ~= 0 then
-         error("the records before this one had another state than the store gives", 0)
+         error("the records before this one saw a state that differs from the stored one", 0)
       end
       trial.is_open, held = 0, v
       if not was_strict then trial.strict = 0 end

@@ -97,7 +97,7 @@ function M.in_states(script, report)
    for _, node in ipairs(script.job.nodes) do
       local find = type(node.fn) == "function" and FINDERS[node.kind]
       for _, place in ipairs(find and has_view_values(node) and find(node.fn) or {}) do
-         report("T110", place, "a record is put into the state, which ends the job when it is "
+         report("T110", place, "a record is put into the state, which fails the job when it is "
             .. "stored; put mill.copy of it there")
       end
    end

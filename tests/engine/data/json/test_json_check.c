@@ -66,22 +66,22 @@ static void others_fail_with_a_reason_and_a_place(void **state)
     fails("[1,", "it ends too early", 3);
     fails("[1,]", "no value", 3);
     fails("[,1]", "no value", 1);
-    fails("[1 2]", "neither , nor ] behind an element", 3);
-    fails("[1}", "neither , nor ] behind an element", 2);
+    fails("[1 2]", "no , or ] after an element", 3);
+    fails("[1}", "no , or ] after an element", 2);
     fails("{\"a\":1", "it ends too early", 6);
-    fails("{\"a\" 1}", "no : behind a name", 5);
+    fails("{\"a\" 1}", "no : after a name", 5);
     fails("{\"a\":}", "no value", 5);
     fails("{\"a\":1,}", "a member without a name", 7);
     fails("{a:1}", "a member without a name", 1);
     fails("{1:1}", "a member without a name", 1);
-    fails("{\"a\":1 \"b\":2}", "neither , nor } behind a member", 7);
-    fails("{} {}", "something behind the value", 3);
-    fails("1 2", "something behind the value", 2);
+    fails("{\"a\":1 \"b\":2}", "no , or } after a member", 7);
+    fails("{} {}", "extra text after the value", 3);
+    fails("1 2", "extra text after the value", 2);
     fails("nul", "no value", 0);
     fails("True", "no value", 0);
     fails("NaN", "no value", 0);
     fails("-", "no value", 0);
-    fails("01", "something behind the value", 1);
+    fails("01", "extra text after the value", 1);
     fails("1e400", "a number that is too large", 0);
     fails("\"a", "it ends too early", 2);
     fails("\"\\x\"", "an invalid escape", 2);
@@ -92,7 +92,7 @@ static void others_fail_with_a_reason_and_a_place(void **state)
     fails("\"a\nb\"", "a control character in a string", 2);
     fails("\"\x1f\"", "a control character in a string", 1);
     fails("'a'", "no value", 0);
-    fails("[1]//", "something behind the value", 3);
+    fails("[1]//", "extra text after the value", 3);
     fails("\"\xff\"", "invalid UTF-8", 0);
     fails("\xef\xbb\xbf{}", "no value", 0);
 }

@@ -72,8 +72,8 @@ static void what_is_not_of_its_type_makes_a_bad_record(void **state)
 {
     (void)state;
     decodes_to(typed("a", FIELD_NUMBER), "a,b\n1,x\nabc,y\n3,z\n", "b",
-               "x\nz\n! a: \"abc\" is no number\n");
-    decodes_to(typed("a", FIELD_NUMBER), "a\n\"1\"\"\"\n", "a", "! a: \"1\"\"\" is no number\n");
+               "x\nz\n! a: \"abc\" is not a number\n");
+    decodes_to(typed("a", FIELD_NUMBER), "a\n\"1\"\"\"\n", "a", "! a: \"1\"\"\" is not a number\n");
 }
 
 static void a_type_for_no_column_is_said_once(void **state)
@@ -90,7 +90,7 @@ static void a_record_has_as_many_fields_as_there_are_columns(void **state)
                "1|2\n! 1 fields; there are 2 columns\n! 3 fields; there are 2 columns\n");
     decodes_to(with_head(), "a,b\n\"1,2\n3,4\n", "a b", "3|4\n! a quoted field has no end\n");
     decodes_to(with_head(), "a,b\n\"1\"x,2\n3,4\n", "a b",
-               "3|4\n! text behind the closing quote of a field\n");
+               "3|4\n! text after the closing quote of a field\n");
 }
 
 static void the_first_of_two_columns_of_one_name_counts(void **state)
@@ -107,7 +107,7 @@ static void a_head_that_is_none_makes_all_records_bad(void **state)
 {
     (void)state;
     decodes_to(with_head(), "\"a,b\n1,2\n", "a",
-               "! a quoted field has no end\n! the file's first line has no names of columns\n");
+               "! a quoted field has no end\n! the file's first line has no column names\n");
     char text[5000];
     size_t size = 0;
     for (int i = 0; i < 1025; i++) {

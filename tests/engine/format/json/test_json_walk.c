@@ -184,7 +184,7 @@ static void bytes_that_strings_cannot_have_are_found(void **state)
     fails(w, "{\"a\":\"x}", "a string that does not end");
     fails(w, "{\"a\":1,\"b\":2 \"c\":3}", "no JSON, near byte 11");
     fails(w, "{\"a\":1} x", "it does not end with }");
-    fails(w, "{\"a\":1} {}", "something behind the record, near byte 8");
+    fails(w, "{\"a\":1} {}", "extra text after the record, near byte 8");
     assert_non_null(walk_bytes(w, "{\"a\":\"\0\"}", 9));
     assert_non_null(walk_bytes(w, "{\"a\":\0}", 7));
 }

@@ -25,8 +25,8 @@ static void a_line_that_does_not_match_says_where(void **state)
 {
     (void)state;
     decodes_to(decoder("<a> = <n:number>"), "x = 1\nno\nx = y\n", "a",
-               "x\n! the pattern matches up to byte 0; behind it there is no \" = \"\n"
-               "! n: \"y\" is no number\n");
+               "x\n! the pattern matches up to byte 0; after that there is no \" = \"\n"
+               "! n: \"y\" is not a number\n");
 }
 
 static void an_access_log_has_time_status_and_bytes(void **state)
@@ -49,7 +49,7 @@ static void what_is_no_access_log_says_where(void **state)
                "ip",
                "! not an access log: at byte 1, expected an address\n"
                "! time: \"10/Okt/2000:13:55:36 -0700\" is no time\n"
-               "! status: \"abc\" is no number\n");
+               "! status: \"abc\" is not a number\n");
 }
 
 static void records_become_json(void **state)

@@ -42,7 +42,7 @@ it("anything else is refused, and moves nothing", function()
    for expression, wrong in pairs {
       ['"soon"'] = 'the time "soon" is not in a known format',
       ['"03/04/2024"'] = 'the time "03/04/2024" is a date with the day or the month first; '
-         .. 'time_format = "%d/%m/%Y" or "%m/%d/%Y" decides',
+         .. 'choose with time_format = "%d/%m/%Y" or "%m/%d/%Y"',
       ["true"] = "the time is a boolean, not a number or a string",
       ["nil"] = "the record has no time", ["0 / 0"] = "the time is not a number",
       ["-5"] = "the time -5 is before 1970",
