@@ -34,7 +34,7 @@
 #define SEED           20240601u
 #define KEY_SPACE      10000000
 #define NAME_BYTES     15 /* "user-" and ten digits */
-#define KEY_BYTES      (STATE_KEY_HEAD_BYTES + 1 + NAME_BYTES)
+#define KEY_BYTES      (STATE_KEY_HEADER_BYTES + 1 + NAME_BYTES)
 #define VALUE_BYTES    32
 #define OPERATOR       1
 #define SYNC_BYTES     ((size_t)64 << 10)
@@ -98,11 +98,11 @@ static struct change make_change(uint32_t number)
     struct change c = {.number = number};
     char name[NAME_BYTES + 1];
     snprintf(name, sizeof name, "user-%010" PRIu32, number);
-    char *encoded = c.key + STATE_KEY_HEAD_BYTES;
+    char *encoded = c.key + STATE_KEY_HEADER_BYTES;
     encoded[0] = KEY_STRING;
     memcpy(encoded + 1, name, NAME_BYTES);
     uint32_t group = key_group_of(hash_key(encoded, 1 + NAME_BYTES));
-    store_state_head(c.key, OPERATOR, (uint16_t)group);
+    store_state_header(c.key, OPERATOR, (uint16_t)group);
     c.shard = shard_of_group(group);
     return c;
 }

@@ -266,10 +266,10 @@ int disk_list(const struct disk *d, const char *path, disk_list_fn fn, void *fn_
     return rc;
 }
 
-int disk_look(const struct disk *d, const char *path, struct disk_entry *entry, struct error *e)
+int disk_stat(const struct disk *d, const char *path, struct disk_entry *entry, struct error *e)
 {
     if (d->ops != NULL) {
-        return d->ops->look(d->context, path, entry, e);
+        return d->ops->stat(d->context, path, entry, e);
     }
     struct stat s;
     *entry = (struct disk_entry){0};

@@ -71,7 +71,7 @@ struct disk_ops {
     int (*remove_folder)(void *c, const char *path, struct error *e);
     int (*sync_folder)(void *c, const char *path, struct error *e);
     int (*list)(void *c, const char *path, disk_list_fn fn, void *fn_context, struct error *e);
-    int (*look)(void *c, const char *path, struct disk_entry *entry, struct error *e);
+    int (*stat)(void *c, const char *path, struct disk_entry *entry, struct error *e);
 };
 
 struct disk {
@@ -118,7 +118,7 @@ int disk_list(const struct disk *d, const char *path, disk_list_fn fn, void *fn_
               struct error *e);
 /** @return 1: there is something in the folder; 0; or as disk_list */
 int disk_has_any(const struct disk *d, const char *path, struct error *e);
-int disk_look(const struct disk *d, const char *path, struct disk_entry *entry, struct error *e);
+int disk_stat(const struct disk *d, const char *path, struct disk_entry *entry, struct error *e);
 
 /** Write a small file so that it is either whole or absent after a crash: a temporary name in the
  * same folder, sync, rename, sync of the folder. */

@@ -67,7 +67,7 @@ static int copy_file(const char *from, const char *to, struct error *e)
     struct disk_entry entry;
     struct disk_file in = {.fd = -1};
     struct disk_file out = {.fd = -1};
-    int rc = disk_look(&disk_real, from, &entry, e);
+    int rc = disk_stat(&disk_real, from, &entry, e);
     rc = rc == 0 ? disk_open(&disk_real, from, DISK_READ, &in, e) : rc;
     rc = rc == 0 ? disk_open(&disk_real, to, DISK_CREATE, &out, e) : rc;
     rc = rc == 0 ? copy_bytes(&disk_real, &in, &out, entry.size, e) : rc;

@@ -180,7 +180,7 @@ static bool add_change(const struct replica *r, const struct replica_message *m,
     struct slice rest = {m->key.data + HEAD_BYTES, m->key.size - HEAD_BYTES};
     struct slice key = join((struct slice){head, sizeof head}, rest, room);
     if (kind == KIND_FIRST || kind > KIND_PART ||
-        key.size < (kind == KIND_PART ? PART_KEY_HEAD_BYTES : STATE_KEY_HEAD_BYTES) ||
+        key.size < (kind == KIND_PART ? PART_KEY_HEADER_BYTES : STATE_KEY_HEADER_BYTES) ||
         shard_keys_shard(family, key) != r->shard) {
         return false;
     }

@@ -13,7 +13,7 @@ uint16_t shard_keys_operator(struct slice key)
 uint32_t shard_keys_shard(enum store_family family, struct slice key)
 {
     if (family == STORE_PARTS) {
-        return shard_of_group(bytes_get_u16(key.data + PART_KEY_HEAD_BYTES - sizeof(uint16_t)));
+        return shard_of_group(bytes_get_u16(key.data + PART_KEY_HEADER_BYTES - sizeof(uint16_t)));
     }
     uint16_t second = bytes_get_u16(key.data + sizeof(uint16_t));
     bool is_group =
@@ -42,10 +42,10 @@ static int write_batch(const struct removal *r, struct error *e)
 static int remove_keys(const struct removal *r, enum store_family family, const uint32_t numbers[3],
                        struct error *e)
 {
-    char from[STATE_KEY_HEAD_BYTES];
-    char to[STATE_KEY_HEAD_BYTES];
-    store_state_head(from, (uint16_t)numbers[0], (uint16_t)numbers[1]);
-    store_state_head(to, (uint16_t)numbers[0], (uint16_t)numbers[2]);
+    char from[STATE_KEY_HEADER_BYTES];
+    char to[STATE_KEY_HEADER_BYTES];
+    store_state_header(from, (uint16_t)numbers[0], (uint16_t)numbers[1]);
+    store_state_header(to, (uint16_t)numbers[0], (uint16_t)numbers[2]);
     OWNED_ITERATOR *i = store_iterate(r->store, family, (struct slice){from, sizeof from},
                                       (struct slice){to, sizeof to});
     struct slice key;

@@ -147,7 +147,7 @@ static void take_name(struct folder_runner *f, const char *name)
     struct disk_entry file;
     struct script *s = find(f, name);
     OWNED char *path = text_path(f->path, name);
-    bool is_file = disk_look(&f->disk, path, &file, NULL) == 0 && file.exists && !file.is_folder;
+    bool is_file = disk_stat(&f->disk, path, &file, NULL) == 0 && file.exists && !file.is_folder;
     if (!is_file || (s == NULL && is_renamed_while_it_runs(f, &file))) {
         return;
     }

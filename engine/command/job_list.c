@@ -42,7 +42,7 @@ static int add_job(void *context, const char *name)
     struct listed_job job = {.data = text_path(list->root, name)};
     struct disk_entry entry;
     OWNED char *lock = text_path(job.data, "LOCK");
-    bool is_job = name[0] != '.' && disk_look(&disk_real, lock, &entry, NULL) == 0 && entry.exists;
+    bool is_job = name[0] != '.' && disk_stat(&disk_real, lock, &entry, NULL) == 0 && entry.exists;
     if (!is_job) {
         memory_free(job.data);
         return 0;

@@ -98,7 +98,7 @@ static int backup(lua_State *L)
 static int is_folder(lua_State *L)
 {
     struct disk_entry entry;
-    int rc = disk_look(&disk_real, luaL_checkstring(L, 1), &entry, NULL);
+    int rc = disk_stat(&disk_real, luaL_checkstring(L, 1), &entry, NULL);
     lua_pushboolean(L, rc == 0 && entry.exists && entry.is_folder);
     return 1;
 }

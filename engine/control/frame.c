@@ -12,7 +12,7 @@ static bool is_map(struct slice bytes)
 {
     uint32_t count = 0;
     size_t size = 0;
-    return msgpack_map_head(bytes.data, bytes.size, &count) > 0 &&
+    return msgpack_map_header(bytes.data, bytes.size, &count) > 0 &&
            msgpack_scan(bytes.data, bytes.size, &size) == 0 && size == bytes.size;
 }
 

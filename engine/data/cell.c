@@ -118,7 +118,7 @@ struct mill_cell cell_of_scalar(struct slice bytes)
 struct slice cell_find(struct slice map, const char *name)
 {
     uint32_t count = 0;
-    size_t at = msgpack_map_head(map.data, map.size, &count);
+    size_t at = msgpack_map_header(map.data, map.size, &count);
     for (uint32_t i = 0; i < count && at > 0; i++) {
         struct mill_cell key = cell_of_msgpack(msgpack_next(map, &at));
         struct slice value = msgpack_next(map, &at);

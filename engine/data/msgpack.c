@@ -112,7 +112,7 @@ static uint64_t read_size(struct reader *r, unsigned width)
     return width == 1 ? reader_u8(r) : width == 2 ? reader_u16(r) : reader_u32(r);
 }
 
-static inline struct head read_wide_head(struct reader *r, uint8_t byte)
+static inline struct head read_wide_header(struct reader *r, uint8_t byte)
 {
     unsigned width = widths[byte - 0xc0];
     uint64_t size = width == 0 ? contents[byte - 0xc0] : read_size(r, width);
@@ -131,7 +131,7 @@ static inline struct head read_head(struct reader *r)
 {
     uint8_t byte = reader_u8(r);
     if (byte >= 0xc0 && byte < 0xe0) {
-        return read_wide_head(r, byte);
+        return read_wide_header(r, byte);
     }
     if (byte >= 0x80 && byte <= 0x9f) {
         return (struct head){.count = byte & 0x0f, .each = byte < 0x90 ? 2 : 1};
@@ -148,12 +148,12 @@ static size_t read_container(const void *bytes, size_t size, unsigned each, uint
     return r.failed || h.each != each ? 0 : size - reader_left(&r);
 }
 
-size_t msgpack_array_head(const void *bytes, size_t size, uint32_t *count)
+size_t msgpack_array_header(const void *bytes, size_t size, uint32_t *count)
 {
     return read_container(bytes, size, 1, count);
 }
 
-size_t msgpack_map_head(const void *bytes, size_t size, uint32_t *count)
+size_t msgpack_map_header(const void *bytes, size_t size, uint32_t *count)
 {
     return read_container(bytes, size, 2, count);
 }

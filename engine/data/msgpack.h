@@ -33,9 +33,9 @@ struct slice msgpack_record(struct slice value);
 void msgpack_add_packed_record(struct buffer *b, struct slice json);
 
 /** The header of an array: its elements follow. @return bytes of the header, 0 when it is none */
-size_t msgpack_array_head(const void *bytes, size_t size, uint32_t *count);
+size_t msgpack_array_header(const void *bytes, size_t size, uint32_t *count);
 /** The same of a map: its names and values follow, one after the other. */
-size_t msgpack_map_head(const void *bytes, size_t size, uint32_t *count);
+size_t msgpack_map_header(const void *bytes, size_t size, uint32_t *count);
 /** A value that was scanned: a scalar, or the header of an array or map, whose values follow. */
 struct msgpack_item {
     struct slice scalar; /**< data NULL: it is a header */

@@ -115,7 +115,7 @@ static int add_size(void *context, const char *name)
     const struct data_folder *d = r->job->data;
     OWNED char *path = text_path(d->dead_letters, name);
     struct disk_entry entry;
-    if (disk_look(&d->disk, path, &entry, NULL) == 0 && !entry.is_folder) {
+    if (disk_stat(&d->disk, path, &entry, NULL) == 0 && !entry.is_folder) {
         r->dead_bytes += entry.size;
     }
     return 0;

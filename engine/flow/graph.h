@@ -140,8 +140,8 @@ struct graph_stage {
     enum spread spread; /**< how its records are divided among its shards */
     bool has_table;     /**< workers fold its records in a table; else they keep them one by one */
     bool has_seal;      /**< ...whose values may be in the Lua heap when the epoch ends */
-    enum graph_combine combine;         /**< how values of a key become one */
-    const struct summary_form *summary; /**< of COMBINE_SUMMARY; else NULL */
+    enum graph_combine combine;           /**< how values of a key become one */
+    const struct summary_schema *summary; /**< of COMBINE_SUMMARY; else NULL */
 
     /* State. */
     bool has_state;     /**< the store keeps something for each key, under the operator's number */

@@ -64,7 +64,7 @@ struct identity_set {
 int identity_set_of_graph(const struct graph *g, struct identity_set *set, struct error *e);
 void identity_set_deinit(struct identity_set *set);
 
-/** A new member, all zero, at the end. Members of before may have moved. */
+/** A new member, all zero, at the end. Earlier members may have moved. */
 struct identity *identity_set_add(struct identity_set *set);
 
 /** Remove a member. Those after it move up by one. */

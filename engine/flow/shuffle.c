@@ -120,7 +120,7 @@ int shuffle_add(struct mill_shuffle *s, struct slice key, const struct mill_cell
     struct shuffle_entry entry = {
         .key = key.data, .key_size = (uint32_t)key.size, .input = s->input, .cell = *cell};
     if (s->has_elements) { /* its place is in the key */
-        entry.key_group = first_group(pane_head_group(key.data));
+        entry.key_group = first_group(pane_header_group(key.data));
         return shuffle_add_entry(s, &entry);
     }
     check(key.size > 0 && key.size <= LIMIT_KEY_BYTES_MAX);
@@ -200,7 +200,7 @@ int mill_shuffle_packed(struct mill_shuffle *s, const struct buffer *key,
 
 static void set_pane(struct shuffle_entry *entry, const struct table *t, uint32_t slot)
 {
-    uint16_t group = pane_head_group(entry->key);
+    uint16_t group = pane_header_group(entry->key);
     if (t->panes != TABLE_SPANS) {
         entry->key_group = first_group(group);
         entry->order = 0;
@@ -208,8 +208,8 @@ static void set_pane(struct shuffle_entry *entry, const struct table *t, uint32_
         return;
     }
     const struct mill_span *span = &t->shared.spans[slot];
-    entry->key += PANE_HEAD_BYTES;
-    entry->key_size -= PANE_HEAD_BYTES;
+    entry->key += PANE_HEADER_BYTES;
+    entry->key_size -= PANE_HEADER_BYTES;
     entry->key_group = group;
     entry->order = (uint64_t)span->first_ms;
     entry->origin = (uint64_t)span->last_ms;

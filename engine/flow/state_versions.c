@@ -55,7 +55,7 @@ static int refuse_version(const struct identity *o, const struct identity *i, ui
 }
 
 /* Another script's operator whose migrate_back can be used. The store keeps that script until all
- * values have the format of before. */
+ * values have the previous format. */
 static uint16_t find_back(const struct identity *o, const struct identity *i)
 {
     if (i->migrates_back != MIGRATES_NONE) {

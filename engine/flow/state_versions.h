@@ -2,9 +2,9 @@
  * Whether a script can use the states that the store has: an operator says which version of a
  * state's format its functions know, and the store knows the version of each state.
  *
- * `migrate` makes a script's format of the one before, and `migrate_back` the format before of a
- * script's own. A script that goes back has usually no `migrate_back`, because it was written
- * before the new format. So that of the script that ran last is used, which the store has.
+ * `migrate` converts the previous format to the script's, and `migrate_back` does the reverse. A
+ * script that goes back usually has no `migrate_back`, because it is older than the new format.
+ * Then that of the script that ran last is used; the store has that script.
  *
  * Such a function works between its script's version and the one next to it. If it takes the other
  * version as an argument, it works between any two.

@@ -86,10 +86,10 @@ void watermark_read(struct watermark *w, uint16_t source, uint64_t partition)
 }
 
 void watermark_found(struct watermark *w, uint16_t source, uint64_t partition,
-                     enum watermark_progress place)
+                     enum watermark_progress progress)
 {
     struct watermark_partition *p = find(w, source, partition);
-    p->place = place;
+    p->progress = progress;
     p->was_found = true;
 }
 
@@ -97,7 +97,7 @@ void watermark_hear(struct watermark *w, uint32_t shard, int64_t seen_ms, int64_
 {
     struct watermark_partition *p = find(w, WATERMARK_OTHER_SHARD, shard);
     p->new_seen_ms = seen_ms == WATERMARK_END ? WATERMARK_NONE : seen_ms;
-    p->place = seen_ms == WATERMARK_END ? PARTITION_ENDED : PARTITION_IS_OPEN;
+    p->progress = seen_ms == WATERMARK_END ? PARTITION_ENDED : PARTITION_IS_OPEN;
     p->was_found = true;
     w->next_largest_ms = larger(w->next_largest_ms, largest_ms);
 }
@@ -107,7 +107,7 @@ static bool counts(const struct watermark *w, const struct watermark_partition *
     if (!p->was_found) {
         return false;
     }
-    if (p->place != PARTITION_ENDED) {
+    if (p->progress != PARTITION_ENDED) {
         return true;
     }
     return !w->options.once && p->new_seen_ms != WATERMARK_NONE &&
@@ -116,7 +116,7 @@ static bool counts(const struct watermark *w, const struct watermark_partition *
 
 static void note_idle(struct watermark *w, struct watermark_partition *p, int64_t elapsed_ms)
 {
-    bool is_quiet = p->was_found && p->place == PARTITION_ENDED && !p->was_read;
+    bool is_quiet = p->was_found && p->progress == PARTITION_ENDED && !p->was_read;
     p->new_idle_ms = is_quiet ? p->idle_ms + elapsed_ms : 0;
     bool was_idle = p->idle_ms >= w->options.idle_ms;
     bool is_idle = p->new_idle_ms >= w->options.idle_ms;
@@ -125,7 +125,7 @@ static void note_idle(struct watermark *w, struct watermark_partition *p, int64_
 
 static int64_t time_of(const struct watermark_partition *p)
 {
-    return p->place == PARTITION_WAITS ? WATERMARK_NONE : p->new_seen_ms;
+    return p->progress == PARTITION_WAITS ? WATERMARK_NONE : p->new_seen_ms;
 }
 
 /* The least of those that count; NONE when one of them holds. @return false: none counts */
@@ -236,7 +236,7 @@ void watermark_committed(struct watermark *w, bool is_stored)
 
 static bool has_counted(const struct watermark *w, const struct watermark_partition *p)
 {
-    return p->place != PARTITION_ENDED ||
+    return p->progress != PARTITION_ENDED ||
            (!w->options.once && p->idle_ms < w->options.idle_ms && p->seen_ms != WATERMARK_NONE);
 }
 

@@ -47,7 +47,7 @@ struct watermark_partition {
     /* Of the running epoch. */
     int64_t new_seen_ms;
     int64_t new_idle_ms;
-    enum watermark_progress place;
+    enum watermark_progress progress;
     bool was_found; /**< its source knows it */
     bool was_read;
     uint32_t shards; /**< in a cluster: a bit for each shard that reports it */
@@ -79,7 +79,7 @@ void watermark_saw(struct watermark *w, uint16_t source, uint64_t partition, int
 void watermark_read(struct watermark *w, uint16_t source, uint64_t partition);
 /** Where a partition stands at the end of the running epoch. Of each that its source knows. */
 void watermark_found(struct watermark *w, uint16_t source, uint64_t partition,
-                     enum watermark_progress place);
+                     enum watermark_progress progress);
 /** Instead of these three: what a shard of another instance reports.
  *  @param seen_ms  its watermark_of_shard */
 void watermark_hear(struct watermark *w, uint32_t shard, int64_t seen_ms, int64_t largest_ms);

@@ -133,7 +133,7 @@ static struct mill_cell read_value(struct msgpack_decoder *m, struct slice value
     struct mill_cell cell = cell_of_scalar(value);
     uint32_t count = 0;
     if (cell.kind == MILL_PACKED) {
-        bool is_list = msgpack_array_head(value.data, value.size, &count) > 0;
+        bool is_list = msgpack_array_header(value.data, value.size, &count) > 0;
         return as_json(m, value, is_list ? MILL_LIST : MILL_RECORD, arena);
     }
     bool has_none = cell.kind == MILL_NUMBER && !isfinite(cell.num);
@@ -170,7 +170,7 @@ static const char *find_wrong(const struct msgpack_decoder *m, struct slice row,
     if (row.data == m->broken_at) {
         return m->broken_why;
     }
-    *head = msgpack_map_head(row.data, row.size, members);
+    *head = msgpack_map_header(row.data, row.size, members);
     if (*head == 0) {
         return "no map";
     }

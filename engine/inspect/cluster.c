@@ -4,9 +4,9 @@
 #include "data/pack.h"
 #include "run/background.h"
 
-#define LOOKS_MAX 2 /* at a time; commits need threads of the pool, too */
+#define INSPECTIONS_MAX 2 /* at a time; commits need threads of the pool, too */
 
-struct look {
+struct inspection {
     struct runner *runner;
     void (*done)(void *context, const struct buffer *answer, const struct error *e);
     void *context;
@@ -17,13 +17,13 @@ struct look {
 
 static void on_work(void *context)
 {
-    struct look *x = context;
+    struct inspection *x = context;
     x->rc = x->rc == 0 ? cluster_status_take(&x->cluster_status, &x->error) : x->rc;
 }
 
 static void on_taken(void *context)
 {
-    struct look *x = context;
+    struct inspection *x = context;
     OWNED_BUFFER answer = {.max = LIMIT_CONTROL_ANSWER_BYTES};
     x->runner->cluster_status_count--;
     if (x->rc == 0) {
@@ -46,12 +46,12 @@ void inspect_cluster_begin(struct runner *r,
     if (r->cluster == NULL) {
         mill_pack_boolean(&alone, false);
         done(context, &alone, NULL);
-    } else if (r->cluster_status_count >= LOOKS_MAX || r->data.store == NULL) {
+    } else if (r->cluster_status_count >= INSPECTIONS_MAX || r->data.store == NULL) {
         error_set(&e, MILL_EREFUSED, "the instance is busy; try again");
         done(context, NULL, &e);
     } else {
-        struct look *x = memory_alloc(sizeof *x);
-        *x = (struct look){.runner = r, .done = done, .context = context};
+        struct inspection *x = memory_alloc(sizeof *x);
+        *x = (struct inspection){.runner = r, .done = done, .context = context};
         x->rc = cluster_status_init(&x->cluster_status, &r->now->job, &x->error);
         r->cluster_status_count++;
         background_run(&r->loop.uv, on_work, on_taken, x);

@@ -100,7 +100,7 @@ static void pack_holder(const struct job *job, const struct watermark_partition 
     OWNED char *name = stats_name_partition(job, p);
     mill_pack_map(into, 4);
     pack_text(into, "name", name);
-    pack_text(into, "place", places[p->place]);
+    pack_text(into, "place", places[p->progress]);
     pack_number(into, "seen", p->seen_ms == WATERMARK_NONE ? 0 : (double)p->seen_ms);
     pack_number(into, "idle_ms", (double)p->idle_ms);
 }

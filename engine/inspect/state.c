@@ -24,7 +24,7 @@ static bool add_part(struct slice value, bool in_array, struct buffer *key)
 static bool add_key(struct slice value, struct buffer *key)
 {
     uint32_t count = 0;
-    size_t at = msgpack_array_head(value.data, value.size, &count);
+    size_t at = msgpack_array_header(value.data, value.size, &count);
     if (at == 0) {
         return add_part(value, false, key);
     }
@@ -80,8 +80,8 @@ void inspect_state_value(const struct stage_ops *ops, const struct stage_shown *
         ops->show(shown, into);
         return;
     }
-    value.data += ops->value_head;
-    value.size -= ops->value_head;
+    value.data += ops->value_header;
+    value.size -= ops->value_header;
     (void)value_version_take(&value);
     (void)!buffer_append(into, value.data, value.size);
 }
@@ -101,13 +101,13 @@ static void pack_state(const struct stage_ops *ops, const struct stage_shown *sh
 /* The key in the store of what a client sent. @return 0; MILL_EINVAL: it is no key */
 static int stored_key(uint16_t number, struct slice wanted, struct buffer *key, struct error *e)
 {
-    char head[STATE_KEY_HEAD_BYTES] = {0};
+    char head[STATE_KEY_HEADER_BYTES] = {0};
     if (buffer_append(key, head, sizeof head) != 0 || !add_key(wanted, key)) {
         return error_set(e, MILL_EINVAL,
                          "this is not a key; a key is text, a number, true, false or a list");
     }
     uint64_t hash = hash_key(key->data + sizeof head, key->size - sizeof head);
-    store_state_head(key->data, number, (uint16_t)key_group_of(hash));
+    store_state_header(key->data, number, (uint16_t)key_group_of(hash));
     return 0;
 }
 
@@ -132,7 +132,7 @@ static int pack_range(const struct job *job, const struct stage_ops *ops, const 
         const struct stage_shown shown = {
             .store = job->data->store,
             .operator_number = bytes_get_u16(key.data),
-            .key = {key.data + STATE_KEY_HEAD_BYTES, key.size - STATE_KEY_HEAD_BYTES},
+            .key = {key.data + STATE_KEY_HEADER_BYTES, key.size - STATE_KEY_HEADER_BYTES},
             .value = value,
         };
         pack_state(ops, &shown, &states);
@@ -152,10 +152,10 @@ static int pack_states(const struct job *job, const struct identity *i, struct s
     const struct stage_ops *ops = stage_ops_of(&job->graph->stages[i->index]);
     struct slice one = cell_find(request, "key");
     struct slice after = cell_find(request, "after");
-    char first[STATE_KEY_HEAD_BYTES];
-    char end[STATE_KEY_HEAD_BYTES];
-    store_state_head(first, i->number, 0);
-    store_state_head(end, i->number, STORE_MIGRATION_GROUP);
+    char first[STATE_KEY_HEADER_BYTES];
+    char end[STATE_KEY_HEADER_BYTES];
+    store_state_header(first, i->number, 0);
+    store_state_header(end, i->number, STORE_MIGRATION_GROUP);
     struct range range = {{first, sizeof first}, {end, sizeof end}, limit};
     OWNED_BUFFER key = {.max = LIMIT_KEY_BYTES_MAX + sizeof first + 1};
     int rc = 0;

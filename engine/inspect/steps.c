@@ -24,7 +24,7 @@ struct step {
     uint64_t count;
 };
 
-struct look {
+struct inspection {
     struct runner *runner;
     inspect_steps_fn done;
     void *context;
@@ -40,7 +40,7 @@ struct look {
 
 static void take_rows(void *context, uint32_t output, struct slice rows)
 {
-    struct look *x = context;
+    struct inspection *x = context;
     struct step *s = &x->steps[output];
     while (rows.size > 0) {
         const char *end = memchr(rows.data, '\n', rows.size);
@@ -104,9 +104,9 @@ static int64_t late_by_ms(const struct driver *d)
     return late_ms;
 }
 
-static void look_at(void *context, const struct driver *d)
+static void inspect_steps(void *context, const struct driver *d)
 {
-    struct look *x = context;
+    struct inspection *x = context;
     const struct graph *g = d->job->graph;
     uint32_t count = 0;
     for (uint32_t i = 0; i < g->output_count; i++) {
@@ -130,8 +130,8 @@ static void look_at(void *context, const struct driver *d)
 
 static void on_work(void *context)
 {
-    struct look *x = context;
-    struct trial_inspector inspector = {look_at, x};
+    struct inspection *x = context;
+    struct trial_inspector inspector = {inspect_steps, x};
     int rc = candidate_load(&x->candidate, &x->options, &x->error);
     rc = rc == 0 ? trial_run(&x->runner->trials, &x->options, x->candidate.records,
                              &x->candidate.data, &inspector, &x->error)
@@ -143,7 +143,7 @@ static void on_work(void *context)
 
 /* --- beginning and ending --- */
 
-static void destroy(struct look *x)
+static void destroy(struct inspection *x)
 {
     candidate_close(&x->candidate);
     buffer_deinit(&x->answer);
@@ -152,7 +152,7 @@ static void destroy(struct look *x)
 
 static void on_done(void *context)
 {
-    struct look *x = context;
+    struct inspection *x = context;
     candidate_give_records(&x->candidate, x->runner);
     if (x->runner->ending.end == RUNNER_RUNS) {
         x->done(x->context, &x->answer, x->error.code == 0 ? NULL : &x->error);
@@ -190,7 +190,7 @@ static struct slice text_of_record(struct runner *r, uint32_t source, struct mil
 {
     struct buffer text;
     buffer_init(&text, RECENT_RECORDS_BYTES + record.len + 1);
-    bool is_known = recent_records_copy_header(&r->latest, source, &text) == 0 &&
+    bool is_known = recent_records_copy_header(&r->recent, source, &text) == 0 &&
                     record.len > text.size &&
                     memcmp(record.ptr, text.data == NULL ? "" : text.data, text.size) == 0;
     if (is_known) {
@@ -203,7 +203,7 @@ static struct slice text_of_record(struct runner *r, uint32_t source, struct mil
 }
 
 /* Only the given record comes. */
-static int take_record(struct look *x, struct slice request, struct error *e)
+static int take_record(struct inspection *x, struct slice request, struct error *e)
 {
     struct mill_cell record = cell_of_msgpack(cell_find(request, "record"));
     uint32_t source = find_source(x->options.graph, request);
@@ -231,9 +231,9 @@ void inspect_steps_begin(struct runner *r, struct slice request, inspect_steps_f
         done(context, NULL, &e);
         return;
     }
-    struct look *x = memory_zero(1, sizeof *x);
+    struct inspection *x = memory_zero(1, sizeof *x);
     double limit = number_of(request, "limit", LIMIT_DEFAULT);
-    *x = (struct look){.runner = r, .done = done, .context = context};
+    *x = (struct inspection){.runner = r, .done = done, .context = context};
     x->limit = limit >= 0 && limit <= LIMIT_MAX ? (uint32_t)limit : LIMIT_DEFAULT;
     x->options = r->now->job.options;
     buffer_init(&x->answer, LIMIT_CONTROL_ANSWER_BYTES);

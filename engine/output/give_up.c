@@ -197,7 +197,7 @@ int give_up_commit(struct give_up *g, struct error *e)
         return 0;
     }
     struct disk_entry entry;
-    int rc = disk_look(g->place->disk, g->folder, &entry, e);
+    int rc = disk_stat(g->place->disk, g->folder, &entry, e);
     rc = rc == 0 && entry.exists ? disk_sync_folder(g->place->disk, g->folder, e) : rc;
     rc = rc == 0 ? FAILPOINT_RESULT(give_up_before_write, e) : rc;
     rc = rc == 0 ? store_write(g->place->store, g->batch, true, e) : rc;

@@ -35,7 +35,7 @@ struct give_up {
     uint64_t manifests; /**< likewise; 0: nothing to do */
 };
 
-/** @param place  borrowed; as the outputs have it */
+/** @param env  borrowed; as the outputs have it */
 void give_up_begin(struct give_up *g, const struct output_env *place);
 void give_up_end(struct give_up *g);
 

@@ -243,7 +243,7 @@ int manifest_read(struct slice bytes, struct manifest *m, struct error *e)
 
 /**
  * Open an output: claim its folder, and the like.
- * @param place   borrowed until output_close, as is the graph's output
+ * @param env     borrowed until output_close, as is the graph's output
  * @param number  of the output in the store
  * @return 0; MILL_EREFUSED and what the disk says, with nothing open
  */

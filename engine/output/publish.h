@@ -38,7 +38,7 @@ struct publisher {
     atomic_bool is_stopped;
     struct publisher_item *done; /**< published, not yet in a commit; oldest first */
     struct publisher_item *done_tail;
-    uint64_t waiting; /**< manifests from header on */
+    uint64_t waiting; /**< manifests from `head` on */
 };
 
 /** Before anything of the outputs is touched. @return 0, MILL_EREFUSED: the store was rewound */
@@ -48,7 +48,7 @@ int publisher_check(const struct disk *disk, const char *data_folder, uint64_t s
 /**
  * Open the publisher of a store: finish what outputs that were removed have left, and read what
  * waits.
- * @param place    borrowed, as the outputs have it
+ * @param env      borrowed, as the outputs have it
  * @param outputs  of the job; borrowed
  * @return 0, MILL_EREFUSED when the store was rewound, MILL_ECORRUPT, MILL_EIO
  */

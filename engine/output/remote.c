@@ -235,7 +235,7 @@ static int conclude(struct remote *r, int rc, bool will_wait, struct error *e)
     return 0;
 }
 
-int remote_reach(struct remote *r, bool will_wait, struct error *e)
+int remote_connect(struct remote *r, bool will_wait, struct error *e)
 {
     return conclude(r, ensure_connected(r, e), will_wait, e);
 }
@@ -247,7 +247,7 @@ int remote_renew(struct remote *r, struct error *e)
         return conclude(r, 0, true, e);
     }
     remote_leave(r); /* a new connection finds out what is wrong */
-    int rc = remote_reach(r, true, e);
+    int rc = remote_connect(r, true, e);
     return rc == MILL_EDOWN ? 0 : rc;
 }
 

@@ -96,7 +96,7 @@ static inline bool remote_is_stopped(const struct remote *r)
 /* --- for output/remotes.h --- */
 
 /** Connect unless it is connected. @param will_wait  if the target is down, say so */
-int remote_reach(struct remote *r, bool will_wait, struct error *e);
+int remote_connect(struct remote *r, bool will_wait, struct error *e);
 /** Write the mark again. A target that is down is no error here: no rows wait for it. */
 int remote_renew(struct remote *r, struct error *e);
 /** Disconnect if it is connected. */

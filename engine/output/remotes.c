@@ -100,17 +100,17 @@ int remotes_provide(struct remotes *all, const struct output_env *place, const s
 
 /* --- work without rows --- */
 
-bool remotes_are_reached(const struct remotes *all)
+bool remotes_are_connected(const struct remotes *all)
 {
-    return all->reached_count == all->script_count;
+    return all->connected_count == all->script_count;
 }
 
-int remotes_reach(struct remotes *all, bool will_wait, struct error *e)
+int remotes_connect(struct remotes *all, bool will_wait, struct error *e)
 {
     int rc = 0;
-    while (rc == 0 && !remotes_are_reached(all)) {
-        rc = remote_reach(all->items[all->reached_count], will_wait, e);
-        all->reached_count += rc == 0 ? 1 : 0;
+    while (rc == 0 && !remotes_are_connected(all)) {
+        rc = remote_connect(all->items[all->connected_count], will_wait, e);
+        all->connected_count += rc == 0 ? 1 : 0;
     }
     return rc;
 }

@@ -19,7 +19,7 @@ struct remotes {
     uint32_t count;
     uint32_t capacity;
     uint32_t script_count;
-    _Atomic uint32_t reached_count; /**< of the script's */
+    _Atomic uint32_t connected_count; /**< of the script's */
     const atomic_bool *is_stopped;
     struct arena arena; /**< the graphs of the substitutes */
 };
@@ -37,9 +37,9 @@ struct output *remotes_find(const struct remotes *all, const struct manifest *m)
 
 /** Each target of the script has accepted the job. No epoch begins before that: so a mistake in an
  *  address leaves no rows behind, and a mark is judged against the store as it was. @thread any */
-bool remotes_are_reached(const struct remotes *all);
-/** Connect to those that are left. @return as remote_reach. @thread publishing */
-int remotes_reach(struct remotes *all, bool will_wait, struct error *e);
+bool remotes_are_connected(const struct remotes *all);
+/** Connect to those that are left. @return as remote_connect. @thread publishing */
+int remotes_connect(struct remotes *all, bool will_wait, struct error *e);
 /** A target's mark does not let this store go on. Nothing is being published. */
 bool remotes_are_refused(const struct remotes *all);
 

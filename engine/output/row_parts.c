@@ -13,7 +13,7 @@ struct row_parts row_parts_read(struct slice row, bool is_keyed)
         return parts;
     }
     uint32_t count = 0;
-    size_t at = msgpack_array_head(row.data, row.size, &count);
+    size_t at = msgpack_array_header(row.data, row.size, &count);
     parts.key = cell_of_scalar(msgpack_next(row, &at));
     parts.value = cell_of_scalar(msgpack_next(row, &at));
     if (count > 2) {

@@ -30,7 +30,7 @@
 #define BACKLOG         128
 #define KEEPALIVE_S     60
 #define TOKEN_WAIT_MS   10000
-#define TOKEN_LOOK_MS   1000
+#define TOKEN_POLL_MS   1000
 #define TOKEN_BYTES_MAX 256
 #define FILES_KEPT      512 /* descriptors for the store (256), inputs, outputs and logs */
 
@@ -308,7 +308,7 @@ int listen_start(struct receiver *base, const struct stream_protocol *protocol, 
     uv_timer_init(base->all->options.loop, &l->token_timer);
     l->token_timer.data = l;
     if (l->set.admit != NULL) {
-        uv_timer_start(&l->token_timer, on_token_timer, TOKEN_LOOK_MS, TOKEN_LOOK_MS);
+        uv_timer_start(&l->token_timer, on_token_timer, TOKEN_POLL_MS, TOKEN_POLL_MS);
     }
     return 0;
 }

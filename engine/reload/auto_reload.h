@@ -1,6 +1,6 @@
 /*
  * `tidemill run --watch`: when the script that runs, or a module of it, is saved, it is reloaded.
- * What changes, and why a script was not taken, is logged; then the one of before goes on.
+ * What changes, and why a script was not taken, is logged; then the previous one goes on.
  *
  * @thread the coordinator
  */

@@ -82,7 +82,7 @@ void candidate_take_records(struct candidate *b, struct runner *r)
     for (uint32_t i = 0; i < r->now->job.graph->source_count; i++) {
         struct buffer text;
         buffer_init(&text, 2 * RECENT_RECORDS_BYTES);
-        if (recent_records_copy(&r->latest, i, &text) == 0 && text.size > 0) {
+        if (recent_records_copy(&r->recent, i, &text) == 0 && text.size > 0) {
             struct slice *batch = memory_zero(1, sizeof *batch);
             *batch = buffer_slice(&text);
             b->records[i] = (struct job_queue){batch, 1};

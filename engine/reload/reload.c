@@ -20,7 +20,7 @@
 #include "start/versions.h"
 
 #define MSGPACK_TRUE         0xc3
-#define FIRST_COMMIT_LOOK_US 10000
+#define FIRST_COMMIT_POLL_US 10000
 #define TEXT_BYTES_MAX       ((size_t)64 << 10)
 
 struct reload {
@@ -36,7 +36,7 @@ struct reload {
     struct job_queue *records; /* by source: what the script is tried on */
     const struct graph_source *running[LIMIT_SOURCES_MAX]; /* by source; NULL: it is new */
     bool is_check;
-    bool is_accepted;              /* by the cluster: the script of before cannot go on */
+    bool is_accepted;              /* by the cluster: the previous script cannot go on */
     bool is_tested;                /* its own tests run first */
     int (*step)(struct reload *x); /* what the other thread does */
     struct error error;
@@ -105,7 +105,7 @@ static void end(struct reload *x, const struct error *e)
 static void on_handed_over(void *context, const struct error *e)
 {
     struct reload *x = context;
-    recent_records_clear(&x->runner->latest); /* both scripts have noted records of their sources */
+    recent_records_clear(&x->runner->recent); /* both scripts have noted records of their sources */
     if (x->is_accepted) {
         agreement_swapped(x->runner->agreement, e);
     }
@@ -315,7 +315,7 @@ static void on_prepared(void *context)
 static int wait_a_little(struct reload *x)
 {
     (void)x;
-    usleep(FIRST_COMMIT_LOOK_US);
+    usleep(FIRST_COMMIT_POLL_US);
     return 0;
 }
 
@@ -360,7 +360,8 @@ static void on_comparable(void *context)
     if (!goes_on(x)) {
         return;
     }
-    if (x->runner->now->job.changes.has_graph && publishing_cannot_reach(&x->runner->publishing)) {
+    if (x->runner->now->job.changes.has_graph &&
+        publishing_cannot_connect(&x->runner->publishing)) {
         error_set(&x->error, MILL_EREFUSED,
                   "the running script has not started, because an output's target is down; stop "
                   "the job, and start it again");

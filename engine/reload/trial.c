@@ -98,7 +98,7 @@ static int open_run(struct trial *t, const struct job_options *o, const struct j
     }
     options.graph = &t->graph;
     options.queues = records;
-    options.latest = NULL;
+    options.recent = NULL;
     options.share = NULL;
     options.committer = NULL;
     options.exchange_ops = NULL;

@@ -52,7 +52,7 @@ struct watcher {
 
 /* --- what files look like --- */
 
-static struct stamp look_at(const char *path)
+static struct stamp stamp_of_path(const char *path)
 {
     struct stat s;
     if (stat(path, &s) != 0) {
@@ -83,7 +83,7 @@ static bool check_files(struct watcher *w)
     bool has_changed = false;
     for (uint32_t i = 0; i < w->count; i++) {
         struct watched *f = &w->files[i];
-        struct stamp now = look_at(f->path);
+        struct stamp now = stamp_of_path(f->path);
         has_changed = has_changed || !is_same(&now, &f->now);
         f->now = now;
     }

@@ -47,7 +47,7 @@ static inline bool handover_has_failed(const struct handover *h)
  * one is about to take over. Then it still belongs to the caller */
 int handover_offer(struct handover *h, struct script_run *next, handover_fn ended, void *context,
                    struct error *e);
-/** No epoch runs, and nothing is being published. If the new script cannot begin, the one of before
+/** No epoch runs, and nothing is being published. If the new script cannot begin, the previous one
  *  goes on. @return 0; or an error: neither can */
 int handover_begin(struct handover *h, struct error *e);
 /** The epoch on probation is committed. */
@@ -56,7 +56,7 @@ void handover_end(struct handover *h);
 /** The new script is on probation, and cannot go on. */
 void handover_fail(struct handover *h, const struct error *e);
 /** It has failed: go back when its workers are quiet. @return 1: done; 0: they are not; or why the
- *  script of before cannot go on, either */
+ *  previous script cannot go on, either */
 int handover_go_back(struct handover *h, struct error *e);
 
 /** The job ends: nobody takes over any more. @param e  what who offered the script hears */

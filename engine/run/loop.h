@@ -43,5 +43,5 @@ void loop_hear_signals(struct loop *l);
 void loop_notify(struct loop *l);
 /** Call `work`. It must have ended since the last time. */
 void loop_run_in_background(struct loop *l);
-/** Call `woken` at a time of clock_elapsed_us, and not at the one of before. */
+/** Call `woken` at a time of clock_elapsed_us, in place of the time that was set. */
 void loop_wake_at(struct loop *l, int64_t at_us);

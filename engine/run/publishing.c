@@ -48,7 +48,7 @@ static void run(void *context)
     struct publishing *p = context;
     struct remotes *remotes = &p->job->publisher.remotes;
     error_clear(&p->error);
-    int rc = p->is_reaching ? remotes_reach(remotes, !p->is_held, &p->error) : publish_all(p);
+    int rc = p->is_connecting ? remotes_connect(remotes, !p->is_held, &p->error) : publish_all(p);
     if (rc >= 0) {
         p->down_waits = 0;
         error_clear(&p->error);
@@ -66,7 +66,8 @@ static void advise(struct publishing *p)
     struct error *e = &p->error;
     bool is_about_rows = e->code == MILL_EFAILED || e->code == MILL_ECORRUPT ||
                          e->code == MILL_ENOENT || e->code == MILL_EREJECTED;
-    if (!is_about_rows || publishing_is_reaching(p) || publisher_waiting(&p->job->publisher) == 0) {
+    if (!is_about_rows || publishing_is_connecting(p) ||
+        publisher_waiting(&p->job->publisher) == 0) {
         return;
     }
     uint64_t epoch = publisher_oldest(&p->job->publisher);
@@ -115,7 +116,7 @@ static bool try_again(struct publishing *p)
         uv_timer_start(&p->timer, on_retry, BACKOFF_DISK_FULL_MS, 0);
         return true;
     }
-    if (e->code == MILL_EFAILED && !publishing_is_reaching(p) && ++p->failures < ATTEMPTS_MAX) {
+    if (e->code == MILL_EFAILED && !publishing_is_connecting(p) && ++p->failures < ATTEMPTS_MAX) {
         uint32_t doublings = 2 * (p->failures - 1); /* each wait is four times as long */
         uint32_t wait_ms = backoff_ms(FIRST_WAIT_MS, LONG_WAIT_MS, doublings, backoff_random());
         log_warn("epoch %" PRIu64 ": %s; trying again", publisher_oldest(&p->job->publisher),
@@ -134,7 +135,7 @@ static bool try_again(struct publishing *p)
 static void on_published(void *context)
 {
     struct publishing *p = context;
-    p->is_running = p->is_reaching = false;
+    p->is_running = p->is_connecting = false;
     if (p->is_over && !error_is_fatal(p->error.code)) {
         return;
     }
@@ -147,22 +148,22 @@ static void on_published(void *context)
     }
 }
 
-bool publishing_is_reaching(const struct publishing *p)
+bool publishing_is_connecting(const struct publishing *p)
 {
     bool is_open = p->job != NULL && p->job->publisher_open;
-    return p->is_reaching || (is_open && !remotes_are_reached(&p->job->publisher.remotes));
+    return p->is_connecting || (is_open && !remotes_are_connected(&p->job->publisher.remotes));
 }
 
-bool publishing_cannot_reach(const struct publishing *p)
+bool publishing_cannot_connect(const struct publishing *p)
 {
-    return publishing_is_reaching(p) && uv_is_active((const uv_handle_t *)&p->timer);
+    return publishing_is_connecting(p) && uv_is_active((const uv_handle_t *)&p->timer);
 }
 
 /* @return 0: there is work now; UINT64_MAX: none is in sight */
 static uint64_t ms_until_work(struct publishing *p)
 {
     struct publisher *publisher = &p->job->publisher;
-    if (publishing_is_reaching(p) || (!p->is_held && publisher_waiting(publisher) > 0)) {
+    if (publishing_is_connecting(p) || (!p->is_held && publisher_waiting(publisher) > 0)) {
         return 0;
     }
     int64_t due_us = remotes_due_us(&publisher->remotes);
@@ -187,7 +188,7 @@ void publishing_start(struct publishing *p)
         return;
     }
     p->is_running = true;
-    p->is_reaching = publishing_is_reaching(p);
+    p->is_connecting = publishing_is_connecting(p);
     atomic_store(&p->must_pause, false);
     background_run(p->loop, run, on_published, p);
 }

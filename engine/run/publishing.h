@@ -29,7 +29,7 @@ struct publishing {
     uv_timer_t timer;       /**< a failure: try again */
     uv_timer_t renewal;     /**< the mark of a remote target is due */
     bool is_running;        /**< on the other thread */
-    bool is_reaching;       /**< ...and it connects to remote targets */
+    bool is_connecting;     /**< ...and it connects to remote targets */
     atomic_bool must_pause; /**< set: it calls `published` after one manifest, and then goes on */
     bool is_over;           /**< set: nothing is begun any more; what runs ends by itself */
     bool is_held;           /**< no rows go out: the script is on probation */
@@ -45,9 +45,9 @@ void publishing_init(struct publishing *p);
 void publishing_start(struct publishing *p);
 /** A remote target has not accepted the script yet, so no epoch may begin. publishing_start
  * connects. */
-bool publishing_is_reaching(const struct publishing *p);
+bool publishing_is_connecting(const struct publishing *p);
 /** ...and it was down at the last attempt; the next one has not begun. */
-bool publishing_cannot_reach(const struct publishing *p);
+bool publishing_cannot_connect(const struct publishing *p);
 /** Publish what another script has from now on. Nothing is being published.
  *  @param is_held  begin when this is called again */
 void publishing_follow(struct publishing *p, struct job *job, bool is_held);

@@ -52,7 +52,7 @@ static bool must_wait(struct runner *r)
 {
     bool is_paused = r->is_paused && !agreement_is_draining(r->agreement);
     bool is_held = is_behind(r) || (is_paused && !r->ending.stop_wanted);
-    return r->lacks_assignment || publishing_is_reaching(&r->publishing) ||
+    return r->lacks_assignment || publishing_is_connecting(&r->publishing) ||
            (is_held && !handover_is_on_probation(&r->handover));
 }
 
@@ -245,7 +245,7 @@ static void on_idle(void *context, enum driver_end why)
     finish(r, why == DRIVER_FINISHED ? RUNNER_FINISHED : RUNNER_STOPPED);
 }
 
-/* The script that took over has failed: the one of before goes on, when no task runs. */
+/* The script that took over has failed: the previous one goes on, when no task runs. */
 static void go_back(struct runner *r)
 {
     struct error e;
@@ -435,7 +435,7 @@ int runner_open(struct runner *r, const struct runner_options *options, struct e
     int64_t now_us = clock_elapsed_us();
     *r = (struct runner){.options = *options, .begun_us = now_us, .gave_back_us = now_us};
     r->now = memory_zero(1, sizeof *r->now);
-    recent_records_init(&r->latest);
+    recent_records_init(&r->recent);
     trials_init(&r->trials);
     open_loop(r);
     int rc = options->data_folder == NULL
@@ -447,7 +447,7 @@ int runner_open(struct runner *r, const struct runner_options *options, struct e
     }
     struct driver_callbacks callbacks = runner_callbacks(r);
     struct job_options job = options->job;
-    job.latest = job.once || job.capture ? NULL : &r->latest;
+    job.recent = job.once || job.capture ? NULL : &r->recent;
     struct source_wakeup wakeup = {notify, r};
     rc = rc == 0 ? cluster_open(&r->cluster, &r->data, &job, wakeup, e) : rc;
     if (rc == 0) {
@@ -551,7 +551,7 @@ void runner_close(struct runner *r)
     memory_free(r->now);
     r->now = NULL;
     cluster_close(r->cluster);
-    recent_records_deinit(&r->latest);
+    recent_records_deinit(&r->recent);
     pthread_mutex_destroy(&r->trials.lock);
     data_folder_close(&r->data);
 }

@@ -2,11 +2,10 @@
  * The runner: a job from its start to its end, with one libuv loop on the coordinator's thread. It
  * is what the epochs ask for time and threads (epoch/driver.h), and what hears of signals.
  *
- *     runner.c       one epoch after the other, signals
- *     runner_run.c   runs the loop, and closes everything in order
+ *     runner.c       runs one epoch after the other, handles signals, closes everything in order
  *     script_run.c   the job with its epochs
  *     ending.c       how a job ends
- *     handover.c    another script takes over
+ *     handover.c     another script takes over
  *     loop.c         the event loop
  *     publishing.c   what was committed goes out while epochs run
  *     events.c       the functions of job:on
@@ -52,7 +51,7 @@ struct runner_options {
 struct runner {
     struct runner_options options;
     struct data_folder data;
-    struct recent_records latest; /**< records, for trying out a script */
+    struct recent_records recent; /**< records, for trying out a script */
     struct script_run *now;       /**< the script that runs */
     struct cluster *cluster;      /**< NULL: the job runs alone */
     struct agreement *agreement;  /**< likewise */

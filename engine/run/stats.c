@@ -40,7 +40,7 @@ static void add_loops(struct host_loop *sum, const struct host_loop *part, uint3
 }
 
 /* No task may be out. */
-static void look_at_code(struct stats *s, const struct driver *d)
+static void check_code(struct stats *s, const struct driver *d)
 {
     struct host *hosts[LIMIT_WORKERS_MAX];
     uint32_t count = pool_hosts(&d->pool, hosts);
@@ -73,7 +73,7 @@ void stats_add(struct stats *s, const struct driver *d, const struct epoch_repor
     s->epochs++;
     /* The first who asks a busy job should learn something, too. */
     if (s->wants_code || (s->epochs == FIRST_CODE_CHECK && !d->job->options.capture)) {
-        look_at_code(s, d);
+        check_code(s, d);
     }
 }
 
@@ -283,7 +283,7 @@ static void pack_partition(const struct job *job, const struct watermark_partiti
                            int64_t max_delay_ms, struct buffer *b)
 {
     OWNED char *name = stats_name_partition(job, p);
-    bool has_time = p->place != PARTITION_WAITS && p->seen_ms != WATERMARK_NONE;
+    bool has_time = p->progress != PARTITION_WAITS && p->seen_ms != WATERMARK_NONE;
     mill_pack_map(b, 2);
     pack_text(b, "partition", name);
     pack_number(b, "watermark", has_time ? (double)(p->seen_ms - max_delay_ms) : 0);
@@ -311,7 +311,7 @@ void stats_pack(struct stats *s, const struct driver *d, struct buffer *into)
 {
     s->wants_code = true;
     if (d->pool.out == 0 && !driver_is_in_background(d) && s->epochs > 0) {
-        look_at_code(s, d);
+        check_code(s, d);
     }
     stats_pack_figures(s, d, into);
 }

@@ -100,8 +100,8 @@ const char *status_held_by(const struct runner *r)
         return "it waits for its cluster";
     }
     if (r->waits_to_begin) {
-        return publishing_is_reaching(&r->publishing) ? "an output's target has not answered yet"
-                                                      : "outputs are behind";
+        return publishing_is_connecting(&r->publishing) ? "an output's target has not answered yet"
+                                                        : "outputs are behind";
     }
     if (r->now->driver.status == DRIVER_WAITS_FOR_SPACE) {
         return "the disk is full";
@@ -255,7 +255,7 @@ void status_describe_end(struct runner *r, struct error *e)
                   " rows are not published yet. The next start publishes them",
                   r->now->driver.last.number, publisher_waiting_rows(&r->now->job.publisher));
     } else if (r->ending.end == RUNNER_STOPPED && r->now->job.options.once &&
-               publishing_is_reaching(&r->publishing)) {
+               publishing_is_connecting(&r->publishing)) {
         error_set(e, MILL_ESTOPPED, "stopped before it read any input. Start again to continue");
     } else if (r->ending.end == RUNNER_STOPPED && r->now->job.options.once) {
         OWNED char *rest = describe_rest(count(r));

@@ -160,7 +160,7 @@ static struct batch_source *check_source(lua_State *L, int upvalue)
 static int push_pair(lua_State *L, struct slice row)
 {
     uint32_t count = 0;
-    size_t at = msgpack_array_head(row.data, row.size, &count);
+    size_t at = msgpack_array_header(row.data, row.size, &count);
     bool good = at > 0 && count <= 3;
     for (uint32_t i = 0; i < count && good; i++) {
         size_t used = 0;

@@ -252,7 +252,7 @@ static int run_text(struct host *h, struct source_piece *piece, struct error *e)
 }
 
 /* What was read is whole records. Those of a stream cannot be cut. */
-static void note_latest(struct host *h, const struct source_piece *piece)
+static void note_recent(struct host *h, const struct source_piece *piece)
 {
     uint32_t source = h->position.source;
     const struct mill_records *r = h->chunk.records[source];
@@ -261,7 +261,7 @@ static void note_latest(struct host *h, const struct source_piece *piece)
     head_size = head_size < text.size ? head_size : text.size;
     text = (struct slice){text.data + head_size, text.size - head_size};
     if (!piece->is_stream || text.size <= RECENT_RECORDS_BYTES) {
-        recent_records_note(h->options.latest, source, text);
+        recent_records_note(h->options.recent, source, text);
     }
 }
 
@@ -367,8 +367,8 @@ static int run_messages(struct host *h, const struct source_piece *piece, struct
     if (r != NULL) {
         print_notice(h, r->decoder);
     }
-    if (h->options.latest != NULL) {
-        recent_records_note_messages(h->options.latest, h->position.source, piece->messages);
+    if (h->options.recent != NULL) {
+        recent_records_note_messages(h->options.recent, h->position.source, piece->messages);
     }
     return rc;
 }
@@ -396,9 +396,9 @@ static int give_header(struct host *h, struct source_reader *reader, uint64_t st
         rc = reader->ops->head(reader, LIMIT_HEADER_BYTES, &head, e);
         (void)d->ops->head(d, head);
     }
-    if (rc == 0 && h->options.latest != NULL) {
+    if (rc == 0 && h->options.recent != NULL) {
         head.size = d->head_size < head.size ? d->head_size : head.size;
-        recent_records_note_header(h->options.latest, h->position.source, head);
+        recent_records_note_header(h->options.recent, h->position.source, head);
     }
     if (rc == 0 && start > 0 && d->header_mark != NULL) {
         rc = reader->ops->later_header(reader, d->header_mark, &later, e);
@@ -422,8 +422,8 @@ static int run_piece(struct host *h, struct source_piece *piece, struct error *e
         return run_values(h, piece, e);
     }
     int rc = run_text(h, piece, e);
-    if (h->options.latest != NULL) {
-        note_latest(h, piece);
+    if (h->options.recent != NULL) {
+        note_recent(h, piece);
     }
     return rc;
 }

@@ -387,7 +387,7 @@ int dead_letter_of_slot(struct host *h, uint32_t stage, uint32_t slot, const cha
 {
     struct table *t = &h->stages[stage].table;
     const struct keyset_key *key = &t->keys.keys[slot];
-    uint32_t head = t->panes == TABLE_KEYS ? 0 : PANE_HEAD_BYTES;
+    uint32_t head = t->panes == TABLE_KEYS ? 0 : PANE_HEADER_BYTES;
     t->shared.slots[slot].kind = MILL_EMPTY;
     return dead_letter_of_key(h, stage, (struct slice){key->bytes + head, key->size - head},
                               message, e);

@@ -65,7 +65,7 @@ struct host_options {
     uint32_t back_count;
     struct side_tables *sides;              /**< borrowed; NULL: their rows are not looked up */
     struct dead_letter_space *dead_letters; /**< borrowed; NULL: there may be any number */
-    struct recent_records *latest;          /**< borrowed; NULL: nobody wants the recent records */
+    struct recent_records *recent;          /**< borrowed; NULL: nobody wants the recent records */
     const char *spill_folder;
     bool jit_off;
     bool trace;   /**< record what LuaJIT compiles, for host_trace_report */
@@ -100,8 +100,8 @@ struct host_epoch {
 
 /** A segment in the Lua state: functions in the registry. */
 struct host_segment {
-    int function;          /**< LUA_NOREF: the segment runs in C */
-    int checked;           /**< its format that can skip an element; LUA_NOREF until first needed */
+    int function; /**< LUA_NOREF: the segment runs in C */
+    int checked;  /**< its variant that can skip an element; LUA_NOREF until first needed */
     uint32_t *known_slots; /**< counts words in C: their slots by word number; or NULL */
 };
 

@@ -334,10 +334,10 @@ static void read_window(lua_State *L, struct arena *arena, struct graph_stage *s
 }
 
 /* What summarize{} has: a list of {name=, kind=}. */
-static const struct summary_form *read_summary(lua_State *L, struct arena *arena)
+static const struct summary_schema *read_summary(lua_State *L, struct arena *arena)
 {
     OWNED_BUFFER bytes = {.max = SIZE_MAX / 2};
-    struct summary_form *form = arena_alloc(arena, sizeof *form);
+    struct summary_schema *form = arena_alloc(arena, sizeof *form);
     struct summary_part *parts = arena_alloc(arena, LIMIT_SUMMARY_PARTS_MAX * sizeof *parts);
     lua_getfield(L, -1, "summary");
     for (int i = 1; i <= (int)lua_objlen(L, -1); i++) {
@@ -350,7 +350,7 @@ static const struct summary_form *read_summary(lua_State *L, struct arena *arena
     }
     lua_pop(L, 1);
     struct slice copy = {arena_copy(arena, bytes.data, bytes.size), bytes.size};
-    bool is_read = summary_read_form(copy, parts, form);
+    bool is_read = summary_read_schema(copy, parts, form);
     check(is_read);
     return form;
 }

@@ -246,7 +246,7 @@ static bool is_beyond(const struct watch *w, int64_t now_us, int64_t used_us, in
     return used_us - w->used_us > deadline_us + more_us || now_us - w->since_us > wait_us + more_us;
 }
 
-static void look_at(struct watch *w, int64_t now_us)
+static void check_watch(struct watch *w, int64_t now_us)
 {
     if (atomic_load_explicit(&w->state, memory_order_acquire) == WATCH_IDLE) {
         w->since_us = now_us;
@@ -275,14 +275,14 @@ static void look_at(struct watch *w, int64_t now_us)
     }
 }
 
-static void look_at_all(int64_t now_us)
+static void check_watches(int64_t now_us)
 {
     int64_t pause_us = now_us - dog.checked_us;
     int64_t lost_us = pause_us > PAUSE_US ? pause_us - PAUSE_US : 0;
     dog.checked_us = now_us;
     for (struct watch *w = dog.watches; w != NULL; w = w->next) {
         w->since_us += lost_us;
-        look_at(w, now_us);
+        check_watch(w, now_us);
     }
     if (dog.stopping_one != NULL) {
         tick(dog.stopping_one);
@@ -366,7 +366,7 @@ static void *run(void *unused)
             sleep_while_idle();
         }
         wait_for_next_check();
-        look_at_all(clock_elapsed_us());
+        check_watches(clock_elapsed_us());
     }
     pthread_mutex_unlock(&dog.lock);
     return NULL;

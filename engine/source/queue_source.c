@@ -43,7 +43,7 @@ static int next(struct source_reader *base, struct source_piece *piece, struct e
     r->batch = NULL;
     struct slice bytes = batch->bytes;
     uint32_t count = 0;
-    size_t head = batch->is_text ? 0 : msgpack_array_head(bytes.data, bytes.size, &count);
+    size_t head = batch->is_text ? 0 : msgpack_array_header(bytes.data, bytes.size, &count);
     if (head == 0 && !batch->is_text) {
         return error_set(e, MILL_ECORRUPT, "a queue's batch is damaged");
     }

@@ -12,7 +12,7 @@ static int each_value(struct slice value, element_fn fn, void *context, struct e
 {
     static const struct mill_cell nothing = {.kind = MILL_NUMBER, .len = 1, .num = 1};
     uint32_t count = 0;
-    size_t at = msgpack_map_head(value.data, value.size, &count);
+    size_t at = msgpack_map_header(value.data, value.size, &count);
     bool is_empty = value.size == 1 && (uint8_t)value.data[0] == 0x90; /* as Lua writes it */
     if (at == 0 && !is_empty) {
         return shard_damaged_window(e);
@@ -31,7 +31,7 @@ static int each_value(struct slice value, element_fn fn, void *context, struct e
 static int give_entry(struct slice entry, element_fn fn, void *context, struct error *e)
 {
     uint32_t count = 0;
-    size_t at = msgpack_array_head(entry.data, entry.size, &count);
+    size_t at = msgpack_array_header(entry.data, entry.size, &count);
     if (at == 0 || (count != FIELDS_PLAIN && count != FIELDS_MAX)) {
         return shard_damaged_window(e);
     }
@@ -53,7 +53,7 @@ static int give_entry(struct slice entry, element_fn fn, void *context, struct e
 static int each_entry(struct slice value, element_fn fn, void *context, struct error *e)
 {
     uint32_t count = 0;
-    size_t at = msgpack_array_head(value.data, value.size, &count);
+    size_t at = msgpack_array_header(value.data, value.size, &count);
     int rc = at > 0 ? 0 : shard_damaged_window(e);
     for (uint32_t i = 0; i < count && rc == 0; i++) {
         struct slice entry = msgpack_next(value, &at);

@@ -39,7 +39,7 @@
 #define CLOSING_BYTES_MAX ((size_t)(8 * MIB)) /* in memory; then runs on disk */
 #define PART_BYTES        (64 * KIB)          /* of list() in the store; one value may be larger */
 #define DELTA_BYTES       MIB                 /* of changes, after which their size is checked */
-#define KEY_BYTES_MAX     (ELEMENT_KEY_BYTES_MAX + DEADLINE_KEY_HEAD_BYTES)
+#define KEY_BYTES_MAX     (ELEMENT_KEY_BYTES_MAX + DEADLINE_KEY_HEADER_BYTES)
 
 struct element_run {
     struct stage_chunk *c;
@@ -81,7 +81,7 @@ static void append(struct buffer *b, const void *bytes, size_t size)
 
 static struct slice owner_key(const struct element_run *w)
 {
-    return (struct slice){w->owner.data + PANE_HEAD_BYTES, w->owner.size - PANE_HEAD_BYTES};
+    return (struct slice){w->owner.data + PANE_HEADER_BYTES, w->owner.size - PANE_HEADER_BYTES};
 }
 
 static bool is_owner(const struct element_run *w, const struct shuffle_entry *entry)
@@ -92,20 +92,20 @@ static bool is_owner(const struct element_run *w, const struct shuffle_entry *en
 
 static void set_owner(struct element_run *w, int64_t time_ms, uint16_t group, struct slice part)
 {
-    char head[PANE_HEAD_BYTES];
-    pane_head_put(head, (uint64_t)time_ms, group);
+    char header[PANE_HEADER_BYTES];
+    pane_header_put(header, (uint64_t)time_ms, group);
     buffer_clear(&w->owner);
-    append(&w->owner, head, sizeof head);
+    append(&w->owner, header, sizeof header);
     append(&w->owner, part.data, part.size);
 }
 
 static void set_owner_of_entry(struct element_run *w, const struct shuffle_entry *entry)
 {
-    struct slice rest = {entry->key + PANE_HEAD_BYTES, entry->key_size - PANE_HEAD_BYTES};
+    struct slice rest = {entry->key + PANE_HEADER_BYTES, entry->key_size - PANE_HEADER_BYTES};
     size_t size = key_part_size(rest);
     check(size > 0);
     buffer_clear(&w->owner);
-    append(&w->owner, entry->key, PANE_HEAD_BYTES + size);
+    append(&w->owner, entry->key, PANE_HEADER_BYTES + size);
 }
 
 /* --- what an element adds to windows that close --- */
@@ -113,10 +113,10 @@ static void set_owner_of_entry(struct element_run *w, const struct shuffle_entry
 static int add_closing(struct element_run *w, int64_t end_ms, struct slice element,
                        const struct mill_cell *value, struct error *e)
 {
-    char head[PANE_HEAD_BYTES];
-    pane_head_put(head, (uint64_t)end_ms, pane_head_group(w->owner.data));
+    char header[PANE_HEADER_BYTES];
+    pane_header_put(header, (uint64_t)end_ms, pane_header_group(w->owner.data));
     buffer_clear(&w->key);
-    append(&w->key, head, sizeof head);
+    append(&w->key, header, sizeof header);
     append(&w->key, owner_key(w).data, owner_key(w).size);
     append(&w->key, element.data, element.size);
     struct shuffle_entry entry = {
@@ -136,7 +136,7 @@ static int contribute(struct element_run *w, struct slice element, const struct 
                       struct error *e)
 {
     const struct window_shape *s = w->shape;
-    int64_t pane_ms = (int64_t)pane_head_time(w->owner.data);
+    int64_t pane_ms = (int64_t)pane_header_time(w->owner.data);
     int64_t last = window_last(s, pane_ms);
     int rc = 0;
     for (int64_t start = window_first(s, pane_ms); start <= last && rc == 0; start += s->slide_ms) {
@@ -163,11 +163,11 @@ static int contribute_old(void *context, struct slice element, const struct mill
  */
 static void begin_stored_key(struct element_run *w)
 {
-    char head[DEADLINE_KEY_HEAD_BYTES];
-    store_element_head(head, w->c->task->operator_number, pane_head_group(w->owner.data),
-                       pane_head_time(w->owner.data));
+    char header[DEADLINE_KEY_HEADER_BYTES];
+    store_element_header(header, w->c->task->operator_number, pane_header_group(w->owner.data),
+                         pane_header_time(w->owner.data));
     buffer_clear(&w->key);
-    append(&w->key, head, sizeof head);
+    append(&w->key, header, sizeof header);
     append(&w->key, owner_key(w).data, owner_key(w).size);
 }
 
@@ -233,7 +233,8 @@ static int contribute_stored(struct element_run *w, struct slice key, struct sli
     static const struct mill_cell one = {.kind = MILL_NUMBER, .len = 1, .num = 1};
     int64_t pane_ms = (int64_t)bytes_get_u64(key.data + 4);
     uint16_t group = bytes_get_u16(key.data + 12);
-    struct slice rest = {key.data + DEADLINE_KEY_HEAD_BYTES, key.size - DEADLINE_KEY_HEAD_BYTES};
+    struct slice rest = {key.data + DEADLINE_KEY_HEADER_BYTES,
+                         key.size - DEADLINE_KEY_HEADER_BYTES};
     if ((group & STORE_ELEMENT_GROUP) == 0) {
         buffer_clear(&w->key);
         key_add_as_part(&w->key, rest);
@@ -255,7 +256,7 @@ static int contribute_stored(struct element_run *w, struct slice key, struct sli
 static int contribute_all_stored(struct element_run *w, struct error *e)
 {
     const struct stage_task *t = w->c->task;
-    if ((int64_t)pane_head_time(w->owner.data) > t->stored_until_ms) {
+    if ((int64_t)pane_header_time(w->owner.data) > t->stored_until_ms) {
         return 0;
     }
     struct arena *arena = &w->c->h->arena;
@@ -278,14 +279,14 @@ static int contribute_all_stored(struct element_run *w, struct error *e)
 static int contribute_old_stored(struct element_run *w, struct error *e)
 {
     const struct stage_task *t = w->c->task;
-    if ((int64_t)pane_head_time(w->owner.data) > t->stored_until_ms) {
+    if ((int64_t)pane_header_time(w->owner.data) > t->stored_until_ms) {
         return 0;
     }
-    char head[DEADLINE_KEY_HEAD_BYTES];
-    store_deadline_head(head, t->operator_number, pane_head_group(w->owner.data),
-                        pane_head_time(w->owner.data));
+    char header[DEADLINE_KEY_HEADER_BYTES];
+    store_deadline_header(header, t->operator_number, pane_header_group(w->owner.data),
+                          pane_header_time(w->owner.data));
     buffer_clear(&w->key);
-    append(&w->key, head, sizeof head);
+    append(&w->key, header, sizeof header);
     int rc = key_of_part(owner_key(w), &w->key);
     check(rc == 0);
     OWNED_BUFFER value = {.max = LIMIT_STATE_VALUE_BYTES_MAX + KIB};
@@ -324,7 +325,7 @@ static int read_touched(void *context, struct merge *m, struct error *e)
     while (rc == 1) {
         rc = is_owner(w, entry) ? 0 : begin_touched(w, entry, e);
         struct slice element = {entry->key + w->owner.size, entry->key_size - w->owner.size};
-        bool is_needed = (int64_t)pane_head_time(entry->key) >= w->needed_from;
+        bool is_needed = (int64_t)pane_header_time(entry->key) >= w->needed_from;
         uint64_t time_ms = w->is_list ? bytes_get_u64(element.data) : entry->origin;
         w->last_ms = time_ms > w->last_ms ? time_ms : w->last_ms;
         rc = rc == 0 && is_needed ? keep(w, element, &entry->cell, e) : rc;
@@ -341,7 +342,7 @@ static int read_touched(void *context, struct merge *m, struct error *e)
 static int take_stored(void *context, struct slice key, struct slice value, struct error *e)
 {
     struct element_run *w = context;
-    if (key.size <= DEADLINE_KEY_HEAD_BYTES) {
+    if (key.size <= DEADLINE_KEY_HEADER_BYTES) {
         return shard_damaged_window(e);
     }
     int rc = w->updates ? 0 : contribute_stored(w, key, value, e);
@@ -358,7 +359,7 @@ static int scan_closing(struct element_run *w, struct error *e)
 }
 
 /* Whether the values of an entry have the present format. Those of a part came in one epoch. */
-static int look_at_form(void *context, struct slice key, struct slice value, struct error *e)
+static int check_version(void *context, struct slice key, struct slice value, struct error *e)
 {
     const struct element_run *w = context;
     bool is_part = (bytes_get_u16(key.data + 12) & STORE_ELEMENT_GROUP) != 0;
@@ -381,7 +382,7 @@ static struct mill_group *begin_window(struct element_run *w, const struct shuff
     int rc = key_of_part(owner_key(w), key);
     check(rc == 0);
     struct mill_group *g = stage_chunk_add_group(w->c, key->data, (uint32_t)key->size);
-    stage_chunk_set_window(w->c, g, (int64_t)pane_head_time(entry->key));
+    stage_chunk_set_window(w->c, g, (int64_t)pane_header_time(entry->key));
     return g;
 }
 
@@ -470,7 +471,7 @@ static int run(struct stage_chunk *c, struct error *e)
     buffer_init(&w.part, PART_BYTES + LIMIT_RECORD_BYTES_MAX + KIB);
     shuffle_init(&w.closing, c->h->options.spill_folder, CLOSING_BYTES_MAX);
     struct migration migration;
-    int rc = migration_begin(&migration, c, look_at_form, &w, e);
+    int rc = migration_begin(&migration, c, check_version, &w, e);
     migration_end(&migration);
     rc = rc == 0 ? idle_keys_begin(&w.idle, c, true, e) : rc;
     w.delta_bytes = store_batch_bytes(shard_changes(c->task));

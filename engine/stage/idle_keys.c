@@ -68,14 +68,14 @@ static int write_entries(void *context, struct merge *m, struct error *e)
     struct idle_keys *k = context;
     const struct stage_task *t = k->c->task;
     const struct shuffle_entry *entry = NULL;
-    char head[IDLE_KEY_HEAD_BYTES];
+    char header[IDLE_KEY_HEADER_BYTES];
     int rc = 0;
     k->checked = store_batch_bytes(shard_changes(t));
     while (rc == 0 && (rc = merge_next(m, &entry, e)) == 1) {
         struct slice key = {entry->key + sizeof(uint64_t), entry->key_size - sizeof(uint64_t)};
-        store_idle_head(head, t->operator_number, t->shard, bytes_get_u64(entry->key));
+        store_idle_header(header, t->operator_number, t->shard, bytes_get_u64(entry->key));
         store_batch_put(shard_changes(t), STORE_STATE,
-                        stage_chunk_key(k->c, (struct slice){head, sizeof head}, key),
+                        stage_chunk_key(k->c, (struct slice){header, sizeof header}, key),
                         (struct slice){"", 0});
         rc = check_changes(k, CHECKED_EVERY, e);
     }
@@ -118,10 +118,10 @@ int idle_keys_lookup(struct idle_keys *k, uint32_t count, struct error *e)
 static int remove_elements(const struct idle_keys *k, struct slice key, struct error *e)
 {
     const struct stage_task *t = k->c->task;
-    char head[DEADLINE_KEY_HEAD_BYTES];
-    OWNED_BUFFER from = {.max = DEADLINE_KEY_HEAD_BYTES + 3 * LIMIT_KEY_BYTES_MAX};
-    store_element_head(head, t->operator_number, key_group_of(hash_key(key.data, key.size)), 0);
-    int rc = buffer_append(&from, head, sizeof head);
+    char header[DEADLINE_KEY_HEADER_BYTES];
+    OWNED_BUFFER from = {.max = DEADLINE_KEY_HEADER_BYTES + 3 * LIMIT_KEY_BYTES_MAX};
+    store_element_header(header, t->operator_number, key_group_of(hash_key(key.data, key.size)), 0);
+    int rc = buffer_append(&from, header, sizeof header);
     key_add_as_part(&from, key);
     OWNED_ITERATOR *i =
         store_iterate(t->store, STORE_STATE, buffer_slice(&from), (struct slice){"", 0});
@@ -143,13 +143,13 @@ static int forget(const struct idle_keys *k, struct slice key, struct error *e)
     return k->has_elements ? remove_elements(k, key, e) : 0;
 }
 
-static int look_at(struct idle_keys *k, struct slice entry, struct error *e)
+static int check_entry(struct idle_keys *k, struct slice entry, struct error *e)
 {
-    if (entry.size <= IDLE_KEY_HEAD_BYTES) {
+    if (entry.size <= IDLE_KEY_HEADER_BYTES) {
         return damaged(e);
     }
-    uint64_t time_ms = bytes_get_u64(entry.data + STATE_KEY_HEAD_BYTES);
-    struct slice key = {entry.data + IDLE_KEY_HEAD_BYTES, entry.size - IDLE_KEY_HEAD_BYTES};
+    uint64_t time_ms = bytes_get_u64(entry.data + STATE_KEY_HEADER_BYTES);
+    struct slice key = {entry.data + IDLE_KEY_HEADER_BYTES, entry.size - IDLE_KEY_HEADER_BYTES};
     struct note n;
     k->lookup.keys[0] = stage_chunk_state_key(k->c, key);
     int rc = idle_keys_lookup(k, 1, e);
@@ -167,22 +167,22 @@ static int look_at(struct idle_keys *k, struct slice entry, struct error *e)
 
 static struct store_iterator *iterate(const struct stage_task *t, uint32_t shard, uint64_t since_ms)
 {
-    char from[IDLE_KEY_HEAD_BYTES];
-    char to[IDLE_KEY_HEAD_BYTES];
-    store_idle_head(from, t->operator_number, shard, 0);
-    store_idle_head(to, t->operator_number, shard, since_ms);
+    char from[IDLE_KEY_HEADER_BYTES];
+    char to[IDLE_KEY_HEADER_BYTES];
+    store_idle_header(from, t->operator_number, shard, 0);
+    store_idle_header(to, t->operator_number, shard, since_ms);
     return store_iterate(t->store, STORE_STATE, (struct slice){from, sizeof from},
                          (struct slice){to, sizeof to});
 }
 
-static int look_at_all(struct idle_keys *k, struct error *e)
+static int check_entries(struct idle_keys *k, struct error *e)
 {
     OWNED_ITERATOR *i = iterate(k->c->task, k->c->task->shard, k->since_ms);
     struct slice entry;
     struct slice value;
     int rc = 0;
     while (rc == 0 && (rc = store_next(i, &entry, &value, e)) == 1) {
-        rc = look_at(k, entry, e);
+        rc = check_entry(k, entry, e);
         rc = rc == 0 ? check_changes(k, CHECKED_EVERY, e) : rc;
     }
     return rc;
@@ -214,8 +214,8 @@ static int start_key(void *context, struct slice entry, struct slice value, stru
 {
     struct starting *s = context;
     int64_t now_ms = s->k->c->task->idle_ms;
-    struct slice rest = {entry.data + DEADLINE_KEY_HEAD_BYTES,
-                         entry.size - DEADLINE_KEY_HEAD_BYTES};
+    struct slice rest = {entry.data + DEADLINE_KEY_HEADER_BYTES,
+                         entry.size - DEADLINE_KEY_HEADER_BYTES};
     bool is_element = (bytes_get_u16(entry.data + 12) & STORE_ELEMENT_GROUP) != 0;
     (void)value;
     if (now_ms < 0) {
@@ -254,16 +254,16 @@ static int begin(struct idle_keys *k, struct error *e)
 {
     const struct stage_task *t = k->c->task;
     uint8_t by = k->c->stage->event_count > 0 ? 2 : 1;
-    char at[STATE_KEY_HEAD_BYTES];
+    char at[STATE_KEY_HEADER_BYTES];
     OWNED_BUFFER found = {.max = KIB};
-    store_state_head(at, t->operator_number, (uint16_t)(STORE_IDLE_GROUP | t->shard));
+    store_state_header(at, t->operator_number, (uint16_t)(STORE_IDLE_GROUP | t->shard));
     int rc = store_get(t->store, STORE_STATE, (struct slice){at, sizeof at}, &found, e);
     if (rc != 0 && rc != MILL_ENOENT) {
         return rc;
     }
     k->is_trusted = k->is_on && rc == 0 && found.size == 1 && (uint8_t)found.data[0] == by;
     if (k->is_trusted) {
-        return look_at_all(k, e);
+        return check_entries(k, e);
     }
     if (!k->is_on && rc == 0) {
         store_batch_remove(shard_changes(t), STORE_STATE, (struct slice){at, sizeof at});

@@ -27,8 +27,8 @@
 #include "stage/state_scan.h"
 #include "state/keys.h"
 
-#define MOVES_BYTES_MAX  ((size_t)(8 * MIB)) /* in memory; then runs on disk */
-#define VALUE_HEAD_BYTES 8
+#define MOVES_BYTES_MAX    ((size_t)(8 * MIB)) /* in memory; then runs on disk */
+#define VALUE_HEADER_BYTES 8
 
 enum input { LEAVES, ENTERS };
 
@@ -69,7 +69,8 @@ static int take_part(void *context, struct slice key, struct slice value, struct
     struct inverse_run *w = context;
     int64_t time_ms = (int64_t)bytes_get_u64(key.data + 4);
     bool leaves = time_ms <= w->from_ms;
-    struct slice user = {key.data + DEADLINE_KEY_HEAD_BYTES, key.size - DEADLINE_KEY_HEAD_BYTES};
+    struct slice user = {key.data + DEADLINE_KEY_HEADER_BYTES,
+                         key.size - DEADLINE_KEY_HEADER_BYTES};
     struct reader in;
     reader_init(&in, value.data, value.size);
     int rc = 0;
@@ -101,12 +102,13 @@ static int take_lost(void *context, struct slice key, struct slice value, struct
 {
     struct inverse_run *w = context;
     int64_t time_ms = (int64_t)bytes_get_u64(key.data + 4);
-    struct slice user = {key.data + DEADLINE_KEY_HEAD_BYTES, key.size - DEADLINE_KEY_HEAD_BYTES};
+    struct slice user = {key.data + DEADLINE_KEY_HEADER_BYTES,
+                         key.size - DEADLINE_KEY_HEADER_BYTES};
     OWNED_BUFFER since = {.max = KIB};
     int rc =
         store_get(w->c->task->store, STORE_STATE, stage_chunk_due_key(w->c, user, 0), &since, e);
     arena_reset(&w->c->h->arena);
-    if (rc != 0 || since.size != VALUE_HEAD_BYTES) {
+    if (rc != 0 || since.size != VALUE_HEADER_BYTES) {
         return rc == MILL_ENOENT ? 0 : rc != 0 ? rc : shard_damaged_window(e);
     }
     return time_ms > (int64_t)bytes_get_u64(since.data) ? take_part(w, key, value, e) : 0;
@@ -188,7 +190,7 @@ static int read_records(void *context, struct merge *m, struct error *e)
 static void lose_value(struct inverse_run *w, const struct mill_group *g)
 {
     struct slice key = {g->key, g->key_len};
-    char since[VALUE_HEAD_BYTES];
+    char since[VALUE_HEADER_BYTES];
     bytes_put_u64(since, (uint64_t)g->start_ms);
     store_batch_remove(shard_changes(w->c->task), STORE_STATE, stage_chunk_state_key(w->c, key));
     store_batch_put(shard_changes(w->c->task), STORE_STATE, stage_chunk_due_key(w->c, key, 0),
@@ -231,13 +233,13 @@ static int flush(struct inverse_run *w, struct error *e)
 static int set_value(struct inverse_run *w, struct mill_group *g, struct slice value,
                      struct error *e)
 {
-    if (value.size <= VALUE_HEAD_BYTES) {
+    if (value.size <= VALUE_HEADER_BYTES) {
         return error_set(e, MILL_ECORRUPT, "a window's value in the store is damaged");
     }
-    size_t size = value.size - VALUE_HEAD_BYTES;
+    size_t size = value.size - VALUE_HEADER_BYTES;
     g->start_ms = (double)bytes_get_u64(value.data);
     g->state = cell_of_msgpack(
-        (struct slice){arena_copy(&w->c->h->arena, value.data + VALUE_HEAD_BYTES, size), size});
+        (struct slice){arena_copy(&w->c->h->arena, value.data + VALUE_HEADER_BYTES, size), size});
     return 0;
 }
 
@@ -323,6 +325,6 @@ static bool is_idle(const struct graph_stage *stage, const struct stage_task *t)
 
 const struct stage_ops stage_inverse = {.name = "inverse",
                                         .has_values = true,
-                                        .value_head = VALUE_HEAD_BYTES,
+                                        .value_header = VALUE_HEADER_BYTES,
                                         .run = run,
                                         .is_idle = is_idle};

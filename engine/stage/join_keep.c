@@ -9,7 +9,7 @@
 #include "state/keys.h"
 #include "state/parts.h"
 
-#define LOOSE_MAX     1024 /* bytes of records next to a head, which is written with each change */
+#define LOOSE_MAX     1024 /* bytes of records next to a header, which is written with each change */
 #define PART_MAX      (4 * MIB) /* a larger part stays as it is */
 #define CHECKED_EVERY MIB       /* bytes of changes */
 
@@ -51,7 +51,7 @@ void join_keep_forget(struct join_keep *k)
 /* Records expire by the `within` of the present script. If it is new, all are written again. */
 static void adopt_within(struct join_keep *k)
 {
-    struct join_head *h = &k->head;
+    struct join_header *h = &k->header;
     k->longer_ms = h->within_ms < 0 || k->within_ms < 0 ? 0 : k->within_ms - h->within_ms;
     h->within_ms = k->within_ms;
     if (k->longer_ms == 0) {
@@ -72,21 +72,21 @@ int join_keep_begin(struct join_keep *k, struct slice key, struct slice stored, 
     k->sides[0].count = k->sides[1].count = 0;
     k->is_changed = false;
     k->is_read = k->is_stale = 0;
-    k->head.indexed_ms = k->head.part_count = 0;
-    k->head.closed_ms = k->head.within_ms = -1;
-    k->head.loose = (struct slice){"", 0};
-    int rc = k->exists ? join_head_read(stored, &k->head, e) : 0;
+    k->header.indexed_ms = k->header.part_count = 0;
+    k->header.closed_ms = k->header.within_ms = -1;
+    k->header.loose = (struct slice){"", 0};
+    int rc = k->exists ? join_header_read(stored, &k->header, e) : 0;
     adopt_within(k);
-    k->bytes = k->head.loose.size;
-    for (uint32_t i = 0; i < k->head.part_count && rc == 0; i++) {
-        k->bytes += k->head.parts[i].size;
+    k->bytes = k->header.loose.size;
+    for (uint32_t i = 0; i < k->header.part_count && rc == 0; i++) {
+        k->bytes += k->header.parts[i].size;
     }
     return rc;
 }
 
 bool join_keep_is_due(const struct join_keep *k)
 {
-    return k->exists && (double)k->head.indexed_ms <= k->due_ms;
+    return k->exists && (double)k->header.indexed_ms <= k->due_ms;
 }
 
 /* Whether a record was there at the end of the epoch before. Inner joins do not look at a key each
@@ -94,7 +94,7 @@ bool join_keep_is_due(const struct join_keep *k)
 static bool is_open(const struct join_keep *k, double until_ms)
 {
     bool gives_lonely = k->gives_lonely[0] || k->gives_lonely[1];
-    return until_ms > k->head.closed_ms && (gives_lonely || until_ms > k->before_ms);
+    return until_ms > k->header.closed_ms && (gives_lonely || until_ms > k->before_ms);
 }
 
 static void add(struct join_keep *k, const struct join_record *r)
@@ -123,11 +123,11 @@ static int add_stored(struct join_keep *k, struct slice records, uint64_t part, 
 
 static struct slice part_key(const struct join_keep *k, uint64_t number, struct buffer *into)
 {
-    char head[PART_KEY_HEAD_BYTES];
-    store_part_head(head, k->c->task->operator_number, number,
-                    (uint16_t)key_group_of(hash_key(k->key.data, k->key.size)));
+    char header[PART_KEY_HEADER_BYTES];
+    store_part_header(header, k->c->task->operator_number, number,
+                      (uint16_t)key_group_of(hash_key(k->key.data, k->key.size)));
     buffer_clear(into);
-    int rc = buffer_append(into, head, sizeof head);
+    int rc = buffer_append(into, header, sizeof header);
     rc = rc == 0 ? buffer_append(into, k->key.data, k->key.size) : rc;
     check(rc == 0);
     return buffer_slice(into);
@@ -135,8 +135,8 @@ static struct slice part_key(const struct join_keep *k, uint64_t number, struct 
 
 static int read_part(struct join_keep *k, uint32_t i, struct error *e)
 {
-    const struct join_part *p = &k->head.parts[i];
-    OWNED_BUFFER key = {.max = PART_KEY_HEAD_BYTES + LIMIT_KEY_BYTES_MAX};
+    const struct join_part *p = &k->header.parts[i];
+    OWNED_BUFFER key = {.max = PART_KEY_HEADER_BYTES + LIMIT_KEY_BYTES_MAX};
     buffer_clear(&k->value);
     int rc = store_get(k->c->task->store, STORE_PARTS, part_key(k, p->number, &key), &k->value, e);
     if (rc == MILL_ENOENT) {
@@ -154,8 +154,8 @@ static int read_part(struct join_keep *k, uint32_t i, struct error *e)
  * at least twice as large as the next. */
 static bool is_absorbed(const struct join_keep *k, uint32_t i, size_t size)
 {
-    const struct join_part *p = &k->head.parts[i];
-    bool is_full = k->head.part_count >= JOIN_PARTS_MAX - 2;
+    const struct join_part *p = &k->header.parts[i];
+    bool is_full = k->header.part_count >= JOIN_PARTS_MAX - 2;
     return is_full || (p->size < 2 * size && p->size + size <= PART_MAX);
 }
 
@@ -163,8 +163,8 @@ static bool is_absorbed(const struct join_keep *k, uint32_t i, size_t size)
 static uint64_t find_absorbed(const struct join_keep *k, uint8_t side, size_t size)
 {
     uint64_t found = 0;
-    for (uint32_t i = k->head.part_count; i-- > 0 && size > 0;) {
-        const struct join_part *p = &k->head.parts[i];
+    for (uint32_t i = k->header.part_count; i-- > 0 && size > 0;) {
+        const struct join_part *p = &k->header.parts[i];
         if (p->side == side && !is_absorbed(k, i, size)) {
             break;
         }
@@ -184,7 +184,7 @@ static bool is_later(const struct join_keep *k, double time_ms)
 
 int join_keep_load(struct join_keep *k, const struct join_coming *coming, struct error *e)
 {
-    size_t loose = k->head.loose.size; /* some of them may go: then less is read than here */
+    size_t loose = k->header.loose.size; /* some of them may go: then less is read than here */
     bool has_part = loose + coming->kept[0] + coming->kept[1] > LOOSE_MAX;
     uint64_t absorbed = 0;
     for (uint8_t side = 0; side < 2 && has_part; side++) {
@@ -192,8 +192,8 @@ int join_keep_load(struct join_keep *k, const struct join_coming *coming, struct
     }
     bool is_tight = k->bytes + coming->bytes > LIMIT_STATE_VALUE_BYTES_MAX;
     int rc = 0;
-    for (uint32_t i = 0; i < k->head.part_count && rc == 0; i++) {
-        const struct join_part *p = &k->head.parts[i];
+    for (uint32_t i = 0; i < k->header.part_count && rc == 0; i++) {
+        const struct join_part *p = &k->header.parts[i];
         bool counts_expired = is_tight || (k->is_end && is_later(k, p->last_ms));
         bool is_needed = coming->any[1 - p->side] || p->lonely_ms <= k->due_ms ||
                          (counts_expired && !is_open(k, p->least_ms)) ||
@@ -204,7 +204,7 @@ int join_keep_load(struct join_keep *k, const struct join_coming *coming, struct
             rc = read_part(k, i, e);
         }
     }
-    return rc == 0 ? add_stored(k, k->head.loose, JOIN_LOOSE, e) : rc;
+    return rc == 0 ? add_stored(k, k->header.loose, JOIN_LOOSE, e) : rc;
 }
 
 bool join_keep_has_room(const struct join_keep *k, const struct join_record *r)
@@ -229,8 +229,8 @@ void join_keep_match(struct join_keep *k, struct join_record *r)
         k->is_changed = k->is_changed || !r->is_new;
         return;
     }
-    for (uint32_t i = 0; i < k->head.part_count; i++) {
-        k->is_stale |= k->head.parts[i].number == r->part ? (uint64_t)1 << i : 0;
+    for (uint32_t i = 0; i < k->header.part_count; i++) {
+        k->is_stale |= k->header.parts[i].number == r->part ? (uint64_t)1 << i : 0;
     }
 }
 
@@ -280,8 +280,8 @@ static size_t collect(const struct join_keep *k, struct join_part *p, uint64_t f
 
 static void remove_part(struct join_keep *k, uint32_t i)
 {
-    struct join_head *h = &k->head;
-    OWNED_BUFFER key = {.max = PART_KEY_HEAD_BYTES + LIMIT_KEY_BYTES_MAX};
+    struct join_header *h = &k->header;
+    OWNED_BUFFER key = {.max = PART_KEY_HEADER_BYTES + LIMIT_KEY_BYTES_MAX};
     store_batch_remove(changes(k), STORE_PARTS, part_key(k, h->parts[i].number, &key));
     uint64_t below = ((uint64_t)1 << i) - 1;
     k->is_read = (k->is_read & below) | (k->is_read >> 1 & ~below);
@@ -296,7 +296,7 @@ static struct join_part write_part(struct join_keep *k, struct store_batch *into
                                    uint64_t number, uint64_t from, uint64_t to)
 {
     struct join_part p = no_part(side);
-    OWNED_BUFFER key = {.max = PART_KEY_HEAD_BYTES + LIMIT_KEY_BYTES_MAX};
+    OWNED_BUFFER key = {.max = PART_KEY_HEADER_BYTES + LIMIT_KEY_BYTES_MAX};
     buffer_clear(&k->value);
     p.size = (uint32_t)collect(k, &p, from, to, &k->value);
     p.number = number;
@@ -308,8 +308,8 @@ static struct join_part write_part(struct join_keep *k, struct store_batch *into
 /* Remove parts whose records have all expired, and renew others of which something has changed. */
 static void renew_parts(struct join_keep *k)
 {
-    for (uint32_t i = k->head.part_count; i-- > 0;) {
-        struct join_part *p = &k->head.parts[i];
+    for (uint32_t i = k->header.part_count; i-- > 0;) {
+        struct join_part *p = &k->header.parts[i];
         bool is_given = p->lonely_ms <= k->due_ms;
         if (p->last_ms <= k->due_ms) {
             remove_part(k, i);
@@ -330,19 +330,19 @@ static void add_part(struct join_keep *k, uint8_t side, size_t size)
     uint64_t number = part_number(k->c->h->epoch.number, side);
     uint64_t from = JOIN_LOOSE;
     uint64_t absorbed = find_absorbed(k, side, size);
-    for (uint32_t i = k->head.part_count; i-- > 0;) {
+    for (uint32_t i = k->header.part_count; i-- > 0;) {
         bool is_one = (absorbed >> i & 1) != 0;
-        if (k->head.parts[i].side == side && (!is_one || (k->is_read >> i & 1) == 0)) {
+        if (k->header.parts[i].side == side && (!is_one || (k->is_read >> i & 1) == 0)) {
             break;
         }
         if (is_one) {
-            from = k->head.parts[i].number;
+            from = k->header.parts[i].number;
             remove_part(k, i);
         }
     }
     struct store_batch *into = k->c->task->delta->is_logged ? changes(k) : k->parts;
     struct join_part p = write_part(k, into, side, number, from, JOIN_LOOSE);
-    k->head.parts[k->head.part_count++] = p;
+    k->header.parts[k->header.part_count++] = p;
 }
 
 /* Find the time of the key's next list. @param loose  what its records in no part are */
@@ -350,24 +350,24 @@ static void set_time(struct join_keep *k, const struct join_part loose[2])
 {
     double lonely_ms = fmin(loose[0].lonely_ms, loose[1].lonely_ms);
     double last_ms = fmax(loose[0].last_ms, loose[1].last_ms);
-    for (uint32_t i = 0; i < k->head.part_count; i++) {
-        lonely_ms = fmin(lonely_ms, k->head.parts[i].lonely_ms);
-        last_ms = fmax(last_ms, k->head.parts[i].last_ms);
+    for (uint32_t i = 0; i < k->header.part_count; i++) {
+        lonely_ms = fmin(lonely_ms, k->header.parts[i].lonely_ms);
+        last_ms = fmax(last_ms, k->header.parts[i].last_ms);
     }
-    bool is_listed = k->exists && (double)k->head.indexed_ms > k->due_ms;
-    if (!is_listed || lonely_ms < (double)k->head.indexed_ms) {
+    bool is_listed = k->exists && (double)k->header.indexed_ms > k->due_ms;
+    if (!is_listed || lonely_ms < (double)k->header.indexed_ms) {
         bool is_exact = lonely_ms <= last_ms;
-        k->head.indexed_ms =
+        k->header.indexed_ms =
             join_times_add(&k->times, k->key, is_exact ? lonely_ms : last_ms, is_exact);
         k->is_changed = true;
     }
 }
 
-static void write_head(struct join_keep *k, bool has_loose)
+static void write_header(struct join_keep *k, bool has_loose)
 {
-    k->head.closed_ms = k->due_ms;
+    k->header.closed_ms = k->due_ms;
     buffer_clear(&k->value);
-    int rc = join_head_add(&k->value, &k->head);
+    int rc = join_header_add(&k->value, &k->header);
     check(rc == 0);
     for (uint8_t side = 0; side < 2 && has_loose; side++) {
         struct join_part p = no_part(side);
@@ -383,8 +383,8 @@ static void note_end(const struct join_keep *k)
 {
     int64_t *end_ms = &k->c->h->stages[k->c->task->stage].window_end;
     double least_ms = INFINITY;
-    for (uint32_t i = 0; i < k->head.part_count; i++) {
-        const struct join_part *p = &k->head.parts[i];
+    for (uint32_t i = 0; i < k->header.part_count; i++) {
+        const struct join_part *p = &k->header.parts[i];
         bool is_here = (k->is_read >> i & 1) != 0 || !is_open(k, p->last_ms);
         least_ms = is_here ? least_ms : fmin(least_ms, p->least_ms);
     }
@@ -432,13 +432,13 @@ int join_keep_end(struct join_keep *k, struct error *e)
             add_part(k, side, size[side]);
         }
     }
-    bool is_gone = k->head.part_count == 0 && size[0] + size[1] == 0;
-    if (is_gone && k->exists) {
+    bool is_removed = k->header.part_count == 0 && size[0] + size[1] == 0;
+    if (is_removed && k->exists) {
         store_batch_remove(changes(k), STORE_STATE, stage_chunk_state_key(k->c, k->key));
-    } else if (!is_gone) {
+    } else if (!is_removed) {
         set_time(k, loose);
-        if (k->is_changed || size[0] + size[1] != k->head.loose.size) {
-            write_head(k, has_loose);
+        if (k->is_changed || size[0] + size[1] != k->header.loose.size) {
+            write_header(k, has_loose);
         }
     }
     return check_changes(k, e);

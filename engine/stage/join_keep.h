@@ -51,7 +51,7 @@ struct join_keep {
     /* Of the key in hand. */
     struct slice key;
     bool exists; /**< the store has it */
-    struct join_head head;
+    struct join_header header;
     struct join_list_of_side sides[2];
     double longer_ms;  /**< by which `within` has grown since its records were written */
     size_t bytes;      /**< of its records, with those that were not read */

@@ -5,13 +5,13 @@
 #include "base/check.h"
 #include "base/ffi.h"
 
-#define FORM 2 /* the first byte of a head */
+#define FORM 2 /* the first byte of a header */
 
-#define RECORD_HEAD_BYTES 21
-#define HEAD_BYTES        26
-#define PART_BYTES        41
-#define IS_RIGHT          1
-#define IS_MATCHED        2
+#define RECORD_HEADER_BYTES 21
+#define HEADER_BYTES        26
+#define PART_BYTES          41
+#define IS_RIGHT            1
+#define IS_MATCHED          2
 
 static int damaged(struct error *e)
 {
@@ -57,7 +57,7 @@ void mill_join_begin(struct buffer *value, double time_ms, double until_ms)
 
 size_t join_record_size(const struct join_record *r)
 {
-    return RECORD_HEAD_BYTES + r->value.size;
+    return RECORD_HEADER_BYTES + r->value.size;
 }
 
 int join_record_add(struct buffer *b, const struct join_record *r)
@@ -69,7 +69,7 @@ int join_record_add(struct buffer *b, const struct join_record *r)
     at[0] = (char)((r->side == 1 ? IS_RIGHT : 0) | (r->is_matched ? IS_MATCHED : 0));
     bytes_put_u32(at + 1, (uint32_t)r->value.size);
     put_times(at + 5, r->time_ms, r->until_ms);
-    memcpy(at + RECORD_HEAD_BYTES, r->value.data, r->value.size);
+    memcpy(at + RECORD_HEADER_BYTES, r->value.data, r->value.size);
     b->size += join_record_size(r);
     return 0;
 }
@@ -81,18 +81,18 @@ int join_record_next(struct slice records, size_t *at, struct join_record *r, st
     }
     const char *from = records.data + *at;
     size_t left = records.size - *at;
-    if (left < RECORD_HEAD_BYTES || left - RECORD_HEAD_BYTES < bytes_get_u32(from + 1)) {
+    if (left < RECORD_HEADER_BYTES || left - RECORD_HEADER_BYTES < bytes_get_u32(from + 1)) {
         return damaged(e);
     }
     *r = (struct join_record){
         .time_ms = get_double(from + 5),
         .until_ms = get_double(from + 13),
-        .value = {from + RECORD_HEAD_BYTES, bytes_get_u32(from + 1)},
+        .value = {from + RECORD_HEADER_BYTES, bytes_get_u32(from + 1)},
         .part = JOIN_LOOSE,
         .side = (from[0] & IS_RIGHT) != 0,
         .is_matched = (from[0] & IS_MATCHED) != 0,
     };
-    *at += RECORD_HEAD_BYTES + r->value.size;
+    *at += RECORD_HEADER_BYTES + r->value.size;
     return 1;
 }
 
@@ -120,11 +120,11 @@ static struct join_part get_part(const char *at)
     };
 }
 
-int join_head_read(struct slice value, struct join_head *h, struct error *e)
+int join_header_read(struct slice value, struct join_header *h, struct error *e)
 {
-    bool is_head = value.size >= HEAD_BYTES && value.data[0] == FORM;
-    uint32_t count = is_head ? (uint8_t)value.data[17] : UINT32_MAX;
-    if (count > JOIN_PARTS_MAX || value.size - HEAD_BYTES < (size_t)count * PART_BYTES) {
+    bool is_header = value.size >= HEADER_BYTES && value.data[0] == FORM;
+    uint32_t count = is_header ? (uint8_t)value.data[17] : UINT32_MAX;
+    if (count > JOIN_PARTS_MAX || value.size - HEADER_BYTES < (size_t)count * PART_BYTES) {
         return damaged(e);
     }
     h->indexed_ms = bytes_get_u64(value.data + 1);
@@ -132,23 +132,23 @@ int join_head_read(struct slice value, struct join_head *h, struct error *e)
     h->within_ms = get_double(value.data + 18);
     h->part_count = count;
     for (uint32_t i = 0; i < count; i++) {
-        h->parts[i] = get_part(value.data + HEAD_BYTES + (size_t)i * PART_BYTES);
+        h->parts[i] = get_part(value.data + HEADER_BYTES + (size_t)i * PART_BYTES);
     }
-    size_t size = HEAD_BYTES + (size_t)count * PART_BYTES;
+    size_t size = HEADER_BYTES + (size_t)count * PART_BYTES;
     h->loose = (struct slice){value.data + size, value.size - size};
     return 0;
 }
 
-int join_head_add(struct buffer *b, const struct join_head *h)
+int join_header_add(struct buffer *b, const struct join_header *h)
 {
-    char bytes[HEAD_BYTES + JOIN_PARTS_MAX * PART_BYTES];
+    char bytes[HEADER_BYTES + JOIN_PARTS_MAX * PART_BYTES];
     bytes[0] = FORM;
     bytes_put_u64(bytes + 1, h->indexed_ms);
     put_double(bytes + 9, h->closed_ms);
     bytes[17] = (char)h->part_count;
     put_double(bytes + 18, h->within_ms);
     for (uint32_t i = 0; i < h->part_count; i++) {
-        put_part(bytes + HEAD_BYTES + (size_t)i * PART_BYTES, &h->parts[i]);
+        put_part(bytes + HEADER_BYTES + (size_t)i * PART_BYTES, &h->parts[i]);
     }
-    return buffer_append(b, bytes, HEAD_BYTES + (size_t)h->part_count * PART_BYTES);
+    return buffer_append(b, bytes, HEADER_BYTES + (size_t)h->part_count * PART_BYTES);
 }

@@ -2,11 +2,11 @@
  * What the store has of a key of a join in event time: the records that may still meet others, of
  * both sides, as the bytes that they came as.
  *
- *     head    when to look at the key again, a list of its parts, and its newest records while they
+ *     header  when to look at the key again, a list of its parts, and its newest records while they
  *             are small (`loose`)
  *     part    in STORE_PARTS: records of one side. A key that gets records in many epochs has
- * several: an epoch writes the new ones, and those of a smaller part before them. So a record is
- * written a few times, however many its key has
+ *             several: an epoch writes the new ones, and those of a smaller part before them. So a
+ *             record is written a few times, however many its key has
  *
  * A record is: flags u8 (side, matched), size u32, time f64, until f64, msgpack.
  */
@@ -47,7 +47,7 @@ struct join_part {
     double lonely_ms; /**< the least of those that must be given if they meet none; or infinite */
 };
 
-struct join_head {
+struct join_header {
     uint64_t indexed_ms; /**< when to look at the key: stage/join_times.h */
     double closed_ms;    /**< records until then are gone, though a part may still have them */
     double within_ms;    /**< that the `until` of its records were made with; below 0: none */
@@ -68,6 +68,7 @@ int join_record_add(struct buffer *b, const struct join_record *r)
 int join_record_next(struct slice records, size_t *at, struct join_record *r, struct error *e);
 
 /** @return 0, MILL_ECORRUPT */
-int join_head_read(struct slice value, struct join_head *h, struct error *e);
-/** Append the head without its loose records, which follow. @return 0, or MILL_ELIMIT */
-int join_head_add(struct buffer *b, const struct join_head *h) __attribute__((warn_unused_result));
+int join_header_read(struct slice value, struct join_header *h, struct error *e);
+/** Append the header without its loose records, which follow. @return 0, or MILL_ELIMIT */
+int join_header_add(struct buffer *b, const struct join_header *h)
+    __attribute__((warn_unused_result));

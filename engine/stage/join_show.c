@@ -42,12 +42,12 @@ static int add_records(struct side sides[2], struct slice records, double closed
 static int add_part(struct side sides[2], const struct stage_shown *shown,
                     const struct join_part *part, double closed_ms)
 {
-    OWNED_BUFFER key = {.max = PART_KEY_HEAD_BYTES + LIMIT_KEY_BYTES_MAX};
+    OWNED_BUFFER key = {.max = PART_KEY_HEADER_BYTES + LIMIT_KEY_BYTES_MAX};
     OWNED_BUFFER records = {.max = LIMIT_STATE_VALUE_BYTES_MAX * 3};
-    char head[PART_KEY_HEAD_BYTES];
-    store_part_head(head, shown->operator_number, part->number,
-                    (uint16_t)key_group_of(hash_key(shown->key.data, shown->key.size)));
-    int rc = buffer_append(&key, head, sizeof head);
+    char header[PART_KEY_HEADER_BYTES];
+    store_part_header(header, shown->operator_number, part->number,
+                      (uint16_t)key_group_of(hash_key(shown->key.data, shown->key.size)));
+    int rc = buffer_append(&key, header, sizeof header);
     rc = rc == 0 ? buffer_append(&key, shown->key.data, shown->key.size) : rc;
     rc = rc == 0 ? store_get(shown->store, STORE_PARTS, buffer_slice(&key), &records, NULL) : rc;
     return rc == 0 ? add_records(sides, buffer_slice(&records), closed_ms) : rc;
@@ -55,8 +55,8 @@ static int add_part(struct side sides[2], const struct stage_shown *shown,
 
 static int add_head(struct side sides[2], const struct stage_shown *shown)
 {
-    struct join_head h;
-    int rc = join_head_read(shown->value, &h, NULL);
+    struct join_header h;
+    int rc = join_header_read(shown->value, &h, NULL);
     for (uint32_t i = 0; rc == 0 && i < h.part_count; i++) {
         rc = add_part(sides, shown, &h.parts[i], h.closed_ms);
     }

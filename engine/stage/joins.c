@@ -190,13 +190,13 @@ static int flush(struct joins *w, struct error *e)
     struct stage_chunk *c = w->c;
     for (uint32_t i = 0; i < w->key_count; i++) {
         struct slice key = w->keys[i].key;
-        char head[STATE_KEY_HEAD_BYTES];
-        store_state_head(head, c->task->operator_number,
-                         key_group_of(hash_key(key.data, key.size)));
-        char *full = arena_alloc(&w->arena, sizeof head + key.size);
-        memcpy(full, head, sizeof head);
-        memcpy(full + sizeof head, key.data, key.size);
-        w->lookup.keys[i] = (struct slice){full, sizeof head + key.size};
+        char header[STATE_KEY_HEADER_BYTES];
+        store_state_header(header, c->task->operator_number,
+                           key_group_of(hash_key(key.data, key.size)));
+        char *full = arena_alloc(&w->arena, sizeof header + key.size);
+        memcpy(full, header, sizeof header);
+        memcpy(full + sizeof header, key.data, key.size);
+        w->lookup.keys[i] = (struct slice){full, sizeof header + key.size};
     }
     int rc = state_lookup_run(&w->lookup, c->task->store, w->key_count, e);
     for (uint32_t i = 0; i < w->key_count && rc == 0; i++) {

@@ -22,7 +22,7 @@ struct position {
 static int read_position(struct store *store, uint16_t number, uint32_t shard, struct buffer *bytes,
                          struct position *p, struct error *e)
 {
-    char key[STATE_KEY_HEAD_BYTES];
+    char key[STATE_KEY_HEADER_BYTES];
     store_migration_key(key, number, shard);
     buffer_clear(bytes);
     *p = (struct position){0};
@@ -56,7 +56,7 @@ static void write_place(const struct migration *s)
     rc = rc == 0 ? bytes_add_u64(&bytes, s->failed) : rc;
     rc = rc == 0 ? bytes_add_string(&bytes, s->next.data, s->next.size) : rc;
     check(rc == 0);
-    char key[STATE_KEY_HEAD_BYTES];
+    char key[STATE_KEY_HEADER_BYTES];
     store_migration_key(key, t->operator_number, t->shard);
     store_batch_put(shard_changes(t), STORE_STATE, (struct slice){key, sizeof key},
                     buffer_slice(&bytes));
@@ -65,26 +65,26 @@ static void write_place(const struct migration *s)
 /* --- going through a shard --- */
 
 /* The entries that have states: by key, or of windows by time. */
-static void set_bounds(const struct stage_chunk *c, char from[DEADLINE_KEY_HEAD_BYTES],
-                       char to[DEADLINE_KEY_HEAD_BYTES], size_t *size)
+static void set_bounds(const struct stage_chunk *c, char from[DEADLINE_KEY_HEADER_BYTES],
+                       char to[DEADLINE_KEY_HEADER_BYTES], size_t *size)
 {
     uint16_t number = c->task->operator_number;
     uint16_t group = first_group_of_shard(c->task->shard);
     if (c->stage->has_windows && c->stage->window.kind != WINDOW_SESSION) {
-        store_deadline_head(from, number, group, 0);
-        store_deadline_head(to, number, group, UINT64_MAX);
+        store_deadline_header(from, number, group, 0);
+        store_deadline_header(to, number, group, UINT64_MAX);
         *size = DEADLINE_TIME_END;
     } else {
-        store_state_head(from, number, group);
-        store_state_head(to, number, first_group_of_shard(c->task->shard + 1));
-        *size = STATE_KEY_HEAD_BYTES;
+        store_state_header(from, number, group);
+        store_state_header(to, number, first_group_of_shard(c->task->shard + 1));
+        *size = STATE_KEY_HEADER_BYTES;
     }
 }
 
 static struct store_iterator *iterate(const struct migration *s)
 {
-    char from[DEADLINE_KEY_HEAD_BYTES];
-    char to[DEADLINE_KEY_HEAD_BYTES];
+    char from[DEADLINE_KEY_HEADER_BYTES];
+    char to[DEADLINE_KEY_HEADER_BYTES];
     size_t size = 0;
     set_bounds(s->chunk, from, to, &size);
     struct slice first = {from, size};
@@ -168,7 +168,7 @@ static uint32_t groups_done(const struct position *p, uint32_t shard)
     if (p->is_over) {
         return all;
     }
-    bool is_by_key = p->next.size > STATE_KEY_HEAD_BYTES &&
+    bool is_by_key = p->next.size > STATE_KEY_HEADER_BYTES &&
                      (bytes_get_u16(p->next.data) & STORE_DEADLINE_OPERATOR) == 0;
     return is_by_key ? bytes_get_u16(p->next.data + 2) - first_group_of_shard(shard) : 0;
 }

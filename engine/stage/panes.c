@@ -60,7 +60,8 @@ static uint64_t count_pane(struct counting *c, int64_t pane_ms, struct slice key
 /* The user's key in the key of a pane, or of an element in it. */
 static bool find_key(struct slice key, struct buffer *user)
 {
-    struct slice rest = {key.data + DEADLINE_KEY_HEAD_BYTES, key.size - DEADLINE_KEY_HEAD_BYTES};
+    struct slice rest = {key.data + DEADLINE_KEY_HEADER_BYTES,
+                         key.size - DEADLINE_KEY_HEADER_BYTES};
     buffer_clear(user);
     if ((bytes_get_u16(key.data + 12) & STORE_ELEMENT_GROUP) == 0) {
         return buffer_append(user, rest.data, rest.size) == 0;
@@ -74,7 +75,7 @@ static int add_pane(void *context, struct slice key, struct slice value, struct 
     struct counting *c = context;
     (void)value;
     (void)e;
-    if (key.size > DEADLINE_KEY_HEAD_BYTES && find_key(key, &c->user)) {
+    if (key.size > DEADLINE_KEY_HEADER_BYTES && find_key(key, &c->user)) {
         struct slice user = {c->user.data, c->user.size};
         c->count += count_pane(c, (int64_t)bytes_get_u64(key.data + 4), user);
     }

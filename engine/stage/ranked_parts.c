@@ -46,7 +46,7 @@ static int collect(const struct stage_chunk *c, const struct mill_group *g, stru
         const struct mill_cell *part = &c->h->chunk.cells[g->first + i];
         struct slice bytes = {part->ptr, part->len};
         uint32_t count = 0;
-        size_t at = msgpack_array_head(bytes.data, bytes.size, &count);
+        size_t at = msgpack_array_header(bytes.data, bytes.size, &count);
         for (uint32_t k = 0; k < count; k++) {
             items->list =
                 memory_room(items->list, items->count, &items->capacity, sizeof *items->list);

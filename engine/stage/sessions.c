@@ -75,7 +75,7 @@ static int add_migrating(void *context, struct slice entry, struct slice value, 
 {
     struct session_run *w = context;
     (void)value;
-    return shard_mark(&w->due, entry, STATE_KEY_HEAD_BYTES, STORED_KEY, e);
+    return shard_mark(&w->due, entry, STATE_KEY_HEADER_BYTES, STORED_KEY, e);
 }
 
 /* Entries before this time have come in this epoch. 0: none has. */

@@ -15,11 +15,11 @@
 
 bool set_parts_find_key(const struct stage_chunk *c, struct slice entry, struct slice *key)
 {
-    if ((bytes_get_u16(entry.data + DEADLINE_KEY_HEAD_BYTES - 2) & STORE_ELEMENT_GROUP) == 0) {
+    if ((bytes_get_u16(entry.data + DEADLINE_KEY_HEADER_BYTES - 2) & STORE_ELEMENT_GROUP) == 0) {
         return false;
     }
-    struct slice rest = {entry.data + DEADLINE_KEY_HEAD_BYTES,
-                         entry.size - DEADLINE_KEY_HEAD_BYTES};
+    struct slice rest = {entry.data + DEADLINE_KEY_HEADER_BYTES,
+                         entry.size - DEADLINE_KEY_HEADER_BYTES};
     rest.size = key_part_size(rest);
     buffer_clear(&c->h->key);
     int rc = rest.size == 0 ? MILL_ECORRUPT : key_of_part(rest, &c->h->key);
@@ -30,12 +30,12 @@ bool set_parts_find_key(const struct stage_chunk *c, struct slice entry, struct 
 static void write_key(const struct stage_chunk *c, const struct mill_group *g, uint32_t number,
                       struct buffer *key)
 {
-    char head[DEADLINE_KEY_HEAD_BYTES];
+    char header[DEADLINE_KEY_HEADER_BYTES];
     struct slice own = stage_group_key(g);
-    store_element_head(head, c->task->operator_number, key_group_of(hash_key(own.data, own.size)),
-                       (uint64_t)g->start_ms);
+    store_element_header(header, c->task->operator_number,
+                         key_group_of(hash_key(own.data, own.size)), (uint64_t)g->start_ms);
     buffer_clear(key);
-    int rc = buffer_append(key, head, sizeof head);
+    int rc = buffer_append(key, header, sizeof header);
     key_add_as_part(key, own);
     rc = rc == 0 ? bytes_add_u32(key, number) : rc;
     check(rc == 0);
@@ -127,7 +127,7 @@ static int take_in(struct stage_chunk *c, const struct mill_group *g, uint32_t n
 }
 
 /* The number of the next part is in the columns of all `distinct`, which have no other value. */
-static uint32_t next_number(const struct summary_form *form, const struct summary *s)
+static uint32_t next_number(const struct summary_schema *form, const struct summary *s)
 {
     double number = 0;
     for (uint32_t i = 0; i < form->count; i++) {
@@ -138,7 +138,7 @@ static uint32_t next_number(const struct summary_form *form, const struct summar
     return (uint32_t)number;
 }
 
-static void set_next_number(const struct summary_form *form, struct summary *s, uint32_t number)
+static void set_next_number(const struct summary_schema *form, struct summary *s, uint32_t number)
 {
     for (uint32_t i = 0; i < form->count; i++) {
         if (form->parts[i].kind == SUMMARY_DISTINCT) {
@@ -159,7 +159,7 @@ static struct mill_cell cell_of(const struct stage_chunk *c, struct summary *s)
 int set_parts_take(struct stage_chunk *c, const struct mill_group *g, struct mill_cell *kept,
                    struct error *e)
 {
-    const struct summary_form *form = c->stage->summary;
+    const struct summary_schema *form = c->stage->summary;
     struct summary s = {0};
     if (form == NULL || kept->kind != MILL_PACKED || kept->len <= SET_BYTES) {
         return 0;
@@ -191,7 +191,7 @@ int set_parts_take(struct stage_chunk *c, const struct mill_group *g, struct mil
 /* Add the elements of a part to a set. */
 static int add_part(struct stage_chunk *c, struct slice part, struct buffer *set, struct error *e)
 {
-    const struct summary_form *form = c->stage->summary;
+    const struct summary_schema *form = c->stage->summary;
     OWNED_BUFFER adopted = {.max = SIZE_MAX / 2};
     struct summary s;
     if (summary_adopt(form, &part, &adopted) != 0 || !summary_read(form, part, &s)) {
@@ -227,7 +227,7 @@ static int take_all(struct stage_chunk *c, const struct mill_group *g, struct bu
 int set_parts_return(struct stage_chunk *c, const struct mill_group *g, struct mill_cell *stored,
                      struct error *e)
 {
-    const struct summary_form *form = c->stage->summary;
+    const struct summary_schema *form = c->stage->summary;
     if (form == NULL || form->width == 0 || stored->kind != MILL_PACKED) {
         return 0;
     }

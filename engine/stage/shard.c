@@ -50,10 +50,10 @@ static struct store_iterator *iterate_due(const struct stage_task *t, uint32_t s
                                           uint64_t from_ms, uint64_t end_ms)
 {
     uint16_t first_group = first_group_of_shard(shard);
-    char from[DEADLINE_KEY_HEAD_BYTES];
-    char to[DEADLINE_KEY_HEAD_BYTES];
-    store_deadline_head(from, t->operator_number, first_group, from_ms);
-    store_deadline_head(to, t->operator_number, first_group, end_ms);
+    char from[DEADLINE_KEY_HEADER_BYTES];
+    char to[DEADLINE_KEY_HEADER_BYTES];
+    store_deadline_header(from, t->operator_number, first_group, from_ms);
+    store_deadline_header(to, t->operator_number, first_group, end_ms);
     return store_iterate(t->store, STORE_STATE, (struct slice){from, DEADLINE_TIME_END},
                          (struct slice){to, DEADLINE_TIME_END});
 }
@@ -115,7 +115,7 @@ static int mark_due(void *context, struct slice entry, struct slice value, struc
 {
     const struct marking *m = context;
     (void)value;
-    int rc = shard_mark(m->own, entry, DEADLINE_KEY_HEAD_BYTES, m->what, e);
+    int rc = shard_mark(m->own, entry, DEADLINE_KEY_HEADER_BYTES, m->what, e);
     if (rc == 0) {
         store_batch_remove(m->changes, STORE_STATE, entry);
     }

@@ -63,17 +63,17 @@ static int add_told(struct stage_chunk *c, struct merge *m, const struct shuffle
                     struct error *e)
 {
     struct mill_group *g = stage_chunk_add_group(c, (*entry)->key, (*entry)->key_size);
-    bool is_gone = false;
+    bool is_removed = false;
     int rc = 1;
     while (rc == 1 && g->key_len == (*entry)->key_size &&
            memcmp(g->key, (*entry)->key, g->key_len) == 0) {
         c->cell_count = g->first;
         stage_chunk_add_cell(c, &(*entry)->cell, true);
-        is_gone = shard_is_mark(*entry);
+        is_removed = shard_is_mark(*entry);
         rc = merge_next(m, entry, e);
     }
     g->count = 1;
-    if (is_gone) {
+    if (is_removed) {
         c->cell_count = g->first;
         c->group_count--;
     }
@@ -84,11 +84,11 @@ static int add_stored(struct stage_chunk *c, const struct state_scan *scan, stru
 {
     struct slice state = scan->value;
     uint16_t old = 0;
-    if (state.size <= WITH_STATE_HEAD_BYTES) {
+    if (state.size <= WITH_STATE_HEADER_BYTES) {
         return error_set(e, MILL_ECORRUPT, "a state of map_with_state is damaged");
     }
-    state.data += WITH_STATE_HEAD_BYTES;
-    state.size -= WITH_STATE_HEAD_BYTES;
+    state.data += WITH_STATE_HEADER_BYTES;
+    state.size -= WITH_STATE_HEADER_BYTES;
     int rc = stage_chunk_take_version(c, &state, &old, e);
     if (rc == 0) {
         struct mill_group *g = stage_chunk_add_group(c, scan->key.data, (uint32_t)scan->key.size);

@@ -12,7 +12,7 @@
 #include "script/host.h"
 
 /** In a state of map_with_state, what stands before it: with_state.c. */
-#define WITH_STATE_HEAD_BYTES 16
+#define WITH_STATE_HEADER_BYTES 16
 
 #define SNAPSHOTS_NONE UINT32_MAX
 /** The stage that shows the states of another one, or SNAPSHOTS_NONE. */

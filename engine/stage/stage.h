@@ -89,10 +89,10 @@ struct stage_shown {
 
 /** A kind of stage. */
 struct stage_ops {
-    const char *name;    /**< in the plan */
-    bool visits_keys;    /**< calls its function for each key with state in each epoch */
-    bool has_values;     /**< the store has one msgpack value for each key of STATE, after... */
-    uint32_t value_head; /**< ...so many bytes of the stage's own */
+    const char *name;      /**< in the plan */
+    bool visits_keys;      /**< calls its function for each key with state in each epoch */
+    bool has_values;       /**< the store has one msgpack value for each key of STATE, after... */
+    uint32_t value_header; /**< ...so many bytes of the stage's own */
 
     /** The index of the stage whose state it reads. NULL: only its own, if it has any */
     uint32_t (*state_owner)(const struct graph_stage *stage);

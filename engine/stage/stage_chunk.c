@@ -178,16 +178,16 @@ struct slice stage_chunk_key(const struct stage_chunk *c, struct slice head, str
 
 struct slice stage_chunk_state_key(const struct stage_chunk *c, struct slice key)
 {
-    char head[STATE_KEY_HEAD_BYTES];
-    store_state_head(head, c->task->operator_number, key_group_of(hash_key(key.data, key.size)));
+    char head[STATE_KEY_HEADER_BYTES];
+    store_state_header(head, c->task->operator_number, key_group_of(hash_key(key.data, key.size)));
     return stage_chunk_key(c, (struct slice){head, sizeof head}, key);
 }
 
 struct slice stage_chunk_due_key(const struct stage_chunk *c, struct slice key, uint64_t time_ms)
 {
-    char head[DEADLINE_KEY_HEAD_BYTES];
-    store_deadline_head(head, c->task->operator_number, key_group_of(hash_key(key.data, key.size)),
-                        time_ms);
+    char head[DEADLINE_KEY_HEADER_BYTES];
+    store_deadline_header(head, c->task->operator_number,
+                          key_group_of(hash_key(key.data, key.size)), time_ms);
     return stage_chunk_key(c, (struct slice){head, sizeof head}, key);
 }
 

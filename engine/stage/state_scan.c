@@ -6,10 +6,10 @@
 
 static struct store_iterator *iterate(const struct stage_task *task, uint32_t first, uint32_t end)
 {
-    char from[STATE_KEY_HEAD_BYTES];
-    char to[STATE_KEY_HEAD_BYTES];
-    store_state_head(from, task->operator_number, first_group_of_shard(first));
-    store_state_head(to, task->operator_number, first_group_of_shard(end));
+    char from[STATE_KEY_HEADER_BYTES];
+    char to[STATE_KEY_HEADER_BYTES];
+    store_state_header(from, task->operator_number, first_group_of_shard(first));
+    store_state_header(to, task->operator_number, first_group_of_shard(end));
     return store_iterate(task->store, STORE_STATE, (struct slice){from, sizeof from},
                          (struct slice){to, sizeof to});
 }
@@ -55,11 +55,11 @@ int state_scan_next(struct state_scan *s, struct error *e)
     if (rc != 1) {
         return rc;
     }
-    if (key.size <= STATE_KEY_HEAD_BYTES) {
+    if (key.size <= STATE_KEY_HEADER_BYTES) {
         return error_set(e, MILL_ECORRUPT, "a key of the state is damaged");
     }
     s->key_group = bytes_get_u16(key.data + 2);
-    s->key = (struct slice){key.data + STATE_KEY_HEAD_BYTES, key.size - STATE_KEY_HEAD_BYTES};
+    s->key = (struct slice){key.data + STATE_KEY_HEADER_BYTES, key.size - STATE_KEY_HEADER_BYTES};
     return 1;
 }
 

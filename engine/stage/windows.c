@@ -78,9 +78,9 @@ static int add_entry(struct window_run *w, struct mill_shuffle *to,
 static int add_part(struct window_run *w, struct mill_shuffle *to, int64_t end_ms,
                     const struct shuffle_entry *part, struct error *e)
 {
-    char head[PANE_HEAD_BYTES];
-    pane_head_put(head, (uint64_t)end_ms, part->key_group);
-    struct slice full = stage_chunk_key(w->c, (struct slice){head, sizeof head},
+    char header[PANE_HEADER_BYTES];
+    pane_header_put(header, (uint64_t)end_ms, part->key_group);
+    struct slice full = stage_chunk_key(w->c, (struct slice){header, sizeof header},
                                         (struct slice){part->key, part->key_size});
     struct shuffle_entry entry = *part;
     entry.key = full.data;
@@ -214,9 +214,9 @@ static int flush_touched(struct window_run *w, struct error *e)
 
 static struct mill_group *begin_group(struct window_run *w, const struct shuffle_entry *entry)
 {
-    struct mill_group *g = stage_chunk_add_group(w->c, entry->key + PANE_HEAD_BYTES,
-                                                 entry->key_size - PANE_HEAD_BYTES);
-    int64_t time_ms = (int64_t)pane_head_time(entry->key);
+    struct mill_group *g = stage_chunk_add_group(w->c, entry->key + PANE_HEADER_BYTES,
+                                                 entry->key_size - PANE_HEADER_BYTES);
+    int64_t time_ms = (int64_t)pane_header_time(entry->key);
     g->start_ms = (double)time_ms;
     g->ordinal = (uint32_t)(time_ms / w->shape->pane_ms) << 1;
     return g;
@@ -224,9 +224,9 @@ static struct mill_group *begin_group(struct window_run *w, const struct shuffle
 
 static bool is_of(const struct mill_group *g, const struct shuffle_entry *entry)
 {
-    return g->start_ms == (double)pane_head_time(entry->key) &&
-           g->key_len == entry->key_size - PANE_HEAD_BYTES &&
-           memcmp(g->key, entry->key + PANE_HEAD_BYTES, g->key_len) == 0;
+    return g->start_ms == (double)pane_header_time(entry->key) &&
+           g->key_len == entry->key_size - PANE_HEADER_BYTES &&
+           memcmp(g->key, entry->key + PANE_HEADER_BYTES, g->key_len) == 0;
 }
 
 static int add_migrating(void *context, struct slice entry, struct slice value, struct error *e)
@@ -235,13 +235,13 @@ static int add_migrating(void *context, struct slice entry, struct slice value, 
     if (value_version_take(&value) == w->c->stage->version) {
         return 0;
     }
-    char head[PANE_HEAD_BYTES];
+    char header[PANE_HEADER_BYTES];
     struct buffer *key = &w->c->h->value; /* with the header, it may be longer than a key */
-    pane_head_put(head, bytes_get_u64(entry.data + 4), bytes_get_u16(entry.data + 12));
+    pane_header_put(header, bytes_get_u64(entry.data + 4), bytes_get_u16(entry.data + 12));
     buffer_clear(key);
-    int rc = buffer_append(key, head, sizeof head);
-    rc = rc == 0 ? buffer_append(key, entry.data + DEADLINE_KEY_HEAD_BYTES,
-                                 entry.size - DEADLINE_KEY_HEAD_BYTES)
+    int rc = buffer_append(key, header, sizeof header);
+    rc = rc == 0 ? buffer_append(key, entry.data + DEADLINE_KEY_HEADER_BYTES,
+                                 entry.size - DEADLINE_KEY_HEADER_BYTES)
                  : rc;
     check(rc == 0);
     struct shuffle_entry mark = {
@@ -290,11 +290,12 @@ static int read_touched(void *context, struct merge *m, struct error *e)
 static int take_stored(void *context, struct slice key, struct slice value, struct error *e)
 {
     struct window_run *w = context;
-    if (key.size <= DEADLINE_KEY_HEAD_BYTES) {
+    if (key.size <= DEADLINE_KEY_HEADER_BYTES) {
         return error_set(e, MILL_ECORRUPT, "the key of a window in the store is damaged");
     }
     int64_t pane_ms = (int64_t)bytes_get_u64(key.data + 4);
-    struct slice user = {key.data + DEADLINE_KEY_HEAD_BYTES, key.size - DEADLINE_KEY_HEAD_BYTES};
+    struct slice user = {key.data + DEADLINE_KEY_HEADER_BYTES,
+                         key.size - DEADLINE_KEY_HEADER_BYTES};
     struct mill_cell cell;
     enum origin from = set_parts_find_key(w->c, key, &user) ? PART_SET : PART_STORED;
     int rc = user.size == 0 ? shard_damaged_window(e) : 0;

@@ -30,10 +30,10 @@
 #include "state/keys.h"
 #include "state/value_version.h"
 
-#define EXPIRED_BYTES_MAX (4 * MIB) /* in memory; more goes to disk */
-#define VALUE_HEAD_BYTES  WITH_STATE_HEAD_BYTES
-#define TIMER_MAX         ((uint64_t)1 << 52) /* exact as a double; the year 144000 */
-#define STORED_KEY        "a key of map_with_state"
+#define EXPIRED_BYTES_MAX  (4 * MIB) /* in memory; more goes to disk */
+#define VALUE_HEADER_BYTES WITH_STATE_HEADER_BYTES
+#define TIMER_MAX          ((uint64_t)1 << 52) /* exact as a double; the year 144000 */
+#define STORED_KEY         "a key of map_with_state"
 
 /* A key of the chunk. Its groups are those from `group` to the next key's. */
 struct with_key {
@@ -70,10 +70,10 @@ struct with_state {
 static int add_migrating(void *context, struct slice entry, struct slice value, struct error *e)
 {
     struct with_state *w = context;
-    struct slice state = {value.data + VALUE_HEAD_BYTES, value.size - VALUE_HEAD_BYTES};
+    struct slice state = {value.data + VALUE_HEADER_BYTES, value.size - VALUE_HEADER_BYTES};
     bool is_old =
-        value.size <= VALUE_HEAD_BYTES || value_version_take(&state) != w->c->stage->version;
-    return is_old ? shard_mark(&w->expired, entry, STATE_KEY_HEAD_BYTES, STORED_KEY, e) : 0;
+        value.size <= VALUE_HEADER_BYTES || value_version_take(&state) != w->c->stage->version;
+    return is_old ? shard_mark(&w->expired, entry, STATE_KEY_HEADER_BYTES, STORED_KEY, e) : 0;
 }
 
 /* --- states of a chunk --- */
@@ -81,13 +81,13 @@ static int add_migrating(void *context, struct slice entry, struct slice value, 
 static int read_value(const struct with_state *w, struct with_key *k, struct mill_group *g,
                       struct slice value, struct error *e)
 {
-    if (value.size <= VALUE_HEAD_BYTES) {
+    if (value.size <= VALUE_HEADER_BYTES) {
         return error_set(e, MILL_ECORRUPT, "a state of map_with_state is damaged");
     }
     k->exists = true;
     k->deadline = bytes_get_u64(value.data);
     k->indexed = bytes_get_u64(value.data + 8);
-    struct slice state = {value.data + VALUE_HEAD_BYTES, value.size - VALUE_HEAD_BYTES};
+    struct slice state = {value.data + VALUE_HEADER_BYTES, value.size - VALUE_HEADER_BYTES};
     int rc = stage_chunk_take_version(w->c, &state, &k->old_version, e);
     g->state = cell_of_msgpack(state);
     return rc;
@@ -140,7 +140,7 @@ static void put(struct with_state *w, struct slice key, const struct with_key *k
                 const struct mill_cell *state)
 {
     struct buffer *value = &w->c->h->value;
-    char head[VALUE_HEAD_BYTES];
+    char head[VALUE_HEADER_BYTES];
     bytes_put_u64(head, k->deadline);
     bytes_put_u64(head + 8, k->indexed);
     buffer_clear(value);
@@ -269,9 +269,9 @@ static int write_key(struct with_state *w, struct with_key *k, uint32_t end, str
     struct mill_cell state;
     bool is_changed = find_state(w, k, end, &state);
     note_end(w, &head[end - k->group - 1]);
-    bool is_gone =
+    bool is_removed =
         state.kind == MILL_EMPTY; /* so is a state that timed out, unless the function failed */
-    if (is_gone) {
+    if (is_removed) {
         if (k->exists) {
             store_batch_remove(shard_changes(w->c->task), STORE_STATE,
                                stage_chunk_state_key(w->c, stage_group_key(head)));
@@ -298,12 +298,12 @@ static int write_key(struct with_state *w, struct with_key *k, uint32_t end, str
         put(w, stage_group_key(head), k, &state);
     }
     w->left = *k;
-    w->left.exists = !is_gone;
+    w->left.exists = !is_removed;
     buffer_clear(&w->left_value);
-    if (!is_gone) {
+    if (!is_removed) {
         (void)cell_add_msgpack(&state, &w->left_value);
     }
-    return is_changed || is_gone ? show(w, stage_group_key(head), k, &state, e) : 0;
+    return is_changed || is_removed ? show(w, stage_group_key(head), k, &state, e) : 0;
 }
 
 static int flush(struct with_state *w, struct error *e)
@@ -487,4 +487,4 @@ static bool is_idle(const struct graph_stage *stage, const struct stage_task *t)
 }
 
 const struct stage_ops stage_with_state = {
-    .name = "with_state", .has_values = true, .value_head = 16, .run = run, .is_idle = is_idle};
+    .name = "with_state", .has_values = true, .value_header = 16, .run = run, .is_idle = is_idle};

@@ -63,7 +63,7 @@ struct folder_search {
     char *found;
 };
 
-static int look_at_folder(void *context, const char *folder)
+static int scan_folder(void *context, const char *folder)
 {
     struct folder_search *s = context;
     override_add_name(s->names, folder);
@@ -79,7 +79,7 @@ static int find_folder(struct job *job, const struct override *c, char **folder,
 {
     OWNED_BUFFER names = {.max = OVERRIDE_NAMES_BYTES_MAX};
     struct folder_search search = {c->name, &names, NULL};
-    int rc = target_each(job->data->store, look_at_folder, &search, e);
+    int rc = target_each(job->data->store, scan_folder, &search, e);
     *folder = search.found;
     return rc == 0 && search.found == NULL && !remote_notes_have(job->data->store, c->name, &names)
                ? override_refuse(c, "folder that this job has written to", &names, e)
@@ -161,7 +161,7 @@ static bool add_epoch(void *context, const struct manifest *m)
 }
 
 /* Call a function for each manifest that waits. */
-static int look_at_outbox(struct job *job, give_up_wants_fn fn, void *context, struct error *e)
+static int scan_outbox(struct job *job, give_up_wants_fn fn, void *context, struct error *e)
 {
     struct give_up g;
     give_up_begin(&g, &job->place);
@@ -173,7 +173,7 @@ static int look_at_outbox(struct job *job, give_up_wants_fn fn, void *context, s
 static int refuse_epoch(struct job *job, const struct override *c, struct error *e)
 {
     OWNED_BUFFER names = {.max = OVERRIDE_NAMES_BYTES_MAX};
-    int rc = look_at_outbox(job, add_epoch, &names, e);
+    int rc = scan_outbox(job, add_epoch, &names, e);
     return rc == 0 ? override_refuse(c, "epoch whose rows wait", &names, e) : rc;
 }
 

@@ -25,5 +25,5 @@
 /** Do what was decided. The sources are open and were not polled; outputs are not open yet.
  *  @return 0, MILL_EINVAL, what the disk and the store say */
 int apply_overrides(struct job *job, struct error *e);
-/** All is open: warn about decisions that had nothing to decide. */
+/** All is open: warn about overrides that were not needed. */
 void report_unused_overrides(const struct job *job);

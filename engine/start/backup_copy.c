@@ -70,7 +70,7 @@ int backup_take(const struct data_folder *d, struct error *e)
 static int check_place(struct backup *b, struct error *e)
 {
     struct disk_entry entry;
-    int rc = disk_look(&disk_real, b->to, &entry, e);
+    int rc = disk_stat(&disk_real, b->to, &entry, e);
     b->was_there = rc == 0 && entry.exists;
     if (b->was_there) {
         rc = entry.is_folder ? disk_has_any(&disk_real, b->to, e) : 1;
@@ -115,11 +115,11 @@ static int lock(struct backup *b, struct error *e)
 }
 
 /* Where the job makes its links, and where the copy is to be. */
-static int look_at_both(const struct backup *b, struct disk_entry *links, struct disk_entry *to,
-                        struct error *e)
+static int stat_both(const struct backup *b, struct disk_entry *links, struct disk_entry *to,
+                     struct error *e)
 {
-    int rc = disk_look(&disk_real, b->folder, links, e);
-    return rc == 0 ? disk_look(&disk_real, b->to, to, e) : rc;
+    int rc = disk_stat(&disk_real, b->folder, links, e);
+    return rc == 0 ? disk_stat(&disk_real, b->to, to, e) : rc;
 }
 
 /* The folder in which the job makes its links is no place for the copy. */
@@ -127,7 +127,7 @@ static int check_apart(const struct backup *b, struct error *e)
 {
     struct disk_entry links;
     struct disk_entry to;
-    int rc = look_at_both(b, &links, &to, e);
+    int rc = stat_both(b, &links, &to, e);
     bool is_one = rc == 0 && to.exists && to.device == links.device && to.inode == links.inode;
     return is_one
                ? error_set(e, MILL_EINVAL, "%s is used to make backups: name another folder", b->to)
@@ -158,7 +158,7 @@ static int copy_part(const char *folder, const char *to, const char *name, struc
     OWNED char *links = text_path(folder, name);
     OWNED char *part = text_path(to, name);
     OWNED char *copy = text_format("%s.new", part);
-    int rc = disk_look(&disk_real, links, &entry, e);
+    int rc = disk_stat(&disk_real, links, &entry, e);
     if (rc == 0 && entry.exists) {
         rc = tree_copy(links, copy, e);
         waiting_unlink(links);
@@ -174,7 +174,7 @@ static int copy_waiting(const struct backup *b, struct error *e)
 {
     struct disk_entry links;
     struct disk_entry to;
-    int rc = look_at_both(b, &links, &to, e);
+    int rc = stat_both(b, &links, &to, e);
     if (rc != 0 || links.device == to.device) {
         return rc == 0 ? copy_part(b->folder, b->folder, WAITING_FOLDER, e) : rc;
     }
@@ -233,7 +233,7 @@ static void remove_left(const struct data_folder *d)
     struct disk_entry entry;
     OWNED char *folder = text_path(d->path, BACKUP_FOLDER);
     int fd = -1;
-    if (disk_look(&d->disk, folder, &entry, NULL) == 0 && entry.exists) {
+    if (disk_stat(&d->disk, folder, &entry, NULL) == 0 && entry.exists) {
         if (lock_file_take(folder, NULL, &fd, NULL) == 0) {
             remove_links(folder);
         }
@@ -247,7 +247,7 @@ int backup_check(const struct data_folder *d, struct error *e)
 {
     struct disk_entry entry;
     OWNED char *path = text_path(d->path, UNFINISHED);
-    int rc = disk_look(&d->disk, path, &entry, e);
+    int rc = disk_stat(&d->disk, path, &entry, e);
     if (rc == 0 && entry.exists) {
         return error_set(e, MILL_EREFUSED,
                          "%s is an incomplete backup: remove it, and make it again", d->path);

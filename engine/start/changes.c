@@ -34,13 +34,13 @@ static void describe_member(const struct job *job, const struct identity *i, str
     }
 }
 
-static bool is_gone(const struct job *job, const struct identity *b)
+static bool is_removed(const struct job *job, const struct identity *b)
 {
     const struct identity *i = identity_numbered(&job->identities, b->category, b->number);
     return b->is_present && (i == NULL || !i->is_present);
 }
 
-static void describe_gone(const struct identity *b, struct buffer *into)
+static void describe_removed(const struct identity *b, struct buffer *into)
 {
     bool is_source = b->category == IDENTITY_SOURCE;
     ADD_LINE(into, "- %s: %s", b->identity,
@@ -104,8 +104,8 @@ void changes_describe(const struct job *job, const struct graph *before, struct 
     }
     for (uint32_t k = 0; k < job->changes.before.count; k++) {
         const struct identity *b = &job->changes.before.items[k];
-        if (is_shown(b) && is_gone(job, b)) {
-            describe_gone(b, into);
+        if (is_shown(b) && is_removed(job, b)) {
+            describe_removed(b, into);
         }
     }
     describe_dropped(job->options.overrides, into);

@@ -155,7 +155,7 @@ int data_folder_check(const char *path, struct error *e)
 {
     struct disk_entry entry;
     OWNED char *store = text_path(path, "store");
-    int rc = disk_look(&disk_real, store, &entry, e);
+    int rc = disk_stat(&disk_real, store, &entry, e);
     return rc != 0 || entry.exists ? rc
                                    : error_set(e, MILL_EINVAL, "there is no store in %s", path);
 }
@@ -171,7 +171,7 @@ static int remove_file(void *context, const char *name)
     const struct emptying *em = context;
     OWNED char *path = text_path(em->folder, name);
     struct disk_entry entry;
-    int rc = disk_look(em->disk, path, &entry, em->e);
+    int rc = disk_stat(em->disk, path, &entry, em->e);
     if (rc == 0 && entry.exists && !entry.is_folder) {
         rc = disk_remove(em->disk, path, em->e);
     }

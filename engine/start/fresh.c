@@ -144,7 +144,7 @@ static int check_leftovers(struct data_folder *d, struct error *e)
 {
     OWNED char *path = text_path(d->path, PUBLISHED_EPOCH);
     struct disk_entry entry;
-    int rc = disk_look(&d->disk, path, &entry, e);
+    int rc = disk_stat(&d->disk, path, &entry, e);
     return rc == 0 && entry.exists ? write_bare_marker(d, "is gone", e) : rc;
 }
 
@@ -153,7 +153,7 @@ int fresh_start(struct data_folder *d, struct error *e)
     OWNED char *path = text_path(d->path, "store");
     struct store *store = NULL;
     struct disk_entry entry;
-    int rc = disk_look(&d->disk, path, &entry, e);
+    int rc = disk_stat(&d->disk, path, &entry, e);
     int opened = MILL_ENOENT;
     if (rc == 0 && entry.exists) {
         opened = store_open_rocksdb(path, false, &store, e);
@@ -185,7 +185,7 @@ static int remove_targets(struct data_folder *d, char *text, struct error *e)
         }
         *line_end = '\0';
         struct disk_entry entry;
-        rc = disk_look(&d->disk, line, &entry, e);
+        rc = disk_stat(&d->disk, line, &entry, e);
         if (rc == 0 && entry.exists) {
             rc = target_remove(&d->disk, line, id, e);
         }
@@ -244,7 +244,7 @@ int fresh_done(struct data_folder *d, struct error *e)
 {
     OWNED char *path = marker_path(d);
     struct disk_entry entry;
-    int rc = disk_look(&d->disk, path, &entry, e);
+    int rc = disk_stat(&d->disk, path, &entry, e);
     if (rc == 0 && entry.exists) {
         rc = FAILPOINT_RESULT(fresh_before_unmark, e);
         rc = rc == 0 ? disk_remove(&d->disk, path, e) : rc;

@@ -21,7 +21,7 @@ struct host_options job_host_options(const struct job *job)
         .backs = job->rollback_script.items,
         .back_count = job->rollback_script.count,
         .sides = job->sides,
-        .latest = job->options.latest,
+        .recent = job->options.recent,
         .spill_folder = job->data->spill,
         .jit_off = job->options.jit_off,
         .capture = job->options.capture,

@@ -58,7 +58,7 @@ struct job_options {
     const struct job_queue *queues;     /**< by source; only of queues */
     const struct job_initial *initials; /**< by stage */
     const struct overrides *overrides;  /**< about refusals; taken ones are marked; or NULL */
-    struct recent_records *latest;      /**< where workers note their recent records; or NULL */
+    struct recent_records *recent;      /**< where workers note their recent records; or NULL */
     const struct share *share;          /**< of a cluster; NULL: the job runs alone */
     const struct committer *committer;  /**< epoch/commit.h; NULL: that of the local store */
     const struct exchange_ops *exchange_ops; /**< epoch/exchange.h; set if `share` is */

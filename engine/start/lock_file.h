@@ -15,7 +15,7 @@
 
 /** Take the lock, and write the process id and the script into the file, for messages.
  *  @param folder  the data directory, which is there
- *  @param script  what the holder runs; NULL: nothing, the one of before stays in the file
+ *  @param script  what the holder runs; NULL: nothing, the previous one stays in the file
  *  @param fd  out: closing it gives the lock back, too; -1 without the lock
  *  @return 0; MILL_EREFUSED: it is taken; MILL_EIO
  */

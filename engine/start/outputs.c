@@ -101,7 +101,7 @@ static int check_shared(const struct job *job, struct error *e)
     }
     for (uint32_t i = 0; i < count; i++) {
         struct owned *a = &folders[i];
-        int rc = disk_look(&job->data->disk, a->path, &a->entry, e);
+        int rc = disk_stat(&job->data->disk, a->path, &a->entry, e);
         for (uint32_t k = 0; k < i && rc == 0; k++) {
             rc = is_shared(&folders[k], a) ? refuse_shared(&folders[k], a, e) : 0;
         }
@@ -196,7 +196,7 @@ static int take_up_backup(struct job *job, struct error *e)
 {
     struct disk_entry entry;
     OWNED char *waiting = text_path(job->data->path, WAITING_FOLDER);
-    int rc = disk_look(&job->data->disk, waiting, &entry, e);
+    int rc = disk_stat(&job->data->disk, waiting, &entry, e);
     if (rc == 0 && entry.exists) {
         warn_of_repeats(job);
         rc = tree_remove(waiting, e);

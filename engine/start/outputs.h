@@ -9,7 +9,7 @@
 
 #include "start/job.h"
 
-/** Find the store's place among those that have written to the outputs: sets job.place.
+/** Find the store's place among those that have written to the outputs: sets job.env.
  *  @return 0, MILL_EREFUSED: the store was rewound */
 int outputs_find_env(struct job *job, struct error *e);
 /** @return 0; MILL_EREFUSED: a folder is not what it was, two outputs share one, or rows wait for a

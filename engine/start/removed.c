@@ -44,7 +44,7 @@ static int clean_up_folder(void *context, const char *name)
 int removed_logs_clean_up(struct data_folder *d, const struct identity_set *committed,
                           struct error *e)
 {
-    /* When all numbers were given, one of before may be a new source's. */
+    /* When all numbers were given, an old one may be a new source's. */
     if (d->in_memory || committed->next_number > LIMIT_NUMBERS_MAX) {
         return 0;
     }
@@ -63,7 +63,7 @@ static int check_log(struct data_folder *d, const struct identity *i, struct err
         .disk = &d->disk, .folder = folder, .name = i->identity, .key = d->store_id};
     struct disk_entry entry = {0};
     uint64_t unread = 0;
-    int rc = disk_look(&d->disk, folder, &entry, e);
+    int rc = disk_stat(&d->disk, folder, &entry, e);
     rc = rc == 0 && !entry.exists ? MILL_ENOENT : rc;
     rc = rc == 0 ? receiver_source_count(&log, i->number, d->store, &unread, e) : rc;
     if (rc == 0 && unread > 0) {

@@ -33,14 +33,14 @@ static void insert(struct key_range *r, struct slice key)
 
 static struct store_iterator *seek(const struct key_range *r, struct store *store, uint16_t group)
 {
-    char head[STATE_KEY_HEAD_BYTES];
-    OWNED_BUFFER first = {.max = sizeof head + r->from.size};
-    store_state_head(head, r->operator_number, group);
-    (void)!buffer_append(&first, head, sizeof head);
+    char header[STATE_KEY_HEADER_BYTES];
+    OWNED_BUFFER first = {.max = sizeof header + r->from.size};
+    store_state_header(header, r->operator_number, group);
+    (void)!buffer_append(&first, header, sizeof header);
     (void)!buffer_append(&first, r->from.data, r->from.size);
-    store_state_head(head, r->operator_number, KEY_GROUP_COUNT);
+    store_state_header(header, r->operator_number, KEY_GROUP_COUNT);
     return store_iterate(store, STORE_STATE, buffer_slice(&first),
-                         (struct slice){head, sizeof head});
+                         (struct slice){header, sizeof header});
 }
 
 /* @return the next group that may have keys, or an error code */
@@ -52,7 +52,8 @@ static int read_group(struct key_range *r, struct store *store, uint16_t group, 
     int rc = 0;
     while ((rc = store_next(i, &stored, &value, e)) == 1) {
         uint16_t its_group = bytes_get_u16(stored.data + sizeof r->operator_number);
-        struct slice key = {stored.data + STATE_KEY_HEAD_BYTES, stored.size - STATE_KEY_HEAD_BYTES};
+        struct slice key = {stored.data + STATE_KEY_HEADER_BYTES,
+                            stored.size - STATE_KEY_HEADER_BYTES};
         if (its_group != group) {
             return its_group;
         }

@@ -105,53 +105,54 @@ void meta_remove(struct store_batch *b, struct store_key key)
     store_batch_remove(b, STORE_META, store_key_slice(&key));
 }
 
-void store_state_head(char head[STATE_KEY_HEAD_BYTES], uint16_t operator_id, uint16_t key_group)
+void store_state_header(char header[STATE_KEY_HEADER_BYTES], uint16_t operator_id,
+                        uint16_t key_group)
 {
-    bytes_put_u16(head, operator_id);
-    bytes_put_u16(head + 2, key_group);
+    bytes_put_u16(header, operator_id);
+    bytes_put_u16(header + 2, key_group);
 }
 
-void store_migration_key(char key[STATE_KEY_HEAD_BYTES], uint16_t operator_id, uint32_t shard)
+void store_migration_key(char key[STATE_KEY_HEADER_BYTES], uint16_t operator_id, uint32_t shard)
 {
-    store_state_head(key, operator_id, (uint16_t)(STORE_MIGRATION_GROUP | shard));
+    store_state_header(key, operator_id, (uint16_t)(STORE_MIGRATION_GROUP | shard));
 }
 
-void store_idle_head(char head[IDLE_KEY_HEAD_BYTES], uint16_t operator_id, uint32_t shard,
-                     uint64_t time_ms)
+void store_idle_header(char header[IDLE_KEY_HEADER_BYTES], uint16_t operator_id, uint32_t shard,
+                       uint64_t time_ms)
 {
-    store_state_head(head, operator_id, (uint16_t)(STORE_IDLE_GROUP | shard));
-    bytes_put_u64(head + STATE_KEY_HEAD_BYTES, time_ms);
+    store_state_header(header, operator_id, (uint16_t)(STORE_IDLE_GROUP | shard));
+    bytes_put_u64(header + STATE_KEY_HEADER_BYTES, time_ms);
 }
 
-void store_part_head(char head[PART_KEY_HEAD_BYTES], uint16_t operator_id, uint64_t number,
-                     uint16_t key_group)
+void store_part_header(char header[PART_KEY_HEADER_BYTES], uint16_t operator_id, uint64_t number,
+                       uint16_t key_group)
 {
-    bytes_put_u16(head, operator_id);
-    bytes_put_u64(head + 2, number);
-    bytes_put_u16(head + 10, key_group);
+    bytes_put_u16(header, operator_id);
+    bytes_put_u64(header + 2, number);
+    bytes_put_u16(header + 10, key_group);
 }
 
-void store_deadline_head(char head[DEADLINE_KEY_HEAD_BYTES], uint16_t operator_id,
-                         uint16_t key_group, uint64_t time_ms)
+void store_deadline_header(char header[DEADLINE_KEY_HEADER_BYTES], uint16_t operator_id,
+                           uint16_t key_group, uint64_t time_ms)
 {
-    bytes_put_u16(head, (uint16_t)(operator_id | STORE_DEADLINE_OPERATOR));
-    bytes_put_u16(head + 2, (uint16_t)shard_of_group(key_group));
-    bytes_put_u64(head + 4, time_ms);
-    bytes_put_u16(head + 12, key_group);
+    bytes_put_u16(header, (uint16_t)(operator_id | STORE_DEADLINE_OPERATOR));
+    bytes_put_u16(header + 2, (uint16_t)shard_of_group(key_group));
+    bytes_put_u64(header + 4, time_ms);
+    bytes_put_u16(header + 12, key_group);
 }
 
-void store_element_head(char head[DEADLINE_KEY_HEAD_BYTES], uint16_t operator_id,
-                        uint16_t key_group, uint64_t time_ms)
+void store_element_header(char header[DEADLINE_KEY_HEADER_BYTES], uint16_t operator_id,
+                          uint16_t key_group, uint64_t time_ms)
 {
-    store_deadline_head(head, operator_id, key_group, time_ms);
-    bytes_put_u16(head + 12, (uint16_t)(key_group | STORE_ELEMENT_GROUP));
+    store_deadline_header(header, operator_id, key_group, time_ms);
+    bytes_put_u16(header + 12, (uint16_t)(key_group | STORE_ELEMENT_GROUP));
 }
 
 void store_list_key(char key[STORE_LIST_KEY_BYTES], uint16_t operator_id, uint32_t shard,
                     uint64_t time_ms, uint64_t epoch, uint32_t number)
 {
-    store_deadline_head(key, operator_id, (uint16_t)first_group_of_shard(shard), time_ms);
+    store_deadline_header(key, operator_id, (uint16_t)first_group_of_shard(shard), time_ms);
     bytes_put_u16(key + 12, STORE_LIST_GROUP);
-    bytes_put_u64(key + DEADLINE_KEY_HEAD_BYTES, epoch);
-    bytes_put_u32(key + DEADLINE_KEY_HEAD_BYTES + 8, number);
+    bytes_put_u64(key + DEADLINE_KEY_HEADER_BYTES, epoch);
+    bytes_put_u32(key + DEADLINE_KEY_HEADER_BYTES + 8, number);
 }

@@ -27,7 +27,7 @@
  *     "t" path                      a folder of this store: "claiming" or "claimed"
  * STATE   operator u16, key group u16, encoded key
  *         0 u16, key group u16, name: a note of a shard (state/shard_notes.h)
- *         operator u16, shard u16 + 0x4000: where a sweep is (stage/migration.h)
+ *         operator u16, shard u16 + 0x4000: the position of a migration (stage/migration.h)
  *         operator u16, shard u16 + 0x6000, time u64, encoded key: of running() that forgets keys,
  *             by their last record (stage/idle_keys.h)
  *         operator u16 + 0x8000, shard u16, time u64, 0x1000 u16, epoch u64, u32: keys at which a
@@ -88,42 +88,43 @@ int meta_find(struct store *s, struct store_key key, struct buffer *value, struc
 void meta_put(struct store_batch *b, struct store_key key, struct slice value);
 void meta_remove(struct store_batch *b, struct store_key key);
 
-#define STATE_KEY_HEAD_BYTES 4
+#define STATE_KEY_HEADER_BYTES 4
 /** Write operator and key group; the encoded key follows. */
-void store_state_head(char head[STATE_KEY_HEAD_BYTES], uint16_t operator_id, uint16_t key_group);
+void store_state_header(char header[STATE_KEY_HEADER_BYTES], uint16_t operator_id,
+                        uint16_t key_group);
 
-/** Key groups are below: the others are shards. */
+/** Smaller values are key groups; larger ones mark shards. */
 #define STORE_MIGRATION_GROUP 0x4000u
-void store_migration_key(char key[STATE_KEY_HEAD_BYTES], uint16_t operator_id, uint32_t shard);
+void store_migration_key(char key[STATE_KEY_HEADER_BYTES], uint16_t operator_id, uint32_t shard);
 
-#define STORE_IDLE_GROUP    0x6000u
-#define IDLE_KEY_HEAD_BYTES 12
+#define STORE_IDLE_GROUP      0x6000u
+#define IDLE_KEY_HEADER_BYTES 12
 /** Write what stands before the encoded key: keys of a shard, by their last record. */
-void store_idle_head(char head[IDLE_KEY_HEAD_BYTES], uint16_t operator_id, uint32_t shard,
-                     uint64_t time_ms);
+void store_idle_header(char header[IDLE_KEY_HEADER_BYTES], uint16_t operator_id, uint32_t shard,
+                       uint64_t time_ms);
 
-#define PART_KEY_HEAD_BYTES 12
+#define PART_KEY_HEADER_BYTES 12
 /** Write what stands before the encoded key of a part. */
-void store_part_head(char head[PART_KEY_HEAD_BYTES], uint16_t operator_id, uint64_t number,
-                     uint16_t key_group);
+void store_part_header(char header[PART_KEY_HEADER_BYTES], uint16_t operator_id, uint64_t number,
+                       uint16_t key_group);
 
 /** Numbers of operators are below: the others are those of their deadlines. */
-#define STORE_DEADLINE_OPERATOR 0x8000u
-#define DEADLINE_KEY_HEAD_BYTES 14
-#define DEADLINE_TIME_END       12 /**< bytes of it up to the time: for bounds */
+#define STORE_DEADLINE_OPERATOR   0x8000u
+#define DEADLINE_KEY_HEADER_BYTES 14
+#define DEADLINE_TIME_END         12 /**< bytes of it up to the time: for bounds */
 /** Write what stands before the encoded key: keys of a shard, in order of time. */
-void store_deadline_head(char head[DEADLINE_KEY_HEAD_BYTES], uint16_t operator_id,
-                         uint16_t key_group, uint64_t time_ms);
+void store_deadline_header(char header[DEADLINE_KEY_HEADER_BYTES], uint16_t operator_id,
+                           uint16_t key_group, uint64_t time_ms);
 
 /** In place of a key group: the value is a list of keys. */
 #define STORE_LIST_GROUP     0x1000u
-#define STORE_LIST_KEY_BYTES (DEADLINE_KEY_HEAD_BYTES + 12)
+#define STORE_LIST_KEY_BYTES (DEADLINE_KEY_HEADER_BYTES + 12)
 /** The key of a list of keys of a shard, with their time. @param number  of the epoch's lists */
 void store_list_key(char key[STORE_LIST_KEY_BYTES], uint16_t operator_id, uint32_t shard,
                     uint64_t time_ms, uint64_t epoch, uint32_t number);
 
-/** Key groups are below: the others are those of elements. */
+/** Smaller values are key groups; larger ones mark elements. */
 #define STORE_ELEMENT_GROUP 0x8000u
 /** The same of an element. */
-void store_element_head(char head[DEADLINE_KEY_HEAD_BYTES], uint16_t operator_id,
-                        uint16_t key_group, uint64_t time_ms);
+void store_element_header(char header[DEADLINE_KEY_HEADER_BYTES], uint16_t operator_id,
+                          uint16_t key_group, uint64_t time_ms);

@@ -25,10 +25,10 @@ static int remove_later(struct store *store, uint64_t epoch, struct error *e)
     uint16_t found = 0;
     int rc = 0;
     for (uint32_t next = 0; (rc = find_operator(store, next, &found, e)) == 1; next = found + 1u) {
-        char from[PART_KEY_HEAD_BYTES];
-        char to[PART_KEY_HEAD_BYTES];
-        store_part_head(from, found, part_number(epoch + 1, 0), 0);
-        store_part_head(to, found, UINT64_MAX, 0);
+        char from[PART_KEY_HEADER_BYTES];
+        char to[PART_KEY_HEADER_BYTES];
+        store_part_header(from, found, part_number(epoch + 1, 0), 0);
+        store_part_header(to, found, UINT64_MAX, 0);
         struct slice range[] = {{from, NUMBER_BYTES}, {to, NUMBER_BYTES}};
         rc = store_has_any(store, STORE_PARTS, range[0], range[1], e);
         if (rc < 0) {

@@ -10,10 +10,10 @@
 static char *make_key(uint32_t shard, const char *name, struct slice *key)
 {
     size_t size = strlen(name);
-    char *bytes = memory_alloc(STATE_KEY_HEAD_BYTES + size + 1);
-    store_state_head(bytes, SHARD_NOTES_OPERATOR, first_group_of_shard(shard));
-    memcpy(bytes + STATE_KEY_HEAD_BYTES, name, size + 1);
-    *key = (struct slice){bytes, STATE_KEY_HEAD_BYTES + size};
+    char *bytes = memory_alloc(STATE_KEY_HEADER_BYTES + size + 1);
+    store_state_header(bytes, SHARD_NOTES_OPERATOR, first_group_of_shard(shard));
+    memcpy(bytes + STATE_KEY_HEADER_BYTES, name, size + 1);
+    *key = (struct slice){bytes, STATE_KEY_HEADER_BYTES + size};
     return bytes;
 }
 

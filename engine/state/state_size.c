@@ -35,7 +35,7 @@ struct tally {
 static int count(struct store *s, const struct slice range[2], size_t group_at, uint64_t max,
                  struct tally *t, struct error *e)
 {
-    char head[DEADLINE_KEY_HEAD_BYTES];
+    char header[DEADLINE_KEY_HEADER_BYTES];
     struct slice key;
     struct slice value;
     struct store_iterator *i = store_iterate(s, STORE_STATE, range[0], range[1]);
@@ -44,9 +44,9 @@ static int count(struct store *s, const struct slice range[2], size_t group_at, 
     while (t->all.entries < max && t->all.bytes < BYTES_MAX &&
            (rc = store_next(i, &key, &value, e)) == 1) {
         if (t->all.entries == 0) {
-            memcpy(head, key.data, group_at);
+            memcpy(header, key.data, group_at);
             t->time_ms = group_at == GROUP_OF_PANE ? bytes_get_u64(key.data + 4) : 0;
-        } else if (memcmp(head, key.data, group_at) != 0) {
+        } else if (memcmp(header, key.data, group_at) != 0) {
             rc = 0;
             break;
         }
@@ -102,11 +102,11 @@ static int add_parts(struct store *s, uint16_t operator_id, struct state_size *s
 int state_size_of_keys(struct store *s, uint16_t operator_id, struct state_size *result,
                        struct error *e)
 {
-    char from[STATE_KEY_HEAD_BYTES];
-    char to[STATE_KEY_HEAD_BYTES];
+    char from[STATE_KEY_HEADER_BYTES];
+    char to[STATE_KEY_HEADER_BYTES];
     struct tally t;
-    store_state_head(from, operator_id, 0);
-    store_state_head(to, operator_id, STORE_MIGRATION_GROUP);
+    store_state_header(from, operator_id, 0);
+    store_state_header(to, operator_id, STORE_MIGRATION_GROUP);
     const struct slice range[] = {{from, sizeof from}, {to, sizeof to}};
     *result = (struct state_size){.kind = SIZE_EXACT};
     int rc = count(s, range, GROUP_OF_KEY, COUNTED_MAX, &t, e);
@@ -121,15 +121,15 @@ int state_size_of_keys(struct store *s, uint16_t operator_id, struct state_size 
 static int estimate_panes(struct store *s, uint16_t operator_id, struct state_size *result,
                           struct error *e)
 {
-    char from[DEADLINE_KEY_HEAD_BYTES];
-    char to[DEADLINE_KEY_HEAD_BYTES];
+    char from[DEADLINE_KEY_HEADER_BYTES];
+    char to[DEADLINE_KEY_HEADER_BYTES];
     struct tally t = {.time_ms = 0};
     uint32_t panes = 0;
     int rc = 0;
-    store_deadline_head(to, operator_id, GROUPS_OF_SHARD, 0);
+    store_deadline_header(to, operator_id, GROUPS_OF_SHARD, 0);
     *result = (struct state_size){.kind = SIZE_ESTIMATED};
     for (uint64_t time_ms = 0; panes < PANES_MAX; panes++) {
-        store_deadline_head(from, operator_id, 0, time_ms);
+        store_deadline_header(from, operator_id, 0, time_ms);
         const struct slice range[] = {{from, DEADLINE_TIME_END}, {to, DEADLINE_TIME_END}};
         rc = count(s, range, GROUP_OF_PANE, PANE_COUNTED_MAX, &t, e);
         if (rc != 0 || t.all.entries == 0) {
@@ -147,11 +147,11 @@ static int estimate_panes(struct store *s, uint16_t operator_id, struct state_si
 int state_size_of_panes(struct store *s, uint16_t operator_id, struct state_size *result,
                         struct error *e)
 {
-    char from[STATE_KEY_HEAD_BYTES];
-    char to[STATE_KEY_HEAD_BYTES];
+    char from[STATE_KEY_HEADER_BYTES];
+    char to[STATE_KEY_HEADER_BYTES];
     struct tally t;
-    store_state_head(from, operator_id | STORE_DEADLINE_OPERATOR, 0);
-    store_state_head(to, operator_id | STORE_DEADLINE_OPERATOR, SHARD_COUNT);
+    store_state_header(from, operator_id | STORE_DEADLINE_OPERATOR, 0);
+    store_state_header(to, operator_id | STORE_DEADLINE_OPERATOR, SHARD_COUNT);
     const struct slice range[] = {{from, sizeof from}, {to, sizeof to}};
     *result = (struct state_size){.kind = SIZE_EXACT};
     int rc = count(s, range, GROUP_OF_KEY, COUNTED_MAX, &t, e);

@@ -194,7 +194,7 @@ static int read_entry(struct store_bulk *bulk, const struct rocksdb_store *s, co
     bulk->count++;
     OWNED char *path = path_of(s, bulk->numbers[family]);
     struct disk_entry file;
-    int rc = disk_look(&disk_real, path, &file, e);
+    int rc = disk_stat(&disk_real, path, &file, e);
     return rc == 0 && !file.exists ? report_damage(s, path, e) : rc;
 }
 

@@ -29,7 +29,7 @@ int store_folder_prepare(const char *path, bool create, struct error *e)
 {
     OWNED char *current = text_path(path, "CURRENT");
     struct disk_entry entry;
-    int rc = disk_look(&disk_real, current, &entry, e);
+    int rc = disk_stat(&disk_real, current, &entry, e);
     if (rc != 0 || entry.exists) {
         return rc;
     }

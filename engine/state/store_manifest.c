@@ -28,7 +28,7 @@ static int stat_file(const struct disk *d, const char *folder, struct store_mani
     OWNED char *name = text_format(NAME "%06" PRIu64, m->number);
     OWNED char *path = text_path(folder, name);
     struct disk_entry entry;
-    int rc = disk_look(d, path, &entry, e);
+    int rc = disk_stat(d, path, &entry, e);
     if (rc == 0) {
         m->bytes = entry.size;
     }

@@ -17,7 +17,7 @@ struct kept_entry {
     uint32_t capacity;
 };
 
-void summaries_init(struct summaries *s, const struct summary_form *form, size_t bytes_max)
+void summaries_init(struct summaries *s, const struct summary_schema *form, size_t bytes_max)
 {
     *s = (struct summaries){.form = form, .bytes_max = bytes_max};
     keyset_init(&s->elements, ELEMENTS_MAX, SIZE_MAX / 2);
@@ -58,7 +58,7 @@ static void check_memory(struct summaries *s)
 
 /* --- what records add --- */
 
-static bool has_entries(const struct summary_form *form)
+static bool has_entries(const struct summary_schema *form)
 {
     bool found = false;
     for (uint32_t i = 0; i < form->count && !found; i++) {
@@ -247,7 +247,7 @@ void summaries_clear(struct summaries *s)
         arena_reset(&s->arena);
         return;
     }
-    const struct summary_form *form = s->form;
+    const struct summary_schema *form = s->form;
     size_t bytes_max = s->bytes_max;
     summaries_deinit(s);
     summaries_init(s, form, bytes_max);

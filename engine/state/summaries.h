@@ -24,8 +24,8 @@
 struct kept_entry; /* of `first` and `last` */
 
 struct summaries {
-    struct mill_summaries shared;    /**< first: the loop's view */
-    const struct summary_form *form; /**< NULL: its stage has none */
+    struct mill_summaries shared;      /**< first: the loop's view */
+    const struct summary_schema *form; /**< NULL: its stage has none */
     uint32_t slot_capacity;
     uint32_t *newest; /**< by slot: the element that was added last; 0: none */
     struct keyset elements;
@@ -42,7 +42,7 @@ struct summaries {
 };
 
 /** @param form  borrowed; NULL: nothing is ever added */
-void summaries_init(struct summaries *s, const struct summary_form *form, size_t bytes_max);
+void summaries_init(struct summaries *s, const struct summary_schema *form, size_t bytes_max);
 void summaries_deinit(struct summaries *s);
 
 /** Give all touched slots of a table their values as bytes. Those above LIMIT_RECORD_BYTES_MAX are

@@ -87,19 +87,19 @@ uint32_t mill_table_key(struct mill_table *shared, const struct buffer *key)
                       key->data + 1, key->size - 1);
 }
 
-void pane_head_put(char head[PANE_HEAD_BYTES], uint64_t pane_ms, uint16_t key_group)
+void pane_header_put(char header[PANE_HEADER_BYTES], uint64_t pane_ms, uint16_t key_group)
 {
-    bytes_put_u64(head, pane_ms << 16 | key_group);
+    bytes_put_u64(header, pane_ms << 16 | key_group);
 }
 
-uint64_t pane_head_time(const char *head)
+uint64_t pane_header_time(const char *header)
 {
-    return bytes_get_u64(head) >> 16;
+    return bytes_get_u64(header) >> 16;
 }
 
-uint16_t pane_head_group(const char *head)
+uint16_t pane_header_group(const char *header)
 {
-    return bytes_get_u16(head + 6);
+    return bytes_get_u16(header + 6);
 }
 
 static uint32_t slot_of_pane_key(struct table *t)
@@ -116,12 +116,12 @@ static uint32_t pane_slot(struct table *t, double pane_ms, uint8_t tag, const vo
     if (size + 1 > LIMIT_KEY_BYTES_MAX) {
         return 0;
     }
-    char head[PANE_HEAD_BYTES];
+    char header[PANE_HEADER_BYTES];
     uint32_t group = key_group_of(hash_tagged(tag, payload, size));
-    pane_head_put(head, (uint64_t)pane_ms, (uint16_t)group);
+    pane_header_put(header, (uint64_t)pane_ms, (uint16_t)group);
     struct buffer *key = &t->pane_key;
     buffer_clear(key);
-    int rc = buffer_append(key, head, sizeof head);
+    int rc = buffer_append(key, header, sizeof header);
     rc = rc == 0 ? bytes_add_u8(key, tag) : rc;
     rc = rc == 0 ? buffer_append(key, payload, size) : rc;
     check(rc == 0);
@@ -130,10 +130,11 @@ static uint32_t pane_slot(struct table *t, double pane_ms, uint8_t tag, const vo
 
 void table_begin_element(struct table *t, double pane_ms, struct slice key)
 {
-    char head[PANE_HEAD_BYTES];
-    pane_head_put(head, (uint64_t)pane_ms, (uint16_t)key_group_of(hash_key(key.data, key.size)));
+    char header[PANE_HEADER_BYTES];
+    pane_header_put(header, (uint64_t)pane_ms,
+                    (uint16_t)key_group_of(hash_key(key.data, key.size)));
     buffer_clear(&t->pane_key);
-    int rc = buffer_append(&t->pane_key, head, sizeof head);
+    int rc = buffer_append(&t->pane_key, header, sizeof header);
     check(rc == 0);
     key_add_as_part(&t->pane_key, key);
 }

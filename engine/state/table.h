@@ -40,14 +40,14 @@ enum table_panes {
 };
 
 /** Pane u48 (ms), key group u16: what stands before the encoded key. */
-#define PANE_HEAD_BYTES 8
-void pane_head_put(char head[PANE_HEAD_BYTES], uint64_t pane_ms, uint16_t key_group);
-uint64_t pane_head_time(const char *head);
-uint16_t pane_head_group(const char *head);
+#define PANE_HEADER_BYTES 8
+void pane_header_put(char header[PANE_HEADER_BYTES], uint64_t pane_ms, uint16_t key_group);
+uint64_t pane_header_time(const char *header);
+uint16_t pane_header_group(const char *header);
 
 /** Of a window that keeps what a key has one by one, a slot is of an *element*: pane's header, the
  * key as a part (data/key.h), then what tells the elements of the key apart. */
-#define ELEMENT_KEY_BYTES_MAX (PANE_HEAD_BYTES + 3 * LIMIT_KEY_BYTES_MAX + 2)
+#define ELEMENT_KEY_BYTES_MAX (PANE_HEADER_BYTES + 3 * LIMIT_KEY_BYTES_MAX + 2)
 
 struct table {
     struct mill_table shared; /**< first: the loop's view */

@@ -1,16 +1,16 @@
 #include "state/value_version.h"
 
-#define MARK      0xc1u
-#define HEAD_SIZE 3
+#define MARK        0xc1u
+#define HEADER_SIZE 3
 
 uint16_t value_version_take(struct slice *value)
 {
-    if (value->size <= HEAD_SIZE || (uint8_t)value->data[0] != MARK) {
+    if (value->size <= HEADER_SIZE || (uint8_t)value->data[0] != MARK) {
         return 1;
     }
     uint16_t version = bytes_get_u16(value->data + 1);
-    value->data += HEAD_SIZE;
-    value->size -= HEAD_SIZE;
+    value->data += HEADER_SIZE;
+    value->size -= HEADER_SIZE;
     return version;
 }
 

@@ -287,7 +287,7 @@ static bool set_time(struct row *row, struct mill_cell time)
 static const char *unpack(struct chart *c, struct slice bytes, bool is_keyed, struct row *row)
 {
     uint32_t count = 0;
-    size_t at = is_keyed ? msgpack_array_head(bytes.data, bytes.size, &count) : 0;
+    size_t at = is_keyed ? msgpack_array_header(bytes.data, bytes.size, &count) : 0;
     struct slice key = is_keyed ? msgpack_next(bytes, &at) : (struct slice){"\xc0", 1};
     struct slice value = msgpack_next(bytes, &at);
     if (key.size == 0 || value.size == 0) {

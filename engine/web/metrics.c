@@ -117,7 +117,7 @@ static void write_items(struct buffer *b, const struct metric *m, const char *la
                         struct slice items)
 {
     uint32_t count = 0;
-    size_t at = msgpack_array_head(items.data, items.size, &count);
+    size_t at = msgpack_array_header(items.data, items.size, &count);
     begin_metric(b, m);
     for (uint32_t number = 1; number <= count; number++) {
         struct slice item = msgpack_next(items, &at);

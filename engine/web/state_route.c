@@ -37,9 +37,9 @@ struct lookup {
 
 static int get(struct lookup *l, struct slice key, struct buffer *value)
 {
-    char head[STATE_KEY_HEAD_BYTES];
+    char head[STATE_KEY_HEADER_BYTES];
     OWNED_BUFFER stored = {.max = sizeof head + key.size};
-    store_state_head(head, l->number, (uint16_t)key_group_of(hash_key(key.data, key.size)));
+    store_state_header(head, l->number, (uint16_t)key_group_of(hash_key(key.data, key.size)));
     (void)!buffer_append(&stored, head, sizeof head);
     (void)!buffer_append(&stored, key.data, key.size);
     return store_get(l->store, STORE_STATE, buffer_slice(&stored), value, &l->error);

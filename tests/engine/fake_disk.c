@@ -573,7 +573,7 @@ static int fake_list(void *c, const char *path, disk_list_fn fn, void *fn_contex
     return rc;
 }
 
-static int fake_look(void *c, const char *path, struct disk_entry *entry, struct error *e)
+static int fake_stat(void *c, const char *path, struct disk_entry *entry, struct error *e)
 {
     *entry = (struct disk_entry){0};
     int rc = count_operation(c, false, e);
@@ -603,7 +603,7 @@ static const struct disk_ops fake_ops = {
     .remove_folder = fake_remove_folder,
     .sync_folder = fake_sync_folder,
     .list = fake_list,
-    .look = fake_look,
+    .stat = fake_stat,
 };
 
 /* --- for the tests --- */

@@ -14,7 +14,7 @@
 static inline struct slice looking_find(struct slice list, uint32_t n, const char *name)
 {
     uint32_t count = 0;
-    size_t at = msgpack_array_head(list.data, list.size, &count);
+    size_t at = msgpack_array_header(list.data, list.size, &count);
     struct slice map = {NULL, 0};
     assert_true(n < count);
     for (uint32_t i = 0; i <= n; i++) {

@@ -65,7 +65,7 @@ int main(int argument_count, char **arguments)
     for (int i = 1; i < argument_count; i++) {
         struct disk disk = disk_real;
         struct disk_entry entry;
-        bool is_folder = disk_look(&disk, arguments[i], &entry, NULL) == 0 && entry.is_folder;
+        bool is_folder = disk_stat(&disk, arguments[i], &entry, NULL) == 0 && entry.is_folder;
         int count = is_folder ? run_folder(arguments[i]) : run_file(arguments[i]) == 0 ? 1 : -1;
         if (count < 0) {
             return 1;

@@ -147,9 +147,9 @@ struct state_key {
 static struct slice state_key(const struct sim *s, uint32_t stage, uint32_t key,
                               struct state_key *k)
 {
-    store_state_head(k->bytes, (uint16_t)(stage + 1), s->job.keys[key].key_group);
-    memcpy(k->bytes + STATE_KEY_HEAD_BYTES, s->job.keys[key].bytes, s->job.keys[key].size);
-    return (struct slice){k->bytes, STATE_KEY_HEAD_BYTES + s->job.keys[key].size};
+    store_state_header(k->bytes, (uint16_t)(stage + 1), s->job.keys[key].key_group);
+    memcpy(k->bytes + STATE_KEY_HEADER_BYTES, s->job.keys[key].bytes, s->job.keys[key].size);
+    return (struct slice){k->bytes, STATE_KEY_HEADER_BYTES + s->job.keys[key].size};
 }
 
 static int read_count(struct sim *s, struct slice key, uint32_t *count, struct error *e)

@@ -168,11 +168,11 @@ static int sim_list(void *c, const char *path, disk_list_fn fn, void *fn_context
     LEAVE(INNER->list(FAKE, path, fn, fn_context, e), "list", path);
 }
 
-static int sim_look(void *c, const char *path, struct disk_entry *entry, struct error *e)
+static int sim_stat(void *c, const char *path, struct disk_entry *entry, struct error *e)
 {
     *entry = (struct disk_entry){0};
     ENTER(NEEDS_NOTHING);
-    LEAVE(INNER->look(FAKE, path, entry, e), "look at", path);
+    LEAVE(INNER->stat(FAKE, path, entry, e), "look at", path);
 }
 
 static const struct disk_ops sim_disk_ops = {
@@ -190,7 +190,7 @@ static const struct disk_ops sim_disk_ops = {
     .remove_folder = sim_remove_folder,
     .sync_folder = sim_sync_folder,
     .list = sim_list,
-    .look = sim_look,
+    .stat = sim_stat,
 };
 
 /* --- the store --- */

@@ -139,7 +139,7 @@ static void check_folder(struct sim *s, uint32_t output, uint64_t epoch, bool al
     bool same = found.size == expected.size &&
                 (found.size == 0 || memcmp(found.data, expected.data, found.size) == 0);
     struct disk_entry entry;
-    (void)disk_look(&s->fake_disk, path, &entry, NULL);
+    (void)disk_stat(&s->fake_disk, path, &entry, NULL);
     if (!(same && (entry.exists || !all)) && !(names.count == 0 && !all)) {
         sim_fail(s, "%s has %zu bytes, the epoch %zu", path, found.size, expected.size);
     }
@@ -280,9 +280,9 @@ static uint32_t stored_count(struct sim *s, uint32_t stage, uint32_t key)
 {
     char bytes[32];
     const struct sim_key *k = &s->job.keys[key];
-    store_state_head(bytes, (uint16_t)(stage + 1), k->key_group);
-    memcpy(bytes + STATE_KEY_HEAD_BYTES, k->bytes, k->size);
-    struct slice at = {bytes, STATE_KEY_HEAD_BYTES + k->size};
+    store_state_header(bytes, (uint16_t)(stage + 1), k->key_group);
+    memcpy(bytes + STATE_KEY_HEADER_BYTES, k->bytes, k->size);
+    struct slice at = {bytes, STATE_KEY_HEADER_BYTES + k->size};
     struct buffer value;
     buffer_init(&value, 64);
     int rc = store_get(s->memory, STORE_STATE, at, &value, NULL);

@@ -26,8 +26,8 @@ int ranked_compare(const struct ranked *a, const struct ranked *b)
 static bool is_container(struct slice value)
 {
     uint32_t count = 0;
-    return msgpack_array_head(value.data, value.size, &count) > 0 ||
-           msgpack_map_head(value.data, value.size, &count) > 0;
+    return msgpack_array_header(value.data, value.size, &count) > 0 ||
+           msgpack_map_header(value.data, value.size, &count) > 0;
 }
 
 void ranked_add(struct buffer *into, const struct ranked *rank, const struct mill_cell *value)
@@ -58,9 +58,9 @@ void ranked_add(struct buffer *into, const struct ranked *rank, const struct mil
 static bool read_fields(struct slice entry, struct slice fields[FIELD_COUNT])
 {
     uint32_t count = 0;
-    size_t at = msgpack_array_head(entry.data, entry.size, &count);
+    size_t at = msgpack_array_header(entry.data, entry.size, &count);
     bool is_map = at == 0;
-    at = is_map ? msgpack_map_head(entry.data, entry.size, &count) : at;
+    at = is_map ? msgpack_map_header(entry.data, entry.size, &count) : at;
     for (uint32_t i = 0; i < count && at > 0; i++) {
         struct mill_cell number = cell_number(i + 1);
         number = is_map ? cell_of_msgpack(msgpack_next(entry, &at)) : number;

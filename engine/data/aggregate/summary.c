@@ -27,22 +27,23 @@ static double number_of(uint64_t bits)
 
 /* --- forms --- */
 
-void summary_add_part(struct buffer *form, enum summary_kind kind, struct slice name)
+void summary_add_part(struct buffer *schema, enum summary_kind kind, struct slice name)
 {
-    int rc = bytes_add_u8(form, (uint8_t)kind);
-    rc = rc == 0 ? bytes_add_u16(form, (uint16_t)name.size) : rc;
-    rc = rc == 0 ? buffer_append(form, name.data, name.size) : rc;
-    form->failed = form->failed || rc != 0 || name.size > UINT16_MAX;
+    int rc = bytes_add_u8(schema, (uint8_t)kind);
+    rc = rc == 0 ? bytes_add_u16(schema, (uint16_t)name.size) : rc;
+    rc = rc == 0 ? buffer_append(schema, name.data, name.size) : rc;
+    schema->failed = schema->failed || rc != 0 || name.size > UINT16_MAX;
 }
 
-bool summary_read_form(struct slice bytes, struct summary_part *parts, struct summary_form *form)
+bool summary_read_schema(struct slice bytes, struct summary_part *parts,
+                         struct summary_schema *schema)
 {
     struct reader in;
     uint32_t sets = 0;
-    *form = (struct summary_form){.parts = parts, .bytes = bytes};
+    *schema = (struct summary_schema){.parts = parts, .bytes = bytes};
     reader_init(&in, bytes.data, bytes.size);
-    while (reader_left(&in) > 0 && !in.failed && form->count < LIMIT_SUMMARY_PARTS_MAX) {
-        struct summary_part *part = &parts[form->count++];
+    while (reader_left(&in) > 0 && !in.failed && schema->count < LIMIT_SUMMARY_PARTS_MAX) {
+        struct summary_part *part = &parts[schema->count++];
         uint8_t kind = reader_u8(&in);
         uint16_t size = reader_u16(&in);
         part->name = reader_bytes(&in, size);
@@ -50,7 +51,7 @@ bool summary_read_form(struct slice bytes, struct summary_part *parts, struct su
         part->bit = kind == SUMMARY_DISTINCT ? sets++ : 0;
         in.failed = in.failed || kind > SUMMARY_LAST;
     }
-    form->width = element_set_width(sets);
+    schema->width = element_set_width(sets);
     return !in.failed && reader_left(&in) == 0;
 }
 
@@ -66,20 +67,20 @@ bool summary_takes(enum summary_kind kind, const double place[4], const double t
 
 /* --- bytes --- */
 
-static void count_set(const struct summary_form *form, struct summary *s)
+static void count_set(const struct summary_schema *schema, struct summary *s)
 {
     uint64_t counts[64] = {0};
     struct reader in;
     struct element element;
     reader_init(&in, s->set.data, s->set.size);
-    while (element_set_next(&in, form->width, &element)) {
+    while (element_set_next(&in, schema->width, &element)) {
         for (uint64_t bits = element.bits; bits != 0; bits &= bits - 1) {
             counts[__builtin_ctzll(bits)]++;
         }
     }
-    for (uint32_t i = 0; i < form->count; i++) {
-        if (form->parts[i].kind == SUMMARY_DISTINCT) {
-            s->columns[i].count = (double)counts[form->parts[i].bit];
+    for (uint32_t i = 0; i < schema->count; i++) {
+        if (schema->parts[i].kind == SUMMARY_DISTINCT) {
+            s->columns[i].count = (double)counts[schema->parts[i].bit];
         }
     }
 }
@@ -100,35 +101,36 @@ static char *write_entry(char *at, const struct summary_entry *entry)
     return at + sizeof(uint32_t) + entry->value.size;
 }
 
-static bool has_value(const struct summary_form *form, const struct summary *s, uint32_t i)
+static bool has_value(const struct summary_schema *schema, const struct summary *s, uint32_t i)
 {
-    return summary_has_entry(form->parts[i].kind) && s->columns[i].count > 0;
+    return summary_has_entry(schema->parts[i].kind) && s->columns[i].count > 0;
 }
 
-void summary_write(const struct summary_form *form, struct summary *s, struct buffer *into)
+void summary_write(const struct summary_schema *schema, struct summary *s, struct buffer *into)
 {
-    size_t size = HEAD_BYTES + form->bytes.size + 2 * sizeof(uint64_t) * form->count + s->set.size;
-    for (uint32_t i = 0; i < form->count; i++) {
+    size_t size =
+        HEAD_BYTES + schema->bytes.size + 2 * sizeof(uint64_t) * schema->count + s->set.size;
+    for (uint32_t i = 0; i < schema->count; i++) {
         size +=
-            has_value(form, s, i) ? PLACE_BYTES + sizeof(uint32_t) + s->entries[i].value.size : 0;
+            has_value(schema, s, i) ? PLACE_BYTES + sizeof(uint32_t) + s->entries[i].value.size : 0;
     }
     if (buffer_reserve(into, size) != 0) {
         into->failed = true;
         return;
     }
-    if (form->width > 0) {
-        count_set(form, s);
+    if (schema->width > 0) {
+        count_set(schema, s);
     }
     char *at = into->data + into->size;
     *at = MARK;
-    bytes_put_u32(at + 1, (uint32_t)form->bytes.size);
-    memcpy(at + HEAD_BYTES, form->bytes.data, form->bytes.size);
-    at += HEAD_BYTES + form->bytes.size;
-    for (uint32_t i = 0; i < form->count; i++) {
+    bytes_put_u32(at + 1, (uint32_t)schema->bytes.size);
+    memcpy(at + HEAD_BYTES, schema->bytes.data, schema->bytes.size);
+    at += HEAD_BYTES + schema->bytes.size;
+    for (uint32_t i = 0; i < schema->count; i++) {
         at = write_number(write_number(at, s->columns[i].count), s->columns[i].value);
     }
-    for (uint32_t i = 0; i < form->count; i++) {
-        at = has_value(form, s, i) ? write_entry(at, &s->entries[i]) : at;
+    for (uint32_t i = 0; i < schema->count; i++) {
+        at = has_value(schema, s, i) ? write_entry(at, &s->entries[i]) : at;
     }
     if (s->set.size > 0) {
         memcpy(at, s->set.data, s->set.size);
@@ -136,7 +138,7 @@ void summary_write(const struct summary_form *form, struct summary *s, struct bu
     into->size += size;
 }
 
-struct slice summary_form_of(struct slice bytes)
+struct slice summary_schema_of(struct slice bytes)
 {
     if (bytes.size < HEAD_BYTES || bytes.data[0] != MARK) {
         return (struct slice){0};
@@ -155,20 +157,20 @@ static void read_entry(struct reader *in, struct summary_entry *entry)
     in->failed = in->failed || entry->value.size == 0;
 }
 
-bool summary_read(const struct summary_form *form, struct slice bytes, struct summary *s)
+bool summary_read(const struct summary_schema *schema, struct slice bytes, struct summary *s)
 {
-    if (form->count == 0 || !slice_equal(summary_form_of(bytes), form->bytes)) {
+    if (schema->count == 0 || !slice_equal(summary_schema_of(bytes), schema->bytes)) {
         return false;
     }
     struct reader in;
-    size_t head = HEAD_BYTES + form->bytes.size;
+    size_t head = HEAD_BYTES + schema->bytes.size;
     reader_init(&in, bytes.data + head, bytes.size - head);
-    for (uint32_t i = 0; i < form->count; i++) {
+    for (uint32_t i = 0; i < schema->count; i++) {
         s->columns[i].count = number_of(reader_u64(&in));
         s->columns[i].value = number_of(reader_u64(&in));
     }
-    for (uint32_t i = 0; i < form->count; i++) {
-        if (has_value(form, s, i)) {
+    for (uint32_t i = 0; i < schema->count; i++) {
+        if (has_value(schema, s, i)) {
             read_entry(&in, &s->entries[i]);
         }
     }
@@ -199,11 +201,11 @@ static void merge_column(enum summary_kind kind, struct mill_column *a, const st
     a->count += b->count;
 }
 
-static void merge_numbers(const struct summary_form *form, struct summary *a,
+static void merge_numbers(const struct summary_schema *schema, struct summary *a,
                           const struct summary *b)
 {
-    for (uint32_t i = 0; i < form->count; i++) {
-        enum summary_kind kind = form->parts[i].kind;
+    for (uint32_t i = 0; i < schema->count; i++) {
+        enum summary_kind kind = schema->parts[i].kind;
         bool takes = summary_has_entry(kind) && b->columns[i].count > 0 &&
                      (a->columns[i].count == 0 ||
                       summary_takes(kind, b->entries[i].place, a->entries[i].place));
@@ -214,7 +216,7 @@ static void merge_numbers(const struct summary_form *form, struct summary *a,
     }
 }
 
-struct slice summary_merge(const struct summary_form *form, const struct mill_cell *cells,
+struct slice summary_merge(const struct summary_schema *schema, const struct mill_cell *cells,
                            uint32_t count, struct summary_space *space)
 {
     if (count == 1) {
@@ -226,17 +228,17 @@ struct slice summary_merge(const struct summary_form *form, const struct mill_ce
     }
     for (uint32_t i = 0; i < count; i++) {
         struct summary *s = i == 0 ? &space->sum : &space->next;
-        bool is_read = summary_read(form, (struct slice){cells[i].ptr, cells[i].len}, s);
+        bool is_read = summary_read(schema, (struct slice){cells[i].ptr, cells[i].len}, s);
         check(is_read); /* summary_adopt.h has seen it */
         if (i > 0) {
-            merge_numbers(form, &space->sum, s);
+            merge_numbers(schema, &space->sum, s);
         }
         space->sets[i] = s->set;
     }
-    space->sum.set = element_set_unite(space->sets, count, form->width, &space->elements);
+    space->sum.set = element_set_unite(space->sets, count, schema->width, &space->elements);
     space->bytes.max = SIZE_MAX / 2;
     buffer_clear(&space->bytes);
-    summary_write(form, &space->sum, &space->bytes);
+    summary_write(schema, &space->sum, &space->bytes);
     return buffer_slice(&space->bytes);
 }
 
@@ -253,13 +255,13 @@ static struct mill_cell entry_cell(const struct summary_entry *entry)
 void mill_summary_read(const char *ptr, uint32_t len, struct mill_cell *results)
 {
     struct summary_part parts[LIMIT_SUMMARY_PARTS_MAX];
-    struct summary_form form;
+    struct summary_schema schema;
     struct summary s = {0};
     struct slice bytes = {ptr, len};
-    bool is_read =
-        summary_read_form(summary_form_of(bytes), parts, &form) && summary_read(&form, bytes, &s);
+    bool is_read = summary_read_schema(summary_schema_of(bytes), parts, &schema) &&
+                   summary_read(&schema, bytes, &s);
     check(is_read);
-    for (uint32_t i = 0; i < form.count; i++) {
+    for (uint32_t i = 0; i < schema.count; i++) {
         const struct mill_column *c = &s.columns[i];
         enum summary_kind kind = parts[i].kind;
         if (kind == SUMMARY_COUNT || kind == SUMMARY_DISTINCT) {

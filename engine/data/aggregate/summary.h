@@ -7,7 +7,7 @@
  *     entries                    [f64 place x 4, u32 size, msgpack]...    that have a value
  *     set                        data/aggregate/element_set.h
  *
- * A value knows its form, as a script may change it: data/aggregate/summary_adopt.h.
+ * A value knows its schema, as a script may change it: data/aggregate/summary_adopt.h.
  */
 #pragma once
 
@@ -30,7 +30,7 @@ enum summary_kind {
     SUMMARY_LAST
 };
 
-/** An aggregate of a form. */
+/** An aggregate of a schema. */
 struct summary_part {
     struct slice name;
     enum summary_kind kind;
@@ -38,7 +38,7 @@ struct summary_part {
 };
 
 /** The aggregates of a summarize{}. Plain data, borrowed by whoever uses it. */
-struct summary_form {
+struct summary_schema {
     struct summary_part *parts;
     uint32_t count;
     uint32_t width;     /**< of the set: element_set_width */
@@ -58,10 +58,12 @@ struct summary {
     struct slice set;
 };
 
-/** Append the bytes of an aggregate to those of a form. */
-void summary_add_part(struct buffer *form, enum summary_kind kind, struct slice name);
-/** Read a form. @param parts  has room for LIMIT_SUMMARY_PARTS_MAX  @return false: it is damaged */
-bool summary_read_form(struct slice bytes, struct summary_part *parts, struct summary_form *form);
+/** Append the bytes of an aggregate to those of a schema. */
+void summary_add_part(struct buffer *schema, enum summary_kind kind, struct slice name);
+/** Read a schema. @param parts  has room for LIMIT_SUMMARY_PARTS_MAX  @return false: it is damaged
+ */
+bool summary_read_schema(struct slice bytes, struct summary_part *parts,
+                         struct summary_schema *schema);
 
 static inline bool summary_has_entry(enum summary_kind kind)
 {
@@ -72,12 +74,12 @@ static inline bool summary_has_entry(enum summary_kind kind)
 bool summary_takes(enum summary_kind kind, const double place[4], const double there[4]);
 
 /** The bytes of a value's form. Empty: it has none. */
-struct slice summary_form_of(struct slice bytes);
+struct slice summary_schema_of(struct slice bytes);
 
 /** Append a value, and count its set. A full buffer has failed. */
-void summary_write(const struct summary_form *form, struct summary *s, struct buffer *into);
-/** @return false: it is damaged, or of another form */
-bool summary_read(const struct summary_form *form, struct slice bytes, struct summary *s);
+void summary_write(const struct summary_schema *schema, struct summary *s, struct buffer *into);
+/** @return false: it is damaged, or of another schema */
+bool summary_read(const struct summary_schema *schema, struct slice bytes, struct summary *s);
 
 /** What merging needs. All zero: empty. */
 struct summary_space {
@@ -90,7 +92,7 @@ struct summary_space {
 };
 void summary_space_deinit(struct summary_space *space);
 
-/** Merge values of one form, in their order: cells with the values as bytes.
+/** Merge values of one schema, in their order: cells with the values as bytes.
  * @return borrowed from `space` until its next use */
-struct slice summary_merge(const struct summary_form *form, const struct mill_cell *cells,
+struct slice summary_merge(const struct summary_schema *schema, const struct mill_cell *cells,
                            uint32_t count, struct summary_space *space);

@@ -3,19 +3,19 @@
 #include "base/error.h"
 #include "base/memory.h"
 
-/* The same aggregate in another form. @return its index; form->count: there is none */
-static uint32_t find_part(const struct summary_form *form, const struct summary_part *part)
+/* The same aggregate in another schema. @return its index; form->count: there is none */
+static uint32_t find_part(const struct summary_schema *schema, const struct summary_part *part)
 {
     uint32_t i = 0;
-    while (i < form->count &&
-           (form->parts[i].kind != part->kind || !slice_equal(form->parts[i].name, part->name))) {
+    while (i < schema->count && (schema->parts[i].kind != part->kind ||
+                                 !slice_equal(schema->parts[i].name, part->name))) {
         i++;
     }
     return i;
 }
 
-static uint64_t move_bits(uint64_t bits, const struct summary_form *from,
-                          const struct summary_form *to, const uint32_t *found)
+static uint64_t move_bits(uint64_t bits, const struct summary_schema *from,
+                          const struct summary_schema *to, const uint32_t *found)
 {
     uint64_t moved = 0;
     for (uint32_t i = 0; i < to->count; i++) {
@@ -26,8 +26,8 @@ static uint64_t move_bits(uint64_t bits, const struct summary_form *from,
     return moved;
 }
 
-static bool move_set(struct slice set, const struct summary_form *from,
-                     const struct summary_form *to, const uint32_t *found, struct buffer *into)
+static bool move_set(struct slice set, const struct summary_schema *from,
+                     const struct summary_schema *to, const uint32_t *found, struct buffer *into)
 {
     struct element *list = NULL;
     uint32_t count = 0;
@@ -47,41 +47,41 @@ static bool move_set(struct slice set, const struct summary_form *from,
     return !in.failed;
 }
 
-static int adopt_form(const struct summary_form *form, struct slice bytes, struct buffer *into)
+static int adopt_form(const struct summary_schema *schema, struct slice bytes, struct buffer *into)
 {
     struct summary_part parts[LIMIT_SUMMARY_PARTS_MAX];
-    struct summary_form own;
+    struct summary_schema own;
     OWNED struct summary *before = memory_zero(1, sizeof *before);
     OWNED struct summary *after = memory_zero(1, sizeof *after);
-    if (!summary_read_form(summary_form_of(bytes), parts, &own) ||
+    if (!summary_read_schema(summary_schema_of(bytes), parts, &own) ||
         !summary_read(&own, bytes, before)) {
         return MILL_ECORRUPT;
     }
     uint32_t found[LIMIT_SUMMARY_PARTS_MAX];
-    for (uint32_t i = 0; i < form->count; i++) {
-        found[i] = find_part(&own, &form->parts[i]);
+    for (uint32_t i = 0; i < schema->count; i++) {
+        found[i] = find_part(&own, &schema->parts[i]);
         if (found[i] < own.count) {
             after->columns[i] = before->columns[found[i]];
             after->entries[i] = before->entries[found[i]];
         }
     }
     OWNED_BUFFER set = {.max = SIZE_MAX / 2};
-    if (!move_set(before->set, &own, form, found, &set)) {
+    if (!move_set(before->set, &own, schema, found, &set)) {
         return MILL_ECORRUPT;
     }
     after->set = buffer_slice(&set);
-    summary_write(form, after, into);
+    summary_write(schema, after, into);
     return into->failed ? MILL_ELIMIT : 0;
 }
 
-int summary_adopt(const struct summary_form *form, struct slice *bytes, struct buffer *into)
+int summary_adopt(const struct summary_schema *schema, struct slice *bytes, struct buffer *into)
 {
     struct summary read;
-    if (slice_equal(summary_form_of(*bytes), form->bytes)) {
-        return summary_read(form, *bytes, &read) ? 0 : MILL_ECORRUPT;
+    if (slice_equal(summary_schema_of(*bytes), schema->bytes)) {
+        return summary_read(schema, *bytes, &read) ? 0 : MILL_ECORRUPT;
     }
     buffer_clear(into);
-    int rc = adopt_form(form, *bytes, into);
+    int rc = adopt_form(schema, *bytes, into);
     *bytes = buffer_slice(into);
     return rc;
 }

@@ -11,4 +11,4 @@
  * @param bytes  in and out: it may stay as it is, or is in `into` then
  * @return 0; MILL_ECORRUPT; MILL_ELIMIT: `into` is full
  */
-int summary_adopt(const struct summary_form *form, struct slice *bytes, struct buffer *into);
+int summary_adopt(const struct summary_schema *schema, struct slice *bytes, struct buffer *into);

@@ -29,7 +29,7 @@ static bool is_number(struct slice text)
     return is_digit(at, end) && !has_zeros && field_read(&number, text, &cell) == NULL;
 }
 
-static void look_at_rows(struct slice text, const struct csv_format *form, uint8_t *contents)
+static void classify_rows(struct slice text, const struct csv_format *form, uint8_t *contents)
 {
     struct csv_dialect dialect = {.separator = form->separator, .is_padded = form->is_padded};
     struct csv_field *fields = memory_zero(LIMIT_COLUMNS_MAX, sizeof *fields);
@@ -55,7 +55,7 @@ uint32_t mill_csv_numbers(const char *text, size_t size, struct mill_slice *name
     struct csv_field name;
     uint32_t count = 0;
     (void)csv_format_find((struct slice){text, size}, &hints, &form);
-    look_at_rows((struct slice){text, size}, &form, contents);
+    classify_rows((struct slice){text, size}, &form, contents);
     struct csv_dialect dialect = {.separator = form.separator, .is_padded = form.separator != '\t'};
     struct slice left = form.is_w3c ? (struct slice){NULL, 0} : form.head;
     for (uint32_t i = 0; i < LIMIT_COLUMNS_MAX && left.data != NULL && count < names_max; i++) {

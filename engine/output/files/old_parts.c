@@ -29,7 +29,7 @@ static int add_file(void *context, const char *name)
     }
     OWNED char *path = text_path(l->of->folder, name);
     struct disk_entry entry;
-    if (disk_look(l->of->disk, path, &entry, NULL) == 0 && entry.exists) {
+    if (disk_stat(l->of->disk, path, &entry, NULL) == 0 && entry.exists) {
         l->files = memory_grow(l->files, (l->count + 1) * sizeof *l->files);
         l->files[l->count++] = (struct part_file){memory_text(name), entry.size};
         l->bytes += entry.size;

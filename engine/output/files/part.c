@@ -23,7 +23,7 @@ static int see_file(const struct target *t, const char *path, uint64_t size, str
 {
     struct disk_entry entry;
     int rc = target_check(t, e);
-    rc = rc == 0 ? disk_look(t->disk, path, &entry, e) : rc;
+    rc = rc == 0 ? disk_stat(t->disk, path, &entry, e) : rc;
     if (rc == 0 && (!entry.exists || entry.size != size)) {
         rc = error_set(e, MILL_EREFUSED,
                        "%s is not what was just written; was its folder replaced?", path);
@@ -118,7 +118,7 @@ static int settle_taken(const struct publication *p, const char *to, struct erro
     const struct disk *disk = p->place->disk;
     const struct manifest *m = p->manifest;
     struct disk_entry entry;
-    int rc = disk_look(disk, to, &entry, e);
+    int rc = disk_stat(disk, to, &entry, e);
     bool may_be_ours = rc == 0 && !entry.is_folder && entry.size == m->byte_count;
     rc = may_be_ours ? manifest_rows_check(disk, m, to, e) : rc;
     if (rc == MILL_ECORRUPT || (rc == 0 && !may_be_ours)) {
@@ -134,7 +134,7 @@ int part_publish(const struct publication *p, const struct target *t, const char
                  struct error *e)
 {
     struct disk_entry entry;
-    int rc = disk_look(t->disk, p->path, &entry, e);
+    int rc = disk_stat(t->disk, p->path, &entry, e);
     /* After the check: the folder may go away before either. */
     rc = rc == 0 ? target_check(t, e) : rc;
     if (rc != 0 || !entry.exists) {

@@ -46,7 +46,7 @@ static bool is_good(const struct missing *m, uint16_t output, const struct roll 
     return rc == 0;
 }
 
-static int look_at_open_file(void *context, const struct open_file *f)
+static int check_open_file(void *context, const struct open_file *f)
 {
     struct missing *m = context;
     if (!is_of_folder(m, f->folder) || is_good(m, f->output, &f->roll)) {
@@ -67,7 +67,7 @@ static bool note_missing(void *context, const struct manifest *manifest)
     }
     OWNED char *path = part_find_file(m->give_up.place, manifest);
     struct disk_entry entry;
-    if (disk_look(m->target.disk, path, &entry, NULL) == 0 && !entry.exists) {
+    if (disk_stat(m->target.disk, path, &entry, NULL) == 0 && !entry.exists) {
         add_missing(m, manifest->row_count, manifest->epoch);
     }
     return false;
@@ -124,7 +124,7 @@ int resync_folder(const struct output_env *place, const char *folder, bool again
     bool is_lost = rc == MILL_EREFUSED;
     rc = is_lost ? 0 : rc;
     rc = rc == 0 && again ? go_back(&m, &removed) : rc;
-    rc = rc == 0 ? open_file_each(place->store, look_at_open_file, &m, e) : rc;
+    rc = rc == 0 ? open_file_each(place->store, check_open_file, &m, e) : rc;
     rc = rc == 0 && is_lost ? give_up_manifests(&m.give_up, note_missing, &m, e) : rc;
     if (rc == 0 && (is_lost || m.files > 0)) {
         rc = again && m.files > 0 ? refuse(&m) : claim_again(&m, is_lost);

@@ -4,9 +4,9 @@
  * backup, and the folder has results that are newer. A person says how to go on:
  *
  *     --assume-published FOLDER   what is missing counts as published
- *     --publish-again FOLDER      go on only if all rows that wait are there: missing ones cannot
- * be made again. Newer results are removed first, and the epochs after the store's last one make
- * them again
+ *     --publish-again FOLDER      go on only if all rows that wait are there: missing ones
+ *                                 cannot be made again. Newer results are removed first, and the
+ *                                 epochs after the store's last one make them again
  *
  * One synced batch marks the folder as "claiming" and forgets open files that are missing. Then the
  * folder is claimed again. Rows that are there are published as usual.

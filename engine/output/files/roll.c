@@ -75,7 +75,7 @@ static int cut(const struct roll *r, const struct disk *disk, const char *path, 
 {
     struct disk_entry entry;
     struct disk_file file;
-    int rc = disk_look(disk, path, &entry, e);
+    int rc = disk_stat(disk, path, &entry, e);
     if (rc == 0 && (!entry.exists || entry.size < r->length)) {
         return error_set(e, MILL_EREFUSED, "%s is %s: rows that were committed are missing", path,
                          entry.exists ? "shorter than committed" : "gone");

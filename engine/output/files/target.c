@@ -172,7 +172,7 @@ static int refuse_foreign(void *context, const char *name)
     return 0;
 }
 
-static int look_at_part(void *context, const char *name)
+static int scan_part(void *context, const char *name)
 {
     struct scan *scan = context;
     char store8[STORE8_BYTES + 1];
@@ -200,9 +200,9 @@ static int scan_batch(void *context, const char *name)
     }
     struct disk_entry entry;
     OWNED char *batch = text_path(scan->t->folder, name);
-    int rc = disk_look(scan->t->disk, batch, &entry, scan->e);
+    int rc = disk_stat(scan->t->disk, batch, &entry, scan->e);
     if (rc == 0 && entry.is_folder) {
-        rc = disk_list(scan->t->disk, batch, look_at_part, scan, scan->e);
+        rc = disk_list(scan->t->disk, batch, scan_part, scan, scan->e);
         rc = rc == MILL_ENOENT ? 0 : rc; /* it was removed meanwhile */
     }
     return rc;
@@ -382,7 +382,7 @@ static int remove_folder_of_batch(void *context, const char *name)
     OWNED char *path = text_path(parent->folder, name);
     struct removal parts = {parent->disk, path, parent->store8, parent->e, parent->epoch, 0};
     struct disk_entry entry;
-    int rc = disk_look(parent->disk, path, &entry, parent->e);
+    int rc = disk_stat(parent->disk, path, &entry, parent->e);
     if (rc == 0 && entry.is_folder) {
         rc = disk_list(parent->disk, path, remove_one, &parts, parent->e);
         parent->count += parts.count;

@@ -22,13 +22,13 @@ struct waiting {
 
 typedef int (*waiting_fn)(void *context, const struct waiting *w);
 
-struct looking {
+struct scan {
     waiting_fn fn;
     void *context;
     struct error *e;
 };
 
-static int call(const struct looking *l, struct waiting *w)
+static int call(const struct scan *l, struct waiting *w)
 {
     int rc = l->fn(l->context, w);
     memory_free(w->folder);
@@ -57,7 +57,7 @@ static char *published_path(const struct manifest *m)
     return path;
 }
 
-static int look_at_manifest(const struct looking *l, struct slice bytes)
+static int scan_manifest(const struct scan *l, struct slice bytes)
 {
     struct manifest m;
     int rc = manifest_decode(bytes, &m, l->e);
@@ -68,7 +68,7 @@ static int look_at_manifest(const struct looking *l, struct slice bytes)
     return call(l, &(struct waiting){copy(m.folder), copy(m.file), published_path(&m)});
 }
 
-static int look_at_open_file(void *context, const struct open_file *f)
+static int scan_open_file(void *context, const struct open_file *f)
 {
     char name[PART_NAME_MAX];
     roll_file_name(f->output, f->roll.first_epoch, name);
@@ -77,16 +77,16 @@ static int look_at_open_file(void *context, const struct open_file *f)
 
 static int each(struct store *store, waiting_fn fn, void *context, struct error *e)
 {
-    struct looking l = {fn, context, e};
+    struct scan l = {fn, context, e};
     struct slice none = {"", 0};
     OWNED_ITERATOR *i = store_iterate(store, STORE_OUTBOX, none, none);
     struct slice key;
     struct slice value;
     int rc = 0;
     while (rc == 0 && (rc = store_next(i, &key, &value, e)) == 1) {
-        rc = look_at_manifest(&l, value);
+        rc = scan_manifest(&l, value);
     }
-    return rc == 0 ? open_file_each(store, look_at_open_file, &l, e) : rc;
+    return rc == 0 ? open_file_each(store, scan_open_file, &l, e) : rc;
 }
 
 /* --- for a backup --- */
@@ -170,7 +170,7 @@ bool waiting_needs(const struct output_env *place, const char *name)
         return false;
     }
     OWNED char *backup = text_path(place->data_folder, BACKUP_FOLDER);
-    return disk_look(place->disk, backup, &entry, NULL) == 0 && entry.exists;
+    return disk_stat(place->disk, backup, &entry, NULL) == 0 && entry.exists;
 }
 
 /* --- for a start on a backup --- */
@@ -192,8 +192,8 @@ static int bring_one(void *context, const struct waiting *w)
     OWNED char *folder = text_path(b->place->data_folder, WAITING_FOLDER);
     OWNED char *from = text_path(folder, w->name);
     OWNED char *to = target_hidden_path(b->target, w->name);
-    int rc = disk_look(b->place->disk, from, &kept, b->e);
-    rc = rc == 0 ? disk_look(b->place->disk, to, &there, b->e) : rc;
+    int rc = disk_stat(b->place->disk, from, &kept, b->e);
+    rc = rc == 0 ? disk_stat(b->place->disk, to, &there, b->e) : rc;
     if (rc == 0 && kept.exists && !there.exists) {
         rc = disk_make_folder(b->place->disk, b->target->hidden, b->e);
         rc = rc == 0 ? tree_copy(from, to, b->e) : rc;

@@ -39,7 +39,7 @@ bool message_row_read(struct slice bytes, struct message_row *row)
 {
     uint32_t count = 0;
     bool has_no_headers = bytes.size > 0 && (uint8_t)bytes.data[0] == TAG_LIST_OF_3;
-    size_t head = has_no_headers ? 1 : msgpack_array_head(bytes.data, bytes.size, &count);
+    size_t head = has_no_headers ? 1 : msgpack_array_header(bytes.data, bytes.size, &count);
     struct slice *rest = &row->headers;
     *rest = (struct slice){bytes.data + head, bytes.size - head};
     return head > 0 && take_text(rest, &row->topic) && take_text(rest, &row->key) &&

@@ -208,7 +208,7 @@ static void put_value(struct row_batch *s, const struct mill_cell *value)
 static void put_key_parts(struct row_batch *s, struct slice list)
 {
     uint32_t count = 0;
-    size_t at = msgpack_array_head(list.data, list.size, &count);
+    size_t at = msgpack_array_header(list.data, list.size, &count);
     if (count > s->key_part_count) {
         refuse(s, text_format("the key has %u parts, but %u columns", count, s->key_part_count));
         return;

@@ -208,18 +208,18 @@ static bool is_old_mac(const char *head, size_t size)
 struct file_format file_format_find(const void *head, size_t size,
                                     const struct file_reading *reading)
 {
-    struct file_format form = {.kind = file_format_packing(head, size)};
-    if (reading->is_binary || form.kind != FILE_PLAIN) {
-        return form;
+    struct file_format format = {.kind = file_format_packing(head, size)};
+    if (reading->is_binary || format.kind != FILE_PLAIN) {
+        return format;
     }
-    form = find_magic(head, size);
-    if (form.kind == FILE_PLAIN) {
-        form = find_encoding(head, size, reading->encoding);
+    format = find_magic(head, size);
+    if (format.kind == FILE_PLAIN) {
+        format = find_encoding(head, size, reading->encoding);
     }
-    if (form.kind == FILE_PLAIN && is_old_mac(head, size)) {
-        form.kind = FILE_OLD_MAC;
+    if (format.kind == FILE_PLAIN && is_old_mac(head, size)) {
+        format.kind = FILE_OLD_MAC;
     }
-    return form;
+    return format;
 }
 
 bool file_format_is_open(const void *head, size_t size)
@@ -227,7 +227,7 @@ bool file_format_is_open(const void *head, size_t size)
     return size < OPEN_BYTES && memchr(head, '\n', size) == NULL;
 }
 
-struct slice file_format_line_end(const struct file_format *form)
+struct slice file_format_line_end(const struct file_format *format)
 {
     static const struct {
         const char *encoding;
@@ -238,12 +238,12 @@ struct slice file_format_line_end(const struct file_format *form)
         {"UTF-32LE", {"\n\0\0\0", 4}},
         {"UTF-32BE", {"\0\0\0\n", 4}},
     };
-    for (size_t i = 0; form->encoding != NULL && i < sizeof ends / sizeof *ends; i++) {
-        if (strcasecmp(form->encoding, ends[i].encoding) == 0) {
+    for (size_t i = 0; format->encoding != NULL && i < sizeof ends / sizeof *ends; i++) {
+        if (strcasecmp(format->encoding, ends[i].encoding) == 0) {
             return ends[i].end;
         }
     }
-    return (struct slice){form->kind == FILE_OLD_MAC ? "\r" : "\n", 1};
+    return (struct slice){format->kind == FILE_OLD_MAC ? "\r" : "\n", 1};
 }
 
 const char *file_format_name(enum file_kind kind)

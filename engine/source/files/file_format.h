@@ -66,7 +66,7 @@ static inline bool file_format_is_live(enum file_kind kind)
 
 /** How a line ends in the bytes of a file that is not packed. Its size is that of all characters,
  * or of the smallest ones. */
-struct slice file_format_line_end(const struct file_format *form);
+struct slice file_format_line_end(const struct file_format *format);
 
 /** How a file is packed, "gzip", and the ending of such files, ".gz". NULL: it is not packed */
 const char *file_format_name(enum file_kind kind);

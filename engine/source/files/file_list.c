@@ -41,7 +41,7 @@ static int64_t ns_of(const struct statx_timestamp *t)
     return t->tv_sec * NS_PER_S + t->tv_nsec;
 }
 
-static int look_at(int folder_fd, const char *name, int flags, struct listed_file *file)
+static int stat_at(int folder_fd, const char *name, int flags, struct listed_file *file)
 {
     struct statx s;
     if (statx(folder_fd, name, flags, STAT_MASK, &s) != 0) {
@@ -64,12 +64,12 @@ static int look_at(int folder_fd, const char *name, int flags, struct listed_fil
 
 int file_stat(const char *path, struct listed_file *file)
 {
-    return look_at(AT_FDCWD, path, 0, file);
+    return stat_at(AT_FDCWD, path, 0, file);
 }
 
 int file_fstat(int fd, struct listed_file *file)
 {
-    return look_at(fd, "", AT_EMPTY_PATH, file);
+    return stat_at(fd, "", AT_EMPTY_PATH, file);
 }
 
 int file_list_changed_at(const char *folder, int64_t *changed_ns)
@@ -105,7 +105,7 @@ static void append(struct file_list *l, struct listed_file *file, const char *na
 static int add_name(struct file_list *l, int folder_fd, const struct dirent *d)
 {
     struct listed_file file;
-    int rc = look_at(folder_fd, d->d_name, 0, &file);
+    int rc = stat_at(folder_fd, d->d_name, 0, &file);
     if (rc == MILL_ENOENT || (rc != 0 && errno == EACCES && d->d_type == DT_LNK)) {
         return 0;
     }

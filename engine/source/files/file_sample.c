@@ -66,15 +66,15 @@ static bool read_head(struct file_sampler *s)
     if (file_read(file->fd, s->head, sizeof s->head, 0, &size) != 0 || size == 0) {
         return false;
     }
-    file->form = file_format_find(s->head, size, &s->reading);
-    file->is_packed = file->form.kind != FILE_PLAIN;
+    file->format = file_format_find(s->head, size, &s->reading);
+    file->is_packed = file->format.kind != FILE_PLAIN;
     if (file->is_packed) {
         file_head_take(&sample->packed, s->head, size);
         size = read_text_head(s);
     }
-    uint64_t text_size = file->form.kind == FILE_GZIP ? read_unpacked_size(file->fd, file->size)
-                         : file->is_packed            ? 0
-                                                      : file->size;
+    uint64_t text_size = file->format.kind == FILE_GZIP ? read_unpacked_size(file->fd, file->size)
+                         : file->is_packed              ? 0
+                                                        : file->size;
     sample->content = (struct file_content){
         .head = s->head, .head_size = size, .size = text_size, .is_packed = file->is_packed};
     return size > 0;

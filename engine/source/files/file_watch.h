@@ -81,7 +81,7 @@ void file_watch_say(struct file_watch *w, const char *path, const char *format, 
 
 /** Before the first poll: read a file again as a new one, or leave it out until it is written
  * again.
- *  @return 1: done; 0: there was nothing to decide; MILL_ENOENT: it is not a file of the folder */
+ *  @return 1: done; 0: it changes nothing; MILL_ENOENT: it is not a file of the folder */
 int file_choose(struct file_watch *w, const struct override *c);
 
 /** After a listing: leave those files out that --skip-file named before they were known. */

@@ -66,9 +66,9 @@ static struct file_format detect_with_more(const struct input_file *file)
     char *text = memory_alloc(FILE_FORMAT_BYTES);
     size_t size = 0;
     int rc = file_read(file->fd, text, FILE_FORMAT_BYTES, 0, &size);
-    struct file_format form = file_format_find(text, rc == 0 ? size : 0, &file->reading);
+    struct file_format format = file_format_find(text, rc == 0 ? size : 0, &file->reading);
     memory_free(text);
-    return form;
+    return format;
 }
 
 /* After a crash, a file may have its size and name but not its bytes. */
@@ -80,17 +80,17 @@ static bool is_blank(const char *path, const char *head, size_t size)
 static void take_format(struct input_file *file, const char *path, struct known_file *known,
                         const char *head, size_t size)
 {
-    file->form = file_format_find(head, size, &file->reading);
-    if (file->form.kind == FILE_OLD_MAC && size == FILE_HEAD_BYTES) {
-        file->form = detect_with_more(file);
+    file->format = file_format_find(head, size, &file->reading);
+    if (file->format.kind == FILE_OLD_MAC && size == FILE_HEAD_BYTES) {
+        file->format = detect_with_more(file);
     }
-    if (file->form.kind == FILE_PLAIN && is_blank(path, head, size)) {
-        file->form = (struct file_format){.kind = FILE_OTHER,
-                                          .what = "damaged",
-                                          .advice = "it does not begin like a packed file"};
+    if (file->format.kind == FILE_PLAIN && is_blank(path, head, size)) {
+        file->format = (struct file_format){.kind = FILE_OTHER,
+                                            .what = "damaged",
+                                            .advice = "it does not begin like a packed file"};
     }
     file->is_open = file_format_is_open(head, size);
-    known_file_take_format(known, file->form.kind);
+    known_file_take_format(known, file->format.kind);
     file->is_packed = (known->flags & FILE_PACKED) != 0;
     file->read = known->packed_size;
     file->size = known->size;
@@ -187,7 +187,7 @@ bool input_file_is_stream(const struct input_file *file, uint64_t size,
 static uint64_t find_last_end(const struct input_file *file, uint64_t from)
 {
     char bytes[4096]; /* whole characters of each size */
-    struct slice end = file_format_line_end(&file->form);
+    struct slice end = file_format_line_end(&file->format);
     uint64_t first = (from + end.size - 1) / end.size * end.size;
     uint64_t to = file->size / end.size * end.size;
     while (to > first) {
@@ -216,7 +216,7 @@ bool input_file_ends_unfinished(const struct input_file *file)
 {
     char last[4];
     size_t got = 0;
-    struct slice end = file_format_line_end(&file->form);
+    struct slice end = file_format_line_end(&file->format);
     return file->size > 0 &&
            (file->size < end.size ||
             file_read(file->fd, last, end.size, file->size - end.size, &got) != 0 ||

@@ -18,14 +18,14 @@
 
 /** What the reader of a packed file has found. */
 struct packed_text {
-    bool is_unreadable;      /**< it does not unpack, or not to a text; nothing else is known... */
-    enum file_kind packing;  /**< ...but how it is packed... */
-    struct file_format form; /**< ...and what is in it */
-    struct file_text head;   /**< of the text; size 0: it was not read from its start */
-    uint64_t tail;           /**< hash of its last bytes: file_tail_of(); 0: not known */
-    uint64_t end;            /**< size of the text... */
-    uint64_t read;           /**< ...and of that in bytes of the file */
-    uint64_t rest;           /**< bytes at the end of the file that were left out */
+    bool is_unreadable;     /**< it does not unpack, or not to a text; nothing else is known... */
+    enum file_kind packing; /**< ...but how it is packed... */
+    struct file_format format; /**< ...and what is in it */
+    struct file_text head;     /**< of the text; size 0: it was not read from its start */
+    uint64_t tail;             /**< hash of its last bytes: file_tail_of(); 0: not known */
+    uint64_t end;              /**< size of the text... */
+    uint64_t read;             /**< ...and of that in bytes of the file */
+    uint64_t rest;             /**< bytes at the end of the file that were left out */
 };
 
 struct input_file {
@@ -34,7 +34,7 @@ struct input_file {
     uint64_t read;  /**< of a packed file: bytes that were read before (known_file.packed_size) */
     bool is_packed; /**< FILE_PACKED: its text is not its bytes */
     struct file_reading reading;
-    struct file_format form;
+    struct file_format format;
     bool is_open;     /**< it has too few bytes to tell its format, and may grow */
     bool has_changed; /**< the last check found it changed since the listing... */
     bool is_shorter;  /**< ...and shorter */

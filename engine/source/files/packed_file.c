@@ -9,11 +9,12 @@ static bool give_up(struct known_file *known)
     return false;
 }
 
-static void say_other(struct file_watch *w, const char *path, const struct file_format *form,
+static void say_other(struct file_watch *w, const char *path, const struct file_format *format,
                       struct known_file *known)
 {
     if (!known->was_warned) {
-        file_watch_say(w, path, "%s is %s, and is left out: %s", path, form->what, form->advice);
+        file_watch_say(w, path, "%s is %s, and is left out: %s", path, format->what,
+                       format->advice);
         known->was_warned = true;
     }
 }
@@ -31,8 +32,8 @@ bool packed_file_begin(struct file_watch *w, struct file_plan *p, struct known_f
     if (!file->is_packed) {
         return true;
     }
-    if (file->form.kind == FILE_OTHER) {
-        say_other(w, range->path, &file->form, known);
+    if (file->format.kind == FILE_OTHER) {
+        say_other(w, range->path, &file->format, known);
         return give_up(known);
     }
     bool is_cut = known->is_live && !range->takes_unfinished;
@@ -46,10 +47,10 @@ static void say_unreadable(struct file_watch *w, const char *path, const struct 
         return;
     }
     known->was_warned = true;
-    if (text->form.kind == FILE_OTHER) {
-        file_watch_say(w, path, "%s is packed, and in it is %s: %s", path, text->form.what,
-                       text->form.advice);
-    } else if (file_format_is_packed(text->form.kind)) {
+    if (text->format.kind == FILE_OTHER) {
+        file_watch_say(w, path, "%s is packed, and in it is %s: %s", path, text->format.what,
+                       text->format.advice);
+    } else if (file_format_is_packed(text->format.kind)) {
         file_watch_say(w, path, "%s is packed twice, and is left out: unpack it once", path);
     } else {
         file_watch_say(w, path,

@@ -20,7 +20,7 @@ struct text_stream {
     struct unpacker *unpacker; /* NULL until the first packed file */
     bool is_packed;
 
-    struct file_format form; /* of the unpacked text */
+    struct file_format format; /* of the unpacked text */
     bool is_old_mac;
     bool was_return; /* the last byte was a carriage return, and became a line feed */
 
@@ -103,9 +103,9 @@ bool text_encoding_exists(const char *name)
 
 static void open_iconv(struct text_stream *s)
 {
-    if (s->encoding == NULL || strcmp(s->encoding, s->form.encoding) != 0) {
+    if (s->encoding == NULL || strcmp(s->encoding, s->format.encoding) != 0) {
         close_iconv(s);
-        s->encoding = memory_text(s->form.encoding);
+        s->encoding = memory_text(s->format.encoding);
         s->iconv = iconv_open(UTF8, s->encoding);
         check(is_open(s->iconv)); /* the script's was looked for when the script was loaded */
     }
@@ -129,7 +129,7 @@ static int convert(struct text_stream *s, char *into, size_t size, size_t *got)
 
 static void replace(struct text_stream *s)
 {
-    size_t unit = file_format_line_end(&s->form).size;
+    size_t unit = file_format_line_end(&s->format).size;
     size_t size = s->left < unit ? s->left : unit;
     s->next += size;
     s->left -= size;
@@ -236,8 +236,8 @@ static void find_format(struct text_stream *s, const struct input_file *file)
         (void)fill(s);
     }
     /* It was opened with more bytes than those that count now. */
-    bool is_known = !s->is_packed && file->form.kind != FILE_PLAIN;
-    s->form = is_known ? file->form : file_format_find(s->bytes, s->left, &file->reading);
+    bool is_known = !s->is_packed && file->format.kind != FILE_PLAIN;
+    s->format = is_known ? file->format : file_format_find(s->bytes, s->left, &file->reading);
 }
 
 void text_stream_begin(struct text_stream **s, const struct input_file *file, uint64_t from)
@@ -249,15 +249,15 @@ void text_stream_begin(struct text_stream **s, const struct input_file *file, ui
     t->next = t->left = t->one_size = 0;
     t->was_return = false;
     find_format(t, file);
-    t->is_old_mac = t->form.kind == FILE_OLD_MAC;
-    if (t->form.kind == FILE_ENCODED) {
-        t->next = t->form.mark;
-        t->left -= t->form.mark;
+    t->is_old_mac = t->format.kind == FILE_OLD_MAC;
+    if (t->format.kind == FILE_ENCODED) {
+        t->next = t->format.mark;
+        t->left -= t->format.mark;
         open_iconv(t);
         t->is_old_mac = has_old_line_ends(t);
     }
     if (from > 0) {
-        size_t unit = file_format_line_end(&t->form).size;
+        size_t unit = file_format_line_end(&t->format).size;
         check(!t->is_packed);
         t->at = (from + unit - 1) / unit * unit; /* half of a character may have been read */
         t->left = 0;
@@ -271,8 +271,8 @@ int text_stream_read(struct text_stream *s, void *into, size_t size, size_t *got
     int rc = 0;
     *got = 0;
     while (rc == 0 && *got < size && more > 0) {
-        rc = s->form.kind == FILE_ENCODED ? read_encoded(s, text + *got, size - *got, &more)
-                                          : read_utf8(s, text + *got, size - *got, &more);
+        rc = s->format.kind == FILE_ENCODED ? read_encoded(s, text + *got, size - *got, &more)
+                                            : read_utf8(s, text + *got, size - *got, &more);
         *got += s->is_old_mac ? end_lines(s, text + *got, more) : more;
     }
     return rc;
@@ -285,10 +285,10 @@ uint64_t text_stream_rest(const struct text_stream *s)
 
 const struct file_format *text_stream_format(const struct text_stream *s)
 {
-    return &s->form;
+    return &s->format;
 }
 
 bool text_stream_is_plain(const struct text_stream *s)
 {
-    return !s->is_packed && s->form.kind == FILE_PLAIN;
+    return !s->is_packed && s->format.kind == FILE_PLAIN;
 }

@@ -118,7 +118,7 @@ int text_window_head(struct text_window *w, size_t size, struct slice *head, str
  * goes on: 0, or the offset */
 static uint64_t begin_stream(struct text_window *w, uint64_t start)
 {
-    bool goes_on = file_format_is_live(w->file->form.kind) && w->file->read > 0;
+    bool goes_on = file_format_is_live(w->file->format.kind) && w->file->read > 0;
     text_stream_begin(&w->stream, w->file, goes_on ? w->file->read : 0);
     return goes_on ? start : 0;
 }
@@ -174,8 +174,8 @@ int text_window_unpack(struct text_window *w, uint64_t start, struct error *e)
     struct packed_text *text = &w->file->packed;
     *text = (struct packed_text){.is_unreadable = false};
     uint64_t from = begin_stream(w, start);
-    text->packing = w->file->form.kind;
-    text->form = *text_stream_format(w->stream);
+    text->packing = w->file->format.kind;
+    text->format = *text_stream_format(w->stream);
     int rc = has_text(w) ? measure(w, from, e) : MILL_ECORRUPT;
     if (rc == MILL_ECORRUPT) {
         text->is_unreadable = true;

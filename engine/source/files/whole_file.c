@@ -71,13 +71,13 @@ static int read_text(const struct input_file *file, const char *path, size_t siz
 {
     struct text_stream *s = NULL;
     text_stream_begin(&s, file, 0);
-    const struct file_format *form = text_stream_format(s);
+    const struct file_format *format = text_stream_format(s);
     int rc = 0;
     if (text_stream_is_plain(s)) {
         rc = read_bytes(file->fd, path, size_max, into, as, e);
-    } else if (form->kind == FILE_OTHER) {
-        rc = error_set(e, MILL_EREFUSED, "%s is %s: %s", path, form->what, form->advice);
-    } else if (file_format_is_packed(form->kind)) {
+    } else if (format->kind == FILE_OTHER) {
+        rc = error_set(e, MILL_EREFUSED, "%s is %s: %s", path, format->what, format->advice);
+    } else if (file_format_is_packed(format->kind)) {
         rc = error_set(e, MILL_EREFUSED, "%s is packed twice: unpack it once", path);
     } else {
         rc = read_stream(s, path, size_max, into, e);

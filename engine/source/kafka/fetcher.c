@@ -91,7 +91,7 @@ static void put_message_batch(void *context, struct message_batch *p)
     struct fetcher *f = context;
     LOCKED(&f->thread.lock);
     if (f->assigned.items != NULL) {
-        message_batches_destroy(p); /* it belongs to the ranges of before */
+        message_batches_destroy(p); /* it belongs to the previous ranges */
         return;
     }
     *f->ready_end = p;

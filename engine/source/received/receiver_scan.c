@@ -99,7 +99,7 @@ static int find_one(void *context, const char *name)
     }
     char *path = text_path(f->folder, name);
     struct disk_entry entry;
-    int rc = disk_look(f->disk, path, &entry, f->e);
+    int rc = disk_stat(f->disk, path, &entry, f->e);
     memory_free(path);
     if (rc == 0 && entry.exists && !entry.is_folder) {
         receiver_segments_add(f->segments, start, text)->end = start + entry.size;

@@ -39,8 +39,8 @@ end
 
 --- The functions by their names.
 local function make_functions(data)
-   local function ask(verb, request)
-      local answer, err = engine.ask(data, verb, request)
+   local function ask(method, request)
+      local answer, err = engine.ask(data, method, request)
       if answer == nil then error(err, 0) end
       return answer
    end

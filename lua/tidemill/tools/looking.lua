@@ -10,9 +10,9 @@ local count, duration, size = printing.count, printing.duration, printing.size
 local M = {}
 
 --- Make a command that asks the job and prints its answer. @param print_all function(answer)
-local function command(verb, print_all)
+local function command(method, print_all)
    return function(options)
-      local answer, err, code = engine.ask(options.data, verb, {})
+      local answer, err, code = engine.ask(options.data, method, {})
       if not answer then return code, err end
       if options.json then printing.json(answer) else print_all(answer) end
       return 0

@@ -127,8 +127,8 @@ end
 --- The command. @return integer exit code, string? message
 function M.main(options)
    local answers = {}
-   for i, verb in ipairs { "why", "stats", "errors" } do
-      local answer, err, code = engine.ask(options.data, verb, {})
+   for i, method in ipairs { "why", "stats", "errors" } do
+      local answer, err, code = engine.ask(options.data, method, {})
       if not answer then return code, err end
       answers[i] = answer
       if options.json then

@@ -99,7 +99,7 @@ static bool holds(const struct fixture *x, const char *name, const char *text, s
 static bool has(const struct fixture *x, const char *name)
 {
     struct disk_entry entry;
-    assert_int_equal(disk_look(&x->disk, at(x, name), &entry, NULL), 0);
+    assert_int_equal(disk_stat(&x->disk, at(x, name), &entry, NULL), 0);
     return entry.exists;
 }
 
@@ -265,9 +265,9 @@ static void a_look_tells_one_folder_from_another(void **state)
     struct disk_entry b;
     assert_int_equal(disk_make_folder(&x->disk, at(x, "a/c"), NULL), 0);
     assert_int_equal(disk_make_folder(&x->disk, at(x, "b"), NULL), 0);
-    assert_int_equal(disk_look(&x->disk, at(x, "a"), &a, NULL), 0);
-    assert_int_equal(disk_look(&x->disk, at(x, "./a//"), &same, NULL), 0);
-    assert_int_equal(disk_look(&x->disk, at(x, "b"), &b, NULL), 0);
+    assert_int_equal(disk_stat(&x->disk, at(x, "a"), &a, NULL), 0);
+    assert_int_equal(disk_stat(&x->disk, at(x, "./a//"), &same, NULL), 0);
+    assert_int_equal(disk_stat(&x->disk, at(x, "b"), &b, NULL), 0);
     assert_true(a.device == same.device && a.inode == same.inode);
     assert_true(a.inode != b.inode);
 }
@@ -351,10 +351,10 @@ static void a_look_tells_files_from_folders(void **state)
     struct fixture *x = *state;
     struct disk_entry entry;
     make(x, "a", "hello");
-    assert_int_equal(disk_look(&x->disk, at(x, "a"), &entry, NULL), 0);
+    assert_int_equal(disk_stat(&x->disk, at(x, "a"), &entry, NULL), 0);
     assert_true(entry.exists && !entry.is_folder);
     assert_int_equal(entry.size, 5);
-    assert_int_equal(disk_look(&x->disk, x->root, &entry, NULL), 0);
+    assert_int_equal(disk_stat(&x->disk, x->root, &entry, NULL), 0);
     assert_true(entry.exists && entry.is_folder);
     assert_false(has(x, "none"));
     assert_false(has(x, "a/below-a-file"));

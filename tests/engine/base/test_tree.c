@@ -69,7 +69,7 @@ static uint64_t inode_of(const char *name)
     struct disk disk = disk_real;
     struct disk_entry entry;
     char *path = text_path(folder, name);
-    assert_int_equal(disk_look(&disk, path, &entry, NULL), 0);
+    assert_int_equal(disk_stat(&disk, path, &entry, NULL), 0);
     memory_free(path);
     return entry.inode;
 }

@@ -17,12 +17,12 @@ static void put(struct store_batch *b, enum store_family family, char *key, uint
 static void put_all(struct store_batch *b, uint16_t number, uint16_t group)
 {
     char keys[7][STORE_LIST_KEY_BYTES] = {{0}};
-    store_part_head(keys[0], number, 99, group);
-    store_state_head(keys[1], number, group);
+    store_part_header(keys[0], number, 99, group);
+    store_state_header(keys[1], number, group);
     store_migration_key(keys[2], number, shard_of_group(group));
-    store_idle_head(keys[3], number, shard_of_group(group), 5);
-    store_deadline_head(keys[4], number, group, 5);
-    store_element_head(keys[5], number, group, 5);
+    store_idle_header(keys[3], number, shard_of_group(group), 5);
+    store_deadline_header(keys[4], number, group, 5);
+    store_element_header(keys[5], number, group, 5);
     store_list_key(keys[6], number, shard_of_group(group), 5, 99, 0);
     for (int i = 0; i < 7; i++) {
         put(b, i == 0 ? STORE_PARTS : STORE_STATE, keys[i], group);

@@ -61,7 +61,7 @@ static void an_idle_directory_tells_its_versions(void **state)
     run(x, "values:to_stdout()", 1);
     run(x, "values:map(function(v) return v end):to_stdout()", 2);
     struct slice list = ask(x, 0, &answer);
-    size_t at = msgpack_array_head(list.data, list.size, &count);
+    size_t at = msgpack_array_header(list.data, list.size, &count);
     assert_int_equal(count, 2);
     struct slice first = msgpack_next(list, &at);
     struct slice second = msgpack_next(list, &at);
@@ -105,7 +105,7 @@ static void what_an_old_store_lacks_is_not_there(void **state)
     buffer_init(&answer, 1 << 20);
     assert_int_equal(history_answer(&d, (struct slice){"\x81\xa6number\1", 9}, &answer, NULL), 0);
     uint32_t count = 0;
-    assert_true(msgpack_map_head(answer.data, answer.size, &count) > 0);
+    assert_true(msgpack_map_header(answer.data, answer.size, &count) > 0);
     assert_int_equal(count, 3); /* path, text, modules */
     expect((struct slice){answer.data, answer.size}, "path", "/job.lua");
     buffer_deinit(&answer);

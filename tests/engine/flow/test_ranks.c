@@ -59,7 +59,7 @@ static void assert_kept(const struct table *t, uint32_t slot, const struct recor
     struct mill_cell cell = table_cell(t, slot);
     struct slice bytes = {cell.ptr, cell.len};
     uint32_t count = 0;
-    size_t at = msgpack_array_head(bytes.data, bytes.size, &count);
+    size_t at = msgpack_array_header(bytes.data, bytes.size, &count);
     assert_int_equal(count, t->best_count);
     double sum = 0;
     double wanted = 0;

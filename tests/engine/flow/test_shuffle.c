@@ -431,9 +431,9 @@ static void panes_are_sorted_by_time(void **state)
     for (uint32_t shard = 0; shard < SHARD_COUNT; shard++) {
         for (uint32_t i = s.shard_start[shard]; i < s.shard_start[shard + 1]; i++) {
             const char *key = sorted(&s, i)->key;
-            assert_int_equal(shard_of_group(pane_head_group(key)), shard);
+            assert_int_equal(shard_of_group(pane_header_group(key)), shard);
             if (i > s.shard_start[shard]) {
-                assert_true(memcmp(sorted(&s, i - 1)->key, key, PANE_HEAD_BYTES) <= 0);
+                assert_true(memcmp(sorted(&s, i - 1)->key, key, PANE_HEADER_BYTES) <= 0);
             }
         }
     }

@@ -283,7 +283,7 @@ enum { PARTITIONS = 4, EPOCHS = 40 };
 struct past {
     int64_t seen[PARTITIONS];
     int64_t quiet[PARTITIONS]; /* how long nothing came, at its end */
-    enum watermark_progress place[PARTITIONS];
+    enum watermark_progress progress[PARTITIONS];
     int64_t largest;
     int64_t watermark;
     bool alone;
@@ -295,9 +295,9 @@ static void apply_rule(struct past *p, const struct watermark_options *o, int64_
     int64_t least = INT64_MAX;
     bool some = false;
     for (int i = 0; i < PARTITIONS; i++) {
-        bool ended = p->place[i] == PARTITION_ENDED;
+        bool ended = p->progress[i] == PARTITION_ENDED;
         bool counts = !ended || (!o->once && p->seen[i] != NONE && p->quiet[i] < o->idle_ms);
-        int64_t seen = p->place[i] == PARTITION_WAITS ? NONE : p->seen[i];
+        int64_t seen = p->progress[i] == PARTITION_WAITS ? NONE : p->seen[i];
         if (counts) {
             some = true;
             least = seen < least ? seen : least;
@@ -316,7 +316,7 @@ static void apply_rule(struct past *p, const struct watermark_options *o, int64_
 static void run_epoch(struct chance *c, struct watermark *w, struct past *p, int64_t elapsed)
 {
     for (uint64_t i = 0; i < PARTITIONS; i++) {
-        bool reads = p->place[i] != PARTITION_WAITS || chance_below(c, 3) == 0;
+        bool reads = p->progress[i] != PARTITION_WAITS || chance_below(c, 3) == 0;
         uint32_t records = reads && chance_below(c, 3) == 0 ? chance_below(c, 4) : 0;
         for (uint32_t n = 0; n < records; n++) {
             int64_t time = chance_below(c, 1000);
@@ -324,12 +324,12 @@ static void run_epoch(struct chance *c, struct watermark *w, struct past *p, int
             p->seen[i] = time > p->seen[i] ? time : p->seen[i];
             p->largest = time > p->largest ? time : p->largest;
         }
-        if (records > 0 || p->place[i] != PARTITION_WAITS) {
-            p->place[i] = chance_below(c, 2) ? PARTITION_IS_OPEN : PARTITION_ENDED;
+        if (records > 0 || p->progress[i] != PARTITION_WAITS) {
+            p->progress[i] = chance_below(c, 2) ? PARTITION_IS_OPEN : PARTITION_ENDED;
         }
-        bool quiet = p->place[i] == PARTITION_ENDED && records == 0;
+        bool quiet = p->progress[i] == PARTITION_ENDED && records == 0;
         p->quiet[i] = quiet ? p->quiet[i] + elapsed : 0;
-        watermark_found(w, 3, i, p->place[i]);
+        watermark_found(w, 3, i, p->progress[i]);
     }
 }
 
@@ -342,7 +342,7 @@ static void random_epochs_follow_the_rule(void **state)
         struct past p = {.largest = NONE, .watermark = NONE};
         for (int i = 0; i < PARTITIONS; i++) {
             p.seen[i] = NONE;
-            p.place[i] = (enum watermark_progress)chance_below(&c, 3);
+            p.progress[i] = (enum watermark_progress)chance_below(&c, 3);
         }
         for (int n = 0; n < EPOCHS; n++) {
             int64_t elapsed = chance_below(&c, 20);

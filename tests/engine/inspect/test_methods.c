@@ -98,7 +98,7 @@ static void the_file_that_is_behind_is_named(void **state)
     struct slice events = cell_find((struct slice){answer.data, answer.size}, "event_times");
     assert_string_equal(looking_at(events, 0, "watermark"), "1000");
     uint32_t count = 0;
-    size_t at = msgpack_array_head(events.data, events.size, &count);
+    size_t at = msgpack_array_header(events.data, events.size, &count);
     struct slice holder = cell_find(msgpack_next(events, &at), "holder");
     struct mill_cell name = cell_of_msgpack(cell_find(holder, "name"));
     assert_true(name.len > 5 && memcmp(name.ptr + name.len - 5, "/in/b", 5) == 0);

@@ -42,7 +42,7 @@ static int look(struct run *x, const char *name, const char *key, double limit)
 static uint32_t count_of(void)
 {
     uint32_t count = 0;
-    assert_true(msgpack_array_head(answer.data, answer.size, &count) > 0);
+    assert_true(msgpack_array_header(answer.data, answer.size, &count) > 0);
     return count;
 }
 

@@ -125,7 +125,7 @@ static void rows_for_a_function_are_kept_as_json(void **state)
     assert_int_equal(give_up(w, 9, &given_up), 0);
     expect_file(w, "data/given_up/0000000009-3.json", NULL);
     struct disk_entry entry;
-    assert_int_equal(disk_look(&w->disk, "data/given_up/0000000009-3.rows", &entry, NULL), 0);
+    assert_int_equal(disk_stat(&w->disk, "data/given_up/0000000009-3.rows", &entry, NULL), 0);
     assert_int_equal(entry.size, rows.size);
     buffer_deinit(&rows);
 }

@@ -138,7 +138,7 @@ static int read_back(struct world *w, struct shape s)
 static bool has_file(const struct world *w)
 {
     struct disk_entry entry;
-    assert_int_equal(disk_look(&w->disk, w->path, &entry, NULL), 0);
+    assert_int_equal(disk_stat(&w->disk, w->path, &entry, NULL), 0);
     return entry.exists;
 }
 

@@ -9,10 +9,10 @@ static void a_target_is_claimed_before_it_gets_rows(void **state)
     struct fake_target t = {.steps_to_loss = 1};
     struct fake_remote f;
     fake_open(&f, w, &t, OVERRIDE_COUNT);
-    assert_int_equal(remotes_reach(&f.all, false, &w->error), MILL_EDOWN);
-    assert_false(remotes_are_reached(&f.all));
-    assert_int_equal(remotes_reach(&f.all, false, &w->error), 0);
-    assert_true(remotes_are_reached(&f.all));
+    assert_int_equal(remotes_connect(&f.all, false, &w->error), MILL_EDOWN);
+    assert_false(remotes_are_connected(&f.all));
+    assert_int_equal(remotes_connect(&f.all, false, &w->error), 0);
+    assert_true(remotes_are_connected(&f.all));
     assert_true(t.mark.store_id == WORLD_STORE_ID);
     fake_close(&f);
 }

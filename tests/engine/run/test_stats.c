@@ -67,7 +67,7 @@ static void a_loop_for_several_readers_has_a_step(void **state)
     struct slice loops = cell_find((struct slice){answer.data, answer.size}, "loops");
     uint32_t count = 0;
     struct slice steps = looking_find(loops, 0, "steps");
-    assert_true(msgpack_array_head(steps.data, steps.size, &count) > 0 && count > 0);
+    assert_true(msgpack_array_header(steps.data, steps.size, &count) > 0 && count > 0);
     buffer_deinit(&answer);
 }
 

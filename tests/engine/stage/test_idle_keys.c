@@ -19,7 +19,7 @@ static uint32_t count_stored(struct job_world *j)
     struct slice value;
     uint32_t count = 0;
     while (store_next(i, &key, &value, NULL) == 1) {
-        bool says_that_all_are_right = key.size == STATE_KEY_HEAD_BYTES;
+        bool says_that_all_are_right = key.size == STATE_KEY_HEADER_BYTES;
         count += says_that_all_are_right ? 0 : 1;
     }
     store_iterate_end(i);

@@ -13,14 +13,14 @@ static const struct join_record records[] = {
     {.time_ms = 2, .until_ms = INFINITY, .value = {"\xa3xyz", 4}, .side = 1},
 };
 
-static void write_head(struct buffer *b)
+static void write_header(struct buffer *b)
 {
-    struct join_head h = {.indexed_ms = 7, .closed_ms = -1, .part_count = 2};
+    struct join_header h = {.indexed_ms = 7, .closed_ms = -1, .part_count = 2};
     h.parts[0] = (struct join_part){.number = 3, .size = 100, .count = 5, .lonely_ms = INFINITY};
     h.parts[1] =
         (struct join_part){.number = 8, .side = 1, .least_ms = 1, .last_ms = 2, .count = 1};
     buffer_init(b, 1000);
-    assert_int_equal(join_head_add(b, &h), 0);
+    assert_int_equal(join_header_add(b, &h), 0);
     assert_int_equal(join_record_add(b, &records[0]), 0);
     assert_int_equal(join_record_add(b, &records[1]), 0);
 }
@@ -29,11 +29,11 @@ static void a_head_comes_back_with_its_records(void **state)
 {
     (void)state;
     struct buffer b;
-    struct join_head h;
+    struct join_header h;
     struct join_record r;
     size_t at = 0;
-    write_head(&b);
-    assert_int_equal(join_head_read(buffer_slice(&b), &h, NULL), 0);
+    write_header(&b);
+    assert_int_equal(join_header_read(buffer_slice(&b), &h, NULL), 0);
     assert_true(h.indexed_ms == 7 && h.closed_ms == -1 && h.part_count == 2);
     assert_true(h.parts[0].number == 3 && h.parts[0].size == 100 && isinf(h.parts[0].lonely_ms));
     assert_true(h.parts[1].side == 1 && h.parts[1].least_ms == 1 && h.parts[1].last_ms == 2);
@@ -49,10 +49,10 @@ static void a_head_comes_back_with_its_records(void **state)
 
 static int read_all(struct slice bytes)
 {
-    struct join_head h;
+    struct join_header h;
     struct join_record r;
     size_t at = 0;
-    int rc = join_head_read(bytes, &h, NULL);
+    int rc = join_header_read(bytes, &h, NULL);
     rc = rc == 0 ? 1 : rc;
     while (rc == 1) {
         rc = join_record_next(h.loose, &at, &r, NULL);
@@ -64,7 +64,7 @@ static void what_is_cut_is_damaged(void **state)
 {
     (void)state;
     struct buffer b;
-    write_head(&b);
+    write_header(&b);
     uint32_t good = 0;
     for (size_t size = 0; size <= b.size; size++) {
         char *copy = exact_copy(b.data, size);
@@ -81,8 +81,9 @@ static void a_head_of_another_form_is_damaged(void **state)
 {
     (void)state;
     const char bytes[26] = {1, [8] = 77};
-    struct join_head h;
-    assert_int_equal(join_head_read((struct slice){bytes, sizeof bytes}, &h, NULL), MILL_ECORRUPT);
+    struct join_header h;
+    assert_int_equal(join_header_read((struct slice){bytes, sizeof bytes}, &h, NULL),
+                     MILL_ECORRUPT);
 }
 
 static void a_shuffled_value_has_its_times(void **state)

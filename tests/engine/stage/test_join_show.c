@@ -29,7 +29,7 @@ static void records_stand_on_their_sides(void **state)
     };
     struct buffer b;
     buffer_init(&b, 1000);
-    assert_int_equal(join_head_add(&b, &(struct join_head){.closed_ms = 10}), 0);
+    assert_int_equal(join_header_add(&b, &(struct join_header){.closed_ms = 10}), 0);
     for (size_t i = 0; i < 3; i++) {
         assert_int_equal(join_record_add(&b, &records[i]), 0);
     }

@@ -40,10 +40,10 @@ static void make_old_states(struct job_world *j)
 /* How many states of the store have a version. */
 static uint32_t count_version(struct job_world *j, uint16_t version)
 {
-    char from[STATE_KEY_HEAD_BYTES];
-    char to[STATE_KEY_HEAD_BYTES];
-    store_state_head(from, 1, 0);
-    store_state_head(to, 1, KEY_GROUP_COUNT);
+    char from[STATE_KEY_HEADER_BYTES];
+    char to[STATE_KEY_HEADER_BYTES];
+    store_state_header(from, 1, 0);
+    store_state_header(to, 1, KEY_GROUP_COUNT);
     struct store_iterator *i = store_iterate(
         j->store, STORE_STATE, (struct slice){from, sizeof from}, (struct slice){to, sizeof to});
     struct slice key;
@@ -131,8 +131,8 @@ static void a_migration_to_another_version_has_not_begun(void **state)
 /* How many parts of windows have a version. */
 static uint32_t count_parts(struct job_world *j, uint16_t version)
 {
-    char from[DEADLINE_KEY_HEAD_BYTES];
-    store_deadline_head(from, 1, 0, 0);
+    char from[DEADLINE_KEY_HEADER_BYTES];
+    store_deadline_header(from, 1, 0, 0);
     struct store_iterator *i = store_iterate(
         j->store, STORE_STATE, (struct slice){from, sizeof from}, (struct slice){"", 0});
     struct slice key;

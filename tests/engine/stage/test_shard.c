@@ -23,10 +23,11 @@ static int end(void **state)
 
 static void put(struct store *store, uint16_t operator_number, uint16_t group, uint64_t time_ms)
 {
-    char head[DEADLINE_KEY_HEAD_BYTES];
+    char header[DEADLINE_KEY_HEADER_BYTES];
     struct store_batch *batch = store_batch_create();
-    store_deadline_head(head, operator_number, group, time_ms);
-    store_batch_put(batch, STORE_STATE, (struct slice){head, sizeof head}, (struct slice){"", 0});
+    store_deadline_header(header, operator_number, group, time_ms);
+    store_batch_put(batch, STORE_STATE, (struct slice){header, sizeof header},
+                    (struct slice){"", 0});
     assert_int_equal(store_write(store, batch, true, NULL), 0);
     store_batch_destroy(batch);
 }

@@ -58,10 +58,10 @@ static int end(void **state)
 static void put(struct fixture *x, uint16_t operator_number, const struct stage_initial *i)
 {
     char key[64];
-    store_state_head(key, operator_number, i->key_group);
-    memcpy(key + STATE_KEY_HEAD_BYTES, i->key, i->key_size);
+    store_state_header(key, operator_number, i->key_group);
+    memcpy(key + STATE_KEY_HEADER_BYTES, i->key, i->key_size);
     struct store_batch *batch = store_batch_create();
-    store_batch_put(batch, STORE_STATE, (struct slice){key, STATE_KEY_HEAD_BYTES + i->key_size},
+    store_batch_put(batch, STORE_STATE, (struct slice){key, STATE_KEY_HEADER_BYTES + i->key_size},
                     (struct slice){i->value, i->value_size});
     assert_int_equal(store_write(x->store, batch, true, NULL), 0);
     store_batch_destroy(batch);

@@ -74,8 +74,8 @@ static void only_what_changed_is_written(void **state)
     struct epoch_record record = {.number = 2};
     struct store_batch *batch = store_batch_create();
     assert_int_equal(delta_commit_into(&j->delta, batch, &record, NULL), 0);
-    assert_in_range(store_batch_bytes(batch), STATE_KEY_HEAD_BYTES + 2 + 1,
-                    STATE_KEY_HEAD_BYTES + 2 + 1 + 12); /* one key's */
+    assert_in_range(store_batch_bytes(batch), STATE_KEY_HEADER_BYTES + 2 + 1,
+                    STATE_KEY_HEADER_BYTES + 2 + 1 + 12); /* one key's */
     store_batch_destroy(batch);
 }
 

@@ -11,9 +11,9 @@ static struct store *fill(struct chance *c)
     struct store *store = store_create_memory();
     OWNED_BATCH *batch = store_batch_create();
     for (uint32_t i = 256; i < 4 * 256; i++) {
-        char key[STATE_KEY_HEAD_BYTES + 1] = {[STATE_KEY_HEAD_BYTES] = (char)i};
+        char key[STATE_KEY_HEADER_BYTES + 1] = {[STATE_KEY_HEADER_BYTES] = (char)i};
         uint32_t group = (KEY_GROUP_COUNT - 20 + chance_below(c, 40)) % KEY_GROUP_COUNT;
-        store_state_head(key, (uint16_t)(i / 256), (uint16_t)group);
+        store_state_header(key, (uint16_t)(i / 256), (uint16_t)group);
         store_batch_put(batch, STORE_STATE, (struct slice){key, sizeof key},
                         (struct slice){"v", 1});
     }

@@ -28,11 +28,11 @@ static void the_bytes_of_keys_are_fixed(void **state)
     key_is(store_key_script(1), "text\1", 5);
     key_is(store_key_outbox(1, 2), "\0\0\0\0\0\0\0\1\0\2", 10);
     key_is(store_key_redo(1, 2), "\0\0\0\0\0\0\0\1\0\0\0\2", 12);
-    char head[STATE_KEY_HEAD_BYTES];
-    store_state_head(head, 0x0102, 0x0304);
-    assert_memory_equal(head, "\1\2\3\4", 4);
-    char deadline[DEADLINE_KEY_HEAD_BYTES];
-    store_deadline_head(deadline, 0x0102, 0x0304, 0x1122334455667788);
+    char header[STATE_KEY_HEADER_BYTES];
+    store_state_header(header, 0x0102, 0x0304);
+    assert_memory_equal(header, "\1\2\3\4", 4);
+    char deadline[DEADLINE_KEY_HEADER_BYTES];
+    store_deadline_header(deadline, 0x0102, 0x0304, 0x1122334455667788);
     assert_memory_equal(deadline, "\x81\2\0\3\x11\x22\x33\x44\x55\x66\x77\x88\3\4", 14);
 }
 

@@ -6,18 +6,19 @@
 
 static const uint16_t operators[] = {1, 7, 300};
 
-static struct slice key_of(char key[PART_KEY_HEAD_BYTES + 1], uint16_t operator_id, uint64_t epoch)
+static struct slice key_of(char key[PART_KEY_HEADER_BYTES + 1], uint16_t operator_id,
+                           uint64_t epoch)
 {
-    store_part_head(key, operator_id, part_number(epoch, epoch % 2), 5);
-    key[PART_KEY_HEAD_BYTES] = 'k';
-    return (struct slice){key, PART_KEY_HEAD_BYTES + 1};
+    store_part_header(key, operator_id, part_number(epoch, epoch % 2), 5);
+    key[PART_KEY_HEADER_BYTES] = 'k';
+    return (struct slice){key, PART_KEY_HEADER_BYTES + 1};
 }
 
 static void parts_of_later_epochs_go(void **state)
 {
     (void)state;
     struct store *store = store_create_memory();
-    char key[PART_KEY_HEAD_BYTES + 1];
+    char key[PART_KEY_HEADER_BYTES + 1];
     OWNED_BATCH *batch = store_batch_create();
     assert_int_equal(parts_forget(store, 0, NULL), 0);
     for (size_t i = 0; i < 3; i++) {

@@ -20,10 +20,10 @@ static struct entries begin(void)
     return (struct entries){store_create_memory(), store_batch_create()};
 }
 
-static void put(const struct entries *x, const char *head, size_t head_size, const char *text)
+static void put(const struct entries *x, const char *header, size_t head_size, const char *text)
 {
     char key[40];
-    memcpy(key, head, head_size);
+    memcpy(key, header, head_size);
     memcpy(key + head_size, text, KEY_BYTES);
     store_batch_put(x->batch, STORE_STATE, (struct slice){key, head_size + KEY_BYTES},
                     (struct slice){"0123456789", VALUE_BYTES});
@@ -37,19 +37,19 @@ static uint16_t group_of(const char *text)
 static void put_key(const struct entries *x, uint16_t operator_id, uint32_t i)
 {
     char text[KEY_BYTES + 1];
-    char head[STATE_KEY_HEAD_BYTES];
+    char header[STATE_KEY_HEADER_BYTES];
     snprintf(text, sizeof text, "%08u", i);
-    store_state_head(head, operator_id, group_of(text));
-    put(x, head, sizeof head, text);
+    store_state_header(header, operator_id, group_of(text));
+    put(x, header, sizeof header, text);
 }
 
 static void put_pane(const struct entries *x, uint64_t time_ms, uint32_t i)
 {
     char text[KEY_BYTES + 1];
-    char head[DEADLINE_KEY_HEAD_BYTES];
+    char header[DEADLINE_KEY_HEADER_BYTES];
     snprintf(text, sizeof text, "%08u", i);
-    store_deadline_head(head, OPERATOR, group_of(text), time_ms);
-    put(x, head, sizeof head, text);
+    store_deadline_header(header, OPERATOR, group_of(text), time_ms);
+    put(x, header, sizeof header, text);
 }
 
 static struct state_size end(struct entries *x, bool has_panes)
@@ -102,13 +102,13 @@ static void a_large_state_is_estimated(void **state)
         put_key(&x, OPERATOR, i);
     }
     struct state_size size = end(&x, false);
-    is_about(&size, 50000, STATE_KEY_HEAD_BYTES);
+    is_about(&size, 50000, STATE_KEY_HEADER_BYTES);
     x = begin();
     for (uint32_t i = 0; i < 60000; i++) {
         put_pane(&x, i % 3 * 1000, i);
     }
     size = end(&x, true);
-    is_about(&size, 60000, DEADLINE_KEY_HEAD_BYTES);
+    is_about(&size, 60000, DEADLINE_KEY_HEADER_BYTES);
 }
 
 static void many_entries_of_one_key_are_not_those_of_all(void **state)
@@ -117,10 +117,10 @@ static void many_entries_of_one_key_are_not_those_of_all(void **state)
     struct entries x = begin();
     for (uint32_t i = 0; i < 20000; i++) {
         char text[KEY_BYTES + 1];
-        char head[DEADLINE_KEY_HEAD_BYTES];
+        char header[DEADLINE_KEY_HEADER_BYTES];
         snprintf(text, sizeof text, "%08u", i);
-        store_element_head(head, OPERATOR, 3000, 5);
-        put(&x, head, sizeof head, text);
+        store_element_header(header, OPERATOR, 3000, 5);
+        put(&x, header, sizeof header, text);
     }
     struct state_size size = end(&x, true);
     assert_int_equal(size.kind, SIZE_AT_LEAST);
@@ -131,17 +131,17 @@ static void parts_of_a_state_count_as_bytes(void **state)
 {
     (void)state;
     struct entries x = begin();
-    char part[PART_KEY_HEAD_BYTES];
+    char part[PART_KEY_HEADER_BYTES];
     put_key(&x, OPERATOR, 1);
     for (uint16_t number = OPERATOR - 1; number <= OPERATOR + 1; number++) {
-        store_part_head(part, number, 3, 0);
+        store_part_header(part, number, 3, 0);
         store_batch_put(x.batch, STORE_PARTS, (struct slice){part, sizeof part},
                         (struct slice){"0123456789", VALUE_BYTES});
     }
     struct state_size size = end(&x, false);
     assert_true(size.kind == SIZE_EXACT && size.entries == 1);
     assert_true(size.bytes ==
-                STATE_KEY_HEAD_BYTES + KEY_BYTES + PART_KEY_HEAD_BYTES + 2 * VALUE_BYTES);
+                STATE_KEY_HEADER_BYTES + KEY_BYTES + PART_KEY_HEADER_BYTES + 2 * VALUE_BYTES);
 }
 
 TEST_SUITE()

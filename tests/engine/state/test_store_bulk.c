@@ -96,7 +96,7 @@ static int add_file(void *context, const char *name)
     struct files *files = context;
     OWNED char *path = text_path(files->folder, name);
     struct disk_entry entry = {0};
-    int rc = strstr(name, files->part) == NULL ? 0 : disk_look(&disk_real, path, &entry, NULL);
+    int rc = strstr(name, files->part) == NULL ? 0 : disk_stat(&disk_real, path, &entry, NULL);
     files->bytes += entry.size;
     return rc;
 }

@@ -376,7 +376,7 @@ static void only_the_newest_log_is_looked_at(void **state)
     for (int i = 0; i < 4; i++) {
         struct disk_entry entry;
         char *path = text_path(other, names[i]);
-        assert_int_equal(disk_look(&d, path, &entry, NULL), 0);
+        assert_int_equal(disk_stat(&d, path, &entry, NULL), 0);
         assert_int_equal(entry.size, i == 1 ? x->ends[2] : torn.size);
         memory_free(path);
     }

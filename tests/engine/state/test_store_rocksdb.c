@@ -167,7 +167,7 @@ static uint64_t log_size(const struct fixture *x)
     struct disk d = disk_real;
     struct disk_entry entry;
     char *path = newest_log(x);
-    assert_int_equal(disk_look(&d, path, &entry, NULL), 0);
+    assert_int_equal(disk_stat(&d, path, &entry, NULL), 0);
     memory_free(path);
     return entry.size;
 }

@@ -10,7 +10,7 @@ enum { ROOMY = 1 << 30 };
 
 struct world {
     struct summary_part parts[LIMIT_SUMMARY_PARTS_MAX];
-    struct summary_form form;
+    struct summary_schema form;
     struct buffer bytes;
     struct table t;
     struct summaries s;
@@ -25,7 +25,7 @@ static void open(struct world *w, size_t bytes_max)
     for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
         summary_add_part(&w->bytes, kinds[i], (struct slice){"a", 1});
     }
-    assert_true(summary_read_form(buffer_slice(&w->bytes), w->parts, &w->form));
+    assert_true(summary_read_schema(buffer_slice(&w->bytes), w->parts, &w->form));
     table_init(&w->t, ROOMY);
     summaries_init(&w->s, &w->form, bytes_max);
 }

@@ -349,13 +349,14 @@ static void a_pane_stands_before_its_key_and_sorts_by_time(void **state)
     table_use_panes(&t, TABLE_PANES);
     const double last = 253370764799999;
     const struct keyset_key *early = &t.keys.keys[pane_of(&t, 256, "z")];
-    assert_int_equal(pane_head_time(early->bytes), 256);
-    assert_int_equal(pane_head_group(early->bytes), key_group_of(hash_tagged(KEY_STRING, "z", 1)));
-    assert_memory_equal(early->bytes + PANE_HEAD_BYTES + 1, "z", 1);
+    assert_int_equal(pane_header_time(early->bytes), 256);
+    assert_int_equal(pane_header_group(early->bytes),
+                     key_group_of(hash_tagged(KEY_STRING, "z", 1)));
+    assert_memory_equal(early->bytes + PANE_HEADER_BYTES + 1, "z", 1);
     const char *first_bytes = early->bytes;
     const struct keyset_key *late = &t.keys.keys[pane_of(&t, last, "a")];
-    assert_true((double)pane_head_time(late->bytes) == last);
-    assert_true(memcmp(first_bytes, late->bytes, PANE_HEAD_BYTES) < 0);
+    assert_true((double)pane_header_time(late->bytes) == last);
+    assert_true(memcmp(first_bytes, late->bytes, PANE_HEADER_BYTES) < 0);
     table_deinit(&t);
 }
 

@@ -7,20 +7,20 @@
 #include "data/cell.h"
 #include "testing.h"
 
-struct form {
+struct schema {
     struct summary_part parts[LIMIT_SUMMARY_PARTS_MAX];
-    struct summary_form form;
+    struct summary_schema schema;
     struct buffer bytes;
 };
 
 /* @param text  "name:kind" for each aggregate, of one digit */
-static void make_form(struct form *f, const char *text)
+static void make_form(struct schema *f, const char *text)
 {
     buffer_init(&f->bytes, 1000);
     for (; *text != '\0'; text += 3) {
         summary_add_part(&f->bytes, (enum summary_kind)(text[2] - '0'), (struct slice){text, 1});
     }
-    assert_true(summary_read_form(buffer_slice(&f->bytes), f->parts, &f->form));
+    assert_true(summary_read_schema(buffer_slice(&f->bytes), f->parts, &f->schema));
 }
 
 /* All kinds; a distinct of all numbers, and one of those above 5. */
@@ -33,7 +33,7 @@ struct plain {
     double times[50];
 };
 
-static struct slice pack(const struct summary_form *f, const struct plain *p, struct buffer *into)
+static struct slice pack(const struct summary_schema *f, const struct plain *p, struct buffer *into)
 {
     struct summary s = {0};
     struct element list[100];
@@ -121,7 +121,7 @@ static void merged_values_are_what_loops_give(void **state)
     (void)state;
     struct chance c = {1};
     struct summary_space space = {0};
-    struct form f;
+    struct schema f;
     make_form(&f, ALL);
     for (uint32_t round = 0; round < rounds(300); round++) {
         struct plain all = {0};
@@ -134,9 +134,9 @@ static void merged_values_are_what_loops_give(void **state)
         }
         for (uint32_t i = 0; i < count; i++) {
             buffer_init(&bytes[i], 10000);
-            cells[i] = cell_bytes(MILL_PACKED, pack(&f.form, &parts[i], &bytes[i]));
+            cells[i] = cell_bytes(MILL_PACKED, pack(&f.schema, &parts[i], &bytes[i]));
         }
-        is_what_loops_give(summary_merge(&f.form, cells, count, &space), &all);
+        is_what_loops_give(summary_merge(&f.schema, cells, count, &space), &all);
         for (uint32_t i = 0; i < count; i++) {
             buffer_deinit(&bytes[i]);
         }

@@ -75,14 +75,14 @@ static int look_and_leave(void *context, const char *path, struct disk_entry *en
 {
     (void)disk_remove(&whole, "out/" WORLD_HIDDEN "/STORE", NULL);
     (void)disk_remove(&whole, "out/" WORLD_HIDDEN "/epoch-5-0000000001", NULL);
-    return whole.ops->look(context, path, entry, e);
+    return whole.ops->stat(context, path, entry, e);
 }
 
 static void a_part_in_a_folder_that_goes_meanwhile_is_refused(void **state)
 {
     struct output_world *w = world_of(state, "to_files");
     struct disk_ops ops = *w->disk.ops;
-    ops.look = look_and_leave;
+    ops.stat = look_and_leave;
     expect_refused_by(w, &ops);
 }
 
@@ -219,7 +219,7 @@ static int look_elsewhere(void *context, const char *path, struct disk_entry *en
         *entry = (struct disk_entry){0};
         return 0;
     }
-    return whole.ops->look(context, path, entry, e);
+    return whole.ops->stat(context, path, entry, e);
 }
 
 static void rows_that_went_into_another_folder_are_missed_at_once(void **state)
@@ -227,7 +227,7 @@ static void rows_that_went_into_another_folder_are_missed_at_once(void **state)
     struct output_world *w = world_of(state, "to_files");
     whole = w->disk;
     struct disk_ops ops = *whole.ops;
-    ops.look = look_elsewhere;
+    ops.stat = look_elsewhere;
     w->disk.ops = &ops;
     assert_int_equal(world_prepare(w, "[1]", 1000, false), MILL_EREFUSED);
     assert_non_null(strstr(w->error.message, "was its folder replaced?"));

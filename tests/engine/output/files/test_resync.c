@@ -25,7 +25,7 @@ static void begin_waiting(struct output_world *w)
 static bool exists(struct output_world *w, const char *path)
 {
     struct disk_entry entry;
-    assert_int_equal(disk_look(&w->disk, path, &entry, NULL), 0);
+    assert_int_equal(disk_stat(&w->disk, path, &entry, NULL), 0);
     return entry.exists;
 }
 

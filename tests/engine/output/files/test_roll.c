@@ -76,7 +76,7 @@ static void what_is_not_committed_is_cut_for_good(void **state)
     put(x, "abcdefgh");
     assert_int_equal(roll_cut(&x->roll, &x->target, 5, x->sum, NULL), 0);
     struct disk_entry entry;
-    assert_int_equal(disk_look(&x->disk, OPEN_FILE, &entry, NULL), 0);
+    assert_int_equal(disk_stat(&x->disk, OPEN_FILE, &entry, NULL), 0);
     assert_int_equal(entry.size, 4);
 }
 

@@ -57,7 +57,7 @@ static void write(struct world *w, const char *path, const char *text)
 static bool exists(struct world *w, const char *path)
 {
     struct disk_entry entry;
-    assert_int_equal(disk_look(&w->disk, path, &entry, NULL), 0);
+    assert_int_equal(disk_stat(&w->disk, path, &entry, NULL), 0);
     return entry.exists;
 }
 

@@ -58,7 +58,7 @@ static inline void open_file(struct fixture *f, const char *name, const void *by
     assert_int_equal(fstat(f->file.fd, &s), 0);
     f->file.size = (uint64_t)s.st_size;
     f->file.is_packed = text_ends_with(name, ".gz");
-    f->file.form.kind = f->file.is_packed ? FILE_GZIP : FILE_PLAIN;
+    f->file.format.kind = f->file.is_packed ? FILE_GZIP : FILE_PLAIN;
     memory_free(path);
 }
 

@@ -10,9 +10,9 @@ static struct file_format find(const char *head, size_t size, const char *encodi
 {
     const struct file_reading reading = {encoding, false};
     char *exact = exact_copy(head, size);
-    struct file_format form = file_format_find(exact, size, &reading);
+    struct file_format format = file_format_find(exact, size, &reading);
     memory_free(exact);
-    return form;
+    return format;
 }
 
 #define FIND(head) find(head, sizeof(head) - 1, NULL)
@@ -33,11 +33,11 @@ static void packed_files_are_told_from_each_other(void **state)
     assert_null(file_format_ending(FILE_PLAIN));
 }
 
-static void is_other(struct file_format form, const char *what)
+static void is_other(struct file_format format, const char *what)
 {
-    assert_int_equal(form.kind, FILE_OTHER);
-    assert_string_equal(form.what, what);
-    assert_true(strlen(form.advice) > 0);
+    assert_int_equal(format.kind, FILE_OTHER);
+    assert_string_equal(format.what, what);
+    assert_true(strlen(format.advice) > 0);
 }
 
 static void what_is_no_text_is_named(void **state)
@@ -76,11 +76,11 @@ static void texts_are_plain(void **state)
     assert_int_equal(FIND("./ab\0./c\0./def\0").kind, FILE_PLAIN);
 }
 
-static void is_encoded(struct file_format form, const char *encoding, size_t mark)
+static void is_encoded(struct file_format format, const char *encoding, size_t mark)
 {
-    assert_int_equal(form.kind, FILE_ENCODED);
-    assert_string_equal(form.encoding, encoding);
-    assert_int_equal(form.mark, mark);
+    assert_int_equal(format.kind, FILE_ENCODED);
+    assert_string_equal(format.encoding, encoding);
+    assert_int_equal(format.mark, mark);
 }
 
 static void encodings_are_found_with_a_mark_and_without(void **state)
@@ -136,9 +136,9 @@ static void a_few_bytes_may_become_anything(void **state)
     assert_false(file_format_is_open("BZhang and", 10));
 }
 
-static void is_line_end(struct file_format form, const char *end, size_t size)
+static void is_line_end(struct file_format format, const char *end, size_t size)
 {
-    struct slice found = file_format_line_end(&form);
+    struct slice found = file_format_line_end(&format);
     assert_int_equal(found.size, size);
     assert_memory_equal(found.data, end, size);
 }

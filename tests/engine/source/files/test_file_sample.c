@@ -144,7 +144,7 @@ static struct input_file make(const struct world *w, const char *name, size_t si
     return (struct input_file){.fd = fd,
                                .size = bytes,
                                .is_packed = is_packed,
-                               .form.kind = is_packed ? FILE_GZIP : FILE_PLAIN};
+                               .format.kind = is_packed ? FILE_GZIP : FILE_PLAIN};
 }
 
 static void compares(struct world *w, size_t size, size_t other_size, size_t changed,

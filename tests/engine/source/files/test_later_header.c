@@ -71,7 +71,7 @@ static void write_file(struct world *w, size_t size, bool is_packed)
     w->file = (struct input_file){.fd = fd,
                                   .size = (uint64_t)lseek(fd, 0, SEEK_END),
                                   .is_packed = is_packed,
-                                  .form.kind = is_packed ? FILE_GZIP : FILE_PLAIN};
+                                  .format.kind = is_packed ? FILE_GZIP : FILE_PLAIN};
 }
 
 /* @return where the line that is wanted begins; 0: there is none */

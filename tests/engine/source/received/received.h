@@ -153,7 +153,7 @@ static inline int received_add_size(void *context, const char *name)
     struct received_sum *sum = context;
     struct disk_entry entry;
     char *path = text_path(RECEIVED_FOLDER, name);
-    assert_int_equal(disk_look(sum->disk, path, &entry, NULL), 0);
+    assert_int_equal(disk_stat(sum->disk, path, &entry, NULL), 0);
     sum->bytes += entry.size;
     memory_free(path);
     return 0;
