@@ -368,7 +368,7 @@ static int ask_store(struct commit *c, uint64_t epoch, struct error *e)
     struct data_folder *data = c->job->data;
     int rc = data_folder_reopen(data, e);
     if (rc == 0) {
-        c->job->place.store = data->store;
+        c->job->env.store = data->store;
         c->delta.store = data->store;
         c->result = data->last.number == epoch ? COMMIT_DONE : COMMIT_NOT_DONE;
     }

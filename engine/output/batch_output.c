@@ -6,7 +6,7 @@
 
 static int publish(const struct publication *p, struct error *e)
 {
-    const struct output_sinks *sinks = &p->place->sinks;
+    const struct output_sinks *sinks = &p->env->sinks;
     const struct manifest *m = p->manifest;
     if (p->output == NULL) {
         return error_set(e, MILL_EREFUSED, "%.*s is not in the script any more", (int)m->label.size,

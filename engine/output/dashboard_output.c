@@ -6,7 +6,7 @@
 
 static int publish(const struct publication *p, struct error *e)
 {
-    const struct output_sinks *sinks = &p->place->sinks;
+    const struct output_sinks *sinks = &p->env->sinks;
     bool has_chart = p->output != NULL && sinks->show_rows != NULL;
     return has_chart ? sinks->show_rows(sinks->context, p, e) : 0;
 }
@@ -21,7 +21,7 @@ static const struct manifest_ops chart_ops = {
 static int open_chart(struct output *o, struct error *e)
 {
     (void)e;
-    if (o->place->sinks.show_rows == NULL) {
+    if (o->env->sinks.show_rows == NULL) {
         log_warn_once(
             "no dashboard",
             "%s: nobody sees its rows; to see them, run the job with --http 127.0.0.1:8080",
@@ -33,7 +33,7 @@ static int open_chart(struct output *o, struct error *e)
 static int prepare(struct output *o, const struct output_epoch *epoch, struct rows_reader *rows,
                    struct buffer *manifest, struct error *e)
 {
-    if (rows->row_count == 0 || o->place->sinks.show_rows == NULL) {
+    if (rows->row_count == 0 || o->env->sinks.show_rows == NULL) {
         return 0;
     }
     struct manifest m = output_manifest(o, epoch, &chart_ops);

@@ -13,10 +13,10 @@
 #define FLUSH_BYTES ((size_t)256 * 1024)
 #define TEXT_BYTES  ((size_t)1 << 30)
 
-void give_up_begin(struct give_up *g, const struct output_env *place)
+void give_up_begin(struct give_up *g, const struct output_env *env)
 {
-    *g = (struct give_up){.place = place, .batch = store_batch_create()};
-    g->folder = text_path(place->data_folder, "given_up");
+    *g = (struct give_up){.env = env, .batch = store_batch_create()};
+    g->folder = text_path(env->data_folder, "given_up");
 }
 
 void give_up_end(struct give_up *g)
@@ -91,7 +91,7 @@ static int keep_as_json(void *context, struct slice bytes, struct error *e)
 static int keep(struct give_up *g, const struct manifest *m, const char *path, const char *name,
                 manifest_rows_fn fn, struct error *e)
 {
-    struct keeping k = {.disk = g->place->disk};
+    struct keeping k = {.disk = g->env->disk};
     OWNED char *to = text_path(g->folder, name);
     int rc = disk_open(k.disk, to, DISK_CREATE, &k.file, e);
     if (rc == 0) {
@@ -125,7 +125,7 @@ static char *kept_name(const struct manifest *m, bool is_damaged)
 static int keep_rows(struct give_up *g, const struct manifest *m, const char *path, struct error *e)
 {
     struct error why = {0};
-    int damage = manifest_rows_check(g->place->disk, m, path, &why);
+    int damage = manifest_rows_check(g->env->disk, m, path, &why);
     if (damage == MILL_ENOENT || damage == MILL_EIO) {
         say(g, m, "cannot be kept:", why.message);
         return 0;
@@ -134,7 +134,7 @@ static int keep_rows(struct give_up *g, const struct manifest *m, const char *pa
     bool as_json = manifest_ops_of(m)->framing == ROWS_FRAMED && damage == 0;
     struct manifest kept = *m;
     kept.piece_count = damage == 0 ? m->piece_count : 0; /* a damaged file is copied as it is */
-    int rc = disk_make_folder_safe(g->place->disk, g->folder, e);
+    int rc = disk_make_folder_safe(g->env->disk, g->folder, e);
     return rc == 0 ? keep(g, &kept, path, name, as_json ? keep_as_json : keep_as_it_is, e) : rc;
 }
 
@@ -149,7 +149,7 @@ static bool has_rows(const struct manifest *m)
 
 static int give_up_one(struct give_up *g, const struct manifest *m, struct error *e)
 {
-    char *path = has_rows(m) ? manifest_find_file(g->place, m) : NULL;
+    char *path = has_rows(m) ? manifest_find_file(g->env, m) : NULL;
     int rc = has_rows(m) ? keep_rows(g, m, path, e) : 0;
     struct store_key key = store_key_outbox(m->epoch, m->output);
     store_batch_remove(g->batch, STORE_OUTBOX, store_key_slice(&key));
@@ -164,7 +164,7 @@ static int give_up_one(struct give_up *g, const struct manifest *m, struct error
 int give_up_manifests(struct give_up *g, give_up_wants_fn wants, void *context, struct error *e)
 {
     struct slice none = {"", 0};
-    OWNED_ITERATOR *i = store_iterate(g->place->store, STORE_OUTBOX, none, none);
+    OWNED_ITERATOR *i = store_iterate(g->env->store, STORE_OUTBOX, none, none);
     struct slice key;
     struct slice value;
     int rc = 0;
@@ -182,7 +182,7 @@ int give_up_removed(struct give_up *g, uint16_t output, struct error *e)
     for (const struct output_ops *const *kind = output_kinds; *kind != NULL && rc == 0; kind++) {
         struct manifest m;
         OWNED_BUFFER bytes = {.max = MANIFEST_BYTES_MAX};
-        rc = (*kind)->give_up == NULL ? 0 : (*kind)->give_up(g->place, output, &bytes, g->batch, e);
+        rc = (*kind)->give_up == NULL ? 0 : (*kind)->give_up(g->env, output, &bytes, g->batch, e);
         if (rc == 0 && bytes.size > 0) {
             rc = manifest_read(buffer_slice(&bytes), &m, e);
             rc = rc == 0 ? give_up_one(g, &m, e) : rc;
@@ -197,16 +197,16 @@ int give_up_commit(struct give_up *g, struct error *e)
         return 0;
     }
     struct disk_entry entry;
-    int rc = disk_stat(g->place->disk, g->folder, &entry, e);
-    rc = rc == 0 && entry.exists ? disk_sync_folder(g->place->disk, g->folder, e) : rc;
+    int rc = disk_stat(g->env->disk, g->folder, &entry, e);
+    rc = rc == 0 && entry.exists ? disk_sync_folder(g->env->disk, g->folder, e) : rc;
     rc = rc == 0 ? FAILPOINT_RESULT(give_up_before_write, e) : rc;
-    rc = rc == 0 ? store_write(g->place->store, g->batch, true, e) : rc;
+    rc = rc == 0 ? store_write(g->env->store, g->batch, true, e) : rc;
     rc = rc == 0 ? FAILPOINT_RESULT(give_up_after_write, e) : rc;
     for (uint32_t i = 0; rc == 0 && i < g->said.count; i++) {
         log_warn("%s", g->said.items[i]);
     }
     for (uint32_t i = 0; rc == 0 && i < g->rest.count; i++) {
-        disk_remove(g->place->disk, g->rest.items[i], NULL);
+        disk_remove(g->env->disk, g->rest.items[i], NULL);
     }
     return rc;
 }

@@ -26,7 +26,7 @@
 #include "state/store.h"
 
 struct give_up {
-    const struct output_env *place;
+    const struct output_env *env;
     char *folder; /**< where the rows are kept */
     struct store_batch *batch;
     struct texts rest;  /**< files that nobody needs after the batch */
@@ -36,7 +36,7 @@ struct give_up {
 };
 
 /** @param env  borrowed; as the outputs have it */
-void give_up_begin(struct give_up *g, const struct output_env *place);
+void give_up_begin(struct give_up *g, const struct output_env *env);
 void give_up_end(struct give_up *g);
 
 /** Asked for each manifest that waits. */

@@ -55,10 +55,10 @@ const struct manifest_ops *manifest_ops_of(const struct manifest *m)
     return ops;
 }
 
-char *manifest_find_file(const struct output_env *place, const struct manifest *m)
+char *manifest_find_file(const struct output_env *env, const struct manifest *m)
 {
     const struct manifest_ops *ops = manifest_ops_of(m);
-    return ops->find_file == NULL ? outbox_find_file(place, m) : ops->find_file(place, m);
+    return ops->find_file == NULL ? outbox_find_file(env, m) : ops->find_file(env, m);
 }
 
 uint64_t manifest_waiting_rows(const struct manifest *m)
@@ -77,13 +77,13 @@ int manifest_read(struct slice bytes, struct manifest *m, struct error *e)
     return rc;
 }
 
-int output_open(const struct output_env *place, const struct graph_output *graph, uint16_t number,
+int output_open(const struct output_env *env, const struct graph_output *graph, uint16_t number,
                 struct output **result, struct error *e)
 {
     const struct output_ops *ops = output_ops_of(graph);
-    ops = place->share != NULL && ops->in_cluster != NULL ? ops->in_cluster : ops;
+    ops = env->share != NULL && ops->in_cluster != NULL ? ops->in_cluster : ops;
     struct output *o = memory_zero(1, ops->size);
-    *o = (struct output){.ops = ops, .place = place, .graph = graph, .number = number};
+    *o = (struct output){.ops = ops, .env = env, .graph = graph, .number = number};
     int rc = ops->open == NULL ? 0 : ops->open(o, e);
     if (rc != 0) {
         output_close(o);

@@ -5,7 +5,7 @@
 
 int outbox_rows_open(struct outbox_rows *r, const struct publication *p, struct error *e)
 {
-    *r = (struct outbox_rows){.disk = p->place->disk, .file = {.fd = -1}};
+    *r = (struct outbox_rows){.disk = p->env->disk, .file = {.fd = -1}};
     buffer_init(&r->window, HEADER_BYTES + LIMIT_RECORD_BYTES_MAX + READ_BYTES);
     if (p->path == NULL) {
         r->rest = p->manifest->rows;

@@ -71,15 +71,15 @@ struct rows_outlet *outbox_begin(const struct output *o, uint64_t epoch)
         return NULL;
     }
     OWNED char *name = name_file(o, epoch);
-    OWNED char *path = text_path(o->place->outbox, name);
-    return piece_file_create(o->place->disk, path);
+    OWNED char *path = text_path(o->env->outbox, name);
+    return piece_file_create(o->env->disk, path);
 }
 
-static int write_file(const struct output_env *place, const char *name, struct rows_reader *rows,
+static int write_file(const struct output_env *env, const char *name, struct rows_reader *rows,
                       struct rows_sum *sum, struct error *e)
 {
-    const struct disk *disk = place->disk;
-    OWNED char *path = text_path(place->outbox, name);
+    const struct disk *disk = env->disk;
+    OWNED char *path = text_path(env->outbox, name);
     struct disk_file file;
     int rc = disk_open(disk, path, DISK_CREATE, &file, e);
     rc = rc == 0 ? FAILPOINT_RESULT(outbox_write, e) : rc;
@@ -93,19 +93,19 @@ static int write_file(const struct output_env *place, const char *name, struct r
 }
 
 /* Write the file, or finish the one that the workers have begun. */
-static int prepare_file(const struct output_env *place, struct manifest *m,
-                        struct rows_reader *rows, struct rows_sum *sum, struct error *e)
+static int prepare_file(const struct output_env *env, struct manifest *m, struct rows_reader *rows,
+                        struct rows_sum *sum, struct error *e)
 {
     int rc = 0;
     if (!piece_file_is_begun(rows)) {
-        rc = write_file(place, m->file.data, rows, sum, e);
+        rc = write_file(env, m->file.data, rows, sum, e);
     } else {
         struct piece_index index = {0};
         rc = piece_file_finish(rows, &index, e);
         *sum = (struct rows_sum){rows->row_count, index.offset, index.checksum};
         m->piece_count = index.count;
     }
-    rc = rc == 0 ? disk_sync_folder(place->disk, place->outbox, e) : rc;
+    rc = rc == 0 ? disk_sync_folder(env->disk, env->outbox, e) : rc;
     return rc == 0 ? FAILPOINT_RESULT(outbox_after_sync, e) : rc;
 }
 
@@ -122,7 +122,7 @@ int outbox_prepare(const struct output *o, struct manifest *m, struct rows_reade
     } else {
         name = name_file(o, m->epoch);
         m->file = (struct slice){name, strlen(name)};
-        rc = prepare_file(o->place, m, rows, &sum, e);
+        rc = prepare_file(o->env, m, rows, &sum, e);
     }
     m->row_count = sum.row_count;
     m->byte_count = sum.byte_count;
@@ -130,11 +130,10 @@ int outbox_prepare(const struct output *o, struct manifest *m, struct rows_reade
     return rc == 0 ? output_add_manifest(o, m, manifest, e) : rc;
 }
 
-char *outbox_find_file(const struct output_env *place, const struct manifest *m)
+char *outbox_find_file(const struct output_env *env, const struct manifest *m)
 {
-    return m->file.size == 0
-               ? NULL
-               : text_format("%s/%.*s", place->outbox, (int)m->file.size, m->file.data);
+    return m->file.size == 0 ? NULL
+                             : text_format("%s/%.*s", env->outbox, (int)m->file.size, m->file.data);
 }
 
 /* Give all bytes to a function, and add them to a checksum. @param state  it goes on; or NULL */

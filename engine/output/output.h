@@ -70,7 +70,7 @@ struct output_epoch {
 
 /** A manifest that is being published. */
 struct publication {
-    const struct output_env *place;
+    const struct output_env *env;
     const struct manifest *manifest;
     const char *path;      /**< of the file with the rows; NULL: they are inline */
     struct output *output; /**< that prepared it; NULL: the script does not have it any more */
@@ -85,7 +85,7 @@ struct manifest_ops {
     bool needs_output;         /**< without the script's output nothing can publish it */
     /** The file with the rows, when it is not in outbox/ of the data folder: NULL means that it is.
      *  @owns the caller */
-    char *(*find_file)(const struct output_env *place, const struct manifest *m);
+    char *(*find_file)(const struct output_env *env, const struct manifest *m);
     /** Publish it. Doing so twice gives the same as once, or is documented as "at least once". Rows
      *  in outbox/ were compared with their checksum, or are as they are read. NULL: nothing is
      *  published, and the manifest of a later epoch counts the rows. */
@@ -94,7 +94,7 @@ struct manifest_ops {
 
 /** Outputs that the store knows, but that the job does not have (any more). */
 struct output_removed {
-    const struct output_env *place;
+    const struct output_env *env;
     struct output *const *outputs; /**< that it has */
     uint32_t output_count;
 };
@@ -132,14 +132,14 @@ struct output_ops {
     int (*finish_removed)(const struct output_removed *removed, struct error *e);
     /** Take back what an output that was removed left unfinished: append its manifest, and add its
      *  removal to the batch. */
-    int (*give_up)(const struct output_env *place, uint16_t number, struct buffer *manifest,
+    int (*give_up)(const struct output_env *env, uint16_t number, struct buffer *manifest,
                    struct store_batch *batch, struct error *e);
 };
 
 /** First member of every output. */
 struct output {
     const struct output_ops *ops;
-    const struct output_env *place;
+    const struct output_env *env;
     const struct graph_output *graph;
     uint16_t number;      /**< in the store */
     const char *folder;   /**< that it writes to; NULL: none */
@@ -193,7 +193,7 @@ int outbox_prepare(const struct output *o, struct manifest *m, struct rows_reade
                    struct buffer *manifest, struct error *e);
 
 /** The file of such rows; NULL: they are inline. @owns the caller */
-char *outbox_find_file(const struct output_env *place, const struct manifest *m);
+char *outbox_find_file(const struct output_env *env, const struct manifest *m);
 
 /* --- rows as bytes, with a checksum over all of them --- */
 
@@ -232,7 +232,7 @@ const struct output_ops *output_ops_of(const struct graph_output *graph);
 /** The kind of a manifest that manifest_read or an output gave. */
 const struct manifest_ops *manifest_ops_of(const struct manifest *m);
 /** The file with the rows of a manifest; NULL: they are inline. @owns the caller */
-char *manifest_find_file(const struct output_env *place, const struct manifest *m);
+char *manifest_find_file(const struct output_env *env, const struct manifest *m);
 /** Rows that a manifest will publish. */
 uint64_t manifest_waiting_rows(const struct manifest *m);
 
@@ -247,5 +247,5 @@ int manifest_read(struct slice bytes, struct manifest *m, struct error *e)
  * @param number  of the output in the store
  * @return 0; MILL_EREFUSED and what the disk says, with nothing open
  */
-int output_open(const struct output_env *place, const struct graph_output *graph, uint16_t number,
+int output_open(const struct output_env *env, const struct graph_output *graph, uint16_t number,
                 struct output **result, struct error *e);

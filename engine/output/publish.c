@@ -39,14 +39,14 @@ void publisher_add(struct publisher *p, struct slice manifest, bool is_stored)
 static int load(struct publisher *p, struct error *e)
 {
     struct slice none = {"", 0};
-    OWNED_ITERATOR *i = store_iterate(p->place->store, STORE_OUTBOX, none, none);
+    OWNED_ITERATOR *i = store_iterate(p->env->store, STORE_OUTBOX, none, none);
     struct slice key;
     struct slice value;
     struct manifest m;
     int rc = 0;
     while (rc == 0 && (rc = store_next(i, &key, &value, e)) == 1) {
         rc = manifest_read(value, &m, e);
-        rc = rc == 0 ? remotes_provide(&p->remotes, p->place, &m, e) : rc;
+        rc = rc == 0 ? remotes_provide(&p->remotes, p->env, &m, e) : rc;
         if (rc == 0) {
             append(p, value)->is_old = true;
         }
@@ -79,7 +79,7 @@ int publisher_check(const struct disk *disk, const char *data_folder, uint64_t s
 
 static int finish_removed(const struct publisher *p, struct error *e)
 {
-    struct output_removed removed = {p->place, p->outputs, p->output_count};
+    struct output_removed removed = {p->env, p->outputs, p->output_count};
     int rc = 0;
     for (const struct output_ops *const *kind = output_kinds; *kind != NULL && rc == 0; kind++) {
         rc = (*kind)->finish_removed == NULL ? 0 : (*kind)->finish_removed(&removed, e);
@@ -87,15 +87,15 @@ static int finish_removed(const struct publisher *p, struct error *e)
     return rc;
 }
 
-int publisher_open(struct publisher *p, const struct output_env *place,
-                   struct output *const *outputs, uint32_t output_count, struct error *e)
+int publisher_open(struct publisher *p, const struct output_env *env, struct output *const *outputs,
+                   uint32_t output_count, struct error *e)
 {
-    *p = (struct publisher){.place = place, .outputs = outputs, .output_count = output_count};
+    *p = (struct publisher){.env = env, .outputs = outputs, .output_count = output_count};
     pthread_mutex_init(&p->lock, NULL);
     remotes_open(&p->remotes, outputs, output_count, &p->is_stopped);
-    struct published_epoch_store store = {place->store_id, place->epoch};
-    int rc = published_epoch_open(&p->published, place->disk, place->data_folder, store, e);
-    rc = rc == 0 ? check_published(&p->published, place->data_folder, place->epoch, e) : rc;
+    struct published_epoch_store store = {env->store_id, env->epoch};
+    int rc = published_epoch_open(&p->published, env->disk, env->data_folder, store, e);
+    rc = rc == 0 ? check_published(&p->published, env->data_folder, env->epoch, e) : rc;
     rc = rc == 0 ? finish_removed(p, e) : rc;
     return rc == 0 ? load(p, e) : rc;
 }
@@ -143,11 +143,11 @@ static int publish_one(const struct publisher *p, const struct publisher_item *i
     if (ops->publish == NULL) {
         return 0;
     }
-    OWNED char *path = manifest_find_file(p->place, m);
-    const struct publication publication = {p->place, m, path, find_output(p, m), item->is_old};
+    OWNED char *path = manifest_find_file(p->env, m);
+    const struct publication publication = {p->env, m, path, find_output(p, m), item->is_old};
     /* Pieces are checked as they are read. Of an old file, nothing goes out unless all is good. */
     bool must_check = ops->find_file == NULL && (m->piece_count == 0 || item->is_old);
-    int rc = must_check ? manifest_rows_check(p->place->disk, m, path, e) : 0;
+    int rc = must_check ? manifest_rows_check(p->env->disk, m, path, e) : 0;
     return rc == 0 ? ops->publish(&publication, e) : rc;
 }
 
@@ -241,9 +241,9 @@ void publisher_commit_into(struct publisher *p, struct store_batch *batch)
 /* A commit says that they were published. */
 static void remove_rows(const struct publisher *p, const struct manifest *m)
 {
-    char *path = manifest_ops_of(m)->find_file == NULL ? outbox_find_file(p->place, m) : NULL;
+    char *path = manifest_ops_of(m)->find_file == NULL ? outbox_find_file(p->env, m) : NULL;
     if (path != NULL) {
-        disk_remove(p->place->disk, path, NULL);
+        disk_remove(p->env->disk, path, NULL);
         memory_free(path);
     }
 }
@@ -312,8 +312,8 @@ static int clean_up_outbox_file(void *context, const char *name)
 {
     struct publisher *p = context;
     if (!is_waiting(p, name, true)) {
-        OWNED char *path = text_path(p->place->outbox, name);
-        disk_remove(p->place->disk, path, NULL);
+        OWNED char *path = text_path(p->env->outbox, name);
+        disk_remove(p->env->disk, path, NULL);
     }
     return 0;
 }
@@ -325,5 +325,5 @@ int publisher_clean_up(struct publisher *p, struct error *e)
         struct output *o = p->outputs[i];
         rc = o->ops->clean_up == NULL ? 0 : o->ops->clean_up(o, keeps, p, e);
     }
-    return rc == 0 ? disk_list(p->place->disk, p->place->outbox, clean_up_outbox_file, p, e) : rc;
+    return rc == 0 ? disk_list(p->env->disk, p->env->outbox, clean_up_outbox_file, p, e) : rc;
 }

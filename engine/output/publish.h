@@ -27,7 +27,7 @@
 struct publisher_item; /* a manifest that waits */
 
 struct publisher {
-    const struct output_env *place;
+    const struct output_env *env;
     struct output *const *outputs; /**< of the job, all open; borrowed */
     uint32_t output_count;
     struct remotes remotes;
@@ -52,8 +52,8 @@ int publisher_check(const struct disk *disk, const char *data_folder, uint64_t s
  * @param outputs  of the job; borrowed
  * @return 0, MILL_EREFUSED when the store was rewound, MILL_ECORRUPT, MILL_EIO
  */
-int publisher_open(struct publisher *p, const struct output_env *place,
-                   struct output *const *outputs, uint32_t output_count, struct error *e);
+int publisher_open(struct publisher *p, const struct output_env *env, struct output *const *outputs,
+                   uint32_t output_count, struct error *e);
 void publisher_close(struct publisher *p);
 
 /** Remove the files that nobody needs: those of epochs that were never committed. */

@@ -18,7 +18,7 @@
  * take its target back from a store that has adopted it since. */
 static void take_override(struct remote *r, enum override_kind kind)
 {
-    struct override *c = overrides_find_path(r->base.place->overrides, kind, r->base.graph->target);
+    struct override *c = overrides_find_path(r->base.env->overrides, kind, r->base.graph->target);
     if (c != NULL && !c->is_taken) {
         c->is_taken = r->overrides[kind] = true;
     }
@@ -26,12 +26,12 @@ static void take_override(struct remote *r, enum override_kind kind)
 
 static int read_notes(struct remote *r, struct error *e)
 {
-    const struct output_env *place = r->base.place;
-    int rc = remote_notes_open(place->store, r->base.graph->target, &r->stored, e);
-    uint64_t published = published_epoch_read(place->disk, place->data_folder);
+    const struct output_env *env = r->base.env;
+    int rc = remote_notes_open(env->store, r->base.graph->target, &r->stored, e);
+    uint64_t published = published_epoch_read(env->disk, env->data_folder);
     r->in_batch = r->stored;
     r->published = r->stored.published;
-    r->prepared = r->stored.prepared < place->epoch ? r->stored.prepared : place->epoch;
+    r->prepared = r->stored.prepared < env->epoch ? r->stored.prepared : env->epoch;
     r->sent = r->prepared < published ? r->prepared : published;
     r->sent = r->sent < r->stored.published ? r->stored.published : r->sent;
     return rc;
@@ -40,7 +40,7 @@ static int read_notes(struct remote *r, struct error *e)
 int remote_open(struct output *o, struct error *e)
 {
     struct remote *r = (struct remote *)o;
-    r->name = text_format("%s/%s", o->place->job_name, o->graph->target);
+    r->name = text_format("%s/%s", o->env->job_name, o->graph->target);
     r->has_marks = o->ops->remote->put_mark != NULL;
     r->renew_us = INT64_MAX;
     take_override(r, OVERRIDE_ADOPT);
@@ -93,7 +93,7 @@ bool remote_is_idle(const struct output *o, int64_t clock_ms)
 
 static struct mark_bounds bounds_of(const struct remote *r)
 {
-    return (struct mark_bounds){r->base.place->store_id, r->published, r->sent, r->prepared};
+    return (struct mark_bounds){r->base.env->store_id, r->published, r->sent, r->prepared};
 }
 
 static enum mark_verdict verdict_of(const struct remote *r)
@@ -116,9 +116,9 @@ static enum override_kind find_override(const struct remote *r)
 /* The mark is that of a store which --fresh has replaced with ours. */
 static bool is_inherited(const struct remote *r)
 {
-    const struct output_env *place = r->base.place;
+    const struct output_env *env = r->base.env;
     return verdict_of(r) == MARK_FOREIGN && !r->was_reached && r->sent == 0 &&
-           remote_notes_is_former(place->disk, place->data_folder, r->mark.store_id);
+           remote_notes_is_former(env->disk, env->data_folder, r->mark.store_id);
 }
 
 static int check_mark(struct remote *r, struct error *e)
@@ -145,7 +145,7 @@ static int replace_mark(struct remote *r, struct error *e)
 {
     enum override_kind override = find_override(r);
     uint64_t epoch = override == OVERRIDE_ASSUME_PUBLISHED ? r->sent : r->published;
-    struct mark ours = {r->base.place->store_id, epoch, MARK_ALL_ROWS};
+    struct mark ours = {r->base.env->store_id, epoch, MARK_ALL_ROWS};
     int rc = r->base.ops->remote->put_mark(r, &ours, e);
     if (rc != 0) {
         return rc;
@@ -261,7 +261,7 @@ static int send_rest(struct remote *r, const struct publication *p, struct error
     }
     int rc = r->base.ops->remote->send(r, p, skipped, e);
     if (rc == 0) {
-        r->mark = (struct mark){p->place->store_id, m->epoch, m->row_count};
+        r->mark = (struct mark){p->env->store_id, m->epoch, m->row_count};
     }
     return rc;
 }

@@ -77,7 +77,7 @@ static struct graph_output *describe(struct arena *arena, const struct manifest 
     return settings_decode(m->name, arena, &g->settings) ? g : NULL;
 }
 
-int remotes_provide(struct remotes *all, const struct output_env *place, const struct manifest *m,
+int remotes_provide(struct remotes *all, const struct output_env *env, const struct manifest *m,
                     struct error *e)
 {
     if (find_kind(m) == NULL || remotes_find(all, m) != NULL) {
@@ -91,7 +91,7 @@ int remotes_provide(struct remotes *all, const struct output_env *place, const s
              "unless you give them up with --drop-output or --skip-epoch",
              g->target);
     struct output *o = NULL;
-    int rc = output_open(place, g, m->output, &o, e);
+    int rc = output_open(env, g, m->output, &o, e);
     if (rc == 0) {
         add(all, o);
     }

@@ -30,7 +30,7 @@ void remotes_open(struct remotes *all, struct output *const *outputs, uint32_t c
 void remotes_close(struct remotes *all);
 
 /** Open a substitute for a manifest of the store, if it needs one. */
-int remotes_provide(struct remotes *all, const struct output_env *place, const struct manifest *m,
+int remotes_provide(struct remotes *all, const struct output_env *env, const struct manifest *m,
                     struct error *e);
 /** The output that publishes a manifest; NULL: it is not for a remote target. @thread any */
 struct output *remotes_find(const struct remotes *all, const struct manifest *m);

@@ -15,8 +15,8 @@ static int write_piece(void *context, struct slice bytes, struct error *e)
 
 static int publish(const struct publication *p, struct error *e)
 {
-    struct output_sinks sinks = p->place->sinks;
-    return manifest_rows_each(p->place->disk, p->manifest, p->path, write_piece, &sinks, e);
+    struct output_sinks sinks = p->env->sinks;
+    return manifest_rows_each(p->env->disk, p->manifest, p->path, write_piece, &sinks, e);
 }
 
 static const struct manifest_ops stream_ops = {
@@ -34,7 +34,7 @@ static int prepare_print(struct output *o, const struct output_epoch *epoch,
     struct manifest m = output_manifest(o, epoch, &stream_ops);
     uint32_t count = (uint32_t)settings_count(&o->graph->settings, "rows");
     struct mill_rows text;
-    rows_init(&text, ROWS_LINES, o->place->outbox, LIMIT_COLLECT_BYTES);
+    rows_init(&text, ROWS_LINES, o->env->outbox, LIMIT_COLLECT_BYTES);
     int rc = print_render(rows, count, epoch->time_ms, &text, e);
     if (rc == 0) {
         struct mill_rows *only = &text;

@@ -9,7 +9,7 @@
 #include "state/keys.h"
 #include "state/parts.h"
 
-#define LOOSE_MAX     1024 /* bytes of records next to a header, which is written with each change */
+#define LOOSE_MAX     1024 /* bytes of records in a header, which is written with each change */
 #define PART_MAX      (4 * MIB) /* a larger part stays as it is */
 #define CHECKED_EVERY MIB       /* bytes of changes */
 

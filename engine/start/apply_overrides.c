@@ -97,7 +97,7 @@ static int override_folder(struct job *job, struct override *c, struct error *e)
     OWNED char *folder = NULL;
     bool again = c->kind == OVERRIDE_PUBLISH_AGAIN;
     int rc = find_folder(job, c, &folder, e);
-    rc = rc == 0 && folder != NULL ? resync_folder(&job->place, folder, again, e) : rc;
+    rc = rc == 0 && folder != NULL ? resync_folder(&job->env, folder, again, e) : rc;
     c->is_taken = c->is_taken || rc == 1;
     return rc == 1 ? 0 : rc;
 }
@@ -164,7 +164,7 @@ static bool add_epoch(void *context, const struct manifest *m)
 static int scan_outbox(struct job *job, give_up_wants_fn fn, void *context, struct error *e)
 {
     struct give_up g;
-    give_up_begin(&g, &job->place);
+    give_up_begin(&g, &job->env);
     int rc = give_up_manifests(&g, fn, context, e);
     give_up_end(&g);
     return rc;
@@ -249,7 +249,7 @@ static int override_rows(struct job *job, struct error *e)
     if (rc != 0) {
         return rc;
     }
-    give_up_begin(&g, &job->place);
+    give_up_begin(&g, &job->env);
     rc = give_up_manifests(&g, is_given_up, job, e);
     rc = rc == 0 ? give_up_open_files(job, &g, e) : rc;
     rc = rc == 0 ? give_up_commit(&g, e) : rc;

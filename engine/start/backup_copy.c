@@ -40,10 +40,10 @@ static int take_store(const struct data_folder *d, const char *into, struct erro
 /* Rows in the folders of outputs. */
 static int take_waiting(const struct data_folder *d, const char *into, struct error *e)
 {
-    const struct output_env place = {
+    const struct output_env env = {
         .disk = &d->disk, .data_folder = d->path, .store_id = d->store_id, .store = d->store};
     OWNED char *path = text_path(into, WAITING_FOLDER);
-    return waiting_link(&place, path, e);
+    return waiting_link(&env, path, e);
 }
 
 /* Files change only by growing, and what is beyond a committed end is cut off at a start. EPOCHS

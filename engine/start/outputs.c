@@ -36,7 +36,7 @@ static int show_rows(void *context, const struct publication *p, struct error *e
 int outputs_find_env(struct job *job, struct error *e)
 {
     struct data_folder *d = job->data;
-    job->place = (struct output_env){
+    job->env = (struct output_env){
         .disk = &d->disk,
         .job_name = job->graph->name,
         .data_folder = d->path,
@@ -122,7 +122,7 @@ static int open_all(struct job *job, struct error *e)
         uint16_t number = g->number != 0
                               ? g->number
                               : identity_find(&job->identities, IDENTITY_OUTPUT, i)->number;
-        rc = output_open(&job->place, g, number, &job->outputs[i], e);
+        rc = output_open(&job->env, g, number, &job->outputs[i], e);
         job->output_count += rc == 0 ? 1 : 0;
     }
     return rc == 0 ? check_shared(job, e) : rc;
@@ -138,7 +138,7 @@ static int open_publisher(struct job *job, struct error *e)
     batch_caller_init(&job->functions, job->graph, job->options.source, &options, job->sides);
     job->functions.spill_folder = job->data->spill;
     job->publisher_open = true;
-    return publisher_open(&job->publisher, &job->place, job->outputs, job->output_count, e);
+    return publisher_open(&job->publisher, &job->env, job->outputs, job->output_count, e);
 }
 
 static bool is_present(const struct job *job, uint16_t number)

@@ -96,7 +96,7 @@ void world_set(struct output_world *w, const char *name, double number)
 
 int world_open(struct output_world *w)
 {
-    w->place = (struct output_env){
+    w->env = (struct output_env){
         .disk = &w->disk,
         .job_name = "job",
         .data_folder = "data",
@@ -107,8 +107,8 @@ int world_open(struct output_world *w)
         .sinks = {w, take_stdout, take_batch, NULL},
     };
     w->error = (struct error){0};
-    int rc = output_open(&w->place, &w->graph, 5, &w->output, &w->error);
-    rc = rc == 0 ? publisher_open(&w->publisher, &w->place, &w->output, 1, &w->error) : rc;
+    int rc = output_open(&w->env, &w->graph, 5, &w->output, &w->error);
+    rc = rc == 0 ? publisher_open(&w->publisher, &w->env, &w->output, 1, &w->error) : rc;
     return rc == 0 ? publisher_clean_up(&w->publisher, &w->error) : rc;
 }
 
@@ -118,7 +118,7 @@ void world_close(struct output_world *w)
         output_close(w->output);
         w->output = NULL;
     }
-    if (w->publisher.place != NULL) {
+    if (w->publisher.env != NULL) {
         publisher_close(&w->publisher);
     }
 }

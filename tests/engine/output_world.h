@@ -27,7 +27,7 @@ struct output_world {
     struct store *store;
     struct graph_output graph;
     struct setting settings[6]; /* of all kinds */
-    struct output_env place;
+    struct output_env env;
     struct output *output; /* NULL: not open */
     struct publisher publisher;
     struct buffer manifest; /* of the epoch that was prepared last */

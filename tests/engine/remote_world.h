@@ -78,12 +78,12 @@ static inline void fake_open(struct fake_remote *f, struct output_world *w,
     world_close(w);
     world_describe(w, "to_stdout", "rows", "db:t");
     assert_int_equal(world_open(w), 0);
-    *f = (struct fake_remote){.remote.base = {.ops = &ops, .place = &w->place, .graph = &w->graph},
+    *f = (struct fake_remote){.remote.base = {.ops = &ops, .env = &w->env, .graph = &w->graph},
                               .target = target};
     struct output *o = &f->remote.base;
-    w->place.overrides = &overrides;
+    w->env.overrides = &overrides;
     assert_int_equal(remote_open(o, NULL), 0);
-    w->place.overrides = NULL;
+    w->env.overrides = NULL;
     remotes_open(&f->all, &o, 1, &f->is_stopped);
 }
 
@@ -103,6 +103,6 @@ static inline int fake_publish(struct fake_remote *f, struct output_world *w, ui
     remotes_committed(&f->all);
     assert_int_equal(published_epoch_raise(&w->publisher.published, epoch, NULL), 0);
     struct manifest m = {.epoch = epoch, .row_count = 3};
-    struct publication p = {.place = &w->place, .manifest = &m, .output = &f->remote.base};
+    struct publication p = {.env = &w->env, .manifest = &m, .output = &f->remote.base};
     return remote_publish(&p, &w->error);
 }

@@ -134,7 +134,7 @@ static int call_batch(void *context, const struct output *o, const struct manife
 static int open_outputs(struct sim *s, struct error *e)
 {
     struct process *p = &s->process;
-    p->place = (struct output_env){
+    p->env = (struct output_env){
         .disk = &s->disk,
         .data_folder = DATA_FOLDER,
         .outbox = OUTBOX_FOLDER,
@@ -146,7 +146,7 @@ static int open_outputs(struct sim *s, struct error *e)
     int rc = 0;
     for (uint32_t i = 0; i < all_outputs(s) && rc == 0; i++) {
         const struct sim_output *o = &s->job.outputs[i];
-        rc = output_open(&p->place, &o->graph, o->number, &p->outputs[i], e);
+        rc = output_open(&p->env, &o->graph, o->number, &p->outputs[i], e);
     }
     return rc;
 }
@@ -159,7 +159,7 @@ static int open_all(struct sim *s, struct error *e)
     rc = rc == 0 ? publisher_check(&s->disk, DATA_FOLDER, s->store_id, p->last_number, e) : rc;
     rc = rc == 0 ? open_outputs(s, e) : rc;
     if (rc == 0) {
-        rc = publisher_open(&p->publisher, &p->place, p->outputs, all_outputs(s), e);
+        rc = publisher_open(&p->publisher, &p->env, p->outputs, all_outputs(s), e);
         p->is_open = true;
     }
     return rc == 0 ? publisher_clean_up(&p->publisher, e) : rc;

@@ -52,7 +52,7 @@ static bool rolls(const struct file_output *f)
 static int load_roll(struct file_output *f, struct error *e)
 {
     OWNED_BUFFER value = {.max = ROLL_BYTES_MAX};
-    int rc = meta_find(f->base.place->store, store_key_roll(f->base.number), &value, e);
+    int rc = meta_find(f->base.env->store, store_key_roll(f->base.number), &value, e);
     if (rc == 1) {
         struct open_file last;
         rc = roll_decode(buffer_slice(&value), &last, e);
@@ -69,18 +69,18 @@ static int load_roll(struct file_output *f, struct error *e)
 /* Parts of other stores in the folder are refused, unless a person has taken them over. */
 static int open_target(struct file_output *f, struct error *e)
 {
-    const struct output_env *place = f->base.place;
+    const struct output_env *env = f->base.env;
     const char *folder = f->target.folder;
     struct adoption adoption;
-    struct override *override = overrides_find_path(place->overrides, OVERRIDE_ADOPT, folder);
-    int rc = adoption_load(&adoption, place->store, folder, override != NULL, e);
+    struct override *override = overrides_find_path(env->overrides, OVERRIDE_ADOPT, folder);
+    int rc = adoption_load(&adoption, env->store, folder, override != NULL, e);
     f->target.adoption = &adoption;
-    rc = rc == 0 ? target_open(&f->target, place->store, place->epoch, NULL, e) : rc;
+    rc = rc == 0 ? target_open(&f->target, env->store, env->epoch, NULL, e) : rc;
     f->target.adoption = NULL;
     if (rc == 0 && adoption.is_changed) {
         check(override != NULL);
         override->is_taken = true;
-        rc = adoption_save(&adoption, place->store, folder, e);
+        rc = adoption_save(&adoption, env->store, folder, e);
     }
     buffer_deinit(&adoption.stores);
     return rc;
@@ -89,16 +89,16 @@ static int open_target(struct file_output *f, struct error *e)
 static void read_settings(struct file_output *f)
 {
     const struct graph_output *g = f->base.graph;
-    const struct output_env *place = f->base.place;
+    const struct output_env *env = f->base.env;
     OWNED char *folder = settings_flag(&g->settings, "in_data_folder")
-                             ? text_path(place->data_folder, g->target)
+                             ? text_path(env->data_folder, g->target)
                              : memory_text(g->target);
-    target_init(&f->target, place->disk, folder, place->store_id);
+    target_init(&f->target, env->disk, folder, env->store_id);
     f->base.folder = f->target.folder;
     f->roll_ms = (int64_t)settings_count(&g->settings, "roll_ms");
     f->roll_bytes = settings_count(&g->settings, "roll_bytes");
     f->old_parts = (struct old_parts){
-        .disk = place->disk,
+        .disk = env->disk,
         .folder = f->target.folder,
         .label = g->label,
         .bytes_max = settings_count(&g->settings, "bytes_max"),
@@ -146,7 +146,7 @@ static bool keeps(const struct output *o, const char *name)
     const struct file_output *f = (const struct file_output *)o;
     char open_name[PART_NAME_MAX];
     roll_file_name(o->number, f->roll.first_epoch, open_name);
-    return (f->roll.is_open && strcmp(open_name, name) == 0) || waiting_needs(o->place, name);
+    return (f->roll.is_open && strcmp(open_name, name) == 0) || waiting_needs(o->env, name);
 }
 
 /* --- publishing --- */
@@ -162,7 +162,7 @@ static void note_published(const struct publication *p, const struct target *t)
 static int publish(const struct publication *p, struct error *e)
 {
     struct target t;
-    part_target(p->place, p->manifest, &t);
+    part_target(p->env, p->manifest, &t);
     OWNED char *name = memory_copy(p->manifest->name.data, p->manifest->name.size);
     OWNED char *to = text_path(t.folder, name);
     int rc = part_publish(p, &t, to, e);

@@ -32,13 +32,13 @@ static int open_folder(struct output *o, struct error *e)
     const char *suffix = settings_text(&o->graph->settings, "suffix");
     const char *slash = strrchr(path, '/');
     OWNED char *parent = text_folder_of(path);
-    target_init(&f->target, o->place->disk, parent, o->place->store_id);
+    target_init(&f->target, o->env->disk, parent, o->env->store_id);
     f->prefix = slash == NULL ? path : slash + 1;
     f->suffix = suffix == NULL ? memory_text("") : text_format(".%s", suffix);
     f->names = text_format("%s-TIME%s", f->prefix, f->suffix);
     o->folder = f->target.folder;
     o->names = f->names;
-    int rc = target_open(&f->target, o->place->store, o->place->epoch, f->prefix, e);
+    int rc = target_open(&f->target, o->env->store, o->env->epoch, f->prefix, e);
     return rc == 0 ? 0 : error_prefix(e, "%s: ", o->graph->label);
 }
 
@@ -58,7 +58,7 @@ static int clean_up(struct output *o, bool (*keeps)(void *context, const char *n
 
 static bool keeps(const struct output *o, const char *name)
 {
-    return waiting_needs(o->place, name);
+    return waiting_needs(o->env, name);
 }
 
 static int publish_in(const struct publication *p, const struct target *t, const char *folder,
@@ -80,7 +80,7 @@ static int publish_in(const struct publication *p, const struct target *t, const
 static int publish(const struct publication *p, struct error *e)
 {
     struct target t;
-    part_target(p->place, p->manifest, &t);
+    part_target(p->env, p->manifest, &t);
     OWNED char *name = memory_copy(p->manifest->name.data, p->manifest->name.size);
     OWNED char *folder = text_path(t.folder, name);
     int rc = target_explain(&t, publish_in(p, &t, folder, e), e);

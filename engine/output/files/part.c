@@ -71,31 +71,31 @@ int part_write_epoch(const struct target *t, struct manifest *m, char name[PART_
 /* --- publishing --- */
 
 /* The engine's own outputs are in the data folder, which may have moved since. */
-static char *find_folder(const struct output_env *place, const struct manifest *m)
+static char *find_folder(const struct output_env *env, const struct manifest *m)
 {
     char *folder = memory_copy(m->folder.data, m->folder.size);
     if (m->output != REJECT_OUTPUTS_DEAD_NUMBER && m->output != REJECT_OUTPUTS_LATE_NUMBER) {
         return folder;
     }
     const char *slash = strrchr(folder, '/');
-    char *moved = text_path(place->data_folder, slash == NULL ? folder : slash + 1);
+    char *moved = text_path(env->data_folder, slash == NULL ? folder : slash + 1);
     memory_free(folder);
     return moved;
 }
 
-void part_target(const struct output_env *place, const struct manifest *m, struct target *t)
+void part_target(const struct output_env *env, const struct manifest *m, struct target *t)
 {
-    OWNED char *folder = find_folder(place, m);
-    target_init(t, place->disk, folder, place->store_id);
+    OWNED char *folder = find_folder(env, m);
+    target_init(t, env->disk, folder, env->store_id);
 }
 
-char *part_find_file(const struct output_env *place, const struct manifest *m)
+char *part_find_file(const struct output_env *env, const struct manifest *m)
 {
     if (m->file.size == 0) {
         return NULL;
     }
     struct target t;
-    part_target(place, m, &t);
+    part_target(env, m, &t);
     OWNED char *name = memory_copy(m->file.data, m->file.size);
     char *path = target_hidden_path(&t, name);
     target_deinit(&t);
@@ -115,7 +115,7 @@ static int drop_other_name(const struct disk *disk, const char *name, const char
  * under both names), the hidden name goes. Another file is never replaced. */
 static int settle_taken(const struct publication *p, const char *to, struct error *e)
 {
-    const struct disk *disk = p->place->disk;
+    const struct disk *disk = p->env->disk;
     const struct manifest *m = p->manifest;
     struct disk_entry entry;
     int rc = disk_stat(disk, to, &entry, e);

@@ -37,11 +37,11 @@ int part_write_epoch(const struct target *t, struct manifest *m, char name[PART_
 const char *part_extension(const char *format);
 
 /** manifest_ops.find_file */
-char *part_find_file(const struct output_env *place, const struct manifest *m);
+char *part_find_file(const struct output_env *env, const struct manifest *m);
 
 /** The target that a manifest names; of dead letters and late records the one in the data folder.
  *  @param t  out: for target_deinit */
-void part_target(const struct output_env *place, const struct manifest *m, struct target *t);
+void part_target(const struct output_env *env, const struct manifest *m, struct target *t);
 
 /** Give a manifest's part its name. Where it has that already, nothing changes.
  *  @param to  path @return 0, MILL_EREFUSED, MILL_ECORRUPT, what the disk says */

@@ -65,7 +65,7 @@ static bool note_missing(void *context, const struct manifest *manifest)
     if (!is_file || manifest->file.size == 0 || !is_of_folder(m, manifest->folder)) {
         return false;
     }
-    OWNED char *path = part_find_file(m->give_up.place, manifest);
+    OWNED char *path = part_find_file(m->give_up.env, manifest);
     struct disk_entry entry;
     if (disk_stat(m->target.disk, path, &entry, NULL) == 0 && !entry.exists) {
         add_missing(m, manifest->row_count, manifest->epoch);
@@ -89,7 +89,7 @@ static int claim_again(struct missing *m, bool is_lost)
         target_note_into(&m->target, m->give_up.batch);
     }
     int rc = give_up_commit(&m->give_up, m->e);
-    rc = rc == 0 && is_lost ? target_claim(&m->target, m->give_up.place->store, m->e) : rc;
+    rc = rc == 0 && is_lost ? target_claim(&m->target, m->give_up.env->store, m->e) : rc;
     if (rc != 0) {
         return rc;
     }
@@ -104,27 +104,27 @@ static int claim_again(struct missing *m, bool is_lost)
  * @param count  out: files of later epochs, which are removed */
 static int go_back(struct missing *m, uint64_t *count)
 {
-    const struct output_env *place = m->give_up.place;
-    int rc = target_remove_later(&m->target, place->epoch, count, m->e);
+    const struct output_env *env = m->give_up.env;
+    int rc = target_remove_later(&m->target, env->epoch, count, m->e);
     if (rc == 0 && *count > 0) {
         log_warn("%s: %" PRIu64 " files of epochs after %" PRIu64
                  " are removed, and made again from the input",
-                 m->target.folder, *count, place->epoch);
+                 m->target.folder, *count, env->epoch);
     }
-    return rc == 0 ? waiting_bring_back(place, &m->target, m->e) : rc;
+    return rc == 0 ? waiting_bring_back(env, &m->target, m->e) : rc;
 }
 
-int resync_folder(const struct output_env *place, const char *folder, bool again, struct error *e)
+int resync_folder(const struct output_env *env, const char *folder, bool again, struct error *e)
 {
     struct missing m = {.e = e};
-    target_init(&m.target, place->disk, folder, place->store_id);
+    target_init(&m.target, env->disk, folder, env->store_id);
     uint64_t removed = 0;
-    give_up_begin(&m.give_up, place);
+    give_up_begin(&m.give_up, env);
     int rc = target_check(&m.target, e);
     bool is_lost = rc == MILL_EREFUSED;
     rc = is_lost ? 0 : rc;
     rc = rc == 0 && again ? go_back(&m, &removed) : rc;
-    rc = rc == 0 ? open_file_each(place->store, check_open_file, &m, e) : rc;
+    rc = rc == 0 ? open_file_each(env->store, check_open_file, &m, e) : rc;
     rc = rc == 0 && is_lost ? give_up_manifests(&m.give_up, note_missing, &m, e) : rc;
     if (rc == 0 && (is_lost || m.files > 0)) {
         rc = again && m.files > 0 ? refuse(&m) : claim_again(&m, is_lost);

@@ -24,4 +24,4 @@
  * @return 1 it is the store's again; 0 nothing was to do; MILL_EREFUSED with the rows that are
  *         gone; what the disk and the store say
  */
-int resync_folder(const struct output_env *place, const char *folder, bool again, struct error *e);
+int resync_folder(const struct output_env *env, const char *folder, bool again, struct error *e);

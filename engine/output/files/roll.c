@@ -202,20 +202,20 @@ static int add_closing(struct finishing *f, const struct manifest *m)
 static int finish(void *context, const struct open_file *file)
 {
     struct finishing *f = context;
-    const struct output_env *place = f->removed->place;
+    const struct output_env *env = f->removed->env;
     if (goes_on(f->removed, file->output)) {
         return 0;
     }
     OWNED char *folder_text = memory_copy(file->folder.data, file->folder.size);
     OWNED char *suffix_text = memory_copy(file->suffix.data, file->suffix.size);
     struct target t;
-    target_init(&t, place->disk, folder_text, place->store_id);
+    target_init(&t, env->disk, folder_text, env->store_id);
     char open_name[PART_NAME_MAX];
     char name[PART_NAME_MAX];
     roll_file_name(file->output, file->roll.first_epoch, open_name);
-    target_part_name(&t, place->epoch, 0, suffix_text, name);
+    target_part_name(&t, env->epoch, 0, suffix_text, name);
     struct manifest m = manifest_of(file, open_name);
-    m.epoch = place->epoch;
+    m.epoch = env->epoch;
     m.name = (struct slice){name, strlen(name)};
     int rc = cut_file(&t, file->output, &file->roll, f->e);
     rc = rc == 0 ? add_closing(f, &m) : rc;
@@ -226,9 +226,9 @@ static int finish(void *context, const struct open_file *file)
 int open_file_finish(const struct output_removed *removed, struct error *e)
 {
     struct finishing f = {removed, store_batch_create(), e};
-    int rc = open_file_each(removed->place->store, finish, &f, e);
+    int rc = open_file_each(removed->env->store, finish, &f, e);
     if (rc == 0 && store_batch_bytes(f.batch) > 0) {
-        rc = store_write(removed->place->store, f.batch, true, e);
+        rc = store_write(removed->env->store, f.batch, true, e);
     }
     store_batch_destroy(f.batch);
     return rc;
@@ -236,12 +236,12 @@ int open_file_finish(const struct output_removed *removed, struct error *e)
 
 /* --- giving up --- */
 
-int open_file_give_up(const struct output_env *place, uint16_t number, struct buffer *manifest,
+int open_file_give_up(const struct output_env *env, uint16_t number, struct buffer *manifest,
                       struct store_batch *batch, struct error *e)
 {
     struct open_file f = {.output = number};
     OWNED_BUFFER value = {.max = ROLL_BYTES_MAX};
-    int rc = meta_find(place->store, store_key_roll(number), &value, e);
+    int rc = meta_find(env->store, store_key_roll(number), &value, e);
     if (rc != 1) {
         return rc;
     }

@@ -61,7 +61,7 @@ int roll_cut(const struct roll *r, const struct target *t, uint16_t output, XXH3
 /** output_ops.finish_removed */
 int open_file_finish(const struct output_removed *removed, struct error *e);
 /** output_ops.give_up */
-int open_file_give_up(const struct output_env *place, uint16_t number, struct buffer *manifest,
+int open_file_give_up(const struct output_env *env, uint16_t number, struct buffer *manifest,
                       struct store_batch *batch, struct error *e);
 
 /** Called for each open file that the store has a record of; nonzero ends it. */

@@ -92,7 +92,7 @@ static int each(struct store *store, waiting_fn fn, void *context, struct error 
 /* --- for a backup --- */
 
 struct linking {
-    const struct output_env *place;
+    const struct output_env *env;
     const char *folder;
     struct error *e;
 };
@@ -126,7 +126,7 @@ static int link_one(void *context, const struct waiting *w)
     struct target t;
     char absolute[PATH_MAX];
     int rc = 0;
-    target_init(&t, l->place->disk, w->folder, l->place->store_id);
+    target_init(&t, l->env->disk, w->folder, l->env->store_id);
     char *found = find(&t, w);
     if (found != NULL && realpath(found, absolute) != NULL) {
         OWNED char *to = text_path(l->folder, w->name);
@@ -137,11 +137,11 @@ static int link_one(void *context, const struct waiting *w)
     return rc;
 }
 
-int waiting_link(const struct output_env *place, const char *folder, struct error *e)
+int waiting_link(const struct output_env *env, const char *folder, struct error *e)
 {
-    struct linking l = {place, folder, e};
-    int rc = disk_make_folder(place->disk, folder, e);
-    return rc == 0 ? each(place->store, link_one, &l, e) : rc;
+    struct linking l = {env, folder, e};
+    int rc = disk_make_folder(env->disk, folder, e);
+    return rc == 0 ? each(env->store, link_one, &l, e) : rc;
 }
 
 static int unlink_one(void *context, const char *name)
@@ -163,20 +163,20 @@ void waiting_unlink(const char *folder)
     (void)disk_list(&disk_real, folder, unlink_one, path, NULL);
 }
 
-bool waiting_needs(const struct output_env *place, const char *name)
+bool waiting_needs(const struct output_env *env, const char *name)
 {
     struct disk_entry entry;
     if (!text_starts_with(name, SECOND_NAME)) {
         return false;
     }
-    OWNED char *backup = text_path(place->data_folder, BACKUP_FOLDER);
-    return disk_stat(place->disk, backup, &entry, NULL) == 0 && entry.exists;
+    OWNED char *backup = text_path(env->data_folder, BACKUP_FOLDER);
+    return disk_stat(env->disk, backup, &entry, NULL) == 0 && entry.exists;
 }
 
 /* --- for a start on a backup --- */
 
 struct bringing {
-    const struct output_env *place;
+    const struct output_env *env;
     const struct target *target;
     struct error *e;
 };
@@ -189,20 +189,20 @@ static int bring_one(void *context, const struct waiting *w)
     if (!text_same_path(w->folder, b->target->folder)) {
         return 0;
     }
-    OWNED char *folder = text_path(b->place->data_folder, WAITING_FOLDER);
+    OWNED char *folder = text_path(b->env->data_folder, WAITING_FOLDER);
     OWNED char *from = text_path(folder, w->name);
     OWNED char *to = target_hidden_path(b->target, w->name);
-    int rc = disk_stat(b->place->disk, from, &kept, b->e);
-    rc = rc == 0 ? disk_stat(b->place->disk, to, &there, b->e) : rc;
+    int rc = disk_stat(b->env->disk, from, &kept, b->e);
+    rc = rc == 0 ? disk_stat(b->env->disk, to, &there, b->e) : rc;
     if (rc == 0 && kept.exists && !there.exists) {
-        rc = disk_make_folder(b->place->disk, b->target->hidden, b->e);
+        rc = disk_make_folder(b->env->disk, b->target->hidden, b->e);
         rc = rc == 0 ? tree_copy(from, to, b->e) : rc;
     }
     return rc;
 }
 
-int waiting_bring_back(const struct output_env *place, const struct target *t, struct error *e)
+int waiting_bring_back(const struct output_env *env, const struct target *t, struct error *e)
 {
-    struct bringing b = {place, t, e};
-    return each(place->store, bring_one, &b, e);
+    struct bringing b = {env, t, e};
+    return each(env->store, bring_one, &b, e);
 }

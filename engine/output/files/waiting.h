@@ -20,12 +20,12 @@
 
 /** Give the files second names, and link to them from a new folder. Nothing may be committed
  *  meanwhile; rows may be published. @return 0, MILL_ENOSPC, MILL_EIO, MILL_ECORRUPT */
-int waiting_link(const struct output_env *place, const char *folder, struct error *e);
+int waiting_link(const struct output_env *env, const char *folder, struct error *e);
 /** Remove the second names again. */
 void waiting_unlink(const char *folder);
 /** Whether a name in a hidden folder is a second one that a backup still needs. */
-bool waiting_needs(const struct output_env *place, const char *name);
+bool waiting_needs(const struct output_env *env, const char *name);
 
 /** Copy the files of a target from the data folder, where it does not have them.
  *  @return 0, MILL_ENOSPC, MILL_EIO, MILL_ECORRUPT */
-int waiting_bring_back(const struct output_env *place, const struct target *t, struct error *e);
+int waiting_bring_back(const struct output_env *env, const struct target *t, struct error *e);

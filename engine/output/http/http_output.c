@@ -121,7 +121,7 @@ static char *make_epoch_id(const struct publication *p)
 {
     const struct manifest *m = p->manifest;
     uint64_t origin =
-        hash_bytes_seeded(m->folder.data, m->folder.size, p->place->store_id ^ m->checksum);
+        hash_bytes_seeded(m->folder.data, m->folder.size, p->env->store_id ^ m->checksum);
     return text_format("%016" PRIx64 "-%" PRIu64, origin, m->epoch);
 }
 
@@ -135,7 +135,7 @@ static int send_rows(struct remote *r, const struct publication *p, uint64_t ski
     h->rows_taken = h->epoch == p->manifest->epoch ? h->rows_taken : skipped;
     h->epoch = p->manifest->epoch;
     OWNED char *epoch_id = make_epoch_id(p);
-    OWNED char *job_label = text_format("{\"job\":\"%s\"}", p->place->job_name);
+    OWNED char *job_label = text_format("{\"job\":\"%s\"}", p->env->job_name);
     struct body body = {
         .format = body_format_of(settings_text(&r->base.graph->settings, "format")),
         .epoch_id = epoch_id,

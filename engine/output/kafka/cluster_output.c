@@ -27,7 +27,7 @@ static int send_rows(struct output *o, struct rows_reader *rows, struct kafka_pr
     struct row_sender *sender = &((struct cluster_output *)o)->sender;
     const struct settings *settings = &o->graph->settings;
     bool is_open = sender->producer != NULL;
-    int rc = is_open ? 0 : row_sender_open(sender, settings, o->place->share->is_stopped, e);
+    int rc = is_open ? 0 : row_sender_open(sender, settings, o->env->share->is_stopped, e);
     rc = rc == 0 ? row_sender_use(sender, settings, producer, e) : rc;
     rc = rc == 0 ? send_all(sender, rows, e) : rc;
     if (rc != 0) {

@@ -62,7 +62,7 @@ static bool is_same(const struct mark *a, const struct mark *b)
 /* The mark has our store's id and has moved on, but we did not move it. */
 static bool is_from_twin(const struct kafka_output *k, const struct mark *found)
 {
-    return found->store_id == k->remote.base.place->store_id &&
+    return found->store_id == k->remote.base.env->store_id &&
            found->store_id == k->confirmed.store_id && found->epoch > k->confirmed.epoch &&
            !is_same(found, &k->in_doubt);
 }
@@ -141,7 +141,7 @@ static int send_rows(struct remote *r, const struct publication *p, uint64_t ski
                      struct error *e)
 {
     struct sending s = {.row_count = p->manifest->row_count,
-                        .mark = {p->place->store_id, p->manifest->epoch, 0}};
+                        .mark = {p->env->store_id, p->manifest->epoch, 0}};
     int rc = outbox_rows_open(&s.rows, p, e);
     while (rc == 0 && s.mark.rows < s.row_count) {
         struct slice row;

@@ -16,13 +16,13 @@ static void rows_go_to_the_dashboard_if_there_is_one(void **state)
     struct output_world *w = *state;
     world_describe(w, "to_dashboard", "rows", "dashboard:a");
     assert_int_equal(world_open(w), 0);
-    w->place.sinks.show_rows = count_rows;
+    w->env.sinks.show_rows = count_rows;
     world_epoch(w, "a\nb\n");
     assert_int_equal(shown, 0);
     assert_int_equal(world_publish(w), 0);
     assert_int_equal(shown, 2);
     world_epoch(w, "c\n");
-    w->place.sinks.show_rows = NULL;
+    w->env.sinks.show_rows = NULL;
     world_epoch(w, "d\n");
     assert_int_equal(publisher_waiting(&w->publisher), 1);
     assert_int_equal(world_publish(w), 0);

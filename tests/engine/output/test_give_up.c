@@ -70,7 +70,7 @@ static bool is_of_epoch(void *context, const struct manifest *m)
 static int give_up(struct output_world *w, uint64_t epoch, uint64_t *rows)
 {
     struct give_up g;
-    give_up_begin(&g, &w->place);
+    give_up_begin(&g, &w->env);
     int rc = give_up_manifests(&g, is_of_epoch, &epoch, &w->error);
     rc = rc == 0 ? give_up_commit(&g, &w->error) : rc;
     *rows = g.rows;
@@ -203,7 +203,7 @@ static void what_an_output_that_is_gone_left_open_is_given_up(void **state)
     store_batch_destroy(batch);
     assert_int_equal(disk_make_folder(&w->disk, "out/" WORLD_HIDDEN, NULL), 0);
     put_file(w, "out/" WORLD_HIDDEN "/open-4-0000000002", "[1]\n");
-    give_up_begin(&g, &w->place);
+    give_up_begin(&g, &w->env);
     assert_int_equal(give_up_removed(&g, 9, NULL), 0);
     assert_int_equal(g.manifests, 0);
     assert_int_equal(give_up_removed(&g, 4, NULL), 0);
@@ -220,11 +220,11 @@ static int begin(void **state)
 {
     int rc = output_world_begin(state);
     struct output_world *w = *state;
-    w->place = (struct output_env){.disk = &w->disk,
-                                   .data_folder = "data",
-                                   .outbox = "data/outbox",
-                                   .store_id = WORLD_STORE_ID,
-                                   .store = w->store};
+    w->env = (struct output_env){.disk = &w->disk,
+                                 .data_folder = "data",
+                                 .outbox = "data/outbox",
+                                 .store_id = WORLD_STORE_ID,
+                                 .store = w->store};
     return rc;
 }
 

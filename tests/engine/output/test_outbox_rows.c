@@ -17,9 +17,8 @@ static void rows_of_a_file_come_back_whole(void **state)
     }
     assert_int_equal(disk_replace(&w->disk, "data/rows", bytes.data, bytes.size, NULL), 0);
 
-    struct output_env place = {.disk = &w->disk};
-    struct publication p = {
-        .place = &place, .manifest = &(struct manifest){0}, .path = "data/rows"};
+    struct output_env env = {.disk = &w->disk};
+    struct publication p = {.env = &env, .manifest = &(struct manifest){0}, .path = "data/rows"};
     struct outbox_rows rows;
     struct slice row;
     assert_int_equal(outbox_rows_open(&rows, &p, NULL), 0);
@@ -35,7 +34,7 @@ static void a_row_that_is_cut_off_is_damage(void **state)
 {
     struct output_world *w = *state;
     struct manifest m = {.rows = {"\0\0\0\1a\0\0\0\2b", 10}};
-    struct publication p = {.place = &w->place, .manifest = &m};
+    struct publication p = {.env = &w->env, .manifest = &m};
     struct outbox_rows rows;
     struct slice row;
     assert_int_equal(outbox_rows_open(&rows, &p, NULL), 0);

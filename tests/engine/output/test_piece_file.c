@@ -20,7 +20,7 @@ struct world {
     struct disk disk;
     char *folder; /* of the real disk */
     char *path;
-    struct output_env place;
+    struct output_env env;
     struct output output;
     struct rows_outlet *outlet;
     struct mill_rows rows[WORKERS];
@@ -31,8 +31,8 @@ struct world {
 static void use_outbox(struct world *w, const char *folder)
 {
     static const struct output_ops ops = {.writes_pieces = true};
-    w->place = (struct output_env){.disk = &w->disk, .outbox = folder};
-    w->output = (struct output){.ops = &ops, .place = &w->place, .number = 2};
+    w->env = (struct output_env){.disk = &w->disk, .outbox = folder};
+    w->output = (struct output){.ops = &ops, .env = &w->env, .number = 2};
     w->path = text_path(folder, "0000000007-2");
     buffer_init(&w->encoded, MANIFEST_BYTES_MAX);
     for (size_t i = 0; i < WORKERS; i++) {
@@ -119,7 +119,7 @@ static int prepare(struct world *w)
 /* Each row that comes must be right. @return how the reading ended */
 static int read_back(struct world *w, struct shape s)
 {
-    struct publication p = {.place = &w->place, .manifest = &w->manifest, .path = w->path};
+    struct publication p = {.env = &w->env, .manifest = &w->manifest, .path = w->path};
     OWNED char *wanted = memory_alloc(s.row_bytes);
     struct outbox_rows rows;
     struct slice row;

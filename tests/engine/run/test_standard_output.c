@@ -51,7 +51,7 @@ static int apart(void (*fn)(void), bool is_read, size_t *size)
 
 static void write_all(void)
 {
-    struct publisher p = {.place = NULL};
+    struct publisher p = {.env = NULL};
     struct error e = {0};
     pthread_mutex_init(&p.lock, NULL);
     int rc = 0;
@@ -108,7 +108,7 @@ enum { BATCHES = 20 };
 /* Two jobs: each batch has one letter, and is more than a pipe takes at once. */
 static void write_as_one_of_two(void)
 {
-    struct publisher p = {.place = NULL};
+    struct publisher p = {.env = NULL};
     pthread_mutex_init(&p.lock, NULL);
     memset(bytes, fork() == 0 ? 'a' : 'b', sizeof bytes);
     standard_output_share("/tmp");

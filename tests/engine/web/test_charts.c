@@ -11,12 +11,11 @@ static const struct graph graph = {.outputs = &described, .output_count = 1};
 
 static void *show_seven(void *unused)
 {
-    static const struct output_env place;
+    static const struct output_env env;
     struct output output = {.graph = &described};
     struct manifest m = {.rows = {"\0\0\0\1\7", 5}, .byte_count = 5, .row_count = 1};
     assert_int_equal(
-        charts_show(&charts,
-                    &(struct publication){.place = &place, .manifest = &m, .output = &output},
+        charts_show(&charts, &(struct publication){.env = &env, .manifest = &m, .output = &output},
                     NULL),
         0);
     return unused;

@@ -32,14 +32,14 @@ static void a_part_can_be_published_again(void **state)
 static void dead_letters_are_where_the_data_folder_is(void **state)
 {
     struct output_world *w = *state;
-    const struct output_env place = {.disk = &w->disk, .data_folder = "moved"};
+    const struct output_env env = {.disk = &w->disk, .data_folder = "moved"};
     struct manifest m = {.output = REJECT_OUTPUTS_DEAD_NUMBER, .folder = {"old/dead_letters", 16}};
     struct target t;
-    part_target(&place, &m, &t);
+    part_target(&env, &m, &t);
     assert_string_equal(t.folder, "moved/dead_letters");
     target_deinit(&t);
     m.output = 1;
-    part_target(&place, &m, &t);
+    part_target(&env, &m, &t);
     assert_string_equal(t.folder, "old/dead_letters");
     target_deinit(&t);
 }

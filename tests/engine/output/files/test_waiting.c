@@ -22,7 +22,7 @@ struct world {
     char *data;
     struct disk disk;
     struct store *store;
-    struct output_env place;
+    struct output_env env;
 };
 
 static char *path_of(const struct world *w, const char *name)
@@ -37,7 +37,7 @@ static int begin(void **state)
     w->disk = disk_real;
     w->store = store_create_memory();
     w->data = path_of(w, "data");
-    w->place = (struct output_env){
+    w->env = (struct output_env){
         .disk = &w->disk, .data_folder = w->data, .store_id = STORE_ID, .store = w->store};
     *state = w;
     return 0;
@@ -133,7 +133,7 @@ static void files_that_wait_come_back(void **state)
     put(w, "out/part-7", "published since");
     put(w, HIDDEN "epoch-5-8", "waits");
     put(w, HIDDEN "open-6-0000000003", "open");
-    assert_int_equal(waiting_link(&w->place, linked, NULL), 0);
+    assert_int_equal(waiting_link(&w->env, linked, NULL), 0);
     /* The job goes on. */
     put(w, HIDDEN "epoch-5-9", "later");
     char *from = path_of(w, HIDDEN "epoch-5-8");
@@ -145,12 +145,12 @@ static void files_that_wait_come_back(void **state)
     assert_int_equal(folder_count(hidden), 2);
     assert_int_equal(tree_remove(out, NULL), 0);
     target_init(&t, &w->disk, out, STORE_ID);
-    assert_int_equal(waiting_bring_back(&w->place, &t, NULL), 0);
+    assert_int_equal(waiting_bring_back(&w->env, &t, NULL), 0);
     assert_true(has(w, HIDDEN "epoch-5-7", "published since"));
     assert_true(has(w, HIDDEN "epoch-5-8", "waits"));
     assert_true(has(w, HIDDEN "open-6-0000000003", "open"));
     put(w, HIDDEN "epoch-5-8", "is there");
-    assert_int_equal(waiting_bring_back(&w->place, &t, NULL), 0);
+    assert_int_equal(waiting_bring_back(&w->env, &t, NULL), 0);
     assert_true(has(w, HIDDEN "epoch-5-8", "is there"));
     target_deinit(&t);
     memory_free(from);
@@ -164,10 +164,10 @@ static void files_that_wait_come_back(void **state)
 static void second_names_stay_while_a_backup_is_made(void **state)
 {
     struct world *w = *state;
-    assert_false(waiting_needs(&w->place, "backup-epoch-5-8"));
+    assert_false(waiting_needs(&w->env, "backup-epoch-5-8"));
     put(w, "data/" BACKUP_FOLDER "/LOCK", "");
-    assert_true(waiting_needs(&w->place, "backup-epoch-5-8"));
-    assert_false(waiting_needs(&w->place, "epoch-5-8"));
+    assert_true(waiting_needs(&w->env, "backup-epoch-5-8"));
+    assert_false(waiting_needs(&w->env, "epoch-5-8"));
 }
 
 static void another_folder_gets_nothing(void **state)
@@ -178,7 +178,7 @@ static void another_folder_gets_nothing(void **state)
     commit_part(w, 5, 8);
     put(w, "data/" WAITING_FOLDER "/epoch-5-8", "waits");
     target_init(&t, &w->disk, other, STORE_ID);
-    assert_int_equal(waiting_bring_back(&w->place, &t, NULL), 0);
+    assert_int_equal(waiting_bring_back(&w->env, &t, NULL), 0);
     assert_false(has(w, "other/.tidemill-1a2b3c4d/epoch-5-8", "waits"));
     target_deinit(&t);
     memory_free(other);

@@ -5,11 +5,11 @@
 static void it_has_no_manifest_and_no_target_to_reach(void **state)
 {
     (void)state;
-    struct output_env place = {.share = &(struct share){0}};
+    struct output_env env = {.share = &(struct share){0}};
     struct graph_output graph = {.kind = "to_kafka"};
     struct output *o = NULL;
     OWNED_BUFFER manifest = {.max = KIB};
-    assert_int_equal(output_open(&place, &graph, 1, &o, NULL), 0);
+    assert_int_equal(output_open(&env, &graph, 1, &o, NULL), 0);
     assert_true(o->ops->send != NULL && o->ops->remote == NULL);
     assert_int_equal(output_prepare(o, &(struct output_epoch){0},
                                     &(struct rows_reader){.row_count = 1}, &manifest, NULL),
