@@ -110,8 +110,8 @@ static bool is_adopted(const struct job_options *o)
     struct override *c = overrides_find_path(o->overrides, OVERRIDE_ADOPT, o->source->path);
     if (c != NULL) {
         c->is_taken = true;
-        log_warn("%s goes over to %s without a vote; it gets the records that the script before "
-                 "has left between operators",
+        log_warn("%s switches to %s without a vote; it gets the records that the previous script "
+                 "left between operators",
                  o->share->label, o->source->path);
     }
     return c != NULL;

@@ -83,8 +83,8 @@ int history_answer(const struct data_folder *d, struct slice request, struct buf
     struct mill_cell number = cell_of_msgpack(cell_find(request, "number"));
     struct source_text text;
     if (d->store == NULL) {
-        return error_set(e, MILL_ENOSPC, "the store in %s is closed until the disk has room",
-                         d->path);
+        return error_set(e, MILL_ENOSPC,
+                         "the data directory in %s is closed until the disk has room", d->path);
     }
     if (number.kind != MILL_NUMBER || !(number.num > 0 && number.num <= UINT32_MAX)) {
         return add_list(d, into, e);

@@ -180,7 +180,7 @@ static void check_accounting(const struct commit *c, struct host *const *hosts, 
     }
     struct error e = {0};
     if (accounting_check(c->job->graph, counters, heads, &e) != 0) {
-        log_error("epoch %" PRIu64 ": %s", c->record.number, e.message);
+        log_error("batch %" PRIu64 ": %s", c->record.number, e.message);
         check(false);
     }
 #else

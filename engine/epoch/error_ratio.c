@@ -56,8 +56,8 @@ int error_ratio_check_probation(const struct error_ratio *r, const struct epoch_
         return 0;
     }
     return error_set(e, MILL_EFAILED,
-                     "the script is new, and its first epoch fails for %" PRIu64 " of %" PRIu64
-                     " records, more than the script before: nothing was committed",
+                     "the script is new, and its first batch fails for %" PRIu64 " of %" PRIu64
+                     " records, more than the previous script: nothing was committed",
                      errors, record->records);
 }
 
@@ -68,11 +68,12 @@ int error_ratio_check(const struct epoch_record *record, uint64_t errors, double
     if (errors == 0 || record->window_errors < ERRORS_MIN || !is_above) {
         return 0;
     }
-    return error_set(e, MILL_EFAILED,
-                     "%" PRIu64 " of the last %" PRIu64 " records failed, more than "
-                     "max_error_ratio = %g allows; the epoch was committed. Look into %s, mend "
-                     "the script and start again, or go on with --option max_error_ratio=1",
-                     record->window_errors, record->window_records, max, dead_letters);
+    return error_set(
+        e, MILL_EFAILED,
+        "%" PRIu64 " of the last %" PRIu64
+        " records failed, more than max_error_ratio = %g allows; the batch was committed. Check "
+        "%s, fix the script and start again, or continue with --option max_error_ratio=1",
+        record->window_errors, record->window_records, max, dead_letters);
 }
 
 void error_ratio_committed(struct error_ratio *r, const struct epoch_record *record)

@@ -222,15 +222,15 @@ static int match_by_identity(const struct identity_set *old, struct identity_set
         }
         if (o != NULL && i->category == IDENTITY_STATE && !same(o->kind, i->kind)) {
             return error_set(e, MILL_EREFUSED,
-                             "%s: \"%s\" is a %s in the store; its state is not that of a %s. "
-                             "Give it another name",
+                             "%s: \"%s\" is a %s in the data directory; its state is not that of a "
+                             "%s. Give it another name",
                              i->line, i->identity, o->kind, i->kind);
         }
         if (o != NULL && i->category == IDENTITY_STATE && !same(o->detail, i->detail)) {
             return error_set(e, MILL_EREFUSED,
-                             "%s: the windows of \"%s\" are %s now, and were %s in the store; "
-                             "what they hold cannot be used. Give the new ones another name, and "
-                             "drop the old ones' state with --drop-state %s",
+                             "%s: the windows of \"%s\" are %s now, and were %s in the data "
+                             "directory; their contents cannot be used. Give the new ones another "
+                             "name, and drop the old ones' state with --drop-state %s",
                              i->line, o->identity, i->detail, o->detail, o->identity);
         }
         if (o != NULL) {
@@ -315,9 +315,9 @@ static int check_renamed(const struct identity_set *old, const struct identity_s
 static int refuse_removed(const struct identity *o, struct error *e)
 {
     return error_set(e, MILL_EREFUSED,
-                     "the state of \"%s\" (%s) is in the store, but the script has no such "
-                     "operator: bring it back, say with named(\"NAME\", {was = \"%s\"}) "
-                     "which it is now, or drop it with --drop-state %s",
+                     "the state of \"%s\" (%s) is in the data directory, but the script has no "
+                     "such operator: restore the operator, mark its successor with named(\"NAME\", "
+                     "{was = \"%s\"}), or drop it with --drop-state %s",
                      o->identity, o->line, o->identity, o->identity);
 }
 

@@ -7,7 +7,8 @@ static int refuse_third(const struct identity *o, const struct identity *i, stru
     const char *wait =
         o->has_failed ? "Some values could not be migrated: the dead letters say why. Fix that "
                         "script's function, and run it until all are migrated"
-                      : "Run that script until all are (--stored runs it, whatever the file has)";
+                      : "Run that script until all are migrated (--stored runs it even if the file "
+                        "has changed)";
     return error_set(e, MILL_EREFUSED,
                      "%s: the state of \"%s\" cannot become version %d yet: %d %% of its values "
                      "were migrated from version %d to %d. %s",
@@ -26,12 +27,11 @@ static int refuse_gap(const struct identity *o, const struct identity *i, uint16
                       struct error *e)
 {
     bool is_back = from > i->version;
-    return error_set(
-        e, MILL_EREFUSED,
-        "%s: the state of \"%s\" has version %d in the store, and this is version %d: %s "
-        "changes only the version next to its own. Run the versions between them "
-        "first, or let it take the other version as its third argument",
-        i->line, o->identity, from, i->version, is_back ? "migrate_back" : "migrate");
+    return error_set(e, MILL_EREFUSED,
+                     "%s: the state of \"%s\" has version %d in the data directory, and this is "
+                     "version %d: %s converts only between adjacent versions. Run the versions "
+                     "between them first, or let it take the other version as its third argument",
+                     i->line, o->identity, from, i->version, is_back ? "migrate_back" : "migrate");
 }
 
 static int refuse_version(const struct identity *o, const struct identity *i, uint16_t from,
@@ -46,10 +46,9 @@ static int refuse_version(const struct identity *o, const struct identity *i, ui
         snprintf(known, sizeof known, "%d", from);
     }
     return error_set(e, MILL_EREFUSED,
-                     "%s: the state of \"%s\" %s version %d in the store, and this is version %d. "
-                     "Say how to change it:\n   %s%s\n"
-                     "Or begin without it: give the operator another name, and drop the old state "
-                     "with --drop-state %s",
+                     "%s: the state of \"%s\" %s version %d in the data directory, and this is "
+                     "version %d. Say how to change it:\n   %s%s\nOr start without it: give the "
+                     "operator another name, and drop the old state with --drop-state %s",
                      i->line, o->identity, o->version == from ? "has" : "still has values of", from,
                      i->version, is_back ? back : forward, known, o->identity);
 }

@@ -180,7 +180,7 @@ int inspect_state(const struct job *job, struct slice request, struct buffer *in
         return MILL_EINVAL;
     }
     if (job->data->store == NULL) {
-        return error_set(e, MILL_ENOSPC, "the store is closed until the disk has room");
+        return error_set(e, MILL_ENOSPC, "the data directory is closed until the disk has room");
     }
     bool is_limited = limit.kind == MILL_NUMBER && limit.num >= 0 && limit.num <= LIMIT_MAX;
     return pack_states(job, i, request, is_limited ? (uint32_t)limit.num : LIMIT_DEFAULT, into, e);

@@ -227,7 +227,8 @@ void inspect_steps_begin(struct runner *r, struct slice request, inspect_steps_f
 {
     struct error e;
     if (r->data.view_count > 0 || r->data.store == NULL) {
-        error_set(&e, MILL_EREFUSED, "the job is being looked at, or tries a script; try again");
+        error_set(&e, MILL_EREFUSED,
+                  "the job is busy with another inspection or a reload; try again");
         done(context, NULL, &e);
         return;
     }
@@ -241,7 +242,7 @@ void inspect_steps_begin(struct runner *r, struct slice request, inspect_steps_f
     int rc = candidate_open(&x->candidate, &x->options, &e);
     rc = rc == 0 ? take_record(x, request, &e) : rc;
     if (rc == 0 && values_push_msgpack(x->candidate.lua.L, request, NULL) != 0) {
-        rc = error_set(&e, MILL_EINVAL, "the request is no map");
+        rc = error_set(&e, MILL_EINVAL, "the request is not a map");
     }
     if (rc != 0) {
         candidate_give_records(&x->candidate, r);

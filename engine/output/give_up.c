@@ -41,7 +41,7 @@ struct keeping {
 static void say(struct give_up *g, const struct manifest *m, const char *what, const char *where)
 {
     texts_add(&g->said,
-              text_format("%" PRIu64 " rows of %.*s, epoch %" PRIu64 ", are given up; they %s %s",
+              text_format("%" PRIu64 " rows of %.*s, batch %" PRIu64 ", are given up; they %s %s",
                           m->row_count, (int)m->label.size, m->label.data, m->epoch, what, where));
 }
 

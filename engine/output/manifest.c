@@ -46,7 +46,7 @@ int manifest_decode(struct slice bytes, struct manifest *m, struct error *e)
     m->piece_count = version == VERSION_PIECES ? reader_u32(&in) : 0;
     bool known = version == VERSION_PLAIN || version == VERSION_PIECES;
     bool good = known && !in.failed && reader_left(&in) == 0;
-    return good ? 0 : error_set(e, MILL_ECORRUPT, "a manifest in the store is damaged");
+    return good ? 0 : error_set(e, MILL_ECORRUPT, "a manifest in the data directory is damaged");
 }
 
 #define PIECE_BYTES ((size_t)256 * 1024)
@@ -110,7 +110,7 @@ int manifest_rows_check(const struct disk *disk, const struct manifest *m, const
     int rc = m->piece_count > 0 ? each_listed_piece(disk, m, path, NULL, NULL, e)
                                 : check_sum(disk, m, path, e);
     if (rc == MILL_ECORRUPT) {
-        rc = error_set(e, MILL_ECORRUPT, "%.*s: the rows of epoch %" PRIu64 " are damaged (%s)",
+        rc = error_set(e, MILL_ECORRUPT, "%.*s: the rows of batch %" PRIu64 " are damaged (%s)",
                        (int)m->label.size, m->label.data, m->epoch,
                        path != NULL ? path : "in the data directory");
     }

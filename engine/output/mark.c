@@ -33,8 +33,8 @@ static int refuse_lost(const struct mark *found, const struct mark_bounds *ours,
     OWNED char *what = found->store_id == 0
                            ? text_format("has no mark (it was emptied, the mark has expired, or "
                                          "this is another server)")
-                           : text_format("ends at epoch %" PRIu64 " (it has lost data, or was "
-                                         "restored from a backup)",
+                           : text_format("ends at batch %" PRIu64
+                                         " (it has lost data, or was restored from a backup)",
                                          found->epoch);
     return error_set(e, MILL_EREFUSED,
                      "%s %s, but this job has sent it rows up to batch %" PRIu64
@@ -50,16 +50,17 @@ int mark_refuse(const struct mark *found, const struct mark_bounds *ours, const 
     enum mark_verdict verdict = mark_judge(found, ours);
     if (verdict == MARK_FOREIGN) {
         return error_set(e, MILL_EREFUSED,
-                         "%s %s another store, %016" PRIx64 " (this one is %016" PRIx64
-                         "); use that store's data directory, or take over with --adopt %s",
+                         "%s %s another data directory, %016" PRIx64 " (this one is %016" PRIx64
+                         "); use that data directory, or take over with --adopt %s",
                          word, ours->sent > 0 ? "was taken over by" : "belongs to", found->store_id,
                          ours->store_id, word);
     }
     if (verdict == MARK_AHEAD) {
         return error_set(e, MILL_EREFUSED,
-                         "%s has rows of epoch %" PRIu64 ", but this store has sent none after "
-                         "epoch %" PRIu64 ": it is an old copy. Use the newer data directory, or "
-                         "go on with --publish-again %s, which sends those results a second time",
+                         "%s has rows of batch %" PRIu64
+                         ", but this data directory has sent none after batch %" PRIu64
+                         ": it is an old copy. Use the newer data directory, or continue with "
+                         "--publish-again %s, which sends those results a second time",
                          word, found->epoch, ours->sent, word);
     }
     return refuse_lost(found, ours, word, e);

@@ -61,7 +61,7 @@ static int check_published(const struct published_epoch *published, const char *
         return 0;
     }
     return error_set(e, MILL_EREFUSED,
-                     "%s: epoch %" PRIu64 " was published, but the store ends at %" PRIu64
+                     "%s: batch %" PRIu64 " was published, but the data directory ends at %" PRIu64
                      ": it was rewound (an old copy, or a damaged log); start over with --fresh",
                      data_folder, published->epoch, epoch);
 }

@@ -63,10 +63,10 @@ static int read_slots(struct published_epoch *f, struct slice bytes, struct erro
         }
     }
     if (foreign) {
-        return error_set(
-            e, MILL_EREFUSED,
-            "%s belongs to another store; bring that one back, or start over with --fresh",
-            f->path);
+        return error_set(e, MILL_EREFUSED,
+                         "%s belongs to another data directory; restore the matching store/, or "
+                         "start over with --fresh",
+                         f->path);
     }
     return valid > 0 ? 0 : refuse(f, "damaged", e);
 }

@@ -88,7 +88,7 @@ static void finish_refused(struct reload *x, const struct error *why)
     bool has_lines = strchr(why->message, '\n') != NULL; /* then it has no full stop */
     struct error e;
     error_set(&e, why->code, "%s%s%s", why->message, goes_on && !has_lines ? "." : "",
-              goes_on ? "\nThe script of before goes on" : "");
+              goes_on ? "\nThe previous script keeps running" : "");
     finish(x, &e);
 }
 
@@ -416,7 +416,7 @@ static int push_arguments(struct reload *x, struct error *e)
     bool is_number = stored.num >= 0 && stored.num <= UINT32_MAX;
     struct source_text text;
     if (values_push_msgpack(L, request, NULL) != 0) {
-        return error_set(e, MILL_EINVAL, "the request is no map");
+        return error_set(e, MILL_EINVAL, "the request is not a map");
     }
     if (stored.kind != MILL_NUMBER) {
         source_text_push(L, x->options.source);
@@ -424,7 +424,7 @@ static int push_arguments(struct reload *x, struct error *e)
     }
     const struct data_folder *data = &x->runner->data;
     int rc = data->store == NULL
-                 ? error_set(e, MILL_ENOSPC, "the store is closed until the disk has room")
+                 ? error_set(e, MILL_ENOSPC, "the data directory is closed until the disk has room")
                  : versions_get(data, is_number ? (uint32_t)stored.num : 0, &text, e);
     if (rc == 0) {
         source_text_push(L, &text);

@@ -76,10 +76,10 @@ static void advise(struct publishing *p)
         name == NULL ? text_format("%" PRIu64, epoch) : text_format("%s=%" PRIu64, name, epoch);
     error_prefix(e,
                  e->code == MILL_EFAILED
-                     ? "epoch %" PRIu64 " waits (mend the function and start again, or give its "
-                       "rows up with --skip-epoch %s): "
-                     : "epoch %" PRIu64 " cannot be published (give its rows up with "
-                       "--skip-epoch %s): ",
+                     ? "batch %" PRIu64 " waits (fix the function and start again, or give its "
+                                        "rows up with --skip-epoch %s): "
+                     : "batch %" PRIu64
+                       " cannot be published (give its rows up with --skip-epoch %s): ",
                  epoch, override);
 }
 
@@ -119,7 +119,7 @@ static bool try_again(struct publishing *p)
     if (e->code == MILL_EFAILED && !publishing_is_connecting(p) && ++p->failures < ATTEMPTS_MAX) {
         uint32_t doublings = 2 * (p->failures - 1); /* each wait is four times as long */
         uint32_t wait_ms = backoff_ms(FIRST_WAIT_MS, LONG_WAIT_MS, doublings, backoff_random());
-        log_warn("epoch %" PRIu64 ": %s; trying again", publisher_oldest(&p->job->publisher),
+        log_warn("batch %" PRIu64 ": %s; trying again", publisher_oldest(&p->job->publisher),
                  e->message);
         uv_timer_start(&p->timer, on_retry, wait_ms, 0);
         return true;

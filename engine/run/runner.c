@@ -15,8 +15,8 @@ static void fail_job(void *context, const struct error *e)
 {
     struct runner *r = context;
     if (error_is_fatal(e->code)) {
-        log_error("%s; ending at once, because what is on disk is not known. Start again to go on "
-                  "from the last committed epoch",
+        log_error("%s; exiting at once, because the state on disk is unknown. Start again to "
+                  "continue from the last committed batch",
                   e->message);
         _exit(1);
     }
@@ -63,7 +63,7 @@ static void wait_to_begin(struct runner *r)
     publishing_start(&r->publishing);
     if (is_behind(r) && !r->said_behind) {
         r->said_behind = true;
-        log_warn("%" PRIu64 " epochs are not published yet; no input is taken until one is",
+        log_warn("%" PRIu64 " batches are not published yet; no input is taken until one is",
                  publishing_behind(&r->publishing, r->now->driver.last.number));
     }
     if (r->ending.stop_wanted) {

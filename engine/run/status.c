@@ -149,7 +149,7 @@ void status_show(struct status *s, const struct runner *r)
     measure(s, r);
     const struct epoch_report *last = &s->last;
     OWNED_BUFFER line = {.max = LINE_BYTES};
-    (void)!buffer_printf(&line, CLEAR_LINE "epoch %" PRIu64, r->now->driver.epoch.number);
+    (void)!buffer_printf(&line, CLEAR_LINE "batch %" PRIu64, r->now->driver.epoch.number);
     int share = read_so_far(s, r);
     if (share >= 0) {
         (void)!buffer_printf(&line, "  %d %%", share);
@@ -189,7 +189,7 @@ static char *describe_begin(const struct driver *d)
     uint64_t before = d->last.number - d->epochs_run;
     return before == 0
                ? memory_text("runs")
-               : text_format("goes on after epoch %" PRIu64 " (--fresh starts over)", before);
+               : text_format("continues after batch %" PRIu64 " (--fresh starts over)", before);
 }
 
 void status_greet(struct status *s, const struct runner *r)
@@ -215,12 +215,12 @@ static void say_nothing_new(const struct runner *r)
 {
     uint64_t files = count(r).files_done;
     if ((r->receivers.count > 0 || count(r).has_messages) && files == 0) {
-        log_info("nothing new: all that was received is done at epoch %" PRIu64
+        log_info("nothing new: all that was received is done at batch %" PRIu64
                  "; --fresh starts over",
                  r->now->driver.last.number);
         return;
     }
-    log_info("nothing new: %" PRIu64 " files done at epoch %" PRIu64 "; --fresh starts over", files,
+    log_info("nothing new: %" PRIu64 " files done at batch %" PRIu64 "; --fresh starts over", files,
              r->now->driver.last.number);
 }
 
@@ -251,7 +251,7 @@ void status_describe_end(struct runner *r, struct error *e)
     uint64_t epochs = r->now->job.publisher_open ? publisher_waiting(&r->now->job.publisher) : 0;
     if (r->ending.end == RUNNER_STOPPED && epochs > 0) {
         error_set(e, MILL_ESTOPPED,
-                  "stopped at epoch %" PRIu64 "; %" PRIu64
+                  "stopped at batch %" PRIu64 "; %" PRIu64
                   " rows are not published yet. The next start publishes them",
                   r->now->driver.last.number, publisher_waiting_rows(&r->now->job.publisher));
     } else if (r->ending.end == RUNNER_STOPPED && r->now->job.options.once &&
@@ -260,7 +260,7 @@ void status_describe_end(struct runner *r, struct error *e)
     } else if (r->ending.end == RUNNER_STOPPED && r->now->job.options.once) {
         OWNED char *rest = describe_rest(count(r));
         error_set(e, MILL_ESTOPPED,
-                  "stopped at epoch %" PRIu64 "; %s are left. Start again to go on",
+                  "stopped at batch %" PRIu64 "; %s are left. Start again to continue",
                   r->now->driver.last.number, rest);
     } else if (r->now->job.options.once && r->now->driver.epochs_run == 0) {
         say_nothing_new(r);

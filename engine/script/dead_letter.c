@@ -179,7 +179,7 @@ static int fail_trial(struct host *h, uint32_t operator_id, struct slice key, co
     }
     bool is_long = text->size > KEY_SHOWN;
     return error_set(e, MILL_EFAILED,
-                     "%s: the state of key %.*s%s cannot be changed, so nothing was committed: %s",
+                     "%s: the state of key %.*s%s cannot be migrated, so nothing was committed: %s",
                      dead_letter_label(h, operator_id), is_long ? KEY_SHOWN : (int)text->size,
                      text->data, is_long ? "..." : "", without_segment(message));
 }

@@ -76,7 +76,7 @@ static int take_part(void *context, struct slice key, struct slice value, struct
     int rc = 0;
     while (rc == 0 && reader_left(&in) > 0 && (!leaves || time_ms <= w->before_ms)) {
         struct mill_cell cell = cell_of_msgpack(reader_string(&in));
-        rc = in.failed ? error_set(e, MILL_ECORRUPT, "a window in the store is damaged")
+        rc = in.failed ? error_set(e, MILL_ECORRUPT, "a window in the data directory is damaged")
                        : move(w, leaves ? LEAVES : ENTERS, user, time_ms, &cell, e);
     }
     if (leaves && w->is_complete) {
@@ -234,7 +234,7 @@ static int set_value(struct inverse_run *w, struct mill_group *g, struct slice v
                      struct error *e)
 {
     if (value.size <= VALUE_HEADER_BYTES) {
-        return error_set(e, MILL_ECORRUPT, "a window's value in the store is damaged");
+        return error_set(e, MILL_ECORRUPT, "a window's value in the data directory is damaged");
     }
     size_t size = value.size - VALUE_HEADER_BYTES;
     g->start_ms = (double)bytes_get_u64(value.data);

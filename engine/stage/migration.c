@@ -37,7 +37,8 @@ static int read_position(struct store *store, uint16_t number, uint32_t shard, s
     p->script = reader_u64(&in);
     p->failed = reader_u64(&in);
     p->next = reader_string(&in);
-    return in.failed ? error_set(e, MILL_ECORRUPT, "the place of a sweep is damaged") : 0;
+    return in.failed ? error_set(e, MILL_ECORRUPT, "the position of a state migration is damaged")
+                     : 0;
 }
 
 /* Whether it is the position of a scan to this version, which another script need not do again. */

@@ -25,7 +25,7 @@
 #define DUE_BYTES_MAX ((size_t)(4 * MIB)) /* in memory; more goes to disk */
 #define KEYS_MAX      512                 /* looked up at once */
 #define PIECES_WANTED 8192                /* then no key is added */
-#define STORED_KEY    "the key of a session in the store"
+#define STORED_KEY    "the key of a session in the data directory"
 
 struct piece {
     struct window_span span;
@@ -115,7 +115,9 @@ static int read_stored(struct session_run *w, struct session_key *k, struct slic
         *append(&w->line, &w->line_count, &w->line_capacity) = p;
     }
     bool good = !in.failed && k->indexed > 0 && w->line_count > 0;
-    return rc != 0 || good ? rc : error_set(e, MILL_ECORRUPT, "a session in the store is damaged");
+    return rc != 0 || good
+               ? rc
+               : error_set(e, MILL_ECORRUPT, "a session in the data directory is damaged");
 }
 
 static int compare_pieces(const void *left, const void *right)

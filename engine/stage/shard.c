@@ -133,5 +133,5 @@ int shard_mark_due(const struct stage_task *t, uint64_t end_ms, struct mill_shuf
 
 int shard_damaged_window(struct error *e)
 {
-    return error_set(e, MILL_ECORRUPT, "a window in the store is damaged");
+    return error_set(e, MILL_ECORRUPT, "a window in the data directory is damaged");
 }

@@ -142,7 +142,8 @@ int stage_chunk_take_version(const struct stage_chunk *c, struct slice *value, u
     if (*old == 0 || *old == c->task->version_before) {
         return 0;
     }
-    return error_set(e, MILL_ECORRUPT, "%s: a state in the store has version %d, which is unknown",
+    return error_set(e, MILL_ECORRUPT,
+                     "%s: a state in the data directory has version %d, which is unknown",
                      dead_letter_label(c->h, c->stage->operator_id), version);
 }
 

@@ -291,7 +291,7 @@ static int take_stored(void *context, struct slice key, struct slice value, stru
 {
     struct window_run *w = context;
     if (key.size <= DEADLINE_KEY_HEADER_BYTES) {
-        return error_set(e, MILL_ECORRUPT, "the key of a window in the store is damaged");
+        return error_set(e, MILL_ECORRUPT, "the key of a window in the data directory is damaged");
     }
     int64_t pane_ms = (int64_t)bytes_get_u64(key.data + 4);
     struct slice user = {key.data + DEADLINE_KEY_HEADER_BYTES,

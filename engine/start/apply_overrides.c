@@ -174,7 +174,7 @@ static int refuse_epoch(struct job *job, const struct override *c, struct error 
 {
     OWNED_BUFFER names = {.max = OVERRIDE_NAMES_BYTES_MAX};
     int rc = scan_outbox(job, add_epoch, &names, e);
-    return rc == 0 ? override_refuse(c, "epoch whose rows wait", &names, e) : rc;
+    return rc == 0 ? override_refuse(c, "batch with unpublished rows", &names, e) : rc;
 }
 
 static int check_outbox_override(struct job *job, const struct override *c, struct error *e)

@@ -52,8 +52,8 @@ int backup_take(const struct data_folder *d, struct error *e)
 {
     static const char *const folders[] = {"outbox", "dead_letters", "late", RECEIVED, "given_up"};
     if (d->store == NULL) {
-        return error_set(e, MILL_ENOSPC, "the store in %s is closed until the disk has room",
-                         d->path);
+        return error_set(e, MILL_ENOSPC,
+                         "the data directory in %s is closed until the disk has room", d->path);
     }
     OWNED char *into = text_path(d->path, BACKUP_FOLDER);
     int rc = take_store(d, into, e);

@@ -50,7 +50,7 @@ static bool adopts_script(struct job *job)
         struct override *c = &list->items[i];
         if (c->kind == OVERRIDE_ADOPT && is_script(job, c->name)) {
             if (!c->is_taken) { /* a reload compares three times */
-                log_warn("%s goes over to the script %s", job->data->path,
+                log_warn("%s now belongs to the script %s", job->data->path,
                          job->options.source->canonical);
             }
             c->is_taken = true;
@@ -229,7 +229,7 @@ static void drop_states(struct job *job)
         }
         uint16_t number = identity_forget(&changes->before, IDENTITY_STATE, c->name);
         if (number > 0 && changes->dropped_count < LIMIT_STAGES_MAX) {
-            log_warn("the state of \"%s\" goes with the first epoch that is committed", c->name);
+            log_warn("the state of \"%s\" is dropped when the first batch is committed", c->name);
             changes->dropped[changes->dropped_count++] = number;
             changes->is_decided = true;
             c->is_taken = true;

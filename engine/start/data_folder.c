@@ -38,7 +38,7 @@ static int write_version(struct data_folder *d, struct error *e)
 static int make_identity(struct data_folder *d, struct error *e)
 {
     if (getrandom(&d->store_id, sizeof d->store_id, 0) != (ssize_t)sizeof d->store_id) {
-        return error_set_system(e, errno, "cannot make an id for the store");
+        return error_set_system(e, errno, "cannot make an id for the data directory");
     }
     int rc = write_version(d, e);
     return rc == 0 ? FAILPOINT_RESULT(store_after_create, e) : rc;
@@ -56,7 +56,7 @@ static int read_version(struct data_folder *d, struct error *e)
     uint32_t version = reader_u32(&in);
     d->store_id = reader_u64(&in);
     if (in.failed) {
-        return error_set(e, MILL_ECORRUPT, "%s: the store's version is damaged", d->path);
+        return error_set(e, MILL_ECORRUPT, "%s: the format version is damaged", d->path);
     }
     if (version > STORE_FORMAT_VERSION) {
         return error_set(e, MILL_EREFUSED,
@@ -125,10 +125,10 @@ void data_folder_set_cache(struct data_folder *d, size_t bytes)
 int data_folder_reopen(struct data_folder *d, struct error *e)
 {
     if (d->view_count > 0) {
-        return error_set(e, MILL_ENOSPC, "a script is tried on the store in %s", d->path);
+        return error_set(e, MILL_ENOSPC, "a script is being tried on the state in %s", d->path);
     }
     if (d->has_lookup) {
-        return error_set(e, MILL_ENOSPC, "a client reads the store in %s", d->path);
+        return error_set(e, MILL_ENOSPC, "a client is reading the state in %s", d->path);
     }
     d->last = (struct epoch_record){0};
     if (d->in_memory) {
@@ -157,7 +157,7 @@ int data_folder_check(const char *path, struct error *e)
     OWNED char *store = text_path(path, "store");
     int rc = disk_stat(&disk_real, store, &entry, e);
     return rc != 0 || entry.exists ? rc
-                                   : error_set(e, MILL_EINVAL, "there is no store in %s", path);
+                                   : error_set(e, MILL_EINVAL, "there is no job data in %s", path);
 }
 
 struct emptying {

@@ -41,7 +41,7 @@ static int add_target(void *context, const char *folder)
     struct marking *m = context;
     return buffer_printf(m->text, "%s\n", folder) == 0
                ? 0
-               : error_set(m->e, MILL_ELIMIT, "the store has written to too many folders");
+               : error_set(m->e, MILL_ELIMIT, "the job has written to too many folders");
 }
 
 static uint64_t count_waiting_rows(struct store *store)
@@ -133,7 +133,7 @@ static int write_marker(struct data_folder *d, struct store *store, struct error
  * @param what  is wrong */
 static int write_bare_marker(struct data_folder *d, const char *what, struct error *e)
 {
-    log_warn("%s: the store %s; --fresh removes what is there, but its results elsewhere stay",
+    log_warn("%s: the stored state %s; --fresh removes what is left, but results elsewhere stay",
              d->path, what);
     OWNED char *path = marker_path(d);
     return disk_replace(&d->disk, path, "0000000000000000\n", 17, e);

@@ -164,9 +164,9 @@ static int refuse_orphan(void *context, const struct manifest *m)
     }
     OWNED char *name = job_output_name(o->job, m->output);
     return error_set(o->e, MILL_EREFUSED,
-                     "%.*s is gone from the script, but %" PRIu64 " of its rows of epoch %" PRIu64
-                     " were not handed to it yet: bring it back for one more start, or drop them "
-                     "with --drop-output %s",
+                     "%.*s is gone from the script, but %" PRIu64 " of its rows of batch %" PRIu64
+                     " were not handed to it yet: restore it for one more start, or drop them with "
+                     "--drop-output %s",
                      (int)m->label.size, m->label.data, m->row_count, m->epoch,
                      name == NULL ? "NAME" : name);
 }
@@ -184,8 +184,8 @@ static void warn_of_repeats(struct job *job)
         }
     }
     if (names.size > 0) {
-        log_warn("%s is a backup: what was written after it, from epoch %" PRIu64
-                 " on, comes again to %.*s",
+        log_warn("%s is a backup: what was written after it, from batch %" PRIu64
+                 " on, is sent again to %.*s",
                  job->data->path, oldest > 0 ? oldest : job->data->last.number + 1, (int)names.size,
                  names.data);
     }

@@ -179,7 +179,7 @@ void store_bulk_remove(const struct store_bulk *bulk, const struct rocksdb_store
 
 static int report_damage(const struct rocksdb_store *s, const char *what, struct error *e)
 {
-    return error_set(e, MILL_ECORRUPT, "store %s: %s (%s of the last write is missing)", s->path,
+    return error_set(e, MILL_ECORRUPT, "%s: %s (%s of the last write is missing)", s->path,
                      store_status_advice(MILL_ECORRUPT), what);
 }
 

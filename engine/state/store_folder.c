@@ -20,7 +20,7 @@ static int make_room_for_new(const struct disk *d, const char *path, struct erro
     rc = rc == 0 ? disk_list(d, path, stop_at_data, NULL, e) : rc;
     return rc != 1 ? rc
                    : error_set(e, MILL_ECORRUPT,
-                               "store %s: the file CURRENT is missing beside data; restore the "
+                               "%s: there is data, but the file CURRENT is missing; restore the "
                                "data directory from a backup, or start over with --fresh",
                                path);
 }
@@ -34,7 +34,7 @@ int store_folder_prepare(const char *path, bool create, struct error *e)
         return rc;
     }
     return create ? make_room_for_new(&disk_real, path, e)
-                  : error_set(e, MILL_ENOENT, "store %s: there is none", path);
+                  : error_set(e, MILL_ENOENT, "%s: it does not exist", path);
 }
 
 struct notes {

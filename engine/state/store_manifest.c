@@ -67,8 +67,8 @@ int store_manifest_check(const char *folder, const struct store_manifest *found,
         return 0;
     }
     return error_set(e, MILL_ECORRUPT,
-                     "store %s: it is damaged; restore the data directory from a backup, or begin "
-                     "a new one (MANIFEST-%06" PRIu64 " has lost its end)",
+                     "%s: it is damaged; restore the data directory from a backup, or begin a new "
+                     "one (MANIFEST-%06" PRIu64 " is truncated)",
                      folder, found->number);
 }
 

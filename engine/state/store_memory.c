@@ -212,7 +212,7 @@ static int memory_get(struct store *s, enum store_family f, struct slice key, st
     const struct node *n = find(root, key);
     int rc = n == NULL ? MILL_ENOENT : buffer_append(value, value_of(n).data, n->value_size);
     release(root);
-    return rc == 0 ? 0 : error_set(e, rc, "store in memory: %s", error_text(rc));
+    return rc == 0 ? 0 : error_set(e, rc, "state in memory: %s", error_text(rc));
 }
 
 static int memory_get_many(struct store *s, struct store_lookup *l, struct error *e)
@@ -234,7 +234,7 @@ static int memory_get_many(struct store *s, struct store_lookup *l, struct error
         }
     }
     release(root);
-    return rc == 0 ? 0 : error_set(e, rc, "store in memory: %s", error_text(rc));
+    return rc == 0 ? 0 : error_set(e, rc, "state in memory: %s", error_text(rc));
 }
 
 static bool fails_now(struct memory_store *m)
@@ -246,7 +246,7 @@ static int write_alone(struct memory_store *m, const struct store_batch *b, bool
                        struct error *e)
 {
     if (fails_now(m)) {
-        return error_set(e, m->fail_code, "store in memory: told to fail: %s",
+        return error_set(e, m->fail_code, "state in memory: told to fail: %s",
                          error_text(m->fail_code));
     }
     struct node *roots[STORE_FAMILY_COUNT];

@@ -59,8 +59,8 @@ static int open_database(struct rocksdb_store *s, bool create, struct error *e)
     }
     s->db = NULL;
     if (strstr(text, "Column families not opened") != NULL) {
-        error_set(e, MILL_EREFUSED, "store %s: made by a newer tidemill; use that one (%s)",
-                  s->path, text);
+        error_set(e, MILL_EREFUSED, "%s: made by a newer tidemill; use that one (%s)", s->path,
+                  text);
         rocksdb_free(text);
         return MILL_EREFUSED;
     }
@@ -153,8 +153,8 @@ static int rocksdb_store_get(struct store *base, enum store_family f, struct sli
     int rc = buffer_append(value, bytes, size);
     rocksdb_pinnableslice_destroy(found);
     return rc == 0 ? 0
-                   : error_set(e, rc, "store %s: a value of %zu bytes; at most %zu have room here",
-                               s->path, size, value->max);
+                   : error_set(e, rc, "%s: a value of %zu bytes; at most %zu fit here", s->path,
+                               size, value->max);
 }
 
 /* Add a value that was found, which has room. */
@@ -181,7 +181,7 @@ static int take_values(struct rocksdb_store *s, struct store_lookup *l,
         bytes += size;
     }
     int rc = buffer_reserve(l->values, bytes);
-    rc = rc == 0 ? 0 : error_set(e, rc, "store %s: %zu bytes have no room", s->path, bytes);
+    rc = rc == 0 ? 0 : error_set(e, rc, "%s: %zu bytes do not fit", s->path, bytes);
     for (uint32_t i = 0; i < l->count; i++) {
         l->found[i] = (struct slice){0};
         if (errors[i] != NULL) {

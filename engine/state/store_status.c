@@ -55,7 +55,7 @@ const char *store_status_advice(int code)
 
 int store_status_fail(const char *path, int code, char *text, struct error *e)
 {
-    error_set(e, code, "store %s: %s (%s)", path, store_status_advice(code), text);
+    error_set(e, code, "%s: %s (%s)", path, store_status_advice(code), text);
     rocksdb_free(text);
     return code;
 }

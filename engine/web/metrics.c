@@ -17,7 +17,7 @@ struct metric {
 
 static const struct metric of_job[] = {
     {"tidemill_ready", "job.ready", "1 while the job takes input.", AS_IS},
-    {"tidemill_epoch", "job.epoch", "Number of the last committed epoch.", AS_IS},
+    {"tidemill_epoch", "job.epoch", "Number of the last committed batch.", AS_IS},
     {"tidemill_unpublished_epochs", "job.unpublished", "Batches that wait for an output.", AS_IS},
     {"tidemill_batch_interval_seconds", "job.interval", "The job's option batch.", MS},
     {"tidemill_batches_total", "sums.batches", "Batches that have ended.", AS_IS},

@@ -186,9 +186,9 @@ static int find_operator(struct lookup *l, struct slice name)
     /* A job that waits for space must open its store again, which lookups would prevent. */
     bool is_open =
         l->store != NULL && l->route->runner->now->driver.status != DRIVER_WAITS_FOR_SPACE;
-    return is_open
-               ? 0
-               : error_set(&l->error, MILL_ENOSPC, "the store is closed until the disk has room");
+    return is_open ? 0
+                   : error_set(&l->error, MILL_ENOSPC,
+                               "the data directory is closed until the disk has room");
 }
 
 static int read_request(struct lookup *l, const struct http_call *call)

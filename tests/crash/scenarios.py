@@ -129,7 +129,7 @@ class Scenario:
 
     def check_nothing_new(self):
         before = oracle.snapshot(self.place / ".tidemill" / self.name, self.out)
-        self.run_once().exits(0).says("nothing new: .* done at epoch")
+        self.run_once().exits(0).says("nothing new: .* done at batch")
         check(before == oracle.snapshot(self.data, self.out), "a second --once changed something")
 
     def check_output(self):

@@ -52,7 +52,7 @@ def a_wrong_start_says_what_to_do(place):
         (["--http", job.port], 1, "Address already in use"),
         (["--http", "0", "--http-host", "mill.example"], 2, "set .* TIDEMILL_HTTP_TOKEN"),
         (["--http", "here"], 2, "such as 127.0.0.1:8080"),
-        (["--http-host", "mill.example"], 2, "goes with --http"),
+        (["--http-host", "mill.example"], 2, "needs --http"),
     ]:
         place.run("run", "shop.lua", *words).exits(code).says(message)
     place.run("run", "in", "--http", 0).exits(2).says("--http is for one job")

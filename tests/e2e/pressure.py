@@ -111,7 +111,7 @@ class Flow:
         return resident(self.running.pid)
 
     def is_held(self):
-        return "epochs are not published yet; no input is taken until one is" in self.running.err()
+        return "batches are not published yet; no input is taken until one is" in self.running.err()
 
     def wait_until_the_writer_is_held(self, seconds):
         """Until nothing was written for two seconds."""

@@ -299,8 +299,8 @@ class Live:
     def reload(self, body=None, *words, options=None):
         """The next script takes over."""
         self.save(body, options)
-        end = self.ask(*words).exits(0).says(r"from epoch \d+ on")
-        self.since[self.saved] = int(re.search(r"from epoch (\d+) on", end.err)[1])
+        end = self.ask(*words).exits(0).says(r"from batch \d+ on")
+        self.since[self.saved] = int(re.search(r"from batch (\d+) on", end.err)[1])
         self.runs = self.saved
         self.wait_for_script()
         return end

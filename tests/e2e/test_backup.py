@@ -47,7 +47,7 @@ def a_backup_is_made_whether_the_job_runs_or_not(place):
     place.run("run", "--once", "--fresh", "--data", "fresh", "job.lua").exits(0) \
         .says_not("is a backup")
     place.run("backup", "job").exits(2).says("and a new folder")
-    place.run("backup", "none", "x").exits(2).says("there is no store in .tidemill/none")
+    place.run("backup", "none", "x").exits(2).says("there is no job data in .tidemill/none")
     check(not (place / ".tidemill/none").exists(), "a data directory was made")
 
 
@@ -140,7 +140,7 @@ def a_backup_takes_the_place_of_a_lost_data_directory(place):
     shutil.rmtree(place / ".tidemill")
     run = ("run", "--once", "--data", "copy")
     refused = place.run(*run, "job.lua").exits(3)
-    refused.says(rf"out has results up to epoch \d+, but the store ends at epoch {epoch}",
+    refused.says(rf"out has results up to batch \d+, but the data directory ends at batch {epoch}",
                  "--publish-again out")
     place.run(*run, *AGAIN, "job.lua").exits(0)
     check_results(parts(place), count)

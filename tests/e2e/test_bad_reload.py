@@ -136,7 +136,7 @@ def a_stop_does_not_wait_for_a_script_that_waits_for_a_function(place):
        while rows:count() > 0 and os.time() - begun < 100 do end
     end)"""
     with Live(place, body, 'deadline = "200s"', reloading.Client) as job:
-        job.running.wait_for_text("16 epochs are not published yet")
+        job.running.wait_for_text("16 batches are not published yet")
         job.save()
         asked = place.start("reload", "job")
         time.sleep(0.5)  # until the script waits

@@ -42,7 +42,7 @@ def a_new_job_runs_at_once(place, example):
 def a_new_job_does_not_touch_what_is_there(place):
     place.write("words/notes", "mine")
     place.run("new", "words").exits(2).says("words: File exists")
-    check_equal([path.name for path in (place / "words").iterdir()], ["notes"], "what is there")
+    check_equal([path.name for path in (place / "words").iterdir()], ["notes"], "what is left")
     place.run("new", "../words").exits(2).says("a name is")
     place.run("new", "more", "--from", "nothing").exits(2).says("'alerts'")
 
@@ -249,7 +249,7 @@ def a_second_once_says_nothing_new_and_changes_nothing(place):
     oracle.check_word_count(place)
     before = oracle.snapshot(jobs.data_of(place, "wordcount"), place / "out")
     end = jobs.run_wordcount(place).exits(0)
-    end.says(r"^tidemill: nothing new: 8 files done at epoch \d+; --fresh starts over$")
+    end.says(r"^tidemill: nothing new: 8 files done at batch \d+; --fresh starts over$")
     check_equal(end.out, b"", "standard output")
     check(before == oracle.snapshot(jobs.data_of(place, "wordcount"), place / "out"),
           "it changed something")
@@ -262,7 +262,7 @@ def quiet_says_nothing_but_errors(place):
     for _ in range(2):
         check_equal(jobs.run_once(place, "job.lua", "-q").exits(0).err, "", "standard error")
     place.write("out/part-01234567-0000000001-0000.txt", "x\n")
-    jobs.run_once(place, "job.lua", "-q").exits(3).says("another store")
+    jobs.run_once(place, "job.lua", "-q").exits(3).says("another data directory")
 
 
 @test

@@ -384,8 +384,8 @@ def a_gigabyte_of_dead_letters_stops_the_job(place):
     jobs.script(place, "lines:map(function(s) error('no') end):to_files('out')",
                 options="max_error_ratio = 1")
     end = jobs.run_once(place, "job.lua", "--option", "batch_bytes=64MiB").exits(1)
-    end.says("dead letters in .*dead_letters would have more bytes than "
-             "dead_letters_max = 1073741824 allows", r"move the files part-\* away")
+    end.says("dead letters in .*dead_letters would exceed "
+             "dead_letters_max = 1073741824;", r"move the files part-\* away")
 
 
 @test

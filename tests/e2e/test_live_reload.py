@@ -213,7 +213,7 @@ end)"""
 def a_function_that_was_too_slow_gets_no_more_batches(place):
     """Those that wait go to the next script's."""
     with Live(place, SLOW, 'allow = {"io", "os"}') as job:
-        job.running.wait_for_text("16 epochs are not published yet")
+        job.running.wait_for_text("16 batches are not published yet")
         before = (place / "calls").read_text().count("1\n")
         job.reload()
         job.stop()

@@ -30,7 +30,7 @@ def adopt_gives_the_data_directory_to_another_script(place):
     moved_job(place)
     jobs.run_once(place, "new.lua").exits(3).says(r"--adopt new\.lua")
     place.append("in/a.txt", "2\n")
-    jobs.run_once(place, "new.lua", "--adopt", "new.lua").exits(0).says(r"goes over to .*new\.lua")
+    jobs.run_once(place, "new.lua", "--adopt", "new.lua").exits(0).says(r"now belongs to .*new\.lua")
     check_equal(jobs.lines_out(place), [b"1", b"2"], "lines")
     place.append("new.lua", "-- again\n")
     jobs.run_once(place, "new.lua").exits(0).says("nothing new")
@@ -180,10 +180,10 @@ def drop_output_of_one_that_the_script_has_changes_nothing(place):
 def skip_epoch_gives_up_a_batch_that_fails_for_ever(place, choice):
     job = Reloads(place)
     text = "".join(f"k{n} {n}\n" for n in range(9000))  # too many for the store: they are in a file
-    job.run(FAILING, text).exits(1).says("epoch 1 waits", "--skip-epoch send=1", "not now")
+    job.run(FAILING, text).exits(1).says("batch 1 waits", "--skip-epoch send=1", "not now")
     place.write("in/2.txt", "a 2\n")
     end = jobs.run_once(place, "job.lua", "--skip-epoch", choice).exits(1)
-    end.says("9000 rows of for_each_batch.* epoch 1, are given up", "--skip-epoch send=2")
+    end.says("9000 rows of for_each_batch.* batch 1, are given up", "--skip-epoch send=2")
     rows = [[b"k%d" % n, n] for n in range(9000)]
     check_equal(oracle.json_rows(given_up(place)["0000000001-2.json"]), rows, "what is kept")
     check_equal(list((jobs.data_of(place) / "outbox").iterdir()), [], "what is left in outbox")
@@ -253,7 +253,7 @@ def an_epoch_that_does_not_wait_is_an_error_with_those_that_do(place):
     for choice in ("nope", "0", "99", "send=99", "nope=1"):
         end = jobs.run_once(place, "job.lua", "--skip-epoch", choice).exits(2)
         end.says("no such output; choose from: send" if "nope=" in choice
-                 else "no such epoch whose rows wait; choose from: 1")
+                 else "no such batch with unpublished rows; choose from: 1")
 
 
 # --- output folders -------------------------------------------------------------------------------
@@ -264,7 +264,7 @@ def start_over_without_its_store(place):
     jobs.copy_lines(place)
     jobs.run_once(place).exits(0)
     shutil.rmtree(place / ".tidemill")
-    jobs.run_once(place).exits(3).says("another store", "--adopt out")
+    jobs.run_once(place).exits(3).says("another data directory", "--adopt out")
 
 
 @test
@@ -286,7 +286,7 @@ def the_store_that_a_folder_was_taken_from_is_refused(place):
     jobs.copy_lines(place)
     jobs.run_once(place).exits(0)
     jobs.run_once(place, "job.lua", "--data", "other", "--adopt", "out").exits(0)
-    jobs.run_once(place).exits(3).says("another store", "--adopt out")
+    jobs.run_once(place).exits(3).says("another data directory", "--adopt out")
     jobs.run_once(place, "job.lua", "--data", "other").exits(0).says("nothing new")
 
 
@@ -326,7 +326,7 @@ def rows_that_waited_in_an_emptied_folder_count_as_published_only_if_told(place)
     shutil.rmtree(place / "out")
     place.append("in/a.txt", "3\n")
     again = jobs.run_once(place, "job.lua", "--publish-again", "out").exits(3)
-    again.says("2 rows of epochs 1 to 1 are gone", "--assume-published out", "--fresh")
+    again.says("2 rows of batches 1 to 1 are gone", "--assume-published out", "--fresh")
     jobs.run_once(place, "job.lua", "--assume-published", "out").exits(0).says("2 rows")
     check_equal(jobs.lines_out(place), [b"3"], "lines")
 
@@ -343,7 +343,7 @@ def rows_of_an_emptied_folder_that_was_written_otherwise_are_missed(place):
     jobs.run_once(place, program=DEBUG, may_die=True,
                   env={"TIDEMILL_FAILPOINT": "publish_before:kill@1"})
     shutil.rmtree(place / "out")
-    jobs.run_once(place, "job.lua", "--publish-again", "out").exits(3).says("2 rows of epochs 2 to")
+    jobs.run_once(place, "job.lua", "--publish-again", "out").exits(3).says("2 rows of batches 2 to")
     jobs.run_once(place, "job.lua", "--assume-published", "out").exits(0).says("2 rows")
 
 
@@ -384,7 +384,7 @@ def an_open_file_that_is_missing_counts_as_published_if_told(place, how):
     else:
         file.write_bytes(b"x" + file.read_bytes()[1:])
     jobs.run_once(place).exits(3).says("--assume-published out")
-    jobs.run_once(place, "job.lua", "--publish-again", "out").exits(3).says("rows of epochs 1 to 1")
+    jobs.run_once(place, "job.lua", "--publish-again", "out").exits(3).says("rows of batches 1 to 1")
     jobs.run_once(place, "job.lua", "--assume-published", "out").exits(0)
     lines = jobs.lines_out(place)
     check(0 < len(lines) < 3000, "{} lines came", len(lines))
@@ -408,7 +408,7 @@ def rows_of_a_file_that_has_ended_are_all_missed(place):
     """It counted as a file of 0 rows, and as published."""
     check_equal(len(kill_behind_the_end_of_an_open_file(place)), 1, "hidden files")
     shutil.rmtree(place / "out")
-    jobs.run_once(place, "job.lua", "--publish-again", "out").exits(3).says("1200 rows of epochs")
+    jobs.run_once(place, "job.lua", "--publish-again", "out").exits(3).says("1200 rows of batches")
     jobs.run_once(place, "job.lua", "--assume-published", "out").exits(0).says("1200 rows")
 
 
@@ -501,7 +501,7 @@ def stored_takes_the_name_from_a_file_that_can_be_run(place):
 def a_stored_version_that_is_not_there_is_an_error(place):
     place.write("in/1", "1\n")
     jobs.copy_lines(place)
-    jobs.run_once(place, "job.lua", "--stored").exits(2).says("no store in .tidemill/job")
+    jobs.run_once(place, "job.lua", "--stored").exits(2).says("no job data in .tidemill/job")
     check(not (place / ".tidemill").exists(), "a data directory was made")
     jobs.run_once(place).exits(0)
     for number in ("0", "2", "9"):

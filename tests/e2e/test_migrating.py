@@ -63,7 +63,7 @@ def a_state_changes_its_form_when_a_record_comes(place):
 def another_form_is_refused_without_migrate(place):
     job = Counting(place)
     job.run(NUMBER % "", "a").exits(0)
-    job.run(TABLE % "version = 2", "a").exits(3).says("has version 1 in the store", "migrate = ")
+    job.run(TABLE % "version = 2", "a").exits(3).says("has version 1 in the data directory", "migrate = ")
     job.run(NUMBER % "", "").exits(0)
     check_equal(job.rows(), [["a", 1], ["a", 2]], "rows")
 
@@ -200,7 +200,7 @@ def going_back_without_a_function_is_refused(place):
     job = Counting(place)
     job.run(NUMBER % "", "a").exits(0)
     job.run(TABLE % FORWARD, "a").exits(0)
-    job.run(NUMBER % "", "a").exits(3).says("has version 2 in the store", "migrate_back = ")
+    job.run(NUMBER % "", "a").exits(3).says("has version 2 in the data directory", "migrate_back = ")
     job.run(NUMBER % BACK, "a").exits(0)
     job.run(NUMBER % "", "a").exits(0)  # all are back
     check_equal(job.rows(), [["a", 1], ["a", 2, "a"], ["a", 3], ["a", 4], ["a", 5]], "rows")
@@ -248,7 +248,7 @@ def a_running_job_keeps_its_script_if_migrate_fails(place):
     jobs.script(place, f"{PAIRS}{TABLE % FAILING}:to_files('out')", options)
     asked = place.start("reload", "job")
     place.write("in/more", "a\nb\n")
-    asked.wait().exits(1).says('the state of key "a" cannot be changed')
+    asked.wait().exits(1).says('the state of key "a" cannot be migrated')
     wait_until(lambda: len(job.rows()) == 5, "the old script counts")
     running.signal(signal.SIGTERM).wait().exits(0)
     check_equal(sorted(job.rows()[3:]), [["a", 3], ["b", 2]], "rows")

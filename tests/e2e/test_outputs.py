@@ -153,14 +153,14 @@ def a_batch_of_any_size_is_given_to_its_function(place):
 def parts_of_another_store_are_refused(place):
     place.write("out/part-0a1b2c3d-0000000001-0000.json", '["a",1]\n')
     place.write("in/a.txt", "a\n")
-    refused(place, r"\bout\b", "another store", "--adopt")
+    refused(place, r"\bout\b", "another data directory", "--adopt")
 
 
 @test
 def the_data_directory_deleted_and_the_same_output_is_refused(place):
     wordcount(place)
     shutil.rmtree(place / ".tidemill")
-    refused(place, r"\bout\b", "another store", "--adopt")
+    refused(place, r"\bout\b", "another data directory", "--adopt")
     oracle.check_word_count(place)
 
 
@@ -170,14 +170,14 @@ def a_hidden_folder_of_another_store_is_refused(place):
     shutil.rmtree(place / ".tidemill")
     for _, path in oracle.parts_of(place / "out"):
         path.unlink()
-    refused(place, r"\bout\b", "another store", "--adopt")
+    refused(place, r"\bout\b", "another data directory", "--adopt")
 
 
 @test
 def two_jobs_cannot_write_into_one_folder(place):
     wordcount(place)
     jobs.script(place, "lines:to_files('out')")
-    jobs.run_once(place).exits(3).says("another store", "another folder|own folder|empty folder")
+    jobs.run_once(place).exits(3).says("another data directory", "another folder|own folder|empty folder")
 
 
 @test(each=["removed", "emptied", "not mounted"])
@@ -262,7 +262,7 @@ def a_later_epoch_in_a_folder_of_a_batch_is_refused(place):
     (place / "copy").rename(place / ".tidemill")
     place.write("in/c.txt", "c\n")
     before = oracle.snapshot(place / "out")
-    jobs.run_once(place).exits(3).says(r"out has results up to epoch 2", "older")
+    jobs.run_once(place).exits(3).says(r"out has results up to batch 2", "older")
     check_equal(oracle.snapshot(place / "out"), before, "what was in out")
 
 
@@ -370,15 +370,15 @@ def fresh_starts_over_and_removes_only_what_is_its_own(place):
 
 @test
 def fresh_starts_over_where_the_store_was_removed_by_hand(place):
-    """It was refused once, though --fresh was given: EPOCHS belongs to another store."""
+    """It was refused once, though --fresh was given: EPOCHS belongs to another data directory."""
     place.write("in/a", "1\n")
     jobs.script(place, "lines:count():print()")
     jobs.run_once(place).exits(0)
     shutil.rmtree(jobs.data_of(place) / "store")
-    end = jobs.run_once(place, "job.lua", "--fresh").exits(0).says("the store is gone")
+    end = jobs.run_once(place, "job.lua", "--fresh").exits(0).says("the stored state is gone")
     check(end.out.endswith(b"1\n\n"), "it prints {}", end.out)
     shutil.rmtree(jobs.data_of(place) / "store")
-    jobs.run_once(place).exits(3).says("EPOCHS belongs to another store; .*--fresh")
+    jobs.run_once(place).exits(3).says("EPOCHS belongs to another data directory; .*--fresh")
     jobs.run_once(place, "job.lua", "--fresh").exits(0)
 
 

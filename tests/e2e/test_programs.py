@@ -173,7 +173,7 @@ def a_changed_script_keeps_its_program(place):
     check(not is_alive(pid), "the one of before still runs")
     job_of(place, "'./gone'")
     place.run("reload", "job").exits(1, 2, 3).says("cannot start ./gone: there is no ",
-                                                   "The script of before goes on")
+                                                   "The previous script keeps running")
     wait_until(lambda: len(begun(place)) == 3, "it is started again")
     place.write("in/1.txt", "a file\n")
     jobs.script(place, "job:text_file_stream('in'):to_files('out', {format = 'text'})")

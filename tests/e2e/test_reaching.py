@@ -69,8 +69,8 @@ def dead_letters_beyond_their_limit_stop_the_job(place):
     jobs.run_once(place).exits(0)
     place.write("in/2.txt", (b"y" * 999 + b"\n") * 500)
     jobs.run_once(place).exits(1).says(
-        r"dead letters in .*dead_letters would have more bytes than dead_letters_max = 1048576 "
-        r"allows; nothing of epoch 2 was committed.*start again.*move the files part-\* away.*"
+        r"dead letters in .*dead_letters would exceed dead_letters_max = 1048576; "
+        r"nothing of batch 2 was committed.*start again.*move the files part-\* away.*"
         r"--option dead_letters_max=.*map at job.lua:4 failed, \d+ times; the first: in/2.txt:1: "
         r"job.lua:4: no")
     check_equal(len(jobs.letters_of(place)), 500, "dead letters")

@@ -52,7 +52,7 @@ def a_last_line_without_its_end_counts(place):
     check_equal(came(place), b"a\n\nb\n", "lines")
     jobs.run_once(place, stdin=given(place, b"c")).exits(0)
     check_equal(came(place), b"a\n\nb\nc\n", "lines of two runs")
-    jobs.run_once(place).exits(0).says("nothing new: all that was received is done at epoch 2")
+    jobs.run_once(place).exits(0).says("nothing new: all that was received is done at batch 2")
 
 
 @test

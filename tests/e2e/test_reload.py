@@ -162,7 +162,7 @@ def a_second_source_is_added(place):
 def a_removed_stateful_operator_is_refused(place):
     job = Reloads(place)
     job.run(sums(), "a 1\n").exits(0)
-    job.refused("lines:to_files('out')", "update_state_by_key", "bring it back", "--drop-state",
+    job.refused("lines:to_files('out')", "update_state_by_key", "restore the operator", "--drop-state",
                 text="a 2\n")
     job.run(sums()).exits(0)
     check_equal(job.rows(), [[b"a", 1], [b"a", 3]], "totals")

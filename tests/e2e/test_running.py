@@ -154,7 +154,7 @@ def a_terminal_shows_one_live_line_and_leaves_it_clean(place):
     jobs.script(place, SPIN + ":to_files('out')")
     shown = run_on_terminal(place, "run", "--once", "--option", "batch_bytes=4096B",
                             "--option", "workers=1", "job.lua")
-    check(re.search(r"epoch \d+", shown) and "records/s" in shown, "it shows {!r}", shown)
+    check(re.search(r"batch \d+", shown) and "records/s" in shown, "it shows {!r}", shown)
     shares = [int(share) for share in re.findall(r"  (\d+) %", shown)]
     check(shares and shares == sorted(shares) and shares[-1] > 50, "it shows {}", shares)
     check("\n" not in shown.strip(), "it is more than a line: {!r}", shown)

@@ -40,7 +40,7 @@ def a_signal_with_once_drops_the_epoch_and_says_what_is_left(place, name):
                           program=DEBUG, env=SLOW_COMMITS)
     wait_until(lambda: jobs.lines_out(place), "the first epoch is published")
     end = running.signal(getattr(signal, name)).wait().exits(1)
-    end.says(r"stopped at epoch \d+; \d+ files with \d+ bytes are left", "[Ss]tart again")
+    end.says(r"stopped at batch \d+; \d+ files with \d+ bytes are left", "[Ss]tart again")
     files, size = map(int, re.search(r"(\d+) files with (\d+) bytes", end.err).groups())
     done = len(oracle.part_bytes(place / "out"))
     check_equal(size, 5 * 8000 - done, "bytes that it says are left")

@@ -76,7 +76,7 @@ def a_wrong_script_is_said_and_the_next_one_runs(place, what):
     with Live(place, STATES, words=["--watch"]) as job:
         job.save(body, *options)
         job.running.wait_for_text(patterns[-1])
-        job.running.wait_for_text("The script of before goes on")
+        job.running.wait_for_text("The previous script keeps running")
         job.goes_on()
         job.save()
         job.runs = job.saved

@@ -281,7 +281,7 @@ def windows_of_another_size_are_refused(place):
     place.write("in/a", "k 5 1\n")
     jobs.run_once(place, "job.lua", "--keep-open").exits(0)
     write_job(place, "tumbling('200ms')", "count()")
-    jobs.run_once(place).exits(3).says("are 200 ms now, and were 100 ms in the store",
+    jobs.run_once(place).exits(3).says("are 200 ms now, and were 100 ms in the data directory",
                                        "--drop-state tumbling_count")
     write_job(place, "tumbling('200ms')", "count():named('new', {was = 'tumbling_count'})")
     end = jobs.run_once(place).exits(3).says("are 200 ms now", "--drop-state tumbling_count")

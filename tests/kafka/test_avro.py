@@ -168,7 +168,7 @@ def avro_refuses_a_reload_with_a_wrong_password(place, name):
         job.send([b"a message that needs no registry"])
         running = job.start(body % "sesame")
         wait_until(lambda: jobs.letters_of(place), "the job runs")
-        job.start(body % "barley", command="reload").wait().exits(1).says("status 401", "goes on")
+        job.start(body % "barley", command="reload").wait().exits(1).says("status 401", "keeps running")
         job.send_orders(1)
         wait_until(job.written, "the job goes on")
         running.signal(signal.SIGTERM).wait().exits(0)

@@ -33,7 +33,7 @@ def a_cluster_is_exact_while_instances_join_die_freeze_reload_and_leave(place):
             fleet.start(name)
         fleet.wait_for_shares("abc")
         bold = version(9).replace("workers = 2,", 'allow = { "os" },')
-        fleet.reload("b", bold).exits(3).says("refuses: .*--allow os", "goes on")
+        fleet.reload("b", bold).exits(3).says("refuses: .*--allow os", "keeps running")
 
         fleet.kill("a")
         frozen = fleet.running["c"].signal(signal.SIGSTOP)

@@ -30,7 +30,7 @@ def a_cluster_refuses_a_script_that_it_could_not_go_on_with(place):
             ("return e.words", "return e.no.words", "tried on the latest records"),
             ("return job", f"--{'x' * (8 << 20)}\nreturn job", "at most 8 MiB"),
         ]:
-            fleet.reload("a", version(2).replace(old, new)).exits(1, 2, 3).says(why, "goes on")
+            fleet.reload("a", version(2).replace(old, new)).exits(1, 2, 3).says(why, "keeps running")
         fleet.wait_for_results()
         fleet.wait_for_version(1)
         fleet.finish()

@@ -44,7 +44,7 @@ def to_kafka_sends_nothing_of_a_large_epoch_that_was_damaged(place):
     waiting, = (place / "data/outbox").iterdir()
     damaged = waiting.read_bytes().replace(b"08999", b"08990")
     waiting.write_bytes(damaged)
-    job.once().exits(3).says("the rows of epoch 1 are damaged")
+    job.once().exits(3).says("the rows of batch 1 are damaged")
     job.once("--skip-epoch", 1).exits(0)
     kept, = (place / "data/given_up").iterdir()
     check_equal(kept.read_bytes() == damaged, True, "the file is kept as it is")

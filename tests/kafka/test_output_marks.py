@@ -12,14 +12,14 @@ def to_kafka_refuses_a_second_engine_until_it_adopts_the_output(place):
     first = job.start()
     job.wait_for_lines(first)
     job.once().exits(3).says(str(first.pid))
-    job.once(data="second").exits(3).says("belongs to another store", "--adopt " + job.target)
+    job.once(data="second").exits(3).says("belongs to another data directory", "--adopt " + job.target)
     job.add().wait_for_lines(first)
     check_equal(first.err().count("fenced"), 0, "times that the first engine was fenced")
 
     job.once("--adopt", job.target, data="second").exits(0)
     before = list(job.lines)
     job.add()
-    first.wait().exits(3).says("was taken over by another store")
+    first.wait().exits(3).says("was taken over by another data directory")
     job.once(data="second").exits(0)
     check_equal(job.values(), before + job.lines, "the topic")
 
@@ -31,7 +31,7 @@ def to_kafka_notices_without_rows_that_it_was_taken_over(place):
     job.wait_for_lines(first)
     place.run("reload", "--data", "data").exits(0)  # other failures no longer end the job
     job.once("--adopt", job.target, data="second").exits(0)
-    first.wait().exits(3).says("was taken over by another store")
+    first.wait().exits(3).says("was taken over by another data directory")
 
 
 @test

@@ -177,7 +177,7 @@ def security_refuses_a_reload_with_a_wrong_password(place):
     job.kafka.send(topic, ["a"])
     wait_until(lambda: job.kafka.read(job.topics[1]), "the job runs")
     job.options["sasl.password"] = "$WRONG"
-    job.start(body, "reload").wait().exits(1).says("Invalid username or password", "goes on")
+    job.start(body, "reload").wait().exits(1).says("Invalid username or password", "keeps running")
     job.kafka.send(topic, ["b"])
     wait_until(lambda: len(job.kafka.read(job.topics[1])) == 2, "the job goes on")
     running.signal(signal.SIGTERM).wait().exits(0)

@@ -150,7 +150,7 @@ def without_a_broker_a_reload_cannot_change_the_source(place):
         job.write(steps=":map(string.upper)")
         job.ask("reload").exits(0)
         job.write(source='topics = "other"')
-        job.ask("reload").exits(1).says("the brokers do not answer", "goes on")
+        job.ask("reload").exits(1).says("the brokers do not answer", "keeps running")
         job.stop()
 
 

@@ -46,7 +46,7 @@ class Reloads:
             self.job.ask().exits(code).says(*patterns)
 
     def count_refused(self):
-        return self.job.running.err().count("The script of before goes on")
+        return self.job.running.err().count("The previous script keeps running")
 
     def kill(self):
         """The next start has the script that was to take over just then."""

@@ -59,7 +59,7 @@ int adoption_save(struct adoption *a, struct store *store, const char *folder, s
     int rc = store_write(store, batch, true, e);
     buffer_deinit(&key);
     if (rc == 0) {
-        log_warn("%s is taken over; what another store has written there stays", folder);
+        log_warn("%s is taken over; files written from another data directory stay", folder);
         a->is_changed = false;
     }
     return rc;

@@ -122,10 +122,11 @@ static int settle_taken(const struct publication *p, const char *to, struct erro
     bool may_be_ours = rc == 0 && !entry.is_folder && entry.size == m->byte_count;
     rc = may_be_ours ? manifest_rows_check(disk, m, to, e) : rc;
     if (rc == MILL_ECORRUPT || (rc == 0 && !may_be_ours)) {
-        rc = error_set(e, MILL_EREFUSED,
-                       "%.*s: the rows of epoch %" PRIu64 " wait to become %s, and another file "
-                       "has that name; move it away and start again",
-                       (int)m->label.size, m->label.data, m->epoch, to);
+        rc = error_set(
+            e, MILL_EREFUSED,
+            "%.*s: the rows of batch %" PRIu64
+            " wait to become %s, and another file has that name; move it away and start again",
+            (int)m->label.size, m->label.data, m->epoch, to);
     }
     return rc == 0 ? drop_other_name(disk, to, p->path, e) : rc;
 }

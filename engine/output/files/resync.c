@@ -77,8 +77,8 @@ static int refuse(const struct missing *m)
 {
     const char *folder = m->target.folder;
     return error_set(m->e, MILL_EREFUSED,
-                     "%s: %" PRIu64 " rows of epochs %" PRIu64 " to %" PRIu64
-                     " are gone and cannot be published again; bring the folder back, go on "
+                     "%s: %" PRIu64 " rows of batches %" PRIu64 " to %" PRIu64
+                     " are gone and cannot be published again; restore the folder, continue "
                      "without them with --assume-published %s, or start over with --fresh",
                      folder, m->rows, m->first_epoch, m->last_epoch, folder);
 }
@@ -107,8 +107,8 @@ static int go_back(struct missing *m, uint64_t *count)
     const struct output_env *env = m->give_up.env;
     int rc = target_remove_later(&m->target, env->epoch, count, m->e);
     if (rc == 0 && *count > 0) {
-        log_warn("%s: %" PRIu64 " files of epochs after %" PRIu64
-                 " are removed, and made again from the input",
+        log_warn("%s: %" PRIu64 " files of batches after %" PRIu64
+                 " are removed, and computed again from the input",
                  m->target.folder, *count, env->epoch);
     }
     return rc == 0 ? waiting_bring_back(env, &m->target, m->e) : rc;

@@ -81,7 +81,7 @@ static int read_store_file(const struct disk *disk, const char *hidden, uint64_t
     if (rc == 0 && buffer_append_byte(&text, 0) == 0) {
         *id = strtoull(text.data, &end, 16);
         if (end != text.data + STORE_ID_BYTES) {
-            rc = error_set(e, MILL_EREFUSED, "%s does not hold a store's id", path);
+            rc = error_set(e, MILL_EREFUSED, "%s does not hold a data directory's id", path);
         }
     }
     return rc;
@@ -92,11 +92,11 @@ int target_check(const struct target *t, struct error *e)
     uint64_t id = 0;
     int rc = read_store_file(t->disk, t->hidden, &id, e);
     if (rc == MILL_ENOENT || rc == MILL_EREFUSED || (rc == 0 && id != t->store_id)) {
-        const char *what = rc == 0               ? "another store's"
-                           : rc == MILL_EREFUSED ? "no store's"
+        const char *what = rc == 0               ? "from another data directory"
+                           : rc == MILL_EREFUSED ? "not valid"
                                                  : "missing";
         return error_set(e, MILL_EREFUSED,
-                         "%s: this store has written here, but %s/" STORE_FILE
+                         "%s: this job has written here, but %s/" STORE_FILE
                          " is %s; not mounted? Restore the folder, or choose: --assume-published "
                          "%s or --publish-again %s",
                          t->folder, t->hidden, what, t->folder, t->folder);
@@ -129,10 +129,11 @@ static int refuse_later(const struct scan *scan)
 {
     const char *folder = scan->t->folder;
     return error_set(scan->e, MILL_EREFUSED,
-                     "%s has results up to epoch %" PRIu64 ", but the store ends at epoch %" PRIu64
-                     ": the data directory is older than its results, as a backup is. Remove the "
-                     "newer results, to make them again from the input, with --publish-again %s; "
-                     "or bring the newer data directory back; or start over with --fresh",
+                     "%s has results up to batch %" PRIu64
+                     ", but the data directory ends at batch %" PRIu64
+                     ": it is older than its results, as a backup is. Remove the newer results, to "
+                     "compute them again from the input, with --publish-again %s; or restore the "
+                     "newer data directory; or start over with --fresh",
                      folder, scan->newest, scan->epoch, folder);
 }
 
@@ -150,8 +151,8 @@ static int refuse_foreign(void *context, const char *name)
         strcmp(name + strlen(HIDDEN_PREFIX), scan->t->store8) != 0 &&
         !is_adopted(scan->t, name + strlen(HIDDEN_PREFIX))) {
         return error_set(scan->e, MILL_EREFUSED,
-                         "%s: another store writes here (%s); give this job another folder, or "
-                         "take it over with --adopt %s",
+                         "%s: a job with another data directory writes here (%s); give this job "
+                         "another folder, or take it over with --adopt %s",
                          scan->t->folder, name, scan->t->folder);
     }
     if (!target_parse_part(name, store8, &epoch)) {
@@ -162,11 +163,11 @@ static int refuse_foreign(void *context, const char *name)
         return 0;
     }
     if (!is_ours) {
-        return error_set(scan->e, MILL_EREFUSED,
-                         "%s holds parts of another store (%s): its data directory was deleted or "
-                         "is elsewhere; give this job an empty folder, or take it over with "
-                         "--adopt %s",
-                         scan->t->folder, name, scan->t->folder);
+        return error_set(
+            scan->e, MILL_EREFUSED,
+            "%s holds parts from another data directory (%s), which was deleted or is elsewhere; "
+            "give this job an empty folder, or take it over with --adopt %s",
+            scan->t->folder, name, scan->t->folder);
     }
     scan->newest = epoch > scan->newest ? epoch : scan->newest;
     return 0;

@@ -325,8 +325,8 @@ static int scan_all(struct receiver_scan *s, const struct receiver_log_options *
     s->text = first->text;
     if (first->text > o->committed.text) {
         return error_set(e, MILL_EREFUSED,
-                         "%s: the received data in %s begins behind what the job has read; bring "
-                         "the files back, or start over with --fresh",
+                         "%s: the received data in %s begins after the job's read position; "
+                         "restore the files, or start over with --fresh",
                          o->name, o->folder);
     }
     for (uint32_t i = 0; i < s->segments.count; i++) {

@@ -156,7 +156,7 @@ end
 function M.main(options)
    local status, err, code = engine.ask(options.data, "status", {})
    if not status then return code, err end
-   engine.log("info", ("%s runs %s, at epoch %.0f. ? lists what can be asked"):format(status.job,
+   engine.log("info", ("%s runs %s, at batch %.0f. ? lists the commands"):format(status.job,
       status.script, status.epoch))
    return require("tidemill.tools.repl").converse(M.new(options.data), options)
 end

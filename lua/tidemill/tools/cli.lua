@@ -159,9 +159,9 @@ end
 --- What options do not go together. @return string?
 local function contradiction(options)
    if options.test and not options.watch then
-      return "--test goes with --watch; to run the tests alone: tidemill test " .. options.script
+      return "--test needs --watch; to run the tests alone: tidemill test " .. options.script
    end
-   if not options.http and options.http_host[1] then return "--http-host goes with --http" end
+   if not options.http and options.http_host[1] then return "--http-host needs --http" end
    if options.watch and (options.once or options.stored) then
       return "--watch needs a script file and a job that keeps running: it cannot be used with "
          .. (options.once and "--once" or "--stored")

@@ -25,8 +25,8 @@ end
 
 --- Options that answer a refused start: name, argument, help text; in the order of the help.
 local CHOICES = {
-   { "--adopt", "PATH", "Take over: the job's data directory goes over to the script PATH, or PATH "
-      .. "is an output's folder or target that another store has written to." },
+   { "--adopt", "PATH", "Assign the job's data directory to the script PATH. Or take over PATH, an "
+      .. "output's folder or target that was written from another data directory." },
    { "--assume-published", "FOLDER", "Continue although an output's folder or target was emptied "
       .. "or is gone. Treat the missing rows as published." },
    { "--publish-again", "FOLDER", "Continue although an output's folder or target was emptied or "
@@ -35,8 +35,8 @@ local CHOICES = {
    { "--drop-output", "NAME", "Give up the unpublished rows of an output that the script no longer "
       .. "has. They are kept in the data directory's given_up/." },
    { "--drop-state", "NAME", "Remove the state of an operator that the script no longer has." },
-   { "--skip-epoch", "[NAME=]N", "Give up the rows of epoch N that cannot be published, of all "
-      .. "outputs or of one. They are kept in the data directory's given_up/." },
+   { "--skip-epoch", "[NAME=]N", "Give up the rows of batch N that cannot be published, for all "
+      .. "outputs or for one. They are kept in the data directory's given_up/." },
    { "--reread", "FILE", "Read a file again from its start, if it shrank or was mistaken for a "
       .. "known file." },
    { "--was", "NAME=OLD", "Let the source, operator or output NAME continue from the one that was "

@@ -73,7 +73,7 @@ static void a_script_is_accepted_when_all_records_have_arrived(void **state)
     assert_true(a.decision.code == 0 && slice_is(buffer_slice(&w->rows), "[\"ant\",1]\n"));
     assert_int_equal(agreement_admit(a.agreement, &w->epochs->driver, 1, &e), 0);
 
-    agreement_swapped(a.agreement, &(struct error){MILL_ESCRIPT, "its first epoch fails"});
+    agreement_swapped(a.agreement, &(struct error){MILL_ESCRIPT, "its first batch fails"});
     assert_int_equal(agreement_poll(a.agreement, &e), MILL_ESCRIPT);
     agreement_close(a.agreement);
 }

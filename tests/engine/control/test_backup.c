@@ -31,7 +31,7 @@ static void there_must_be_a_store(void **state)
     uint64_t epoch = 0;
     const char *none = run_path(x, "none");
     assert_int_equal(backup_job(none, run_path(x, "copy"), &epoch, &x->error), MILL_EINVAL);
-    assert_non_null(strstr(x->error.message, "there is no store in"));
+    assert_non_null(strstr(x->error.message, "there is no job data in"));
     assert_string_equal(run_list(x, "none"), "(none)");
     assert_string_equal(run_list(x, "copy"), "(none)");
 }

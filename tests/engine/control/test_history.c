@@ -84,7 +84,7 @@ static void what_is_not_there_is_an_error(void **state)
     assert_int_equal(ask_folder(x, "data", 2, &answer), MILL_EINVAL);
     assert_non_null(strstr(x->error.message, "there is no version 2"));
     assert_int_equal(ask_folder(x, "none", 0, &answer), MILL_EINVAL);
-    assert_non_null(strstr(x->error.message, "there is no store in"));
+    assert_non_null(strstr(x->error.message, "there is no job data in"));
     struct data_folder closed = {.path = x->error.message}; /* the disk is full */
     assert_int_equal(history_answer(&closed, (struct slice){0}, &answer, NULL), MILL_ENOSPC);
     buffer_deinit(&answer);

@@ -135,7 +135,7 @@ static void too_many_errors_end_the_job_after_their_commit(void **state)
     assert_int_equal(x->driver.fault.code, MILL_EFAILED);
     const char *message = x->driver.fault.message;
     assert_non_null(strstr(message, "160 of the last 2150 records failed"));
-    assert_non_null(strstr(message, "the epoch was committed"));
+    assert_non_null(strstr(message, "the batch was committed"));
     assert_non_null(strstr(message, "--option max_error_ratio=1"));
     assert_int_equal(x->driver.last.number, 3);
 }
@@ -187,7 +187,7 @@ static void a_new_script_that_does_worse_commits_nothing(void **state)
     open_script(x, "", fails_on_zero);
     assert_int_equal(epochs_step(x), EPOCHS_FAILED);
     assert_non_null(
-        strstr(x->error.message, "the script is new, and its first epoch fails for 150"));
+        strstr(x->error.message, "the script is new, and its first batch fails for 150"));
     assert_non_null(strstr(x->error.message, "nothing was committed. Most often map at job.lua"));
     open_script(x, "", counts); /* the old script goes on where it was */
     epochs_commit(x);
@@ -200,7 +200,7 @@ static void an_old_script_is_not_on_probation(void **state)
     open_script(x, "", fails_on_zero);
     epochs_commit(x);
     epochs_commit(x);
-    assert_non_null(strstr(x->driver.fault.message, "the epoch was committed"));
+    assert_non_null(strstr(x->driver.fault.message, "the batch was committed"));
     assert_string_equal(epochs_rows(x, 0), "100\n");
 }
 

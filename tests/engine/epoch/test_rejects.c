@@ -56,8 +56,8 @@ static void too_many_dead_letters_end_the_job_within_the_epoch(void **state)
     epochs_open(x);
     assert_int_equal(epochs_step(x), EPOCHS_DROPPED);
     const char *message = x->driver.fault.message;
-    assert_non_null(strstr(message, "would have more bytes than dead_letters_max = 1048576"));
-    assert_non_null(strstr(message, "nothing of epoch 1 was committed"));
+    assert_non_null(strstr(message, "would exceed dead_letters_max = 1048576"));
+    assert_non_null(strstr(message, "nothing of batch 1 was committed"));
     assert_non_null(strstr(message, ". Most often map at job.lua:1 failed"));
     assert_int_equal(x->driver.last.number, 0);
 }

@@ -103,7 +103,8 @@ static void a_removed_one_is_refused_unless_told(void **state)
 {
     struct world *w = *state;
     accepted(w, "update=total map_with_state", "1new 2new");
-    refused(w, "map_with_state", "the state of \"total\" (update at job.lua:1) is in the store");
+    refused(w, "map_with_state",
+            "the state of \"total\" (update at job.lua:1) is in the data directory");
     refused(w, "map_with_state", "drop it with --drop-state total");
     refused(w, "map_with_state", "named(\"NAME\", {was = \"total\"})");
 }
@@ -113,7 +114,7 @@ static void another_kind_under_one_identity_is_refused(void **state)
     struct world *w = *state;
     accepted(w, "update=total", "1new");
     refused(w, "map_with_state=total",
-            "\"total\" is a update in the store; its state is not that "
+            "\"total\" is a update in the data directory; its state is not that "
             "of a map_with_state");
 }
 
@@ -149,8 +150,9 @@ static void windows_of_another_size_cannot_go_on(void **state)
     assert_int_equal(windows(w, "sliding_count", 100, 10), 0);
     assert_string_equal(numbers(w, IDENTITY_STATE), "1");
     assert_int_equal(windows(w, "sliding_count", 100, 20), MILL_EREFUSED);
-    assert_non_null(strstr(w->error.message, "the windows of \"sliding_count\" are 100 ms every 20 "
-                                             "ms now, and were 100 ms every 10 ms in the store"));
+    assert_non_null(strstr(w->error.message,
+                           "the windows of \"sliding_count\" are 100 ms every 20 "
+                           "ms now, and were 100 ms every 10 ms in the data directory"));
 }
 
 /* --- sources and outputs --- */

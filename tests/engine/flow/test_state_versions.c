@@ -60,7 +60,7 @@ static void a_new_form_needs_migrate(void **state)
 {
     struct world *w = *state;
     accepted_version(w, 1, "", 0);
-    refused_version(w, 2, "", "the state of \"total\" has version 1 in the store");
+    refused_version(w, 2, "", "the state of \"total\" has version 1 in the data directory");
     refused_version(w, 2, "<", "migrate = function(old, key)");
     accepted_version(w, 2, ">", 1);
 }
@@ -124,10 +124,10 @@ static void a_function_changes_the_next_version_unless_it_is_told_which(void **s
 {
     struct world *w = *state;
     accepted_version(w, 1, "", 0);
-    refused_version(w, 3, ">", "migrate changes only the version next to its own");
+    refused_version(w, 3, ">", "migrate converts only between adjacent versions");
     accepted_version(w, 3, ">><", 1);
     w->store.items[0].changed_percent = 100;
-    refused_version(w, 1, "", "migrate_back changes only the version next to its own");
+    refused_version(w, 1, "", "migrate_back converts only between adjacent versions");
     accepted_version(w, 1, "<<", 3);
 }
 

@@ -177,8 +177,9 @@ static void damage_is_told_with_what_and_where(void **state)
                          .label = {"to_files at job.lua:3", 21}};
     write_file(x, "row", 3);
     assert_int_equal(manifest_rows_check(&x->disk, &m, NULL, &x->e), MILL_ECORRUPT);
-    assert_string_equal(x->e.message,
-                        "to_files at job.lua:3: the rows of epoch 7 are damaged (in the store)");
+    assert_string_equal(
+        x->e.message,
+        "to_files at job.lua:3: the rows of batch 7 are damaged (in the data directory)");
     assert_int_equal(manifest_rows_check(&x->disk, &m, "rows", &x->e), MILL_ECORRUPT);
     assert_non_null(strstr(x->e.message, "(rows)"));
     assert_int_equal(manifest_rows_check(&x->disk, &m, "gone", &x->e), MILL_ENOENT);

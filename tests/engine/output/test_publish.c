@@ -222,7 +222,7 @@ static void damaged_rows_do_not_go_out(void **state)
     assert_int_equal(disk_write(&w->disk, &f, "X", 1, 200 * KIB, NULL), 0);
     disk_close(&w->disk, &f);
     assert_int_equal(world_publish(w), MILL_ECORRUPT);
-    assert_non_null(strstr(w->error.message, "the rows of epoch 1 are damaged"));
+    assert_non_null(strstr(w->error.message, "the rows of batch 1 are damaged"));
     stdout_is(w, "");
     assert_int_equal(disk_remove(&w->disk, "data/outbox/0000000001-5", NULL), 0);
     assert_int_equal(world_publish(w), MILL_ENOENT);
@@ -267,7 +267,8 @@ static void a_store_that_was_rewound_is_refused(void **state)
     assert_int_equal(publisher_check(&w->disk, "data", WORLD_STORE_ID, 2, NULL), 0);
     assert_int_equal(publisher_check(&w->disk, "data", WORLD_STORE_ID, 1, &w->error),
                      MILL_EREFUSED);
-    assert_non_null(strstr(w->error.message, "epoch 2 was published, but the store ends at 1"));
+    assert_non_null(
+        strstr(w->error.message, "batch 2 was published, but the data directory ends at 1"));
     world_close(w);
     w->epoch = 1;
     assert_int_equal(world_open(w), MILL_EREFUSED);

@@ -117,7 +117,7 @@ static void another_store_s_is_refused(void **state)
     struct published_epoch f;
     struct error e = {0};
     assert_int_equal(published_epoch_open(&f, &x->disk, "data", another, &e), MILL_EREFUSED);
-    assert_non_null(strstr(e.message, "data/EPOCHS belongs to another store"));
+    assert_non_null(strstr(e.message, "data/EPOCHS belongs to another data directory"));
     published_epoch_close(&f);
     assert_int_equal(published_epoch_raise(&x->published, 1, NULL), 0);
     assert_int_equal(published_epoch_open(&f, &x->disk, "data", another, &e), MILL_EREFUSED);

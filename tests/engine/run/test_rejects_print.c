@@ -227,8 +227,8 @@ static void dead_letters_end_the_job_within_the_epoch(void **state)
     run_plan(x, "dead_letters_max = '1MiB', workers = 2", adds);
     assert_int_equal(run_once(x), MILL_EFAILED);
     const char *message = x->error.message;
-    assert_non_null(strstr(message, "would have more bytes than dead_letters_max = 1048576"));
-    assert_non_null(strstr(message, "nothing of epoch 1 was committed"));
+    assert_non_null(strstr(message, "would exceed dead_letters_max = 1048576"));
+    assert_non_null(strstr(message, "nothing of batch 1 was committed"));
     assert_non_null(strstr(message, "Most often map at job.lua:1 failed"));
     assert_non_null(strstr(message, "/in/a:1: job.lua:1: attempt to perform arithmetic"));
     assert_string_equal(run_list(x, "data/dead_letters"), "");

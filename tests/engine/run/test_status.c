@@ -53,11 +53,11 @@ static void one_line_is_written_over_and_taken_away(void **state)
     char output[1000];
     (void)state;
     assert_int_equal(run_apart(show_twice, output, sizeof output), 0);
-    const char *line = strstr(output, "\r\033[Kepoch 8  ");
+    const char *line = strstr(output, "\r\033[Kbatch 8  ");
     assert_ptr_equal(line, output);
     assert_non_null(strstr(line, "errors 3  keys 11  scheduling 4 ms  processing 25 ms\r"));
     assert_non_null(strstr(line, "  1000 records/s  5 MB/s  "));
-    const char *again = strstr(output + 4, "\r\033[Kepoch 8  ");
+    const char *again = strstr(output + 4, "\r\033[Kbatch 8  ");
     assert_non_null(again);
     const char *clear = strstr(again + 4, "\r\033[K");
     assert_non_null(clear); /* cleared once */
@@ -126,8 +126,8 @@ static void it_says_why_no_input_is_taken(void **state)
     char output[1000];
     (void)state;
     assert_int_equal(run_apart(show_held, output, sizeof output), 0);
-    assert_non_null(strstr(output, "epoch 8  paused: outputs are behind  "));
-    assert_non_null(strstr(output, "epoch 8  paused: the disk is full  "));
+    assert_non_null(strstr(output, "batch 8  paused: outputs are behind  "));
+    assert_non_null(strstr(output, "batch 8  paused: the disk is full  "));
 }
 
 static void reports_in_quick_succession_count_together(void **state)
@@ -184,7 +184,7 @@ static void nothing_new_says_how_much_was_done(void **state)
     log_to(take_line, NULL, LOG_INFO);
     x->runner.now->driver.epochs_run = 0;
     status_describe_end(&x->runner, &x->error);
-    assert_string_equal(logged, "nothing new: 2 files done at epoch 1; --fresh starts over");
+    assert_string_equal(logged, "nothing new: 2 files done at batch 1; --fresh starts over");
     log_to(NULL, NULL, LOG_INFO);
 }
 

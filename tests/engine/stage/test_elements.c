@@ -129,7 +129,7 @@ static void damage_is_said(void **state)
     j->watermark_ms = 10;
     job_begin(j);
     assert_int_equal(job_finish(j), MILL_ECORRUPT);
-    assert_string_equal(j->error.message, "a window in the store is damaged");
+    assert_string_equal(j->error.message, "a window in the data directory is damaged");
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, job_begin_test, job_end_test)

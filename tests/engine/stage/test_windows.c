@@ -147,7 +147,7 @@ static void damage_is_said(void **state)
     j->watermark_ms = 10;
     job_begin(j);
     assert_int_equal(job_finish(j), MILL_ECORRUPT);
-    assert_string_equal(j->error.message, "a window in the store is damaged");
+    assert_string_equal(j->error.message, "a window in the data directory is damaged");
 }
 
 /* --- by chance --- */

@@ -55,7 +55,7 @@ static void a_function_that_fails_holds_the_job_up_until_its_rows_are_given_up(v
 {
     struct run *x = *state;
     assert_int_equal(start(x, sending, 0, NULL), MILL_EFAILED);
-    said(x, "epoch 1 waits");
+    said(x, "batch 1 waits");
     said(x, "--skip-epoch send=1");
     assert_int_equal(start(x, writing, 0, NULL), MILL_EREFUSED);
     said(x, "--drop-output send");

@@ -104,7 +104,7 @@ static void rows_for_a_function_that_is_gone_are_refused(void **state)
     plan(x, batch);
     assert_int_equal(run_once(x), MILL_EFAILED);
     refused(x, "values:count():to_stdout()",
-            "is gone from the script, but 2 of its rows of epoch 1");
+            "is gone from the script, but 2 of its rows of batch 1");
     refused(x, "values:count():to_stdout()", "--drop-output");
     run(x, "values:for_each_batch(function() end):named('db')\nvalues:count():to_stdout()");
 }

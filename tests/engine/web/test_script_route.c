@@ -8,7 +8,7 @@ static void only_stored_versions_can_be_chosen(void **state)
     web_expect("GET /script", 200, "[{\"path\":");
     web_expect("GET /script?version=1", 200, "to_dashboard('all')");
     web_expect("POST /reload?version=other.lua", 400, "1 is the newest");
-    web_expect("POST /reload?version=2", 422, "The script of before goes on");
+    web_expect("POST /reload?version=2", 422, "The previous script keeps running");
 }
 
 static void code_cannot_be_sent(void **state)

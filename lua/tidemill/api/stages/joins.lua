@@ -21,7 +21,7 @@ local function join_in_time(stream, other, given, name, keeps_left, keeps_right)
    local checked = options.check(name, OPTIONS, given)
    local within = timed_joins.check_within(name, checked.within)
    if within and checked.until_time then
-      options.fail('%s: until_time goes with within = "forever"', name)
+      options.fail('%s: until_time needs within = "forever"', name)
    elseif not within and (keeps_left or keeps_right) then
       options.fail("%s: within must be finite, because a record without a match is emitted when it "
          .. "ends", name)

@@ -118,7 +118,7 @@ static void a_part_that_was_damaged_before_a_start_is_not_renamed(void **state)
     world_crash(w, 0);
     flip_a_byte(w, "out/" WORLD_HIDDEN "/epoch-5-0000000001");
     assert_int_equal(world_publish(w), MILL_ECORRUPT);
-    assert_non_null(strstr(w->error.message, "the rows of epoch 1 are damaged (out/"));
+    assert_non_null(strstr(w->error.message, "the rows of batch 1 are damaged (out/"));
     assert_string_equal(world_list(w, "out"), WORLD_HIDDEN);
 }
 

@@ -69,7 +69,7 @@ static void what_is_missing_counts_as_published_only_if_told(void **state)
     begin_waiting(w);
     remove_waiting(w);
     assert_int_equal(reclaim(w, true), MILL_EREFUSED);
-    assert_non_null(strstr(w->error.message, "2 rows of epochs 1 to 1 are gone"));
+    assert_non_null(strstr(w->error.message, "2 rows of batches 1 to 1 are gone"));
     assert_false(exists(w, STORE));
     assert_int_equal(reclaim(w, false), 1);
     assert_int_equal(world_publish(w), 0);

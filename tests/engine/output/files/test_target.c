@@ -225,17 +225,18 @@ static void a_mark_of_another_store_is_refused(void **state)
     struct world *w = *state;
     assert_int_equal(open_at(w, 0), 0);
     write(w, STORE, "1a2b3c4d00000000\n");
-    refused(w, 0, "STORE is another store's", "--assume-published");
+    refused(w, 0, "STORE is from another data directory", "--assume-published");
     assert_int_equal(target_check(&w->target, NULL), MILL_EREFUSED);
     write(w, STORE, "rubbish\n");
-    refused(w, 0, "/STORE is no store's", "--assume-published");
+    refused(w, 0, "/STORE is not valid", "--assume-published");
 }
 
 static void a_hidden_folder_of_another_store_is_refused(void **state)
 {
     struct world *w = *state;
     assert_int_equal(disk_make_folder(&w->disk, "out/.tidemill-99999999", NULL), 0);
-    refused(w, 9, "another store writes here (.tidemill-99999999)", "--adopt out");
+    refused(w, 9, "a job with another data directory writes here (.tidemill-99999999)",
+            "--adopt out");
     assert_false(exists(w, HIDDEN));
 }
 
@@ -244,11 +245,12 @@ static void parts_of_another_store_are_refused(void **state)
     struct world *w = *state;
     assert_int_equal(disk_make_folder(&w->disk, "out", NULL), 0);
     write(w, "out/part-99999999-0000000001-0000.json", "x");
-    refused(w, 9, "parts of another store (part-99999999-0000000001-0000.json)", "--adopt out");
+    refused(w, 9, "parts from another data directory (part-99999999-0000000001-0000.json)",
+            "--adopt out");
     assert_int_equal(disk_remove(&w->disk, "out/part-99999999-0000000001-0000.json", NULL), 0);
     assert_int_equal(open_at(w, 9), 0);
     write(w, "out/part-99999999-0000000001-0000.json", "x");
-    refused(w, 9, "parts of another store", "--adopt out");
+    refused(w, 9, "parts from another data directory", "--adopt out");
 }
 
 static void parts_of_later_epochs_are_refused(void **state)
@@ -259,7 +261,7 @@ static void parts_of_later_epochs_are_refused(void **state)
     assert_int_equal(open_at(w, 7), 0);
     write(w, "out/part-1a2b3c4d-0000000008-0000.json", "x");
     write(w, "out/part-1a2b3c4d-0000000010-0000.json", "x");
-    refused(w, 7, "out has results up to epoch 10, but the store ends at epoch 7",
+    refused(w, 7, "out has results up to batch 10, but the data directory ends at batch 7",
             "--publish-again out");
 }
 
@@ -298,7 +300,7 @@ static void in_folders_of_batches_ours_are_looked_for(void **state)
     for (size_t i = 0; i < sizeof later / sizeof *later; i++) {
         write(w, later[i], "x");
         assert_int_equal(target_open(&w->target, w->store, 7, "batch", &w->error), MILL_EREFUSED);
-        assert_non_null(strstr(w->error.message, "out has results up to epoch 8"));
+        assert_non_null(strstr(w->error.message, "out has results up to batch 8"));
         assert_int_equal(disk_remove(&w->disk, later[i], NULL), 0);
     }
     assert_int_equal(target_open(&w->target, w->store, 7, "batch", NULL), 0);

@@ -133,7 +133,7 @@ static void files_that_are_gone_are_missed(void **state)
     write_log(&f);
     expect_refusal(&f, 16, f.end + 1, MILL_EREFUSED, "ends at byte 432");
     remove_file(&f, 0, 0);
-    expect_refusal(&f, 31, f.end, MILL_EREFUSED, "begins behind what the job has read");
+    expect_refusal(&f, 31, f.end, MILL_EREFUSED, "begins after the job's read position");
     expect_end(&f, 32, f.end, f.end); /* it was deleted after a commit */
     remove_file(&f, 240, 32);
     expect_refusal(&f, 32, f.end, MILL_EREFUSED, "ends at byte 0");
