@@ -77,7 +77,7 @@ def command(*options, script=ADS):
             script)
 
 
-@test(each=(1, 2))
+@test(each=(1, 2), sample=0)
 def views_are_right_after_ten_kills(place, workers):
     ads = make_ads(place)
     events = make_events(place, 150_000, files=8)

@@ -195,7 +195,7 @@ def rows_wait_for_a_function_that_does_not_fail(place, when):
 
 # --- records that fail under each script ----------------------------------------------------------
 
-@test
+@test(sample=0)
 def errors_that_stay_do_not_hold_a_script(place):
     """Three records in ten fail, whatever is tried."""
     failing = "lines:filter(function(line) if line:find('[789]$') then error('no tide') end end)"

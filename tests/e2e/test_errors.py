@@ -286,7 +286,7 @@ def up_to_max_strikes_endless_loops_in_an_epoch_are_survived(place):
     check_letters(place, [b"7", b"307", b"607", b"907"], "map at", "deadline|too long|200 ?ms")
 
 
-@test
+@test(sample=0)
 def a_slow_function_within_its_deadline_is_not_stopped(place):
     """The deadline is of a record, not of a chunk: 80 records of 50 ms each are no offence."""
     numbers(place, 80)
@@ -308,7 +308,7 @@ def a_batch_function_that_runs_too_long_fails_the_job(place):
     jobs.run_once(place).exits(1).says("timeout|too long|deadline")
 
 
-@test
+@test(sample=0)
 def what_is_skipped_stays_skipped_over_a_restart(place):
     numbers(place, 1000)
     jobs.script(place, "lines:map(function(s) while s == '7' or s == '500' do end return s end)"
@@ -388,7 +388,7 @@ def a_gigabyte_of_dead_letters_stops_the_job(place):
              "dead_letters_max = 1073741824;", r"move the files part-\* away")
 
 
-@test
+@test(sample=0)
 def an_endless_pattern_match_ends_the_process_and_says_so(place):
     """C code cannot be stopped from outside: the message names it, and nothing is committed."""
     place.write("in/a.txt", "a" * 60 + "\n")
@@ -403,7 +403,7 @@ def an_endless_pattern_match_ends_the_process_and_says_so(place):
     check_equal(oracle.parts_of(place / "out"), [], "parts")
 
 
-@test(each=["run", "test"])
+@test(each=["run", "test"], sample=0)
 def a_script_that_never_ends_loading_is_stopped_with_its_line(place, command):
     place.write("job.lua", 'local mill = require "tidemill"\nwhile true do end\n')
     end = place.run(command, "job.lua").exits(1, 2)
@@ -411,7 +411,7 @@ def a_script_that_never_ends_loading_is_stopped_with_its_line(place, command):
     check("job.lua:2: the script is still loading" in text, "it says {!r}", text)
 
 
-@test
+@test(sample=0)
 def a_script_that_loads_can_be_interrupted(place):
     place.write("job.lua", 'print("loads")\nwhile true do end\n')
     running = place.start("run", "job.lua")

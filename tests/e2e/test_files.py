@@ -375,7 +375,7 @@ def the_input_folder_may_go_away_and_come_back(place):
     copy_of(place, [b"1", b"2"]).says("nothing new: 1 files")
 
 
-@test
+@test(sample=0)
 def what_happens_in_a_large_folder_is_noticed(place):
     """A large folder without any change is not listed again. Files that grow do not change it."""
     for n in range(5000):

@@ -202,7 +202,7 @@ return job
     running.signal(signal.SIGINT).wait()  # the endless one would go on for an hour
 
 
-@test
+@test(sample=0)
 def idle_jobs_cost_nothing(place):
     """50 of them take at most 2 % of a core, and write nothing."""
     (place / "in").mkdir()

@@ -114,13 +114,13 @@ def copy_csv(place, texts, format_options, options=""):
 OPTIONS = ["--option", "workers=4"]
 
 
-@test
+@test(sample=0)
 def csv_files_of_many_blocks_have_the_columns_of_their_first_lines(place):
     copy_csv(place, [make_csv(1, 9 * MIB, False), make_csv(2, 5 * MIB, False, ("c", "a", "b")),
                      make_csv(3, 1000, False, ("b", "c", "a"))], "")
 
 
-@test
+@test(sample=0)
 def csv_in_batches_gives_the_same(place):
     copy_csv(place, [make_csv(4, 5 * MIB, False), make_csv(5, 100000, False, ("c", "b", "a"))], "",
              'batch_bytes = "1MiB"')
@@ -181,7 +181,7 @@ def one_bad_line_in_a_hundred_costs_itself(place):
     check_equal(len(jobs.letters_of(place)), 1000, "dead letters")
 
 
-@test
+@test(sample=0)
 def w3c_logs_are_read_as_cloudfront_and_iis_write_them(place):
     for n in range(60):
         blank = "\t" if n % 2 else " "
@@ -201,7 +201,7 @@ def w3c_logs_are_read_as_cloudfront_and_iis_write_them(place):
     check_equal(sorted(rows_of(place)), sorted(small + shown + shown), "rows")
 
 
-@test
+@test(sample=0)
 def a_w3c_log_that_names_other_columns_further_on_goes_on_with_these(place):
     heads = ["date sc-bytes cs(Referer)", "sc-bytes date", "cs(Referer) date x sc-bytes"]
     lines, wanted = ["#Version: 1.0", f"#Fields: {heads[0]}"], []

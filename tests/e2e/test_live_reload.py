@@ -123,7 +123,7 @@ WINDOWS = {
 }
 
 
-@test(each=WINDOWS)
+@test(each=WINDOWS, sample=0)
 def open_windows_go_on(place, name):
     text, windows = WINDOWS[name]
     job = reloaded(place, TIMED.replace("WINDOW", text), feed=reloading.File)

@@ -122,7 +122,7 @@ def wait_until_held(place):
     time.sleep(1)
 
 
-@test
+@test(sample=0)
 def clients_are_not_read_while_too_much_is_unread(place):
     held_job(place, "listen('tcp://127.0.0.1:0')")
     running = place.start("run", "job.lua", program=DEBUG,
@@ -168,7 +168,7 @@ def a_full_log_is_said_and_peers_wait(place, source):
     check(oracle.part_bytes(place / "out") == b"hold\n" + data, "the lines are not what was sent")
 
 
-@test
+@test(sample=0)
 def standard_input_is_not_read_while_too_much_is_unread(place):
     held_job(place, "stdin()")
     reader, writer = os.pipe()
@@ -189,7 +189,7 @@ def standard_input_is_not_read_while_too_much_is_unread(place):
           "the lines are not what was given")
 
 
-@test
+@test(sample=0)
 def of_lines_that_do_not_end_the_longest_is_given_up(place):
     job_of(place, "listen('tcp://127.0.0.1:0')")
     running = place.start("run", "job.lua")

@@ -147,7 +147,7 @@ def run_on_terminal(place, *arguments):
     return shown.decode()
 
 
-@test
+@test(sample=0)
 def a_terminal_shows_one_live_line_and_leaves_it_clean(place):
     for name in range(20):
         place.write(f"in/{name}", "".join(f"{n}\n" for n in range(10)))
@@ -163,7 +163,7 @@ def a_terminal_shows_one_live_line_and_leaves_it_clean(place):
     check_equal(quiet, "", "with -q")
 
 
-@test
+@test(sample=0)
 def a_loop_with_very_many_exits_goes_on(place):
     """More than LuaJIT gives a trace. What it then raised left its stack wrong, every other time."""
     place.write("in/0", "".join(f"k{i}\n" for i in range(20000)))

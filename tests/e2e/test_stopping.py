@@ -96,7 +96,7 @@ def spin(place, rounds):
                 options="deadline = '60s', allow = {'io'}")
 
 
-@test
+@test(sample=0)
 def a_signal_lets_the_epoch_commit_however_long_it_takes(place):
     """It is publishing that has 5 s, not computing."""
     place.write("in/a", "2\n")
@@ -189,7 +189,7 @@ def a_signal_does_not_wait_for_what_is_unpacked(place):
     running.signal(signal.SIGTERM).wait_within(2).exits(1).says("are left")
 
 
-@test
+@test(sample=0)
 def a_job_that_fails_does_not_wait_for_its_other_workers(place):
     place.write("in/a", "bad\n")
     place.write("in/b", "slow\n" * 10_000)

@@ -261,7 +261,7 @@ def late_records_that_are_dropped_leave_no_file(place):
     check_equal(len(oracle.part_rows(place / "out")), 1, "rows")
 
 
-@test
+@test(sample=0)
 def lists_stay_lists_in_compiled_loops(place):
     """What was compiled once lost its place in a list of two, in one run of seven: it counted
     wrong, and the list was written as an object."""
@@ -328,7 +328,7 @@ def windows_that_a_branch_reached_outlive_it(place):
     check_equal(rows[40000], 3, "records of the last window")
 
 
-@test
+@test(sample=0)
 def windows_go_to_disk_when_they_are_many(place):
     """More keys and windows than a worker's tables have room for."""
     chance = random.Random(5)
@@ -369,7 +369,7 @@ def functions_of_batches_and_print_show_the_window(place):
     check(lines[2] in ("310", "320"), "the first row was {}", lines[2])
 
 
-@test
+@test(sample=0)
 def an_epoch_that_the_clock_cuts_is_not_the_end_of_the_input(place):
     """--cut time: what a batch planned and did not come to is not late in the next one."""
     lines, size = 3_000_000, 1_000_000
