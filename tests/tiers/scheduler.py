@@ -100,6 +100,7 @@ class Running:
         with contextlib.suppress(subprocess.TimeoutExpired):
             self.process.wait(2)
         self.signal(signal.SIGKILL)
+        self.process.wait()
 
 
 class Scheduler:
@@ -107,6 +108,7 @@ class Scheduler:
         self.waiting, self.running, self.results = list(parts), [], {}
         self.logs, self.time_max_s = logs, time_max_s
         self.begun = self.printed = time.monotonic()
+        self.is_interrupted = False
         names = [part.name for part in parts]
         assert all(need in names[:i] for i, part in enumerate(parts) for need in part.needs)
 
@@ -114,6 +116,10 @@ class Scheduler:
         self.printed = time.monotonic()
         minutes, seconds = divmod(int(self.printed - self.begun), 60)
         print(f"[{minutes:2}:{seconds:02}] {text}", flush=True)
+
+    def interrupt(self, *_):
+        """Only a flag: an exception could come between starting a part and noting it."""
+        self.is_interrupted = True
 
     def start_parts(self):
         for part in [p for p in self.waiting if all(need in self.results for need in p.needs)]:
@@ -140,8 +146,13 @@ class Scheduler:
         """Skipped tests and failures are named at the end, where a log that is cut short has them.
         @return whether all has passed"""
         self.logs.mkdir(parents=True, exist_ok=True)
+        # Also where SIGINT was ignored, as in a shell's background: parts would inherit that.
+        for number in (signal.SIGINT, signal.SIGTERM):
+            signal.signal(number, self.interrupt)
+        if signal.getsignal(signal.SIGHUP) != signal.SIG_IGN:
+            signal.signal(signal.SIGHUP, self.interrupt)
         try:
-            while self.waiting or self.running:
+            while (self.waiting or self.running) and not self.is_interrupted:
                 self.start_parts()
                 time.sleep(0.05)
                 self.collect_parts()
@@ -150,6 +161,9 @@ class Scheduler:
         finally:
             for one in self.running:
                 one.stop()
+        if self.is_interrupted:
+            self.say("interrupted")
+            return False
         results = self.results.values()
         skips = [f"{line} ({name})" for name, result in self.results.items() for line in result.skips]
         failures = [f"\n== {name}\n{r.failures}" for name, r in self.results.items() if r.failed]

@@ -67,7 +67,7 @@ def parts_that_wait_run_beside_each_other(place):
 def an_interrupt_ends_the_parts(place):
     running = schedule(place, [("a", "echo $$ >id; mv id pid; exec sleep 1000", {})])
     wait_until((place / "pid").exists, "the part runs")
-    running.signal(signal.SIGINT).wait(may_die=True)
+    running.signal(signal.SIGINT).wait().exits(1)
     check(not pathlib.Path("/proc", (place / "pid").read_text().strip()).exists(), "it still runs")
 
 
