@@ -112,13 +112,13 @@ uint64_t failpoint_limit(const char *variable, uint64_t limit)
 }
 
 #ifdef TIDEMILL_FAILPOINTS
-static void log_first_hit(enum failpoint point)
+static void log_hit(enum failpoint point, const char *suffix)
 {
     const char *path = getenv("TIDEMILL_FAILPOINT_LOG");
     int fd = path == NULL ? -1 : open(path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0666);
     if (fd >= 0) {
         char line[80];
-        int length = snprintf(line, sizeof line, "%s\n", names[point]);
+        int length = snprintf(line, sizeof line, "%s%s\n", names[point], suffix);
         if (write(fd, line, (size_t)length) != length) {
             perror("failpoint log");
         }
@@ -130,7 +130,10 @@ int failpoint_hit(enum failpoint point)
 {
     long hit = atomic_fetch_add(&points[point].hits, 1) + 1;
     if (hit == 1) {
-        log_first_hit(point);
+        log_hit(point, "");
+    }
+    if (hit == points[point].at_hit && points[point].action == ACTION_DELAY) {
+        log_hit(point, ":delay");
     }
     if (hit != points[point].at_hit && !(points[point].and_later && hit > points[point].at_hit)) {
         return 0;

@@ -7,7 +7,8 @@
  *
  * Several are joined by commas. In a build without TIDEMILL_FAILPOINTS each is the constant 0.
  * `tidemill failpoints` of a test build lists them, and the crash tests prove each reached
- * through TIDEMILL_FAILPOINT_LOG=FILE, to which every name is appended when first hit.
+ * through TIDEMILL_FAILPOINT_LOG=FILE, to which every name is appended when first hit. When a
+ * delay first begins, "name:delay" is appended, so that a test can act meanwhile.
  *
  * The list is sorted; a place in the code and a line here make one.
  */

@@ -55,10 +55,12 @@ def a_signal_with_once_drops_the_epoch_whose_commit_found_no_room(place):
     """It was run again, without its input, and committed empty."""
     place.write("in/a", "1\n" * 4000)
     jobs.script(place, "lines:count():print()")
-    failpoints = "commit_before_write:delay@1+,commit_write:enospc@5"
+    failpoints = "commit_before_write:delay@2+,commit_write:enospc@5"
+    reached = place.write("reached", "")
     running = place.start("run", "--once", "--option", "batch_bytes=4096B", "job.lua",
-                          program=DEBUG, env={"TIDEMILL_FAILPOINT": failpoints})
-    wait_until(running.out, "the first epoch is published")
+                          program=DEBUG, env={"TIDEMILL_FAILPOINT": failpoints,
+                                              "TIDEMILL_FAILPOINT_LOG": str(reached)})
+    wait_until(lambda: ":delay" in reached.read_text(), "the second epoch is being committed")
     end = running.signal(signal.SIGTERM).wait().exits(1).says("waiting for space", "are left")
     check_equal(end.out.count(b"2048"), 1, "counts of the first epoch")
     check_equal(end.out.count(b"Time:"), 1, "epochs: {}".format(end.out))
