@@ -16,8 +16,9 @@ import subprocess
 import time
 
 CORES = len(os.sched_getaffinity(0))
-# `cores` are averages. With some more work than cores, none stands idle while a part waits.
-LOAD_MAX = CORES * 1.5
+# No part starts from this load on. `cores` are averages, so with exactly as much work as cores, one
+# would often stand idle.
+LOAD_FULL = CORES * 1.25
 PROGRESS_S = 60
 FAILURE_LINES_MAX = 40
 GRACE_S = 20  # between SIGTERM and SIGKILL
@@ -127,7 +128,7 @@ class Scheduler:
             load = sum(one.part.cores for one in self.running)
             if broken:  # it would test what was built before
                 self.results[part.name] = Result(failed=1, failures=f"not run: {broken[0]} failed")
-            elif not self.running or load + part.cores <= LOAD_MAX:
+            elif load < LOAD_FULL:
                 self.running.append(Running(part, self.logs))
             else:
                 continue
