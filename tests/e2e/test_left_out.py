@@ -183,7 +183,7 @@ def a_warning_does_not_stand_behind_the_status_line(place):
     terminal, side = pty.openpty()
     running = place.start("run", "job.lua", stderr=side)
     os.close(side)
-    read_terminal(terminal, b"epoch ")
+    read_terminal(terminal, b"batch ")
     place.write("in/b.txt", "x\n")
     came = read_terminal(terminal, b"record failed")
     running.signal(signal.SIGTERM)

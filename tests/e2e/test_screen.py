@@ -97,5 +97,5 @@ def a_running_job_leaves_a_narrow_terminal_clean(place):
     with Screen(place, "repl", columns=40) as s:
         s.ends_with("mill>").type("mill.stream{7}", "Enter").shows("(1 row)\nN ms\nmill>")
         s.type('save "seven.lua"', "Enter").shows("0 failed\nN ms\nmill>")
-        s.type("run", "Enter").shows("\nepoch ").type("", "C-c").ends_with("\nN ms\nmill>")
+        s.type("run", "Enter").shows("\nbatch ").type("", "C-c").ends_with("\nN ms\nmill>")
         check("records/s" not in s.text(), "the live line is still there:\n{}", s.text())

@@ -54,7 +54,7 @@ def drop_state_removes_the_state_of_an_operator_that_is_gone(place):
     job.refused("lines:to_files('out')", "--drop-state update_state_by_key", text="a 2\n")
     jobs.script(place, NUMBERS + ":to_files('out')")
     option = ("--drop-state", "update_state_by_key")
-    jobs.run_once(place, "job.lua", *option).exits(0).says("state of .update_state_by_key. goes")
+    jobs.run_once(place, "job.lua", *option).exits(0).says("state of .update_state_by_key. is dropped")
     jobs.run_once(place).exits(0).says("nothing new")
     check_equal(job.rows(), [[b"a", 1], [b"a", 2]], "rows")
     # It begins anew when it comes back.
