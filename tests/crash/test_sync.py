@@ -1,6 +1,5 @@
 """A failed sync: what is on disk is not known, so the process ends at once and syncs no more."""
 import re
-import shutil
 
 from harness import RELEASE, Skip, check, test
 from scenarios import Batches, Totals, WordCount
@@ -10,13 +9,11 @@ SYNCS = "fsync,fdatasync,sync_file_range"
 
 def run_with_failing_syncs(scenario, first):
     """Every sync of each thread from the `first` on fails. @return (Result, how many failed)"""
-    if not shutil.which("strace"):
-        raise Skip("strace is not installed")
     trace = scenario.place / "trace"
     running = scenario.place.start(
         "-f", "-q", "-o", trace, "-e", f"trace={SYNCS}", "-e",
         f"inject=fsync,fdatasync:error=EIO:when={first}+", RELEASE, *scenario.command("--once"),
-        program=shutil.which("strace"))
+        program="strace")
     end = running.wait()
     if "ptrace" in end.err:
         raise Skip("this user may not trace a process")

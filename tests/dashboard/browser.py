@@ -6,7 +6,7 @@ import shutil
 import subprocess
 import time
 
-from harness import WAIT_S, Skip, check
+from harness import WAIT_S, Wrong, check
 
 FLAGS = """--headless --remote-debugging-pipe --disable-gpu --disable-quic --no-first-run
     --disable-background-networking --disable-component-update --disable-sync --no-proxy-server
@@ -18,7 +18,7 @@ class Browser:
     def __init__(self, place):
         chromium = shutil.which("chromium")
         if not chromium:
-            raise Skip("chromium is not installed")
+            raise Wrong("chromium is not installed")
         self.running = place.start(
             "-c", 'exec "$@" 3<&0 4>&1 </dev/null >&2', "sh", chromium, *FLAGS,
             "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",

@@ -9,7 +9,7 @@ import time
 import control
 import jobs
 import oracle
-from harness import check, check_equal, test, wait_until
+from harness import SLOW, check, check_equal, test, wait_until
 
 
 def start(place, *options, data=None):
@@ -166,7 +166,8 @@ def clients_that_hang_do_not_delay_epochs(place):
         return len(times) >= 120
     wait_until(read_times, "120 epochs are committed")
     gaps = [after - before for before, after in zip(times, times[1:])]
-    check(max(gaps) < 2000, "an epoch came {} ms after the one before", max(gaps))
+    # To wait for a client would take its timeout, 10 s.
+    check(max(gaps) < (2000 if SLOW else 9000), "an epoch came {} ms after the one before", max(gaps))
     place.run("stop", "job").exits(0)
     running.wait().exits(0)
     for client in clients:

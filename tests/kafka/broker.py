@@ -4,7 +4,7 @@
     kafka = broker.shared()            for tests that leave it running; each makes its own topics
     with broker.Broker() as kafka:     for a test that kills, stops or configures it
 
-Both are a client.Client, and raise Skip where Java or the jars can't be had. As a program, this
+Both are a client.Client, and fail where Java or the jars can't be had. As a program, this
 file runs a broker until Ctrl-C, and prints its address.
 """
 import concurrent.futures
@@ -27,7 +27,7 @@ sys.path.append(str(HERE.parent / "e2e"))
 sys.dont_write_bytecode = True
 
 from client import Client  # noqa: E402
-from harness import REPOSITORY, Skip, check, wait_until  # noqa: E402
+from harness import REPOSITORY, Wrong, check, wait_until  # noqa: E402
 
 # A broker of the tests lives for seconds, so the optimizing compiler would only cost time.
 JAVA = ["java", "-Xmx768m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData",
@@ -84,7 +84,7 @@ def java(*arguments, pom="pom.xml"):
     with LOCK:
         jars = fetch_jars(pom)
     if jars.returncode != 0:
-        raise Skip(jars.stderr.strip().rpartition("\n")[2])
+        raise Wrong(jars.stderr.strip().rpartition("\n")[2])
     return [*JAVA, "-cp", jars.stdout, *map(str, arguments)]
 
 

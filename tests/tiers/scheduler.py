@@ -1,8 +1,8 @@
 """Runs the parts of a tier side by side, and adds up their results.
 
 A part is a program that prints what it likes, and at its end the line "# P passed, F failed".
-Lines that begin with "not ok" are failures, and those that begin with "skip " name a test that this
-machine cannot run. A part fails if it prints no count, or exits with an error and counts none.
+Lines that begin with "not ok" name a test that failed, and those with "skip " one that this machine
+cannot run. A part also fails if it prints no count, runs no test, or exits with an error.
 
 Parts start in the order of their list, once what they need has passed and the machine has room.
 Each says how many cores it keeps busy, so suites that wait run beside those that compute.
@@ -53,17 +53,16 @@ def first_failures(text):
 
 
 def result_of(part, code, text):
-    counts = COUNT.findall(text)
+    counts, skips = COUNT.findall(text), re.findall(r"^skip .*", text, re.MULTILINE)
     if part.is_step:
         passed, failed = int(code == 0), int(code != 0)
     elif counts:
         passed, failed = map(int, counts[-1])
-        failed = failed or int(code != 0)
+        failed = failed or int(code != 0 or (passed == 0 and not skips))
     else:
         passed, failed = 0, 1
     ending = f"exit code {code}" + ("" if counts or part.is_step else ", and no count")
-    return Result(passed, failed, re.findall(r"^skip .*", text, re.MULTILINE),
-                  f"{first_failures(text)}\n({ending})" if failed else "")
+    return Result(passed, failed, skips, f"{first_failures(text)}\n({ending})" if failed else "")
 
 
 class Running:
@@ -89,6 +88,7 @@ class Running:
                 self.signal(signal.SIGKILL if late_s > GRACE_S else signal.SIGTERM)
             return None
         self.process.returncode = os.waitstatus_to_exitcode(status)
+        self.signal(signal.SIGKILL)  # what a test that failed has left running
         text = self.log.read_text("utf-8", "replace")
         result = result_of(self.part, self.process.returncode, text)
         if result.failed:

@@ -34,6 +34,7 @@ def counts_are_added_and_skips_are_named(place):
 
 
 WRONG = {"echo not ok x; echo '# 1 passed, 3 failed'": "1 passed, 3 failed",
+         "echo '# 0 passed, 0 failed'": "0 passed, 1 failed",
          "echo no count": "0 passed, 1 failed", f"{GOOD}; exit 1": "2 passed, 1 failed",
          f"{GOOD}; kill -9 $$": "2 passed, 1 failed"}
 
