@@ -168,6 +168,5 @@ set(CPACK_DEBIAN_PACKAGE_RECOMMENDS
 include(CPack)
 
 if(TIDEMILL_TESTS)
-   enable_testing()
    add_subdirectory(tests)
 endif()

@@ -1,5 +1,7 @@
 #include "reload/candidate.h"
 
+#include <lua.h>
+
 #include "base/memory.h"
 #include "run/launch.h"
 

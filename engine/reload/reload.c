@@ -3,6 +3,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include <lua.h>
+
 #include "base/check.h"
 #include "base/log.h"
 #include "base/memory.h"

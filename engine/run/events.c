@@ -1,5 +1,7 @@
 #include "run/events.h"
 
+#include <lua.h>
+
 #include "base/log.h"
 #include "epoch/rejects_pack.h"
 #include "script/values.h"

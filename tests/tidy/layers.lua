@@ -11,6 +11,13 @@ for rank, folder in ipairs {
    RANK[folder] = rank
 end
 
+-- command/ is the engine as the command line sees it. The others load a script or call its job:on.
+local LOAD_SCRIPTS = {
+   "^engine/main%.c$", "^engine/command/", "^engine/run/launch%.", "^engine/run/events%.c$",
+   "^engine/reload/reload%.c$", "^engine/reload/candidate%.c$",
+}
+local LUA_HOMES = "only script/, command/ and the files that load a script speak to Lua"
+
 -- Library header -> who may include it. Headers of the C library are free.
 local HOMES = {
    { header = "^uv%.h", home = "^engine/run/",
@@ -22,13 +29,8 @@ local HOMES = {
          "^engine/state/store_reserve%.%w+$", "^engine/state/store_ingest%.%w+$",
          "^engine/state/store_database%.h$", "^engine/state/store_status%.c$" },
       says = "only state/store_rocksdb.c and its helpers know the database" },
-   -- command/ is the engine as the command line sees it; launch.c has the scripts that it loads.
-   { header = "^lua", home = "^engine/script/",
-      also = { "^engine/main%.c$", "^engine/command/", "^engine/run/launch%." },
-      says = "only script/ speaks to Lua" },
-   { header = "^lauxlib", home = "^engine/script/",
-      also = { "^engine/main%.c$", "^engine/command/", "^engine/run/launch%." },
-      says = "only script/ speaks to Lua" },
+   { header = "^lua", home = "^engine/script/", also = LOAD_SCRIPTS, says = LUA_HOMES },
+   { header = "^lauxlib", home = "^engine/script/", also = LOAD_SCRIPTS, says = LUA_HOMES },
    { header = "^histedit", home = "^engine/command/line_editor%.c$",
       says = "only command/line_editor.c knows libedit" },
    { header = "^simdjson", home = "^engine/format/json/json_walk%.cc$",

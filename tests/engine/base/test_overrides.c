@@ -15,7 +15,7 @@ static void every_option_is_found_by_its_text(void **state)
     assert_int_equal(override_of_option(""), OVERRIDE_COUNT);
 }
 
-static void a_override_is_about_one_path(void **state)
+static void an_override_is_about_one_path(void **state)
 {
     (void)state;
     struct override items[] = {{OVERRIDE_ADOPT, "a", false}, {OVERRIDE_REREAD, "b", false}};
@@ -62,7 +62,7 @@ TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_option_is_found_by_its_text),
-        cmocka_unit_test(a_override_is_about_one_path),
+        cmocka_unit_test(an_override_is_about_one_path),
         cmocka_unit_test(a_name_that_nothing_has_is_refused_with_what_there_is),
         cmocka_unit_test(slashes_at_the_end_make_no_other_path),
     };

@@ -275,7 +275,7 @@ static void a_store_that_was_rewound_is_refused(void **state)
     assert_non_null(strstr(w->error.message, "rewound"));
 }
 
-static void the_published_is_raised_before_anything_is_given(void **state)
+static void the_published_epoch_is_raised_before_anything_is_given(void **state)
 {
     struct output_world *w = world_of(state, "to_stdout");
     world_epoch(w, "1");
@@ -357,7 +357,7 @@ TEST_SUITE()
         TEST(damaged_inline_rows_do_not_go_out),
         TEST(a_damaged_manifest_is_found_on_open),
         TEST(a_store_that_was_rewound_is_refused),
-        TEST(the_published_is_raised_before_anything_is_given),
+        TEST(the_published_epoch_is_raised_before_anything_is_given),
         TEST(rows_that_stay_hidden_do_not_raise_it),
         TEST(nothing_is_given_when_it_cannot_be_raised),
         TEST(a_walk_goes_from_the_oldest_on_and_can_be_ended),

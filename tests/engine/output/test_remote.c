@@ -41,7 +41,7 @@ static void another_store_is_not_disturbed_unless_its_target_is_adopted(void **s
     assert_int_equal(t.rows, 3);
 }
 
-static void a_override_counts_for_the_first_contact_only(void **state)
+static void an_override_counts_for_the_first_contact_only(void **state)
 {
     struct fake_target t = {0};
     struct fake_remote f;
@@ -73,7 +73,7 @@ TEST_SUITE()
     const struct CMUnitTest tests[] = {
         TEST(each_row_arrives_once_whatever_is_lost),
         TEST(another_store_is_not_disturbed_unless_its_target_is_adopted),
-        TEST(a_override_counts_for_the_first_contact_only),
+        TEST(an_override_counts_for_the_first_contact_only),
         TEST(without_a_mark_a_person_decides_about_unconfirmed_rows),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

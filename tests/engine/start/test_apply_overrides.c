@@ -29,7 +29,7 @@ static void said(struct run *x, const char *what)
     }
 }
 
-static void only_a_file_that_shrank_is_read_again_or_rejects(void **state)
+static void only_a_file_that_shrank_is_read_again_or_left_out(void **state)
 {
     static const char script[] = "job:text_file_stream('FOLDER/in'):to_stdout({format = 'text'})";
     struct run *x = *state;
@@ -94,7 +94,7 @@ static void an_emptied_folder_is_written_to_again_if_told(void **state)
 TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
-        TEST(only_a_file_that_shrank_is_read_again_or_rejects),
+        TEST(only_a_file_that_shrank_is_read_again_or_left_out),
         TEST(a_function_that_fails_holds_the_job_up_until_its_rows_are_given_up),
         TEST(an_emptied_folder_is_written_to_again_if_told),
     };
