@@ -71,8 +71,9 @@ int manifest_read(struct slice bytes, struct manifest *m, struct error *e)
 {
     int rc = manifest_decode(bytes, m, e);
     if (rc == 0 && find_manifest(m->kind) == NULL) {
-        rc = error_set(e, MILL_ECORRUPT,
-                       "a manifest in the data directory is of an unknown kind, %u", m->kind);
+        rc =
+            error_set(e, MILL_ECORRUPT,
+                      "rows in the data directory wait for an unknown kind of output, %u", m->kind);
     }
     return rc;
 }

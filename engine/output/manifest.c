@@ -46,7 +46,9 @@ int manifest_decode(struct slice bytes, struct manifest *m, struct error *e)
     m->piece_count = version == VERSION_PIECES ? reader_u32(&in) : 0;
     bool known = version == VERSION_PLAIN || version == VERSION_PIECES;
     bool good = known && !in.failed && reader_left(&in) == 0;
-    return good ? 0 : error_set(e, MILL_ECORRUPT, "a manifest in the data directory is damaged");
+    return good ? 0
+                : error_set(e, MILL_ECORRUPT,
+                            "a description of waiting rows in the data directory is damaged");
 }
 
 #define PIECE_BYTES ((size_t)256 * 1024)

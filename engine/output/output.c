@@ -56,7 +56,9 @@ int output_add_manifest(const struct output *o, const struct manifest *m, struct
                         struct error *e)
 {
     int rc = manifest_encode(m, manifest);
-    return rc == 0 ? 0 : error_set(e, rc, "%s: its manifest is too large", o->graph->label);
+    return rc == 0
+               ? 0
+               : error_set(e, rc, "%s: the description of its rows is too large", o->graph->label);
 }
 
 /* @owns the caller */

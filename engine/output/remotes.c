@@ -85,7 +85,8 @@ int remotes_provide(struct remotes *all, const struct output_env *env, const str
     }
     const struct graph_output *g = describe(&all->arena, m);
     if (g == NULL) {
-        return error_set(e, MILL_ECORRUPT, "a manifest in the data directory is damaged");
+        return error_set(e, MILL_ECORRUPT,
+                         "a description of waiting rows in the data directory is damaged");
     }
     log_warn("the script no longer writes to %s, but rows still wait for it. They are sent there "
              "first, unless you give them up with --drop-output or --skip-epoch",

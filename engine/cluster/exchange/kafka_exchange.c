@@ -115,7 +115,7 @@ static int load_note(struct kafka_exchange *x, uint32_t shard, struct error *e)
     x->offsets[shard] = (int64_t)reader_u64(&r);
     if (r.failed || x->offsets[shard] < 0 ||
         !watermark_exchange_load(&x->watermarks, shard, reader_bytes(&r, reader_left(&r)))) {
-        return error_set(e, MILL_ECORRUPT, "%s: a control message of shard %u is damaged",
+        return error_set(e, MILL_ECORRUPT, "%s: the stored position of shard %u is damaged",
                          x->share->label, shard);
     }
     return 0;

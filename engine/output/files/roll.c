@@ -196,7 +196,7 @@ static int add_closing(struct finishing *f, const struct manifest *m)
         store_batch_put(f->batch, STORE_OUTBOX, store_key_slice(&outbox), buffer_slice(&bytes));
         meta_remove(f->batch, store_key_roll(m->output));
     }
-    return rc == 0 ? 0 : error_set(f->e, rc, "the manifest of an open file is too large");
+    return rc == 0 ? 0 : error_set(f->e, rc, "the description of an open file is too large");
 }
 
 static int finish(void *context, const struct open_file *file)

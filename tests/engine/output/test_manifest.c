@@ -70,7 +70,7 @@ static void a_manifest_that_was_cut_or_extended_is_damaged(void **state)
         struct error e = {0};
         char *cut = exact_copy(b.data, size);
         assert_int_equal(manifest_decode((struct slice){cut, size}, &read, &e), MILL_ECORRUPT);
-        assert_non_null(strstr(e.message, "manifest"));
+        assert_non_null(strstr(e.message, "a description of waiting rows"));
         memory_free(cut);
     }
     assert_int_equal(buffer_append_byte(&b, 0), 0);

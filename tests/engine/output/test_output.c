@@ -69,7 +69,8 @@ static void one_that_is_too_large_is_said_with_the_label(void **state)
     struct error e = {0};
     buffer_init(&bytes, 10);
     assert_int_equal(output_add_manifest(o, &(struct manifest){0}, &bytes, &e), MILL_ELIMIT);
-    assert_non_null(strstr(e.message, "to_nowhere at job.lua:9: its manifest is too large"));
+    assert_non_null(
+        strstr(e.message, "to_nowhere at job.lua:9: the description of its rows is too large"));
     buffer_deinit(&bytes);
     output_close(o);
 }
