@@ -16,6 +16,7 @@
 #define LONG_WAIT_MS     60000
 #define DOWN_WAIT_MS_MIN 50
 #define DOWN_WAIT_MS_MAX 3200
+#define CAUSE_BYTES_MAX  (ERROR_MESSAGE_BYTES_MAX - 512) /* leaves room for the advice */
 
 void publishing_init(struct publishing *p)
 {
@@ -74,13 +75,18 @@ static void advise(struct publishing *p)
     OWNED char *name = job_output_name(p->job, publisher_oldest_output(&p->job->publisher));
     OWNED char *override =
         name == NULL ? text_format("%" PRIu64, epoch) : text_format("%s=%" PRIu64, name, epoch);
-    error_prefix(e,
-                 e->code == MILL_EFAILED
-                     ? "batch %" PRIu64 " waits (fix the function and start again, or give its "
-                                        "rows up with --skip-epoch %s): "
-                     : "batch %" PRIu64
-                       " cannot be published (give its rows up with --skip-epoch %s): ",
-                 epoch, override);
+    if (e->code == MILL_EFAILED) {
+        error_prefix(e,
+                     "batch %" PRIu64 " waits (fix the function and start again, or give its "
+                     "rows up with --skip-epoch %s): ",
+                     epoch, override);
+        return;
+    }
+    struct error cause = *e;
+    error_set(e, cause.code,
+              "batch %" PRIu64
+              " cannot be published: %.*s; to give its rows up, use --skip-epoch %s",
+              epoch, CAUSE_BYTES_MAX, cause.message, override);
 }
 
 /* Somebody may fix the script meanwhile. */

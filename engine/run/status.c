@@ -220,8 +220,8 @@ static void say_nothing_new(const struct runner *r)
                  r->now->driver.last.number);
         return;
     }
-    log_info("nothing new: %" PRIu64 " files done at batch %" PRIu64 "; --fresh starts over", files,
-             r->now->driver.last.number);
+    log_info("nothing new: %" PRIu64 " %s done at batch %" PRIu64 "; --fresh starts over", files,
+             files == 1 ? "file" : "files", r->now->driver.last.number);
 }
 
 static void status_open_windows(struct runner *r)
