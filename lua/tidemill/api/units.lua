@@ -7,6 +7,9 @@ local BYTES = { B = 1, KiB = 2 ^ 10, MiB = 2 ^ 20, GiB = 2 ^ 30, TiB = 2 ^ 40 }
 -- Above this, a double cannot hold all whole numbers.
 local EXACT_MAX = 2 ^ 53
 
+--- How to write a duration, for messages that have an example of their own.
+M.DURATION_FORM = "write a whole number and ms, s, m, h or d, without a space"
+
 local function parse(text, pattern, factors, example)
    local count, unit = tostring(text):match(pattern)
    local factor = factors[unit]

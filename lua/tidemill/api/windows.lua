@@ -20,10 +20,10 @@ end
 local SIZE_MAX = 36500 * 24 * 3600 * 1000 -- ends of windows have 48 bits
 
 local function check_duration(name, what, value)
-   local ms, err = units.duration(value)
+   local ms = units.duration(value)
    if type(value) ~= "string" or not ms or ms < 1 then
       fail(name, "%s is a duration such as \"10s\", not %s%s", what, options.show(value),
-         type(value) == "string" and err and " (" .. err .. ")" or "")
+         type(value) == "string" and not ms and "; " .. units.DURATION_FORM or "")
    elseif ms > SIZE_MAX then
       fail(name, "%s is at most %s, not %s", what, units.format_duration(SIZE_MAX),
          options.show(value))

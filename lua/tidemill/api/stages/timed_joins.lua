@@ -117,10 +117,10 @@ local WITHIN = { within = { type = "string" } }
 --- The ms of `within`; nil for "forever".
 function M.check_within(name, within)
    if within == nil or within == "forever" then return nil end
-   local ms, wrong = units.duration(within)
+   local ms = units.duration(within)
    if not ms then
-      options.fail('%s: within is a duration such as "10m", or "forever", not %s (%s)', name,
-         options.show(within), wrong or "")
+      options.fail('%s: within is a duration such as "10m", or "forever", not %s; %s', name,
+         options.show(within), units.DURATION_FORM)
    end
    return ms
 end
