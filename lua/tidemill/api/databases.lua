@@ -20,12 +20,16 @@ function M.check_text(what, name, text, meaning)
    return text
 end
 
+local function has_open_login(parts)
+   return parts.password and not parts.user:find("/") and (parts.password .. "@"):find("[^%z]@")
+end
+
 --- Whether a URL has a password that is not a secret.
 ---@param open string with a zero for each secret
-local function has_open_password(open)
-   local parts = url.split(open:match("^[^?]*%??@?"), true) -- a query may have an @, too
+local function has_open_password(server, open)
    return open:find("password=[^%z]")
-      or parts.password and not parts.user:find("/") and (parts.password .. "@"):find("[^%z]@")
+      or has_open_login(url.split(open, server == "redis")) -- as the server's client reads it
+      or has_open_login(url.split(open:match("^[^?]*%??@?"), true)) -- a slash that is not escaped
 end
 
 --- The store keeps scripts and settings, and the prompt shows them. So these messages do not quote
@@ -41,7 +45,7 @@ function M.connection(what, server, checked)
       options.fail("%s: TLS is not supported; connect through a tunnel such as stunnel", what)
    elseif URLS[server][scheme] ~= true and not open:find("^%z") then
       options.fail("%s: needs a url, %s", what, form)
-   elseif has_open_password(open)
+   elseif has_open_password(server, open)
       or checked.password and not checked.password:find("${secret:", 1, true) then
       options.fail('%s: the data directory would save this password; write password = '
          .. 'mill.secret("NAME"), and set the environment variable NAME', what)

@@ -24,8 +24,12 @@ function M.fail(format, ...)
    error(M.where() .. format:format(...), 0)
 end
 
-local function show(value)
-   return type(value) == "string" and ("%q"):format(value) or tostring(value)
+--- A value for a message. A URL is shown without its password.
+---@param is_url boolean? it is meant as one, even if it has no "://"
+local function show(value, is_url)
+   if type(value) ~= "string" then return tostring(value) end
+   is_url = is_url == true or value:find("://", 1, true)
+   return ("%q"):format(is_url and url.without_password(value) or value)
 end
 M.show = show
 
@@ -217,7 +221,8 @@ function M.check(what, schema, given)
       end
       local converted, allowed = M.check_value(spec, value)
       if converted == nil then
-         M.fail("%s: %s = %s is not allowed; it must be %s", what, name, show(value), allowed)
+         M.fail("%s: %s = %s is not allowed; it must be %s", what, name,
+            show(value, spec.type == "url"), allowed)
       end
       result[name] = converted
    end

@@ -19,6 +19,13 @@ function M.split(text, is_unescaped)
    return parts
 end
 
+--- A text for a message, without what may be a login or a password. It need not be a valid URL.
+function M.without_password(text)
+   local scheme, rest = text:match("^([%w+.-]*://)(.*)$")
+   rest = (rest or text):gsub("(password=)[^&]*", "%1***"):gsub("^.*@", "***@")
+   return (scheme or "") .. rest
+end
+
 --- The IP address that the host of a URL stands for, or nil.
 function M.address(host)
    return host == "localhost" and "127.0.0.1" or host:match("^%d+%.%d+%.%d+%.%d+$")

@@ -9,7 +9,8 @@ function M.address(text)
    local parts = url.split("http://" .. bare)
    local address, port = url.endpoint(parts)
    if not address or parts.path or port > 65535 then
-      return nil, ("--http %s: write an IP address and a port, such as 127.0.0.1:8080"):format(text)
+      return nil, ("--http %s: write an IP address and a port, such as 127.0.0.1:8080")
+         :format(url.without_password(text))
    end
    return { address = address, port = port }
 end
@@ -17,7 +18,8 @@ end
 --- @return string? name, string? err
 function M.host(text)
    if text:find("^[%w._-]+$") then return text end
-   return nil, ("--http-host %s: write only the name, without http:// or a port"):format(text)
+   return nil, ("--http-host %s: write only the name, without http:// or a port")
+      :format(url.without_password(text))
 end
 
 --- What the engine needs to serve. @param options table of the command line

@@ -1,7 +1,7 @@
 -- Goal: a secret is a reference that can be joined with text, and only options that resolve it
 -- accept it.
 -- Method: each operation that a script may try.
-require "half"
+local half = require "half"
 local options = require "tidemill.api.options"
 local secrets = require "tidemill.api.secrets"
 
@@ -37,4 +37,22 @@ describe("a secret", function()
       assert.is_nil(options.check_value({ type = "secret" }, {}))
       assert.is_nil(options.check_value({ type = "string" }, secret))
    end)
+end)
+
+it("the refusal of a URL does not show its password", function()
+   for _, call in ipairs {
+      "values:to_http { url = %q }", "job:http_stream { url = %q }", "job:listen(%q)",
+      "job:socket_text_stream(%q, 0)", "values:to_redis { url = %q, key = 'k' }",
+   } do
+      for _, url in ipairs {
+         "http://u:sesame@127.0.0.1/", "http://sesame@127.0.0.1/", "ftp://u:a/?@sesame@127.0.0.1",
+         "u:sesame@127.0.0.1", "ftp://127.0.0.1/?password=sesame", "redis://u:/?sesame@127.0.0.1",
+      } do
+         local refusal = half.plan_refusal(call:format(url))
+         assert.matches(call:match(":([%w_]+)") .. ": ", refusal)
+         assert.not_matches("sesame", refusal)
+      end
+   end
+   assert.matches('url = "http://***@127.0.0.1/"',
+      half.plan_refusal('values:to_http { url = "http://u:sesame@127.0.0.1/" }'), 1, true)
 end)

@@ -15,3 +15,8 @@ it("anything else is refused", function()
    end
    assert.matches("only the name", select(2, http.host("a.example:80")))
 end)
+
+it("a refusal does not show a password", function()
+   assert.not_matches("sesame", select(2, http.address("http://u:sesame@127.0.0.1:80")))
+   assert.not_matches("sesame", select(2, http.host("http://u:sesame@a.example")))
+end)

@@ -25,7 +25,7 @@ local SOCKET_OPTIONS = {
 function M.socket_text_stream(_, host, port, given)
    if type(host) ~= "string" or host == "" or host:find("[%z%s/]") then
       options.fail("socket_text_stream: the host is a name or an address, not %s",
-         options.show(host))
+         options.show(host, true))
    end
    port = check_port("socket_text_stream", port, 1)
    local shown = host:find(":", 1, true) and "[" .. host .. "]" or host
@@ -94,7 +94,8 @@ local function parse_url(url)
    local host = urls.endpoint(parts)
    if not (protocol and host) or route and (not protocol.has_route or route:find("[%c #]")) then
       options.fail('listen: write "tcp://127.0.0.1:9999", "unix:///path/to.sock", '
-         .. '"http://127.0.0.1:8081/hooks" or "syslog://127.0.0.1:5514", not %s', options.show(url))
+         .. '"http://127.0.0.1:8081/hooks" or "syslog://127.0.0.1:5514", not %s',
+         options.show(url, true))
    end
    return {
       scheme = parts.scheme, host = host, port = check_port("listen", parts.port, 0),
@@ -138,7 +139,9 @@ function M.flume(_, given)
       scheme = "flume", host = urls.address(shown), port = check_port("flume", checked.port, 0),
       body_format = given.format,
    }
-   if not settings.host then options.fail("flume: host is an IP address, not %q", checked.host) end
+   if not settings.host then
+      options.fail("flume: host is an IP address, not %s", options.show(checked.host, true))
+   end
    local target = ("flume://%s:%d"):format(shown, settings.port)
    return make_listener("flume", FLUME, target, checked, settings)
 end

@@ -2,6 +2,7 @@
 local databases = require "tidemill.api.databases"
 local options = require "tidemill.api.options"
 local secrets = require "tidemill.api.secrets"
+local url = require "tidemill.api.url"
 
 local M = {}
 
@@ -23,7 +24,7 @@ end
 local function connection(place, checked)
    checked.url = databases.check_text("mill.table", "a database", secrets.text(place) or place,
       "a URL of PostgreSQL or a file of SQLite")
-   if secrets.text(place) or checked.password or place:find("://", 1, true) then
+   if secrets.text(place) or checked.password or url.split(place).scheme then
       return databases.connection("mill.table", "postgres", checked)
    end
    return { file = place, timeout = checked.timeout }
