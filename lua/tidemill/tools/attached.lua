@@ -17,7 +17,7 @@ local HELP = {
    { "trace", 'trace("a line")', "what each step gives for one record" },
    { "trace", 'trace("log", "a line")', "the same, for the source with this name" },
    { "state", 'state("total", "ann")',
-      "the state of a key, as a value; without a key, the first state" },
+      "the state of a key, as a value; without a key, the first states" },
    { "explain", "explain()", "the job's loops, and what LuaJIT compiles of them" },
    { "scan", 'scan("total", "ann", 5)', "the states after a key; scan() shows the first" },
    { "pause", "pause()", "stops taking input after the current batch" },
