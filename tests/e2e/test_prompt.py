@@ -59,6 +59,46 @@ def a_file_gives_the_same_rows_in_every_form(place, form):
             check_equal(out.split()[-3:], ["bob", "(1", "row)"], " ".join(arguments))
 
 
+FOLDERS = {
+    "packed": ["2024-01.csv.gz", "2024-02.csv.gz", "2024-03.csv"],
+    "capitals": ["a.csv", "b.CSV"],
+    "json": ["a.json.xz", "b.json", "c.jsonl"],
+}
+
+
+@test(each=list(FOLDERS))
+def a_folder_gives_all_files_of_its_format(place, kind):
+    for name in FOLDERS[kind]:
+        pack = {"gz": gzip.compress, "xz": lzma.compress}.get(name.split(".")[-1], bytes)
+        place.write(f"in/{name}", pack(ORDERS["json" if kind == "json" else "csv"].encode()))
+    place.write("in/0-folder/a.csv", ORDERS["csv"])
+    users = 'mill.file("in"):map(function(e) return e.user end)'
+    end = place.run("repl", "-e", f'users = {users}\nsave("saved.lua")').exits(0)
+    end.says_not("left out")
+    check_equal(end.out.count(b"bob"), len(FOLDERS[kind]), "rows at the prompt")
+
+    place.write(f"in/{FOLDERS[kind][-1]}.bak", ORDERS["csv"])
+    place.write("in/notes.txt", "bob\n")
+    end = place.run("repl", "-e", users).exits(0).says("2 files are left out").says("option files")
+    check_equal(end.out.count(b"bob"), len(FOLDERS[kind]), "rows beside other files")
+    place.run("repl", "-e", 'mill.file("in", {files = "b*"})').exits(0).says_not("left out")
+    out = place.run("run", "saved.lua", "--once").exits(0).out
+    check_equal(out.count(b"bob"), len(FOLDERS[kind]), "rows of the saved script")
+
+
+@test
+def a_list_of_files_has_only_names(place):
+    place.write("in/a.csv", ORDERS["csv"])
+    for files in ("{}", "{1}", '{"a/b"}', '{""}', '{"a", b = "c"}', "true"):
+        place.run("repl", "-e", f'mill.file("in", {{files = {files}}})').exits(1).says("or a list")
+
+
+@test
+def a_packed_file_is_no_script(place):
+    place.write("only.gz", gzip.compress(b"a line\n"))
+    check(b"a line" in place.run("repl", "only.gz", "-e", "rows").exits(0).out, "no rows")
+
+
 @test
 def a_huge_file_answers_from_its_beginning(place):
     path = place.write("a.csv", "id,name\n" + "".join(f"{i},x{i}\n" for i in range(200000)))

@@ -87,9 +87,20 @@ static bool is_visible(const char *name)
     return name[0] != '.' && name[0] != '_' && !text_ends_with(name, ".tmp");
 }
 
+static bool matches_any(const char *name, const char *pattern)
+{
+    for (const char *end; (end = strstr(pattern, "//")) != NULL; pattern = end + 2) {
+        OWNED char *one = text_format("%.*s", (int)(end - pattern), pattern);
+        if (fnmatch(one, name, 0) == 0) {
+            return true;
+        }
+    }
+    return fnmatch(pattern, name, 0) == 0;
+}
+
 bool file_list_shows(const char *name, const char *pattern)
 {
-    return is_visible(name) && fnmatch(pattern, name, 0) == 0;
+    return is_visible(name) && matches_any(name, pattern);
 }
 
 static void append(struct file_list *l, struct listed_file *file, const char *name)

@@ -49,7 +49,7 @@ void file_list_deinit(struct file_list *l);
 
 /**
  * List a folder.
- * @param pattern  names, with * ? [] as in a shell
+ * @param pattern  names, with * ? [] as in a shell. Two slashes separate alternatives
  * @return 0, MILL_ENOENT when there is no such folder, MILL_EIO when it cannot be listed. Then the
  *         list is empty and the message names the folder and says what is wanted.
  */

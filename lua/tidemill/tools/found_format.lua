@@ -34,22 +34,38 @@ local function ending_of(name)
    return (ending or ""):lower(), at and name:sub(at)
 end
 
---- The format of a folder is that of its first file; others are read if they end like it.
----@param names table list of the names in the folder
+--- The format of a folder is that of its first file, and all files of that format are read. Any
+--- file can be read as text.
+---@param names table list of the names of its files
+---@return table options of file_stream
+---@return integer? how many files have another format; nil if none has
 function M.find_in_folder(folder, names)
-   local first
+   local seen = {}
    for _, name in ipairs(names) do
-      if is_seen(name) and (not first or name < first) then first = name end
+      if is_seen(name) then seen[#seen + 1] = name end
    end
-   local found = M.find(folder .. "/" .. (first or ""))
-   if found.format ~= "text" then found.files = "*" .. select(2, ending_of(first)) end
-   return found
+   table.sort(seen)
+   local found = M.find(folder .. "/" .. (seen[1] or ""))
+   if found.format == "text" then return found end
+   local patterns, has_tail, left_out = {}, {}, nil
+   for _, name in ipairs(seen) do
+      local ending, tail = ending_of(name)
+      if FORMATS[ending] ~= found.format then
+         left_out = (left_out or 0) + 1
+      elseif not has_tail[tail] then
+         has_tail[tail], patterns[#patterns + 1] = true, "*" .. tail
+      end
+   end
+   table.sort(patterns)
+   found.files = patterns[2] and patterns or patterns[1]
+   return found, left_out
 end
 
---- Whether a name is that of data, and not of a script.
+--- Whether a name is that of data, and not of a script. A script is never packed.
 function M.is_data(name)
    local ending = ending_of(name)
    return FORMATS[ending] ~= nil or ending == "txt" or ending == "log"
+      or C.mill_file_unpacked_name(name, #name) < #name
 end
 
 --- @param path string of the file; it is read if its format is CSV

@@ -73,12 +73,27 @@ end)(]]
 local Playground = {}
 Playground.__index = Playground
 
+local function look_at_folder(path, is_quiet)
+   local names = {}
+   for _, name in ipairs(engine.names(path)) do
+      if not engine.is_folder(path .. "/" .. name) then names[#names + 1] = name end
+   end
+   local found, left_out = found_format.find_in_folder(path, names)
+   if left_out and not is_quiet then
+      engine.log("warn", ("mill.file: reads only %s in %s, so %d %s left out; choose the files "
+         .. "with the option files"):format(literal.write(found.files), path, left_out,
+         left_out == 1 and "file is" or "files are"))
+   end
+   return { folder = path, options = found }
+end
+
 --- Where sources find a file or folder, and its format.
-local function look_at(path)
+---@param given table? the options of mill.file
+local function look_at(path, given)
    if type(path) ~= "string" or path == "" then
       options.fail('mill.file: write mill.file("x.csv"), not %s', options.show(path))
    elseif engine.is_folder(path) then
-      return { folder = path, options = found_format.find_in_folder(path, engine.names(path)) }
+      return look_at_folder(path, type(given) == "table" and given.files ~= nil)
    end
    local file, err = io.open(path, "rb")
    if not file then options.fail("mill.file: %s", err) end
@@ -101,7 +116,7 @@ local function add_functions(self, mill)
       return self.job:queue_stream { is_list and ... or { ... } }
    end
    function mill.file(path, given)
-      local file = look_at(path)
+      local file = look_at(path, given)
       self.files[path] = file
       local merged = {}
       for name, value in pairs(file.options) do merged[name] = value end

@@ -15,7 +15,7 @@ local TEXT_FILE_OPTIONS = {
 
 local FILE_OPTIONS = formats.schema {
    max_bytes_per_batch = formats.BYTES_MAX, max_records_per_batch = formats.RECORDS_MAX,
-   encoding = encodings.OPTION, files = { type = "string" },
+   encoding = encodings.OPTION, files = { type = "any" },
    new_files_only = TEXT_FILE_OPTIONS.new_files_only, order = TEXT_FILE_OPTIONS.order,
 }
 
@@ -23,6 +23,20 @@ local function check_folder(what, dir)
    if type(dir) ~= "string" or dir == "" then
       options.fail("%s: the folder is a string, not %s", what, options.show_path(dir))
    end
+end
+
+--- The option files as one text, for engine/source/files/file_list.h.
+local function join_patterns(given)
+   if given == nil or type(given) == "string" then return given end
+   local is_list = type(given) == "table" and given[1] ~= nil
+   for key, pattern in pairs(is_list and given or {}) do
+      is_list = is_list and type(key) == "number" and type(pattern) == "string"
+         and pattern:find("^[^/%z]+$") ~= nil
+   end
+   if not is_list then
+      options.fail('file_stream: files is a string such as "*.csv", or a list of them without "/"')
+   end
+   return table.concat(given, "//")
 end
 
 local function files(dir, checked)
@@ -49,6 +63,7 @@ end
 function M.file_stream(_, dir, given)
    check_folder("file_stream", dir)
    local checked = options.check("file_stream", FILE_OPTIONS, given)
+   checked.files = join_patterns(checked.files)
    encodings.check("file_stream", checked.encoding)
    if checked.encoding and checked.format == "msgpack" then
       options.fail("file_stream: encoding is an option of text formats, not of msgpack")
