@@ -60,7 +60,7 @@ static int describe(const char *folder, struct error *e)
     case ENOENT:
     case ENOTDIR:
     case ECONNREFUSED:
-        return error_set(e, MILL_ENOENT, "no job listens in %s", folder);
+        return error_set(e, MILL_ENOENT, "no job runs in %s", folder);
     case EAGAIN:
         return error_set(e, MILL_EDEADLINE, "the job in %s does not answer: too many clients wait",
                          folder);

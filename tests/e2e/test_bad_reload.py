@@ -57,7 +57,7 @@ def what_is_not_there_is_said(place):
         job.refuses(2, r"job\.lua: No such file")
         job.stop()
     job.check([1])
-    job.ask().exits(1).says("no job listens in .tidemill/job")
+    job.ask().exits(1).says("no job runs in .tidemill/job")
 
 
 @test
@@ -109,7 +109,7 @@ def a_job_that_ends_takes_no_script(place, how):
         job.running.wait().exits(0)
         end = asked.wait().exits(0, 1, 3)
         if end.code != 0:
-            end.says("end|no job listens")
+            end.says("end|no job runs")
         job.flow.end()
         jobs.run_once(place).exits(0)
     check_totals(place, job.check([1, 2]))

@@ -223,5 +223,5 @@ return job
     place.run("stop", "ages").exits(0)
     job.wait()
     for t in people:
-        t.type("stats()" + ENTER).shows("error: no job listens", PROMPT)
+        t.type("stats()" + ENTER).shows("error: no job runs", PROMPT)
         check_equal(t.type(CTRL_D).ends(), 0, "exit code")

@@ -145,7 +145,7 @@ static void where_no_job_listens_none_is_asked(void **state)
     struct error e = {0};
     char *folder = folder_create();
     assert_int_equal(ask(folder, NULL, 0, &e), MILL_ENOENT);
-    assert_non_null(strstr(e.message, "no job listens in"));
+    assert_non_null(strstr(e.message, "no job runs in"));
     assert_int_equal(ask("/no/such/folder", NULL, 0, &e), MILL_ENOENT);
     folder_remove(folder);
 }
