@@ -175,7 +175,7 @@ void rejects_explain_full(struct rejects *r, const struct pool *pool, uint64_t e
     error_set(e, MILL_EFAILED,
               "the dead letters in %s would exceed dead_letters_max = %" PRIu64
               "; nothing of batch %" PRIu64 " was committed. Fix the script and start again, %sor "
-                                            "raise the limit with --option dead_letters_max=SIZE",
+              "raise the limit with --option dead_letters_max=SIZE",
               r->job->data->dead_letters, r->dead_letters.max, epoch,
               r->dead_bytes > 0 ? "move the files part-* away, " : "");
     rejects_add_main(r, e);

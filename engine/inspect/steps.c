@@ -190,9 +190,8 @@ static struct slice text_of_record(struct runner *r, uint32_t source, struct mil
 {
     struct buffer text;
     buffer_init(&text, RECENT_RECORDS_BYTES + record.len + 1);
-    bool is_known = recent_records_copy_header(&r->recent, source, &text) == 0 &&
-                    record.len > text.size &&
-                    memcmp(record.ptr, text.data == NULL ? "" : text.data, text.size) == 0;
+    bool is_known = recent_records_copy_header(&r->recent, source, &text) == 0 && text.size > 0 &&
+                    record.len > text.size && memcmp(record.ptr, text.data, text.size) == 0;
     if (is_known) {
         buffer_clear(&text);
     }

@@ -24,7 +24,7 @@ RECEIVED = ("received_after_remove", "received_after_roll", "received_after_sync
 OPENING = ("store_after_create", "store_before_create", "marker_after_sync", "open_before_redo",
            "open_after_sweep")
 HANDOVER = ("handover_after_marks", "handover_after_open",
-             "handover_before_close")  # test_taking_over.py reaches them
+            "handover_before_close")  # test_taking_over.py reaches them
 
 # The first job of a failpoint is the one whose faults are tried too.
 TABLE = {

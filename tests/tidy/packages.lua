@@ -9,7 +9,7 @@ local FOLDERS = { "/usr/bin/", "/bin/", "/usr/sbin/", "/sbin/" }
 local GIVEN = { "git", "make" }
 
 -- Words in the place of a command that are none here, though a program of that name exists.
-local NO_PROGRAMS = {}
+local NO_PROGRAMS = { kcat = true } -- a line in a list of tools/setup
 
 -- What stands behind these is a command again.
 local WRAPPERS = {
@@ -185,7 +185,8 @@ local function read_closure()
       if package.essential then visit(name) end
    end
    for _, name in ipairs(GIVEN) do visit(name) end
-   for _, name in ipairs(tree_of.lines_of("tools/setup --for-all-tests --list")) do visit(name) end
+   local lists = "tools/setup --for-all-tests --list; tools/setup --for-bare --list"
+   for _, name in ipairs(tree_of.lines_of(lists)) do visit(name) end
    return closure
 end
 
