@@ -372,7 +372,7 @@ def the_input_folder_may_go_away_and_come_back(place):
     place.append("in/a", b"2\n")
     wait_until(lambda: jobs.lines_out(place) == [b"1", b"2"], "the second line is out")
     running.signal(signal.SIGTERM).wait().exits(0)
-    copy_of(place, [b"1", b"2"]).says("nothing new: 1 files")
+    copy_of(place, [b"1", b"2"]).says("nothing new: 1 file ")
 
 
 @test(sample=0)
