@@ -82,10 +82,11 @@ static void advise(struct publishing *p)
                      epoch, override);
         return;
     }
+    /* The advice has its own line, because a cause may end with a statement to copy. */
     struct error cause = *e;
     error_set(e, cause.code,
               "batch %" PRIu64
-              " cannot be published: %.*s; to give its rows up, use --skip-epoch %s",
+              " cannot be published: %.*s\nTo give its rows up, use --skip-epoch %s",
               epoch, CAUSE_BYTES_MAX, cause.message, override);
 }
 
