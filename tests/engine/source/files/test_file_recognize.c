@@ -113,6 +113,9 @@ static void what_is_assumed_is_said_once(void **state)
     struct fixture *f = *state;
     write_file(f->folder, "a", "1\n");
     write_file(f->folder, "b", "2\n");
+    /* A copy made in the same tick of the clock would have the file's time, which makes it sure. */
+    age_file(f->folder, "a", 60);
+    age_file(f->folder, "b", 30);
     epoch(f, ALL);
     for (char name[] = "a"; name[0] <= 'b'; name[0]++) {
         copy_file(f->folder, name, "new.tmp", ALL);
