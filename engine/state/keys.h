@@ -28,16 +28,20 @@
  * STATE   operator u16, key group u16, encoded key
  *         0 u16, key group u16, name: a note of a shard (state/shard_notes.h)
  *         operator u16, shard u16 + 0x4000: the position of a migration (stage/migration.h)
+ *         operator u16, shard u16 + 0x5000: up to where windows that correct their results have
+ *             expired (stage/windows/corrections.h)
+ *         the same, key as a part, time u64: a session that has given its result, by its last
+ *             record (stage/windows/kept_sessions.h)
  *         operator u16, shard u16 + 0x6000, time u64, encoded key: of running() that forgets keys,
- *             by their last record (stage/idle_keys.h)
+ *             by their last record (stage/idle_keys.h); such sessions likewise
  *         operator u16 + 0x8000, shard u16, time u64, 0x1000 u16, epoch u64, u32: keys at which a
  *             join looks at that time (stage/join_times.h)
  *         operator u16 + 0x8000, shard u16, time u64, key group u16, encoded key: map_with_state
  *             looks at the key at that time; sessions likewise; of other windows a pane's start,
  *             and the key's part of it
  *         the same with key group + 0x8000, key as a part (data/key.h), element: of windows that
- *             keep elements one by one (stage/elements.c), and of large sets of summarize{}, whose
- *             parts have a number (stage/set_parts.h)
+ *             keep elements one by one (stage/windows/elements.c), and of large sets of
+ *             summarize{}, whose parts have a number (stage/windows/set_parts.h)
  * OUTBOX  epoch u64, output u16
  * REDO    epoch u64, part u32
  * PARTS   operator u16, number u64, key group u16, encoded key: records of a join
@@ -52,8 +56,8 @@
 #include "state/store.h"
 
 /* The formats that were released (docs/internals/releases.md):
- * 1   0.1.0. Lists and sets of windows are one value for each pane and key (stage/element_old.h),
- *     and entries of top may lack a field (data/aggregate/ranked.h)
+ * 1   0.1.0. Lists and sets of windows are one value for each pane and key
+ *     (stage/windows/element_old.h), and entries of top may lack a field (data/aggregate/ranked.h)
  * 5   0.2.0. A store that began in format 1 may still have such values */
 #define STORE_FORMAT_VERSION 5
 
@@ -96,6 +100,8 @@ void store_state_header(char header[STATE_KEY_HEADER_BYTES], uint16_t operator_i
 /** Smaller values are key groups; larger ones mark shards. */
 #define STORE_MIGRATION_GROUP 0x4000u
 void store_migration_key(char key[STATE_KEY_HEADER_BYTES], uint16_t operator_id, uint32_t shard);
+
+#define STORE_KEPT_GROUP 0x5000u /**< plus the shard, in place of a key group */
 
 #define STORE_IDLE_GROUP      0x6000u
 #define IDLE_KEY_HEADER_BYTES 12

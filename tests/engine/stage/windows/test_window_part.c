@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "job_world.h"
-#include "stage/window_part.h"
+#include "stage/windows/window_part.h"
 
 static const struct graph_stage average_stage = {.combine = COMBINE_AVG};
 static const struct graph_stage function_stage = {.combine = COMBINE_LUA, .version = 2};

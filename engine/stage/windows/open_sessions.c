@@ -1,9 +1,9 @@
-#include "stage/open_sessions.h"
+#include "stage/windows/open_sessions.h"
 
 #include "script/dead_letter.h"
 #include "stage/shard.h"
 #include "stage/state_scan.h"
-#include "stage/window_part.h"
+#include "stage/windows/window_part.h"
 
 void open_sessions_init(struct open_sessions *o, const struct stage_chunk *c)
 {

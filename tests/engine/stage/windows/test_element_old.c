@@ -5,7 +5,7 @@
 
 #include "data/msgpack.h"
 #include "flow/shuffle.h"
-#include "stage/element_old.h"
+#include "stage/windows/element_old.h"
 #include "testing.h"
 
 struct seen {

@@ -1,12 +1,12 @@
-#include "stage/window_part.h"
+#include "stage/windows/window_part.h"
 
 #include "data/aggregate/summary_adopt.h"
 #include "data/cell.h"
 #include "data/msgpack.h"
 #include "flow/graph.h"
 #include "script/dead_letter.h"
-#include "stage/ranked_parts.h"
 #include "stage/shard.h"
+#include "stage/windows/ranked_parts.h"
 
 #define LOST '\xc1'
 

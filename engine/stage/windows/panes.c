@@ -1,4 +1,4 @@
-#include "stage/panes.h"
+#include "stage/windows/panes.h"
 
 #include "base/hash.h"
 #include "base/memory.h"

@@ -1,4 +1,4 @@
-#include "stage/set_parts.h"
+#include "stage/windows/set_parts.h"
 
 #include "base/check.h"
 #include "base/hash.h"

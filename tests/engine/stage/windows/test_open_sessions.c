@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "job_world.h"
-#include "stage/open_sessions.h"
 #include "stage/shard.h"
+#include "stage/windows/open_sessions.h"
 #include "state/keys.h"
 
 static const char script[] = "values:event_time(function(v) return v end)"

@@ -1,4 +1,4 @@
-#include "stage/element_old.h"
+#include "stage/windows/element_old.h"
 
 #include "data/cell.h"
 #include "data/msgpack.h"

@@ -1,4 +1,4 @@
-#include "stage/ranked_parts.h"
+#include "stage/windows/ranked_parts.h"
 
 #include <stdlib.h>
 

@@ -4,7 +4,7 @@
 #include <stdio.h>
 
 #include "job_world.h"
-#include "stage/panes.h"
+#include "stage/windows/panes.h"
 
 static void open_windows(struct job_world *j, const char *windows, const char *json)
 {

@@ -16,10 +16,10 @@
 #include "flow/graph.h"
 #include "flow/merge.h"
 #include "stage/migration.h"
-#include "stage/open_sessions.h"
 #include "stage/shard.h"
 #include "stage/state_lookup.h"
-#include "stage/window_part.h"
+#include "stage/windows/open_sessions.h"
+#include "stage/windows/window_part.h"
 #include "state/keys.h"
 
 #define DUE_BYTES_MAX ((size_t)(4 * MIB)) /* in memory; more goes to disk */
