@@ -149,6 +149,21 @@ static int64_t least_of(const struct times *t, const struct stage_task *task,
     return least;
 }
 
+/* The same of what records alone have earned. */
+static int64_t least_earned(const struct times *t, const struct stage_task *task,
+                            enum stage_watermark which)
+{
+    const struct graph_stage *s = &t->job->graph->stages[task->stage];
+    int64_t least = least_of(t, task, which);
+    for (uint32_t i = 0; i < s->event_count && t->exchange == NULL; i++) {
+        const struct watermark *w = &t->marks[s->events[i]];
+        int64_t ms = which == STAGE_WATERMARK_NEXT ? w->next_earned_ms : w->earned_ms;
+        ms = lower(ms, s->behind_ms);
+        least = ms < least ? ms : least;
+    }
+    return least;
+}
+
 int64_t times_in_force(const struct times *t, uint32_t stage)
 {
     return least_of(t, &(struct stage_task){.stage = stage}, STAGE_WATERMARK_LATENESS);
@@ -162,11 +177,14 @@ void times_begin(struct times *t, const struct epoch *epoch, struct host_epoch *
     }
     for (uint32_t i = 0; i < g->stage_count; i++) {
         t->before_ms[i] = times_in_force(t, i);
+        t->earned_ms[i] =
+            least_earned(t, &(struct stage_task){.stage = i}, STAGE_WATERMARK_LATENESS);
     }
     t->is_advanced = false;
     t->closes_all = false;
     t->batch = (struct batch_times){.previous_ms = epoch->previous_ms, .time_ms = epoch->time_ms};
     of->watermarks = t->before_ms;
+    of->earned = t->earned_ms;
 }
 
 struct found {
@@ -272,6 +290,8 @@ void times_fill_task(const struct times *t, struct stage_task *task)
 {
     const struct graph_stage *s = &t->job->graph->stages[task->stage];
     task->batch = t->batch;
+    task->earned_before_ms = least_earned(t, task, STAGE_WATERMARK_BEFORE);
+    task->earned_ms = least_earned(t, task, STAGE_WATERMARK_NEXT);
     task->is_due = times_is_due(t, s->every_ms);
     task->is_partial =
         s->input_every_ms > 0 && batch_window_is_partial(&t->batch, s->input_every_ms);

@@ -26,6 +26,7 @@ struct times {
     uint16_t numbers[LIMIT_EVENT_TIMES_MAX]; /**< in the store */
     uint32_t count;
     int64_t before_ms[LIMIT_STAGES_MAX]; /**< by stage: in force */
+    int64_t earned_ms[LIMIT_STAGES_MAX]; /**< the same, by records alone */
     int64_t sizes_ms; /**< of all windows: how much later than its records a result's time can be */
     int64_t gone_ms;  /**< the largest time of event times that were removed from the script */
     bool is_advanced; /**< in this run of the epoch */

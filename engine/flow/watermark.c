@@ -6,13 +6,14 @@
 #include "base/memory.h"
 #include "flow/share.h"
 
-#define RECORD_VERSION 1
+#define RECORD_VERSION 2
 
 void watermark_init(struct watermark *w, const struct watermark_options *options)
 {
     *w = (struct watermark){
         .options = *options,
         .now_ms = WATERMARK_NONE,
+        .earned_ms = WATERMARK_NONE,
         .largest_ms = WATERMARK_NONE,
     };
     watermark_abandon(w);
@@ -158,13 +159,9 @@ void watermark_advance(struct watermark *w, int64_t elapsed_ms)
     }
     int64_t seen_ms = WATERMARK_NONE;
     bool some_count = least(w, &seen_ms);
-    w->next_ms = w->now_ms;
+    w->next_earned_ms = larger(w->earned_ms, behind(w, some_count ? seen_ms : w->next_largest_ms));
     w->next_runs_alone = !some_count && !w->options.once && w->next_largest_ms != WATERMARK_NONE;
-    if (some_count) {
-        w->next_ms = larger(w->now_ms, behind(w, seen_ms));
-        return;
-    }
-    w->next_ms = larger(w->now_ms, behind(w, w->next_largest_ms));
+    w->next_ms = larger(w->now_ms, w->next_earned_ms);
     if (w->next_runs_alone && w->runs_alone) {
         w->next_ms = larger(w->next_ms, w->now_ms + elapsed_ms);
     }
@@ -210,6 +207,7 @@ void watermark_abandon(struct watermark *w)
         p->was_found = false;
     }
     w->next_ms = w->now_ms;
+    w->next_earned_ms = w->earned_ms;
     w->next_largest_ms = w->largest_ms;
     w->next_runs_alone = w->runs_alone;
 }
@@ -229,6 +227,7 @@ void watermark_committed(struct watermark *w, bool is_stored)
     }
     w->count = kept;
     w->now_ms = w->next_ms;
+    w->earned_ms = w->next_earned_ms;
     w->largest_ms = w->next_largest_ms;
     w->runs_alone = w->next_runs_alone;
     watermark_abandon(w);
@@ -271,17 +270,20 @@ int watermark_encode(const struct watermark *w, struct buffer *into)
     int rc = bytes_add_u8(into, RECORD_VERSION);
     rc = rc == 0 ? bytes_add_u64(into, (uint64_t)w->next_ms) : rc;
     rc = rc == 0 ? bytes_add_u64(into, (uint64_t)w->next_largest_ms) : rc;
-    return rc == 0 ? bytes_add_u8(into, w->next_runs_alone ? 1 : 0) : rc;
+    rc = rc == 0 ? bytes_add_u8(into, w->next_runs_alone ? 1 : 0) : rc;
+    return rc == 0 ? bytes_add_u64(into, (uint64_t)w->next_earned_ms) : rc;
 }
 
 int watermark_decode(struct watermark *w, struct slice bytes, struct error *e)
 {
     struct reader in;
     reader_init(&in, bytes.data, bytes.size);
-    bool known = reader_u8(&in) == RECORD_VERSION;
+    uint8_t version = reader_u8(&in);
+    bool known = version == 1 || version == RECORD_VERSION;
     w->now_ms = (int64_t)reader_u64(&in);
     w->largest_ms = (int64_t)reader_u64(&in);
     w->runs_alone = reader_u8(&in) != 0;
+    w->earned_ms = version == 1 ? w->now_ms : (int64_t)reader_u64(&in);
     watermark_abandon(w);
     bool good = known && !in.failed && reader_left(&in) == 0;
     return good ? 0 : error_set(e, MILL_ECORRUPT, "the record of a watermark is damaged");

@@ -56,6 +56,7 @@ struct watermark_partition {
 struct watermark {
     struct watermark_options options;
     int64_t now_ms;     /**< in force: of the newest committed epoch; WATERMARK_NONE */
+    int64_t earned_ms;  /**< as far as records alone have brought it; WATERMARK_NONE */
     int64_t largest_ms; /**< seen by any partition, ever; WATERMARK_NONE */
     bool runs_alone;    /**< none counted: it goes with the clock */
     struct watermark_partition *partitions; /**< by source, partition */
@@ -64,6 +65,7 @@ struct watermark {
 
     /* Of the running epoch. */
     int64_t next_ms; /**< what the epoch's windows close by; valid after watermark_advance */
+    int64_t next_earned_ms;
     int64_t next_largest_ms;
     bool next_runs_alone;
 };

@@ -93,6 +93,7 @@ struct host_epoch {
     const struct host_skip *skips; /**< borrowed until the epoch ends */
     uint32_t skip_count;
     const int64_t *watermarks; /**< by stage, in force; borrowed like skips; NULL: none */
+    const int64_t *earned;     /**< likewise, by records alone: stage_task.earned_before_ms */
     int64_t latest_ms;         /**< later event times are errors; WATERMARK_END: none is */
     bool is_trial;             /**< the script's first epoch: an error in `migrate` ends it */
     struct rows_outlet *const *outlets; /**< by output; borrowed like skips; NULL: none */

@@ -75,6 +75,11 @@ struct stage_task {
     int64_t stored_until_ms; /**< no pane that begins later is in the store */
     int64_t idle_ms; /**< running() forgets keys by this time: the clock's or, by event time, the
                           watermark before the epoch */
+
+    /* Of stages with event time; not scaled. */
+    int64_t earned_before_ms; /**< as far as records alone had brought the watermark, without the
+                                   clock and the end of the input; WATERMARK_NONE */
+    int64_t earned_ms;        /**< the same after the epoch; never WATERMARK_END */
 };
 
 struct stage_chunk;

@@ -111,6 +111,7 @@ static void when_none_counts_it_goes_with_the_clock(void **state)
     }
     watermark_found(&w, 1, 1, PARTITION_ENDED); /* the engine was down, or held it back */
     assert_int_equal(end_epoch(&w, 0), 115);
+    assert_int_equal(w.earned_ms, 95);
     watermark_deinit(&w);
 }
 
@@ -181,6 +182,7 @@ static void the_end_of_the_input_closes_what_is_open(void **state)
     watermark_close(&w, 90);
     watermark_committed(&w, true);
     assert_int_equal(w.now_ms, 110);
+    assert_int_equal(w.earned_ms, 100);
     watermark_deinit(&w);
 }
 
@@ -265,6 +267,7 @@ static void it_reads_back_as_it_was(void **state)
         watermark_partition_decode(&back, 1, 7, (struct slice){partition, sizeof partition}, &e),
         0);
     assert_int_equal(back.now_ms, w.now_ms);
+    assert_int_equal(back.earned_ms, 95);
     assert_int_equal(back.largest_ms, w.largest_ms);
     assert_int_equal(back.partitions[0].seen_ms, 100);
     assert_int_equal(watermark_decode(&back, (struct slice){b.data, b.size - 1}, &e),
