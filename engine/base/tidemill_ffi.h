@@ -80,7 +80,8 @@ struct mill_group {
     uint32_t changed; /* bits: GROUP_CHANGED and those after it, in base/ffi.h */
     uint32_t head;    /* map_with_state has a group for each record: the first of its key */
     uint32_t ordinal; /* of the record among those of its key in the epoch */
-    uint32_t left;    /* of its values: how many came by the stage's first input */
+    uint32_t left;    /* of its values: how many came by the stage's first input;
+                         of a window: enum window_result */
     uint32_t reserved;
     struct mill_cell state; /* in: what is stored (EMPTY: nothing) */
     struct mill_cell after; /* out: what to store */
@@ -158,6 +159,7 @@ struct mill_counter {
     uint64_t dead;
     uint64_t skipped;
     uint64_t late; /* behind the watermark: part of what arrived, and not of what is counted */
+    uint64_t corrections; /* of a stage's results: those that replace or withdraw an earlier one */
 };
 
 /* One event_time(). */
@@ -437,7 +439,7 @@ void mill_state_number(struct mill_group *g, double v);
  * @return 0, or a negative error code */
 int mill_state_packed(struct mill_group *g, struct arena *arena, const struct buffer *value);
 
-/* What was made of a group's parts is too large to be kept: stage/window_part.h. */
+/* What was made of a group's parts is too large to be kept: stage/windows/window_part.h. */
 void mill_state_lose(struct mill_group *g);
 
 /* Group i has the key of the one before it: its state is what that one left. */

@@ -163,7 +163,8 @@ struct graph_stage {
     bool is_by_batch; /**< they cover batches; else event time */
     bool is_endless;  /**< there is one, and it never closes. `events` only tell the age of keys */
     struct window_shape window;
-    const char *zone; /**< time zone of days, weeks or months; NULL: none */
+    int64_t correct_ms; /**< late records correct a result for so long; 0: they do not */
+    const char *zone;   /**< time zone of days, weeks or months; NULL: none */
     enum calendar_unit unit;
 };
 

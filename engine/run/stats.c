@@ -143,7 +143,8 @@ static void pack_operator(const struct stats *s, const struct job *job, const st
     const struct graph_operator *o = &g->operators[id];
     const struct identity *state = find_state(job, id);
     struct mill_counter lost = accounting_lost(g, c, id);
-    mill_pack_map(b, state == NULL ? 10 : 11);
+    bool corrects = o->role == ROLE_STAGE && g->stages[graph_stage_of(g, id)].correct_ms > 0;
+    mill_pack_map(b, 10u + (state != NULL) + corrects);
     pack_text(b, "operator", o->label);
     pack_text(b, "name", o->name == NULL ? "" : o->name);
     pack_number(b, "in", (double)c->in[id]);
@@ -152,6 +153,9 @@ static void pack_operator(const struct stats *s, const struct job *job, const st
     pack_number(b, "dead", (double)lost.dead);
     pack_number(b, "skipped", (double)lost.skipped);
     pack_number(b, "late", (double)lost.late);
+    if (corrects) {
+        pack_number(b, "corrections", (double)lost.corrections);
+    }
     pack_code(s, id, b);
     if (state != NULL) {
         pack_state(job, state, b);

@@ -322,6 +322,9 @@ static void read_window(lua_State *L, struct arena *arena, struct graph_stage *s
             window_shape(kind, (int64_t)get_number(L, "size"), (int64_t)get_number(L, "slide"));
         s->is_by_batch = get_boolean(L, "is_by_batch");
         s->is_endless = get_boolean(L, "is_endless");
+        lua_getfield(L, -1, "correct_for");
+        s->correct_ms = (int64_t)lua_tonumber(L, -1);
+        lua_pop(L, 1);
         s->zone = get_text(L, "zone", arena);
         if (s->zone != NULL) {
             s->unit = (enum calendar_unit)get_enum(L, "unit", unit_words);

@@ -43,6 +43,8 @@ static const struct metric of_operator[] = {
     {"tidemill_operator_skipped_records_total", "skipped", "Failed records that it skipped.",
      AS_IS},
     {"tidemill_operator_late_records_total", "late", "Records that came too late for it.", AS_IS},
+    {"tidemill_operator_corrections_total", "corrections",
+     "Results that late records replaced or withdrew.", AS_IS},
     {"tidemill_state_keys", "state.keys", "Keys with a state; estimated if many.", AS_IS},
     {"tidemill_state_bytes", "state.bytes", "Size of the state before compression.", AS_IS},
     {0},

@@ -43,6 +43,15 @@ local function operator_rows(operators)
    return rows
 end
 
+local function print_corrections(operators)
+   for _, o in ipairs(operators) do
+      if o.corrections then
+         printing.line(("%s: %s corrected"):format(o.operator,
+            o.corrections == 1 and "1 result" or count(o.corrections) .. " results"))
+      end
+   end
+end
+
 --- Why loops are not compiled, each reason once.
 local function print_reasons(operators)
    local seen = {}
@@ -111,6 +120,7 @@ local function print_stats(answer)
    for _, e in ipairs(answer.event_times) do print_event_time(e) end
    io.stdout:write("\n")
    printing.columns(operator_rows(answer.operators))
+   print_corrections(answer.operators)
    print_reasons(answer.operators)
    if #answer.loops > 0 then
       io.stdout:write("\n")

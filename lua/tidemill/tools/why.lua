@@ -93,6 +93,9 @@ local function explain_operator(o, stats)
       if o[name] > 0 then parts[#parts + 1] = count(o[name]) .. " " .. LOST[name] end
    end
    if o.out > 0 then parts[#parts + 1] = count(o.out) .. " went on" end
+   if (o.corrections or 0) > 0 then
+      parts[#parts + 1] = count(o.corrections) .. " of them corrected an earlier result"
+   end
    printing.line(("%s: %s"):format(o.operator, table.concat(parts, ", ")))
    for _, loop in ipairs(stats.loops) do
       for _, step in ipairs(loop.steps) do
