@@ -156,6 +156,7 @@ struct graph_stage {
     uint32_t *events;       /**< indexes of the event times that it goes by, also for timers */
     uint32_t event_count;
     int64_t behind_ms;    /**< watermark delay caused by upstream outer joins */
+    bool ignores_clock;   /**< its ends give no row, so only records bring them about */
     bool ends_with_input; /**< its timers are due when the input ends with --once */
 
     /* Windows. */
@@ -174,13 +175,24 @@ static inline bool graph_stage_has_ends(const struct graph_stage *s)
     return s->has_windows && s->event_count > 0 && !s->is_endless;
 }
 
+static inline bool graph_stage_goes_by(const struct graph_stage *s, uint32_t event)
+{
+    for (uint32_t i = 0; i < s->event_count; i++) {
+        if (s->events[i] == event) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /** An event_time(): the operator that gives records their time, and its watermark's rule. */
 struct graph_event {
     uint32_t operator_id;
     int64_t max_delay_ms;
-    int64_t idle_ms;
+    int64_t idle_ms; /**< or WATERMARK_NEVER */
     int64_t max_ahead_ms;
-    uint32_t *sources; /**< indexes: whose partitions it sees */
+    int64_t max_jump_ms; /**< 0: none */
+    uint32_t *sources;   /**< indexes: whose partitions it sees */
     uint32_t source_count;
 };
 

@@ -309,6 +309,7 @@ static void read_event(lua_State *L, struct arena *arena, void *element)
     ev->max_delay_ms = (int64_t)get_number(L, "max_delay");
     ev->idle_ms = (int64_t)get_number(L, "idle");
     ev->max_ahead_ms = (int64_t)get_number(L, "max_ahead");
+    ev->max_jump_ms = get_boolean(L, "max_jump") ? (int64_t)get_number(L, "max_jump") : 0;
     ev->sources = read_indexes(L, "sources", arena, &ev->source_count);
 }
 
@@ -368,6 +369,7 @@ static void read_stage(lua_State *L, struct arena *arena, void *element)
     s->has_state = get_boolean(L, "has_state");
     s->has_table = get_boolean(L, "has_table");
     s->has_seal = get_boolean(L, "has_seal");
+    s->ignores_clock = get_boolean(L, "ignores_clock");
     s->is_local = get_boolean(L, "is_local");
     s->detail = get_text(L, "detail", arena);
     s->spread = (enum spread)get_enum(L, "spread", spread_words);
