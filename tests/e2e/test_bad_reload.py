@@ -150,8 +150,10 @@ def a_script_waits_for_space_on_a_full_disk(place):
     body = STATES + "\nlines:map(function(line) return line:rep(50) end):to_stdout()"
     with test_space.small_disk(place / "disk", 24) as disk:
         with Live(place, body, words=["--data", "disk/data"]) as job:
-            test_space.fill(disk)
-            job.running.wait_for_text("waiting for space")
+            def is_full():  # the job frees what it has published
+                test_space.fill(disk)
+                return "waiting for space" in job.running.err()
+            job.wait(is_full, "a full disk")
             job.save()
             asked = place.start("reload", *job.name)
             time.sleep(1)

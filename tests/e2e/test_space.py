@@ -30,7 +30,7 @@ def small_disk(folder, mebibytes):
 
 def fill(folder, keep=0):
     """Leave `keep` bytes."""
-    with open(folder / "filler", "wb", buffering=0) as file:
+    with open(folder / "filler", "ab", buffering=0) as file:
         space = os.statvfs(folder)
         left = space.f_bavail * space.f_frsize - keep
         with contextlib.suppress(OSError):
