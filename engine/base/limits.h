@@ -23,6 +23,12 @@
 #define LIMIT_HEADER_BYTES          MIB         /* of the first line of a CSV file */
 #define LIMIT_TEXT_PADDING          64          /* that may be read behind a text, of any content */
 
+/* Timers of a key of map_with_state; beyond each, wake_at raises an error */
+#define LIMIT_TIMERS_MAX       65536
+#define LIMIT_TIMER_NAME_BYTES 257      /* encoded: a string of 256 */
+#define LIMIT_TIMER_STALLS     1000     /* in a row, each set by the one before to no later time */
+#define LIMIT_TIMER_CALLS      10000000 /* in an epoch, without a record between them */
+
 /* Dictionary of words: what keeps a word's Lua string and its place in the table */
 #define LIMIT_DICTIONARY_ENTRIES_MAX (256 * 1024)
 #define LIMIT_DICTIONARY_BYTES_MAX   (16 * MIB)

@@ -76,17 +76,46 @@ struct mill_group {
     const char *key;  /* encoded, data/key.h */
     uint32_t key_len; /* bytes */
     uint32_t first;   /* index of its first value in mill_input.cells */
-    uint32_t count;   /* of its values; map_with_state: 1, or 0 when the key times out */
+    uint32_t count;   /* of its values; map_with_state: 1, or 0 for a timer or timeout */
     uint32_t changed; /* bits: GROUP_CHANGED and those after it, in base/ffi.h */
-    uint32_t head;    /* map_with_state has a group for each record: the first of its key */
-    uint32_t ordinal; /* of the record among those of its key in the epoch */
+    uint32_t head;    /* map_with_state has a group for each call: the first of its key */
+    uint32_t ordinal; /* of the call among those of its key in the epoch */
     uint32_t left;    /* of its values: how many came by the stage's first input;
                          of a window: enum window_result */
     uint32_t reserved;
     struct mill_cell state; /* in: what is stored (EMPTY: nothing) */
     struct mill_cell after; /* out: what to store */
-    double start_ms;        /* of a window; map_with_state: the key's timer before, or 0... */
-    double end_ms;          /* ...and after the record */
+    double start_ms;        /* of a window */
+    double end_ms;
+};
+
+enum mill_call_kind {
+    MILL_CALL_RECORD = 0,
+    MILL_CALL_TIMER = 1,
+    MILL_CALL_TIMEOUT = 2,
+    MILL_CALL_MIGRATION = 3 /* only the form of the key's state changes; no function gets it */
+};
+
+enum mill_call_outcome {
+    MILL_CALL_FAILED = 0, /* or it still runs */
+    MILL_CALL_LEFT_STATE = 1,
+    MILL_CALL_LEFT_NONE = 2
+};
+
+/* The running call of map_with_state: stage/with_state/calls.h. */
+struct mill_call {
+    void *calls;     /* NULL: no stage runs */
+    const char *key; /* the encoded name of its timer; the fields are named as in a group */
+    uint32_t key_len;
+    uint32_t kind;        /* enum mill_call_kind */
+    uint32_t outcome;     /* out: enum mill_call_outcome */
+    uint32_t input;       /* of the stage, by which its record came */
+    uint32_t timer_count; /* of its key */
+    bool has_next;        /* another call of its key follows, if this one leaves a state */
+    double time_ms;       /* join_latest raises it to the watermark that its results need */
+    double woke_ms;       /* for which its timer was set */
+    double timer_ms;      /* the key's timer without a name; 0: it has none */
+    double due_ms;        /* timers up to this time are due */
 };
 
 /* The records of one call. Which fields count depends on the segment's input kind. */
@@ -96,7 +125,7 @@ struct mill_input {
     const char *base;               /* text that the words' offsets count from */
     struct mill_group *groups;      /* "groups": keys after a shuffle */
     const struct mill_cell *cells;  /* "cells": values; also the values of groups */
-    double due_ms;                  /* map_with_state: timers up to this time are due */
+    struct mill_call call;          /* "groups" of map_with_state */
     uint32_t lines_ahead;           /* of the chunk in its block, for messages */
     uint32_t reserved;
 };
@@ -159,7 +188,8 @@ struct mill_counter {
     uint64_t dead;
     uint64_t skipped;
     uint64_t late; /* behind the watermark: part of what arrived, and not of what is counted */
-    uint64_t corrections; /* of a stage's results: those that replace or withdraw an earlier one */
+    uint64_t out_of_order; /* records that map_with_state got after a later one of their key */
+    uint64_t corrections;  /* of a stage's results: those that replace or withdraw an earlier one */
 };
 
 /* One event_time(). */
@@ -446,6 +476,23 @@ void mill_state_lose(struct mill_group *g);
 void mill_state_follow(struct mill_group *groups, uint32_t i);
 /* What was made of a group's state is the same state in its present form. */
 void mill_state_renew(struct mill_group *g);
+
+/* --- the calls of map_with_state --- */
+enum mill_wake {
+    MILL_WAKE_SET = 0,
+    MILL_WAKE_NO_CALL = 1,
+    MILL_WAKE_LONG_NAME = 2,
+    MILL_WAKE_TOO_MANY = 3,
+    MILL_WAKE_STALLS = 4,
+    MILL_WAKE_TOO_OFTEN = 5
+};
+/* Make the next call group i, or go back to call i. @return false: there are no more */
+bool mill_call_next(struct mill_call *shared, uint32_t i);
+/* Set a timer of the running call's key. @param time_ms  0 cancels it  @param name  an encoded key,
+ * or NULL. @return enum mill_wake */
+uint32_t mill_call_wake(struct mill_call *shared, double time_ms, const struct buffer *name);
+/* Begin a record that comes to the stage with its time. Msgpack follows. */
+void mill_timed_begin(struct buffer *value, double time_ms, uint32_t input);
 
 /* --- side tables: format/side.h --- */
 /* What mill.table gives a script: the number of a table. */

@@ -54,7 +54,7 @@ int driver_prepare(struct driver *d, struct job *job, const struct clock *clock,
         .clock = *clock,
         .input = {.job = job, .wakeup = {callbacks->notify, callbacks->context}},
         .stages = {job, &d->pool, &d->commit.times, &d->commit.delta, {0}, {0}},
-        .epoch = {.phase = EPOCH_DONE, .stage_count = 2 * job->graph->stage_count},
+        .epoch = {.phase = EPOCH_DONE, .stage_count = STAGES_STEPS * job->graph->stage_count},
     };
     struct host_options options = job_host_options(job);
     options.dead_letters = job->options.capture ? NULL : &d->commit.rejects.dead_letters;
@@ -280,6 +280,11 @@ static int is_needed(const struct driver *d, struct error *e)
 {
     if (job_has_hidden_rows(d->job) || d->job->changes.is_decided ||
         input_wants_commit(&d->input)) {
+        return 1;
+    }
+    /* The clock of --once stands still, so once is enough. A virtual one moves only by batches. */
+    if (d->epochs_run == 0 && !d->job->options.virtual_clock &&
+        stages_have_expired(&d->stages, d->epoch.clock_ms)) {
         return 1;
     }
     return d->job->options.keep_open ? 0 : stages_have_windows(&d->stages, e);

@@ -32,6 +32,10 @@ static int run(struct pool_worker *w, struct task *t)
     case TASK_BLOCK:
         return block_run(w->host, &t->block, &t->done, &t->error);
     case TASK_SEAL:
+        if (t->stage.is_second_pass) {
+            host_seal_second_pass(w->host, t->stage.stage);
+            return 0;
+        }
         return host_seal_stage(w->host, t->stage.stage, &t->error);
     case TASK_SHARD:
         return stage_run(w->host, &t->stage, &t->error);

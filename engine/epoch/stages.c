@@ -72,11 +72,12 @@ static struct stage_migration migration_of(struct stages *s, const struct stage_
 /* --- running --- */
 
 /* seal and run return how many tasks they have posted. */
-static uint32_t seal(struct stages *s, uint32_t stage)
+static uint32_t seal(struct stages *s, uint32_t stage, bool is_second_pass)
 {
     for (uint32_t w = 0; w < s->pool->worker_count; w++) {
         struct task *t = pool_task(TASK_SEAL);
         t->stage.stage = stage;
+        t->stage.is_second_pass = is_second_pass;
         pool_pin(s->pool, w, t);
     }
     return s->pool->worker_count;
@@ -144,10 +145,49 @@ static uint32_t run(struct stages *s, uint32_t stage, int64_t clock_ms)
     return count;
 }
 
+/* The watermark of the stage's second pass; WATERMARK_NONE: there is none. */
+static int64_t second_pass_until(const struct stages *s, uint32_t stage)
+{
+    struct host *hosts[LIMIT_WORKERS_MAX];
+    uint32_t count = pool_hosts(s->pool, hosts);
+    int64_t until_ms = WATERMARK_NONE;
+    for (uint32_t w = 0; w < count; w++) {
+        int64_t wanted_ms = hosts[w]->stages[stage].second_pass.until_ms;
+        until_ms = wanted_ms > until_ms ? wanted_ms : until_ms;
+    }
+    return until_ms;
+}
+
+static uint32_t run_second_pass(struct stages *s, uint32_t stage, int64_t clock_ms)
+{
+    struct host *hosts[LIMIT_WORKERS_MAX];
+    struct stage_task common = task_of(s, stage, clock_ms);
+    common.worker_count = pool_hosts(s->pool, hosts);
+    for (uint32_t w = 0; w < common.worker_count; w++) {
+        s->shuffles[w] = &hosts[w]->stages[stage].second_pass.shuffle;
+    }
+    common.shuffles = s->shuffles;
+    common.delta = s->delta;
+    common.is_second_pass = true;
+    common.watermark_ms = second_pass_until(s, stage);
+    for (common.shard = 0; common.shard < SHARD_COUNT; common.shard++) {
+        struct task *t = pool_task(TASK_SHARD);
+        t->stage = common;
+        pool_post(s->pool, t);
+    }
+    return SHARD_COUNT;
+}
+
 void stages_post(struct stages *s, struct epoch *epoch)
 {
-    uint32_t stage = epoch->stage / 2;
-    uint32_t count = epoch->stage % 2 == 0 ? seal(s, stage) : run(s, stage, epoch->clock_ms);
+    uint32_t stage = epoch->stage / STAGES_STEPS;
+    bool is_seal = epoch->stage % 2 == 0;
+    uint32_t count = 0;
+    if (epoch->stage % STAGES_STEPS < 2) {
+        count = is_seal ? seal(s, stage, false) : run(s, stage, epoch->clock_ms);
+    } else if (second_pass_until(s, stage) != WATERMARK_NONE) {
+        count = is_seal ? seal(s, stage, true) : run_second_pass(s, stage, epoch->clock_ms);
+    }
     epoch_stage_posted(epoch, count);
 }
 
@@ -196,11 +236,41 @@ static int has_entries(const struct stages *s, uint32_t stage, struct error *e)
                          (struct slice){to, sizeof to}, e);
 }
 
+bool stages_have_expired(const struct stages *s, int64_t clock_ms)
+{
+    bool has_expired = false;
+    for (uint32_t i = 0; i < s->job->graph->stage_count && !has_expired; i++) {
+        const struct graph_stage *g = &s->job->graph->stages[i];
+        struct stage_task t = task_of(s, i, clock_ms);
+        has_expired = stage_ops_of(g)->has_expired != NULL && stage_ops_of(g)->has_expired(g, &t);
+    }
+    return has_expired;
+}
+
+uint64_t stages_count_held(const struct stages *s)
+{
+    uint64_t count = 0;
+    for (uint32_t i = 0; i < s->job->graph->stage_count; i++) {
+        const struct stage_ops *ops = stage_ops_of(&s->job->graph->stages[i]);
+        struct stage_task t = task_of(s, i, 0);
+        count += ops->count_held == NULL ? 0 : ops->count_held(t.store, t.operator_number).records;
+    }
+    return count;
+}
+
+static bool waits_for_end(const struct stages *s, uint32_t stage)
+{
+    const struct stage_ops *ops = stage_ops_of(&s->job->graph->stages[stage]);
+    struct stage_task t = task_of(s, stage, 0);
+    return ops->waits_for_end != NULL && ops->waits_for_end(&t);
+}
+
 int stages_have_windows(const struct stages *s, struct error *e)
 {
     int rc = 0;
     for (uint32_t i = 0; i < s->job->graph->stage_count && rc == 0; i++) {
-        rc = graph_stage_has_ends(&s->job->graph->stages[i]) ? has_entries(s, i, e) : 0;
+        rc = graph_stage_has_ends(&s->job->graph->stages[i]) ? has_entries(s, i, e)
+                                                             : waits_for_end(s, i);
     }
     return rc;
 }

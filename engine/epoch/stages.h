@@ -2,7 +2,7 @@
  * The stages of a running epoch: their tasks for the workers, and queries that do not run them.
  *
  * A stage runs in two steps: every worker seals its own part, then free workers take one shard of
- * keys after the other.
+ * keys after the other. When the input ends, a stage may ask for both steps once more.
  *
  * Owner: the coordinator.
  */
@@ -31,12 +31,18 @@ struct stages {
     struct exchange *exchange; /**< borrowed; NULL: the job runs alone */
 };
 
-/** Post the tasks of the next step. epoch.stage counts two steps for each stage. */
+#define STAGES_STEPS 4 /* of each stage */
+/** Post the tasks of the next step, which epoch.stage counts. */
 void stages_post(struct stages *s, struct epoch *epoch);
 
 /** Whether an epoch without records gives no stage anything to do. */
 bool stages_rest(struct stages *s, int64_t clock_ms);
-/** Whether windows are open in the store. @return 1, 0, MILL_EIO, MILL_ECORRUPT */
+/** Whether timeouts or timers are due by the clock. */
+bool stages_have_expired(const struct stages *s, int64_t clock_ms);
+/** How many records wait for a watermark, of all stages. For messages. */
+uint64_t stages_count_held(const struct stages *s);
+/** Whether windows, held records or timers wait in the store for the end of the input.
+ *  @return 1, 0, MILL_EIO, MILL_ECORRUPT */
 int stages_have_windows(const struct stages *s, struct error *e);
 /** How many windows of keys are open, of all stages. For messages. */
 uint64_t stages_count_windows(const struct stages *s);

@@ -307,6 +307,11 @@ void times_fill_task(const struct times *t, struct stage_task *task)
                                  ? WATERMARK_END
                                  : least_of(t, task, STAGE_WATERMARK_NEXT);
         task->stored_until_ms = WATERMARK_END;
+        task->largest_ms = least_of(t, task, STAGE_WATERMARK_NEXT);
+        for (uint32_t i = 0; i < s->event_count; i++) {
+            int64_t seen_ms = t->marks[s->events[i]].next_largest_ms;
+            task->largest_ms = seen_ms > task->largest_ms ? seen_ms : task->largest_ms;
+        }
     }
     if (s->is_endless) {
         task->watermark_ms = WATERMARK_NONE; /* the window never closes */

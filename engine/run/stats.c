@@ -8,6 +8,7 @@
 #include "data/pack.h"
 #include "flow/accounting.h"
 #include "source/source_report.h"
+#include "stage/stage.h"
 #include "state/state_size.h"
 
 #define PARTITIONS_MAX   20 /* of a source, or an event time, that are shown */
@@ -108,7 +109,8 @@ static const struct identity *find_state(const struct job *job, uint32_t id)
     return NULL;
 }
 
-static void pack_state(const struct job *job, const struct identity *state, struct buffer *b)
+static void pack_state(const struct job *job, const struct identity *state, uint64_t held_bytes,
+                       struct buffer *b)
 {
     static const char *const kinds[] = {
         [SIZE_EXACT] = "exact", [SIZE_ESTIMATED] = "estimated", [SIZE_AT_LEAST] = "at least"};
@@ -120,7 +122,7 @@ static void pack_state(const struct job *job, const struct identity *state, stru
     pack_name(b, "state");
     mill_pack_map(b, 3);
     pack_number(b, "keys", floor(size.entries));
-    pack_number(b, "bytes", floor(size.bytes));
+    pack_number(b, "bytes", floor(size.bytes) + (double)held_bytes);
     pack_text(b, "is", kinds[size.kind]);
 }
 
@@ -144,7 +146,11 @@ static void pack_operator(const struct stats *s, const struct job *job, const st
     const struct identity *state = find_state(job, id);
     struct mill_counter lost = accounting_lost(g, c, id);
     bool corrects = o->role == ROLE_STAGE && g->stages[graph_stage_of(g, id)].correct_ms > 0;
-    mill_pack_map(b, 10u + (state != NULL) + corrects);
+    const struct stage_ops *ops = state == NULL ? NULL : stage_ops_of(&g->stages[state->index]);
+    bool holds = ops != NULL && ops->count_held != NULL;
+    struct stage_held held =
+        holds ? ops->count_held(job->data->store, state->number) : (struct stage_held){0};
+    mill_pack_map(b, 10u + (state != NULL) + corrects + 2u * holds);
     pack_text(b, "operator", o->label);
     pack_text(b, "name", o->name == NULL ? "" : o->name);
     pack_number(b, "in", (double)c->in[id]);
@@ -156,9 +162,13 @@ static void pack_operator(const struct stats *s, const struct job *job, const st
     if (corrects) {
         pack_number(b, "corrections", (double)lost.corrections);
     }
+    if (holds) {
+        pack_number(b, "held", (double)held.records);
+        pack_number(b, "out_of_order", (double)lost.out_of_order);
+    }
     pack_code(s, id, b);
     if (state != NULL) {
-        pack_state(job, state, b);
+        pack_state(job, state, held.bytes, b);
     }
 }
 

@@ -228,7 +228,13 @@ static void status_open_windows(struct runner *r)
 {
     uint64_t count = stages_count_windows(&r->now->driver.stages);
     if (count > 0) {
-        log_info("%" PRIu64 " windows are open, and are left to the next run", count);
+        log_info("%" PRIu64 " %s left to the next run", count,
+                 count == 1 ? "window is open, and is" : "windows are open, and are");
+    }
+    count = stages_count_held(&r->now->driver.stages);
+    if (count > 0) {
+        log_info("%" PRIu64 " %s for the watermark, and %s left to the next run", count,
+                 count == 1 ? "record waits" : "records wait", count == 1 ? "is" : "are");
     }
 }
 

@@ -59,14 +59,14 @@ void mill_state_lose(struct mill_group *g)
 void mill_state_follow(struct mill_group *groups, uint32_t i)
 {
     uint32_t at = i - 1;
-    while (at > groups[i].head && (groups[at].changed & (GROUP_CHANGED | GROUP_INITIAL)) == 0) {
-        at--; /* it left the state as it was, or failed */
+    uint32_t has_state = GROUP_CHANGED | GROUP_INITIAL | GROUP_FOLLOWS;
+    while (at > groups[i].head && (groups[at].changed & has_state) == 0) {
+        at--; /* its state stayed in the Lua heap, or it failed before it had one */
     }
     const struct mill_group *before = &groups[at];
     bool is_changed = (before->changed & GROUP_CHANGED) != 0;
     groups[i].state = is_changed ? before->after : before->state;
-    groups[i].changed |= is_changed ? 0 : before->changed & GROUP_OLD;
-    groups[i].start_ms = groups[i].end_ms = groups[i - 1].end_ms;
+    groups[i].changed |= GROUP_FOLLOWS | (is_changed ? 0 : before->changed & GROUP_OLD);
 }
 
 void mill_state_renew(struct mill_group *g)

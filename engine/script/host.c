@@ -48,6 +48,7 @@ static void create_stages(struct host *h)
         stage->table.best_count = ranks_count_of(&g->stages[i].settings);
         shuffle_init(&stage->shuffle, h->options.spill_folder, share);
         shuffle_set_spread(&stage->shuffle, g->stages[i].spread, &g->stages[i].settings);
+        shuffle_init(&stage->second_pass.shuffle, h->options.spill_folder, share);
         top_init(&stage->top, top_count_of(&g->stages[i].settings));
     }
 }
@@ -132,6 +133,7 @@ static void free_elements(struct host *h)
         table_deinit(&h->stages[i].table);
         summaries_deinit(&h->stages[i].summaries);
         shuffle_deinit(&h->stages[i].shuffle);
+        shuffle_deinit(&h->stages[i].second_pass.shuffle);
         top_deinit(&h->stages[i].top);
     }
     for (uint32_t i = 0; i < g->output_count; i++) {

@@ -106,12 +106,19 @@ struct host_segment {
     uint32_t *known_slots; /**< counts words in C: their slots by word number; or NULL */
 };
 
+/** What the shards of a stage hand on to its second pass, when the input ends. */
+struct host_second_pass {
+    struct mill_shuffle shuffle;
+    int64_t until_ms; /**< the watermark of that pass; WATERMARK_NONE: none is needed */
+};
+
 /** The worker's part of a stage. */
 struct host_stage {
     struct table table;
     struct summaries summaries; /**< of COMBINE_SUMMARY: the values of the table */
     struct mill_shuffle shuffle;
     struct mill_top top;
+    struct host_second_pass second_pass;
     bool is_sealed;             /**< ready: other workers may be reading it */
     uint32_t cached_generation; /**< of the table, whose slots are cached */
     int seal;                   /**< function that writes Lua values into the table */

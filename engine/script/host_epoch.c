@@ -58,6 +58,8 @@ static void begin_stage(struct host *h, uint32_t stage)
     struct host_stage *part = &h->stages[stage];
     shuffle_clear(&part->shuffle);
     part->shuffle.epoch = h->epoch.place != 0 ? h->epoch.place : h->epoch.number;
+    shuffle_clear(&part->second_pass.shuffle);
+    part->second_pass.until_ms = WATERMARK_NONE;
     top_clear(&part->top);
     clear_table(h, stage);
     part->is_sealed = false;
@@ -231,6 +233,11 @@ int host_relieve_tables(struct host *h, bool all, struct error *e)
         }
     }
     return rc;
+}
+
+void host_seal_second_pass(struct host *h, uint32_t stage)
+{
+    shuffle_seal(&h->stages[stage].second_pass.shuffle);
 }
 
 int host_seal_stage(struct host *h, uint32_t stage, struct error *e)

@@ -21,3 +21,5 @@ int host_relieve_tables(struct host *h, bool all, struct error *e);
 
 /** Make the worker's part of a stage ready for merging. @return as host_relieve_tables */
 int host_seal_stage(struct host *h, uint32_t stage, struct error *e);
+/** The same for what the worker's shards have handed on to the stage's second pass. */
+void host_seal_second_pass(struct host *h, uint32_t stage);

@@ -287,7 +287,7 @@ static int run(struct host *h, uint32_t segment, uint32_t from, uint32_t to, str
     h->position.inner_us = 0;
     int rc = run_whole(h, segment, from, to, e);
     int64_t took_us = clock_elapsed_us() - begun_us;
-    loop->records += to - from;
+    loop->records += h->control.n - from; /* a loop that asks for its groups lowers it */
     loop->us += took_us - h->position.inner_us;
     h->position.inner_us = outer_us + took_us;
     return rc;
@@ -312,6 +312,6 @@ int segment_run(struct host *h, uint32_t segment, uint32_t count, struct error *
     for (uint32_t i = 0; has_skips && i < count && rc == 0; i++) {
         rc = segment_run_one(h, segment, i, e); /* the checked loop gets only the skipped */
     }
-    record_location_count_bytes(h, count);
+    record_location_count_bytes(h, has_skips ? count : rc == 0 ? h->control.n : 0);
     return rc;
 }

@@ -16,6 +16,7 @@
     X(sessions)                                                                                    \
     X(snapshots)                                                                                   \
     X(tables)                                                                                      \
+    X(time_order)                                                                                  \
     X(top)                                                                                         \
     X(update)                                                                                      \
     X(windows)                                                                                     \
@@ -82,7 +83,9 @@ static int run_partial(struct stage_chunk *c, struct error *e)
 int stage_run(struct host *h, const struct stage_task *task, struct error *e)
 {
     struct stage_chunk c = {.h = h, .task = task, .stage = &h->graph->stages[task->stage]};
-    host_set_order(h, STAGE_ORDER(task->stage, task->shard));
+    uint32_t pass = task->is_second_pass ? 1 : 0;
+    c.groups_run = (uint64_t)pass << 40; /* it seeds math.random */
+    host_set_order(h, STAGE_ORDER(task->stage, pass * SHARD_COUNT + task->shard));
     h->position.input = INPUT_GROUPS;
     h->position.source = task->stage;
     arena_reset(&h->arena);

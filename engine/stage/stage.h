@@ -57,6 +57,7 @@ struct stage_task {
     bool is_partial;  /**< its input comes again, with what is added until then: no state may change
                        */
     struct batch_times batch;
+    bool is_second_pass; /**< its input is what the first one handed on: struct host_second_pass */
 
     /* Of stages with state. */
     uint16_t operator_number; /**< in the store */
@@ -77,6 +78,7 @@ struct stage_task {
                           watermark before the epoch */
 
     /* Of stages with event time; not scaled. */
+    int64_t largest_ms;       /**< of the epoch's watermark and of all times seen; WATERMARK_NONE */
     int64_t earned_before_ms; /**< as far as records alone had brought the watermark, without the
                                    clock and the end of the input; WATERMARK_NONE */
     int64_t earned_ms;        /**< the same after the epoch; never WATERMARK_END */
@@ -90,6 +92,12 @@ struct stage_shown {
     uint16_t operator_number; /**< in the store's keys */
     struct slice key;
     struct slice value;
+};
+
+/** Records that wait for the watermark. */
+struct stage_held {
+    uint64_t records;
+    uint64_t bytes;
 };
 
 /** A kind of stage. */
@@ -124,6 +132,13 @@ struct stage_ops {
     /** How many windows are open in the store, by the task's watermark_ms. NULL: it has none.
      * @thread coordinator */
     uint64_t (*open_windows)(const struct graph_stage *stage, const struct stage_task *t);
+    /** Whether the end of the input has something to do, other than closing windows. NULL: it never
+     * has. @thread coordinator, like the next two */
+    bool (*waits_for_end)(const struct stage_task *t);
+    /** Whether something is due by the clock that gives rows. NULL: nothing ever is */
+    bool (*has_expired)(const struct graph_stage *stage, const struct stage_task *t);
+    /** NULL: it holds no records */
+    struct stage_held (*count_held)(struct store *store, uint16_t operator_number);
 };
 
 /** What a stage of the plan is. It must be one of the kinds. */

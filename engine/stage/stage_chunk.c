@@ -6,6 +6,7 @@
 #include "data/cell.h"
 #include "data/json/json.h"
 #include "script/dead_letter.h"
+#include "script/record_location.h"
 #include "script/segment.h"
 #include "state/keys.h"
 #include "state/value_version.h"
@@ -192,15 +193,21 @@ struct slice stage_chunk_due_key(const struct stage_chunk *c, struct slice key, 
     return stage_chunk_key(c, (struct slice){head, sizeof head}, key);
 }
 
+static void begin_run(const struct stage_chunk *c)
+{
+    struct host *h = c->h;
+    h->input.groups = h->chunk.groups;
+    h->input.cells = h->chunk.cells;
+    host_set_origin(h, &(struct shuffle_origin){.base = c->groups_run});
+    host_seed(h, (uint64_t)c->task->stage << 32 | c->task->shard, c->groups_run);
+}
+
 /* Run the segments that give results on, or the one that keeps them. */
 static int run_segments(struct stage_chunk *c, bool keeps, struct error *e)
 {
     struct host *h = c->h;
     int rc = 0;
-    h->input.groups = h->chunk.groups;
-    h->input.cells = h->chunk.cells;
-    host_set_origin(h, &(struct shuffle_origin){.base = c->groups_run});
-    host_seed(h, (uint64_t)c->task->stage << 32 | c->task->shard, c->groups_run);
+    begin_run(c);
     for (uint32_t s = 0; s < h->graph->segment_count && rc == 0; s++) {
         const struct graph_segment *segment = &h->graph->segments[s];
         bool is_wanted = (segment->terminal == TERMINAL_STATE) == keeps;
@@ -220,6 +227,29 @@ int stage_chunk_run(struct stage_chunk *c, struct error *e)
     }
     c->h->counts.heads[c->task->stage].out += c->group_count - lost;
     return run_segments(c, false, e);
+}
+
+int stage_chunk_run_growing(struct stage_chunk *c, stage_chunk_grow_fn grow, void *context,
+                            struct error *e)
+{
+    struct host *h = c->h;
+    uint32_t s = 0;
+    while (h->graph->segments[s].input != INPUT_GROUPS ||
+           h->graph->segments[s].from != c->task->stage) {
+        s++;
+    }
+    begin_run(c);
+    bool has_skips = skip_is_possible(h);
+    int rc = has_skips ? 0 : segment_run(h, s, STAGE_CHUNK_GROUPS_MAX, e);
+    for (uint32_t i = 0; has_skips && rc == 0 && i < STAGE_CHUNK_GROUPS_MAX && grow(context, i);
+         i++) {
+        rc = segment_run_one(h, s, i, e);
+    }
+    if (has_skips) {
+        record_location_count_bytes(h, c->group_count);
+    }
+    h->counts.heads[c->task->stage].out += c->group_count;
+    return rc == 0 ? host_write_error(h, e) : rc;
 }
 
 int stage_chunk_merge(struct stage_chunk *c, struct error *e)

@@ -83,6 +83,12 @@ bool stage_chunk_is_lost(const struct stage_chunk *c, const struct mill_group *g
 int stage_chunk_report_lost(struct stage_chunk *c, struct error *e);
 /** Run the segments over the groups that are not lost. All stay until stage_chunk_clear. */
 int stage_chunk_run(struct stage_chunk *c, struct error *e);
+/** Makes group i the last one of the chunk. @return false: there are no more */
+typedef bool (*stage_chunk_grow_fn)(void *context, uint32_t i);
+/** The same for an empty chunk whose groups come one by one, STAGE_CHUNK_GROUPS_MAX at most. The
+ * stage's only loop asks for them itself; `grow` is called where C must see a group first. */
+int stage_chunk_run_growing(struct stage_chunk *c, stage_chunk_grow_fn grow, void *context,
+                            struct error *e);
 /** Run only the segment that keeps what it makes, in the groups' `after`. A group without
  * GROUP_CHANGED has failed then, and is a dead letter. */
 int stage_chunk_merge(struct stage_chunk *c, struct error *e);

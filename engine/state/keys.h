@@ -34,6 +34,8 @@
  *             record (stage/windows/kept_sessions.h)
  *         operator u16, shard u16 + 0x6000, time u64, encoded key: of running() that forgets keys,
  *             by their last record (stage/idle_keys.h); such sessions likewise
+ *         the same with a number u64 in place of the key: records that wait for the watermark; and
+ *             without time and key, how many there are (stage/with_state/held.h)
  *         operator u16 + 0x8000, shard u16, time u64, 0x1000 u16, epoch u64, u32: keys at which a
  *             join looks at that time (stage/join_times.h)
  *         operator u16 + 0x8000, shard u16, time u64, key group u16, encoded key: map_with_state
@@ -58,8 +60,9 @@
 /* The formats that were released (docs/internals/releases.md):
  * 1   0.1.0. Lists and sets of windows are one value for each pane and key
  *     (stage/windows/element_old.h), and entries of top may lack a field (data/aggregate/ranked.h)
- * 5   0.2.0. A store that began in format 1 may still have such values */
-#define STORE_FORMAT_VERSION 5
+ * 5   0.2.0. A store that began in format 1 may still have such values
+ * 6   0.3.0. It adds held records, named timers, and windows that stay for corrections */
+#define STORE_FORMAT_VERSION 6
 
 /** Room for any key of META, OUTBOX or REDO but "t". */
 #define STORE_KEY_BYTES 32

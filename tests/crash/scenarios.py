@@ -413,6 +413,33 @@ class Joins(Scenario):
         check_equal(oracle.dead_letters(self.data), [], "dead letters")
 
 
+class Ordered(Scenario):
+    """State in the order of time, with held records and named timers. Nothing is late."""
+    script, name = JOBS / "ordered.lua", "ordered"
+    environment = {"TIDEMILL_TEST_DELTA_BYTES": "1024"}
+    now = number = 0
+
+    def line(self):
+        self.now += self.random.randint(0, 2)
+        self.number += 1
+        time = max(0, self.now - self.random.randint(0, 80))
+        return b"k%d %d %d" % (self.random.randint(0, 30), time, self.number)
+
+    def add_file(self, lines=1000, folder="in"):
+        self.now += 1000
+        return super().add_file(lines, folder)
+
+    def check_output(self):
+        calls, counts, wanted = [], collections.Counter(), collections.Counter()
+        for key, time, number in map(bytes.split, self.records()):
+            calls += [(int(time), False, key, number), (int(time) + 30, True, key, number)]
+        for time, is_timer, key, number in sorted(calls, key=lambda call: call[:2]):
+            counts[key] += not is_timer
+            wanted[repr([number, time, counts[key]])] += 1
+        came = collections.Counter(map(repr, oracle.part_rows(self.out)))
+        oracle.check_same_counts(came, wanted, "calls")
+
+
 class BulkJoins(Joins):
     """The same, with redo parts and parts that go into the store as files."""
     environment = {**Joins.environment, "TIDEMILL_TEST_BULK_BYTES": "256"}

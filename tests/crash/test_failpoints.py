@@ -10,8 +10,8 @@ import scenarios
 from harness import DEBUG, Place, check, check_equal, test
 from receiving import Printed, Received, TornReceived
 from scenarios import (ArrayTotals, Batches, BigBatches, BulkJoins, BulkTotals, Folders, Fresh,
-                       GivingUp, InterruptedTotals, Joins, Migrating, Spilling, SpillingTotals,
-                       Stdout, Totals, Windows, WordCount)
+                       GivingUp, InterruptedTotals, Joins, Migrating, Ordered, Spilling,
+                       SpillingTotals, Stdout, Totals, Windows, WordCount)
 
 EPOCH = ("commit_after_write", "commit_before_write", "commit_write", "epochs_after_sync",
          "epochs_before_write", "publish_after", "publish_before")
@@ -40,6 +40,7 @@ TABLE = {
     WordCount: (*EPOCH, *FILES, "stop_before_marks"),
     Windows: (*EPOCH, *FILES, *REDO, "stop_before_marks"),
     Joins: (*EPOCH, *REDO),
+    Ordered: (*EPOCH, *REDO),
     BulkTotals: BULK,
     BulkJoins: BULK,
     Migrating: (*EPOCH, *REDO),

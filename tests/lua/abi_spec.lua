@@ -27,7 +27,7 @@ it("every struct of the headers has its size checked in C and in Lua", function(
       end
       count = count + 1
    end
-   assert.equal(25, count)
+   assert.equal(26, count)
 end)
 
 it("a tee has room for the records of a chunk", function()

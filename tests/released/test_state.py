@@ -207,5 +207,22 @@ class Timers(Job):
         return rows + [[name, e["id"], e["t"]] for name in ("once", "hourly") for e in firsts]
 
 
+class Ordered(Job):
+    name = "ordered"
+
+    def wanted(self):
+        seen, rows = sum(self.portions(), []), []
+        for k in keys_of(seen):
+            own = of_key(seen, k)
+            rows += [["sorted", KEYS[k], e["id"]] for e in own]
+            rows += [["arrived", e["id"], n] for n, e in enumerate(own, 1)]
+            for n, e in enumerate(sorted(own, key=lambda e: e["t"]), 1):
+                woke = e["t"] + 900
+                rows += [["counted", KEYS[k], [e["id"], e["t"], n]],
+                         ["counted", KEYS[k], [e["id"], woke, sum(o["t"] <= woke for o in own)]]]
+            rows.append(["counted", KEYS[k], ["out", max(e["t"] for e in own) + 10000, len(own)]])
+        return rows
+
+
 add_tests(Windows, Lists, Tops, Summaries, Running, States, Redo, Bulk, Forms, BatchWindows, Joins,
-          Timers)
+          Timers, Ordered)

@@ -7,7 +7,7 @@ local STAGES = {
    batches = false, lists = false, partitions = false, tables = false, top = false,
    elements = ":list%(", inverse = "_window%([%w.]+, subtract", joins = ":join%(",
    sessions = ":session%(", snapshots = ":state_snapshots%(", update = ":update_state_by_key%(",
-   windows = ":tumbling%(", with_state = ":map_with_state%(",
+   time_order = ":in_time_order%(", windows = ":tumbling%(", with_state = ":map_with_state%(",
 }
 
 --- The same for kinds of sources that have no method of their name.

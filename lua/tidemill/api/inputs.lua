@@ -46,12 +46,11 @@ function M.unite_events(nodes)
    return events
 end
 
---- Have the operators with state before a node pass the time of each record on.
+--- Have the operators that get whole batches before a node pass the time of each row on. Each
+--- operator that uses time calls this.
 function M.keep_times(node)
    if not node or not node.event then return end
-   if node.stage == "with_state" or node.gets_batches and not node.windowed then
-      node.keeps_time = true
-   end
+   if node.gets_batches and not node.windowed then node.keeps_time = true end
    for _, input in ipairs(node.inputs or { node.input }) do M.keep_times(input) end
 end
 

@@ -20,6 +20,8 @@
 --- A head is a table. Its loop goes through groups: each group g is a key with its values.
 ---
 ---     write       function(w, node): writes the code that makes the result v of a group
+---     next_group  function(w, node): writes the code that has C make g, if C cannot make all
+---                 groups beforehand
 ---     needs_key   whether that code needs the key, k. If the stage gives pairs, it has k anyway
 ---     calls       whether it calls a function of the script. Then there is one such loop, even if
 ---                 the results have several readers
@@ -39,6 +41,7 @@ M.KINDS = {
    sessions = require "tidemill.api.stages.sessions",
    snapshots = require "tidemill.api.stages.snapshots",
    tables = require "tidemill.api.stages.tables",
+   time_order = require "tidemill.api.stages.time_order",
    top = require "tidemill.api.stages.top",
    update = require "tidemill.api.stages.update",
    windows = require "tidemill.api.stages.windows",

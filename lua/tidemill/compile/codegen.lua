@@ -116,6 +116,7 @@ function input.groups(w, segment)
    w:upvalue("inp", { kind = "input" })
    w:upvalue("value_of", { kind = "runtime" })
    w.before_loop = "local groups, cells = inp.groups, inp.cells"
+   if head.next_group then head.next_group(w, node) end
    w:add("local g = groups[i]")
    w.first_op = head.calls and node.id
    if segment.input.keyed or head.needs_key then

@@ -48,7 +48,8 @@ end
 --- The event_time() operators whose times a window or a timer uses, or by which keys grow old.
 local function events_of(plan, node)
    local list = {}
-   local uses = node.window or node.has_timers or node.gets_batches and node.keeps_time
+   local uses = node.window or node.has_timers or node.keeps_time or node.is_by_time
+      or node.stage == "with_state"
    local used = node.ages_by or uses and node.event
    for i, event in ipairs(used or {}) do list[i] = plan.event_of[event] end
    return list

@@ -14,8 +14,8 @@ local M = {}
 
 local RULES = {
    functions.globals, functions.captured, functions.closures, functions.patterns,
-   functions.orders, operators.fields, operators.unnamed, operators.reductions, views.kept,
-   views.in_states, luacheck.findings,
+   functions.orders, operators.fields, operators.unnamed, operators.reductions,
+   operators.arrivals, views.kept, views.in_states, luacheck.findings,
 }
 
 --- The name of a file as messages have it: the beginning of a long one is left out.

@@ -43,6 +43,20 @@ local function operator_rows(operators)
    return rows
 end
 
+local function print_order(operators)
+   local function records(n) return n == 1 and "1 record" or count(n) .. " records" end
+   for _, o in ipairs(operators) do
+      if (o.held or 0) > 0 then
+         printing.line(("%s: %s %s for the watermark"):format(o.operator, records(o.held),
+            o.held == 1 and "waits" or "wait"))
+      end
+      if (o.out_of_order or 0) > 0 then
+         printing.line(('%s: %s came after a later one of the same key; order = "time" sorts them')
+            :format(o.operator, records(o.out_of_order)))
+      end
+   end
+end
+
 local function print_corrections(operators)
    for _, o in ipairs(operators) do
       if o.corrections then
@@ -120,6 +134,7 @@ local function print_stats(answer)
    for _, e in ipairs(answer.event_times) do print_event_time(e) end
    io.stdout:write("\n")
    printing.columns(operator_rows(answer.operators))
+   print_order(answer.operators)
    print_corrections(answer.operators)
    print_reasons(answer.operators)
    if #answer.loops > 0 then

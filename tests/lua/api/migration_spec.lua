@@ -24,8 +24,8 @@ it("migrate needs a version", function()
 end)
 
 it("a loop looks at the form only if there may be another one", function()
-   assert.falsy(loop_with(nil):find("band", 1, true))
+   assert.falsy(loop_with(nil):find("call.kind", 1, true))
    local text = loop_with(print)
-   assert.truthy(text:find("local s = with_state(groups, i, last, k) if band(g.changed, 8) ~= 0",
+   assert.truthy(text:find("local s = with_state(groups, i, last, k) if call.kind == 3",
       1, true), text)
 end)

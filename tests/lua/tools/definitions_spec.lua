@@ -69,7 +69,7 @@ it("tells the parameters, their types and the options", function()
          .. "---@return tidemill.Stream\nfunction Stream:map_with_state(f, options) end\n",
       "\n---@field timeout? any default none; a key with a state times out if",
       "\n---@class tidemill.job.options\n---@field allow? any ",
-      "\n---@class tidemill.State\n---@field timing_out any true in the call",
+      "\n---@class tidemill.State\n---@field time any the time of the call",
       "\nfunction mill.pick(e, ...) end\n", "\nfunction Stream:union(stream, ...) end\n",
    } do
       assert.truthy(text:find(wanted, 1, true), wanted)

@@ -15,7 +15,7 @@ local METHODS = {
    get = "looks", exists = "looks", wake_at = "looks", update = "updates", remove = "updates",
 }
 
-local PROPERTIES = { timing_out = true, woke_at = true }
+local PROPERTIES = { timing_out = true, woke_at = true, woke_for = true, time = true }
 
 local function last_opcode(f)
    local pc = 1

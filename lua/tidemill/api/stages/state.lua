@@ -5,12 +5,19 @@
 --- stays from batch to batch, and is used if the store still has what was written.
 local abi = require "tidemill.abi"
 local marks = require "tidemill.values.marks"
+local values = require "tidemill.values.values"
 
 local ffi, C = abi.ffi, abi.C
 local null, rawequal, type, error = marks.null, rawequal, type, error
+local max, ceil, write_key = math.max, math.ceil, values.key
 local PACKED = abi.PACKED
 
 local M = {}
+
+local TIMER, TIMEOUT = 1, 2 -- enum mill_call_kind
+M.MIGRATION = 3
+local LEFT_STATE, LEFT_NONE = 1, 2 -- enum mill_call_outcome
+local STRING_KEY = 32 -- the first byte of an encoded string
 
 local LARGE = 1024 -- bytes; a smaller state is written after each record
 local KEPT_MAX = 8 * 2 ^ 20 -- written bytes of the tables that a worker keeps for an operator
@@ -52,35 +59,35 @@ function State:remove()
    self.is_removed = true
 end
 
+-- By enum mill_wake. The numbers are those of base/limits.h.
+local WAKE_ERRORS = {
+   "the call of map_with_state's function has ended",
+   "the timer's name is longer than 256 bytes",
+   "the key has 65536 timers, which is the limit; cancel those that are not needed",
+   "time does not go on: 1000 timers in a row were set to a time that had been reached, so this "
+      .. "one was not set; set a later time, such as state.time + 60000",
+   "the key's timers were called 10000000 times in one batch without a record between them, so "
+      .. "this one was not set; the time is in ms since 1970, such as state.time + 60000",
+}
+
 --- Have the function called for this key again when event time gets there; without event time, the
---- clock. There is one timer a key: another time replaces it, nil cancels it.
-function State:wake_at(time)
-   if not self.timer then
-      error("wake_at: cannot be used with the option timeout; without that option, call "
-         .. "state:wake_at in the function of map_with_state itself, so that tidemill can detect "
-         .. "the call", 0)
+--- clock. A key has one timer of each name, and one without: another time replaces it, nil cancels
+--- it.
+function State:wake_at(time, name)
+   if not self.has_timers then
+      error("wake_at: in the order of arrival, it cannot be used with the option timeout; else, "
+         .. "call it in the function of map_with_state or in a local function of the same file, "
+         .. "so that tidemill can detect the call", 0)
    elseif time ~= nil and (type(time) ~= "number" or time ~= time or time < 0) then
       error("wake_at: needs a time in ms, or nil", 0)
    end
-   self.timer = time and math.max(1, math.ceil(time)) or 0
-end
-
---- Whether the function is called for the last group of a key, after all its records.
-function M.wakes(state, due)
-   if state.timer == 0 or state.timer > due then return false end
-   state.woke_at, state.timer, state.due = state.timer, 0, due
-   return true
-end
-
---- The timer that a call has left.
-function M.timer_left(state)
-   if state.timer ~= 0 and not state.is_there then
-      if not state.is_removed then
-         error("wake_at: the key has no state; give it one with update()", 0)
-      end
-      state.timer = 0
+   local encoded = nil
+   if name ~= nil then
+      encoded = self.name_buffer
+      write_key(encoded, name)
    end
-   return state.timer
+   local why = C.mill_call_wake(self.call, time and max(1, ceil(time)) or 0, encoded)
+   if why ~= 0 then error("wake_at: " .. WAKE_ERRORS[why], 0) end
 end
 
 function M.bad_emitter()
@@ -144,8 +151,8 @@ end
 
 --- Make the state object of an operator in a worker, and the functions to call before and after the
 --- script's function.
----@param rt table functions that read and write states: state_of, set_state
----@param shared table {control=, trial=} of the worker
+---@param rt table functions that read and write states: state_of, set_state; and key_of
+---@param shared table {control=, trial=, input=, key=} of the worker
 ---@param captured table|false the tables that the function can reach; false if a state may change
 ---   between its calls (upvalues.lua)
 ---@param is_frank boolean? whether the function updates each table that it changed (reading.lua)
@@ -157,6 +164,7 @@ end
 ---@return function forget()
 function M.make(rt, shared, captured, is_frank, migration, has_timers)
    local ctl, trial, kept = shared.control, shared.trial, make_kept(shared.control)
+   local call = shared.input.call
    local is_tame = captured and true or false
    captured = captured or NONE
    local migrate = migration and migration.state
@@ -166,8 +174,15 @@ function M.make(rt, shared, captured, is_frank, migration, has_timers)
 
    local state = setmetatable({
       timing_out = false, changed = false, is_there = false, is_removed = false,
-      is_unread = false, was_read = false,
+      is_unread = false, was_read = false, time = 0,
+      has_timers = has_timers or false, call = call, name_buffer = shared.key,
    }, State)
+
+   local function name_of_timer()
+      if call.key_len == 0 then return nil end
+      if call.key[0] == STRING_KEY then return ffi.string(call.key + 1, call.key_len - 1) end
+      return rt.key_of(call)
+   end
 
    function state.read()
       local g = groups[at]
@@ -189,27 +204,27 @@ function M.make(rt, shared, captured, is_frank, migration, has_timers)
          end
       end
       state.changed, state.is_removed, state.was_read = false, false, false
-      if has_timers then
-         if trial.is_open == 0 then state.timer = g.start_ms end
-         state.woke_at = nil
-      else
-         state.timing_out = g.count == 0
+      state.time, state.timing_out = call.time_ms, call.kind == TIMEOUT
+      if has_timers and call.kind == TIMER then
+         state.woke_at, state.woke_for = call.woke_ms, name_of_timer()
+      elseif has_timers then
+         state.woke_at, state.woke_for = nil, nil
       end
       return state
    end
 
-   local function is_last(g, i)
-      return i + 1 >= ctl.n or groups[i + 1].head ~= g.head
+   local function is_last(i)
+      return i + 1 >= ctl.n or not call.has_next
    end
 
    --- Whether the state must be written now, and not after a later record of the key.
    local function is_due(g, i)
-      return is_last(g, i) or trial.before == i + 1 or trial.strict == g.head + 1
+      return is_last(i) or trial.before == i + 1 or trial.strict == g.head + 1
    end
 
    --- Keep the table of a cell for the next batch.
    local function keep(g, i, cell, v)
-      if size >= LARGE and is_tame and is_last(g, i) then kept.put(g, cell, v) end
+      if size >= LARGE and is_tame and is_last(i) then kept.put(g, cell, v) end
    end
 
    local function write(g, i)
@@ -247,11 +262,12 @@ function M.make(rt, shared, captured, is_frank, migration, has_timers)
       return type(state.value) == "table" and not is_frank and state.was_read and not state.changed
    end
 
-   local function save(i)
-      local g = groups[i]
-      if g.count == 0 and not has_timers then
+   --- @return boolean whether the object holds what the call left
+   local function leave(g, i)
+      if state.timing_out then
+         if trial.is_open ~= 0 then error("the state before this call is not written yet", 0) end
          C.mill_state_remove(g)
-         return true
+         return false
       end
       local is_table = type(state.value) == "table"
       local is_same = is_table and rawequal(state.value, held)
@@ -261,6 +277,15 @@ function M.make(rt, shared, captured, is_frank, migration, has_timers)
       if is_spoilt() then return false end
       put(g, i, is_same)
       return not changes and (is_tame or not is_table)
+   end
+
+   local function save(i)
+      if has_timers and call.timer_count ~= 0 and not state.is_there and not state.is_removed then
+         error("wake_at: the key has no state; give it one with update()", 0)
+      end
+      local is_held = leave(groups[i], i)
+      call.outcome = state.is_there and not state.timing_out and LEFT_STATE or LEFT_NONE
+      return is_held
    end
 
    local function forget()

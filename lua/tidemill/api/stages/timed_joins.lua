@@ -8,6 +8,7 @@ local aggregates = require "tidemill.api.aggregates"
 local inputs = require "tidemill.api.inputs"
 local options = require "tidemill.api.options"
 local records = require "tidemill.values.records"
+local time_order = require "tidemill.api.stages.time_order"
 local units = require "tidemill.api.units"
 local values = require "tidemill.values.values"
 local views = require "tidemill.values.views"
@@ -38,7 +39,8 @@ end
 
 --- Have the function called at a time, if no earlier one is set.
 local function wake_by(state, time)
-   if state.timer == 0 or time < state.timer then state:wake_at(time) end
+   local set = state.call.timer_ms
+   if set == 0 or time < set then state:wake_at(time) end
 end
 
 --- Write the lists back after a timer, and set the next one.
@@ -69,14 +71,17 @@ local function join_latest()
       local lists = state:get() or { {}, {} }
       if not state.woke_at then
          local kept, is_text = keep_value(v)
-         table.insert(lists[state.side + 1], { state.time, kept, false, is_text })
+         local side = state.call.input
+         table.insert(lists[side + 1], { state.time, kept, false, is_text })
          state:update(lists)
-         if state.side == 0 then wake_by(state, state.time + 1) end
+         if side == 0 then wake_by(state, state.time + 1) end
          return
       end
       local waiting, rights, next_time = {}, lists[2], nil
+      local due, reached = state.call.due_ms, state.woke_at
       for _, left in ipairs(lists[1]) do
-         if left[1] < state.due then
+         if left[1] < due then
+            reached = math.max(reached, left[1] + 1)
             local at = newest_at(rights, left[1])
             emit(k, { left = left_of(left), right = at and right_of(rights[at]) }, left[1])
          else
@@ -84,9 +89,11 @@ local function join_latest()
             next_time = earlier(next_time, left[1] + 1)
          end
       end
-      local newest, kept = newest_at(rights, state.due), {}
+      -- In silence and at the end of the input, the watermark moves only as far as this.
+      state.call.time_ms = reached
+      local newest, kept = newest_at(rights, reached), {}
       for i, right in ipairs(rights) do
-         if i == newest or right[1] > state.due then kept[#kept + 1] = right end
+         if i == newest or right[1] > reached then kept[#kept + 1] = right end
       end
       leave(state, { waiting, kept }, next_time)
    end
@@ -112,7 +119,7 @@ local function first_of(within)
    end
 end
 
-local WITHIN = { within = { type = "string" } }
+local DUPLICATES = { within = { type = "string" }, order = time_order.OPTION }
 
 --- The ms of `within`; nil for "forever".
 function M.check_within(name, within)
@@ -137,7 +144,7 @@ function M.node(name, stream, other)
    end
    return {
       inputs = { left, right }, event = inputs.unite_events { left, right }, has_timers = true,
-      keeps_time = true, refuses_late = true, ends_with_input = true, version = 1,
+      refuses_late = true, ends_with_input = true, version = 1,
    }
 end
 
@@ -154,15 +161,15 @@ function M.METHODS.drop_duplicates(stream, f, given)
    if stream.node.keyed then
       options.fail("drop_duplicates: works on records; take keys() or values() first")
    end
-   local within = M.check_within("drop_duplicates",
-      options.check("drop_duplicates", WITHIN, given).within)
+   local checked = options.check("drop_duplicates", DUPLICATES, given)
+   local within = M.check_within("drop_duplicates", checked.within)
    local by = type(f) == "string" and aggregates.field(f) or f or function(v) return v end
    local before = stream:key_by(options.check_function("drop_duplicates", by))
-   local in_time = within and stream.node.event and true
-   return {
-      fn = first_of(within), event = stream.node.event, has_timers = within ~= nil,
-      keeps_time = in_time, refuses_late = in_time, version = 1,
-   }, before
+   local node = {
+      fn = first_of(within), has_timers = within ~= nil, version = 1,
+      refuses_late = within and stream.node.event and true, only_frees = checked.order ~= "time",
+   }
+   return time_order.add_order("drop_duplicates", node, before.node, checked.order), before
 end
 
 return M

@@ -4,10 +4,10 @@ local groups = require "tidemill.api.stages.groups"
 local inputs = require "tidemill.api.inputs"
 local migration = require "tidemill.api.migration"
 local options = require "tidemill.api.options"
-local panes = require "tidemill.api.stages.panes"
 local reading = require "tidemill.api.stages.reading"
 local results = require "tidemill.api.results"
 local state = require "tidemill.api.stages.state"
+local time_order = require "tidemill.api.stages.time_order"
 local timed_joins = require "tidemill.api.stages.timed_joins"
 local upvalues = require "tidemill.api.upvalues"
 
@@ -15,9 +15,8 @@ local OPTIONS = migration.options {
    initial = { type = "table" },
    timeout = { type = "duration", min = 1 },
    gives = { type = "choice", default = "records", "records", "pairs" },
+   order = time_order.OPTION,
 }
-
-local WAITS = 8 -- GROUP_WAITS
 
 --- One state object for all calls in a worker: {begin=, save=, forget=}.
 local function make_state(linker, node)
@@ -60,18 +59,13 @@ local function check_result(w, node)
    end
 end
 
---- Read the record r of a group. It came with its time, if something later needs that.
-local function read_record(w, node)
+--- Read the record r of a group. The call of a timer or a timeout has none.
+local function read_record(w)
    w:add("local c, r = cells[g.first]")
    w:add("if g.count ~= 0 then r = c.num if c.kind ~= 1 then r = value_of(c) end end")
-   if node.keeps_time then
-      w:add("local tm, side if r then tm, side, r = r[1], r[2], r[3] end")
-      w:unmark("r")
-   end
 end
 
---- Call the script's function. If the operator has timers, the last group of a key has no record,
---- and the function is called for it only if the timer is due.
+--- Call the script's function.
 local function call(w, node)
    local emit = ""
    if node.emits then
@@ -79,19 +73,8 @@ local function call(w, node)
       emit = ", " .. w:made(name, node, make_emitter, "emit")
       w:add("%s()", w:made(name .. "_take", node, make_emitter, "take")) -- of a call that failed
    end
-   local results_are = "local v, v2, extra ="
-   if node.has_timers then
-      w:constant("wakes", state.wakes)
-      w:add("local v, v2, extra if g.count ~= 0 or wakes(s, inp.due_ms) then")
-      results_are = "v, v2, extra ="
-   end
-   if node.keeps_time then
-      w:add("tm = tm or s.woke_at s.time, s.side = tm, side")
-   elseif node.has_timers then
-      w:add("s.time = inp.due_ms")
-   end
-   w:add("%s %s(k, r, s%s)", results_are, w:function_of(node), emit)
-   if node.has_timers then w:add("end") end
+   if node.event then w:add("local tm = call.time_ms") end
+   w:add("local v, v2, extra = %s(k, r, s%s)", w:function_of(node), emit)
    check_result(w, node)
 end
 
@@ -99,17 +82,17 @@ local HEAD = {
    calls = true,
    needs_key = true,
    may_repeat = true, -- a large state is written after the key's last record (state.lua)
+   next_group = time_order.next_group,
    write = function(w, node)
       w:made("with_state", node, make_state, "begin")
       w:made("save_state", node, make_state, "save")
       w:upvalue("copy", { kind = "runtime" })
       w.before_loop = w.before_loop .. " local last = -1"
-      read_record(w, node)
+      read_record(w)
       if node.migration then
          w:enter(node)
          w:add("local s = with_state(groups, i, last, k)")
-         w:constant("band", bit.band)
-         groups.drop_if(w, ("band(g.changed, %d) ~= 0"):format(WAITS))
+         groups.drop_if(w, ("call.kind == %d"):format(state.MIGRATION))
       else
          w:add("local s = with_state(groups, i, last)")
       end
@@ -118,15 +101,10 @@ local HEAD = {
       -- What becomes of the result must not show in the state, nor the other way round.
       w:add("if type(v) == 'table' then v = copy(v) end")
       if node.keyed then w:add("if type(v2) == 'table' then v2 = copy(v2) end") end
-      if node.has_timers then
-         w:constant("timer_left", state.timer_left)
-         w:add("local timer = timer_left(s)")
-      end
       w:add("if save_state(i) then last = i end")
-      if node.has_timers then w:add("g.end_ms = timer") end
       if node.emits then w:add("v = emit%d_take()", node.id) end
       groups.drop_if(w, "v == nil")
-      if node.keeps_time then w.time = "tm" end
+      if node.event then w.time = "tm" end
       if node.keyed then
          w:add("k, v = v, v2")
          w:unmark("k")
@@ -135,10 +113,22 @@ local HEAD = {
    end,
 }
 
---- Whether a function sets timers: it names wake_at.
-local function sets_timers(f)
+local function names_wake_at(f)
    local ran, code = pcall(string.dump, f, true)
    return ran and code:find("wake_at", 1, true) ~= nil
+end
+
+--- Whether a function sets timers, or one of the local functions that it uses.
+local function sets_timers(f, seen)
+   if names_wake_at(f) then return true end
+   seen[f] = true
+   for i = 1, debug.getinfo(f, "u").nups do
+      local _, used = debug.getupvalue(f, i)
+      local is_own = type(used) == "function" and not seen[used]
+         and debug.getinfo(used, "S").source == debug.getinfo(f, "S").source
+      if is_own and sets_timers(used, seen) then return true end
+   end
+   return false
 end
 
 local methods = {}
@@ -148,16 +138,19 @@ function methods.map_with_state(stream, f, given)
    options.check_function("map_with_state", f)
    local checked = options.check("map_with_state", OPTIONS, given)
    local emits = debug.getinfo(f, "u").nparams > 3
-   local has_timers = sets_timers(f)
-   if has_timers and checked.timeout then
-      options.fail("map_with_state: a key has a timeout or a timer; without the option timeout, "
-         .. "state:wake_at(time) does both")
+   local is_by_clock = checked.timeout and checked.order ~= "time"
+   if is_by_clock and names_wake_at(f) then
+      options.fail("map_with_state: in the order of arrival, a key has a timeout or a timer; "
+         .. "without the option timeout, state:wake_at(time) does both")
    end
-   return migration.add("map_with_state", {
-      fn = f, initial = checked.initial, timeout = checked.timeout, event = stream.node.event,
+   local node = time_order.add_order("map_with_state", {
+      fn = f, initial = checked.initial, timeout = checked.timeout,
       keyed = not emits and checked.gives == "pairs", gives_pairs = checked.gives == "pairs",
-      emits = emits, has_timers = has_timers,
-   }, checked)
+      emits = emits, has_timers = not is_by_clock and sets_timers(f, {}),
+      ends_with_timers = checked.order == "time",
+      checks_order = not checked.order and stream.node.event ~= nil,
+   }, stream.node, checked.order)
+   return migration.add("map_with_state", node, checked)
 end
 
 for name, method in pairs(timed_joins.METHODS) do methods[name] = method end
@@ -168,18 +161,14 @@ return {
    describe = function(node)
       return {
          has_state = true,
-         settings = { timeout_ms = node.timeout or 0, has_timers = node.has_timers or false },
+         settings = {
+            timeout_ms = node.timeout or 0, has_timers = node.has_timers or false,
+            is_by_time = node.is_by_time, ends_with_timers = node.ends_with_timers,
+            checks_order = node.checks_order,
+         },
       }
    end,
 
-   gather = function(w, node, stage, input)
-      if node.refuses_late then
-         panes.refuse_late(w, node, ("%s < %s.needed_ms"):format(w.time, w:table(stage, "pointer")))
-      end
-      local value = node.keeps_time and ("{%s, %d, %s}"):format(w.time, input, w.value) or w.value
-      w:add("%s(%s, %s, %s)", w:upvalue("shuffle" .. stage, { kind = "shuffle", stage = stage }),
-         w.key, value, w.origin)
-   end,
-
+   gather = time_order.gather,
    head = function() return HEAD end,
 }

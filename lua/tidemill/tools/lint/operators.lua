@@ -104,6 +104,17 @@ function M.unnamed(script, report)
    end
 end
 
+--- T111: a function with state gets records that have a time as they arrive, and nobody chose that.
+function M.arrivals(script, report)
+   for _, node in ipairs(script.job.nodes) do
+      if node.checks_order then
+         report("T111", script.place_of(node), "map_with_state gets a key's records as they "
+            .. 'arrive, not by their time; add { order = "time" } to sort them, or '
+            .. '{ order = "arrival" } if the order does not matter')
+      end
+   end
+end
+
 --- Whether f groups three numbers in both ways alike; true if it is not for numbers.
 local function is_associative(f)
    local ok, results = engine.call_loader(function()

@@ -7,11 +7,17 @@ local state = require "tidemill.api.stages.state"
 
 local ffi = abi.ffi
 
+local function make_shared(count)
+   return {
+      control = ffi.new("struct mill_control", { n = count }), trial = ffi.new("struct mill_trial"),
+      input = { call = ffi.new("struct mill_call", { has_next = true }) },
+   }
+end
+
 --- Groups of one key with so many records; `stored` is what the store has.
 local function world(count, stored)
    local groups = ffi.new("struct mill_group[?]", count)
-   local shared = { control = ffi.new("struct mill_control"), trial = ffi.new("struct mill_trial") }
-   shared.control.n = count
+   local shared = make_shared(count)
    for i = 0, count - 1 do groups[i].count = 1 end
    if stored then groups[0].state.kind, groups[0].state.num = abi.NUMBER, stored end
    local reads = { count = 0 }
@@ -25,7 +31,7 @@ local function world(count, stored)
       end,
    }
    local begin, save = state.make(rt, shared, true)
-   return groups, begin, save, reads
+   return groups, begin, save, reads, shared.input.call
 end
 
 it("is what the store has, or nothing", function()
@@ -70,8 +76,7 @@ end)
 --- The same with a list that the store has as so many bytes, and what was read and written of it.
 local function world_of_lists(count, size, is_tame)
    local groups = ffi.new("struct mill_group[?]", count)
-   local shared = { control = ffi.new("struct mill_control"), trial = ffi.new("struct mill_trial") }
-   shared.control.n = count
+   local shared = make_shared(count)
    local bytes = ("x"):rep(size)
    for i = 0, count - 1 do groups[i].count, groups[i].key, groups[i].key_len = 1, "k", 1 end
    local function fill(cell) cell.kind, cell.ptr, cell.len = abi.PACKED, bytes, #bytes end
@@ -184,8 +189,8 @@ it("needs a value to be updated", function()
 end)
 
 it("goes when its key times out, and cannot be changed then", function()
-   local groups, begin, save = world(1, 5)
-   groups[0].count = 0
+   local groups, begin, save, _, call = world(1, 5)
+   call.kind = abi.C.MILL_CALL_TIMEOUT
    local s = begin(groups, 0, -1)
    assert.is_true(s.timing_out)
    assert.equal(5, s:get())

@@ -11,9 +11,6 @@
 #include "base/error.h"
 #include "script/host.h"
 
-/** In a state of map_with_state, what stands before it: with_state.c. */
-#define WITH_STATE_HEADER_BYTES 16
-
 #define SNAPSHOTS_NONE UINT32_MAX
 /** The stage that shows the states of another one, or SNAPSHOTS_NONE. */
 uint32_t snapshots_of(const struct graph *g, uint32_t stage);

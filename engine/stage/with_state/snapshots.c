@@ -9,7 +9,7 @@
  * changes, through this one's shuffle. The results of its function, which come here as by any
  * stream, are not read.
  */
-#include "stage/snapshots.h"
+#include "stage/with_state/snapshots.h"
 
 #include <string.h>
 
@@ -19,7 +19,7 @@
 #include "stage/shard.h"
 #include "stage/stage_chunk.h"
 #include "stage/state_scan.h"
-#include "state/value_version.h"
+#include "stage/with_state/state_value.h"
 
 static uint32_t state_owner(const struct graph_stage *stage)
 {
@@ -82,14 +82,11 @@ static int add_told(struct stage_chunk *c, struct merge *m, const struct shuffle
 
 static int add_stored(struct stage_chunk *c, const struct state_scan *scan, struct error *e)
 {
-    struct slice state = scan->value;
+    struct state_value value;
     uint16_t old = 0;
-    if (state.size <= WITH_STATE_HEADER_BYTES) {
-        return error_set(e, MILL_ECORRUPT, "a state of map_with_state is damaged");
-    }
-    state.data += WITH_STATE_HEADER_BYTES;
-    state.size -= WITH_STATE_HEADER_BYTES;
-    int rc = stage_chunk_take_version(c, &state, &old, e);
+    int rc = state_value_read(scan->value, &value, e);
+    struct slice state = value.state;
+    rc = rc == 0 ? stage_chunk_take_version(c, &state, &old, e) : rc;
     if (rc == 0) {
         struct mill_group *g = stage_chunk_add_group(c, scan->key.data, (uint32_t)scan->key.size);
         const char *bytes = arena_copy(&c->h->arena, state.data, state.size);

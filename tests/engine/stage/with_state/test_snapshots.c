@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "job_world.h"
-#include "stage/snapshots.h"
+#include "stage/with_state/snapshots.h"
 
 enum { KEYS = 60, EPOCHS = 25, RECORDS = 40 };
 

@@ -1,0 +1,374 @@
+#include "stage/with_state/calls.h"
+
+#include <math.h>
+
+#include "base/check.h"
+#include "base/limits.h"
+#include "base/memory.h"
+#include "data/time/timestamp.h"
+
+#define TIMER_MS_MAX 0x1p52 /* exact as a double; the year 144000 */
+
+void calls_init(struct calls *c, struct stage_chunk *chunk, const struct call_rules *rules)
+{
+    *c = (struct calls){
+        .chunk = chunk,
+        .shared = &chunk->h->input.call,
+        .rules = *rules,
+        .before = memory_alloc(STAGE_CHUNK_GROUPS_MAX * sizeof *c->before),
+    };
+    *c->shared = (struct mill_call){.calls = c, .due_ms = (double)rules->due_ms - 1};
+    timers_init(&c->timers);
+    buffer_init(&c->named, TIMERS_NAMED_BYTES_MAX);
+}
+
+void calls_deinit(struct calls *c)
+{
+    c->shared->calls = NULL;
+    timers_deinit(&c->timers);
+    buffer_deinit(&c->named);
+    memory_free(c->before);
+}
+
+void calls_take(struct calls *c, struct call_key *keys, uint32_t key_count,
+                const struct call_record *records)
+{
+    c->keys = keys;
+    c->key_count = key_count;
+    c->records = records;
+    c->key = 0;
+    c->cursor.record = 0;
+}
+
+static uint64_t larger(uint64_t a, uint64_t b)
+{
+    return a > b ? a : b;
+}
+
+static void set_timer(struct calls *c, uint32_t number, uint64_t time_ms)
+{
+    timers_set(&c->timers, number, (struct timer_setting){.time_ms = time_ms});
+}
+
+/* --- a key --- */
+
+/* A reload may have changed the order, and with it the time by which the timeout goes. Then the
+ * timeout begins again. */
+static uint64_t stored_timeout(const struct call_rules *r, const struct key_times *stored)
+{
+    uint64_t by_clock = r->has_timers ? 0 : stored->deadline_ms;
+    uint64_t own = r->is_by_time ? stored->timeout_ms : by_clock;
+    uint64_t other = r->is_by_time ? by_clock : stored->timeout_ms;
+    return own == 0 && other != 0 ? r->now_ms + r->timeout_ms : own;
+}
+
+static void open_key(struct calls *c, const struct call_key *k)
+{
+    timers_cancel_all(&c->timers);
+    timers_forget(&c->timers);
+    if (c->rules.has_timers) {
+        set_timer(c, TIMER_UNNAMED, k->times.deadline_ms);
+        c->is_damaged = !timers_read_named(&c->timers, k->times.named) || c->is_damaged;
+    }
+    if (c->rules.timeout_ms > 0) {
+        set_timer(c, TIMER_TIMEOUT, stored_timeout(&c->rules, &k->times));
+    }
+    c->cursor = (struct call_cursor){
+        .ordinal = c->chunk->task->is_second_pass ? (uint32_t)1 << 31 : 0,
+        .time_ms = c->rules.checks_order ? k->times.latest_ms : 0,
+        .out_of_order = c->cursor.out_of_order,
+        .has_state = k->state.kind != MILL_EMPTY,
+    };
+    c->is_named = !c->rules.has_timers && k->times.named.size > 0;
+    c->is_open = true;
+}
+
+static void find_bounds(const struct timers *t, struct call_key *k)
+{
+    for (uint32_t i = 0; i < t->count; i++) {
+        uint64_t time_ms = timers_get(t, t->heap[i]).time_ms;
+        k->earliest_ms = i == 0 || time_ms < k->earliest_ms ? time_ms : k->earliest_ms;
+        k->latest_ms = time_ms <= TIMESTAMP_MS_MAX ? larger(time_ms, k->latest_ms) : k->latest_ms;
+    }
+}
+
+static void close_key(struct calls *c, struct call_key *k)
+{
+    const struct call_rules *r = &c->rules;
+    uint64_t timeout_ms = timers_get(&c->timers, TIMER_TIMEOUT).time_ms;
+    bool is_by_clock = r->timeout_ms > 0 && !r->is_by_time;
+    struct key_times left = {
+        .deadline_ms = is_by_clock ? timeout_ms : timers_get(&c->timers, TIMER_UNNAMED).time_ms,
+        .timeout_ms = is_by_clock ? 0 : timeout_ms,
+        .latest_ms = r->checks_order ? c->cursor.time_ms : 0,
+    };
+    buffer_clear(&c->named);
+    timers_add_named(&c->timers, &c->named);
+    if (c->named.size > 0) {
+        left.named.data = arena_copy(&c->chunk->h->arena, c->named.data, c->named.size);
+        left.named.size = c->named.size;
+    }
+    k->has_new_timers = c->is_named || left.deadline_ms != k->times.deadline_ms ||
+                        left.timeout_ms != k->times.timeout_ms;
+    k->times = left;
+    find_bounds(&c->timers, k);
+    c->is_open = false;
+}
+
+/* --- the next call --- */
+
+static const struct call_record *next_record(const struct calls *c, const struct call_key *k)
+{
+    return c->cursor.record < k->count ? &c->records[k->first + c->cursor.record] : NULL;
+}
+
+/* The timer that comes before the key's next record, or TIMER_NONE. */
+static uint32_t next_timer(const struct calls *c, const struct call_key *k)
+{
+    const struct call_record *record = next_record(c, k);
+    if (record != NULL) {
+        return c->rules.is_by_time ? timers_due(&c->timers, record->time_ms) : TIMER_NONE;
+    }
+    /* At the end of the input, records may be later than the watermark. */
+    uint64_t reached_ms = c->rules.is_by_time ? c->cursor.time_ms : 0;
+    return k->is_complete ? timers_due(&c->timers, larger(c->rules.due_ms, reached_ms))
+                          : TIMER_NONE;
+}
+
+static void begin_record(struct calls *c, const struct call_record *record)
+{
+    const struct call_rules *r = &c->rules;
+    struct call_cursor *at = &c->cursor;
+    at->out_of_order += r->checks_order && record->time_ms < at->time_ms;
+    at->time_ms = larger(at->time_ms, record->time_ms);
+    at->timer_ms = 0;
+    at->timer_calls = 0;
+    at->record++;
+    c->shared->kind = MILL_CALL_RECORD;
+    c->shared->time_ms = (double)record->time_ms;
+    c->shared->input = record->input;
+    if (r->timeout_ms > 0) {
+        set_timer(c, TIMER_TIMEOUT, (r->is_by_time ? record->time_ms : r->now_ms) + r->timeout_ms);
+    }
+}
+
+static uint64_t time_of_timer(const struct calls *c)
+{
+    if (c->rules.is_by_time) {
+        return larger(c->cursor.time_ms, c->setting.time_ms); /* time never goes back */
+    }
+    if (c->timer != TIMER_TIMEOUT) {
+        return c->setting.time_ms;
+    }
+    return c->rules.has_event_time ? larger(c->rules.earliest_ms, c->cursor.time_ms)
+                                   : c->rules.now_ms;
+}
+
+static void begin_timer(struct calls *c, uint32_t number)
+{
+    struct call_cursor *at = &c->cursor;
+    struct slice name = {NULL, 0};
+    if (number >= TIMER_FIRST_NAMED) {
+        name = timers_name(&c->timers, number);
+        c->is_named = true;
+    }
+    c->timer = number;
+    c->setting = timers_get(&c->timers, number);
+    set_timer(c, number, 0);
+    uint64_t time_ms = time_of_timer(c);
+    at->time_ms = c->rules.is_by_time ? time_ms : at->time_ms;
+    at->timer_ms = larger(at->timer_ms, c->setting.time_ms);
+    at->timer_calls++;
+    c->shared->kind = number == TIMER_TIMEOUT ? MILL_CALL_TIMEOUT : MILL_CALL_TIMER;
+    c->shared->time_ms = (double)time_ms;
+    c->shared->woke_ms = (double)c->setting.time_ms;
+    c->shared->key = name.data;
+    c->shared->key_len = (uint32_t)name.size;
+}
+
+static void show_timers(struct calls *c, const struct call_key *k)
+{
+    bool has_timeout = timers_get(&c->timers, TIMER_TIMEOUT).time_ms != 0;
+    c->shared->timer_count = c->timers.count - has_timeout;
+    c->shared->timer_ms = (double)timers_get(&c->timers, TIMER_UNNAMED).time_ms;
+    c->shared->has_next = next_record(c, k) != NULL || next_timer(c, k) != TIMER_NONE;
+}
+
+static void add_group(struct calls *c, struct call_key *k, const struct call_record *record)
+{
+    struct host_chunk *chunk = &c->chunk->h->chunk;
+    uint32_t i = c->chunk->group_count++;
+    bool is_first = k->group_count == 0 || k->group == i;
+    k->group = is_first ? i : k->group;
+    k->group_count = i + 1 - k->group;
+    chunk->groups[i] = (struct mill_group){
+        .key = k->key.data,
+        .key_len = (uint32_t)k->key.size,
+        .first = i,
+        .count = record != NULL,
+        .head = k->group,
+        .ordinal = c->cursor.ordinal++,
+    };
+    if (is_first) {
+        chunk->groups[i].state = k->state;
+        chunk->groups[i].changed = k->old_version > 0 ? GROUP_OLD : 0;
+    }
+    chunk->cells[i] = record != NULL ? record->value : (struct mill_cell){.kind = MILL_EMPTY};
+}
+
+/* @return false: the key has no further call among these records */
+static bool begin_call(struct calls *c, struct call_key *k)
+{
+    uint32_t timer = next_timer(c, k);
+    const struct call_record *record = timer == TIMER_NONE ? next_record(c, k) : NULL;
+    if (timer != TIMER_NONE) {
+        begin_timer(c, timer);
+    } else if (record != NULL) {
+        begin_record(c, record);
+    } else if (k->old_version > 0 && c->cursor.ordinal == 0) {
+        c->shared->kind = MILL_CALL_MIGRATION;
+    } else {
+        return false;
+    }
+    add_group(c, k, record);
+    show_timers(c, k);
+    c->shared->outcome = MILL_CALL_FAILED;
+    c->mark = timers_mark(&c->timers);
+    c->is_running = true;
+    c->is_stopped = false;
+    return true;
+}
+
+/* In the order of arrival, a timer whose call failed is tried again in the next epoch, and a
+ * timeout begins again. In the order of time that call would come out of order. */
+static void undo_failed_call(struct calls *c)
+{
+    timers_undo(&c->timers, c->mark);
+    if (c->rules.is_by_time || c->is_stopped) {
+        return;
+    }
+    if (c->shared->kind == MILL_CALL_TIMER) {
+        timers_set(&c->timers, c->timer,
+                   (struct timer_setting){.time_ms = c->setting.time_ms, .waits = true});
+    } else if (c->shared->kind == MILL_CALL_TIMEOUT) {
+        set_timer(c, TIMER_TIMEOUT, c->rules.now_ms + c->rules.timeout_ms);
+    }
+}
+
+static void end_call(struct calls *c)
+{
+    const struct mill_call *call = c->shared;
+    if (!c->is_running) {
+        return;
+    }
+    c->is_running = false;
+    if (call->outcome == MILL_CALL_FAILED) {
+        undo_failed_call(c);
+    } else {
+        c->cursor.has_state = call->outcome == MILL_CALL_LEFT_STATE;
+    }
+    if (!c->cursor.has_state) {
+        c->is_named = c->is_named || c->timers.count > 0;
+        timers_cancel_all(&c->timers);
+    }
+    if (c->rules.is_by_time ? call->kind != MILL_CALL_MIGRATION : call->kind == MILL_CALL_TIMER) {
+        c->reached_ms = larger(c->reached_ms, (uint64_t)call->time_ms + c->rules.is_by_time);
+    }
+}
+
+static void go_back(struct calls *c, uint32_t i)
+{
+    check(c->is_open && i >= c->keys[c->key].group);
+    c->cursor = c->before[i];
+    c->chunk->group_count = i;
+    c->is_running = false;
+    timers_undo(&c->timers, c->cursor.mark);
+}
+
+bool mill_call_next(struct mill_call *shared, uint32_t i)
+{
+    struct calls *c = shared->calls;
+    if (i < c->chunk->group_count) {
+        go_back(c, i);
+    }
+    check(i == c->chunk->group_count && i < STAGE_CHUNK_GROUPS_MAX);
+    end_call(c);
+    for (; c->key < c->key_count; c->key++) {
+        struct call_key *k = &c->keys[c->key];
+        if (!c->is_open) {
+            open_key(c, k);
+        }
+        c->cursor.mark = timers_mark(&c->timers);
+        c->before[i] = c->cursor;
+        if (begin_call(c, k)) {
+            return true;
+        }
+        if (!k->is_complete) {
+            return false;
+        }
+        close_key(c, k);
+    }
+    return false;
+}
+
+static bool add_next(void *context, uint32_t i)
+{
+    return mill_call_next(context, i);
+}
+
+int calls_run_round(struct calls *c, struct error *e)
+{
+    if (c->key < c->key_count) {
+        c->keys[c->key].group_count = 0;
+    }
+    timers_forget(&c->timers);
+    int rc = stage_chunk_run_growing(c->chunk, add_next, c->shared, e);
+    end_call(c);
+    return rc == 0 && c->is_damaged
+               ? error_set(e, MILL_ECORRUPT, "the timers of a key of map_with_state are damaged")
+               : rc;
+}
+
+/* --- wake_at --- */
+
+/* A timer that the call of a timer sets may begin an endless row of calls. */
+static enum mill_wake judge_repeat(struct calls *c, struct timer_setting *setting)
+{
+    if (c->shared->kind != MILL_CALL_TIMER || setting->time_ms == 0) {
+        return MILL_WAKE_SET;
+    }
+    if (!c->rules.is_by_time && setting->time_ms >= c->rules.again_ms) {
+        setting->waits = true;
+        return MILL_WAKE_SET;
+    }
+    setting->stalls = setting->time_ms <= c->cursor.timer_ms ? c->setting.stalls + 1 : 0;
+    if (setting->stalls < LIMIT_TIMER_STALLS && c->cursor.timer_calls < LIMIT_TIMER_CALLS) {
+        return MILL_WAKE_SET;
+    }
+    c->is_stopped = true;
+    return setting->stalls < LIMIT_TIMER_STALLS ? MILL_WAKE_TOO_OFTEN : MILL_WAKE_STALLS;
+}
+
+uint32_t mill_call_wake(struct mill_call *shared, double time_ms, const struct buffer *name)
+{
+    struct calls *c = shared->calls;
+    if (c == NULL || !c->is_running || shared->outcome != MILL_CALL_FAILED) {
+        return MILL_WAKE_NO_CALL;
+    }
+    if (name != NULL && name->size > LIMIT_TIMER_NAME_BYTES) {
+        return MILL_WAKE_LONG_NAME;
+    }
+    struct timer_setting setting = {.time_ms = (uint64_t)fmin(time_ms, TIMER_MS_MAX)};
+    uint32_t number = name == NULL ? TIMER_UNNAMED : timers_number(&c->timers, buffer_slice(name));
+    if (number == TIMER_NONE || (shared->timer_count >= LIMIT_TIMERS_MAX && time_ms > 0 &&
+                                 timers_get(&c->timers, number).time_ms == 0)) {
+        return MILL_WAKE_TOO_MANY;
+    }
+    enum mill_wake result = judge_repeat(c, &setting);
+    if (result == MILL_WAKE_SET) {
+        c->is_named = c->is_named || name != NULL;
+        timers_set(&c->timers, number, setting);
+        show_timers(c, &c->keys[c->key]);
+    }
+    return result;
+}

@@ -1,0 +1,297 @@
+#include "stage/with_state/held.h"
+
+#include "base/check.h"
+#include "base/hash.h"
+#include "data/cell.h"
+#include "data/msgpack.h"
+#include "stage/shard.h"
+#include "state/keys.h"
+
+#define BLOCK_BYTES     (4 * KIB) /* an epoch writes a shard's first block again */
+#define BLOCK_BYTES_MAX (BLOCK_BYTES + LIMIT_KEY_BYTES_MAX + LIMIT_RECORD_BYTES_MAX + KIB)
+#define LATER_BYTES_MAX (8 * MIB) /* in memory; more goes to disk */
+#define NOTE_BYTES      24
+#define POSITION_BYTES  16 /* time, number */
+
+struct note {
+    uint64_t next;
+    struct stage_held held;
+};
+
+struct sorting {
+    struct stage_chunk *c;
+    const struct held_release *release;
+    struct note note;
+    struct mill_shuffle later; /* a key is the position, then the record's key */
+    struct buffer bytes;       /* a key of `later`; a block */
+};
+
+static int damaged(struct error *e)
+{
+    return error_set(e, MILL_ECORRUPT, "a held record in the data directory is damaged");
+}
+
+/* --- a record with its time, in a shuffle: the array [time, input, value] --- */
+
+void mill_timed_begin(struct buffer *value, double time_ms, uint32_t input)
+{
+    buffer_clear(value);
+    mill_pack_array(value, 3);
+    mill_pack_number(value, time_ms);
+    mill_pack_number(value, input);
+}
+
+struct mill_cell held_take_time(const struct shuffle_entry *entry, uint64_t otherwise_ms,
+                                uint64_t *time_ms)
+{
+    static const struct slice nil = {"\xc0", 1};
+    struct slice all = {entry->cell.ptr, entry->cell.kind == MILL_PACKED ? entry->cell.len : 0};
+    uint32_t count = 0;
+    size_t at = all.size == 0 ? 0 : msgpack_array_header(all.data, all.size, &count);
+    *time_ms = otherwise_ms;
+    if (at == 0 || count < 2 || count > 3) {
+        return entry->cell;
+    }
+    struct mill_cell time = cell_of_msgpack(msgpack_next(all, &at));
+    struct mill_cell input = cell_of_msgpack(msgpack_next(all, &at));
+    if (time.kind != MILL_NUMBER || input.kind != MILL_NUMBER || input.num != entry->input) {
+        return entry->cell;
+    }
+    *time_ms = time.num > 0 ? (uint64_t)time.num : 0;
+    return cell_of_msgpack(count == 2 ? nil : (struct slice){all.data + at, all.size - at});
+}
+
+/* --- the note --- */
+
+static void note_key(char key[STATE_KEY_HEADER_BYTES], uint16_t operator_number, uint32_t shard)
+{
+    store_state_header(key, operator_number, (uint16_t)(STORE_IDLE_GROUP | shard));
+}
+
+/* @return 0, MILL_ENOENT, MILL_ECORRUPT, MILL_EIO */
+static int read_note(struct store *store, uint16_t operator_number, uint32_t shard, struct note *n,
+                     struct error *e)
+{
+    char key[STATE_KEY_HEADER_BYTES];
+    OWNED_BUFFER value = {.max = KIB};
+    note_key(key, operator_number, shard);
+    *n = (struct note){.next = 1};
+    int rc = store_get(store, STORE_STATE, (struct slice){key, sizeof key}, &value, e);
+    if (rc != 0 || value.size != NOTE_BYTES) {
+        return rc != 0 ? rc : damaged(e);
+    }
+    n->next = bytes_get_u64(value.data);
+    n->held = (struct stage_held){bytes_get_u64(value.data + 8), bytes_get_u64(value.data + 16)};
+    return 0;
+}
+
+static int write_note(const struct sorting *s, struct error *e)
+{
+    const struct stage_task *t = s->c->task;
+    char key[STATE_KEY_HEADER_BYTES];
+    char value[NOTE_BYTES];
+    size_t before = store_batch_bytes(shard_changes(t));
+    note_key(key, t->operator_number, t->shard);
+    bytes_put_u64(value, s->note.next);
+    bytes_put_u64(value + 8, s->note.held.records);
+    bytes_put_u64(value + 16, s->note.held.bytes);
+    if (s->release->is_last) {
+        store_batch_remove(shard_changes(t), STORE_STATE, (struct slice){key, sizeof key});
+    } else {
+        store_batch_put(shard_changes(t), STORE_STATE, (struct slice){key, sizeof key},
+                        (struct slice){value, sizeof value});
+    }
+    return shard_check_changes(t, before, e);
+}
+
+bool held_has_note(const struct stage_task *t, uint32_t shards)
+{
+    struct note n;
+    FOR_EACH_SHARD (shard, shards) {
+        if (read_note(t->store, t->operator_number, shard, &n, NULL) != MILL_ENOENT) {
+            return true; /* the stage meets an error again, and reports it */
+        }
+    }
+    return false;
+}
+
+struct stage_held held_count(struct store *store, uint16_t operator_number)
+{
+    struct stage_held sum = {0};
+    for (uint32_t shard = 0; shard < SHARD_COUNT; shard++) {
+        struct note n;
+        (void)read_note(store, operator_number, shard, &n, NULL);
+        sum.records += n.held.records;
+        sum.bytes += n.held.bytes;
+    }
+    return sum;
+}
+
+/* --- dividing --- */
+
+/* @param entry  `order` is the record's time, and `origin` its number */
+static int add_record(struct sorting *s, struct shuffle_entry entry, struct error *e)
+{
+    struct mill_shuffle *to = entry.order < s->release->until_ms ? s->release->due : &s->later;
+    if (to == &s->later) {
+        buffer_clear(&s->bytes);
+        int added = bytes_add_u64(&s->bytes, entry.order);
+        added = added == 0 ? bytes_add_u64(&s->bytes, entry.origin) : added;
+        added = added == 0 ? buffer_append(&s->bytes, entry.key, entry.key_size) : added;
+        check(added == 0);
+        entry.key = s->bytes.data;
+        entry.key_size = (uint32_t)s->bytes.size;
+        entry.key_group = first_group_of_shard(s->c->task->shard);
+    }
+    int rc = shuffle_add_entry(to, &entry);
+    if (rc != 0) {
+        *e = to->error;
+    }
+    return rc == MILL_ELIMIT ? damaged(e) : rc;
+}
+
+static int add_new(void *context, struct merge *m, struct error *e)
+{
+    struct sorting *s = context;
+    const struct shuffle_entry *entry = NULL;
+    int rc = 0;
+    while (rc == 0 && (rc = merge_next(m, &entry, e)) == 1) {
+        struct shuffle_entry record = *entry;
+        record.order = s->release->untimed_ms;
+        record.origin = s->note.next++;
+        if (s->release->has_times) {
+            record.cell = held_take_time(entry, s->release->untimed_ms, &record.order);
+        }
+        rc = add_record(s, record, e);
+    }
+    return rc;
+}
+
+static int add_block(struct sorting *s, struct slice block, struct error *e)
+{
+    struct reader in;
+    int rc = 0;
+    reader_init(&in, block.data, block.size);
+    s->note.held.bytes -= block.size;
+    while (rc == 0 && reader_left(&in) > 0) {
+        struct shuffle_entry record = {.order = reader_u64(&in)};
+        record.origin = reader_u64(&in);
+        struct slice key = reader_string(&in);
+        struct slice value = reader_string(&in);
+        if (key.size == 0 || key.size > LIMIT_KEY_BYTES_MAX || value.size == 0) {
+            return damaged(e);
+        }
+        record.key = key.data;
+        record.key_size = (uint32_t)key.size;
+        record.key_group = key_group_of(hash_key(key.data, key.size));
+        record.cell = cell_of_msgpack(value);
+        s->note.held.records--;
+        rc = add_record(s, record, e);
+    }
+    return rc;
+}
+
+static struct store_iterator *iterate(const struct stage_task *t, uint32_t shard, uint64_t until_ms)
+{
+    char from[IDLE_KEY_HEADER_BYTES];
+    char to[IDLE_KEY_HEADER_BYTES];
+    store_idle_header(from, t->operator_number, shard, 0);
+    store_idle_header(to, t->operator_number, shard, until_ms);
+    return store_iterate(t->store, STORE_STATE, (struct slice){from, sizeof from},
+                         (struct slice){to, sizeof to});
+}
+
+static int add_stored(struct sorting *s, struct error *e)
+{
+    const struct stage_task *t = s->c->task;
+    OWNED_ITERATOR *i = iterate(t, t->shard, s->release->until_ms);
+    struct slice key;
+    struct slice block;
+    int rc = 0;
+    while (rc == 0 && (rc = store_next(i, &key, &block, e)) == 1) {
+        size_t before = store_batch_bytes(shard_changes(t));
+        store_batch_remove(shard_changes(t), STORE_STATE, key);
+        rc = add_block(s, block, e);
+        rc = rc == 0 ? shard_check_changes(t, before, e) : rc;
+    }
+    return rc;
+}
+
+bool held_has_due(const struct stage_task *t, uint64_t until_ms)
+{
+    FOR_EACH_SHARD (shard, ~t->ignored_shards) {
+        OWNED_ITERATOR *i = iterate(t, shard, until_ms);
+        struct slice key;
+        struct slice block;
+        if (store_next(i, &key, &block, NULL) != 0) {
+            return true; /* the stage meets an error again, and reports it */
+        }
+    }
+    return false;
+}
+
+/* --- writing blocks --- */
+
+static int write_block(struct sorting *s, struct error *e)
+{
+    const struct stage_task *t = s->c->task;
+    char key[IDLE_KEY_HEADER_BYTES + sizeof(uint64_t)];
+    size_t before = store_batch_bytes(shard_changes(t));
+    store_idle_header(key, t->operator_number, t->shard, bytes_get_u64(s->bytes.data));
+    bytes_put_u64(key + IDLE_KEY_HEADER_BYTES, bytes_get_u64(s->bytes.data + sizeof(uint64_t)));
+    store_batch_put(shard_changes(t), STORE_STATE, (struct slice){key, sizeof key},
+                    buffer_slice(&s->bytes));
+    s->note.held.bytes += s->bytes.size;
+    buffer_clear(&s->bytes);
+    return shard_check_changes(t, before, e);
+}
+
+static void add_to_block(struct buffer *block, const struct shuffle_entry *entry)
+{
+    int rc = buffer_append(block, entry->key, POSITION_BYTES);
+    rc = rc == 0 ? bytes_add_string(block, entry->key + POSITION_BYTES,
+                                    entry->key_size - POSITION_BYTES)
+                 : rc;
+    rc = rc == 0 ? bytes_add_u32(block, 0) : rc;
+    size_t begin = block->size;
+    bool is_value = cell_add_msgpack(&entry->cell, block);
+    check(rc == 0 && is_value && !block->failed);
+    bytes_put_u32(block->data + begin - sizeof(uint32_t), (uint32_t)(block->size - begin));
+}
+
+static int write_blocks(void *context, struct merge *m, struct error *e)
+{
+    struct sorting *s = context;
+    const struct shuffle_entry *entry = NULL;
+    int rc = 0;
+    buffer_clear(&s->bytes);
+    while (rc == 0 && (rc = merge_next(m, &entry, e)) == 1) {
+        add_to_block(&s->bytes, entry);
+        s->note.held.records++;
+        rc = s->bytes.size >= BLOCK_BYTES ? write_block(s, e) : 0;
+    }
+    return rc == 0 && s->bytes.size > 0 ? write_block(s, e) : rc;
+}
+
+int held_release(struct stage_chunk *c, const struct held_release *r, struct error *e)
+{
+    const struct stage_task *t = c->task;
+    struct sorting s = {.c = c, .release = r};
+    check(!r->is_last || r->until_ms == UINT64_MAX);
+    int rc = read_note(t->store, t->operator_number, t->shard, &s.note, e);
+    bool had_note = rc == 0;
+    struct note before = s.note;
+    shuffle_init(&s.later, c->h->options.spill_folder, LATER_BYTES_MAX);
+    buffer_init(&s.bytes, BLOCK_BYTES_MAX);
+    rc = rc == MILL_ENOENT ? 0 : rc;
+    rc = rc == 0 && before.held.records > 0 ? add_stored(&s, e) : rc;
+    rc = rc == 0 ? shard_read(t, NULL, add_new, &s, e) : rc;
+    rc = rc == 0 ? shard_read_own(t, &s.later, write_blocks, &s, e) : rc;
+    bool is_changed = s.note.next != before.next || s.note.held.records != before.held.records;
+    if (rc == 0 && (r->is_last ? had_note : is_changed)) {
+        rc = write_note(&s, e);
+    }
+    shuffle_deinit(&s.later);
+    buffer_deinit(&s.bytes);
+    return rc;
+}

@@ -1,0 +1,49 @@
+/*
+ * Records that wait until the watermark has passed them, for operators in the order of time.
+ *
+ *     new records ───────────┐             ┌─ before the watermark ─► due: by key, time, number
+ *     blocks that have begun ┴─by their time┴─ the others ─► sorted by time ─► blocks
+ *
+ * The store has the records of a shard in *blocks* of about 4 KiB, each under the time of its first
+ * record (state/keys.h). So an epoch reads only the blocks that the watermark has reached. It
+ * merges their rest with its new records, which makes blocks that are dense in time. Both sorts
+ * spill, so a key may hold more than fits into memory.
+ *
+ *     block   for each record: time u64, number u64, key and msgpack, each as a string
+ *     note    the next number u64; how many records are held u64, and their bytes u64
+ *
+ * Numbers ascend with the position of records. A shard has a note from its first record until the
+ * input ends.
+ *
+ * @thread the host's worker; functions without a chunk: the coordinator too
+ */
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "stage/stage_chunk.h"
+
+/** A record that came with its event time: mill_timed_begin. @param otherwise_ms  for one that has
+ *  none, because an earlier script or version sent it through a cluster's topic */
+struct mill_cell held_take_time(const struct shuffle_entry *entry, uint64_t otherwise_ms,
+                                uint64_t *time_ms);
+
+struct held_release {
+    uint64_t until_ms;        /**< records before this time are due */
+    uint64_t untimed_ms;      /**< the time of new records that have none */
+    bool has_times;           /**< new records come with one */
+    bool is_last;             /**< all are due, and the shard's note is removed */
+    struct mill_shuffle *due; /**< out: appended; an entry's `order` is its time */
+};
+
+/** Divide the shard's held and new records into those that are due and those that stay.
+ *  @return 0, MILL_ECORRUPT, MILL_ELIMIT, MILL_ENOSPC, MILL_EIO */
+int held_release(struct stage_chunk *c, const struct held_release *r, struct error *e);
+
+/** Whether one of some shards has a note, or cannot be read. @param shards  a bit for each */
+bool held_has_note(const struct stage_task *t, uint32_t shards);
+/** Whether a shard has a record before a time, or cannot be read. */
+bool held_has_due(const struct stage_task *t, uint64_t until_ms);
+/** As stage_ops.count_held. */
+struct stage_held held_count(struct store *store, uint16_t operator_number);

@@ -1,0 +1,37 @@
+/*
+ * What the store has for a key of map_with_state:
+ *
+ *     deadline u64, indexed u64, [extension], state
+ *
+ *     extension   0xc1 0x00 0x00, flags u8, then for each flag that is set:
+ *                 1 latest u64;  2 timeout u64;  4 named timers, as a string (timers.h)
+ *     state       msgpack, with its version (state/value_version.h). No version is 0
+ *
+ * Pure. @thread any
+ */
+#pragma once
+
+#include <stdint.h>
+
+#include "base/buffer.h"
+#include "base/bytes.h"
+#include "base/error.h"
+
+/** Times are in ms; 0: there is none. */
+struct key_times {
+    uint64_t deadline_ms; /**< of the timer without a name, or of a timeout by the clock */
+    uint64_t timeout_ms;  /**< of a timeout in event time */
+    uint64_t latest_ms;   /**< of the key's records, where their order is checked */
+    struct slice named;   /**< borrowed */
+};
+
+struct state_value {
+    struct key_times times;
+    uint64_t indexed_ms; /**< of the key's entry by time (state/keys.h); 0: it has none */
+    struct slice state;  /**< with its version; borrowed */
+};
+
+/** @return 0, MILL_ECORRUPT */
+int state_value_read(struct slice bytes, struct state_value *v, struct error *e);
+/** Append all that stands before the state. The buffer must have room. */
+void state_value_begin(const struct key_times *times, uint64_t indexed_ms, struct buffer *into);
