@@ -23,7 +23,7 @@ local job = mill.job("alerts", { batch = "1s" })
 -- s.over: since when the metric is over its threshold; s.alert: whether it was reported.
 local function watch(key, sample, state)
    local s = state:get() or {}
-   local value, time = sample.value, sample.time
+   local value, time = sample.value, state.time
    if s.alert then
       if value < ENDS[sample.metric] then
          state:remove()
@@ -42,11 +42,11 @@ end
 local alerts = job:file_stream(mill.arg("input", "scripts/data/samples/"),
       { format = "csv", types = { value = "number" } })
    :filter(function(s) return BEGINS[s.metric] ~= nil end)
+   :event_time("time", { max_delay = "10s" })
    :map_to_pair(function(s)
-      return s.host .. " " .. s.metric,
-         { metric = s.metric, value = s.value, time = mill.time(s.time) }
+      return s.host .. " " .. s.metric, { metric = s.metric, value = s.value }
    end)
-   :map_with_state(watch, { gives = "pairs" })
+   :map_with_state(watch, { gives = "pairs", order = "time" })
    :named("alerts")
    :map(function(key, alert) return { key, alert.what, alert.time } end)
 

@@ -9,7 +9,7 @@
 --
 -- It shows how to find a pattern of events. The state of a user is the part of the pattern seen
 -- so far: the last failed logins, at most three. A timer removes those that are too old, so
--- inactive users cost nothing.
+-- inactive users cost nothing. order = "time" sorts logins that were logged out of order.
 local mill = require "tidemill"
 
 local WITHIN = 5 * 60 * 1000
@@ -24,7 +24,7 @@ end
 
 local function watch(_, login, state, emit)
    local failed = state:get() or {}
-   forget_before(failed, (state.woke_at or login.time) - WITHIN)
+   forget_before(failed, state.time - WITHIN)
    if login and login.result == "failed" then
       failed[#failed + 1] = login
       if #failed > TRIES then table.remove(failed, 1) end
@@ -46,7 +46,7 @@ local logins = job:file_stream(mill.arg("input", "scripts/data/logins/"), { form
       return e.user,
          { time = mill.time(e.time), user = e.user, address = e.address, result = e.result }
    end)
-   :map_with_state(watch)
+   :map_with_state(watch, { order = "time" })
    :named("logins")
 
 if output then
@@ -60,7 +60,9 @@ job:test("three that failed, and one that worked, in 5 minutes", function(t)
    t:input("time,user,address,result")
    for i, result in ipairs { "failed", "failed", "failed", "accepted" } do
       rows[i] = { time = i * 100000, user = "ann", address = "192.0.2.1", result = result }
-      t:input(("%d,ann,192.0.2.1,%s"):format(rows[i].time, result))
+   end
+   for _, i in ipairs { 1, 2, 4, 3 } do
+      t:input(("%d,ann,192.0.2.1,%s"):format(rows[i].time, rows[i].result))
    end
    t:advance()
    t:expect(rows)

@@ -50,7 +50,7 @@ local averages = trades:sliding("5m", "1m")
       volume = mill.sum("volume") }:named("sums")
    :map_values(function(sums) return math.floor(sums.paid / sums.volume * 1e4 + 0.5) / 1e4 end)
 
-local outliers = trades:map_with_state(find_outliers):named("prices")
+local outliers = trades:map_with_state(find_outliers, { order = "time" }):named("prices")
 
 if output then averages:to_files(output .. "/averages") else averages:print(100) end
 if output then outliers:to_files(output .. "/outliers") else outliers:print(100) end

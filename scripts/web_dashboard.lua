@@ -39,7 +39,7 @@ views:map_to_pair(function(path) return "/" .. (mill.field(path, 2, "/") or ""),
 views:map_with_state(function(path, _, state)
       state:update((state:get() or 0) + 1)
       return path, state:get()
-   end, { gives = "pairs", timeout = "1d" }):named("views")
+   end, { gives = "pairs", timeout = "1d", order = "arrival" }):named("views")
    :to_dashboard("Top pages", { kind = "bar", rows = 8 })
 
 local hour = requests:key_by(function() return "this hour" end)

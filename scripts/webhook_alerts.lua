@@ -40,7 +40,7 @@ local alerts = job:file_stream(mill.arg("input", "scripts/data/requests/"),
    :summarize { requests = mill.count(), failed = mill.count(function(s) return s >= 500 end) }
    :named("minutes")
    :filter(function(_, minute) return minute.requests >= REQUESTS_MIN end)
-   :map_with_state(watch)
+   :map_with_state(watch, { order = "time" })
    :named("failing")
 
 if webhook then alerts:to_http { url = mill.secret(webhook), format = "single" } end
