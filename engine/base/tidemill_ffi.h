@@ -194,8 +194,16 @@ struct mill_counter {
 
 /* One event_time(). */
 struct mill_event {
-    double seen_ms;  /* the largest time of the block that runs; below 0: none */
-    double limit_ms; /* a time beyond it lies too far ahead of the clock */
+    double seen_ms;     /* the largest punctual time of the block that runs; below 0: none */
+    double limit_ms;    /* a time beyond it lies too far ahead of the clock */
+    double punctual_ms; /* a time beyond it is well ahead of the clock */
+    double ahead_ms;    /* the largest such time of the chunk; below 0: none */
+    uint32_t seen_at;   /* indexes of their records in the chunk; UINT32_MAX: it has none */
+    uint32_t ahead_at;
+    uint32_t ahead_count;
+    uint32_t reserved;
+    double
+        *times; /* with max_jump, instead of the largest: by record of the chunk; below 0: none */
 };
 
 /* A day, week or month of a calendar: data/time/calendar.h. */

@@ -286,12 +286,13 @@ static int add_epoch(struct commit *c, struct store_batch *batch, struct error *
 
 /* --- epochs that are not stored --- */
 
-/* The last epoch and replays are always stored. So are all epochs of --once and of tests. */
+/* The last epoch, replays and --reset-time are always stored. So are all epochs of --once and of
+ * tests. */
 static bool may_be_unstored(const struct commit *c, const struct epoch *epoch)
 {
     const struct job_options *o = &c->job->options;
     return !o->once && !o->capture && !o->virtual_clock && !epoch_is_last(epoch) &&
-           epoch->run == EPOCH_FIRST_RUN;
+           epoch->run == EPOCH_FIRST_RUN && !c->times.is_reset;
 }
 
 /* Whether the rows are for standard output, and are in the manifest itself. */

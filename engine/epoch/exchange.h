@@ -60,9 +60,10 @@ struct exchange_ops {
      *  @param marks     by event time
      *  @param has_read  whether the epoch has read from a source */
     void (*announce)(struct exchange *x, struct watermark *marks, bool has_read);
-    /** One event time's watermark for the stage and the shard of a task. */
+    /** One event time's watermark for the stage and the shard of a task.
+     *  @param is_earned  by records alone; only of a stage that takes corrections */
     int64_t (*watermark)(const struct exchange *x, const struct stage_task *task, uint32_t event,
-                         enum stage_watermark which);
+                         enum stage_watermark which, bool is_earned);
 
     /** The shards for which a stage runs in this epoch, a bit for each. */
     uint32_t (*shards)(const struct exchange *x, uint32_t stage);

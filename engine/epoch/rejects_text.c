@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "data/json/json.h"
+#include "epoch/times_text.h"
 #include "source/source_report.h"
 
 #define SHOWN_KEY_BYTES 100
@@ -113,6 +114,9 @@ void rejects_add_text(const struct job *job, const struct reason *reason, uint64
     (void)!buffer_append_text(b, reason->identity == 0 ? ", for other reasons" : "");
     (void)!buffer_append_text(b, reason->count == 1 ? ": " : "; the first: ");
     rejects_add_first(job, reason, line, b);
+    if (reason->cause.watermark_ms > 0) {
+        times_add_cause(job, &reason->cause, b);
+    }
 }
 
 /* --- for programs --- */

@@ -1,8 +1,14 @@
 #include "epoch/times.h"
 
+#include <stdlib.h>
+
+#include "base/log.h"
+#include "epoch/times_text.h"
+#include "source/source_report.h"
 #include "state/keys.h"
 
-#define RECORD_BYTES_MAX    64
+#define RECORD_BYTES_MAX    256
+#define TEXT_BYTES_MAX      ((size_t)16 * KIB)
 #define PARTITION_KEY_BYTES 13 /* store_key_watermark_partition; an event time's own is shorter */
 
 /* --- opening --- */
@@ -70,7 +76,8 @@ int times_open(struct times *t, const struct job *job, struct error *e)
     int rc = 0;
     for (uint32_t i = 0; i < g->event_count && rc == 0; i++) {
         const struct graph_event *event = &g->events[i];
-        struct watermark_options options = {event->max_delay_ms, event->idle_ms, job->options.once};
+        struct watermark_options options = {event->max_delay_ms, event->idle_ms, job->options.once,
+                                            event->max_jump_ms};
         watermark_init(&t->marks[i], &options);
         t->numbers[i] = identity_find(&job->identities, IDENTITY_EVENT, i)->number;
         t->count++;
@@ -86,6 +93,7 @@ int times_open(struct times *t, const struct job *job, struct error *e)
 
 void times_follow(struct times *t, const struct times *before)
 {
+    t->is_reloaded = true;
     for (uint32_t i = 0; i < t->count; i++) {
         for (uint32_t k = 0; k < before->count; k++) {
             if (t->numbers[i] == before->numbers[k]) {
@@ -101,8 +109,10 @@ int times_reassign(struct times *t, struct exchange *x, struct error *e)
     t->exchange = x;
     for (uint32_t i = 0; i < t->count && rc == 0; i++) {
         struct watermark_options options = t->marks[i].options;
+        int64_t clock_ms = t->marks[i].basis.clock_ms; /* the shards do not keep it */
         watermark_deinit(&t->marks[i]);
         watermark_init(&t->marks[i], &options);
+        t->marks[i].basis.clock_ms = clock_ms;
         rc = x->ops->load_times(x, i, &t->marks[i], e);
     }
     return rc;
@@ -114,6 +124,51 @@ void times_close(struct times *t)
         watermark_deinit(&t->marks[i]);
     }
     t->count = 0;
+}
+
+/* --- taking watermarks back --- */
+
+/* An option that stays in a start script must not act again at each start. */
+static void reset_marks(struct times *t)
+{
+    for (uint32_t i = 0; i < t->count; i++) {
+        struct watermark *w = &t->marks[i];
+        const struct override *c = t->job->changes.resets[i];
+        bool is_repeated = !t->is_reloaded && w->basis.was_reset;
+        w->basis.was_reset = t->is_reloaded ? w->basis.was_reset : c != NULL;
+        t->reset_from_ms[i] = c == NULL || is_repeated ? WATERMARK_END : w->now_ms;
+        if (t->reset_from_ms[i] != WATERMARK_END) {
+            watermark_reset(w);
+            t->is_reset = true;
+        } else if (c != NULL) {
+            override_report_idle(c->kind, c->name);
+        }
+    }
+}
+
+static void report_resets(const struct times *t)
+{
+    for (uint32_t i = 0; i < t->count; i++) {
+        if (t->reset_from_ms[i] != WATERMARK_END) {
+            OWNED_BUFFER text = {.max = TEXT_BYTES_MAX};
+            times_add_reset(t->job, i, t->reset_from_ms[i], &text);
+            log_warn("%.*s", (int)text.size, text.data);
+        }
+    }
+}
+
+void times_describe_resets(const struct times *t, const struct job *next, struct buffer *into)
+{
+    for (uint32_t i = 0; i < next->graph->event_count; i++) {
+        uint16_t number = identity_find(&next->identities, IDENTITY_EVENT, i)->number;
+        for (uint32_t k = 0; k < t->count && next->changes.resets[i] != NULL; k++) {
+            if (t->numbers[k] == number) {
+                (void)!buffer_append_text(into, "= ");
+                times_add_reset(next, i, t->marks[k].now_ms, into);
+                (void)!buffer_append_byte(into, '\n');
+            }
+        }
+    }
 }
 
 /* --- an epoch --- */
@@ -130,10 +185,16 @@ static int64_t lower(int64_t watermark_ms, int64_t behind_ms)
 static int64_t mark_of(const struct times *t, const struct stage_task *task, uint32_t event,
                        enum stage_watermark which)
 {
-    if (t->exchange == NULL) {
-        return which == STAGE_WATERMARK_NEXT ? t->marks[event].next_ms : t->marks[event].now_ms;
+    if (t->exchange != NULL) {
+        return t->exchange->ops->watermark(t->exchange, task, event, which, false);
     }
-    return t->exchange->ops->watermark(t->exchange, task, event, which);
+    const struct watermark *w = &t->marks[event];
+    bool is_next = which == STAGE_WATERMARK_NEXT;
+    if (t->job->graph->stages[task->stage].ignores_clock) {
+        int64_t earned_ms = is_next ? w->next_earned_ms : w->earned_ms;
+        return earned_ms > w->basis.ended_ms ? earned_ms : w->basis.ended_ms;
+    }
+    return is_next ? watermark_reach(w) : w->now_ms;
 }
 
 /* The minimum over the event times of the task's stage. */
@@ -155,9 +216,12 @@ static int64_t least_earned(const struct times *t, const struct stage_task *task
 {
     const struct graph_stage *s = &t->job->graph->stages[task->stage];
     int64_t least = least_of(t, task, which);
-    for (uint32_t i = 0; i < s->event_count && t->exchange == NULL; i++) {
+    for (uint32_t i = 0; i < s->event_count && (t->exchange == NULL || s->correct_ms > 0); i++) {
         const struct watermark *w = &t->marks[s->events[i]];
         int64_t ms = which == STAGE_WATERMARK_NEXT ? w->next_earned_ms : w->earned_ms;
+        if (t->exchange != NULL) {
+            ms = t->exchange->ops->watermark(t->exchange, task, s->events[i], which, true);
+        }
         ms = lower(ms, s->behind_ms);
         least = ms < least ? ms : least;
     }
@@ -172,8 +236,13 @@ int64_t times_in_force(const struct times *t, uint32_t stage)
 void times_begin(struct times *t, const struct epoch *epoch, struct host_epoch *of)
 {
     const struct graph *g = t->job->graph;
+    if (!t->has_begun) {
+        reset_marks(t);
+        t->has_begun = true;
+    }
     for (uint32_t i = 0; i < t->count; i++) {
-        watermark_abandon(&t->marks[i]);
+        watermark_begin(&t->marks[i], of->latest_ms, g->options.batch_ms);
+        t->is_uncovered[i] = false;
     }
     for (uint32_t i = 0; i < g->stage_count; i++) {
         t->before_ms[i] = times_in_force(t, i);
@@ -211,18 +280,63 @@ static void find_partitions(struct times *t, uint32_t event, const struct range_
             }
         }
         s->ops->each_partition(s, on_partition, &f);
+        if (source_has_lines(s)) {
+            watermark_found_files(f.mark, s->store_id);
+        }
     }
     if (t->exchange != NULL) {
         t->exchange->ops->add_reports(t->exchange, event, &t->marks[event]);
     }
 }
 
-static void take_seen(struct times *t, const struct host *h)
+struct chunk_times {
+    const struct host_seen *seen;
+    const struct host_times *of;
+};
+
+/* A block is one worker's, whose list has its chunks in order. */
+static int compare_chunks(const void *left, const void *right)
 {
-    for (uint32_t i = 0; i < h->times.seen_count; i++) {
-        const struct host_seen *s = &h->times.seen[i];
-        watermark_saw(&t->marks[s->event], t->job->sources[s->source]->store_id, s->partition,
-                      s->time_ms);
+    const struct host_seen *a = ((const struct chunk_times *)left)->seen;
+    const struct host_seen *b = ((const struct chunk_times *)right)->seen;
+    if (a->order != b->order) {
+        return a->order < b->order ? -1 : 1;
+    }
+    return a < b ? -1 : a > b;
+}
+
+static void take_seen(struct times *t, const struct chunk_times *chunk)
+{
+    const struct host_seen *s = chunk->seen;
+    const struct host_time *times = s->count > 0 ? &chunk->of->each[s->first] : &s->largest;
+    uint16_t source = t->job->sources[s->source]->store_id;
+    for (uint32_t i = 0; i < s->count || i == 0; i++) {
+        watermark_saw(&t->marks[s->event], &(struct watermark_record){
+                                               times[i].ms, source, s->partition, times[i].offset});
+    }
+    watermark_count_ahead(&t->marks[s->event], s->ahead_count);
+}
+
+/* In the order of the input, whichever worker has read it. */
+static void take_all_seen(struct times *t, const struct pool *pool)
+{
+    struct host *hosts[LIMIT_WORKERS_MAX];
+    uint32_t host_count = pool_hosts(pool, hosts);
+    OWNED struct chunk_times *chunks = NULL;
+    uint32_t count = 0;
+    uint32_t capacity = 0;
+    for (uint32_t w = 0; w < host_count; w++) {
+        const struct host_times *of = &hosts[w]->times;
+        for (uint32_t i = 0; i < of->seen_count; i++) {
+            chunks = memory_room(chunks, count, &capacity, sizeof *chunks);
+            chunks[count++] = (struct chunk_times){&of->seen[i], of};
+        }
+    }
+    if (count > 1) {
+        qsort(chunks, count, sizeof *chunks, compare_chunks);
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        take_seen(t, &chunks[i]);
     }
 }
 
@@ -232,11 +346,7 @@ void times_advance(struct times *t, const struct pool *pool, const struct range_
     if (t->is_advanced) {
         return;
     }
-    struct host *hosts[LIMIT_WORKERS_MAX];
-    uint32_t host_count = pool_hosts(pool, hosts);
-    for (uint32_t w = 0; w < host_count; w++) {
-        take_seen(t, hosts[w]);
-    }
+    take_all_seen(t, pool);
     for (uint32_t i = 0; i < t->count; i++) {
         find_partitions(t, i, ranges);
         watermark_advance(&t->marks[i], elapsed_ms);
@@ -320,18 +430,130 @@ void times_fill_task(const struct times *t, struct stage_task *task)
     }
 }
 
-void times_end_stages(struct times *t, const struct pool *pool)
+/* --- after the stages --- */
+
+/* The watermark that a stage's event times need to cover what it has closed in the epoch. */
+static int64_t end_of_stage(const struct times *t, const struct pool *pool, uint32_t stage)
 {
     struct host *hosts[LIMIT_WORKERS_MAX];
     uint32_t host_count = pool_hosts(pool, hosts);
-    for (uint32_t i = 0; i < t->job->graph->stage_count && t->closes_all; i++) {
+    int64_t end_ms = WATERMARK_NONE;
+    for (uint32_t w = 0; w < host_count; w++) {
+        int64_t ms = hosts[w]->stages[stage].window_end;
+        end_ms = ms > end_ms ? ms : end_ms;
+    }
+    return end_ms <= 0 ? WATERMARK_NONE : end_ms + t->job->graph->stages[stage].behind_ms;
+}
+
+static void step_to_ends(struct times *t, const struct pool *pool)
+{
+    for (uint32_t i = 0; i < t->job->graph->stage_count; i++) {
         const struct graph_stage *s = &t->job->graph->stages[i];
-        for (uint32_t w = 0; w < host_count && !s->is_endless; w++) {
-            for (uint32_t k = 0; k < s->event_count; k++) {
-                watermark_close(&t->marks[s->events[k]], hosts[w]->stages[i].window_end);
+        for (uint32_t k = 0; k < s->event_count && !s->ignores_clock; k++) {
+            struct watermark *w = &t->marks[s->events[k]];
+            int64_t end_ms = end_of_stage(t, pool, i);
+            int64_t reach_ms = watermark_reach(w);
+            watermark_step(w, end_ms < reach_ms ? end_ms : reach_ms);
+        }
+    }
+}
+
+/* The end of the last window that a time is in. */
+static int64_t end_of_windows(const struct window_shape *w, int64_t time_ms)
+{
+    if (w->kind == WINDOW_SESSION) {
+        return time_ms + w->size_ms;
+    }
+    return window_time(w, window_last(w, window_scaled(w, time_ms)) + w->size_ms);
+}
+
+/* How far the end of the input may move a watermark: not to windows that only times are in which it
+ * does not believe. Results of windows may go into further ones. */
+static int64_t end_of_believed(const struct times *t, uint32_t event)
+{
+    const struct graph *g = t->job->graph;
+    int64_t end_ms = t->marks[event].next.believed.time_ms;
+    if (!watermark_holds_back(&t->marks[event])) {
+        return WATERMARK_END;
+    }
+    if (end_ms == WATERMARK_NONE) {
+        return WATERMARK_NONE;
+    }
+    end_ms++;
+    for (uint32_t i = 0; i < g->stage_count; i++) {
+        const struct graph_stage *s = &g->stages[i];
+        if (graph_stage_has_ends(s) && graph_stage_goes_by(s, event)) {
+            int64_t ms = end_of_windows(&s->window, end_ms - 1);
+            end_ms = ms > end_ms ? ms : end_ms;
+        }
+    }
+    return end_ms;
+}
+
+static void close_to_ends(struct times *t, const struct pool *pool)
+{
+    for (uint32_t event = 0; event < t->count; event++) {
+        int64_t most_ms = end_of_believed(t, event);
+        for (uint32_t i = 0; i < t->job->graph->stage_count; i++) {
+            const struct graph_stage *s = &t->job->graph->stages[i];
+            if (!s->is_endless && graph_stage_goes_by(s, event)) {
+                int64_t end_ms = end_of_stage(t, pool, i);
+                watermark_close(&t->marks[event], end_ms < most_ms ? end_ms : most_ms);
+                t->is_uncovered[event] |= end_ms > most_ms && end_ms > t->marks[event].next_ms;
             }
         }
     }
+}
+
+/* Of a stage's event times, the one that is least far has made its records late. */
+static struct watermark_cause cause_of_late(const struct times *t, uint32_t stage)
+{
+    const struct graph_stage *s = &t->job->graph->stages[stage];
+    struct watermark_cause cause = {.watermark_ms = 0};
+    for (uint32_t i = 0; i < s->event_count; i++) {
+        const struct watermark *w = &t->marks[s->events[i]];
+        int64_t ms = mark_of(t, &(struct stage_task){.stage = stage}, s->events[i],
+                             STAGE_WATERMARK_LATENESS);
+        if (i > 0 && ms >= cause.watermark_ms) {
+            continue;
+        }
+        cause = (struct watermark_cause){s->events[i], ms, w->basis.mover, w->basis.earned_by,
+                                         w->basis.feed == FEED_AHEAD};
+        if (s->ignores_clock && t->exchange == NULL) {
+            cause.mover = ms > w->earned_ms ? MOVED_BY_END : MOVED_BY_RECORD;
+        }
+        if (s->correct_ms > 0) {
+            cause.mover = MOVED_BY_RECORD;
+            cause.watermark_ms = w->earned_ms;
+        }
+    }
+    return cause;
+}
+
+static void explain_late(const struct times *t, const struct pool *pool)
+{
+    const struct graph *g = t->job->graph;
+    struct host *hosts[LIMIT_WORKERS_MAX];
+    uint32_t host_count = pool_hosts(pool, hosts);
+    for (uint32_t w = 0; w < host_count; w++) {
+        for (uint32_t i = 0; i < hosts[w]->counts.reasons.count; i++) {
+            struct reason *reason = &hosts[w]->counts.reasons.items[i];
+            if (reason->kind == REASON_LATE &&
+                g->operators[reason->operator_id].role == ROLE_STAGE) {
+                reason->cause = cause_of_late(t, graph_stage_of(g, reason->operator_id));
+            }
+        }
+    }
+}
+
+void times_end_stages(struct times *t, const struct pool *pool)
+{
+    if (t->closes_all) {
+        close_to_ends(t, pool);
+    } else if (t->exchange == NULL) { /* a cluster has stepped before its stages ran */
+        step_to_ends(t, pool);
+    }
+    explain_late(t, pool);
 }
 
 /* --- the commit --- */
@@ -370,8 +592,25 @@ int times_commit_into(struct times *t, struct store_batch *batch)
     return rc;
 }
 
+static void report(const struct times *t)
+{
+    if (t->is_reset) {
+        report_resets(t);
+    }
+    for (uint32_t i = 0; i < t->count; i++) {
+        times_warn_of_held(t->job, i, &t->marks[i]);
+        if (t->is_uncovered[i]) {
+            times_warn_of_uncovered(t->job, i, &t->marks[i]);
+        }
+    }
+}
+
 void times_committed(struct times *t, bool is_stored)
 {
+    if (!t->job->options.capture) {
+        report(t);
+    }
+    t->is_reset = false;
     for (uint32_t i = 0; i < t->count; i++) {
         watermark_committed(&t->marks[i], is_stored);
     }

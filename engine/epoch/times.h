@@ -4,7 +4,8 @@
  *
  *     epoch begins    workers get the watermarks in force: older records are late
  *     input is read   times_advance computes the next watermarks from the partitions' times
- *     stages run      windows close by the next watermarks
+ *     stages run      windows close by the next watermarks, or by where the clock has come
+ *     stages end      the watermarks step to the last end that the clock has closed
  *     commit          they come into force, in the same batch as the windows' state
  *
  * The rule is in flow/watermark.h. Owner: the coordinator.
@@ -31,7 +32,12 @@ struct times {
     int64_t gone_ms;  /**< the largest time of event times that were removed from the script */
     bool is_advanced; /**< in this run of the epoch */
     bool closes_all;  /**< the input ends here, and all windows with it */
-    struct batch_times batch; /**< of the epoch, for windows over batches */
+    bool has_begun;   /**< an epoch has */
+    bool is_reloaded; /**< it follows another script's */
+    bool is_reset;    /**< --reset-time waits for a commit, which must be stored */
+    int64_t reset_from_ms[LIMIT_EVENT_TIMES_MAX]; /**< then: where the watermarks were */
+    bool is_uncovered[LIMIT_EVENT_TIMES_MAX]; /**< the epoch closes windows beyond the watermark */
+    struct batch_times batch;                 /**< of the epoch, for windows over batches */
 };
 
 /** Load the stored watermarks. The job is open. @return 0, MILL_ECORRUPT, MILL_EIO */
@@ -42,6 +48,8 @@ void times_follow(struct times *t, const struct times *before);
 /** In a cluster: discard the watermarks, and load those of the instance's current shards. */
 int times_reassign(struct times *t, struct exchange *x, struct error *e);
 void times_close(struct times *t);
+/** Append a line for each watermark that a job would take back, if it took over. */
+void times_describe_resets(const struct times *t, const struct job *next, struct buffer *into);
 
 /** A run of the epoch begins: give workers the watermarks for lateness. Borrowed until the next
  * run. */
@@ -59,7 +67,7 @@ void times_fill_task(const struct times *t, struct stage_task *task);
 /** Whether the operators after a window over batches run in this epoch.
  *  @param every_ms  the window's slide; 0: there is no window */
 bool times_is_due(const struct times *t, int64_t every_ms);
-/** All stages have run. */
+/** All stages have run: step to what they have closed, and note why records were late. */
 void times_end_stages(struct times *t, const struct pool *pool);
 
 /** The watermark up to which the newest committed epoch has closed a stage's windows. */

@@ -221,6 +221,7 @@ static void take_texts(struct reason *reason, const struct reason *from)
 {
     reason->text = memory_text(from->text);
     reason->first = from->first;
+    reason->cause = from->cause;
     reason->first.name = from->first.name == NULL ? NULL : memory_text(from->first.name);
 }
 

@@ -17,6 +17,8 @@
 
 #include <stdint.h>
 
+#include "flow/watermark.h"
+
 /** What became of the records. */
 enum reason_kind {
     REASON_DEAD_LETTER,
@@ -51,8 +53,9 @@ struct reason {
     uint64_t count;
     char *text; /**< of the first: one line; owned */
     struct reason_location first;
-    uint64_t printed;   /**< how many were printed already, and... */
-    int64_t printed_us; /**< ...when: kept by whoever prints them */
+    struct watermark_cause cause; /**< of late records: why the first was */
+    uint64_t printed;             /**< how many were printed already, and... */
+    int64_t printed_us;           /**< ...when: kept by whoever prints them */
 };
 
 struct reasons {

@@ -8,6 +8,7 @@
 #include "control/history.h"
 #include "data/pack.h"
 #include "epoch/rejects_pack.h"
+#include "epoch/times_text.h"
 #include "inspect/cluster.h"
 #include "inspect/state.h"
 #include "inspect/steps.h"
@@ -97,12 +98,12 @@ static void pack_holder(const struct job *job, const struct watermark_partition 
 {
     static const char *const places[] = {
         [PARTITION_WAITS] = "waits", [PARTITION_IS_OPEN] = "is open", [PARTITION_ENDED] = "ended"};
-    OWNED char *name = stats_name_partition(job, p);
+    OWNED char *name = times_name_partition(job, p->source, p->partition);
     mill_pack_map(into, 4);
     pack_text(into, "name", name);
     pack_text(into, "place", places[p->progress]);
-    pack_number(into, "seen", p->seen_ms == WATERMARK_NONE ? 0 : (double)p->seen_ms);
-    pack_number(into, "idle_ms", (double)p->idle_ms);
+    pack_number(into, "seen", p->now.seen_ms == WATERMARK_NONE ? 0 : (double)p->now.seen_ms);
+    pack_number(into, "idle_ms", (double)p->now.idle_ms);
 }
 
 static void pack_event(const struct job *job, uint32_t index, const struct watermark *w,
@@ -110,7 +111,8 @@ static void pack_event(const struct job *job, uint32_t index, const struct water
 {
     const struct graph_event *g = &job->graph->events[index];
     const struct watermark_partition *holder = watermark_holder(w);
-    mill_pack_map(into, holder == NULL ? 4 : 5);
+    mill_pack_map(into, (holder == NULL ? 4 : 5) + STATS_BASIS_FIELDS);
+    stats_pack_basis(job, w, into);
     pack_text(into, "event_time", job->graph->operators[g->operator_id].label);
     pack_number(into, "watermark", w->now_ms == WATERMARK_NONE ? 0 : (double)w->now_ms);
     pack_number(into, "max_delay_ms", (double)g->max_delay_ms);

@@ -73,16 +73,6 @@ static void pack_step(const struct graph_operator *o, const struct step *s, stru
     into->failed = buffer_append(into, s->rows.data, s->rows.size) != 0 || into->failed;
 }
 
-static bool goes_by(const struct graph_stage *s, uint32_t event)
-{
-    for (uint32_t i = 0; i < s->event_count && !s->is_endless; i++) {
-        if (s->events[i] == event) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* How far the watermark of some windows was beyond a record's time; of several records the newest
  * counts. */
 static int64_t late_by_ms(const struct driver *d)
@@ -96,8 +86,9 @@ static int64_t late_by_ms(const struct driver *d)
             const struct host_seen *seen = &hosts[w]->times.seen[i];
             for (uint32_t s = 0; s < g->stage_count; s++) {
                 int64_t watermark_ms = d->commit.times.before_ms[s];
-                bool is_late = goes_by(&g->stages[s], seen->event) && watermark_ms > seen->time_ms;
-                late_ms = is_late ? watermark_ms - seen->time_ms : late_ms;
+                bool is_late = graph_stage_goes_by(&g->stages[s], seen->event) &&
+                               !g->stages[s].is_endless && watermark_ms > seen->largest.ms;
+                late_ms = is_late ? watermark_ms - seen->largest.ms : late_ms;
             }
         }
     }

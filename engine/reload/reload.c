@@ -10,6 +10,7 @@
 #include "base/memory.h"
 #include "cluster/script_check.h"
 #include "data/cell.h"
+#include "epoch/times.h"
 #include "reload/candidate.h"
 #include "reload/script_tests.h"
 #include "reload/trial.h"
@@ -180,6 +181,7 @@ static void say_changes(struct reload *x)
 {
     OWNED_BUFFER lines = {.max = TEXT_BYTES_MAX};
     changes_describe(&x->run->job, x->runner->now->job.graph, &lines);
+    times_describe_resets(&x->runner->now->driver.commit.times, &x->run->job, &lines);
     char *line = lines.data;
     for (size_t i = 0; i < lines.size; i++) {
         if (lines.data[i] == '\n') {

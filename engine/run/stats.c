@@ -6,6 +6,7 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "data/pack.h"
+#include "epoch/times_text.h"
 #include "flow/accounting.h"
 #include "source/source_report.h"
 #include "stage/stage.h"
@@ -279,28 +280,36 @@ static void pack_source(struct source *source, const struct graph *g, uint32_t i
     pack_unread(source, &left, b);
 }
 
-char *stats_name_partition(const struct job *job, const struct watermark_partition *p)
+static double or_zero(int64_t time_ms)
 {
-    if (p->source == WATERMARK_OTHER_SHARD) {
-        return text_format("shard %u of another instance", (uint32_t)p->partition);
-    }
-    for (uint32_t i = 0; i < job->graph->source_count; i++) {
-        if (job->sources[i]->store_id == p->source) {
-            char *name = source_name_partition(job->sources[i], p->partition);
-            return name != NULL ? name : memory_text(graph_source_name(&job->graph->sources[i]));
-        }
-    }
-    return memory_text("");
+    return time_ms == WATERMARK_NONE ? 0 : (double)time_ms;
+}
+
+void stats_pack_basis(const struct job *job, const struct watermark *w, struct buffer *into)
+{
+    static const char *const movers[] = {
+        [MOVED_BY_RECORD] = "record", [MOVED_BY_CLOCK] = "clock", [MOVED_BY_END] = "once"};
+    const struct watermark_basis *b = &w->basis;
+    bool holds = b->held.time_ms > b->believed.time_ms;
+    bool is_ahead = b->feed == FEED_AHEAD || (b->feed == FEED_UNKNOWN && b->alone_epochs > 0);
+    OWNED char *name = holds ? times_name_partition(job, b->held.source, b->held.partition) : NULL;
+    pack_text(into, "moved_by", w->now_ms == WATERMARK_NONE ? "" : movers[b->mover]);
+    pack_number(into, "by_records", or_zero(w->earned_ms));
+    pack_number(into, "by_clock", b->runs_alone ? or_zero(b->clock_ms) : 0);
+    pack_number(into, "ahead_records", (double)b->held_count);
+    pack_number(into, "ahead_time", holds ? (double)b->held.time_ms : 0);
+    pack_text(into, "ahead_partition", holds ? name : "");
+    pack_number(into, "feed_ahead", is_ahead);
 }
 
 static void pack_partition(const struct job *job, const struct watermark_partition *p,
                            int64_t max_delay_ms, struct buffer *b)
 {
-    OWNED char *name = stats_name_partition(job, p);
-    bool has_time = p->progress != PARTITION_WAITS && p->seen_ms != WATERMARK_NONE;
+    OWNED char *name = times_name_partition(job, p->source, p->partition);
+    bool has_time = p->progress != PARTITION_WAITS && p->now.seen_ms != WATERMARK_NONE;
     mill_pack_map(b, 2);
     pack_text(b, "partition", name);
-    pack_number(b, "watermark", has_time ? (double)(p->seen_ms - max_delay_ms) : 0);
+    pack_number(b, "watermark", has_time ? (double)(p->now.seen_ms - max_delay_ms) : 0);
 }
 
 /* Without a watermark the time is 0. */
@@ -310,7 +319,7 @@ static void pack_event(const struct job *job, uint32_t index, const struct water
     const struct graph *g = job->graph;
     const struct watermark_partition *slowest[PARTITIONS_MAX];
     uint32_t count = watermark_slowest(w, PARTITIONS_MAX, slowest);
-    mill_pack_map(b, 4);
+    mill_pack_map(b, 4 + STATS_BASIS_FIELDS);
     pack_text(b, "event_time", g->operators[g->events[index].operator_id].label);
     pack_number(b, "watermark", w->now_ms == WATERMARK_NONE ? 0 : (double)w->now_ms);
     pack_number(b, "partitions", (double)w->count);
@@ -319,6 +328,7 @@ static void pack_event(const struct job *job, uint32_t index, const struct water
     for (uint32_t i = 0; i < count; i++) {
         pack_partition(job, slowest[i], g->events[index].max_delay_ms, b);
     }
+    stats_pack_basis(job, w, b);
 }
 
 void stats_pack(struct stats *s, const struct driver *d, struct buffer *into)

@@ -33,5 +33,6 @@ void stats_pack(struct stats *s, const struct driver *d, struct buffer *into);
 /** The same for a caller that asks often: it does not look again at what LuaJIT compiled. */
 void stats_pack_figures(const struct stats *s, const struct driver *d, struct buffer *into);
 
-/** The file or client of which event time has heard, or else its source. @owns the caller */
-char *stats_name_partition(const struct job *job, const struct watermark_partition *p);
+#define STATS_BASIS_FIELDS 7
+/** Append fields to a map: what has moved a watermark, and what it holds back or assumes. */
+void stats_pack_basis(const struct job *job, const struct watermark *w, struct buffer *into);

@@ -154,6 +154,10 @@ void host_free(struct host *h)
     arena_deinit(&h->arena);
     buffer_deinit(&h->key);
     buffer_deinit(&h->value);
+    for (uint32_t i = 0; i < h->graph->event_count; i++) {
+        memory_free(h->times.events[i].times);
+    }
+    memory_free(h->times.each);
     void *const blocks[] = {
         h->splitters,     h->tees,         h->segments,        h->stages,
         h->rows,          h->chunk.lines,  h->chunk.groups,    h->chunk.cells,

@@ -126,12 +126,23 @@ struct host_stage {
     int64_t window_end;         /**< of the last window that closed in this epoch */
 };
 
-/** The largest time that an event_time() found in a partition. */
+/** The time of a record, and its offset in its partition. */
+struct host_time {
+    int64_t ms;
+    uint64_t offset; /**< or WATERMARK_NO_OFFSET */
+};
+
+/** What an event_time() found in a chunk: the largest time of the block so far that is punctual, or
+ *  the largest that is well ahead of the clock. With max_jump: all times. */
 struct host_seen {
     uint32_t event;  /**< index */
     uint32_t source; /**< index */
     uint64_t partition;
-    int64_t time_ms;
+    uint64_t order; /**< of the block */
+    struct host_time largest;
+    uint32_t ahead_count; /**< records that are well ahead of the clock */
+    uint32_t first;       /**< with max_jump: index in host_times.each */
+    uint32_t count;
 };
 
 struct host_times {
@@ -139,6 +150,10 @@ struct host_times {
     struct host_seen *seen;    /**< of the epoch's blocks; a partition may be there several times */
     uint32_t seen_count;
     uint32_t seen_capacity;
+    struct host_time *each; /**< of the epoch's records, with max_jump */
+    uint32_t each_count;
+    uint32_t each_capacity;
+    uint64_t order; /**< of the block that runs */
 };
 
 /** What a segment has done, and how long it took without the segments that it ran in between. */

@@ -363,9 +363,9 @@ static void set_time(struct join_keep *k, const struct join_part loose[2])
     }
 }
 
-static void write_header(struct join_keep *k, bool has_loose)
+static void write_header(struct join_keep *k, bool has_loose, double closed_ms)
 {
-    k->header.closed_ms = k->due_ms;
+    k->header.closed_ms = closed_ms;
     buffer_clear(&k->value);
     int rc = join_header_add(&k->value, &k->header);
     check(rc == 0);
@@ -398,6 +398,28 @@ static void note_end(const struct join_keep *k)
     }
 }
 
+/* The watermark follows the clock only to the last record that goes, so the key is closed no
+ * further. @return that time */
+static double note_expired(const struct join_keep *k)
+{
+    double last_ms = fmax(k->header.closed_ms, k->before_ms);
+    for (uint32_t i = 0; i < k->header.part_count; i++) {
+        double part_ms = k->header.parts[i].last_ms;
+        last_ms = part_ms <= k->due_ms ? fmax(last_ms, part_ms) : last_ms;
+    }
+    for (uint32_t side = 0; side < 2; side++) {
+        for (uint32_t i = 0; i < k->sides[side].count; i++) {
+            double until_ms = k->sides[side].records[i].until_ms;
+            last_ms = until_ms <= k->due_ms ? fmax(last_ms, until_ms) : last_ms;
+        }
+    }
+    last_ms = fmin(ceil(last_ms), k->due_ms);
+    if (is_later(k, last_ms)) {
+        k->c->h->stages[k->c->task->stage].window_end = (int64_t)last_ms;
+    }
+    return last_ms;
+}
+
 static int check_changes(struct join_keep *k, struct error *e)
 {
     const struct stage_task *t = k->c->task;
@@ -420,6 +442,8 @@ int join_keep_end(struct join_keep *k, struct error *e)
     if (k->is_end) {
         note_end(k);
     }
+    bool is_by_clock = !k->is_end && k->c->task->watermark_ms > k->c->task->earned_ms;
+    double closed_ms = is_by_clock ? note_expired(k) : k->due_ms;
     renew_parts(k);
     struct join_part loose[] = {no_part(0), no_part(1)};
     size_t size[2];
@@ -438,7 +462,7 @@ int join_keep_end(struct join_keep *k, struct error *e)
     } else if (!is_removed) {
         set_time(k, loose);
         if (k->is_changed || size[0] + size[1] != k->header.loose.size) {
-            write_header(k, has_loose);
+            write_header(k, has_loose, closed_ms);
         }
     }
     return check_changes(k, e);

@@ -283,12 +283,65 @@ static int compare_members(struct job *job, struct error *e)
     return rc;
 }
 
+/* --- watermarks that are taken back --- */
+
+static bool is_meant(const struct job *job, enum identity_category category, uint32_t index,
+                     const char *name)
+{
+    const struct graph *g = job->graph;
+    uint32_t id =
+        category == IDENTITY_EVENT ? g->events[index].operator_id : g->stages[index].operator_id;
+    return strcmp(identity_find(&job->identities, category, index)->identity, name) == 0 ||
+           strcmp(g->operators[id].label, name) == 0;
+}
+
+/* --reset-time names an event_time(), or an operator that goes by some. */
+static int find_reset(struct job *job, struct override *c, struct error *e)
+{
+    const struct graph *g = job->graph;
+    OWNED_BUFFER names = {.max = OVERRIDE_NAMES_BYTES_MAX};
+    c->is_taken = false;
+    for (uint32_t i = 0; i < g->event_count; i++) {
+        bool is_named = is_meant(job, IDENTITY_EVENT, i, c->name);
+        for (uint32_t k = 0; k < g->stage_count && !is_named; k++) {
+            is_named = g->stages[k].has_state && graph_stage_goes_by(&g->stages[k], i) &&
+                       is_meant(job, IDENTITY_STATE, k, c->name);
+        }
+        if (is_named) {
+            job->changes.resets[i] = c;
+            job->changes.is_decided = c->is_taken = true;
+        }
+        override_add_name(&names, identity_find(&job->identities, IDENTITY_EVENT, i)->identity);
+    }
+    return c->is_taken ? 0 : override_refuse(c, "operator with a watermark", &names, e);
+}
+
+static int find_resets(struct job *job, struct error *e)
+{
+    const struct overrides *list = job->options.overrides;
+    int rc = 0;
+    for (uint32_t i = 0; list != NULL && i < list->count && rc == 0; i++) {
+        struct override *c = &list->items[i];
+        if (c->kind == OVERRIDE_RESET_TIME && job->graph->cluster.count > 0) {
+            return error_set(e, MILL_EINVAL,
+                             "--reset-time %s: the instances of a cluster have promised each other "
+                             "their watermarks, so none can be taken back. Give event_time() and "
+                             "the operators that go by it new names with named(), and drop the "
+                             "old states with --drop-state",
+                             c->name);
+        }
+        rc = c->kind == OVERRIDE_RESET_TIME ? find_reset(job, c, e) : 0;
+    }
+    return rc;
+}
+
 int compare_with_store(struct job *job, struct error *e)
 {
     job->script_hash = source_text_hash(job->options.source);
     int rc = check_overrides(job, OVERRIDE_ADOPT, e);
     rc = rc == 0 ? compare_script(job, e) : rc;
-    return rc == 0 ? compare_members(job, e) : rc;
+    rc = rc == 0 ? compare_members(job, e) : rc;
+    return rc == 0 ? find_resets(job, e) : rc;
 }
 
 int compare_again(struct job *job, struct error *e)

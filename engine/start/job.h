@@ -84,6 +84,8 @@ struct job_changes {
     bool is_new_text;           /**< ...the text, and there was another: it is on probation */
     bool has_values;            /**< --set, --option or --allow are not the store's newest */
     bool is_decided;            /**< an override waits for the commit, which is made for it */
+    const struct override
+        *resets[LIMIT_EVENT_TIMES_MAX]; /**< --reset-time, by event time; or NULL */
     uint16_t dropped[LIMIT_STAGES_MAX]; /**< numbers of states */
     uint32_t dropped_count;
     struct removed_logs removed_logs;

@@ -63,6 +63,13 @@ static const struct metric of_source[] = {
 
 static const struct metric of_event_time[] = {
     {"tidemill_watermark_timestamp_seconds", "watermark", "Progress of event time.", TIME_MS},
+    {"tidemill_watermark_by_records_timestamp_seconds", "by_records",
+     "Progress of event time, without the clock.", TIME_MS},
+    {"tidemill_watermark_by_clock_timestamp_seconds", "by_clock",
+     "Where the clock has come while the input is idle.", TIME_MS},
+    {"tidemill_ahead_records_total", "ahead_records",
+     "Records that were too far ahead to move the watermark.", AS_IS},
+    {"tidemill_feed_ahead", "feed_ahead", "1 while the whole feed is ahead of the clock.", AS_IS},
     {0},
 };
 

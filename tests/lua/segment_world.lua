@@ -23,7 +23,9 @@ function M.link(text, module)
    w.tables, w.slots, w.tees = {}, ffi.new("struct mill_slot[2]"), {}
    for i = 1, #plan.stages do w.tables[i] = ffi.new("struct mill_table", { slots = w.slots }) end
    w.events = {}
-   for i = 1, #plan.events do w.events[i] = ffi.new("struct mill_event") end
+   for i = 1, #plan.events do
+      w.events[i] = ffi.new("struct mill_event", { punctual_ms = math.huge })
+   end
    for i = 1, plan.tee_count do w.tees[i] = ffi.new("struct mill_tee") end
    for _, segment in ipairs(plan.segments) do
       local reader = segment.input.kind == "tee" and segment.operators[1]

@@ -462,14 +462,14 @@ static void announce(struct exchange *base, struct watermark *marks, bool has_re
 }
 
 static int64_t watermark_of(const struct exchange *base, const struct stage_task *task,
-                            uint32_t event, enum stage_watermark which)
+                            uint32_t event, enum stage_watermark which, bool is_earned)
 {
     const struct watermark_exchange *w = &((const struct kafka_exchange *)base)->watermarks;
+    uint32_t stage = is_earned ? watermark_exchange_earned(w, task->stage) : task->stage;
     if (which == STAGE_WATERMARK_LATENESS) {
-        return watermark_exchange_sent(w, task->stage, event);
+        return watermark_exchange_sent(w, stage, event);
     }
-    return watermark_exchange_received(w, task->shard, task->stage, event,
-                                       which == STAGE_WATERMARK_NEXT);
+    return watermark_exchange_received(w, task->shard, stage, event, which == STAGE_WATERMARK_NEXT);
 }
 
 static void commit_times(const struct exchange *base, uint32_t event, const struct watermark *w,

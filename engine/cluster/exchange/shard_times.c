@@ -79,8 +79,9 @@ void shard_times_commit_into(const struct job *job, uint32_t event, const struct
         if (s != NULL) {
             char note[WATERMARK_PARTITION_BYTES];
             OWNED char *name = name_note(job, event, s, &at);
-            watermark_partition_encode(p, note);
-            shard_note_put(batch, at.shard, name, (struct slice){note, sizeof note});
+            watermark_partition_encode(p, note); /* all versions read the short form */
+            shard_note_put(batch, at.shard, name,
+                           (struct slice){note, WATERMARK_PARTITION_SHORT_BYTES});
         }
     }
 }
@@ -109,14 +110,71 @@ static bool has_own_partitions(const struct watermark *w)
     return false;
 }
 
-static bool has_entries_by_time(const struct job *job, uint32_t stage)
+static bool waits_for_clock(const struct graph_stage *s)
+{
+    return s->event_count > 0 && s->has_state && !s->ignores_clock;
+}
+
+static int stop_at_entry(void *context, struct slice key, struct slice value, struct error *e)
+{
+    (void)context;
+    (void)key;
+    (void)value;
+    (void)e;
+    return 1;
+}
+
+/* Whether a stage has an entry by time from one time on, and before another. */
+static bool has_entries(const struct job *job, uint32_t stage, int64_t from_ms, int64_t end_ms)
 {
     struct stage_task t = {
         .store = job->data->store,
         .operator_number = identity_find(&job->identities, IDENTITY_STATE, stage)->number,
-        .ignored_shards = ~job->options.share->shards,
     };
-    return shard_has_due(&t, UINT64_MAX);
+    from_ms = from_ms < 0 ? 0 : from_ms;
+    FOR_EACH_SHARD (shard, from_ms < end_ms ? job->options.share->shards : 0) {
+        t.shard = shard;
+        if (shard_each_between(&t, (uint64_t)from_ms, (uint64_t)end_ms, stop_at_entry, NULL,
+                               NULL) != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Where a stage needs the watermark to step, on its way from one time to another.
+ * @return WATERMARK_NONE: nowhere */
+static int64_t find_end(const struct job *job, uint32_t stage, int64_t from_ms, int64_t to_ms)
+{
+    const struct graph_stage *s = &job->graph->stages[stage];
+    const struct window_shape *w = &s->window;
+    if (!s->has_windows || w->kind == WINDOW_SESSION) {
+        return has_entries(job, stage, from_ms, to_ms + 1) ? to_ms : WATERMARK_NONE;
+    }
+    int64_t end_ms = window_open_from(w, window_scaled(w, to_ms));
+    bool closes = end_ms > window_open_from(w, window_scaled(w, from_ms)) &&
+                  has_entries(job, stage, window_needed_from(w, window_scaled(w, from_ms)), end_ms);
+    return closes ? window_time(w, end_ms) : WATERMARK_NONE;
+}
+
+/* Watermarks are sent before stages close by them. So the store tells whether the clock has reached
+ * an end, and an instance that has nothing to close follows the others. */
+static void follow_clock(const struct job *job, const struct watermark_exchange *x, uint32_t event,
+                         struct watermark *w)
+{
+    int64_t from_ms = w->next_ms;
+    int64_t reach_ms = watermark_reach(w);
+    for (uint32_t i = 0; i < job->graph->stage_count && reach_ms > from_ms; i++) {
+        const struct graph_stage *s = &job->graph->stages[i];
+        if (waits_for_clock(s) && graph_stage_goes_by(s, event) && reach_ms > s->behind_ms) {
+            int64_t end_ms = find_end(job, i, from_ms > s->behind_ms ? from_ms - s->behind_ms : 0,
+                                      reach_ms - s->behind_ms);
+            watermark_step(w, end_ms + s->behind_ms);
+        }
+    }
+    if (w->next.runs_alone || reach_ms > from_ms) {
+        watermark_step(w, watermark_exchange_furthest(x, event));
+    }
 }
 
 void shard_times_announce(const struct job *job, struct watermark_exchange *x,
@@ -125,14 +183,15 @@ void shard_times_announce(const struct job *job, struct watermark_exchange *x,
     const struct graph *g = job->graph;
     bool waits = false;
     for (uint32_t i = 0; i < g->stage_count && !waits; i++) {
-        waits = g->stages[i].event_count > 0 && g->stages[i].has_state &&
-                (has_records || has_entries_by_time(job, i));
+        waits =
+            waits_for_clock(&g->stages[i]) && (has_records || has_entries(job, i, 0, INT64_MAX));
     }
     for (uint32_t i = 0; i < g->event_count; i++) {
         set_shards(job, &marks[i]);
         if (held_sources && has_own_partitions(&marks[i])) {
-            marks[i].next_ms = marks[i].now_ms; /* an idle partition may have new records */
+            watermark_stay(&marks[i]); /* an idle partition may have new records */
         }
+        follow_clock(job, x, i, &marks[i]);
     }
     watermark_exchange_announce(x, marks, waits);
 }

@@ -11,10 +11,11 @@ enum {
 
 /* ...and then each of these for each event time. */
 enum {
-    EVENT_SEEN, /* watermark_of_shard */
-    EVENT_LARGEST,
-    EVENT_WATERMARK, /* of the shard's instance. From here on, rows may move with the clock */
-    EVENT_WATERMARKS /* the output watermarks, one for each stage */
+    EVENT_SEEN,      /* watermark_of_shard */
+    EVENT_LARGEST,   /* of the times that the shard's instance believes */
+    EVENT_WATERMARK, /* of the shard's instance. From here on, rows may step with the clock */
+    EVENT_EARNED,    /* of the shard's instance, by records alone */
+    EVENT_WATERMARKS /* the output watermarks, one for each stage; then the same by records alone */
 };
 
 #define LEVELS 256
@@ -27,7 +28,7 @@ static uint32_t row_of(const struct watermark_exchange *x, uint32_t kind, uint32
 
 static uint32_t row_count(const struct watermark_exchange *x)
 {
-    return row_of(x, EVENT_WATERMARKS + x->graph->stage_count, 0);
+    return row_of(x, EVENT_WATERMARKS + 2 * x->graph->stage_count, 0);
 }
 
 static int64_t smaller(int64_t a, int64_t t)
@@ -42,9 +43,13 @@ static void name_rows(struct watermark_exchange *x, char *const *stages, char *c
     x->names = memory_zero(row_count(x), sizeof *x->names);
     x->names[ROW_DRAIN] = ROW_DRAIN;
     x->names[ROW_WAITS] = ROW_WAITS;
-    for (uint32_t kind = 0; kind < EVENT_WATERMARKS + x->graph->stage_count; kind++) {
-        const char *stage = kind < EVENT_WATERMARKS ? NULL : stages[kind - EVENT_WATERMARKS];
-        uint64_t seed = stage == NULL ? kind : hash_bytes(stage, strlen(stage));
+    for (uint32_t kind = 0; kind < EVENT_WATERMARKS + 2 * x->graph->stage_count; kind++) {
+        uint64_t seed = kind;
+        if (kind >= EVENT_WATERMARKS) {
+            const char *stage = stages[(kind - EVENT_WATERMARKS) % x->graph->stage_count];
+            seed = hash_bytes(stage, strlen(stage)) +
+                   (kind - EVENT_WATERMARKS) / x->graph->stage_count;
+        }
         for (uint32_t i = 0; i < x->graph->event_count; i++) {
             x->names[row_of(x, kind, i)] = hash_bytes_seeded(events[i], strlen(events[i]), seed);
         }
@@ -112,7 +117,10 @@ void watermark_exchange_resume(const struct watermark_exchange *x, uint32_t even
                                struct watermark *w)
 {
     w->now_ms = shard_table_least(&x->sent.now, row_of(x, EVENT_WATERMARK, event), x->shards);
+    w->earned_ms = shard_table_least(&x->sent.now, row_of(x, EVENT_EARNED, event), x->shards);
+    w->earned_ms = w->earned_ms == SHARD_TABLE_BLANK ? w->now_ms : w->earned_ms;
     w->largest_ms = shard_table_most(&x->sent.now, row_of(x, EVENT_LARGEST, event), x->shards);
+    w->basis.believed = (struct watermark_record){w->largest_ms, .offset = WATERMARK_NO_OFFSET};
     watermark_abandon(w);
 }
 
@@ -198,31 +206,41 @@ void watermark_exchange_add_reports(const struct watermark_exchange *x, uint32_t
     }
 }
 
+int64_t watermark_exchange_furthest(const struct watermark_exchange *x, uint32_t event)
+{
+    return shard_table_most(any_received(x), row_of(x, EVENT_WATERMARK, event),
+                            SHARDS_ALL & ~x->shards);
+}
+
 static void report(struct watermark_exchange *x, uint32_t event, const struct watermark *w)
 {
     struct shard_table *t = &x->sent.next;
     FOR_EACH_SHARD (shard, x->shards) {
         t->rows[row_of(x, EVENT_SEEN, event)][shard] = watermark_of_shard(w, shard);
     }
-    shard_table_set(t, row_of(x, EVENT_LARGEST, event), x->shards, w->next_largest_ms);
+    shard_table_set(t, row_of(x, EVENT_LARGEST, event), x->shards, w->next.believed.time_ms);
     shard_table_set(t, row_of(x, EVENT_WATERMARK, event), x->shards, w->next_ms);
+    shard_table_set(t, row_of(x, EVENT_EARNED, event), x->shards, w->next_earned_ms);
 }
 
 /* Set the output watermark for a stage, whose input has reached `ms` in this instance.
  * @return the watermark of the stage's results */
 static int64_t pass_stage(struct watermark_exchange *x, uint32_t operator_id, uint32_t event,
-                          int64_t ms)
+                          int64_t ms, bool is_earned)
 {
     uint32_t stage = graph_stage_of(x->graph, operator_id);
+    bool is_exchanged = stage_is_exchanged(&x->graph->stages[stage]);
+    stage = is_earned ? watermark_exchange_earned(x, stage) : stage;
     shard_table_raise(&x->sent.next, row_of(x, EVENT_WATERMARKS + stage, event), x->shards, ms);
-    FOR_EACH_SHARD (shard, stage_is_exchanged(&x->graph->stages[stage]) ? x->shards : 0) {
+    FOR_EACH_SHARD (shard, is_exchanged ? x->shards : 0) {
         ms = smaller(ms, watermark_exchange_received(x, shard, stage, event, true));
     }
     return ms;
 }
 
 /* Follow a watermark through the operators. Each one comes after its inputs. */
-static void propagate(struct watermark_exchange *x, uint32_t event, int64_t watermark_ms)
+static void propagate(struct watermark_exchange *x, uint32_t event, int64_t watermark_ms,
+                      bool is_earned)
 {
     OWNED int64_t *reached = memory_zero(x->graph->operator_count + 1, sizeof *reached);
     for (uint32_t id = 1; id <= x->graph->operator_count; id++) {
@@ -231,11 +249,21 @@ static void propagate(struct watermark_exchange *x, uint32_t event, int64_t wate
         for (uint32_t i = 0; i < o->input_count; i++) {
             ms = smaller(ms, reached[o->inputs[i]]);
         }
-        reached[id] = o->role == ROLE_STAGE ? pass_stage(x, id, event, ms) : ms;
+        reached[id] = o->role == ROLE_STAGE ? pass_stage(x, id, event, ms, is_earned) : ms;
     }
 }
 
-/* An idle watermark moves with the clock. That is worth a transaction only while a shard waits. */
+static bool takes_corrections(const struct graph *g)
+{
+    for (uint32_t i = 0; i < g->stage_count; i++) {
+        if (g->stages[i].correct_ms > 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* An idle watermark steps with the clock. That is worth a transaction only while a shard waits. */
 static bool is_worth_sending(const struct watermark_exchange *x, bool waits)
 {
     return waits || shard_table_most(any_received(x), ROW_WAITS, SHARDS_ALL & ~x->shards) == 1 ||
@@ -255,7 +283,10 @@ void watermark_exchange_announce(struct watermark_exchange *x, const struct wate
     shard_table_set(&x->sent.next, ROW_WAITS, x->shards, waits ? 1 : SHARD_TABLE_BLANK);
     for (uint32_t i = 0; i < x->graph->event_count; i++) {
         report(x, i, &marks[i]);
-        propagate(x, i, marks[i].next_ms);
+        propagate(x, i, marks[i].next_ms, false);
+        if (takes_corrections(x->graph)) {
+            propagate(x, i, marks[i].next_earned_ms, true);
+        }
     }
     if (!is_worth_sending(x, waits)) {
         shard_table_copy(&x->sent.next, &x->sent.now);

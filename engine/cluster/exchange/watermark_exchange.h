@@ -57,11 +57,20 @@ void watermark_exchange_resume(const struct watermark_exchange *x, uint32_t even
 
 /* An epoch calls these in order. A replay keeps what the first run received. */
 
+/** Stands for a stage in watermark_exchange_sent and _received, to get what records alone have
+ * earned. Only a job with correct_for sends that. */
+static inline uint32_t watermark_exchange_earned(const struct watermark_exchange *x, uint32_t stage)
+{
+    return x->graph->stage_count + stage;
+}
+
 /** This instance's least output watermark for a stage. Older records are late. */
 int64_t watermark_exchange_sent(const struct watermark_exchange *x, uint32_t stage, uint32_t event);
 /** Add the reports of other instances' shards to a watermark, before it advances. */
 void watermark_exchange_add_reports(const struct watermark_exchange *x, uint32_t event,
                                     struct watermark *w);
+/** The highest watermark that another instance has reported. */
+int64_t watermark_exchange_furthest(const struct watermark_exchange *x, uint32_t event);
 /** Decide what the shards send in this epoch.
  *  @param marks  by event time, advanced; their partitions have their shards
  *  @param waits  the instance may have windows or timers that wait for a watermark */

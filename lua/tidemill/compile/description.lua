@@ -39,7 +39,8 @@ local function describe_events(plan)
       local given = event.node.options
       list[i] = {
          operator = event.operator, max_delay = given.max_delay, idle = given.idle,
-         max_ahead = given.max_ahead, sources = graph.sources_of(plan.source_of, event.node),
+         max_ahead = given.max_ahead, max_jump = given.max_jump,
+         sources = graph.sources_of(plan.source_of, event.node),
       }
    end
    return list
@@ -62,6 +63,13 @@ local function behind_of(node)
       most = math.max(most, (input.holds or 0) + behind_of(input))
    end
    return most
+end
+
+--- Whether time only frees a stage's state. Then the clock has no reason to move it.
+local function only_frees(node)
+   local is_inner_join = node.stage == "joins" and not node.keeps_left and not node.keeps_right
+   local updates = node.window and node.window.emit == "update"
+   return (node.only_frees or node.ages_by or is_inner_join or updates) and true or false
 end
 
 --- From one result of a node to the next, if windows over batches come before it.
@@ -88,6 +96,7 @@ local function describe_stages(plan)
       described.spread = described.spread or "keys"
       described.events, described.behind = events_of(plan, node), behind_of(node)
       described.ends_with_input = node.ends_with_input or false
+      described.ignores_clock = only_frees(node)
       described.version = node.version or 1
       described.migrates = migration.reach_of(node.migrate)
       described.migrates_back = migration.reach_of(node.migrate_back)

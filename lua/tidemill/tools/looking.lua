@@ -4,6 +4,7 @@ local engine = require "tidemill.engine"
 local grid = require "tidemill.tools.grid"
 local json = require("tidemill.values.records").json
 local printing = require "tidemill.tools.printing"
+local print_basis = require("tidemill.tools.why").print_basis
 
 local count, duration, size = printing.count, printing.duration, printing.size
 
@@ -84,6 +85,7 @@ local function print_event_time(e)
    for _, p in ipairs(e.slowest or {}) do
       printing.line(("   %s: at %s"):format(p.partition, at(p.watermark)))
    end
+   print_basis(e)
 end
 
 --- The operators of a loop run together, so they have one time.

@@ -39,6 +39,8 @@ local CHOICES = {
       .. "outputs or for one. They are kept in the data directory's given_up/." },
    { "--reread", "FILE", "Read a file again from its start, if it shrank or was mistaken for a "
       .. "known file." },
+   { "--reset-time", "OPERATOR", "Take back the watermark of an event_time(), or of a window. The "
+      .. "next records set it, and windows that were closed may come again." },
    { "--was", "NAME=OLD", "Let the source, operator or output NAME continue from the one that was "
       .. "named OLD." },
    { "--skip-file", "FILE", "Skip a file that shrank or is refused." },

@@ -5,6 +5,8 @@ local printing = require "tidemill.tools.printing"
 
 local count, duration = printing.count, printing.duration
 
+local NEVER = 2 ^ 53 -- WATERMARK_NEVER
+
 local M = {}
 
 --- Why a partition holds event time.
@@ -13,8 +15,34 @@ local function describe_holder(holder, limit_ms)
    local seen = holder.seen == 0 and "it has no event time yet"
       or "its newest time is " .. printing.time(holder.seen)
    if holder.place == "is open" then return seen .. ", and there is more to read" end
+   if limit_ms >= NEVER then return seen .. '; idle = "never" waits for it' end
    return ("%s; it holds the watermark until it has been idle for %s (now %s)"):format(seen,
       duration(limit_ms), duration(holder.idle_ms))
+end
+
+local MOVERS = {
+   clock = "the clock moved it there, when the input was idle",
+   once = "the end of a run with --once moved it there",
+}
+
+--- Print what a watermark holds back or assumes.
+---@param e table an event time, as `why` and `stats` answer
+function M.print_basis(e)
+   local function line(format, ...) printing.line("   " .. format:format(...)) end
+   if MOVERS[e.moved_by] then line(MOVERS[e.moved_by]) end
+   if (e.by_clock or 0) > 0 then
+      line("the input is idle: the clock closes what ends up to %s", printing.time(e.by_clock))
+   end
+   if (e.ahead_records or 0) > 0 then
+      line("records that were too far ahead to move it: %s", count(e.ahead_records))
+   end
+   if (e.ahead_time or 0) > 0 then
+      line("the furthest is in %s, with the time %s", e.ahead_partition,
+         printing.time(e.ahead_time))
+   end
+   if e.feed_ahead == 1 then
+      line("the whole feed is ahead of the machine's clock, and is followed")
+   end
 end
 
 local function why_event_time(e)
@@ -29,6 +57,7 @@ local function why_event_time(e)
       printing.line(("   it stays %s before the newest time (max_delay)"):format(
          duration(e.max_delay_ms)))
    end
+   M.print_basis(e)
 end
 
 --- The loop that takes most of the time of all loops. @return table? loop, number? its share
@@ -87,7 +116,7 @@ local LOST = {
    filtered = "filtered", dead = "failed", skipped = "failed and skipped", late = "late",
 }
 
-local function explain_operator(o, stats)
+local function describe_records(o)
    local parts = { count(o["in"]) .. " records came" }
    for _, name in ipairs { "filtered", "dead", "skipped", "late" } do
       if o[name] > 0 then parts[#parts + 1] = count(o[name]) .. " " .. LOST[name] end
@@ -96,7 +125,11 @@ local function explain_operator(o, stats)
    if (o.corrections or 0) > 0 then
       parts[#parts + 1] = count(o.corrections) .. " of them corrected an earlier result"
    end
-   printing.line(("%s: %s"):format(o.operator, table.concat(parts, ", ")))
+   return table.concat(parts, ", ")
+end
+
+local function explain_operator(o, stats)
+   printing.line(("%s: %s"):format(o.operator, describe_records(o)))
    for _, loop in ipairs(stats.loops) do
       for _, step in ipairs(loop.steps) do
          if step == o.operator then

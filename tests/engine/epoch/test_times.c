@@ -118,9 +118,13 @@ static void all_quiet_it_goes_with_the_clock(void **state)
         assert_int_equal(in_force(x), 5); /* quiet for 4, 8, 12 ms: the third time it is alone */
     }
     step(x, "");
-    assert_int_equal(in_force(x), 9);
+    assert_int_equal(in_force(x), 5); /* the clock is at 9 */
     step(x, "[0,2]\n");
-    assert_int_equal(in_force(x), 13);
+    assert_int_equal(in_force(x), 10);
+    for (int n = 0; n < 10; n++) {
+        step(x, "");
+    }
+    assert_int_equal(in_force(x), 10);
 }
 
 /* In a data directory, with lines of files. */

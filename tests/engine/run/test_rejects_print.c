@@ -107,7 +107,7 @@ static void late_records_are_said_by_operator(void **state)
         run(x, options, windows);
         is_said("tumbling_count at job.lua:1: 3 records were late, and ", 1);
         is_said(dropped != 0 ? "dropped; the first: " : "/data/late; the first: ", 1);
-        is_said("/in/b:2\n", 1);
+        is_said("/in/b:2. The watermark was moved to 1970-01-01T00:00:00.110Z by the end of ", 1);
     }
 }
 

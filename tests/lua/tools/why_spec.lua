@@ -45,6 +45,18 @@ it("names who holds the time", function()
    assert.matches("\n   in/b holds it back: nothing has been read from it yet\n$", out)
 end)
 
+it("says what the watermark holds back or assumes", function()
+   local out = ask { event_times = { { event_time = "event_time", watermark = 1000,
+      max_delay_ms = 0, limit_ms = 2 ^ 53, moved_by = "clock", by_clock = 2000, ahead_records = 7,
+      ahead_time = 9000, ahead_partition = "in/c", feed_ahead = 1,
+      holder = { name = "in/b", place = "ended", seen = 1000, idle_ms = 5 } } } }
+   for _, text in ipairs { 'idle = "never" waits for it', "the clock moved it there",
+      "the input is idle", "too far ahead to move it: 7", "the furthest is in in/c",
+      "the whole feed is ahead" } do
+      assert.matches(text, out, 1, true)
+   end
+end)
+
 it("says that a job is behind, by what, or paused", function()
    assert.equal([[
 the job takes no input: the disk is full

@@ -13,10 +13,12 @@ local of_number = times.of_number
 local int64, uint64 = ffi.typeof("int64_t"), ffi.typeof("uint64_t")
 
 local TIME_MAX = 253370764799999 -- TIMESTAMP_MS_MAX
+local NEVER = 2 ^ 53 -- WATERMARK_NEVER
 
 local OPTIONS = {
    max_delay = { type = "duration", default = "0s", min = 0 },
-   idle = { type = "duration", default = "30s" },
+   idle = { type = "any", default = "30s" },
+   max_jump = { type = "duration" },
    max_ahead = { type = "duration", default = "1d" },
    unit = times.OPTIONS.unit, time_format = times.OPTIONS.time_format, zone = times.OPTIONS.zone,
 }
@@ -28,6 +30,15 @@ local function form_of(checked, before)
    while first.input do first = first.input end
    if first.source == "rate" then checked.unit = checked.unit or "ms" end
    return times.form("event_time", checked)
+end
+
+local function check_idle(value)
+   if value == "never" then return NEVER end
+   local ms, allowed = options.check_value({ type = "duration" }, value)
+   if not ms then
+      options.fail('event_time: idle = %s: must be "never" or %s', options.show(value), allowed)
+   end
+   return ms
 end
 
 --- What event_time() makes of its arguments.
@@ -49,6 +60,7 @@ local function method(stream, field, given)
       fn = not is_name and field or nil, field = is_name and field or nil,
       options = options.check("event_time", OPTIONS, given),
    }
+   node.options.idle = check_idle(node.options.idle)
    node.form = form_of(node.options, before)
    node.event = { node }
    return node
@@ -136,7 +148,33 @@ local function read_field(w, node, form)
    return ("time_field(%s, %q, %s)"):format(w.value, node.field, form)
 end
 
---- A record with a wrong time must not move the watermark, so seen_ms changes after all checks.
+local function write_limit(w, event, time)
+   w:constant("far_ahead", far_ahead)
+   w:add("if %s > %s.limit_ms then far_ahead(%s, %s.limit_ms) end", time, event, time, event)
+end
+
+--- Note the largest punctual time, and the largest that is well ahead of the clock.
+local function write_largest(w, event, time)
+   w:add("if %s > %s.seen_ms then", time, event)
+   write_limit(w, event, time)
+   w:add("if %s <= %s.punctual_ms then", time, event)
+   w:add("%s.seen_ms, %s.seen_at = %s, %s", event, event, time, w.origin)
+   w:add("else %s.ahead_count = %s.ahead_count + 1", event, event)
+   w:add("if %s > %s.ahead_ms then", time, event)
+   w:add("%s.ahead_ms, %s.ahead_at = %s, %s", event, event, time, w.origin)
+   w:add("end end end")
+end
+
+--- With max_jump, note the time of each record; of several that one became, the largest.
+local function write_each(w, event, time)
+   write_limit(w, event, time)
+   w:add("if %s > %s.punctual_ms then %s.ahead_count = %s.ahead_count + 1 end", time, event, event,
+      event)
+   local slot = ("%s.times[%s]"):format(event, w.origin)
+   w:add("if %s > %s then %s = %s end", time, slot, slot, time)
+end
+
+--- A record with a wrong time must not move the watermark, so its time is noted after all checks.
 local function write(w, node)
    w:enter(node)
    local x, time = w:fresh("x"), w:fresh("time")
@@ -153,10 +191,7 @@ local function write(w, node)
    end
    w:add("if not (%s >= 0 and %s <= %d) then bad_time(%s) end", x, x, TIME_MAX, x)
    w:add("local %s = %s - %s %% 1", time, x, x)
-   w:add("if %s > %s.seen_ms then", time, event)
-   w:constant("far_ahead", far_ahead)
-   w:add("if %s > %s.limit_ms then far_ahead(%s, %s.limit_ms) end", time, event, time, event)
-   w:add("%s.seen_ms = %s end", event, time)
+   if node.options.max_jump then write_each(w, event, time) else write_largest(w, event, time) end
    -- With a new view of the record: LuaJIT would allocate the old one, as C was called since.
    if node.field and w.new_view and w.value == "r" then w:add("r = %s", w.new_view) end
    w.time = time

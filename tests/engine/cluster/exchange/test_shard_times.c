@@ -19,11 +19,30 @@ static void a_quiet_partition_still_holds_the_watermark_after_it_has_moved(void 
     exchange_world_assign(w, SHARDS_ALL);
     const struct times *t = &w->epochs->driver.commit.times;
     assert_int_equal(times_in_force(t, 0), 15);
-    assert_int_equal(watermark_holder(&t->marks[0])->seen_ms, 15);
+    assert_int_equal(watermark_holder(&t->marks[0])->now.seen_ms, 15);
     kafka_world_send(w->kafka, "in", 0, "3 16");
     exchange_world_read(w, 6);
     kafka_world_send(w->kafka, "in", 1, "25");
     exchange_world_expect(w, "[10,2]\n");
+}
+
+/* With no other end near, the watermark stays at that of the window, however far the clock runs. */
+static void in_silence_the_watermark_steps_to_the_end_of_a_window(void **state)
+{
+    struct exchange_world *w = *state;
+    kafka_world_send(w->kafka, "in", 0, "1 2");
+    exchange_world_open(w, "messages:event_time(function(v) return tonumber(v) end,"
+                           " {unit = 'ms', idle = '1ms'})"
+                           ":map_to_pair(function() return 'k', 1 end):tumbling('5s'):count()"
+                           ":values():to_stdout()");
+    exchange_world_expect(w, "2\n");
+    const struct times *t = &w->epochs->driver.commit.times;
+    while (watermark_reach(&t->marks[0]) < 20000) {
+        exchange_world_step(w);
+    }
+    assert_int_equal(times_in_force(t, 0), 5000);
+    kafka_world_send(w->kafka, "in", 0, "5000");
+    exchange_world_expect(w, "1\n");
 }
 
 /* Each shard of another instance reports a partition that has come to this time. */
@@ -36,9 +55,10 @@ static void hear_report(struct exchange *x, int64_t time_ms)
     char *names[] = {(char[]){"any"}};
     watermark_exchange_init(&other, p->graph, SHARDS_ALL & ~p->shards, names, names);
     watermark_init(&mark, &(struct watermark_options){0});
-    watermark_saw(&mark, 1, 0, time_ms);
+    watermark_saw(&mark, &(struct watermark_record){time_ms, 1, 0, 0});
     watermark_found(&mark, 1, 0, PARTITION_IS_OPEN);
     mark.partitions[0].shards = other.shards;
+    mark.next.believed.time_ms = time_ms;
     watermark_exchange_announce(&other, &mark, false);
     FOR_EACH_SHARD (shard, other.shards) {
         for (uint32_t row = 0; row < heard->row_count; row++) {
@@ -91,6 +111,7 @@ TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(a_quiet_partition_still_holds_the_watermark_after_it_has_moved),
+        TEST(in_silence_the_watermark_steps_to_the_end_of_a_window),
         TEST(the_watermark_waits_while_a_backlog_holds_the_sources),
         TEST(a_backlog_holds_no_watermark_without_source_partitions),
     };

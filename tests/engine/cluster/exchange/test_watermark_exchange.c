@@ -133,7 +133,7 @@ static void read_sources(struct world *w, const struct watermark_exchange *p,
                         watermark_exchange_sent(p, 0, 0) < 0 ? 0
                                                              : watermark_exchange_sent(p, 0, 0));
         }
-        watermark_saw(mark, 1, shard, w->at.seen_ms[shard]);
+        watermark_saw(mark, &(struct watermark_record){w->at.seen_ms[shard], 1, shard, 0});
         watermark_found(mark, 1, shard, w->is_idle ? PARTITION_ENDED : PARTITION_IS_OPEN);
     }
     for (uint32_t i = 0; i < mark->count && mark->partitions[i].source == 1; i++) {
@@ -167,6 +167,7 @@ static void run_epoch(struct world *w, uint32_t instance)
     read_sources(w, p, mark);
     watermark_exchange_add_reports(p, 0, mark);
     watermark_advance(mark, 100);
+    watermark_step(mark, watermark_reach(mark)); /* as if a window ended at each time */
     watermark_exchange_announce(p, mark, w->waits && instance == 0);
     if (w->is_calm || chance_below(&w->chance, 20) > 0) {
         commit(w, p, mark);

@@ -1,0 +1,249 @@
+"""Watermarks that cannot run away: silence, records that are ahead, and --reset-time."""
+import collections
+import json
+import time
+
+import jobs
+import oracle
+from harness import check, check_equal, test, wait_until
+
+HOUR = 3600000
+OLD = 1700000040000  # a whole minute
+COUNT = ":key_by(function(e) return e.k end):tumbling('%s'):count():to_files('out')"
+
+
+def write_job(place, steps, timed="", source="", options='batch = "20ms"'):
+    jobs.script(place, f"local timed = job:file_stream('in', {{format = 'json', {source}}})"
+                       f":event_time('t', {{unit = 'ms', {timed}}})\n"
+                       f"timed:to_files('seen')\ntimed{steps}", options)
+
+
+def lines(times, key="a"):
+    return "".join(json.dumps({"t": t, "k": key}) + "\n" for t in times)
+
+
+def now_ms():
+    return int(time.time() * 1000)
+
+
+def counts(place):
+    """By the start of the window; each may have come once."""
+    found = collections.Counter()
+    for _, count, window in oracle.part_rows(place / "out"):
+        check(window[b"start_ms"] not in found, "a window came twice: {}", window)
+        found[window[b"start_ms"]] = count
+    return found
+
+
+def per_minute(times):
+    return collections.Counter(t - t % 60000 for t in times)
+
+
+def feed(place, text, name="in/a.json"):
+    """Returns when a batch has read it."""
+    wanted = len(oracle.part_rows(place / "seen")) + text.count("\n")
+    place.append(name, text)
+    wait_until(lambda: len(oracle.part_rows(place / "seen")) == wanted, "the lines are read")
+
+
+def start(place, *options):
+    place.write("in/a.json", "")
+    return place.start("run", *options, "job.lua")
+
+
+def event_time(place):
+    return json.loads(place.run("why", "--json", "job").exits(0).out)["event_times"][0]
+
+
+def wait_for_clock(place, time_ms):
+    wait_until(lambda: event_time(place)["by_clock"] > time_ms, "the clock goes on")
+
+
+# --- silence ---
+
+@test(each=("tumbling('100ms')", "sliding('100ms', '50ms')", "session('100ms')"))
+def a_stall_loses_only_records_of_windows_that_gave_a_result(place, window):
+    write_job(place, f":key_by(function(e) return e.k end):{window}:count():to_files('out')",
+              "idle = '50ms'")
+    running = start(place)
+    feed(place, lines([OLD]))
+    wait_for_clock(place, OLD + 600)
+    check_equal(event_time(place)["watermark"], OLD + 100, "the watermark")
+    feed(place, lines([OLD]) + lines(range(OLD + 100, OLD + 500, 50), "b"))
+    running.signal(15).wait().says("1 record was late", 'by the clock.*idle = "never"')
+    jobs.run_once(place).exits(0)
+    total = sum(row[1] for row in oracle.part_rows(place / "out") if row[0] == b"b")
+    check_equal(total, 16 if "sliding" in window else 8, "counted after the stall")
+
+
+@test(sample=0)
+def the_clock_does_not_move_the_watermark_towards_a_far_end(place):
+    write_job(place, ":key_by(function(e) return e.k end):session('1h'):count():to_files('out')",
+              "idle = '50ms'")
+    start(place)
+    feed(place, lines([OLD]))
+    wait_for_clock(place, OLD + 200)
+    check_equal(event_time(place)["watermark"], OLD, "the watermark")
+
+
+JOIN = """:filter(function(e) return e.k == 'a' end):key_by(function() return 1 end)
+   :%s(timed:filter(function(e) return e.k == 'b' end):key_by(function() return 1 end),
+      {within = '100ms'})
+   :map(function(_, v) return {v.left.t, v.right and v.right.t or 0} end):to_files('out')"""
+WITHOUT_ROWS = {
+    "an inner join": (JOIN % "join", [[OLD, OLD + 10]]),
+    "drop_duplicates": (":drop_duplicates('k', {within = '100ms'})"
+                        ":map(function(e) return e.t end):to_files('out')", [OLD, OLD + 10]),
+    "updates": (":key_by(function() return 1 end):tumbling('100ms', {emit = 'update'}):count()"
+                ":values():to_files('out')", [1, 2]),
+}
+
+
+@test(each=tuple(WITHOUT_ROWS), sample=0)
+def a_stall_loses_nothing_where_time_gives_no_row(place, name):
+    steps, rows = WITHOUT_ROWS[name]
+    write_job(place, steps, "idle = '50ms'")
+    running = start(place)
+    feed(place, lines([OLD]))
+    wait_for_clock(place, OLD + 400)
+    feed(place, lines([OLD + 10], "b"))
+    running.signal(15).wait().says_not("late")
+    check_equal(oracle.part_rows(place / "out"), rows, "rows")
+
+
+@test(sample=0)
+def an_outer_join_goes_on_after_a_stall(place):
+    write_job(place, JOIN % "left_outer_join", "idle = '50ms'")
+    running = start(place)
+    feed(place, lines([OLD]))
+    wait_for_clock(place, OLD + 600)
+    check_equal(event_time(place)["watermark"], OLD + 101, "the watermark")
+    feed(place, lines([OLD + 150]))
+    feed(place, lines([OLD + 160], "b"))
+    running.signal(15).wait().says_not("late")
+    jobs.run_once(place).exits(0)
+    check_equal(oracle.part_rows(place / "out")[0], [OLD, 0], "the first row")
+    check_equal(len(oracle.part_rows(place / "out")), 2, "rows")
+
+
+@test(sample=0)
+def without_idle_a_stall_loses_nothing_and_new_files_close_windows(place):
+    write_job(place, COUNT % "100ms", "idle = 'never'")
+    running = start(place)
+    feed(place, lines([OLD]))
+    time.sleep(0.5)
+    feed(place, lines([OLD + 1]))
+    feed(place, lines([OLD + 100]), "in/b.json")
+    wait_until(lambda: counts(place) == {OLD: 2}, "the window closes")
+    running.signal(15).wait().says_not("late")
+
+
+# --- ahead of the clock ---
+
+def with_fast_device(first, steps):
+    """Twelve devices, each ten seconds. The first of them is two hours ahead."""
+    return [first + step * 10000 + (2 * HOUR if device == 0 else 0)
+            for step in steps for device in range(12)]
+
+
+@test(each=(1000, 1), sample=1)
+def one_fast_device_makes_no_record_late(place, batch):
+    first = now_ms() - 180000
+    write_job(place, COUNT % "1m", source=f"max_records_per_batch = {batch}")
+    times = with_fast_device(first, range(18))
+    place.write("in/1.json", lines(times[:97]))
+    jobs.run_once(place, "job.lua", "--keep-open").exits(0).says_not("late").says(
+        r"the record at in/1.json:\d+ with the time .* is ahead of the machine's clock")
+    check(counts(place), "no window has closed")
+    own = [first + 2 * HOUR + 1000 * n for n in range(100)]
+    place.write("in/2.json", lines(own))
+    jobs.run_once(place, "job.lua", "--keep-open").exits(0).says_not("late")
+    place.write("in/3.json", lines(times[97:]))
+    jobs.run_once(place).exits(0).says_not("late").says("may give them again")
+    check_equal(counts(place), per_minute(times + own), "counts")
+    place.write("in/4.json", lines([first - first % 60000 + 240000]))
+    jobs.run_once(place).exits(0).says_not("late")
+
+
+@test(sample=0)
+def the_clock_does_not_start_from_a_fast_device(place):
+    write_job(place, COUNT % "1h", "idle = '50ms'")
+    running = start(place)
+    first = now_ms()
+    feed(place, lines([first + 2 * HOUR]))
+    feed(place, lines([first, first + 2 * HOUR + 1]))
+    wait_for_clock(place, first)
+    seen = event_time(place)
+    check(seen["by_clock"] < first + HOUR, "the clock is at {}", seen["by_clock"] - first)
+    check_equal((seen["ahead_records"], seen["ahead_time"]), (1, first + 2 * HOUR + 1), "held back")
+    check(b"too far ahead to move it: 1" in place.run("stats", "job").out, "stats does not say it")
+    running.signal(15).wait().says_not("late")
+
+
+@test
+def a_feed_that_is_ahead_as_a_whole_closes_its_windows(place):
+    first = now_ms() // 60000 * 60000 + 2 * HOUR
+    write_job(place, COUNT % "1m")
+    place.write("in/1.json", lines([first, first + 61000]))
+    jobs.run_once(place, "job.lua", "--keep-open").exits(0).says_not("ahead")
+    check_equal(counts(place), {first: 1}, "counts")
+    place.write("in/2.json", lines([first]))
+    jobs.run_once(place).exits(0).says("1 record was late.* by the record at in/1.json:2 .*max_ahead")
+
+
+# --- max_jump ---
+
+@test(each=((500, 3), (7, 1), (100000, 2)), sample=1)
+def max_jump_follows_a_gap_but_no_fast_device(place, batch_and_workers):
+    batch, workers = batch_and_workers
+    times = with_fast_device(OLD, [*range(100), *range(5000, 5100)])
+    write_job(place, COUNT % "1m", "max_jump = '10m'", f"max_records_per_batch = {batch}",
+              f"workers = {workers}")
+    place.write("in/1.json", lines(times))
+    jobs.run_once(place, "job.lua", "--keep-open").exits(0).says_not("late")
+    closed = [t for t in times if t < times[-1] - times[-1] % 60000]
+    check_equal(counts(place), per_minute(closed), "counts")
+
+
+# --- --reset-time ---
+
+def run_away(place):
+    write_job(place, COUNT % "1m")
+    place.write("in/1.json", lines([OLD, OLD + 2 * HOUR]))
+    jobs.run_once(place, "job.lua", "--keep-open").exits(0)
+
+
+@test
+def the_warning_names_the_record_and_a_start_takes_the_watermark_back_once(place):
+    run_away(place)
+    place.write("in/2.json", lines([OLD + 60000]))
+    jobs.run_once(place, "job.lua", "--keep-open").exits(0).says(
+        "1 record was late.* by the record at in/1.json:2 with the time 2023-11-15T00:14:00Z"
+        '.*max_jump = "10m".*--reset-time event_time')
+    jobs.run_once(place, "job.lua", "--reset-time", "x").exits(2).says("choose from: event_time")
+    reset = ("job.lua", "--keep-open", "--reset-time", "event_time")
+    jobs.run_once(place, *reset).exits(0).says(
+        "end up to 2023-11-15T00:14:00Z may come again.*tumbling_count")
+    place.write("in/3.json", lines([OLD + 60000, OLD + 120000]))
+    jobs.run_once(place, *reset).exits(0).says("has no effect").says_not("late")
+    place.write("in/4.json", lines([OLD + 60000, OLD + 2 * HOUR]))
+    jobs.run_once(place, "job.lua", *reset[2:]).exits(0).says("1 record was late")
+    check_equal(counts(place), {OLD: 1, OLD + 60000: 1, OLD + 120000: 1, OLD + 2 * HOUR: 2}, "rows")
+    place.write("in/5.json", lines([OLD + 3 * 60000]))
+    jobs.run_once(place).exits(0).says("by the end of an earlier run with --once; --keep-open")
+    jobs.run_once(place, *reset).exits(0).says("is taken back")
+
+
+@test(sample=0)
+def a_reload_takes_the_watermark_back_and_a_kill_keeps_that(place):
+    run_away(place)
+    running = start(place)
+    feed(place, lines([OLD + 2 * HOUR]))
+    answer = place.run("reload", "--reset-time", "tumbling_count", "job").exits(0)
+    check("may come again" in answer.err + answer.out.decode(), "{}", answer.describe())
+    running.kill()
+    running = place.start("run", "job.lua")
+    feed(place, lines([OLD + 60000, OLD + 120000]))
+    place.run("reload", "job").exits(0)
+    check_equal(event_time(place)["watermark"], OLD + 120000, "the watermark")
+    running.signal(15).wait().says_not("late")
