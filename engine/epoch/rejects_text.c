@@ -93,6 +93,22 @@ static void add_fate(const struct job *job, const struct reason *reason, struct 
     }
 }
 
+/* Neither the clock nor the end of --once lets windows with correct_for expire. */
+static void add_why_late(const struct job *job, const struct reason *reason, struct buffer *b)
+{
+    const struct graph *g = job->graph;
+    bool corrects = reason->kind == REASON_LATE &&
+                    g->operators[reason->operator_id].role == ROLE_STAGE &&
+                    g->stages[graph_stage_of(g, reason->operator_id)].correct_ms > 0;
+    if (corrects) {
+        (void)!buffer_append_text(
+            b, ". The windows had expired; a larger correct_for keeps later ones longer");
+    }
+    if (reason->cause.watermark_ms > 0 && (!corrects || reason->cause.mover == MOVED_BY_RECORD)) {
+        times_add_cause(job, &reason->cause, b);
+    }
+}
+
 void rejects_add_text(const struct job *job, const struct reason *reason, uint64_t total,
                       uint64_t line, struct buffer *b)
 {
@@ -114,9 +130,7 @@ void rejects_add_text(const struct job *job, const struct reason *reason, uint64
     (void)!buffer_append_text(b, reason->identity == 0 ? ", for other reasons" : "");
     (void)!buffer_append_text(b, reason->count == 1 ? ": " : "; the first: ");
     rejects_add_first(job, reason, line, b);
-    if (reason->cause.watermark_ms > 0) {
-        times_add_cause(job, &reason->cause, b);
-    }
+    add_why_late(job, reason, b);
 }
 
 /* --- for programs --- */

@@ -265,12 +265,25 @@ static bool waits_for_end(const struct stages *s, uint32_t stage)
     return ops->waits_for_end != NULL && ops->waits_for_end(&t);
 }
 
+/* Windows that correct their results stay in the store when they have closed. */
+static bool has_open_windows(const struct stages *s, uint32_t stage)
+{
+    const struct graph_stage *g = &s->job->graph->stages[stage];
+    struct stage_task t = task_of(s, stage, 0);
+    t.watermark_ms = t.final_ms = WATERMARK_END;
+    return !stage_ops_of(g)->is_idle(g, &t);
+}
+
 int stages_have_windows(const struct stages *s, struct error *e)
 {
     int rc = 0;
     for (uint32_t i = 0; i < s->job->graph->stage_count && rc == 0; i++) {
-        rc = graph_stage_has_ends(&s->job->graph->stages[i]) ? has_entries(s, i, e)
-                                                             : waits_for_end(s, i);
+        const struct graph_stage *g = &s->job->graph->stages[i];
+        if (g->correct_ms > 0) {
+            rc = has_open_windows(s, i);
+        } else {
+            rc = graph_stage_has_ends(g) ? has_entries(s, i, e) : waits_for_end(s, i);
+        }
     }
     return rc;
 }

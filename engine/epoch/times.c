@@ -233,6 +233,27 @@ int64_t times_in_force(const struct times *t, uint32_t stage)
     return least_of(t, &(struct stage_task){.stage = stage}, STAGE_WATERMARK_LATENESS);
 }
 
+/* Records of windows that correct their results are late only once these have expired. */
+static int64_t expired_until(const struct times *t, uint32_t stage, int64_t earned_ms)
+{
+    const struct job *job = t->job;
+    const struct graph_stage *s = &job->graph->stages[stage];
+    struct stage_task task = {
+        .stage = stage,
+        .store = job->data->store,
+        .operator_number = identity_find(&job->identities, IDENTITY_STATE, stage)->number,
+    };
+    int64_t until_ms = earned_ms < s->correct_ms ? WATERMARK_NONE : earned_ms - s->correct_ms;
+    uint32_t shards = job->options.share == NULL ? SHARDS_ALL : job->options.share->shards;
+    FOR_EACH_SHARD (shard, shards) {
+        task.shard = shard;
+        task.before_ms = window_scaled(&s->window, least_of(t, &task, STAGE_WATERMARK_BEFORE));
+        int64_t gone_ms = stage_ops_of(s)->gone_until(s, &task);
+        until_ms = gone_ms > until_ms ? gone_ms : until_ms;
+    }
+    return until_ms;
+}
+
 void times_begin(struct times *t, const struct epoch *epoch, struct host_epoch *of)
 {
     const struct graph *g = t->job->graph;
@@ -248,6 +269,9 @@ void times_begin(struct times *t, const struct epoch *epoch, struct host_epoch *
         t->before_ms[i] = times_in_force(t, i);
         t->earned_ms[i] =
             least_earned(t, &(struct stage_task){.stage = i}, STAGE_WATERMARK_LATENESS);
+        if (g->stages[i].correct_ms > 0) {
+            t->before_ms[i] = expired_until(t, i, t->earned_ms[i]);
+        }
     }
     t->is_advanced = false;
     t->closes_all = false;

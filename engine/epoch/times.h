@@ -26,7 +26,7 @@ struct times {
     struct watermark marks[LIMIT_EVENT_TIMES_MAX];
     uint16_t numbers[LIMIT_EVENT_TIMES_MAX]; /**< in the store */
     uint32_t count;
-    int64_t before_ms[LIMIT_STAGES_MAX]; /**< by stage: in force */
+    int64_t before_ms[LIMIT_STAGES_MAX]; /**< by stage: in force; with correct_ms: expired */
     int64_t earned_ms[LIMIT_STAGES_MAX]; /**< the same, by records alone */
     int64_t sizes_ms; /**< of all windows: how much later than its records a result's time can be */
     int64_t gone_ms;  /**< the largest time of event times that were removed from the script */

@@ -99,6 +99,11 @@ int64_t window_open_from(const struct window_shape *s, int64_t watermark_ms)
     return first_open(s, watermark_ms) - s->slide_ms + s->size_ms;
 }
 
+int64_t window_kept_after(const struct window_shape *s, int64_t earned_ms, int64_t correct_ms)
+{
+    return earned_ms < correct_ms ? WATERMARK_NONE : window_scaled(s, earned_ms - correct_ms);
+}
+
 bool window_touches(const struct window_shape *s, const struct window_span *a,
                     const struct window_span *b)
 {

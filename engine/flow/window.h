@@ -67,6 +67,10 @@ int64_t window_needed_from(const struct window_shape *s, int64_t watermark_ms);
 /** Panes from this one on are in no closed window. Not of sessions. */
 int64_t window_open_from(const struct window_shape *s, int64_t watermark_ms);
 
+/** Windows that end after this time are kept for late records, if records have brought the
+ * watermark so far. @return as window_scaled */
+int64_t window_kept_after(const struct window_shape *s, int64_t earned_ms, int64_t correct_ms);
+
 /** From a session's first record to its last. It ends a gap later. */
 struct window_span {
     int64_t first_ms;

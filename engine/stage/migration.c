@@ -65,33 +65,43 @@ static void write_place(const struct migration *s)
 
 /* --- going through a shard --- */
 
-/* The entries that have states: by key, or of windows by time. */
-static void set_bounds(const struct stage_chunk *c, char from[DEADLINE_KEY_HEADER_BYTES],
-                       char to[DEADLINE_KEY_HEADER_BYTES], size_t *size)
+/* The entries that have states: by key, or of windows by time.
+ * @param is_second  the sessions that are kept for late records, which come after the others */
+static void set_bounds(const struct stage_chunk *c, bool is_second, struct store_key *from,
+                       struct store_key *to)
 {
     uint16_t number = c->task->operator_number;
     uint16_t group = first_group_of_shard(c->task->shard);
-    if (c->stage->has_windows && c->stage->window.kind != WINDOW_SESSION) {
-        store_deadline_header(from, number, group, 0);
-        store_deadline_header(to, number, group, UINT64_MAX);
-        *size = DEADLINE_TIME_END;
+    *from = *to = (struct store_key){.size = STATE_KEY_HEADER_BYTES};
+    if (is_second) {
+        store_state_header(from->bytes, number, (uint16_t)(STORE_KEPT_GROUP + c->task->shard));
+        store_state_header(to->bytes, number, (uint16_t)(STORE_KEPT_GROUP + c->task->shard + 1));
+        from->size++; /* behind the shard's note */
+    } else if (c->stage->has_windows && c->stage->window.kind != WINDOW_SESSION) {
+        store_deadline_header(from->bytes, number, group, 0);
+        store_deadline_header(to->bytes, number, group, UINT64_MAX);
+        from->size = to->size = DEADLINE_TIME_END;
     } else {
-        store_state_header(from, number, group);
-        store_state_header(to, number, first_group_of_shard(c->task->shard + 1));
-        *size = STATE_KEY_HEADER_BYTES;
+        store_state_header(from->bytes, number, group);
+        store_state_header(to->bytes, number, first_group_of_shard(c->task->shard + 1));
     }
 }
 
-static struct store_iterator *iterate(const struct migration *s)
+static bool is_kept_session(struct slice key)
 {
-    char from[DEADLINE_KEY_HEADER_BYTES];
-    char to[DEADLINE_KEY_HEADER_BYTES];
-    size_t size = 0;
-    set_bounds(s->chunk, from, to, &size);
-    struct slice first = {from, size};
+    return key.size > STATE_KEY_HEADER_BYTES && bytes_get_u16(key.data) < STORE_DEADLINE_OPERATOR &&
+           bytes_get_u16(key.data + 2) >= STORE_KEPT_GROUP;
+}
+
+static struct store_iterator *iterate(const struct migration *s, bool is_second)
+{
+    struct store_key from;
+    struct store_key to;
+    set_bounds(s->chunk, is_second, &from, &to);
     struct slice next = {s->next.data, s->next.size};
-    return store_iterate(s->chunk->task->store, STORE_STATE, next.size > 0 ? next : first,
-                         (struct slice){to, size});
+    bool goes_on = next.size > 0 && is_kept_session(next) == is_second;
+    return store_iterate(s->chunk->task->store, STORE_STATE,
+                         goes_on ? next : store_key_slice(&from), store_key_slice(&to));
 }
 
 /* Nothing is between a key and the same key with a 0. */
@@ -102,9 +112,10 @@ static int go_on_after(struct migration *s, struct slice key)
     return rc == 0 ? buffer_append_byte(&s->next, 0) : rc;
 }
 
-static int give_next(struct migration *s, migration_fn give, void *context, struct error *e)
+static int give_range(struct migration *s, bool is_second, migration_fn give, void *context,
+                      struct error *e)
 {
-    struct store_iterator *i = iterate(s);
+    struct store_iterator *i = iterate(s, is_second);
     struct slice key;
     struct slice value;
     uint64_t done = 0;
@@ -122,6 +133,15 @@ static int give_next(struct migration *s, migration_fn give, void *context, stru
     store_iterate_end(i);
     s->is_over = rc == 0;
     return rc < 0 ? rc : 0;
+}
+
+static int give_next(struct migration *s, migration_fn give, void *context, struct error *e)
+{
+    const struct graph_stage *stage = s->chunk->stage;
+    bool has_second = stage->correct_ms > 0 && stage->window.kind == WINDOW_SESSION;
+    s->is_over = is_kept_session(buffer_slice(&s->next));
+    int rc = s->is_over ? 0 : give_range(s, false, give, context, e);
+    return rc == 0 && s->is_over && has_second ? give_range(s, true, give, context, e) : rc;
 }
 
 int migration_begin(struct migration *s, const struct stage_chunk *c, migration_fn give,
@@ -166,7 +186,7 @@ void migration_end(struct migration *s)
 static uint32_t groups_done(const struct position *p, uint32_t shard)
 {
     uint32_t all = KEY_GROUP_COUNT / SHARD_COUNT;
-    if (p->is_over) {
+    if (p->is_over || is_kept_session(p->next)) {
         return all;
     }
     bool is_by_key = p->next.size > STATE_KEY_HEADER_BYTES &&

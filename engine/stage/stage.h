@@ -132,6 +132,10 @@ struct stage_ops {
     /** How many windows are open in the store, by the task's watermark_ms. NULL: it has none.
      * @thread coordinator */
     uint64_t (*open_windows)(const struct graph_stage *stage, const struct stage_task *t);
+
+    /** Of a stage with correct_ms: up to which time windows have left the task's shard, whatever
+     * correct_ms was then; WATERMARK_NONE. Not scaled. @thread coordinator */
+    int64_t (*gone_until)(const struct graph_stage *stage, const struct stage_task *t);
     /** Whether the end of the input has something to do, other than closing windows. NULL: it never
      * has. @thread coordinator, like the next two */
     bool (*waits_for_end)(const struct stage_task *t);

@@ -43,6 +43,9 @@ static int count(struct store *s, const struct slice range[2], size_t group_at, 
     *t = (struct tally){.group = 0};
     while (t->all.entries < max && t->all.bytes < BYTES_MAX &&
            (rc = store_next(i, &key, &value, e)) == 1) {
+        if (key.size == STATE_KEY_HEADER_BYTES) {
+            continue; /* a note of the operator */
+        }
         if (t->all.entries == 0) {
             memcpy(header, key.data, group_at);
             t->time_ms = group_at == GROUP_OF_PANE ? bytes_get_u64(key.data + 4) : 0;
@@ -99,6 +102,23 @@ static int add_parts(struct store *s, uint16_t operator_id, struct state_size *s
     return rc < 0 ? rc : 0;
 }
 
+/* Sessions that are kept for late records. They are in order of shards. */
+static int add_kept(struct store *s, uint16_t operator_id, struct state_size *size, struct error *e)
+{
+    char from[STATE_KEY_HEADER_BYTES];
+    char to[STATE_KEY_HEADER_BYTES];
+    struct tally t;
+    store_state_header(from, operator_id, STORE_KEPT_GROUP);
+    store_state_header(to, operator_id, STORE_KEPT_GROUP + SHARD_COUNT);
+    const struct slice range[] = {{from, sizeof from}, {to, sizeof to}};
+    int rc = count(s, range, GROUP_OF_KEY, COUNTED_MAX, &t, e);
+    if (rc == 0) {
+        t.group %= SHARD_COUNT;
+        add(size, &t, SHARD_COUNT);
+    }
+    return rc;
+}
+
 int state_size_of_keys(struct store *s, uint16_t operator_id, struct state_size *result,
                        struct error *e)
 {
@@ -112,7 +132,8 @@ int state_size_of_keys(struct store *s, uint16_t operator_id, struct state_size 
     int rc = count(s, range, GROUP_OF_KEY, COUNTED_MAX, &t, e);
     if (rc == 0) {
         add(result, &t, KEY_GROUP_COUNT);
-        rc = add_parts(s, operator_id, result, e);
+        rc = add_kept(s, operator_id, result, e);
+        rc = rc == 0 ? add_parts(s, operator_id, result, e) : rc;
     }
     return rc;
 }

@@ -51,6 +51,7 @@ struct chart {
     const char *time_field;
     uint64_t times_max; /* 0: rows of all times are one list */
     uint64_t rows_max;  /* shown of a list */
+    bool withdraws;     /* a null removes only the row of its own window */
 
     struct row *rows;
     uint32_t count;
@@ -84,6 +85,7 @@ struct chart *chart_create(const struct settings *s)
         .time_field = settings_text(s, "time"),
         .times_max = kind->has_history ? settings_count(s, "points") : keeps_newest,
         .rows_max = settings_count(s, "rows"),
+        .withdraws = settings_flag(s, "withdraws"),
         .cut_ms = INT64_MIN,
     };
     c->json.max = c->key.max = c->field.max = c->scratch.max = ROW_BYTES_MAX;
@@ -145,6 +147,9 @@ static void drop_replaced(struct chart *c)
         struct row row = c->rows[i];
         bool is_unique = c->kind->is_list && slice_is(row.key, "null");
         bool is_replaced = i > 0 && !is_unique && compare_places(c, &before, &row) == 0;
+        if (is_replaced && c->withdraws && before.time_ms != row.time_ms) {
+            is_replaced = kept > 0 && compare_places(c, &c->rows[kept - 1], &row) == 0;
+        }
         if (!is_replaced && !slice_is(row.value, "null")) {
             c->rows[kept++] = row;
         }

@@ -18,6 +18,7 @@ import re
 import shutil
 import signal
 
+import corrections_oracle
 import oracle
 import windows_oracle
 from harness import DEBUG, REPOSITORY, check, check_equal
@@ -374,6 +375,34 @@ class Windows(Scenario):
                                       for letter in oracle.part_rows(self.data / "late"))
         check_equal(letters[b"tumbling_sum"] + sum(rows), late, "late lines of tumbling windows")
         check(late > 5, "only {} lines are late", late)
+
+
+class Corrections(Scenario):
+    """Late lines correct windows, also those that an earlier --once has closed. A table of the rows
+    is that of all lines, and no row comes twice."""
+    script, name = JOBS / "corrections.lua", "corrections"
+    outputs = ("out/tumbling", "out/sliding", "out/session")
+    environment = {"TIDEMILL_TEST_DELTA_BYTES": "1024"}
+    now = 0
+
+    def line(self):
+        self.now += self.random.randint(0, 2)
+        time = max(0, self.now - self.random.randint(0, 600))
+        return b"k%d %d %d" % (self.random.randint(0, 30), time, self.random.randint(1, 99))
+
+    def check_output(self):
+        records = [windows_oracle.parse(line) for line in self.records()]
+        kinds = {"tumbling": (windows_oracle.Aligned(50, 50), "distinct"),
+                 "sliding": (windows_oracle.Aligned(60, 20), "count"),
+                 "session": (windows_oracle.Sessions(25), "sum")}
+        for kind, (windows, name) in kinds.items():
+            rows = oracle.part_rows(self.out / kind)
+            wanted = corrections_oracle.table_of_all(windows, records,
+                                                     windows_oracle.AGGREGATES[name])
+            check(corrections_oracle.table_of(rows) == wanted, "the table of {} differs", kind)
+            check(len(rows) > len(wanted), "{} has no correction", kind)
+            check(name == "distinct" or len(set(map(repr, rows))) == len(rows),
+                  "a row of {} came twice", kind)
 
 
 class Joins(Scenario):

@@ -9,9 +9,9 @@ import oracle
 import scenarios
 from harness import DEBUG, Place, check, check_equal, test
 from receiving import Printed, Received, TornReceived
-from scenarios import (ArrayTotals, Batches, BigBatches, BulkJoins, BulkTotals, Folders, Fresh,
-                       GivingUp, InterruptedTotals, Joins, Migrating, Ordered, Spilling,
-                       SpillingTotals, Stdout, Totals, Windows, WordCount)
+from scenarios import (ArrayTotals, Batches, BigBatches, BulkJoins, BulkTotals, Corrections,
+                       Folders, Fresh, GivingUp, InterruptedTotals, Joins, Migrating, Ordered,
+                       Spilling, SpillingTotals, Stdout, Totals, Windows, WordCount)
 
 EPOCH = ("commit_after_write", "commit_before_write", "commit_write", "epochs_after_sync",
          "epochs_before_write", "publish_after", "publish_before")
@@ -38,6 +38,7 @@ TABLE = {
                  "publish_before"),
     Folders: (*EPOCH, *FILES, "stop_before_marks"),
     WordCount: (*EPOCH, *FILES, "stop_before_marks"),
+    Corrections: (*EPOCH, *REDO),
     Windows: (*EPOCH, *FILES, *REDO, "stop_before_marks"),
     Joins: (*EPOCH, *REDO),
     Ordered: (*EPOCH, *REDO),

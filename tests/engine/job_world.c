@@ -162,7 +162,8 @@ static void begin_hosts(struct job_world *j)
 {
     j->sequence = 0;
     for (uint32_t i = 0; i < LIMIT_STAGES_MAX; i++) {
-        j->watermarks[i] = j->before_ms;
+        bool corrects = i < j->graph.stage_count && j->graph.stages[i].correct_ms > 0;
+        j->watermarks[i] = corrects ? WATERMARK_NONE : j->before_ms; /* the stage checks again */
     }
     j->epoch.watermarks = j->watermarks;
     j->epoch.latest_ms = WATERMARK_END;
@@ -269,6 +270,8 @@ static int run_shards(struct job_world *j, uint32_t stage)
             .before_ms = j->before_ms,
             .watermark_ms = j->watermark_ms,
             .final_ms = j->watermark_ms,
+            .earned_before_ms = j->before_ms,
+            .earned_ms = j->watermark_ms == WATERMARK_END ? j->before_ms : j->watermark_ms,
             .is_due = true,
             .batch = j->batch,
             .stored_until_ms = INT64_MAX,

@@ -17,6 +17,8 @@
  * closes, and not before. What older versions of this program have left is read too
  * (element_old.h).
  *
+ * Late records correct windows as in windows.c.
+ *
  * Rows are in the same order as those of windows.c.
  */
 #include <stdio.h>
@@ -32,6 +34,7 @@
 #include "stage/shard.h"
 #include "stage/stage_chunk.h"
 #include "stage/windows/element_old.h"
+#include "stage/windows/late_panes.h"
 #include "stage/windows/panes.h"
 #include "state/keys.h"
 #include "state/value_version.h"
@@ -44,12 +47,12 @@
 struct element_run {
     struct stage_chunk *c;
     const struct window_shape *shape;
-    int64_t before_ms;
-    int64_t now_ms;
-    int64_t needed_from; /* panes from here on are kept */
-    bool is_list;        /* else distinct() */
-    bool is_single;      /* a list whose values are groups of their own */
-    bool updates;        /* a row in each epoch in which a window changed, not when it closes */
+    struct window_ends ends; /* of the windows that the elements in hand are added to */
+    bool are_stored;         /* these elements come from the store */
+    int64_t needed_from;     /* panes from here on are kept */
+    bool is_list;            /* else distinct() */
+    bool is_single;          /* a list whose values are groups of their own */
+    bool updates;            /* a row in each epoch in which a window changed, not when it closes */
     struct mill_shuffle closing;
     struct buffer owner; /* of the elements in hand: time and key group, then the key as a part */
     struct buffer key;   /* for a new entry */
@@ -58,6 +61,8 @@ struct element_run {
     size_t delta_bytes; /* of all changes, when it was checked last */
     struct idle_keys idle;
     uint64_t last_ms; /* of the owner's records */
+    struct corrections corrections;
+    struct late_panes late;
 };
 
 static int check_delta(struct element_run *w, size_t more, struct error *e)
@@ -123,6 +128,7 @@ static int add_closing(struct element_run *w, int64_t end_ms, struct slice eleme
         .key = w->key.data,
         .key_size = (uint32_t)w->key.size,
         .key_group = first_group_of_shard(w->c->task->shard),
+        .origin = w->are_stored,
         .cell = *value,
     };
     int rc = shuffle_add_entry(&w->closing, &entry);
@@ -140,8 +146,7 @@ static int contribute(struct element_run *w, struct slice element, const struct 
     int64_t last = window_last(s, pane_ms);
     int rc = 0;
     for (int64_t start = window_first(s, pane_ms); start <= last && rc == 0; start += s->slide_ms) {
-        bool closes = w->updates || window_is_closed(s, start, w->now_ms);
-        if (closes && !window_is_closed(s, start, w->before_ms)) {
+        if (window_ends_have(w->ends, s, start)) {
             rc = add_closing(w, start + s->size_ms, element, value, e);
         }
     }
@@ -250,23 +255,27 @@ static int contribute_stored(struct element_run *w, struct slice key, struct sli
     return w->is_list ? contribute_part(w, value, e) : contribute(w, element, &one, e);
 }
 
-/* --- panes with records --- */
+/* Make the least key of the store that is above all that begin with it. */
+static void step_over(struct buffer *key)
+{
+    while ((uint8_t)key->data[key->size - 1] == UINT8_MAX) {
+        key->size--;
+    }
+    key->data[key->size - 1] = (char)((uint8_t)key->data[key->size - 1] + 1);
+}
 
-/* With a row for each change, a change needs all stored elements of the pane and key. */
 static int contribute_all_stored(struct element_run *w, struct error *e)
 {
-    const struct stage_task *t = w->c->task;
-    if ((int64_t)pane_header_time(w->owner.data) > t->stored_until_ms) {
-        return 0;
-    }
     struct arena *arena = &w->c->h->arena;
     begin_stored_key(w);
     struct slice from = {arena_copy(arena, w->key.data, w->key.size), w->key.size};
-    struct store_iterator *i = store_iterate(t->store, STORE_STATE, from, (struct slice){"", 0});
+    step_over(&w->key);
+    struct slice to = {arena_copy(arena, w->key.data, w->key.size), w->key.size};
+    struct store_iterator *i = store_iterate(w->c->task->store, STORE_STATE, from, to);
     struct slice key;
     struct slice value;
     int rc = store_next(i, &key, &value, e);
-    while (rc == 1 && key.size >= from.size && memcmp(key.data, from.data, from.size) == 0) {
+    while (rc == 1) {
         rc = contribute_stored(w, key, value, e);
         rc = rc == 0 ? store_next(i, &key, &value, e) : rc;
     }
@@ -279,9 +288,6 @@ static int contribute_all_stored(struct element_run *w, struct error *e)
 static int contribute_old_stored(struct element_run *w, struct error *e)
 {
     const struct stage_task *t = w->c->task;
-    if ((int64_t)pane_header_time(w->owner.data) > t->stored_until_ms) {
-        return 0;
-    }
     char header[DEADLINE_KEY_HEADER_BYTES];
     store_deadline_header(header, t->operator_number, pane_header_group(w->owner.data),
                           pane_header_time(w->owner.data));
@@ -293,6 +299,40 @@ static int contribute_old_stored(struct element_run *w, struct error *e)
     rc = store_get(t->store, STORE_STATE, buffer_slice(&w->key), &value, e);
     rc = rc == 0 ? element_old_each(w->is_list, buffer_slice(&value), contribute_old, w, e) : rc;
     return rc == MILL_ENOENT ? 0 : rc;
+}
+
+/* Add all that the store has of the owner's pane and key. */
+static int recall_owner(struct element_run *w, struct error *e)
+{
+    if ((int64_t)pane_header_time(w->owner.data) > w->c->task->stored_until_ms) {
+        return 0;
+    }
+    w->are_stored = true;
+    int rc = contribute_old_stored(w, e);
+    rc = rc == 0 ? contribute_all_stored(w, e) : rc;
+    w->are_stored = false;
+    return rc;
+}
+
+/* --- panes with records --- */
+
+static struct slice owner_user_key(const struct element_run *w)
+{
+    struct buffer *key = &w->c->h->key;
+    buffer_clear(key);
+    int rc = key_of_part(owner_key(w), key);
+    check(rc == 0);
+    return buffer_slice(key);
+}
+
+/* Of windows that correct: note a pane with late records. */
+static int note_late(struct element_run *w, struct error *e)
+{
+    int64_t pane_ms = (int64_t)pane_header_time(w->owner.data);
+    if (pane_ms < window_needed_from(w->shape, w->corrections.expired_before_ms)) {
+        return corrections_refuse(w->c, owner_user_key(w), e);
+    }
+    return w->updates ? 0 : late_panes_add(&w->late, owner_user_key(w), pane_ms, e);
 }
 
 static int finish_owner(struct element_run *w, struct error *e)
@@ -310,17 +350,18 @@ static int begin_touched(struct element_run *w, const struct shuffle_entry *entr
     set_owner_of_entry(w, entry);
     w->part_number = 0;
     rc = rc == 0 ? idle_keys_lookup_part(&w->idle, owner_key(w), e) : rc;
-    if (rc == 0 && w->updates && !idle_keys_is_expired(&w->idle, 0)) {
-        rc = contribute_old_stored(w, e);
-        rc = rc == 0 ? contribute_all_stored(w, e) : rc;
-    }
-    return rc;
+    rc = rc == 0 && w->corrections.is_on ? note_late(w, e) : rc;
+    /* With a row for each change, a change needs all elements of the pane and key. */
+    bool needs_all = w->updates && !idle_keys_is_expired(&w->idle, 0);
+    return rc == 0 && needs_all ? recall_owner(w, e) : rc;
 }
 
 static int read_touched(void *context, struct merge *m, struct error *e)
 {
     struct element_run *w = context;
     const struct shuffle_entry *entry = NULL;
+    w->ends = (struct window_ends){w->corrections.expired_before_ms,
+                                   w->updates ? WATERMARK_END : w->c->task->watermark_ms};
     int rc = merge_next(m, &entry, e);
     while (rc == 1) {
         rc = is_owner(w, entry) ? 0 : begin_touched(w, entry, e);
@@ -345,8 +386,11 @@ static int take_stored(void *context, struct slice key, struct slice value, stru
     if (key.size <= DEADLINE_KEY_HEADER_BYTES) {
         return shard_damaged_window(e);
     }
+    if (w->updates) {
+        panes_note_closed(&w->corrections, w->c, key);
+    }
     int rc = w->updates ? 0 : contribute_stored(w, key, value, e);
-    if ((int64_t)bytes_get_u64(key.data + 4) < w->needed_from) {
+    if ((int64_t)bytes_get_u64(key.data + 4) < w->needed_from && !w->corrections.is_on) {
         store_batch_remove(shard_changes(w->c->task), STORE_STATE, key);
     }
     return rc == 0 ? check_delta(w, DELTA_BYTES, e) : rc;
@@ -354,8 +398,26 @@ static int take_stored(void *context, struct slice key, struct slice value, stru
 
 static int scan_closing(struct element_run *w, struct error *e)
 {
-    uint64_t until = panes_closing_until(w->c->stage, w->c->task);
-    return until == 0 ? 0 : shard_each_due(w->c->task, until, take_stored, w, e);
+    w->ends = (struct window_ends){w->corrections.task.before_ms, w->c->task->watermark_ms};
+    w->are_stored = true;
+    return panes_each_closing(&w->corrections, take_stored, w, e);
+}
+
+/* Add what the store has to windows with late records. */
+static int recall_run(void *context, const struct late_run *run, struct error *e)
+{
+    struct element_run *w = context;
+    OWNED_BUFFER part = {.max = ELEMENT_KEY_BYTES_MAX};
+    key_add_as_part(&part, run->key);
+    uint16_t group = key_group_of(hash_key(run->key.data, run->key.size));
+    w->ends = late_run_ends(run, w->shape);
+    int rc = 0;
+    for (int64_t ms = run->panes_from_ms; ms < run->panes_to_ms && rc == 0;
+         ms += w->shape->pane_ms) {
+        set_owner(w, ms, group, buffer_slice(&part));
+        rc = recall_owner(w, e);
+    }
+    return rc;
 }
 
 /* Whether the values of an entry have the present format. Those of a part came in one epoch. */
@@ -376,12 +438,9 @@ static int check_version(void *context, struct slice key, struct slice value, st
 
 static struct mill_group *begin_window(struct element_run *w, const struct shuffle_entry *entry)
 {
-    struct buffer *key = &w->c->h->key;
     set_owner_of_entry(w, entry);
-    buffer_clear(key);
-    int rc = key_of_part(owner_key(w), key);
-    check(rc == 0);
-    struct mill_group *g = stage_chunk_add_group(w->c, key->data, (uint32_t)key->size);
+    struct slice key = owner_user_key(w);
+    struct mill_group *g = stage_chunk_add_group(w->c, key.data, (uint32_t)key.size);
     stage_chunk_set_window(w->c, g, (int64_t)pane_header_time(entry->key));
     return g;
 }
@@ -417,12 +476,14 @@ static int read_window(void *context, struct merge *m, const struct shuffle_entr
     struct mill_group *g = begin_window(w, *entry);
     size_t bytes = w->c->h->arena.bytes;
     bool fits = true;
+    bool was_stored = false;
     buffer_clear(&w->key);
     if (!w->is_list) {
         stage_chunk_add_cell(w->c, &none, false);
     }
     int rc = 1;
     while (rc == 1 && is_owner(w, *entry)) {
+        was_stored = was_stored || (*entry)->origin == 1;
         if (!w->is_list) {
             w->c->h->chunk.cells[g->first].num += is_new(w, *entry) ? 1 : 0;
         } else if (fits) {
@@ -433,6 +494,9 @@ static int read_window(void *context, struct merge *m, const struct shuffle_entr
         rc = merge_next(m, entry, e);
     }
     g->count = w->c->cell_count - g->first;
+    int64_t end_ms = (int64_t)pane_header_time(w->owner.data);
+    corrections_note_result(&w->corrections, w->c, g, end_ms,
+                            panes_result(&w->corrections, end_ms, was_stored));
     int dropped = rc >= 0 && !fits ? drop_window(w, g, e) : 0;
     return dropped != 0 ? dropped : rc;
 }
@@ -459,27 +523,34 @@ static int run(struct stage_chunk *c, struct error *e)
     struct element_run w = {
         .c = c,
         .shape = &c->stage->window,
-        .before_ms = c->task->before_ms,
-        .now_ms = c->task->watermark_ms,
-        .needed_from = window_needed_from(&c->stage->window, c->task->final_ms),
         .is_list = settings_flag(&c->stage->settings, "is_list"),
         .is_single = settings_flag(&c->stage->settings, "is_single"),
         .updates = settings_flag(&c->stage->settings, "updates"),
     };
+    int rc = corrections_read(&w.corrections, c->stage, c->task, e);
+    if (rc != 0) {
+        return rc;
+    }
+    w.needed_from = window_needed_from(w.shape, w.corrections.expired_ms);
+    late_panes_init(&w.late, &w.corrections, c->h->options.spill_folder);
     buffer_init(&w.owner, ELEMENT_KEY_BYTES_MAX);
     buffer_init(&w.key, KEY_BYTES_MAX);
     buffer_init(&w.part, PART_BYTES + LIMIT_RECORD_BYTES_MAX + KIB);
     shuffle_init(&w.closing, c->h->options.spill_folder, CLOSING_BYTES_MAX);
     struct migration migration;
-    int rc = migration_begin(&migration, c, check_version, &w, e);
+    rc = migration_begin(&migration, c, check_version, &w, e);
     migration_end(&migration);
     rc = rc == 0 ? idle_keys_begin(&w.idle, c, true, e) : rc;
     w.delta_bytes = store_batch_bytes(shard_changes(c->task));
     rc = rc == 0 ? shard_read(c->task, NULL, read_touched, &w, e) : rc;
     rc = rc == 0 ? scan_closing(&w, e) : rc;
     rc = rc == 0 ? check_delta(&w, 0, e) : rc;
+    rc = rc == 0 ? late_panes_each(&w.late, recall_run, &w, e) : rc;
+    rc = rc == 0 ? panes_expire(&w.corrections, e) : rc;
     rc = rc == 0 ? shard_read_own(c->task, &w.closing, read_windows, &w, e) : rc;
     rc = idle_keys_end(&w.idle, rc, e);
+    corrections_write(&w.corrections);
+    late_panes_deinit(&w.late);
     shuffle_deinit(&w.closing);
     buffer_deinit(&w.owner);
     buffer_deinit(&w.key);
@@ -503,4 +574,5 @@ const struct stage_ops stage_elements = {
     .run = run,
     .is_idle = is_idle,
     .open_windows = panes_open_windows,
+    .gone_until = corrections_gone_until,
 };

@@ -17,10 +17,79 @@ uint64_t panes_closing_until(const struct graph_stage *stage, const struct stage
     return is_same || open_from < 0 ? 0 : (uint64_t)open_from;
 }
 
+/* The first pane that is in a window that is open at a watermark. */
+static uint64_t needed_from(const struct corrections *k, int64_t watermark_ms)
+{
+    int64_t from_ms = window_needed_from(&k->stage->window, watermark_ms);
+    return from_ms < 0 ? 0 : (uint64_t)from_ms;
+}
+
+int panes_each_closing(const struct corrections *k, shard_due_fn fn, void *context, struct error *e)
+{
+    uint64_t from = k->is_on ? needed_from(k, k->task.before_ms) : 0;
+    uint64_t until = panes_closing_until(k->stage, &k->task);
+    return from >= until ? 0 : shard_each_between(&k->task, from, until, fn, context, e);
+}
+
+void panes_note_closed(struct corrections *k, const struct stage_chunk *c, struct slice entry)
+{
+    const struct window_shape *s = &c->stage->window;
+    int64_t *last = &c->h->stages[c->task->stage].window_end;
+    int64_t end_ms = (int64_t)bytes_get_u64(entry.data + 4) + s->size_ms;
+    k->next.given_ms = end_ms > k->next.given_ms ? end_ms : k->next.given_ms;
+    end_ms = window_time(s, end_ms);
+    *last = end_ms > *last ? end_ms : *last;
+}
+
+/* Also all that were kept when the script had a correct_for, and has none any more. */
+static int each_expired(const struct corrections *k, shard_due_fn fn, void *context,
+                        struct error *e)
+{
+    bool is_first = k->is_on && !k->has_note;
+    uint64_t from = is_first ? 0 : needed_from(k, k->note.gone_ms);
+    uint64_t until = k->is_on || k->has_note ? needed_from(k, k->expired_ms) : 0;
+    return from >= until ? 0 : shard_each_between(&k->task, from, until, fn, context, e);
+}
+
+static int remove_entry(void *context, struct slice key, struct slice value, struct error *e)
+{
+    const struct stage_task *t = context;
+    size_t before = store_batch_bytes(shard_changes(t));
+    (void)value;
+    store_batch_remove(shard_changes(t), STORE_STATE, key);
+    return shard_check_changes(t, before, e);
+}
+
+int panes_expire(const struct corrections *k, struct error *e)
+{
+    struct stage_task t = k->task;
+    return each_expired(k, remove_entry, &t, e);
+}
+
+enum window_result panes_result(const struct corrections *k, int64_t end_ms, bool was_stored)
+{
+    return was_stored && (k->updates || end_ms <= k->task.before_ms || end_ms <= k->note.given_ms)
+               ? RESULT_AGAIN
+               : RESULT_FIRST;
+}
+
+static int stop(void *context, struct slice key, struct slice value, struct error *e)
+{
+    (void)context;
+    (void)key;
+    (void)value;
+    (void)e;
+    return 1;
+}
+
+static bool shard_is_idle(const struct corrections *k)
+{
+    return panes_each_closing(k, stop, NULL, NULL) == 0 && each_expired(k, stop, NULL, NULL) == 0;
+}
+
 bool panes_are_idle(const struct graph_stage *stage, const struct stage_task *t)
 {
-    uint64_t until = panes_closing_until(stage, t);
-    return until == 0 || !shard_has_due(t, until);
+    return corrections_are_idle(stage, t, shard_is_idle);
 }
 
 /* --- how many windows are open --- */
@@ -91,7 +160,8 @@ uint64_t panes_open_windows(const struct graph_stage *stage, const struct stage_
     struct stage_task shard = *t;
     FOR_EACH_SHARD (i, ~t->ignored_shards) {
         shard.shard = i;
-        (void)shard_each_due(&shard, UINT64_MAX, add_pane, &c, NULL);
+        (void)shard_each_between(&shard, c.open_from < 0 ? 0 : (uint64_t)c.open_from, UINT64_MAX,
+                                 add_pane, &c, NULL);
     }
     buffer_deinit(&c.user);
     keyset_deinit(&c.keys);

@@ -41,6 +41,26 @@ static void write_key(const struct stage_chunk *c, const struct mill_group *g, u
     check(rc == 0);
 }
 
+int set_parts_each(const struct stage_chunk *c, struct slice key, int64_t pane_ms, shard_due_fn fn,
+                   void *context, struct error *e)
+{
+    const struct mill_group g = {
+        .key = key.data, .key_len = (uint32_t)key.size, .start_ms = (double)pane_ms};
+    OWNED_BUFFER from = {.max = ELEMENT_KEY_BYTES_MAX + KIB};
+    OWNED_BUFFER to = {.max = ELEMENT_KEY_BYTES_MAX + KIB};
+    write_key(c, &g, 0, &from);
+    write_key(c, &g, INT32_MAX, &to);
+    OWNED_ITERATOR *i =
+        store_iterate(c->task->store, STORE_STATE, buffer_slice(&from), buffer_slice(&to));
+    struct slice entry;
+    struct slice part;
+    int rc = 0;
+    while (rc == 0 && (rc = store_next(i, &entry, &part, e)) == 1) {
+        rc = fn(context, entry, part, e);
+    }
+    return rc;
+}
+
 /* Parts of one level, on their way into a new one. */
 struct taken {
     struct buffer values[BEFORE];
@@ -188,40 +208,28 @@ int set_parts_take(struct stage_chunk *c, const struct mill_group *g, struct mil
     return 0;
 }
 
-/* Add the elements of a part to a set. */
-static int add_part(struct stage_chunk *c, struct slice part, struct buffer *set, struct error *e)
+struct returning {
+    struct stage_chunk *c;
+    struct buffer *set;
+};
+
+/* Move the elements of a part into a set. */
+static int return_part(void *context, struct slice entry, struct slice part, struct error *e)
 {
+    const struct returning *r = context;
+    struct stage_chunk *c = r->c;
     const struct summary_schema *form = c->stage->summary;
     OWNED_BUFFER adopted = {.max = SIZE_MAX / 2};
     struct summary s;
     if (summary_adopt(form, &part, &adopted) != 0 || !summary_read(form, part, &s)) {
         return shard_damaged_window(e);
     }
-    OWNED_BUFFER own = *set;
+    store_batch_remove(shard_changes(c->task), STORE_STATE, entry);
+    OWNED_BUFFER own = *r->set;
     struct slice sets[] = {buffer_slice(&own), s.set};
     struct slice all = element_set_unite(sets, 2, form->width, &c->space.elements);
-    *set = (struct buffer){.max = SIZE_MAX / 2};
-    return buffer_append(set, all.data, all.size);
-}
-
-/* Move the elements of all parts of a pane into a set. */
-static int take_all(struct stage_chunk *c, const struct mill_group *g, struct buffer *set,
-                    struct error *e)
-{
-    OWNED_BUFFER from = {.max = ELEMENT_KEY_BYTES_MAX + KIB};
-    OWNED_BUFFER to = {.max = ELEMENT_KEY_BYTES_MAX + KIB};
-    write_key(c, g, 0, &from);
-    write_key(c, g, INT32_MAX, &to);
-    OWNED_ITERATOR *i =
-        store_iterate(c->task->store, STORE_STATE, buffer_slice(&from), buffer_slice(&to));
-    struct slice key;
-    struct slice part;
-    int rc = 0;
-    while (rc == 0 && (rc = store_next(i, &key, &part, e)) == 1) {
-        store_batch_remove(shard_changes(c->task), STORE_STATE, key);
-        rc = add_part(c, part, set, e);
-    }
-    return rc;
+    *r->set = (struct buffer){.max = SIZE_MAX / 2};
+    return buffer_append(r->set, all.data, all.size);
 }
 
 int set_parts_return(struct stage_chunk *c, const struct mill_group *g, struct mill_cell *stored,
@@ -239,7 +247,9 @@ int set_parts_return(struct stage_chunk *c, const struct mill_group *g, struct m
     }
     OWNED_BUFFER set = {.max = SIZE_MAX / 2};
     int rc = buffer_append(&set, s.set.data, s.set.size);
-    rc = rc == 0 ? take_all(c, g, &set, e) : rc;
+    struct returning r = {c, &set};
+    rc = rc == 0 ? set_parts_each(c, stage_group_key(g), (int64_t)g->start_ms, return_part, &r, e)
+                 : rc;
     s.set = buffer_slice(&set);
     set_next_number(form, &s, 0);
     *stored = cell_of(c, &s);

@@ -15,6 +15,7 @@
 
 #include <stdbool.h>
 
+#include "stage/shard.h"
 #include "stage/stage_chunk.h"
 
 /**
@@ -34,6 +35,10 @@ int set_parts_take(struct stage_chunk *c, const struct mill_group *g, struct mil
  */
 int set_parts_return(struct stage_chunk *c, const struct mill_group *g, struct mill_cell *stored,
                      struct error *e);
+
+/** Call `fn` for each part of a key's pane. @return as shard_each_due */
+int set_parts_each(const struct stage_chunk *c, struct slice key, int64_t pane_ms, shard_due_fn fn,
+                   void *context, struct error *e);
 
 /** Whether an entry among those by time is such a part.
  * @param key  out: then the key that it is of; borrowed from h->key */

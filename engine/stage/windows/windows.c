@@ -10,6 +10,10 @@
  * pane adds to a window that closes goes into `closing`, a shuffle of this shard. There the parts
  * of a window come together, by end, key group and key.
  *
+ * With correct_for, panes stay after their windows have closed (corrections.h). A pane with new
+ * records adds to the kept windows, too, and the key's other panes of these are looked up
+ * (late_panes.h). An entry of `closing` has the origin 1 if the store had something of its pane.
+ *
  * Rows are in this order: shard, end of the window, key group, key.
  */
 #include <math.h>
@@ -25,6 +29,7 @@
 #include "stage/migration.h"
 #include "stage/shard.h"
 #include "stage/state_lookup.h"
+#include "stage/windows/late_panes.h"
 #include "stage/windows/panes.h"
 #include "stage/windows/set_parts.h"
 #include "stage/windows/window_part.h"
@@ -47,7 +52,23 @@ struct window_run {
     struct mill_shuffle slid;   /* the windows made of `closing`, if they overlap */
     struct state_lookup lookup; /* of panes with records */
     struct idle_keys idle;
+    struct corrections corrections;
+    struct late_panes late;
 };
+
+/* A key's part of a pane. */
+struct pane_part {
+    int64_t pane_ms;
+    struct slice key;
+    struct mill_cell cell;
+    /* Of a pane that has a new part, the stored one does not count. Its sets always do. */
+    enum { PART_NEW, PART_STORED, PART_SET } from;
+    bool was_stored; /* the store had something of it */
+};
+
+/* Inputs of `closing`. Where windows overlap, a run of windows that are corrected follows the panes
+ * of its key; its order and origin are the ends of its first and last window. */
+enum { INPUT_PANE, INPUT_SET, INPUT_RUN };
 
 static bool emits_if_empty(const struct graph_stage *stage)
 {
@@ -89,34 +110,43 @@ static int add_part(struct window_run *w, struct mill_shuffle *to, int64_t end_m
     return add_entry(w, to, &entry, e);
 }
 
-/* Of a pane that has a new part, the stored one does not count. Its sets always do. */
-enum origin { PART_NEW, PART_STORED, PART_SET };
-
-static int contribute(struct window_run *w, int64_t pane_ms, struct slice key,
-                      const struct mill_cell *cell, enum origin from, struct error *e)
+/* Add a part to those of its windows that give a result. */
+static int contribute(struct window_run *w, const struct pane_part *p, struct window_ends ends,
+                      struct error *e)
 {
     const struct window_shape *s = w->shape;
     struct shuffle_entry part = {
-        .key = key.data,
-        .key_size = (uint32_t)key.size,
-        .key_group = group_of(key),
-        .order = (uint64_t)pane_ms << 1 | (from == PART_NEW ? 0 : 1),
-        .input = from == PART_SET ? 1 : 0,
-        .cell = *cell,
+        .key = p->key.data,
+        .key_size = (uint32_t)p->key.size,
+        .key_group = group_of(p->key),
+        .order = (uint64_t)p->pane_ms << 1 | (p->from == PART_NEW ? 0 : 1),
+        .origin = p->from != PART_NEW || p->was_stored,
+        .input = p->from == PART_SET ? INPUT_SET : INPUT_PANE,
+        .cell = p->cell,
     };
     if (w->slides) {
-        bool is_in_closed = pane_ms < window_open_from(s, w->now_ms);
+        bool is_in_closed = p->pane_ms < window_open_from(s, w->now_ms);
         return is_in_closed ? add_entry(w, &w->closing, &part, e) : 0;
     }
-    int64_t last = window_last(s, pane_ms);
+    int64_t last = window_last(s, p->pane_ms);
     int rc = 0;
-    for (int64_t start = window_first(s, pane_ms); start <= last && rc == 0; start += s->slide_ms) {
-        bool closes = w->updates || window_is_closed(s, start, w->now_ms);
-        if (closes && !window_is_closed(s, start, w->before_ms)) {
+    for (int64_t start = window_first(s, p->pane_ms); start <= last && rc == 0;
+         start += s->slide_ms) {
+        if (window_ends_have(ends, s, start)) {
             rc = add_part(w, &w->closing, start + s->size_ms, &part, e);
         }
     }
     return rc;
+}
+
+static struct window_ends closing_ends(const struct window_run *w)
+{
+    return (struct window_ends){w->before_ms, w->now_ms};
+}
+
+static bool has_set_parts(const struct window_run *w)
+{
+    return w->c->stage->summary != NULL && w->c->stage->summary->width > 0 && !w->updates;
 }
 
 /* --- panes with records --- */
@@ -126,7 +156,8 @@ static bool may_be_stored(const struct window_run *w, const struct mill_group *g
     return (int64_t)g->start_ms <= w->c->task->stored_until_ms;
 }
 
-/* The first cell of each group is for the stored part. Without one, the group begins after it. */
+/* The first cell of each group is for the stored part. Without one, the group begins after it;
+ * with one, its `left` is 1. */
 static int load(struct window_run *w, struct error *e)
 {
     struct host *h = w->c->h;
@@ -150,6 +181,7 @@ static int load(struct window_run *w, struct error *e)
         bool is_expired = (g->changed & GROUP_WAITS) == 0 && idle_keys_is_expired(&w->idle, i);
         if (value.data != NULL && !is_expired) {
             struct mill_cell *stored = &h->chunk.cells[g->first];
+            g->left = 1;
             rc = window_part_get(w->c, value, stored, e);
             rc = rc == 0 && w->updates ? set_parts_return(w->c, g, stored, e) : rc;
             w->c->has_lost = w->c->has_lost || stored->kind == MILL_BAD;
@@ -190,11 +222,19 @@ static int keep(struct window_run *w, uint32_t i, struct error *e)
     if (!waits) {
         idle_keys_note(&w->idle, i, stage_group_key(g), (uint64_t)g->end_ms);
     }
-    int64_t pane_ms = (int64_t)g->start_ms;
-    int rc = pane_ms >= w->needed_from ? put(w, g, e) : 0;
-    return rc != 0 || (w->updates && waits)
-               ? rc
-               : contribute(w, pane_ms, stage_group_key(g), &g->after, PART_NEW, e);
+    const struct corrections *k = &w->corrections;
+    struct pane_part p = {(int64_t)g->start_ms, stage_group_key(g), g->after, PART_NEW, g->left};
+    if (k->is_on && !waits && p.pane_ms < window_needed_from(w->shape, k->expired_before_ms)) {
+        return corrections_refuse(w->c, p.key, e);
+    }
+    int rc = p.pane_ms >= w->needed_from ? put(w, g, e) : 0;
+    if (rc != 0 || waits) {
+        return rc != 0 || w->updates ? rc : contribute(w, &p, closing_ends(w), e);
+    }
+    bool needs_others = w->shape->kind == WINDOW_SLIDING || has_set_parts(w);
+    rc = needs_others ? late_panes_add(&w->late, p.key, p.pane_ms, e) : 0;
+    struct window_ends ends = {k->expired_before_ms, w->updates ? WATERMARK_END : w->now_ms};
+    return rc == 0 ? contribute(w, &p, ends, e) : rc;
 }
 
 static int flush_touched(struct window_run *w, struct error *e)
@@ -293,17 +333,19 @@ static int take_stored(void *context, struct slice key, struct slice value, stru
     if (key.size <= DEADLINE_KEY_HEADER_BYTES) {
         return error_set(e, MILL_ECORRUPT, "the key of a window in the data directory is damaged");
     }
-    int64_t pane_ms = (int64_t)bytes_get_u64(key.data + 4);
-    struct slice user = {key.data + DEADLINE_KEY_HEADER_BYTES,
-                         key.size - DEADLINE_KEY_HEADER_BYTES};
-    struct mill_cell cell;
-    enum origin from = set_parts_find_key(w->c, key, &user) ? PART_SET : PART_STORED;
-    int rc = user.size == 0 ? shard_damaged_window(e) : 0;
-    if (!w->updates && rc == 0) {
-        rc = window_part_get(w->c, value, &cell, e);
-        rc = rc == 0 ? contribute(w, pane_ms, user, &cell, from, e) : rc;
+    struct pane_part p = {
+        .pane_ms = (int64_t)bytes_get_u64(key.data + 4),
+        .key = {key.data + DEADLINE_KEY_HEADER_BYTES, key.size - DEADLINE_KEY_HEADER_BYTES},
+    };
+    p.from = set_parts_find_key(w->c, key, &p.key) ? PART_SET : PART_STORED;
+    int rc = p.key.size == 0 ? shard_damaged_window(e) : 0;
+    if (w->updates) {
+        panes_note_closed(&w->corrections, w->c, key);
+    } else if (rc == 0) {
+        rc = window_part_get(w->c, value, &p.cell, e);
+        rc = rc == 0 ? contribute(w, &p, closing_ends(w), e) : rc;
     }
-    if (pane_ms < w->needed_from) {
+    if (p.pane_ms < w->needed_from && !w->corrections.is_on) {
         store_batch_remove(shard_changes(w->c->task), STORE_STATE, key);
     }
     if (w->c->h->arena.bytes > MIB) {
@@ -315,78 +357,181 @@ static int take_stored(void *context, struct slice key, struct slice value, stru
 static int scan_closing(struct window_run *w, struct error *e)
 {
     const struct stage_task *t = w->c->task;
-    uint64_t until = panes_closing_until(w->c->stage, t);
-    if (until == 0) {
+    if (panes_closing_until(w->c->stage, t) == 0) {
         return 0;
     }
     size_t before = store_batch_bytes(shard_changes(t));
-    int rc = shard_each_due(t, until, take_stored, w, e);
+    int rc = panes_each_closing(&w->corrections, take_stored, w, e);
     arena_reset(&w->c->h->arena);
     return rc == 0 ? shard_check_changes(t, before, e) : rc;
 }
 
+/* --- panes in the store that are in windows with late records --- */
+
+struct recalling {
+    struct window_run *w;
+    struct window_ends ends;
+    struct pane_part part;
+};
+
+static int recall_part(void *context, struct slice entry, struct slice value, struct error *e)
+{
+    struct recalling *r = context;
+    (void)entry;
+    int rc = window_part_get(r->w->c, value, &r->part.cell, e);
+    return rc == 0 ? contribute(r->w, &r->part, r->ends, e) : rc;
+}
+
+/* Look up some panes of a run, from one on. */
+static int recall_panes(struct window_run *w, const struct late_run *run, int64_t *pane_ms,
+                        struct error *e)
+{
+    struct recalling r = {w, late_run_ends(run, w->shape), {.pane_ms = *pane_ms, .key = run->key}};
+    uint32_t count = 0;
+    for (; *pane_ms < run->panes_to_ms && count < w->lookup.wanted; *pane_ms += w->shape->pane_ms) {
+        w->lookup.keys[count++] = stage_chunk_due_key(w->c, run->key, (uint64_t)*pane_ms);
+    }
+    int rc = state_lookup_run(&w->lookup, w->c->task->store, count, e);
+    for (uint32_t i = 0; i < count && rc == 0; i++, r.part.pane_ms += w->shape->pane_ms) {
+        if (w->lookup.found[i].data == NULL) {
+            continue;
+        }
+        r.part.from = PART_STORED;
+        rc = recall_part(&r, w->lookup.keys[i], w->lookup.found[i], e);
+        r.part.from = PART_SET;
+        if (rc == 0 && has_set_parts(w)) {
+            rc = set_parts_each(w->c, run->key, r.part.pane_ms, recall_part, &r, e);
+        }
+    }
+    arena_reset(&w->c->h->arena);
+    return rc;
+}
+
+static int recall_run(void *context, const struct late_run *run, struct error *e)
+{
+    struct window_run *w = context;
+    int rc = 0;
+    for (int64_t pane_ms = run->panes_from_ms; pane_ms < run->panes_to_ms && rc == 0;) {
+        rc = recall_panes(w, run, &pane_ms, e);
+    }
+    struct shuffle_entry mark = {
+        .key = run->key.data,
+        .key_size = (uint32_t)run->key.size,
+        .key_group = group_of(run->key),
+        .input = INPUT_RUN,
+        .order = (uint64_t)(run->first_ms + w->shape->size_ms),
+        .origin = (uint64_t)(run->last_ms + w->shape->size_ms),
+        .cell = {.kind = MILL_NUMBER},
+    };
+    return rc == 0 && w->slides ? add_entry(w, &w->closing, &mark, e) : rc;
+}
+
 /* --- sliding --- */
+
+/* The panes of one key. */
+struct sliding {
+    struct pane_queue queue;
+    struct shuffle_entry row;
+    int64_t *stored; /* of windows that correct: the panes that the store had, ascending */
+    uint32_t stored_count;
+    uint32_t stored_capacity;
+    uint32_t stored_at; /* the first that is not before the window in hand */
+};
 
 static bool continues(struct slice key, const struct shuffle_entry *entry)
 {
     return key.size == entry->key_size && memcmp(key.data, entry->key, key.size) == 0;
 }
 
-/* Make the windows of a key that close, of the panes in the queue. */
-static int slide_key(struct window_run *w, struct pane_queue *q, struct shuffle_entry *row,
-                     struct error *e)
+/* Make the windows of a key that begin from one time to another, of the panes in the queue. */
+static int slide(struct window_run *w, struct sliding *k, int64_t start, int64_t last,
+                 struct error *e)
 {
     const struct window_shape *s = w->shape;
-    int64_t start = window_first(s, q->panes[0]);
-    int64_t last = window_last(s, q->panes[q->count - 1]);
-    int64_t open = window_needed_from(s, w->before_ms);
-    int64_t still_open = window_needed_from(s, w->now_ms);
-    start = open > start ? open : start;
-    last = still_open != WATERMARK_END && still_open <= last ? still_open - s->slide_ms : last;
     int rc = 0;
-    for (; rc == 0 && pane_queue_next(q, &start, last, &row->cell); start += s->slide_ms) {
-        row->order = (uint64_t)(start + s->size_ms) << 1;
-        rc = add_part(w, &w->slid, start + s->size_ms, row, e);
+    for (; rc == 0 && pane_queue_next(&k->queue, &start, last, &k->row.cell);
+         start += s->slide_ms) {
+        int64_t end_ms = start + s->size_ms;
+        while (k->stored_at < k->stored_count && k->stored[k->stored_at] < start) {
+            k->stored_at++;
+        }
+        k->row.order = (uint64_t)end_ms << 1;
+        k->row.origin = k->stored_at < k->stored_count && k->stored[k->stored_at] < end_ms;
+        rc = add_part(w, &w->slid, end_ms, &k->row, e);
     }
     arena_reset(&w->c->h->arena);
     return rc;
 }
 
-/* Read the panes of one key. If a pane has a new and an old part, the new one comes first. */
-static int read_panes(struct window_run *w, struct merge *m, const struct shuffle_entry **entry,
-                      struct pane_queue *q, struct error *e)
+static int slide_closing(struct window_run *w, struct sliding *k, struct error *e)
+{
+    const struct window_shape *s = w->shape;
+    int64_t start = window_first(s, k->queue.panes[0]);
+    int64_t last = window_last(s, k->queue.panes[k->queue.count - 1]);
+    int64_t open = window_needed_from(s, w->before_ms);
+    int64_t still_open = window_needed_from(s, w->now_ms);
+    start = open > start ? open : start;
+    last = still_open != WATERMARK_END && still_open <= last ? still_open - s->slide_ms : last;
+    return slide(w, k, start, last, e);
+}
+
+/* If a pane has a new and an old part, the new one comes first. */
+static void add_pane(const struct window_run *w, struct sliding *k,
+                     const struct shuffle_entry *entry)
+{
+    struct pane_queue *q = &k->queue;
+    int64_t pane_ms = (int64_t)(entry->order >> 1);
+    if (q->count > 0 && q->panes[q->count - 1] == pane_ms) {
+        return;
+    }
+    pane_queue_add(q, pane_ms, &entry->cell);
+    if (w->corrections.is_on && entry->origin == 1) {
+        k->stored = memory_room(k->stored, k->stored_count, &k->stored_capacity, sizeof *k->stored);
+        k->stored[k->stored_count++] = pane_ms;
+    }
+}
+
+/* Read the panes of one key, and make its windows. */
+static int slide_key(struct window_run *w, struct merge *m, const struct shuffle_entry **entry,
+                     struct sliding *k, struct error *e)
 {
     struct buffer *kept = &w->c->h->value;
+    int64_t size_ms = w->shape->size_ms;
     buffer_clear(kept);
-    pane_queue_clear(q);
+    pane_queue_clear(&k->queue);
+    k->stored_count = k->stored_at = 0;
     int rc = buffer_append(kept, (*entry)->key, (*entry)->key_size);
     check(rc == 0);
     struct slice key = {kept->data, kept->size};
-    struct shuffle_entry row = {
+    k->row = (struct shuffle_entry){
         .key = key.data, .key_size = (uint32_t)key.size, .key_group = (*entry)->key_group};
     rc = 1;
     while (rc == 1 && continues(key, *entry)) {
-        int64_t pane_ms = (int64_t)((*entry)->order >> 1);
-        if (q->count == 0 || q->panes[q->count - 1] != pane_ms) {
-            pane_queue_add(q, pane_ms, &(*entry)->cell);
+        int slid = 0;
+        if ((*entry)->input == INPUT_RUN) {
+            slid = slide(w, k, (int64_t)(*entry)->order - size_ms,
+                         (int64_t)(*entry)->origin - size_ms, e);
+        } else {
+            add_pane(w, k, *entry);
         }
-        rc = merge_next(m, entry, e);
+        rc = slid != 0 ? slid : merge_next(m, entry, e);
     }
-    int slid = rc >= 0 ? slide_key(w, q, &row, e) : rc;
+    int slid = rc >= 0 ? slide_closing(w, k, e) : rc;
     return slid != 0 ? slid : rc;
 }
 
 static int slide_all(void *context, struct merge *m, struct error *e)
 {
     struct window_run *w = context;
-    struct pane_queue q;
+    struct sliding k = {0};
     const struct shuffle_entry *entry = NULL;
-    pane_queue_init(&q, w->shape, w->c->stage->combine);
+    pane_queue_init(&k.queue, w->shape, w->c->stage->combine);
     int rc = merge_next(m, &entry, e);
     while (rc == 1) {
-        rc = read_panes(w, m, &entry, &q, e);
+        rc = slide_key(w, m, &entry, &k, e);
     }
-    pane_queue_deinit(&q);
+    pane_queue_deinit(&k.queue);
+    memory_free(k.stored);
     return rc;
 }
 
@@ -413,10 +558,12 @@ static int read_window(void *context, struct merge *m, const struct shuffle_entr
     size_t bytes = w->c->h->arena.bytes;
     uint64_t pane = UINT64_MAX;
     bool fits = true;
+    bool was_stored = false;
     int rc = 1;
     while (rc == 1 && is_of(g, *entry)) {
         fits = fits && w->c->h->arena.bytes - bytes <= LIMIT_GROUP_BYTES_MAX;
-        if (fits && ((*entry)->input == 1 || (*entry)->order >> 1 != pane)) {
+        was_stored = was_stored || (*entry)->origin == 1;
+        if (fits && ((*entry)->input == INPUT_SET || (*entry)->order >> 1 != pane)) {
             pane = (*entry)->order >> 1;
             add_part_to_group(w, g, *entry);
         }
@@ -424,7 +571,10 @@ static int read_window(void *context, struct merge *m, const struct shuffle_entr
     }
     fits = fits && w->c->h->arena.bytes - bytes <= LIMIT_GROUP_BYTES_MAX;
     g->count = w->c->cell_count - g->first;
-    stage_chunk_set_window(w->c, g, (int64_t)g->start_ms);
+    int64_t end_ms = (int64_t)g->start_ms;
+    stage_chunk_set_window(w->c, g, end_ms);
+    corrections_note_result(&w->corrections, w->c, g, end_ms,
+                            panes_result(&w->corrections, end_ms, was_stored));
     if (rc >= 0 && fits) {
         int finished = window_part_finish(w->c, g, e);
         rc = finished != 0 ? finished : rc;
@@ -458,27 +608,36 @@ static int run(struct stage_chunk *c, struct error *e)
     struct window_run w = {
         .c = c,
         .shape = &c->stage->window,
-        .before_ms = c->task->before_ms,
         .now_ms = c->task->watermark_ms,
-        .needed_from = window_needed_from(&c->stage->window, c->task->final_ms),
         .updates = settings_flag(&c->stage->settings, "updates"),
         .slides = c->stage->window.kind == WINDOW_SLIDING && combine_has_numbers(c->stage->combine),
     };
+    int rc = corrections_read(&w.corrections, c->stage, c->task, e);
+    if (rc != 0) {
+        return rc;
+    }
+    w.before_ms = w.corrections.task.before_ms;
+    w.needed_from = window_needed_from(w.shape, w.corrections.expired_ms);
+    late_panes_init(&w.late, &w.corrections, c->h->options.spill_folder);
     state_lookup_init(&w.lookup, STAGE_CHUNK_GROUPS_MAX);
     shuffle_init(&w.closing, c->h->options.spill_folder, CLOSING_BYTES_MAX);
     shuffle_init(&w.slid, c->h->options.spill_folder, CLOSING_BYTES_MAX);
     shuffle_init(&w.migrating, c->h->options.spill_folder, CLOSING_BYTES_MAX);
     struct migration migration;
-    int rc = migration_begin(&migration, c, add_migrating, &w, e);
+    rc = migration_begin(&migration, c, add_migrating, &w, e);
     rc = rc == 0 ? idle_keys_begin(&w.idle, c, false, e) : rc;
     rc = rc == 0 ? shard_read(c->task, &w.migrating, read_touched, &w, e) : rc;
     rc = rc == 0 ? scan_closing(&w, e) : rc;
+    rc = rc == 0 ? late_panes_each(&w.late, recall_run, &w, e) : rc;
+    rc = rc == 0 ? panes_expire(&w.corrections, e) : rc;
     rc = rc == 0 && w.slides ? shard_read_own(c->task, &w.closing, slide_all, &w, e) : rc;
     struct mill_shuffle *closed = w.slides ? &w.slid : &w.closing;
     rc = rc == 0 ? shard_read_own(c->task, closed, run_windows, &w, e) : rc;
     rc = rc == 0 ? run_empty(&w, e) : rc;
     rc = idle_keys_end(&w.idle, rc, e);
     migration_end(&migration);
+    corrections_write(&w.corrections);
+    late_panes_deinit(&w.late);
     shuffle_deinit(&w.migrating);
     shuffle_deinit(&w.closing);
     shuffle_deinit(&w.slid);
@@ -497,4 +656,5 @@ const struct stage_ops stage_windows = {
     .run = run,
     .is_idle = is_idle,
     .open_windows = panes_open_windows,
+    .gone_until = corrections_gone_until,
 };

@@ -1,6 +1,7 @@
 --- Streams, as scripts use them. Each method adds a node to the job's graph and returns the stream
 --- after it. Nothing is computed here.
 local batch_windows = require "tidemill.api.batch_windows"
+local corrections = require "tidemill.api.corrections"
 local counterparts = require "tidemill.api.counterparts"
 local inputs = require "tidemill.api.inputs"
 local needless = require "tidemill.api.needless"
@@ -27,6 +28,7 @@ local function add(self, node)
       node.input = self.node
    end
    if operators.of(node) then windows.inherit(node, operators.of(node)) end
+   corrections.inherit(node, operators.of(node))
    batch_windows.inherit(node)
    return M.new(self.job:add(node))
 end

@@ -2,6 +2,7 @@
 --- Windows, and an aggregate of that gives a stream of (key, value, window).
 local abi = require "tidemill.abi"
 local aggregates = require "tidemill.api.aggregates"
+local corrections = require "tidemill.api.corrections"
 local inputs = require "tidemill.api.inputs"
 local migration = require "tidemill.api.migration"
 local options = require "tidemill.api.options"
@@ -34,16 +35,22 @@ end
 --- The windows of a stream, before their aggregate.
 local function windows_of(self, window)
    local name = window.kind
+   corrections.refuse_keeping(name, self.node)
    inputs.check_pairs(name, self.node)
    if not self.node.event then
       fail(name, "the records have no time: call event_time() first; a shuffle without a window, "
          .. "or a union with a stream without a time, loses the time")
    end
+   if (window.correct_for or 0) > SIZE_MAX then
+      fail(name, "correct_for is at most %s", units.format_duration(SIZE_MAX))
+   end
    inputs.keep_times(self.node)
    return setmetatable({ stream = self, window = window }, Windows)
 end
 
+local CORRECT_FOR = { type = "duration" }
 local TUMBLING_OPTIONS = {
+   correct_for = CORRECT_FOR,
    emit = { type = "choice", default = "final", "final", "update" },
    zone = { type = "string" },
 }
@@ -60,17 +67,20 @@ local function of_calendar(self, size, checked)
          options.show(zone))
    end
    return windows_of(self, { kind = "tumbling", size = 1, slide = 1, pane = 1, zone = zone,
-      unit = UNITS[size], emit = checked.emit })
+      unit = UNITS[size], emit = checked.emit, correct_for = checked.correct_for })
 end
-local NO_OPTIONS = {}
 
---- Sliding windows and sessions have no options. `emit` gets its own message, as many will try it.
-local function check_no_options(name, given)
+local OTHER_OPTIONS = { correct_for = CORRECT_FOR }
+
+--- The options of sliding windows and sessions. `emit` gets its own message, as many will try it.
+local function check_other_options(name, given)
    if type(given) == "table" and given.emit == "update" then
       fail(name, "emit = \"update\" is for tumbling windows")
    end
-   if type(given) == "table" and given.emit == "final" then return end
-   options.check(name, NO_OPTIONS, given)
+   if type(given) == "table" and given.emit == "final" then
+      given = { correct_for = given.correct_for }
+   end
+   return options.check(name, OTHER_OPTIONS, given)
 end
 
 local function tumbling(self, size, given)
@@ -80,7 +90,7 @@ local function tumbling(self, size, given)
    end
    local ms = check_duration("tumbling", "the size", size)
    return windows_of(self, { kind = "tumbling", size = ms, slide = ms, pane = ms,
-      emit = checked.emit })
+      emit = checked.emit, correct_for = checked.correct_for })
 end
 
 local function greatest_common_divisor(a, b)
@@ -93,7 +103,7 @@ local PANES_MAX = 10000 -- of one window
 local function sliding(self, size, slide, given)
    local ms = check_duration("sliding", "the size", size)
    local every = check_duration("sliding", "the slide", slide)
-   check_no_options("sliding", given)
+   local checked = check_other_options("sliding", given)
    if every > ms then
       fail("sliding", "the slide %s is larger than the size %s: records between windows would be "
          .. "in none", slide, size)
@@ -104,13 +114,14 @@ local function sliding(self, size, slide, given)
          slide, ms / pane, PANES_MAX)
    end
    return windows_of(self, { kind = "sliding", size = ms, slide = every, pane = pane,
-      emit = "final" })
+      emit = "final", correct_for = checked.correct_for })
 end
 
 local function session(self, gap, given)
    local ms = check_duration("session", "the gap", gap)
-   check_no_options("session", given)
-   return windows_of(self, { kind = "session", size = ms, slide = ms, pane = ms, emit = "final" })
+   local checked = check_other_options("session", given)
+   return windows_of(self, { kind = "session", size = ms, slide = ms, pane = ms, emit = "final",
+      correct_for = checked.correct_for })
 end
 
 local RUNNING_OPTIONS = { ttl = { type = "duration", min = 1 } }
@@ -119,6 +130,7 @@ local RUNNING_OPTIONS = { ttl = { type = "duration", min = 1 } }
 --- and tells what changed in each batch. With a `ttl`, keys are forgotten that had no record for so
 --- long.
 local function running(self, given)
+   corrections.refuse_keeping("running", self.node)
    inputs.check_pairs("running", self.node)
    local ttl = options.check("running", RUNNING_OPTIONS, given).ttl
    if ttl then inputs.keep_times(self.node) end
@@ -146,6 +158,9 @@ local function aggregate(self, name, node)
    node.ages_by = node.ttl and self.stream.node.event
    local stream = M.add(self.stream, node)
    if not self.window.is_endless then stream.node.event, stream.node.windowed = event, true end
+   if self.window.correct_for then
+      node.corrected_by, node.nulls_from = node, self.window.kind == "session" and node or nil
+   end
    return stream
 end
 

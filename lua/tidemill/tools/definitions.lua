@@ -39,6 +39,7 @@ local OPTIONAL = {
 local CONTINUES = {
    ["whole-batches.md"] = "operators.md", ["batch-windows.md"] = "operators.md",
    ["state.md"] = "operators.md", ["costs.md"] = "operators.md",
+   ["late-records.md"] = "event-time.md",
 }
 
 local function page_of(entry)

@@ -144,10 +144,29 @@ static void parts_of_a_state_count_as_bytes(void **state)
                 STATE_KEY_HEADER_BYTES + KEY_BYTES + PART_KEY_HEADER_BYTES + 2 * VALUE_BYTES);
 }
 
+static void kept_sessions_count_without_their_notes(void **state)
+{
+    (void)state;
+    for (uint32_t each = 1; each <= 1000; each *= 1000) {
+        struct entries x = begin();
+        for (uint32_t i = 0; i < each * SHARD_COUNT; i++) {
+            char text[KEY_BYTES + 8];
+            char header[STATE_KEY_HEADER_BYTES];
+            snprintf(text, sizeof text, "%08u", i);
+            store_state_header(header, OPERATOR, (uint16_t)(STORE_KEPT_GROUP + i % SHARD_COUNT));
+            store_batch_put(x.batch, STORE_STATE, (struct slice){header, sizeof header},
+                            (struct slice){"note", 4});
+            put(&x, header, sizeof header, text);
+        }
+        assert_true(end(&x, false).entries == each * SHARD_COUNT);
+    }
+}
+
 TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(parts_of_a_state_count_as_bytes),
+        cmocka_unit_test(kept_sessions_count_without_their_notes),
         cmocka_unit_test(a_small_state_is_counted),
         cmocka_unit_test(a_large_state_is_estimated),
         cmocka_unit_test(many_entries_of_one_key_are_not_those_of_all),

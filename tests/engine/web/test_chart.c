@@ -60,6 +60,23 @@ static void a_line_has_the_largest_keys_of_the_newest_times(void **state)
     expect("[[3,'b',{'x':4}],[3,'a',3],[2,'a',5]],'is_cut':true");
 }
 
+static void a_withdrawn_session_leaves_its_successor(void **state)
+{
+    (void)state;
+    const struct settings *plain = chart_settings("bar", "each", NULL);
+    struct setting items[6] = {[5] = {"withdraws", SETTING_FLAG, 1, NULL}};
+    memcpy(items, plain->items, 5 * sizeof *items);
+    chart = chart_create(&(struct settings){items, 6});
+    add(1, "['a',1,{'start_ms':20}]");
+    add(1, "['b',1,{'start_ms':20}]");
+    expect("[[20,'a',1],[20,'b',1]]");
+    add(2, "['a',null,{'start_ms':20}]");
+    add(2, "['a',2,{'start_ms':15}]");
+    add(2, "['a',7,{'start_ms':1}]");
+    add(2, "['b',null,{'start_ms':20}]");
+    expect("[[15,'a',2]]");
+}
+
 static void a_hidden_bar_comes_back(void **state)
 {
     (void)state;
@@ -126,6 +143,7 @@ TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_teardown(a_line_has_the_largest_keys_of_the_newest_times, end),
+        cmocka_unit_test_teardown(a_withdrawn_session_leaves_its_successor, end),
         cmocka_unit_test_teardown(a_hidden_bar_comes_back, end),
         cmocka_unit_test_teardown(a_table_of_the_newest_batch_keeps_its_order, end),
         cmocka_unit_test_teardown(the_field_with_the_time_is_not_drawn, end),

@@ -1,9 +1,25 @@
 --- filter: drops the records for which a function returns nil or false.
+
+--- After windows with correct_for (api/corrections.lua): a null passes, and a result that replaces
+--- another becomes one. The window's group says whether it does (enum window_result).
+local function write_correcting(w, node)
+   local v = w:fresh("v")
+   w:upvalue("inp", { kind = "input" })
+   w:add("local %s = %s", v, w.value)
+   w:add("if %s not %s(%s) then", node.input.nulls_from and v .. " ~= nil and" or "",
+      w:function_of(node), w:arguments(node.fn))
+   w:add("if inp.groups[%s].left == 0 then cnt[%d].filtered = cnt[%d].filtered + 1 %s end",
+      w.origin, node.id, node.id, w:next_element())
+   w:add("%s = nil end", v)
+   w.value = v
+end
+
 return {
    gives = "same",
    keeps = true,
    write = function(w, node)
       w:enter(node)
+      if node.corrected_by then return write_correcting(w, node) end
       w:add("if not %s(%s) then cnt[%d].filtered = cnt[%d].filtered + 1 %s end",
          w:function_of(node), w:arguments(node.fn), node.id, node.id, w:next_element())
    end,

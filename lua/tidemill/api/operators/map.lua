@@ -15,7 +15,15 @@ M.map_values = {
    takes = "pairs",
    gives = "same",
    write = function(w, node)
-      w.value = w:call(node, w:value_arguments(node.fn), "v")
+      if not node.nulls_from then
+         w.value = w:call(node, w:value_arguments(node.fn), "v")
+         return
+      end
+      local v = w:fresh("v") -- a null withdraws a result, and stays one: api/corrections.lua
+      w:enter(node)
+      w:add("local %s if %s ~= nil then", v, w.value)
+      w:add("%s = %s end", v, w:call(node, w:value_arguments(node.fn), "v"))
+      w.value = v
    end,
 }
 

@@ -38,6 +38,12 @@ return function(title, given)
       target = target, owns = target, format = "rows", settings = settings,
       if_shared = "draw one chart, %q; give each its own title",
       follow = function(input)
+         local from = input.nulls_from
+         settings.withdraws = from and true
+         if from and (settings.key or settings.time) then
+            options.fail("to_dashboard: %s at %s withdraws a result by a null, which has no "
+               .. "fields; leave out the options key and time", from.kind, from.line)
+         end
          settings.keep = settings.keep or gives_whole_results(input) and "newest" or "each"
       end,
    }

@@ -1,4 +1,5 @@
 --- to_postgres and to_sqlite: rows go into a table (engine/output/sql).
+local corrections = require "tidemill.api.corrections"
 local databases = require "tidemill.api.databases"
 local options = require "tidemill.api.options"
 
@@ -62,7 +63,12 @@ local function describe(what, checked, settings)
    settings.key = checked.key ~= nil and key_lines(what, checked.key, checked.columns) or nil
    settings.value = checked.value and check_name(what, "value", checked.value)
    settings.create = checked.create
-   return databases.output(what, checked.table, checked.id, settings)
+   local node = databases.output(what, checked.table, checked.id, settings)
+   function node.follow(input)
+      local key = checked.key
+      corrections.check_table(what, input, type(key) == "string" and { key } or key)
+   end
+   return node
 end
 
 function M.to_postgres(given)

@@ -3,6 +3,24 @@
 local panes = require "tidemill.api.stages.panes"
 local windows = require "tidemill.api.stages.windows"
 
+local WITHDRAWN = 2 -- enum window_result
+
+--- A group may be the null of a session that was merged away, which no function gets.
+local function head(node)
+   local own = windows.head(node)
+   if not node.nulls_from or not own.calls then return own end
+   return {
+      calls = true, keep = own.keep,
+      write = function(w)
+         w:enter(node)
+         w:add("local result if g.left ~= %d then", WITHDRAWN)
+         own.write(w, node)
+         w:add("result = v end local v = result")
+         panes.begin_window(w, node)
+      end,
+   }
+end
+
 return {
    describe = windows.describe,
 
@@ -12,6 +30,6 @@ return {
       panes.add_with_time(w, node, t, windows.add)
    end,
 
-   head = windows.head,
+   head = head,
    migration = windows.migration,
 }
