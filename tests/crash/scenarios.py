@@ -318,6 +318,28 @@ class BatchWindows(Scenario):
         check(self.sums("distinct").keys() == wanted.keys(), "batches of running results")
 
 
+class Ahead(Scenario):
+    """One line in twelve is far ahead, and makes no other late, wherever the job is killed."""
+    script, name = JOBS / "ahead.lua", "ahead"
+    now = 0
+
+    def line(self):
+        self.now += self.random.randint(0, 2)
+        is_ahead = self.now > 200 and self.random.random() < 1 / 12
+        ahead = self.file_count * 10**9 if is_ahead else 0
+        return b"k%d %d" % (self.random.randint(0, 9), self.now + ahead)
+
+    def add_file(self, lines=1000, folder="in"):
+        self.now += 100  # a run with --once may have closed the last window
+        return super().add_file(lines, folder)
+
+    def check_output(self):
+        wanted = collections.Counter((key, int(at) // 50 * 50)
+                                     for key, at in map(bytes.split, self.records()))
+        came = [((key, window[b"start_ms"]), n) for key, n, window in oracle.part_rows(self.out)]
+        check_equal(sorted(came), sorted(wanted.items()), "counts")
+
+
 class Windows(Scenario):
     """Windows of event time. What a file has comes after all of those before it, so however the
     input is cut into epochs and runs nothing is late but what is made so."""

@@ -4,6 +4,7 @@ import collections
 import json
 import random
 import signal
+import time
 
 import broker
 from harness import DEBUG, SLOW, check_equal, test
@@ -73,8 +74,8 @@ class Timed(Counting):
         """@param events: the key's number, which chooses the partition; the time; the value"""
         self.kafka.send(self.name, [
             {"partition": key % partitions,
-             "value": json.dumps({"key": f"k{key}", "t": BEGINNING + time, "n": n})}
-            for key, time, n in events])
+             "value": json.dumps({"key": f"k{key}", "t": BEGINNING + at, "n": n})}
+            for key, at, n in events])
 
     def expect(self, key, count, start):
         self.wanted.append(f'["count","k{key}",{count},{BEGINNING + start}]')
@@ -162,6 +163,23 @@ def cluster_time_follows_the_clock_when_idle_and_then_nothing_is_written(place):
         job.wait_until(lambda: batches() >= until, "ten batches pass")
         return job.sent() == before
     job.wait_until(is_silent, "no transactions are made")
+
+
+@test
+def cluster_time_is_not_moved_by_a_stall_or_by_a_partition_that_is_ahead(place):
+    job = Timed(place, COUNTS, idle="1s")
+    job.start("a")
+    job.start("b")
+    job.wait_for_shares()
+    job.send_events([(0, 0, 0)])
+    job.expect(0, 1, 0).check()
+    ahead = int(time.time()) * 1000 + 7200000 - BEGINNING
+    job.send_events([(1, ahead, 0), (2, ahead + 5000, 0)])
+    time.sleep(4)
+    job.send_events([(0, 1000, 0)])
+    job.expect(0, 1, 1000).check()
+    place.run("reload", "--data", "a", "--reset-time", "event_time").exits(2).says(
+        "the instances of a cluster have promised each other")
 
 
 @test

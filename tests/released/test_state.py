@@ -224,5 +224,14 @@ class Ordered(Job):
         return rows
 
 
+class Jumps(Job):
+    name = "jumps"
+
+    def wanted(self):
+        return window_rows("tumbling count", [
+            [{**e, "t": e["t"] + 100000} if e["id"] % 10 == 9 else e for e in portion]
+            for portion in self.portions()])
+
+
 add_tests(Windows, Lists, Tops, Summaries, Running, States, Redo, Bulk, Forms, BatchWindows, Joins,
-          Timers, Ordered)
+          Timers, Jumps, Ordered)
