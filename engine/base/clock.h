@@ -10,10 +10,20 @@
 
 #include <stdint.h>
 
+/** What a machine's clocks show at one moment. Only the first one can jump. */
+struct clock_reading {
+    int64_t now_ms;
+    int64_t since_boot_ms; /**< with the time in which the machine was suspended */
+    int64_t awake_ms;      /**< without it */
+    uint64_t boot_id;      /**< readings with the same one count from the same boot; 0: not known */
+};
+
 struct clock {
     int64_t (*now_ms)(const struct clock *c);     /**< the machine's time */
     int64_t (*elapsed_us)(const struct clock *c); /**< only differences mean something */
     int64_t fixed_ms;                             /**< what a virtual clock answers */
+    /** NULL: the machine is never suspended, and its boot is not known. */
+    struct clock_reading (*read)(const struct clock *c);
 };
 
 /** The machine's clock. */
@@ -23,6 +33,7 @@ struct clock clock_virtual(int64_t start_ms);
 
 int64_t clock_now_ms(const struct clock *c);
 int64_t clock_elapsed(const struct clock *c);
+struct clock_reading clock_read(const struct clock *c);
 
 /** Microseconds on the monotonic clock; only differences mean something. */
 int64_t clock_elapsed_us(void);

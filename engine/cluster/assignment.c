@@ -128,13 +128,7 @@ int assignment_send_notes(struct assignment *a, const struct epoch_record *epoch
     return rc;
 }
 
-static uint64_t raise_to(uint64_t ours, struct reader *in)
-{
-    uint64_t theirs = reader_u64(in);
-    return theirs > ours ? theirs : ours;
-}
-
-int assignment_raise_epoch(const struct assignment *a, struct store *s, struct epoch_last *last,
+int assignment_read_epochs(const struct assignment *a, struct store *s, struct epoch_last *epochs,
                            struct error *e)
 {
     FOR_EACH_SHARD (shard, a->shards) {
@@ -146,9 +140,9 @@ int assignment_raise_epoch(const struct assignment *a, struct store *s, struct e
         if (rc == 1) {
             struct reader in;
             reader_init(&in, value.data, value.size);
-            last->number = raise_to(last->number, &in);
-            last->time_ms = (int64_t)raise_to((uint64_t)last->time_ms, &in);
-            last->clock_ms = (int64_t)raise_to((uint64_t)last->clock_ms, &in);
+            epochs[shard].number = reader_u64(&in);
+            epochs[shard].time_ms = (int64_t)reader_u64(&in);
+            epochs[shard].clock_ms = (int64_t)reader_u64(&in);
         }
     }
     return 0;

@@ -32,9 +32,9 @@ static inline bool assignment_sends(enum store_change change, enum store_family 
 /** The settings of its producer, except for the brokers and the id. */
 struct kafka_producer_spec assignment_producer_spec(struct assignment *a);
 
-/** Raise an epoch's number and times to those of the shards' last changes, by any instance.
- *  They must not go back: keys of the store contain epoch numbers, and timeouts use the clock. */
-int assignment_raise_epoch(const struct assignment *a, struct store *s, struct epoch_last *last,
+/** Read the epoch of each shard's last change, by any instance.
+ *  @param epochs  out, by shard; that of a shard without changes stays as it is */
+int assignment_read_epochs(const struct assignment *a, struct store *s, struct epoch_last *epochs,
                            struct error *e);
 
 /* These block, and return what the producer does. */

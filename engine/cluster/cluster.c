@@ -150,7 +150,9 @@ static int begin_assignment(struct cluster *c, struct driver *d, struct error *e
     take_shards(&c->share, a);
     log_info("%s: %s has %d of %d shards", c->share.label, c->share.instance,
              __builtin_popcount(a->shards), SHARD_COUNT);
-    int rc = assignment_raise_epoch(a, d->job->data->store, &d->last, e);
+    struct epoch_last epochs[SHARD_COUNT] = {0};
+    int rc = assignment_read_epochs(a, d->job->data->store, epochs, e);
+    rc = rc == 0 ? driver_follow_shards(d, a->shards, epochs, e) : rc;
     return rc == 0 ? driver_reassign(d, e) : rc;
 }
 

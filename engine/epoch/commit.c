@@ -26,6 +26,7 @@ int commit_open(struct commit *c, struct job *job, struct pool *pool, struct err
     error_ratio_open(&c->ratio, &job->data->last, job->changes.is_new_text);
     int rc = rejects_open(&c->rejects, job, e);
     rc = rc == 0 ? skips_load(&c->skips, job, e) : rc;
+    rc = rc == 0 ? stored_clock_load(&c->stored_clock, job->data->store, &c->clock, e) : rc;
     if (rc == 0 && job->options.exchange_ops != NULL) {
         rc = job->options.exchange_ops->open(&c->exchange, job, pool, e);
     }
@@ -82,10 +83,11 @@ int commit_begin(struct commit *c, const struct epoch *epoch, struct error *e)
     struct host_epoch of = {
         .number = epoch->number,
         .time_ms = epoch->time_ms,
+        .shift_ms = epoch->shift_ms,
         .seed = epoch->seed,
         .skips = c->skips.now.items,
         .skip_count = c->skips.now.count,
-        .latest_ms = c->job->options.virtual_clock ? WATERMARK_END : epoch->clock_ms,
+        .latest_ms = c->job->options.virtual_clock ? WATERMARK_END : epoch->machine_ms,
         .is_trial = c->ratio.on_probation || c->job->changes.has_graph,
         .outlets = c->outlets,
     };
@@ -119,7 +121,8 @@ static bool is_due(const struct commit *c, uint32_t output)
 
 static int prepare_output(struct commit *c, const struct epoch *epoch, uint32_t output)
 {
-    struct output_epoch of = {epoch->number, epoch->time_ms, epoch->clock_ms, epoch_is_last(epoch)};
+    struct output_epoch of = {epoch->number, epoch->time_ms, epoch->clock_ms, epoch_is_last(epoch),
+                              epoch->is_time_used};
     struct buffer *manifest = &c->manifests[output];
     struct rows_reader reader;
     commit_open_rows(c, output, &reader);
@@ -263,6 +266,7 @@ static int add_changes(struct commit *c, struct store_batch *batch, struct error
     if (c->exchange != NULL) {
         c->exchange->ops->commit_into(c->exchange, batch);
     }
+    stored_clock_commit_into(&c->stored_clock, &c->clock, batch);
     skips_commit_into(&c->skips, batch);
     rejects_commit_into(&c->rejects, batch);
     return rc;
@@ -421,6 +425,7 @@ int commit_done(struct commit *c, struct error *e)
     }
     job_committed(c->job, !c->is_unstored);
     times_committed(&c->times, !c->is_unstored);
+    stored_clock_committed(&c->stored_clock, &c->clock);
     if (c->exchange != NULL) {
         c->exchange->ops->committed(c->exchange);
     }

@@ -21,6 +21,7 @@
 #include "epoch/pool.h"
 #include "epoch/rejects.h"
 #include "epoch/skips.h"
+#include "epoch/stored_clock.h"
 #include "epoch/times.h"
 #include "start/job.h"
 #include "state/delta.h"
@@ -57,6 +58,8 @@ struct commit {
     /* What the batch contains besides rows. */
     struct delta delta;
     struct times times;
+    struct job_clock clock;
+    struct stored_clock stored_clock;
     struct exchange *exchange; /**< NULL: the job runs alone */
     struct skips skips;
     struct rejects rejects;

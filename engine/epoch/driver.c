@@ -3,6 +3,7 @@
 #include "base/backoff.h"
 #include "base/check.h"
 #include "base/log.h"
+#include "epoch/clock_news.h"
 #include "epoch/rejects_text.h"
 #include "source/source_cluster.h"
 
@@ -53,8 +54,8 @@ int driver_prepare(struct driver *d, struct job *job, const struct clock *clock,
         .job = job,
         .clock = *clock,
         .input = {.job = job, .wakeup = {callbacks->notify, callbacks->context}},
-        .stages = {job, &d->pool, &d->commit.times, &d->commit.delta, {0}, {0}},
         .epoch = {.phase = EPOCH_DONE, .stage_count = STAGES_STEPS * job->graph->stage_count},
+        .stages = {job, &d->pool, &d->commit.times, &d->commit.delta, .clock = &d->commit.clock},
     };
     struct host_options options = job_host_options(job);
     options.dead_letters = job->options.capture ? NULL : &d->commit.rejects.dead_letters;
@@ -72,7 +73,7 @@ int driver_take_over(struct driver *d, const struct driver *before, struct error
         d->last = before->last;
         d->epochs_run = before->epochs_run;
         d->total_records = before->total_records;
-        d->once_clock_ms = before->once_clock_ms;
+        d->news = before->news;
         d->sources = before->sources;
         d->input.bytes_done = before->input.bytes_done;
     }
@@ -82,8 +83,45 @@ int driver_take_over(struct driver *d, const struct driver *before, struct error
     }
     if (before != NULL) {
         times_follow(&d->commit.times, &before->commit.times);
+        d->commit.clock = before->commit.clock;
+        d->commit.stored_clock = before->commit.stored_clock;
     }
     d->status = DRIVER_IDLE;
+    return 0;
+}
+
+static void look_at_clock(struct driver *d)
+{
+    struct clock_reading now = clock_read(&d->clock);
+    struct job_clock_news news =
+        job_clock_look(&d->commit.clock, &now, d->job->graph->options.batch_ms, &d->last);
+    d->news.jump_ms += news.jump_ms;
+    d->news.is_at_start = d->news.is_at_start || news.is_at_start;
+    d->news.followed_ms += news.followed_ms;
+}
+
+int driver_follow_shards(struct driver *d, uint32_t shards, const struct epoch_last *epochs,
+                         struct error *e)
+{
+    check(is_between_epochs(d));
+    struct commit *c = &d->commit;
+    int64_t lead_ms = 0;
+    look_at_clock(d);
+    c->stored_clock.owned = 0;
+    FOR_EACH_SHARD (shard, shards) {
+        struct job_clock_handover from = {.epoch = epochs[shard]};
+        int rc = stored_clock_load_shard(&c->stored_clock, d->job->data->store, shard, &from, e);
+        if (rc != 0) {
+            return rc;
+        }
+        int64_t ms = job_clock_take_shard(&c->clock, shard, &from, d->job->graph->options.batch_ms,
+                                          &d->last);
+        lead_ms = ms > lead_ms ? ms : lead_ms;
+    }
+    if (lead_ms > 0 && !d->news.is_at_start) { /* then the instance was this one */
+        c->clock.jumps++;
+        clock_news_say_handover(lead_ms);
+    }
     return 0;
 }
 
@@ -250,15 +288,34 @@ static void set_times(struct driver *d)
 {
     check(is_between_epochs(d));
     const struct job_options *o = &d->job->options;
-    int64_t interval_ms = d->job->graph->options.batch_ms;
-    if (o->virtual_clock) {
-        d->clock.fixed_ms = epoch_time(d->last.time_ms, interval_ms, 0);
+    const struct graph *g = d->job->graph;
+    struct job_clock *clock = &d->commit.clock;
+    struct job_clock_pace pace = {
+        .interval_ms = g->options.batch_ms,
+        .once = o->once,
+        .is_virtual = o->virtual_clock,
+        .seed = o->capture ? 0 : d->job->data->store_id,
+    };
+    for (uint32_t i = 0; i < g->stage_count; i++) {
+        job_clock_add_slide(&pace, g->stages[i].every_ms);
     }
-    int64_t now_ms = clock_now_ms(&d->clock);
-    bool stands_still = o->once && !o->virtual_clock && d->once_clock_ms != 0;
-    d->once_clock_ms = stands_still ? d->once_clock_ms : now_ms;
-    epoch_follow(&d->epoch, &d->last, interval_ms, now_ms, d->once_clock_ms,
-                 o->capture ? 0 : d->job->data->store_id);
+    if (!o->virtual_clock) {
+        look_at_clock(d);
+    }
+    job_clock_begin(clock, &pace, &d->last, &d->epoch);
+    d->clock.fixed_ms = clock->now_ms;
+    d->timing.doubted_ms = clock->doubted_ms;
+    d->timing.early_ms = d->epoch.early_ms;
+    input_set_clock(&d->input, clock);
+}
+
+/* A run of --once that has nothing to do stores nothing, so it leaves the news to the next one. */
+static void say_news(struct driver *d)
+{
+    if (!d->job->options.capture) {
+        clock_news_say(&d->news, d->commit.clock.now_ms, &d->commit.times);
+    }
+    d->news = (struct job_clock_news){0};
 }
 
 /* Whether the job ends once the existing input is committed. */
@@ -300,7 +357,7 @@ int driver_begin(struct driver *d, struct error *e)
     if (!o->once && !is_first) {
         side_tables_poll(d->job->sides);
     }
-    int rc = input_plan(&d->input, clock_now_ms(&d->clock),
+    int rc = input_plan(&d->input, d->commit.clock.now_ms,
                         is_first || o->once || job_has_new_source(d->job), e);
     if (rc != 0) {
         return rc;
@@ -311,6 +368,7 @@ int driver_begin(struct driver *d, struct error *e)
             return rc;
         }
     }
+    say_news(d);
     d->epoch.run = EPOCH_FIRST_RUN;
     d->rerun.strikes = 0;
     timing_begin(&d->timing, &d->clock);
@@ -341,6 +399,7 @@ static void cut(struct driver *d)
     if (d->epoch.phase == EPOCH_FILLING) {
         timing_cut(&d->timing, &d->clock);
         epoch_cut(&d->epoch);
+        (void)input_confirm(&d->input); /* the answers come while the workers finish */
     }
 }
 
@@ -487,6 +546,12 @@ static void run_in_background(struct driver *d, enum driver_background work)
     d->callbacks.run_in_background(d->callbacks.context);
 }
 
+/* Event time advances before the first stage, or before the commit if there is none. */
+static bool waits_for_sources(struct driver *d)
+{
+    return d->epoch.stage == 0 && !input_confirm(&d->input);
+}
+
 /* All input was read: advance event time.
  * @return true: there was nothing to do, and the epoch has ended before its stages */
 static bool end_input(struct driver *d)
@@ -496,7 +561,7 @@ static bool end_input(struct driver *d)
     struct commit *c = &d->commit;
     /* Time in which the engine was down or held its sources back does not count. */
     bool was_at_work = d->epochs_run > 0 && d->sources == DRIVER_SOURCES_READ;
-    int64_t elapsed_ms = was_at_work ? d->epoch.clock_ms - d->last.clock_ms : 0;
+    int64_t elapsed_ms = was_at_work ? d->epoch.elapsed_ms : 0;
     bool closes_all = ends(d) && !o->keep_open && d->epoch.kind == EPOCH_END_OF_INPUT &&
                       d->goal == DRIVER_GOAL_CONTINUE;
     times_advance(&c->times, &d->pool, &d->input.read, elapsed_ms, closes_all);
@@ -563,13 +628,13 @@ static bool do_next(struct driver *d)
     case EPOCH_HAND_OUT:
         return hand_out(d);
     case EPOCH_RUN_STAGE:
-        if (end_input(d)) {
+        if (waits_for_sources(d) || end_input(d)) {
             return false;
         }
         stages_post(&d->stages, &d->epoch);
         return true;
     case EPOCH_PREPARE:
-        if (end_input(d)) {
+        if (waits_for_sources(d) || end_input(d)) {
             return false;
         }
         times_end_stages(&d->commit.times, &d->pool);

@@ -134,11 +134,11 @@ struct driver {
     struct stages stages;
     struct commit commit;
     struct timing timing;
+    struct job_clock_news news; /**< of the machine's clock, until an epoch begins and says it */
     struct epoch_last last;
     uint64_t epochs_run;
     uint64_t total_records;
     uint64_t assignment; /**< number of the last one requested for it; cluster/cluster.h sets it */
-    int64_t once_clock_ms; /**< --once: the clock at the start, which stands still */
 
     /* The running epoch. */
     struct epoch epoch;
@@ -156,6 +156,10 @@ int driver_take_over(struct driver *d, const struct driver *before, struct error
 /** In a cluster, between epochs: discard what is not committed, and load the stored state of the
  *  instance's current shards. */
 int driver_reassign(struct driver *d, struct error *e);
+/** Before that: go on after the epochs that have last changed these shards, on any instance. Keys
+ *  of the store contain epoch numbers and deadlines. @param epochs  by shard */
+int driver_follow_shards(struct driver *d, uint32_t shards, const struct epoch_last *epochs,
+                         struct error *e);
 /** Nothing may run in the background. */
 void driver_close(struct driver *d);
 

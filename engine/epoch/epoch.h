@@ -11,7 +11,8 @@
  * disks. docs/internals/epoch.md explains the protocol around it.
  *
  * Times: T(n), the batch time, is a multiple of the interval and strictly increases; C(n), the
- * machine's clock when the epoch began, never goes back. Both are recorded with the epoch.
+ * moment at which the epoch began, never goes back. Both are recorded with the epoch. If the
+ * machine's clock jumps, T(n) follows it and C(n) does not: epoch/job_clock.h.
  */
 #pragma once
 
@@ -52,8 +53,13 @@ enum epoch_run {
 struct epoch {
     uint64_t number;     /**< n, from 1 on */
     int64_t time_ms;     /**< T(n) */
-    int64_t previous_ms; /**< T(n-1); before the first epoch, an interval before it */
+    int64_t previous_ms; /**< T(n-1) on the steady scale; at first, an interval before T(n) */
     int64_t clock_ms;    /**< C(n) */
+    int64_t shift_ms;    /**< T(n) minus the same on the steady scale */
+    int64_t machine_ms;  /**< the machine's time at its beginning, for the times of records */
+    int64_t elapsed_ms;  /**< since the epoch before began, unless the machine was suspended */
+    int64_t early_ms;    /**< it is cut so much later than the machine's clock says */
+    bool is_time_used;   /**< an epoch before a jump of the clock may have had the same T(n) */
     uint64_t seed;       /**< of math.random */
     enum epoch_kind kind;
     enum epoch_run run;
@@ -71,6 +77,12 @@ static inline bool epoch_is_last(const struct epoch *e)
     return e->kind != EPOCH_REGULAR;
 }
 
+/** T(n) for the store's keys: it increases whatever the machine's clock does. */
+static inline int64_t epoch_steady_time(const struct epoch *e)
+{
+    return e->time_ms - e->shift_ms;
+}
+
 /** The newest committed epoch, from which the next one follows. */
 struct epoch_last {
     uint64_t number;
@@ -81,7 +93,7 @@ struct epoch_last {
 
 /** Set number, times and seed of the epoch that follows another one.
  *  @param now_ms    the machine's clock, for T(n)
- *  @param clock_ms  the same, for C(n); with --once it stands still
+ *  @param clock_ms  the same on the steady scale, for C(n); with --once it stands still
  *  @param store_id  gives different jobs different seeds */
 void epoch_follow(struct epoch *e, const struct epoch_last *last, int64_t interval_ms,
                   int64_t now_ms, int64_t clock_ms, uint64_t store_id);

@@ -66,6 +66,14 @@ static void set_wakeups(const struct input *in, struct source_wakeup wakeup)
     }
 }
 
+void input_set_clock(struct input *in, const struct job_clock *clock)
+{
+    struct source_clock told = {clock->kept.offset_ms, clock->doubted_ms};
+    for (uint32_t i = 0; i < in->job->graph->source_count; i++) {
+        source_set_clock(in->job->sources[i], told);
+    }
+}
+
 int input_plan(struct input *in, int64_t now_ms, bool must_reach, struct error *e)
 {
     struct job *job = in->job;
@@ -153,6 +161,22 @@ void input_abandon(struct input *in)
     for (uint32_t i = 0; i < in->job->graph->source_count; i++) {
         in->job->sources[i]->ops->abandon(in->job->sources[i]);
     }
+}
+
+/* Without records, only the clock moves a watermark, and it stays `idle` behind them. So an answer
+ * serves for that long. In a cluster, the records of other instances move it, too. */
+bool input_confirm(struct input *in)
+{
+    const struct graph *g = in->job->graph;
+    bool is_silent = in->handed_blocks == 0 && in->job->options.share == NULL;
+    bool has_answers = true;
+    for (const struct graph_event *event = g->events; event < g->events + g->event_count; event++) {
+        for (uint32_t i = 0; i < event->source_count; i++) {
+            struct source *s = in->job->sources[event->sources[i]];
+            has_answers = source_confirm(s, is_silent ? event->idle_ms : 0) && has_answers;
+        }
+    }
+    return has_answers;
 }
 
 bool input_is_drained(const struct input *in)

@@ -7,6 +7,7 @@
 #pragma once
 
 #include "epoch/epoch.h"
+#include "epoch/job_clock.h"
 #include "epoch/pool.h"
 #include "start/job.h"
 
@@ -40,6 +41,8 @@ struct input {
     uint64_t bytes_done; /**< read by workers since the start, also in runs that did not count */
 };
 
+/** Tell the sources what the machine's clock has done. */
+void input_set_clock(struct input *in, const struct job_clock *clock);
 /**
  * Look for new input, and plan how much of it belongs to the next epoch.
  * @param must_reach  false: a source that cannot be reached counts as having no new input, and is
@@ -62,6 +65,10 @@ void input_block_done(struct input *in, const struct source_block *block,
                       const struct source_done *done);
 /** The epoch runs again: the same blocks will be handed out. No worker holds one. */
 void input_abandon(struct input *in);
+
+/** The epoch is cut: before event time advances, its sources make sure that they know all their
+ *  partitions. @return false: one of them has no answer yet, and will ring its wakeup */
+bool input_confirm(struct input *in);
 
 /** Whether the plan covers all input that the sources know of. */
 bool input_is_drained(const struct input *in);

@@ -11,6 +11,7 @@ static struct stage_task task_of(const struct stages *s, uint32_t stage, int64_t
 {
     const struct job *job = s->job;
     struct stage_task t = {.stage = stage, .clock_ms = clock_ms, .store = job->data->store};
+    t.clock_offset_ms = s->clock->kept.offset_ms;
     t.ignored_shards = job->options.share == NULL ? 0 : ~job->options.share->shards;
     uint32_t owner = stage_state_owner(job->graph, stage);
     if (owner != STAGE_NONE) {
@@ -105,6 +106,8 @@ static struct stage_task task_of_shard(const struct stages *s, const struct stag
 {
     struct stage_task t = *common;
     t.shard = shard;
+    t.clock_ms += s->clock->shards[shard].ahead_ms;
+    t.clock_offset_ms -= s->clock->shards[shard].ahead_ms;
     times_fill_task(s->times, &t);
     add_initial(s, &t);
     return t;

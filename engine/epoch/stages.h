@@ -9,6 +9,7 @@
 #pragma once
 
 #include "epoch/epoch.h"
+#include "epoch/job_clock.h"
 #include "epoch/pool.h"
 #include "epoch/times.h"
 #include "start/job.h"
@@ -28,7 +29,8 @@ struct stages {
         MIGRATION_ON,
         MIGRATION_OVER
     } migrations[LIMIT_STAGES_MAX];
-    struct exchange *exchange; /**< borrowed; NULL: the job runs alone */
+    struct exchange *exchange;     /**< borrowed; NULL: the job runs alone */
+    const struct job_clock *clock; /**< borrowed */
 };
 
 #define STAGES_STEPS 4 /* of each stage */

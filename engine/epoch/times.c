@@ -275,7 +275,8 @@ void times_begin(struct times *t, const struct epoch *epoch, struct host_epoch *
     }
     t->is_advanced = false;
     t->closes_all = false;
-    t->batch = (struct batch_times){.previous_ms = epoch->previous_ms, .time_ms = epoch->time_ms};
+    t->batch = (struct batch_times){.previous_ms = epoch->previous_ms,
+                                    .time_ms = epoch_steady_time(epoch)};
     of->watermarks = t->before_ms;
     of->earned = t->earned_ms;
 }

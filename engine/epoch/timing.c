@@ -22,7 +22,8 @@ static int64_t input_ms(const struct timing *t, int64_t interval_ms, int64_t now
 
 int64_t timing_set_due(struct timing *t, int64_t interval_ms, const struct clock *clock)
 {
-    int64_t wait_ms = input_ms(t, interval_ms, clock_now_ms(clock));
+    int64_t from_ms = clock_now_ms(clock) - t->doubted_ms + t->early_ms;
+    int64_t wait_ms = t->early_ms + input_ms(t, interval_ms, from_ms);
     t->due_us = clock_elapsed(clock) + wait_ms * 1000;
     return t->due_us;
 }

@@ -33,6 +33,8 @@ struct timing {
     int64_t cut_us;        /**< 0: not yet */
     int64_t due_us;        /**< of the cut, and so of the next epoch's start; 0: never set */
     int64_t scheduling_us; /**< how much later than due it began */
+    int64_t doubted_ms;    /**< a jump of the machine's clock that the pace does not follow */
+    int64_t early_ms;      /**< the epoch has begun so long before its batch time */
 };
 
 /** An epoch begins. */
@@ -41,7 +43,7 @@ void timing_begin(struct timing *t, const struct clock *clock);
  * Decide when to cut the epoch. It takes input until a multiple of the interval, and for at least
  * as long as a tail takes. That minimum is capped at one interval: otherwise a tail that grows with
  * the input would keep doubling.
- * @return when, in elapsed time: less than two intervals from now
+ * @return when, in elapsed time: less than two intervals from now, or from the end of early_ms
  */
 int64_t timing_set_due(struct timing *t, int64_t interval_ms, const struct clock *clock);
 /** The epoch takes no more input. A replay is cut again, and only the last cut counts. */

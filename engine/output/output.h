@@ -64,8 +64,9 @@ struct output_env {
 struct output_epoch {
     uint64_t number;
     int64_t time_ms;
-    int64_t clock_ms;
-    bool is_last; /**< nothing may stay hidden */
+    int64_t clock_ms;  /**< only differences mean something */
+    bool is_last;      /**< nothing may stay hidden */
+    bool is_time_used; /**< the machine's clock went back, so time_ms may not be unique */
 };
 
 /** A manifest that is being published. */

@@ -343,10 +343,11 @@ void stats_pack(struct stats *s, const struct driver *d, struct buffer *into)
 void stats_pack_figures(const struct stats *s, const struct driver *d, struct buffer *into)
 {
     const struct graph *g = d->job->graph;
-    mill_pack_map(into, 6);
+    mill_pack_map(into, 7);
     pack_name(into, "batch");
     pack_batch(s, into);
     pack_number(into, "batches", (double)s->epochs);
+    pack_number(into, "clock_jumps", (double)d->commit.clock.jumps);
     pack_name(into, "operators");
     pack_operators(s, d->job, into);
     pack_name(into, "loops");

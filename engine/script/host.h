@@ -88,6 +88,7 @@ struct host_skip {
 struct host_epoch {
     uint64_t number;
     int64_t time_ms;
+    int64_t shift_ms; /**< time_ms minus this increases, whatever the machine's clock does */
     uint64_t seed;
     uint64_t place; /**< replaces the number in the places of records; 0: it does not */
     const struct host_skip *skips; /**< borrowed until the epoch ends */

@@ -83,7 +83,10 @@ static void begin_times(struct host *h)
     const int64_t *watermarks = h->epoch.watermarks;
     for (uint32_t i = 0; i < g->stage_count; i++) {
         int64_t watermark = watermarks == NULL ? WATERMARK_NONE : watermarks[i];
-        h->stages[i].table.shared.needed_ms = (double)needed_from(&g->stages[i], watermark);
+        /* In windows over batches, it is the time that all records of the epoch have. */
+        int64_t needed_ms = g->stages[i].is_by_batch ? h->epoch.time_ms - h->epoch.shift_ms
+                                                     : needed_from(&g->stages[i], watermark);
+        h->stages[i].table.shared.needed_ms = (double)needed_ms;
     }
     for (uint32_t i = 0; i < g->event_count; i++) {
         bool is_bound = h->epoch.latest_ms != WATERMARK_END;

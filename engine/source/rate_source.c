@@ -8,6 +8,9 @@
  * that were due while the job was down, as Spark's rate source does. A changed rate holds from the
  * first value that was not committed.
  *
+ * Those times are on the steady scale, so a jump of the machine's clock makes no burst and no
+ * pause. Only the time that a record shows follows it.
+ *
  * With --once all values are taken, due or not, so there must be an end.
  *
  * One partition, 0, whose offsets are values. The store keeps, in META, "n" u16 source -> u64
@@ -31,6 +34,7 @@ struct rate {
     uint64_t first;   /* value... */
     int64_t since_ms; /* ...that is due then */
     uint64_t rows_per_second;
+    int64_t offset_ms; /* from there to the machine's clock; it is not stored */
 };
 
 struct rate_source {
@@ -112,7 +116,7 @@ static void add_record(struct rate_reader *r, uint64_t value)
     mill_pack_string(&r->values, "value", 5);
     mill_pack_number(&r->values, (double)value);
     mill_pack_string(&r->values, "time", 4);
-    mill_pack_number(&r->values, (double)due_ms(r->rate, value));
+    mill_pack_number(&r->values, (double)(due_ms(r->rate, value) + r->rate->offset_ms));
 }
 
 static int next(struct source_reader *base, struct source_piece *piece, struct error *e)
@@ -144,15 +148,20 @@ static const struct source_reader_ops rate_reader = {
 
 /* --- the coordinator's half --- */
 
+static void set_clock(struct source *base, struct source_clock clock)
+{
+    of(base)->rate.offset_ms = clock.offset_ms;
+}
+
 static int poll(struct source *base, int64_t now_ms, struct error *e)
 {
     (void)e;
     struct rate_source *s = of(base);
+    s->now_ms = now_ms - s->rate.offset_ms;
     if (!s->has_begun) {
-        s->rate.since_ms = now_ms;
+        s->rate.since_ms = s->now_ms;
         s->has_begun = true;
     }
-    s->now_ms = now_ms;
     return 0;
 }
 
@@ -322,6 +331,7 @@ static bool add_location(const struct source *base, const struct reason_location
 
 static const struct source_epoch_ops epoch_ops = {
     .poll = poll,
+    .set_clock = set_clock,
 };
 
 static const struct source_report_ops report_ops = {

@@ -18,6 +18,18 @@ void source_set_wakeup(struct source *s, struct source_wakeup wakeup)
     }
 }
 
+void source_set_clock(struct source *s, struct source_clock clock)
+{
+    if (epoch_ops(s)->set_clock != NULL) {
+        epoch_ops(s)->set_clock(s, clock);
+    }
+}
+
+bool source_confirm(struct source *s, int64_t age_ms_max)
+{
+    return epoch_ops(s)->confirm == NULL || epoch_ops(s)->confirm(s, age_ms_max);
+}
+
 int source_poll(struct source *s, int64_t now_ms, struct error *e)
 {
     return epoch_ops(s)->poll == NULL ? 0 : epoch_ops(s)->poll(s, now_ms, e);

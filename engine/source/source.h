@@ -101,6 +101,12 @@ struct source_wakeup {
     void *context;
 };
 
+/** What the machine's clock has done (epoch/job_clock.h). Both are 0 unless it has jumped. */
+struct source_clock {
+    int64_t offset_ms;  /**< the time of a poll minus this never jumps */
+    int64_t doubted_ms; /**< the machine's clock shows so much more than the time of a poll */
+};
+
 struct source;
 
 typedef void (*source_partition_fn)(void *context, uint64_t partition,
@@ -154,10 +160,12 @@ struct source_epoch_ops {
     bool (*is_waiting)(const struct source *s);                        /* never */
     bool (*has_ended)(const struct source *s);                         /* never */
     bool (*leave_out)(struct source *s, const struct source_block *block,
-                      struct error *why);              /* never */
-    int (*prepare)(struct source *s, struct error *e); /* nothing to sync */
-    bool (*wants_commit)(const struct source *s);      /* never */
-    bool (*is_idle)(const struct source *s);           /* always */
+                      struct error *why);                           /* never */
+    int (*prepare)(struct source *s, struct error *e);              /* nothing to sync */
+    bool (*wants_commit)(const struct source *s);                   /* never */
+    bool (*is_idle)(const struct source *s);                        /* always */
+    void (*set_clock)(struct source *s, struct source_clock clock); /* it measures no time */
+    bool (*confirm)(struct source *s, int64_t age_ms_max); /* its polls find every partition */
 };
 
 /** First member of every source. */
@@ -179,6 +187,17 @@ int source_open(const struct source_options *o, struct source **result, struct e
 
 /** After this call, the source does not ring the wakeup that it had before. */
 void source_set_wakeup(struct source *s, struct source_wakeup wakeup);
+
+/** Before a poll. */
+void source_set_clock(struct source *s, struct source_clock clock);
+
+/**
+ * The running epoch takes no more input, and will move a watermark. Make sure that no partition is
+ * unknown; if that fails, each_partition holds the watermark. May be called again.
+ * @param age_ms_max  an answer that is younger need not be asked for again
+ * @return false: the answer is not there yet; the source will ring its wakeup
+ */
+bool source_confirm(struct source *s, int64_t age_ms_max);
 
 /** Look for new input. @param now_ms the machine's time. @return 0; MILL_ENOENT and the like when
  * the source cannot be reached (the message says what is wanted) */

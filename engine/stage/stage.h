@@ -52,10 +52,11 @@ struct stage_task {
     struct mill_shuffle *const *shuffles; /**< of all workers, sealed */
     struct mill_top *const *tops;         /**< of all workers */
     uint32_t worker_count;
-    int64_t clock_ms; /**< C(n) of the epoch: timeouts run on it */
-    bool is_due;      /**< input comes in this epoch: graph_stage.every_ms */
-    bool is_partial;  /**< its input comes again, with what is added until then: no state may change
-                       */
+    int64_t clock_ms;        /**< C(n) of the epoch: timeouts run on it. It never jumps */
+    int64_t clock_offset_ms; /**< the machine's time, which scripts see, minus clock_ms */
+    bool is_due;             /**< input comes in this epoch: graph_stage.every_ms */
+    bool is_partial; /**< its input comes again, with what is added until then: no state may change
+                      */
     struct batch_times batch;
     bool is_second_pass; /**< its input is what the first one handed on: struct host_second_pass */
 

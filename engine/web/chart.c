@@ -25,6 +25,7 @@ struct row {
     int64_t time_ms;
     double rank; /* a larger one comes first; equal ones are in the order of their keys */
     uint64_t arrival;
+    bool has_own_time;  /* not that of its batch; only of the row that is being added */
     struct slice key;   /* JSON; "null" if it has none */
     struct slice value; /* JSON */
 };
@@ -59,7 +60,8 @@ struct chart {
     struct arena texts;
     size_t bytes;
     uint64_t arrivals;
-    int64_t cut_ms; /* the newest time of which rows were left out */
+    int64_t cut_ms;    /* the newest time of which rows were left out */
+    int64_t newest_ms; /* no row is later */
     const char *fault;
 
     struct buffer json; /* of the row that is being added: the whole value... */
@@ -164,6 +166,7 @@ static void append(struct chart *c, struct row row)
     row.value.data = arena_copy(&c->texts, row.value.data, row.value.size);
     c->rows = memory_room(c->rows, c->count, &c->capacity, sizeof *c->rows);
     c->rows[c->count++] = row;
+    c->newest_ms = row.time_ms > c->newest_ms ? row.time_ms : c->newest_ms;
     c->bytes += row.key.size + row.value.size + ROW_FRAME_BYTES;
 }
 
@@ -285,6 +288,7 @@ static bool set_time(struct row *row, struct mill_cell time)
 {
     bool is_time = fabs(number_of(time)) <= TIME_MS_MAX;
     row->time_ms = is_time ? (int64_t)number_of(time) : row->time_ms;
+    row->has_own_time = row->has_own_time || is_time;
     return is_time;
 }
 
@@ -339,6 +343,20 @@ static const char *set_rank(struct chart *c, struct row *row)
     return isnan(row->rank) ? "a row has no number to draw; kind = \"table\" shows any row" : NULL;
 }
 
+/* The batch time went back with the machine's clock. Later rows would hide all that come now. */
+static void drop_after(struct chart *c, int64_t batch_ms)
+{
+    uint32_t kept = 0;
+    for (uint32_t i = 0; i < c->count; i++) {
+        if (c->rows[i].time_ms <= batch_ms) {
+            c->rows[kept++] = c->rows[i];
+        }
+    }
+    c->count = kept;
+    c->newest_ms = batch_ms;
+    c->cut_ms = c->cut_ms > batch_ms ? 0 : c->cut_ms;
+}
+
 void chart_add(struct chart *c, struct slice bytes, bool is_keyed, int64_t batch_ms)
 {
     struct row row = {.time_ms = batch_ms, .arrival = c->arrivals++};
@@ -350,6 +368,9 @@ void chart_add(struct chart *c, struct slice bytes, bool is_keyed, int64_t batch
     if (fault != NULL) {
         c->fault = fault;
         return;
+    }
+    if (!row.has_own_time && batch_ms < c->newest_ms) {
+        drop_after(c, batch_ms);
     }
     append(c, row);
     if (c->bytes >= 2 * LIMIT_CHART_BYTES) {

@@ -30,6 +30,7 @@ static const struct metric of_job[] = {
      "How late the last batch began.", MS},
     {"tidemill_last_batch_timestamp_seconds", "stats.batch.time", "Time of the last batch.",
      TIME_MS},
+    {"tidemill_clock_jumps_total", "stats.clock_jumps", "Jumps of the machine's clock.", AS_IS},
     {"tidemill_uptime_seconds", "process.uptime", "Time since the job started.", MS},
     {"process_cpu_seconds_total", "process.cpu_s", "User and system CPU time.", AS_IS},
     {"process_resident_memory_bytes", "process.resident", "Resident memory.", AS_IS},

@@ -1,7 +1,8 @@
 /*
  * save_as_text_files: a new folder for each epoch, PREFIX-TIME or PREFIX-TIME.SUFFIX, with a part
  * in it when there are rows. Each appears exactly once. Its setting is `suffix`, which may be
- * missing.
+ * missing. After the machine's clock went back, a TIME that may have been used is followed by the
+ * epoch's number.
  */
 #include <inttypes.h>
 #include <string.h>
@@ -111,7 +112,9 @@ static int prepare(struct output *o, const struct output_epoch *epoch, struct ro
 {
     struct folder_output *f = of(o);
     struct manifest m = output_manifest(o, epoch, &folder_ops);
-    OWNED char *name = text_format("%s-%" PRId64 "%s", f->prefix, epoch->time_ms, f->suffix);
+    OWNED char *number = epoch->is_time_used ? text_format("-%" PRIu64, epoch->number) : NULL;
+    OWNED char *name = text_format("%s-%" PRId64 "%s%s", f->prefix, epoch->time_ms,
+                                   number != NULL ? number : "", f->suffix);
     m.folder = (struct slice){f->target.folder, strlen(f->target.folder)};
     m.name = (struct slice){name, strlen(name)};
     int rc = rows->row_count > 0 ? prepare_rows(f, &m, rows, manifest, e)

@@ -120,7 +120,10 @@ static void wait_for_last_lines(struct file_watch *w, int64_t listed_us)
 static int list(struct file_watch *w, int64_t now_ms, struct error *e)
 {
     struct file_registry *r = &w->registry;
-    struct file_moment when = {now_ms, clock_elapsed_us(), w->still_ms};
+    /* While the clock is behind, the times of new files are, too. They must not look old. */
+    int64_t behind_ms = w->doubted_ms < 0 ? -w->doubted_ms : 0;
+    struct file_moment when = {now_ms - behind_ms, clock_elapsed_us(), w->still_ms,
+                               w->offset_ms - behind_ms};
     int rc = file_list_read(&w->list, w->folder, w->pattern, e);
     if (rc != 0) {
         return rc;

@@ -265,7 +265,7 @@ void file_registry_move(struct file_registry *r, struct known_file *f, uint32_t 
 static void mark_missed(const struct file_registry *r, struct known_file *f)
 {
     f->flags |= FILE_MISSED;
-    f->missed_ms = r->when.now_ms;
+    f->missed_ms = r->when.now_ms - r->when.offset_ms;
     f->is_dirty = true;
 }
 
@@ -357,7 +357,7 @@ static void forget_missed(struct file_registry *r)
         /* A file that was replaced cannot come back. */
         int64_t wait_ms = (f->flags & FILE_RETIRED) != 0 ? RETIRED_FORGET_MS : FILE_FORGET_MS;
         bool is_missed = (f->flags & FILE_MISSED) != 0;
-        if (is_missed && r->when.now_ms - f->missed_ms >= wait_ms) {
+        if (is_missed && r->when.now_ms - r->when.offset_ms - f->missed_ms >= wait_ms) {
             forget(r, f);
         } else {
             r->files[kept++] = *f;

@@ -35,9 +35,10 @@
 
 /** When a listing was taken. */
 struct file_moment {
-    int64_t now_ms;     /**< the machine's time, for forgetting */
+    int64_t now_ms;     /**< the machine's time, for the age of files */
     int64_t elapsed_us; /**< elapsed time, for standing still; > 0 */
     int64_t still_ms;   /**< for how long a file must not change to stand still */
+    int64_t offset_ms;  /**< now_ms minus this never jumps: for forgetting */
 };
 
 struct file_registry {

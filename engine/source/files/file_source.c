@@ -59,6 +59,12 @@ static const struct file_source *of_const(const struct source *s)
     return (const struct file_source *)s;
 }
 
+static void set_clock(struct source *base, struct source_clock clock)
+{
+    of(base)->watch.offset_ms = clock.offset_ms;
+    of(base)->watch.doubted_ms = clock.doubted_ms;
+}
+
 static int poll(struct source *base, int64_t now_ms, struct error *e)
 {
     struct file_source *s = of(base);
@@ -479,6 +485,7 @@ static void add_override_names(struct source *base, struct buffer *names)
 
 static const struct source_epoch_ops epoch_ops = {
     .poll = poll,
+    .set_clock = set_clock,
     .leave_out = leave_out,
     .wants_commit = wants_commit,
 };

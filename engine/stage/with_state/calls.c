@@ -45,6 +45,12 @@ static uint64_t larger(uint64_t a, uint64_t b)
     return a > b ? a : b;
 }
 
+/* Times by the clock are kept on the steady scale, and scripts have them on the machine's. */
+static double shown(const struct calls *c, uint64_t time_ms)
+{
+    return (double)((int64_t)time_ms + c->rules.offset_ms);
+}
+
 static void set_timer(struct calls *c, uint32_t number, uint64_t time_ms)
 {
     timers_set(&c->timers, number, (struct timer_setting){.time_ms = time_ms});
@@ -145,7 +151,7 @@ static void begin_record(struct calls *c, const struct call_record *record)
     at->timer_calls = 0;
     at->record++;
     c->shared->kind = MILL_CALL_RECORD;
-    c->shared->time_ms = (double)record->time_ms;
+    c->shared->time_ms = shown(c, record->time_ms);
     c->shared->input = record->input;
     if (r->timeout_ms > 0) {
         set_timer(c, TIMER_TIMEOUT, (r->is_by_time ? record->time_ms : r->now_ms) + r->timeout_ms);
@@ -180,8 +186,8 @@ static void begin_timer(struct calls *c, uint32_t number)
     at->timer_ms = larger(at->timer_ms, c->setting.time_ms);
     at->timer_calls++;
     c->shared->kind = number == TIMER_TIMEOUT ? MILL_CALL_TIMEOUT : MILL_CALL_TIMER;
-    c->shared->time_ms = (double)time_ms;
-    c->shared->woke_ms = (double)c->setting.time_ms;
+    c->shared->time_ms = shown(c, time_ms);
+    c->shared->woke_ms = shown(c, c->setting.time_ms);
     c->shared->key = name.data;
     c->shared->key_len = (uint32_t)name.size;
 }
@@ -190,7 +196,8 @@ static void show_timers(struct calls *c, const struct call_key *k)
 {
     bool has_timeout = timers_get(&c->timers, TIMER_TIMEOUT).time_ms != 0;
     c->shared->timer_count = c->timers.count - has_timeout;
-    c->shared->timer_ms = (double)timers_get(&c->timers, TIMER_UNNAMED).time_ms;
+    uint64_t timer_ms = timers_get(&c->timers, TIMER_UNNAMED).time_ms;
+    c->shared->timer_ms = timer_ms == 0 ? 0 : shown(c, timer_ms);
     c->shared->has_next = next_record(c, k) != NULL || next_timer(c, k) != TIMER_NONE;
 }
 
@@ -272,7 +279,8 @@ static void end_call(struct calls *c)
         timers_cancel_all(&c->timers);
     }
     if (c->rules.is_by_time ? call->kind != MILL_CALL_MIGRATION : call->kind == MILL_CALL_TIMER) {
-        c->reached_ms = larger(c->reached_ms, (uint64_t)call->time_ms + c->rules.is_by_time);
+        uint64_t time_ms = (uint64_t)((int64_t)call->time_ms - c->rules.offset_ms);
+        c->reached_ms = larger(c->reached_ms, time_ms + c->rules.is_by_time);
     }
 }
 
@@ -358,7 +366,8 @@ uint32_t mill_call_wake(struct mill_call *shared, double time_ms, const struct b
     if (name != NULL && name->size > LIMIT_TIMER_NAME_BYTES) {
         return MILL_WAKE_LONG_NAME;
     }
-    struct timer_setting setting = {.time_ms = (uint64_t)fmin(time_ms, TIMER_MS_MAX)};
+    double kept_ms = time_ms > 0 ? fmax(1, time_ms - (double)c->rules.offset_ms) : 0;
+    struct timer_setting setting = {.time_ms = (uint64_t)fmin(kept_ms, TIMER_MS_MAX)};
     uint32_t number = name == NULL ? TIMER_UNNAMED : timers_number(&c->timers, buffer_slice(name));
     if (number == TIMER_NONE || (shared->timer_count >= LIMIT_TIMERS_MAX && time_ms > 0 &&
                                  timers_get(&c->timers, number).time_ms == 0)) {

@@ -32,6 +32,7 @@ struct call_rules {
     uint64_t due_ms;      /**< timers and timeouts before it are due */
     uint64_t again_ms;    /**< the same for timers that the call of a timer sets */
     uint64_t earliest_ms; /**< time of a call that has none of its own */
+    int64_t offset_ms;    /**< the script's times minus these; 0 with event time */
 };
 
 struct call_record {

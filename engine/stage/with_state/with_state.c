@@ -112,10 +112,11 @@ static struct call_rules rules_of(const struct stage_chunk *c)
         .timeout_ms = settings_count_or_zero(&c->stage->settings, "timeout_ms"),
         .due_ms = due_of(c->stage, t),
         .earliest_ms = not_negative(t->before_ms),
+        .offset_ms = c->stage->event_count > 0 ? 0 : t->clock_offset_ms,
     };
     r.now_ms = r.is_by_time ? r.due_ms : (uint64_t)t->clock_ms;
     /* Scripts see the batch time, so a later time has not passed for them, whatever the clock. */
-    uint64_t seen_ms = (uint64_t)c->h->epoch.time_ms + 1;
+    uint64_t seen_ms = not_negative(c->h->epoch.time_ms - r.offset_ms) + 1;
     r.again_ms = !r.has_event_time && seen_ms < r.due_ms ? seen_ms : r.due_ms;
     return r;
 }

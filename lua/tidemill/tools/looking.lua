@@ -132,6 +132,9 @@ local function print_stats(answer)
    printing.line(("batch %s of %s: %s records, %s rows; began %s late, took %s"):format(
       count(batch.epoch), printing.time(batch.time), count(batch.records), count(batch.rows),
       duration(batch.scheduling_delay), duration(batch.processing_delay)))
+   if (answer.clock_jumps or 0) > 0 then
+      printing.line(("jumps of the machine's clock: %s"):format(count(answer.clock_jumps)))
+   end
    print_sources(answer.sources)
    for _, e in ipairs(answer.event_times) do print_event_time(e) end
    io.stdout:write("\n")

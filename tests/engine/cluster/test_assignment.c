@@ -15,12 +15,12 @@ static void the_epoch_moves_with_the_shards_that_it_changed(void **state)
     assert_int_equal(w->assignment.logs->items[1].replicas[1].last, 1);
     assert_int_equal(store_write(w->store, batch, true, NULL), 0);
 
-    struct epoch_last last = {5, 3000, 100, 0};
+    struct epoch_last last[SHARD_COUNT] = {0};
     assert_int_equal(
-        assignment_raise_epoch(&(struct assignment){.shards = 1}, w->store, &last, NULL), 0);
-    assert_int_equal(last.number, 5);
-    assert_int_equal(assignment_raise_epoch(&w->assignment, w->store, &last, NULL), 0);
-    assert_true(last.number == 90 && last.time_ms == 3000 && last.clock_ms == 2100);
+        assignment_read_epochs(&(struct assignment){.shards = 1}, w->store, last, NULL), 0);
+    assert_true(last[0].number == 0 && last[1].number == 0);
+    assert_int_equal(assignment_read_epochs(&w->assignment, w->store, last, NULL), 0);
+    assert_true(last[1].number == 90 && last[1].time_ms == 2000 && last[1].clock_ms == 2100);
 }
 
 TEST_SUITE()

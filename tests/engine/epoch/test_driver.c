@@ -37,9 +37,11 @@ static void times_follow_the_machine_s_clock(void **state)
     x->run->options.job.virtual_clock = false;
     epochs_open(x);
     static const int64_t machine[] = {7300, 7400, 20999, 15000, 23000};
+    static const int64_t passed[] = {0, 100, 13699, 13700, 15700}; /* the fourth has jumped back */
     static const int64_t times[] = {7000, 8000, 20000, 21000, 23000};
     for (int i = 0; i < 5; i++) {
-        x->now_ms = machine[i] - x->elapsed_us / 1000;
+        x->elapsed_us = passed[i] * 1000;
+        x->now_ms = machine[i] - passed[i];
         epochs_commit(x);
         assert_int_equal(x->driver.last.time_ms, times[i]);
         assert_int_equal(x->driver.last.clock_ms, 7300); /* with once it stands still */

@@ -26,11 +26,11 @@ static void one_script_follows_another(void **state)
     assert_int_equal(script_run_prepare(&second, &callbacks, &x->error), 0);
     first.driver.total_records = 7;
     first.driver.epochs_run = 2;
-    first.driver.once_clock_ms = 3;
+    first.driver.commit.clock.once_ms = 3;
     driver_hold_sources(&first.driver);
     assert_int_equal(script_run_take_over(&second, &first, &x->error), 0);
     assert_int_equal(second.driver.total_records, 7);
-    assert_int_equal(second.driver.once_clock_ms, 3);
+    assert_int_equal(second.driver.commit.clock.once_ms, 3);
     assert_int_equal(second.driver.sources, DRIVER_SOURCES_HELD); /* so no source was idle */
     assert_true(second.job.changes.is_new_text);                  /* it is on probation */
     /* Nothing is left to read, but an epoch ends that. */

@@ -77,6 +77,16 @@ static void a_withdrawn_session_leaves_its_successor(void **state)
     expect("[[15,'a',2]]");
 }
 
+static void rows_of_a_clock_that_was_ahead_hide_none(void **state)
+{
+    (void)state;
+    chart = chart_create(chart_settings("bar", "each", NULL));
+    add(1, "['b',1]");
+    add(9000, "['a',5]");
+    add(2, "['a',2]");
+    expect("[[2,'a',2],[1,'b',1]]");
+}
+
 static void a_hidden_bar_comes_back(void **state)
 {
     (void)state;
@@ -144,6 +154,7 @@ TEST_SUITE()
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_teardown(a_line_has_the_largest_keys_of_the_newest_times, end),
         cmocka_unit_test_teardown(a_withdrawn_session_leaves_its_successor, end),
+        cmocka_unit_test_teardown(rows_of_a_clock_that_was_ahead_hide_none, end),
         cmocka_unit_test_teardown(a_hidden_bar_comes_back, end),
         cmocka_unit_test_teardown(a_table_of_the_newest_batch_keeps_its_order, end),
         cmocka_unit_test_teardown(the_field_with_the_time_is_not_drawn, end),

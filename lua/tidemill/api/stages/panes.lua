@@ -120,16 +120,18 @@ local function find_period(w, node, t)
       find, w.time)
 end
 
---- Give the record in hand the time of its batch, and a key if it has none.
-local function enter_batch(w, node)
-   w:add("local bt = ctl.time_ms + %d", node.window.size % node.window.slide - 1)
+--- Give the record in hand the time of its batch, and a key if it has none. That time is on
+--- the steady scale, which follows no jump of the machine's clock (engine/epoch/job_clock.h).
+local function enter_batch(w, node, t)
+   w:add("local bt = %s.needed_ms + %d", w:table(t, "pointer"),
+      node.window.size % node.window.slide - 1)
    w.time = "bt"
    w.key = node.global and "true" or node.by_value and w.value or w.key
 end
 
 --- Write the record's pane into p.
 local function find_pane(w, node, t)
-   if node.window.is_by_batch then enter_batch(w, node) end
+   if node.window.is_by_batch then enter_batch(w, node, t) end
    if node.window.is_endless then
       w:add("local p = 0")
    elseif not node.window.zone then

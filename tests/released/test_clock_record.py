@@ -1,0 +1,19 @@
+"""What a job keeps of the machine's clock."""
+import itertools
+
+from released import Job, add_tests
+from wrong_clock import Clock
+
+
+class WrongClock(Job):
+    name, options = "clock", ()
+
+    def step(self, number):
+        self.feed(number)
+        self.once(env=Clock(self.place, "+1d" if number == 0 else "+0").env)
+
+    def wanted(self):
+        return [["count", "all", n] for n in itertools.accumulate(map(len, self.portions()))]
+
+
+add_tests(WrongClock)
