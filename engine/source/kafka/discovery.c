@@ -30,6 +30,10 @@ struct discovery {
     bool must_restart;
     bool is_new; /* at that restart */
     rd_kafka_topic_partition_list_t *to_report;
+    uint64_t questions; /* how many were asked */
+    uint64_t asked_sum;
+    enum discovery_answer answer;
+    bool is_failing; /* since the last list, the brokers have failed to answer */
 
     /* The thread's own. */
     int64_t due_us;
@@ -41,15 +45,20 @@ struct discovery {
 
 /* --- listing partitions --- */
 
+static void allow_more_time(struct discovery *s, int rc)
+{
+    if (rc == MILL_EDEADLINE && s->request.timeout_ms < ASK_MS_MAX) {
+        s->request.timeout_ms *= 2;
+    }
+}
+
 /* @return 0: it will be tried again */
 static int judge_failure(struct discovery *s, int64_t begun_us, struct error *e)
 {
     if (e->code != MILL_EIO && e->code != MILL_EDEADLINE) {
         return e->code;
     }
-    if (e->code == MILL_EDEADLINE && s->request.timeout_ms < ASK_MS_MAX) {
-        s->request.timeout_ms *= 2;
-    }
+    allow_more_time(s, e->code);
     s->failing_since_us = s->failing_since_us != 0 ? s->failing_since_us : begun_us;
     int64_t failing_us = clock_elapsed_us() - s->failing_since_us;
     error_prefix(e, "the brokers at %s have not reported the offsets for %d s: ",
@@ -111,7 +120,36 @@ static void take_partition_list(struct discovery *s)
     }
     LOCKED(&s->thread.lock);
     s->news = found;
+    s->is_failing = rc != 0;
+    if (s->is_failing && s->answer == DISCOVERY_WAITS) {
+        s->answer = DISCOVERY_UNSURE;
+    }
     client_thread_ring(&s->thread);
+}
+
+/* A request that began before a question does not answer it. Failures are left to the listing that
+ * follows, which says them. Slow brokers get more time, as they do there. */
+static void answer_question(struct discovery *s)
+{
+    pthread_mutex_lock(&s->thread.lock);
+    uint64_t question = s->answer == DISCOVERY_WAITS ? s->questions : 0;
+    pthread_mutex_unlock(&s->thread.lock);
+    if (question == 0) {
+        return;
+    }
+    struct error e;
+    uint64_t sum = 0;
+    s->request.needs_all = false;
+    int rc = partition_list_take_sum(&s->request, &sum, &e);
+    allow_more_time(s, rc);
+    LOCKED(&s->thread.lock);
+    bool is_same = rc == 0 && sum == s->asked_sum;
+    s->is_failing = s->is_failing || rc != 0;
+    s->due_us = is_same ? s->due_us : 0;
+    if (question == s->questions || rc != 0) {
+        s->answer = is_same ? DISCOVERY_SAME : DISCOVERY_UNSURE;
+        client_thread_ring(&s->thread);
+    }
 }
 
 /* The coordinator must get each one: only the first says where the source starts. */
@@ -179,12 +217,13 @@ static void *run(void *context)
 {
     struct discovery *s = context;
     while (client_thread_goes_on(&s->thread)) {
+        answer_question(s);
         if (is_partition_list_due(s)) {
             take_partition_list(s);
         }
         (void)report(s, 0);
         LOCKED(&s->thread.lock);
-        if (!s->must_restart) {
+        if (!s->must_restart && s->answer != DISCOVERY_WAITS) {
             client_thread_wait(&s->thread, clock_elapsed_us() + ROUND_US);
         }
     }
@@ -214,6 +253,21 @@ void discovery_restart(struct discovery *s, bool is_new)
     s->must_restart = true;
     s->is_new = is_new;
     pthread_cond_signal(&s->thread.changed);
+}
+
+void discovery_ask(struct discovery *s, uint64_t sum)
+{
+    LOCKED(&s->thread.lock);
+    s->questions++;
+    s->asked_sum = sum;
+    s->answer = s->is_failing ? DISCOVERY_UNSURE : DISCOVERY_WAITS;
+    pthread_cond_signal(&s->thread.changed);
+}
+
+enum discovery_answer discovery_answer(struct discovery *s)
+{
+    LOCKED(&s->thread.lock);
+    return s->thread.failure.code != 0 ? DISCOVERY_UNSURE : s->answer;
 }
 
 void discovery_report(struct discovery *s, const struct positions *all)
@@ -278,6 +332,7 @@ int discovery_open(const struct source_options *o, bool is_new, struct discovery
     const char *pattern = settings_text(settings, "pattern");
     struct discovery *s = memory_zero(1, sizeof *s);
     int rc = open_client(s, o, e);
+    s->answer = DISCOVERY_UNSURE;
     s->request = (struct partition_list_request){s->thread.handle, settings,
                                                  .timeout_ms = ASK_MS_MIN, .uses_start = is_new};
     rc = rc == 0 && pattern != NULL ? compile_pattern(s, pattern, e) : rc;

@@ -3,6 +3,9 @@
  * source reads: all that its topics have. It also reports committed offsets to a consumer group,
  * for tools that show lag. It never joins that group, and never reads offsets from it.
  *
+ * Between two lists, it answers the question whether the partitions are still the same. That costs
+ * one request for each named topic, or one for a pattern. If they are not, it lists them at once.
+ *
  * Owner: the coordinator, which calls all of these functions. Only discovery_close waits.
  */
 #pragma once
@@ -30,5 +33,17 @@ int discovery_take(struct discovery *s, struct partition_list **partition_list, 
 /** Drop the partition lists that were begun so far, and take one at once. @param is_new  as above
  */
 void discovery_restart(struct discovery *s, bool is_new);
+enum discovery_answer {
+    DISCOVERY_WAITS,
+    DISCOVERY_SAME,  /**< after the question, the brokers had just these partitions */
+    DISCOVERY_UNSURE /**< they have others, or do not answer */
+};
+
+/** Ask whether the partitions are those of a list with this sum. It replaces an earlier question.
+ *  While listings fail, the answer is there at once. */
+void discovery_ask(struct discovery *s, uint64_t sum);
+/** Of the last question. The wakeup rings when it is there. */
+enum discovery_answer discovery_answer(struct discovery *s);
+
 /** Have the group know the committed positions soon. */
 void discovery_report(struct discovery *s, const struct positions *all);

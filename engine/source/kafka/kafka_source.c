@@ -11,6 +11,7 @@
  */
 #include <inttypes.h>
 
+#include "base/clock.h"
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/text.h"
@@ -25,7 +26,7 @@
 #include "state/shard_notes.h"
 
 #define RECORD_BYTES_MAX ((size_t)LIMIT_KAFKA_PARTITIONS_MAX * 512)
-/* Stands for the partitions that are not known before the first partition list. */
+/* Stands for the partitions that the source may not know. */
 #define UNKNOWN_PARTITIONS LIMIT_KAFKA_PARTITIONS_MAX
 
 struct kafka_source {
@@ -40,6 +41,12 @@ struct kafka_source {
     bool reports;       /* offsets go to the consumer group */
     bool is_discovered; /* partitions were listed in this run */
     bool is_cut_off;    /* the last one has failed */
+    uint64_t sum;       /* of the last one that has not */
+
+    /* Whether the brokers have other partitions than those of that list. */
+    bool has_asked;   /* in this run of the epoch */
+    bool is_unsure;   /* the last question has no answer yet, or not a good one */
+    int64_t asked_us; /* when it was asked */
 
     /* Sets of shards. A job that runs alone has all of them. */
     uint32_t shards;
@@ -98,14 +105,17 @@ static int note_entries(struct kafka_source *s, const struct partition_list *fou
         if (!is_own || (is_fixed && (p == NULL || !p->is_assigned))) {
             continue;
         }
+        bool is_added = p == NULL && s->is_discovered;
         p = p != NULL ? p : add_partition(s, found, entry);
         if (p == NULL) {
             return error_set(e, MILL_ELIMIT, "%s: a source can know at most %d partitions",
                              s->label, LIMIT_KAFKA_PARTITIONS_MAX);
         }
         p->end = is_fixed ? p->end : entry->end;
-        if (!p->is_assigned) { /* a mark must be checked first */
-            p->is_at_end = p->handed.next == p->end && p->handed.mark_end == 0;
+        /* A mark must be checked first. And a partition that was just made may be empty in the
+         * list, and have records before the fetcher has begun to read it. */
+        if (!p->is_assigned) {
+            p->is_at_end = p->handed.next == p->end && p->handed.mark_end == 0 && !is_added;
         }
         is_listed[p - s->positions.items] = true;
     }
@@ -144,6 +154,7 @@ static int follow_partition_list(struct kafka_source *s, const struct partition_
     s->unstored |= s->shards & ~s->begun;
     s->begun = s->shards;
     s->is_discovered = true;
+    s->sum = found->sum;
     return rc;
 }
 
@@ -203,6 +214,29 @@ static void block_done(struct source *base, const struct source_block *block,
     block_queue_done(&of(base)->block_queue, block);
 }
 
+/* A partition that is made after the question has no record older than those of this epoch, apart
+ * from max_delay. --once keeps to its first list, and without a list the watermark is held. */
+static bool confirm(struct source *base, int64_t age_ms_max)
+{
+    struct kafka_source *s = of(base);
+    if (s->block_queue.once || !s->is_discovered) {
+        s->is_unsure = !s->block_queue.once;
+        return true;
+    }
+    if (!s->has_asked) {
+        int64_t now_us = clock_elapsed_us();
+        if (!s->is_unsure && (now_us - s->asked_us) / 1000 < age_ms_max) {
+            return true;
+        }
+        s->has_asked = true;
+        s->asked_us = now_us;
+        discovery_ask(s->discovery, s->sum);
+    }
+    enum discovery_answer answer = discovery_answer(s->discovery);
+    s->is_unsure = answer != DISCOVERY_SAME;
+    return answer != DISCOVERY_WAITS;
+}
+
 static bool wants_commit(const struct source *base)
 {
     return seen(base)->unstored != 0;
@@ -250,6 +284,7 @@ static void committed(struct source *base)
     bool must_report = s->reports && changed_shards(s) != 0;
     block_queue_committed(&s->block_queue);
     s->unstored = 0;
+    s->has_asked = false;
     if (must_report) {
         discovery_report(s->discovery, &s->positions);
     }
@@ -258,6 +293,7 @@ static void committed(struct source *base)
 static void abandon(struct source *base)
 {
     block_queue_abandon(&of(base)->block_queue);
+    of(base)->has_asked = false;
 }
 
 /* A partition that cannot be reached is not idle: it holds the watermark. */
@@ -272,7 +308,7 @@ static void each_partition(const struct source *base, source_partition_fn fn, vo
             fn(context, i, has_ended ? PARTITION_ENDED : PARTITION_IS_OPEN);
         }
     }
-    if (!s->is_discovered) {
+    if (!s->is_discovered || s->is_unsure) {
         fn(context, UNKNOWN_PARTITIONS, PARTITION_WAITS);
     }
 }
@@ -303,7 +339,7 @@ static int reassign(struct source *base, struct store *store, struct error *e)
     block_queue_reset(&s->block_queue);
     positions_forget(&s->positions);
     s->block_queue.must_assign = true;
-    s->is_discovered = false;
+    s->is_discovered = s->has_asked = false;
     s->shards = s->share->shards;
     s->begun = s->unstored = 0;
     int rc = 0;
@@ -390,6 +426,7 @@ static bool keep(struct source *base, const struct source_options *o)
         return false;
     }
     s->graph = o->graph;
+    s->has_asked = false;
     block_queue_reset(&s->block_queue);
     return true;
 }
@@ -457,6 +494,7 @@ static int open_source(const struct source_options *o, struct source **result, s
 static const struct source_epoch_ops epoch_ops = {
     .set_wakeup = set_wakeup,
     .is_waiting = is_waiting,
+    .confirm = confirm,
     .wants_commit = wants_commit,
 };
 

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "base/hash.h"
 #include "base/text.h"
 #include "source/kafka/positions.h"
 
@@ -35,6 +36,7 @@ static int add_topic(const struct partition_list_request *r, const rd_kafka_meta
         s->entries = memory_room(s->entries, s->count, &s->capacity, sizeof *s->entries);
         s->entries[s->count++] = (struct partition_list_entry){
             .topic = name, .number = p->id, .has_leader = p->leader >= 0};
+        s->sum += hash_bytes_seeded(name, strlen(name), (uint64_t)p->id);
     }
     return t->err == 0 ? 0 : fail(t->err, name, e);
 }
@@ -87,6 +89,26 @@ static int ask_named_topics(const struct partition_list_request *r, struct parti
         rc = ask_partitions(r, topic, s, e);
         kafka.topic_destroy(topic);
     }
+    return rc;
+}
+
+/* @param result  is made in any case. @owns the caller */
+static int ask_topics(const struct partition_list_request *r, struct partition_list **result,
+                      struct error *e)
+{
+    struct partition_list *s = memory_zero(1, sizeof *s);
+    arena_init(&s->names);
+    *result = s;
+    return r->pattern != NULL ? ask_partitions(r, NULL, s, e) : ask_named_topics(r, s, e);
+}
+
+int partition_list_take_sum(const struct partition_list_request *request, uint64_t *sum,
+                            struct error *e)
+{
+    struct partition_list *s = NULL;
+    int rc = ask_topics(request, &s, e);
+    *sum = s->sum;
+    partition_list_destroy(s);
     return rc;
 }
 
@@ -193,10 +215,8 @@ static int use_given_offsets(const struct settings *settings, struct partition_l
 int partition_list_take(const struct partition_list_request *request,
                         struct partition_list **result, struct error *e)
 {
-    struct partition_list *s = memory_zero(1, sizeof *s);
-    arena_init(&s->names);
-    int rc = request->pattern != NULL ? ask_partitions(request, NULL, s, e)
-                                      : ask_named_topics(request, s, e);
+    int rc = ask_topics(request, result, e);
+    struct partition_list *s = *result;
     if (rc == 0 && s->count > 0) {
         qsort(s->entries, s->count, sizeof *s->entries, compare_entries);
         rc = find_offsets(request, s, e);
@@ -204,7 +224,6 @@ int partition_list_take(const struct partition_list_request *request,
     rc = rc == 0 && request->uses_start ? use_given_offsets(request->settings, s, e) : rc;
     s->uses_start = request->uses_start;
     s->has_failed = rc != 0;
-    *result = s;
     return rc;
 }
 

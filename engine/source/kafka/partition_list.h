@@ -26,6 +26,7 @@ struct partition_list {
     uint32_t capacity;
     struct arena names;
     const char *missing; /**< a topic of the script that does not exist, or NULL */
+    uint64_t sum;        /**< of its partitions' names: lists with the same one have the same */
     bool uses_start;     /**< as its request */
     bool has_failed;     /**< the brokers did not answer, so it says nothing else */
 };
@@ -46,5 +47,8 @@ int partition_list_compile(regex_t *pattern, const char *text, struct error *e);
  *  @return 0; MILL_EDEADLINE or MILL_EIO: try again; MILL_EINVAL or MILL_EFAILED: give up */
 int partition_list_take(const struct partition_list_request *request,
                         struct partition_list **result, struct error *e);
+/** Only the `sum` that a list would have. It asks for no offsets. @return as above */
+int partition_list_take_sum(const struct partition_list_request *request, uint64_t *sum,
+                            struct error *e);
 /** @param s  may be NULL */
 void partition_list_destroy(struct partition_list *s);
