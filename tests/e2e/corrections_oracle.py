@@ -73,8 +73,10 @@ class Aligned(Times):
 
 
 class Sessions(Times):
+    """Their watermark is 1 ms lower: a record at the end of a session touches it."""
+
     def __init__(self, max_delay, gap):
-        super().__init__(max_delay)
+        super().__init__(max_delay + 1)
         self.plain = lambda: windows_oracle.Sessions(gap)
         self.gap = gap
         self.records = []  # of the sessions that are open, or may be corrected

@@ -77,12 +77,14 @@ class Aligned:
 
 
 class Sessions:
+    """One that ends at the watermark is open: a record of that time would touch it."""
+
     def __init__(self, gap):
         self.gap = gap
         self.open = collections.defaultdict(list)  # key -> [[(time, value)]]
 
     def add(self, key, time, value, watermark):
-        if time + self.gap <= watermark:
+        if time + self.gap < watermark:
             return False
         joined, others = [(time, value)], []
         for session in self.open[key]:
@@ -100,8 +102,8 @@ class Sessions:
         for key, sessions in self.open.items():
             ends = [max(t for t, _ in s) + self.gap for s in sessions]
             closed += [(key, min(t for t, _ in s), end, s) for s, end in zip(sessions, ends)
-                       if end <= watermark]
-            self.open[key] = [s for s, end in zip(sessions, ends) if end > watermark]
+                       if end < watermark]
+            self.open[key] = [s for s, end in zip(sessions, ends) if end >= watermark]
         return closed
 
 

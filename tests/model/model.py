@@ -64,6 +64,7 @@ class Operator:
     """Its options are fields. It has the watermark of what it reads: `before` is in force during
     the batch, `after` at its end. Windows close by `closing`: the end of the input closes all."""
     before = after = NEVER
+    waits = 0
 
     def __init__(self, *inputs, **options):
         self.inputs = inputs
@@ -73,8 +74,8 @@ class Operator:
 
     def run(self, batch):
         if self.inputs:
-            self.before = min(i.before for i in self.inputs)
-            self.after = min(i.after for i in self.inputs)
+            self.before = min(i.before for i in self.inputs) - self.waits
+            self.after = min(i.after for i in self.inputs) - self.waits
             self.closing = math.inf if batch.ends_input else self.after
         given = [i.rows for i in self.inputs]
         self.rows = None if None in given else self.step(batch, *given)
@@ -408,7 +409,9 @@ class TimeWindow(Operator):
 
 
 class Session(TimeWindow):
-    """From a record to the last one before a pause longer than the gap, plus the gap."""
+    """From a record to the last one before a pause longer than the gap, plus the gap. A record at its end
+    still belongs to it, so the watermark is 1 ms lower here and behind."""
+    waits = 1
 
     def step(self, batch, rows):
         self.open = getattr(self, "open", [])

@@ -56,13 +56,15 @@ local function events_of(plan, node)
    return list
 end
 
---- How far the watermark below the outer joins before a node is behind.
+--- How far a node's watermark is behind that of its event_time. Outer joins delay it for what
+--- follows them. Sessions wait 1 ms: a record at the watermark is on time, and touches a session
+--- that ends there.
 local function behind_of(node)
    local most = 0
    for _, input in ipairs(node.event and graph.inputs_of(node) or {}) do
       most = math.max(most, (input.holds or 0) + behind_of(input))
    end
-   return most
+   return most + (node.stage == "sessions" and 1 or 0)
 end
 
 --- Whether time only frees a stage's state. Then the clock has no reason to move it.
