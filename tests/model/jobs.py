@@ -11,6 +11,7 @@ PRELUDE = """\
 local mill = require "tidemill"
 local job = mill.job("model", { batch = "1s", max_error_ratio = 1 })
 local floor = math.floor
+local function present(v) if v == nil then return mill.null end return v end
 
 -- A number for any value, which depends on all of it and is exact.
 local function num(v)
@@ -58,7 +59,7 @@ def row_num(row):
     if row.key is not None:
         x += 3 * num(row.key)
     if row.window:
-        x += row.window["start_ms"] / 1000 % 97
+        x += row.window["start_ms"] % 97
     return x
 
 
@@ -165,7 +166,7 @@ class Stream:
     def function(self, body, of_values=False):
         """The text of a function whose `body` is an expression of x and v."""
         x = {"records": "num(v)", "pairs": "num(v) + 3 * num(k)",
-             "windows": "num(v) + 3 * num(k) + w.start_ms / 1000 % 97"}[self.kind]
+             "windows": "num(v) + 3 * num(k) + w.start_ms % 97"}[self.kind]
         given = {"records": "v", "pairs": "v, k" if of_values else "k, v",
                  "windows": "v, k, w" if of_values else "k, v, w"}[self.kind]
         return f"function({given}) local x = {x} return {body} end"
@@ -342,11 +343,35 @@ def flat_map_values(s, r):
 
 
 @rule(*KEYED)
-def keys_or_values(s, r):
-    if r.random() < 0.5:
-        return s.then("keys()", model.Keys, kind="records", order=loosen(s.order), event=False,
-                      number=False)
+def keys(s, r):
+    return s.then("keys()", model.Keys, kind="records", order=loosen(s.order), event=False, number=False)
+
+
+@rule(*KEYED)
+def values(s, r):
     return s.then("values()", model.Values, kind="records", order=loosen(s.order))
+
+
+def few_keys(s, r):
+    """The same three for all streams, so that they can be joined."""
+    m = r.choice([2, 3, 3])
+    return s.then(f"map_to_pair({s.function(f'floor(x) % {m}, present(v)')})",
+                  lambda *i: model.MapToPair(*i, f=lambda row: (math.floor(row_num(row)) % m, row.value)),
+                  kind="pairs", order=loosen(s.order), mixed=False, event=False)
+
+
+def after_any(function, **options):
+    """The rule for streams of any kind: one that it does not take is changed first."""
+    kinds = next(kinds for kinds, other in RULES if other is function)
+
+    def make(s, r):
+        if s.kind not in kinds:
+            s = few_keys(s, r) if "pairs" in kinds else values(s, r)
+        return function(s, r, **options)
+    return make
+
+
+ONE_BY_ONE = [after_any(function) for function in dict.fromkeys(function for _, function in RULES)]
 
 
 def partner(s, r, test=lambda other: True):
@@ -433,12 +458,8 @@ def top(s, r):
 
 @rule("records", "pairs")
 def transform(s, r):
-    if s.order != "all":
-        return None
     f = a_test(r)
     test = s.function(f.lua)
-    if s.timed:
-        return None  # its rows may keep their times
     text, python = r.choice([
         (f"function(rows) return rows:filter({test}) end",
          lambda rows, batch: [row for row in rows if f(row)]),
@@ -446,8 +467,19 @@ def transform(s, r):
          "function(rows) return rows end", lambda rows, batch: rows[:3] if s.kind == "records" else rows),
         (f"function(rows) return rows:sort_by({s.function('x')}) end",
          lambda rows, batch: sorted(rows, key=row_num)),
-    ])
-    return s.then(f"transform({text})", lambda *i: model.Transform(*i, f=python), order="all", **BATCH)
+    ][:None if s.order == "all" else 1])
+    return s.then(f"transform({text})", lambda *i: model.Transform(*i, f=python), shuffled=True, event=False)
+
+
+@rule("records", "pairs")
+def map_partitions(s, r):
+    f, given = a_test(r), "v" if s.kind == "records" else "k, v"
+    spread = r.choice(["", "repartition(3):"])
+    return s.then(f"{spread}map_partitions(function(next_row, emit) local keeps = {s.function(f.lua)} "
+                  f"for {given} in next_row do if keeps({given}) then "
+                  f"emit({given.replace('v', 'present(v)')}) end end end)",
+                  lambda *i: model.Transform(*i, f=lambda rows, batch: [row for row in rows if f(row)]),
+                  order="none", shuffled=True, event=False)
 
 
 @rule("pairs", "windows", weight=4)
@@ -625,14 +657,14 @@ def an_aggregate(s, r):
 
 
 @rule("pairs", weight=15)
-def time_window(s, r):
+def time_window(s, r, kind=None, emit=None):
     if not s.timed:
         return None
     text, aggregate, number = an_aggregate(s, r)
     size = r.choice([1, 4, 10, 30])
-    kind = r.choice(["tumbling", "sliding", "session"])
+    kind = kind or r.choice(["tumbling", "sliding", "session"])
     if kind == "tumbling":
-        emit = r.choice(["final", "final", "update"])
+        emit = emit or r.choice(["final", "final", "update"])
         call = f'tumbling("{size}s", {{ emit = "{emit}" }})'
 
         def make(*i):
@@ -661,29 +693,75 @@ def running(s, r):
                   order="key", **{**BATCH, "number": number})
 
 
+@rule("pairs", weight=2)
+def running_with_ttl(s, r):
+    if not s.timed:
+        return None
+    text, aggregate, number = an_aggregate(s, r)
+    ttl = r.choice([1, 5, 20])
+    return s.then(f'running {{ ttl = "{ttl}s" }}:{text}',
+                  lambda *i: model.Running(*i, aggregate=aggregate, ttl=ttl * 1000),
+                  order="key", **{**BATCH, "number": number})
+
+
+@rule("pairs", weight=2)
+def silences(s, r):
+    if not s.timed:
+        return None
+    wait = 1000 * r.choice([1, 4])
+    return s.then("map_with_state(function(k, v, s) if s.woke_at then s:remove() return k, 'silent' end "
+                  f"s:update(math.max(s:get() or 0, s.time)) s:wake_at(s:get() + {wait}) "
+                  'return k, s.time end, { order = "arrival", gives = "pairs" })',
+                  lambda *i: model.Silences(*i, wait=wait), number=False, order=order_by_key(s),
+                  shuffled=True, event=False)
+
+
+def order_by_key(s):
+    """After an operator that keeps the order of each key."""
+    return "none" if s.order == "none" else "key"
+
+
+@rule("pairs", weight=2)
+def in_time_order(s, r, with_state=False):
+    """law_jobs.py has more of state in the order of time."""
+    if not s.timed:
+        return None
+    call = ('map_with_state(function(k, v, s) return k, s.time end, { order = "time", gives = "pairs" })'
+            if with_state else "in_time_order()")
+    return s.then(call, lambda *i: model.InTimeOrder(*i, f=lambda row: row.time if with_state else row.value),
+                  order=order_by_key(s), shuffled=True, event=False)
+
+
 @rule("records", weight=2)
-def drop_duplicates(s, r):
-    if s.order != "all":
+def drop_duplicates(s, r, order=None):
+    """With `order` it takes any stream, and the model may raise Unordered."""
+    is_ordered = s.order == "all"
+    if not is_ordered and not order:
         return None
     f = a_key(r)
-    within = r.choice([0, 1, 5, 20]) if s.timed else 0
-    option = f', {{ within = "{within}s" }}' if within else ""
-    return s.then(f"drop_duplicates({s.function(f.lua)}{option})",
-                  lambda *i: model.DropDuplicates(*i, f=f, within=within * 1000),
-                  order="none", shuffled=True, timed=within > 0)
+    within = r.choice([1, 5, 20] if order else [0, 1, 5, 20]) if s.timed else 0
+    options = [f'within = "{within}s"'] * bool(within) + [f'order = "{order}"'] * bool(order)
+    return s.then(f"drop_duplicates({s.function(f.lua)}, {{ {', '.join(options)} }})",
+                  lambda *i: model.DropDuplicates(*i, f=f, within=within * 1000, by_time=order == "time",
+                                                  is_ordered=is_ordered),
+                  order="none", shuffled=True)
+
+
+JOINS = {"inner": "join", "left": "left_outer_join", "right": "right_outer_join", "full": "full_outer_join",
+         "latest": "join_latest"}
 
 
 @rule("pairs", weight=15)
-def join_in_time(s, r):
+def join_in_time(s, r, how=None):
     other = partner(s, r, lambda o: o.kind == "pairs" and o.timed) if s.timed else None
     if not other:
         return None
-    how, name = r.choice([("inner", "join"), ("left", "left_outer_join"), ("right", "right_outer_join"),
-                          ("full", "full_outer_join"), ("latest", "join_latest")])
+    how = how or r.choice(list(JOINS))
+    name = JOINS[how]
     within = r.choice([1, 3, 10])
     traits = {"number": False, "order": "none", "shuffled": True, "event": False}
     if how == "latest":
-        if s.order == "none" or other.order == "none":
+        if other.order == "none":
             return None
         return s.then("join_latest(OTHER)", model.JoinLatest, other, **traits)
     return s.then(f'{name}(OTHER, {{ within = "{within}s" }})',
@@ -727,8 +805,7 @@ def lua_value(value):
     return "nil" if value is None else f'"{value}"' if isinstance(value, str) else repr(value)
 
 
-def a_job(seed):
-    r = random.Random(seed)
+def any_job(r):
     job = Job()
     for _ in range(r.choice([1, 1, 2, 3])):
         job.add_source(some_batches(r), size=r.choice([0, 0, r.randint(1, 12)]))
@@ -741,4 +818,58 @@ def a_job(seed):
         rules = [f for kinds, f in RULES if stream.kind in kinds]
         while not r.choice(rules)(stream, r):
             pass
+    return job
+
+
+# These use time; all but the last keep it.
+USERS = [*(after_any(time_window, kind=kind, emit="final") for kind in ("tumbling", "sliding", "session")),
+         after_any(time_window, kind="tumbling", emit="update"),
+         *(after_any(join_in_time, how=how) for how in JOINS), after_any(silences),
+         *(after_any(in_time_order, with_state=with_state) for with_state in (False, True)),
+         *(after_any(drop_duplicates, order=order) for order in ("arrival", "time")),
+         after_any(running_with_ttl)]
+KEEPERS = [*USERS[:-1], *ONE_BY_ONE, *map(after_any, (union, transform, map_partitions))]
+ROWS_MAX = 200
+TRIES = 20  # to make an operator that fits and gives rows
+
+
+def add(operator, s, r):
+    """@return the new stream, which has rows but not too many; None if there is no such"""
+    job, count = s.job, len(s.job.streams)
+    for _ in range(TRIES):
+        stream = operator(s, r)
+        try:
+            if stream and 0 < sum(map(len, model.run(job.operators(), 1000, True)[-1])) <= ROWS_MAX:
+                return stream
+        except model.Unordered:
+            pass
+        del job.streams[count:]
+    return None
+
+
+def with_all_users(r, keeper):
+    """@return a job in which they read the keeper, or None if one of them gives no rows"""
+    job = Job()
+    for _ in range(2):
+        s = event_time(job.add_source(some_batches(r), size=r.choice([0, r.randint(3, 12)])), r)
+        few_keys(s, r)
+    s = add(keeper, s, r)
+    if not s or not all(add(user, s, r) for user in USERS):
+        return None
+    try:
+        model.run(job.operators(), 1000, False)
+    except model.Unordered:
+        return None
+    return job
+
+
+assert len(KEEPERS) <= 30, "the usual number of jobs must have all pairs"
+
+
+def a_job(seed):
+    """Any 90 seeds in a row put each operator that uses time after each that keeps it."""
+    r = random.Random(seed)
+    job = any_job(r) if seed % 3 else None
+    while not job:
+        job = with_all_users(r, KEEPERS[seed // 3 % len(KEEPERS)])
     return job

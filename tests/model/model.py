@@ -18,6 +18,10 @@ class Dead(Exception):
     """The record is a dead letter."""
 
 
+class Unordered(ValueError):
+    """The result depends on an order of rows that the documentation does not promise."""
+
+
 def text(value):
     """The same for equal values only: 1 and 1.0 are equal, 1 and true are not. A field that is null is
     no field, but a side of a join is there then."""
@@ -212,7 +216,7 @@ class Transform(Operator):
     """`f` makes a list of rows of a list of rows."""
 
     def step(self, batch, rows):
-        return [Row(key=row.key, value=row.value) for row in self.f(rows, batch)]
+        return [Row(key=row.key, value=row.value, time=row.time) for row in self.f(rows, batch)]
 
 
 class Join(Operator):
@@ -337,11 +341,28 @@ class MapWithState(Operator):
         return out
 
 
+class Silences(Operator):
+    """A map_with_state that gives the time of each record, and a row when the watermark is `wait` after
+    the largest time of a key."""
+
+    def step(self, batch, rows):
+        timers = self.__dict__.setdefault("timers", {})
+        for row in rows:
+            timer = Row(row.key, "silent", time=row.time + self.wait)
+            timers[text(row.key)] = max(timers.get(text(row.key), timer), timer, key=lambda t: t.time)
+        due = [timers.pop(name) for name, timer in list(timers.items()) if timer.time <= self.after]
+        return [Row(row.key, row.time, time=row.time) for row in rows] + due
+
+
 class Running(Operator):
-    """An aggregate over all that ever came, for the keys of the batch."""
+    """An aggregate over all that ever came, for the keys of the batch. `ttl` is in event time."""
+    ttl = math.inf
 
     def step(self, batch, rows):
         past = self.__dict__.setdefault("past", {})
+        for name, its in list(past.items()):
+            if self.before > max(row.time or 0 for row in its) + self.ttl:
+                del past[name]
         out = []
         for key, _, its in groups(row._replace(window=None) for row in rows):
             past.setdefault(text(key), []).extend(its)
@@ -441,24 +462,50 @@ class Session(TimeWindow):
         return sessions
 
 
-class DropDuplicates(Operator):
-    """The first record of each key, and one that comes more than `within` later."""
+class InTimeOrder(Operator):
+    """Records wait until the watermark has passed them. `f` makes what is given for one."""
+
+    def step(self, batch, rows):
+        return [Row(row.key, self.f(row), time=row.time) for row in self.release(rows)]
+
+    def release(self, rows):
+        self.late += sum(row.time < self.before for row in rows)
+        held = in_time([*getattr(self, "held", []), *(row for row in rows if row.time >= self.before)])
+        self.held = [row for row in held if row.time >= self.closing]
+        return [row for row in held if row.time < self.closing]
+
+
+class DropDuplicates(InTimeOrder):
+    """The first record of each key, and one that comes more than `within` later; `by_time`, or as they
+    arrive. `is_ordered` says whether the order in which they arrive is known."""
 
     def step(self, batch, rows):
         given = self.__dict__.setdefault("given", {})
         out = []
+        rows = list(self.keyed(rows))
+        if self.by_time:
+            rows = self.release(rows)
+        elif self.within:
+            self.late += sum(row.time < self.before for row in rows)
+            rows = [row for row in rows if row.time >= self.before]
+        for key, _, its in groups(rows):
+            name = text(key)
+            while its := [row for row in its if name not in given
+                          or self.within and row.time > given[name] + self.within]:
+                first = its.pop(0)
+                rivals = [row for row in its if not self.by_time or row.time == first.time]
+                if not self.is_ordered and any(text(row[1:4]) != text(first[1:4]) for row in rivals):
+                    raise Unordered
+                given[name] = first.time
+                out.append(first._replace(key=None))
+        return out
+
+    def keyed(self, rows):
         for row in rows:
             try:
-                name = text(check_key(self.f(row)))
+                yield row._replace(key=check_key(self.f(row)))
             except Dead:
                 self.dead += 1
-                continue
-            if self.within and row.time < self.before:
-                self.late += 1
-            elif name not in given or self.within and row.time > given[name] + self.within:
-                given[name] = row.time
-                out.append(row)
-        return out
 
 
 class TimeJoin(Operator):
