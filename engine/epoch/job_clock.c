@@ -2,12 +2,14 @@
 
 #include <stdlib.h>
 
+#include "base/check.h"
+
 /* Epochs that are faster than the interval take the batch time ahead of a clock that is right. A
  * lead beyond both of these is taken for what a wrong clock has left. */
-#define LEAD_MS_MAX        (30 * 60 * 1000)
+#define LEAD_MS_MAX        (30LL * 60 * 1000)
 #define LEAD_INTERVALS_MAX 100
 /* Windows whose slides have no smaller common multiple keep their places after a jump. */
-#define SLIDES_MS_MAX (366 * 24 * 3600 * 1000LL)
+#define SLIDES_MS_MAX (366LL * 24 * 3600 * 1000)
 
 static int64_t larger(int64_t a, int64_t b)
 {
@@ -175,6 +177,7 @@ struct job_clock_news job_clock_look(struct job_clock *c, const struct clock_rea
 
 void job_clock_add_slide(struct job_clock_pace *pace, int64_t slide_ms)
 {
+    check(pace->interval_ms > 0);
     if (slide_ms <= pace->interval_ms) {
         return;
     }

@@ -413,6 +413,8 @@ static void a_file_is_forgotten_seven_days_after_a_listing_missed_it(void **stat
     f->list.count = 1;
     take(f);
     f->when.now_ms += 7 * DAY_MS - 1;
+    f->when.now_ms += 30 * DAY_MS; /* nor does a jump of the machine's clock */
+    f->when.offset_ms += 30 * DAY_MS;
     take(f);
     assert_int_equal(f->registry.count, 2);
     f->when.now_ms += 1;
