@@ -95,6 +95,27 @@ static int64_t late_by_ms(const struct driver *d)
     return late_ms;
 }
 
+static bool is_by_time(const struct graph_stage *s)
+{
+    return settings_flag(&s->settings, "is_by_time");
+}
+
+/* The operators in the order of time, whose rows need not be those of the given records. */
+static void pack_holders(const struct graph *g, struct buffer *into)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < g->stage_count; i++) {
+        count += is_by_time(&g->stages[i]);
+    }
+    pack_name(into, "in_time_order");
+    mill_pack_array(into, count);
+    for (uint32_t i = 0; i < g->stage_count; i++) {
+        if (is_by_time(&g->stages[i])) {
+            pack_name(into, g->operators[g->stages[i].operator_id].label);
+        }
+    }
+}
+
 static void inspect_steps(void *context, const struct driver *d)
 {
     struct inspection *x = context;
@@ -105,7 +126,8 @@ static void inspect_steps(void *context, const struct driver *d)
         count += step_of(g, i) != NULL;
     }
     capture_rows(&d->commit, take_rows, x);
-    mill_pack_map(&x->answer, 3);
+    mill_pack_map(&x->answer, 4);
+    pack_holders(g, &x->answer);
     pack_number(&x->answer, "late_by", (double)late_by_ms(d));
     pack_name(&x->answer, "steps");
     mill_pack_array(&x->answer, count);

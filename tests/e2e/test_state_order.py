@@ -165,6 +165,61 @@ def held_records_are_said_and_survive_a_change_of_the_order(place):
     check_equal(rows_in(place), [500, 1100, 1200, 1300], "rows")
 
 
+SWITCHED = HEAD + """events:map_with_state(function(k, e, state)
+   if not e then return state.timing_out and "timeout" or "timer" end
+   state:update(true)
+   %s
+end, { order = "%s", timeout = %s }):to_files("out")
+return job
+"""
+
+
+@test
+def a_timeout_by_the_clock_does_not_become_a_timer(place):
+    place.write("job.lua", SWITCHED % ("", "arrival", '"1h"'))
+    write_events(place, 1, [{"k": 1, "t": 1000}])
+    once(place)
+    place.write("job.lua", SWITCHED % ("state:wake_at(nil, 'none')", "time", '"1h"'))
+    for run, at in ((2, 2000), (3, 10**8)):
+        write_events(place, run, [{"k": run, "t": at}])
+        check("late" not in once(place).err, "the watermark went to the machine's time")
+    check_equal(rows_in(place), ["timeout"] * 3, "rows")
+
+
+@test
+def a_timer_does_not_become_a_timeout_that_is_over(place):
+    place.write("job.lua", SWITCHED % ("state:wake_at(5000)", "time", "nil"))
+    write_events(place, 1, [{"k": 1, "t": 1000}, {"k": 2, "t": 2000}])
+    once(place, "--keep-open")
+    place.write("job.lua", SWITCHED % ("", "arrival", '"1h"'))
+    once(place)
+    check_equal(oracle.part_bytes(place / "out"), b"", "rows")
+
+
+@test
+def timers_that_the_end_left_behind_are_not_late(place):
+    place.write("job.lua", HEAD + """events:map_with_state(function(k, _, state)
+   state:update(true)
+   state:wake_at(state.time + 1000)
+   return k, 1
+end, { order = "time", gives = "pairs" }):tumbling("10s"):count():values():to_files("out")
+return job""")
+    for run, at in ((1, 1000), (2, 12500)):
+        write_events(place, run, [{"k": 1, "t": at}])
+        check("late" not in once(place).err, "rows of timers were late")
+    check_equal(rows_in(place), [2, 5], "rows")  # 1000, 2000; 10000 to 12000, 12500, 13500
+
+
+@test(sample=0)
+def a_large_held_record_is_written_once(place):
+    place.write("job.lua", HEAD + 'events:in_time_order():keys():to_files("out") return job')
+    small = [{"k": 1, "t": at} for i in range(10) for at in (1001 + i, 1301 + i)]
+    write_events(place, 1, [{"k": 1, "t": 1299, "pad": "x" * 2**20}, {"k": 1, "t": 1000}, *small])
+    once(place, "--keep-open", "--set", "n=2")
+    logs = sum(f.stat().st_size for f in (place / ".tidemill/job").rglob("*.log"))
+    check(logs < 2 * 2**20, "the store's log has {} bytes", logs)
+
+
 @test(each=["in a batch", "between runs", "in order", "arrival"], sample=2)
 def records_out_of_order_are_said_once(place, how):
     place.write("job.lua", TIMES % (', { order = "arrival" }' if how == "arrival" else ""))
@@ -192,6 +247,8 @@ return job""")
     by_name = {o["name"]: o for o in operators}
     check_equal((by_name["sorted"]["held"], by_name["unsorted"]["out_of_order"]), (3, 3), "counts")
     shown = place.run("stats", "job").exits(0).out.decode()
+    peeked = place.run("peek", "job").exits(0).out.decode()
+    check("holds records until the watermark" in peeked and "window" not in peeked, peeked)
     check("3 records wait for the watermark" in shown and "3 records came after" in shown, shown)
 
 

@@ -58,14 +58,29 @@ static void set_timer(struct calls *c, uint32_t number, uint64_t time_ms)
 
 /* --- a key --- */
 
-/* A reload may have changed the order, and with it the time by which the timeout goes. Then the
+/* If a reload has changed the time by which the timeout goes, or has replaced a timer by it, the
  * timeout begins again. */
 static uint64_t stored_timeout(const struct call_rules *r, const struct key_times *stored)
 {
-    uint64_t by_clock = r->has_timers ? 0 : stored->deadline_ms;
-    uint64_t own = r->is_by_time ? stored->timeout_ms : by_clock;
-    uint64_t other = r->is_by_time ? by_clock : stored->timeout_ms;
-    return own == 0 && other != 0 ? r->now_ms + r->timeout_ms : own;
+    bool is_timer =
+        stored->kind == DEADLINE_UNKNOWN ? r->has_timers : stored->kind == DEADLINE_OF_TIMER;
+    uint64_t own = r->is_by_time ? stored->timeout_ms : is_timer ? 0 : stored->deadline_ms;
+    bool has_other = stored->timeout_ms != 0 || stored->deadline_ms != 0;
+    bool stays_timer = is_timer && r->has_timers;
+    return own == 0 && has_other && !stays_timer ? r->now_ms + r->timeout_ms : own;
+}
+
+/* A timeout by the clock becomes the timer of a script that has one instead, if that goes by the
+ * clock, too. */
+static uint64_t stored_timer(const struct call_rules *r, const struct key_times *stored)
+{
+    return stored->kind == DEADLINE_OF_TIMEOUT && r->has_event_time ? 0 : stored->deadline_ms;
+}
+
+/* In the order of arrival, the time of a key's latest record is stored where something needs it. */
+static bool keeps_latest(const struct call_rules *r)
+{
+    return r->checks_order || (r->has_event_time && r->timeout_ms > 0 && !r->is_by_time);
 }
 
 static void open_key(struct calls *c, const struct call_key *k)
@@ -73,7 +88,7 @@ static void open_key(struct calls *c, const struct call_key *k)
     timers_cancel_all(&c->timers);
     timers_forget(&c->timers);
     if (c->rules.has_timers) {
-        set_timer(c, TIMER_UNNAMED, k->times.deadline_ms);
+        set_timer(c, TIMER_UNNAMED, stored_timer(&c->rules, &k->times));
         c->is_damaged = !timers_read_named(&c->timers, k->times.named) || c->is_damaged;
     }
     if (c->rules.timeout_ms > 0) {
@@ -81,7 +96,7 @@ static void open_key(struct calls *c, const struct call_key *k)
     }
     c->cursor = (struct call_cursor){
         .ordinal = c->chunk->task->is_second_pass ? (uint32_t)1 << 31 : 0,
-        .time_ms = c->rules.checks_order ? k->times.latest_ms : 0,
+        .time_ms = keeps_latest(&c->rules) ? k->times.latest_ms : 0,
         .out_of_order = c->cursor.out_of_order,
         .has_state = k->state.kind != MILL_EMPTY,
     };
@@ -106,7 +121,8 @@ static void close_key(struct calls *c, struct call_key *k)
     struct key_times left = {
         .deadline_ms = is_by_clock ? timeout_ms : timers_get(&c->timers, TIMER_UNNAMED).time_ms,
         .timeout_ms = is_by_clock ? 0 : timeout_ms,
-        .latest_ms = r->checks_order ? c->cursor.time_ms : 0,
+        .kind = is_by_clock ? DEADLINE_OF_TIMEOUT : DEADLINE_OF_TIMER,
+        .latest_ms = keeps_latest(r) ? c->cursor.time_ms : 0,
     };
     buffer_clear(&c->named);
     timers_add_named(&c->timers, &c->named);
@@ -116,6 +132,7 @@ static void close_key(struct calls *c, struct call_key *k)
     }
     k->has_new_timers = c->is_named || left.deadline_ms != k->times.deadline_ms ||
                         left.timeout_ms != k->times.timeout_ms;
+    k->has_later_record = left.latest_ms > k->times.latest_ms;
     k->times = left;
     find_bounds(&c->timers, k);
     c->is_open = false;
@@ -161,7 +178,8 @@ static void begin_record(struct calls *c, const struct call_record *record)
 static uint64_t time_of_timer(const struct calls *c)
 {
     if (c->rules.is_by_time) {
-        return larger(c->cursor.time_ms, c->setting.time_ms); /* time never goes back */
+        /* Time never goes back. The end of an earlier --once may have left timers behind. */
+        return larger(larger(c->cursor.time_ms, c->rules.earliest_ms), c->setting.time_ms);
     }
     if (c->timer != TIMER_TIMEOUT) {
         return c->setting.time_ms;

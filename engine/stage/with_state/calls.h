@@ -54,9 +54,10 @@ struct call_key {
     /* Set here. */
     uint32_t group; /**< of its first call of the round */
     uint32_t group_count;
-    bool has_new_timers;  /**< after its last call, like the next two: they are not as stored */
-    uint64_t earliest_ms; /**< of its timers; 0: it has none */
-    uint64_t latest_ms;   /**< the same, of those that event time can reach */
+    bool has_new_timers;   /**< after its last call, like the next three: they are not as stored */
+    bool has_later_record; /**< times.latest_ms has grown */
+    uint64_t earliest_ms;  /**< of its timers; 0: it has none */
+    uint64_t latest_ms;    /**< the same, of those that event time can reach */
 };
 
 /** How far the calls of a key have come. */

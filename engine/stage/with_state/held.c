@@ -10,12 +10,14 @@
 #define BLOCK_BYTES     (4 * KIB) /* an epoch writes a shard's first block again */
 #define BLOCK_BYTES_MAX (BLOCK_BYTES + LIMIT_KEY_BYTES_MAX + LIMIT_RECORD_BYTES_MAX + KIB)
 #define LATER_BYTES_MAX (8 * MIB) /* in memory; more goes to disk */
-#define NOTE_BYTES      24
+#define NOTE_BYTES      32
+#define BLOCK_KEY_BYTES (IDLE_KEY_HEADER_BYTES + sizeof(uint64_t))
 #define POSITION_BYTES  16 /* time, number */
 
 struct note {
     uint64_t next;
     struct stage_held held;
+    uint64_t first_ms; /* UINT64_MAX: no record is held */
 };
 
 struct sorting {
@@ -75,13 +77,14 @@ static int read_note(struct store *store, uint16_t operator_number, uint32_t sha
     char key[STATE_KEY_HEADER_BYTES];
     OWNED_BUFFER value = {.max = KIB};
     note_key(key, operator_number, shard);
-    *n = (struct note){.next = 1};
+    *n = (struct note){.next = 1, .first_ms = UINT64_MAX};
     int rc = store_get(store, STORE_STATE, (struct slice){key, sizeof key}, &value, e);
     if (rc != 0 || value.size != NOTE_BYTES) {
         return rc != 0 ? rc : damaged(e);
     }
     n->next = bytes_get_u64(value.data);
     n->held = (struct stage_held){bytes_get_u64(value.data + 8), bytes_get_u64(value.data + 16)};
+    n->first_ms = bytes_get_u64(value.data + 24);
     return 0;
 }
 
@@ -95,6 +98,7 @@ static int write_note(const struct sorting *s, struct error *e)
     bytes_put_u64(value, s->note.next);
     bytes_put_u64(value + 8, s->note.held.records);
     bytes_put_u64(value + 16, s->note.held.bytes);
+    bytes_put_u64(value + 24, s->note.first_ms);
     if (s->release->is_last) {
         store_batch_remove(shard_changes(t), STORE_STATE, (struct slice){key, sizeof key});
     } else {
@@ -191,24 +195,29 @@ static int add_block(struct sorting *s, struct slice block, struct error *e)
     return rc;
 }
 
-static struct store_iterator *iterate(const struct stage_task *t, uint32_t shard, uint64_t until_ms)
-{
-    char from[IDLE_KEY_HEADER_BYTES];
-    char to[IDLE_KEY_HEADER_BYTES];
-    store_idle_header(from, t->operator_number, shard, 0);
-    store_idle_header(to, t->operator_number, shard, until_ms);
-    return store_iterate(t->store, STORE_STATE, (struct slice){from, sizeof from},
-                         (struct slice){to, sizeof to});
-}
-
+/* Take the blocks that have begun out of the store. */
 static int add_stored(struct sorting *s, struct error *e)
 {
     const struct stage_task *t = s->c->task;
-    OWNED_ITERATOR *i = iterate(t, t->shard, s->release->until_ms);
+    char from[IDLE_KEY_HEADER_BYTES];
+    char to[IDLE_KEY_HEADER_BYTES];
+    store_idle_header(from, t->operator_number, t->shard, s->note.first_ms);
+    store_idle_header(to, t->operator_number, t->shard, UINT64_MAX);
+    OWNED_ITERATOR *i = store_iterate(t->store, STORE_STATE, (struct slice){from, sizeof from},
+                                      (struct slice){to, sizeof to});
     struct slice key;
     struct slice block;
     int rc = 0;
+    s->note.first_ms = UINT64_MAX;
     while (rc == 0 && (rc = store_next(i, &key, &block, e)) == 1) {
+        if (key.size != BLOCK_KEY_BYTES) {
+            return damaged(e);
+        }
+        uint64_t time_ms = bytes_get_u64(key.data + STATE_KEY_HEADER_BYTES);
+        if (time_ms >= s->release->until_ms) {
+            s->note.first_ms = time_ms;
+            return 0;
+        }
         size_t before = store_batch_bytes(shard_changes(t));
         store_batch_remove(shard_changes(t), STORE_STATE, key);
         rc = add_block(s, block, e);
@@ -220,10 +229,9 @@ static int add_stored(struct sorting *s, struct error *e)
 bool held_has_due(const struct stage_task *t, uint64_t until_ms)
 {
     FOR_EACH_SHARD (shard, ~t->ignored_shards) {
-        OWNED_ITERATOR *i = iterate(t, shard, until_ms);
-        struct slice key;
-        struct slice block;
-        if (store_next(i, &key, &block, NULL) != 0) {
+        struct note n;
+        int rc = read_note(t->store, t->operator_number, shard, &n, NULL);
+        if (rc != MILL_ENOENT && (rc != 0 || n.first_ms < until_ms)) {
             return true; /* the stage meets an error again, and reports it */
         }
     }
@@ -235,13 +243,15 @@ bool held_has_due(const struct stage_task *t, uint64_t until_ms)
 static int write_block(struct sorting *s, struct error *e)
 {
     const struct stage_task *t = s->c->task;
-    char key[IDLE_KEY_HEADER_BYTES + sizeof(uint64_t)];
+    char key[BLOCK_KEY_BYTES];
+    uint64_t time_ms = bytes_get_u64(s->bytes.data);
     size_t before = store_batch_bytes(shard_changes(t));
-    store_idle_header(key, t->operator_number, t->shard, bytes_get_u64(s->bytes.data));
+    store_idle_header(key, t->operator_number, t->shard, time_ms);
     bytes_put_u64(key + IDLE_KEY_HEADER_BYTES, bytes_get_u64(s->bytes.data + sizeof(uint64_t)));
     store_batch_put(shard_changes(t), STORE_STATE, (struct slice){key, sizeof key},
                     buffer_slice(&s->bytes));
     s->note.held.bytes += s->bytes.size;
+    s->note.first_ms = time_ms < s->note.first_ms ? time_ms : s->note.first_ms;
     buffer_clear(&s->bytes);
     return shard_check_changes(t, before, e);
 }
@@ -266,9 +276,11 @@ static int write_blocks(void *context, struct merge *m, struct error *e)
     int rc = 0;
     buffer_clear(&s->bytes);
     while (rc == 0 && (rc = merge_next(m, &entry, e)) == 1) {
+        /* A large record gets a block of its own, so that it is not written again with others. */
+        size_t size = entry->key_size + (cell_has_bytes(&entry->cell) ? entry->cell.len : 0);
+        rc = s->bytes.size > 0 && s->bytes.size + size > BLOCK_BYTES ? write_block(s, e) : 0;
         add_to_block(&s->bytes, entry);
         s->note.held.records++;
-        rc = s->bytes.size >= BLOCK_BYTES ? write_block(s, e) : 0;
     }
     return rc == 0 && s->bytes.size > 0 ? write_block(s, e) : rc;
 }
@@ -284,7 +296,7 @@ int held_release(struct stage_chunk *c, const struct held_release *r, struct err
     shuffle_init(&s.later, c->h->options.spill_folder, LATER_BYTES_MAX);
     buffer_init(&s.bytes, BLOCK_BYTES_MAX);
     rc = rc == MILL_ENOENT ? 0 : rc;
-    rc = rc == 0 && before.held.records > 0 ? add_stored(&s, e) : rc;
+    rc = rc == 0 && before.first_ms < r->until_ms ? add_stored(&s, e) : rc;
     rc = rc == 0 ? shard_read(t, NULL, add_new, &s, e) : rc;
     rc = rc == 0 ? shard_read_own(t, &s.later, write_blocks, &s, e) : rc;
     bool is_changed = s.note.next != before.next || s.note.held.records != before.held.records;

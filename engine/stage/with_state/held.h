@@ -10,7 +10,8 @@
  * spill, so a key may hold more than fits into memory.
  *
  *     block   for each record: time u64, number u64, key and msgpack, each as a string
- *     note    the next number u64; how many records are held u64, and their bytes u64
+ *     note    the next number u64; how many records are held u64, their bytes u64; and the time of
+ *             the first one u64, from which the store is read: removed keys make reads slow
  *
  * Numbers ascend with the position of records. A shard has a note from its first record until the
  * input ends.

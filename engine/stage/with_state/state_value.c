@@ -4,7 +4,14 @@
 
 #include "base/check.h"
 
-enum { HAS_LATEST = 1, HAS_TIMEOUT = 2, HAS_NAMED = 4 };
+enum {
+    HAS_LATEST = 1,
+    HAS_TIMEOUT = 2,
+    HAS_NAMED = 4,
+    OF_TIMER = 8,
+    OF_TIMEOUT = 16,
+    FLAGS_END = 32
+};
 
 static const char extension[] = {'\xc1', 0, 0};
 
@@ -18,7 +25,10 @@ static void read_extension(struct reader *in, struct key_times *times)
     times->latest_ms = (flags & HAS_LATEST) != 0 ? reader_u64(in) : 0;
     times->timeout_ms = (flags & HAS_TIMEOUT) != 0 ? reader_u64(in) : 0;
     times->named = (flags & HAS_NAMED) != 0 ? reader_string(in) : times->named;
-    in->failed = in->failed || flags > (HAS_LATEST | HAS_TIMEOUT | HAS_NAMED);
+    times->kind = (flags & OF_TIMER) != 0     ? DEADLINE_OF_TIMER
+                  : (flags & OF_TIMEOUT) != 0 ? DEADLINE_OF_TIMEOUT
+                                              : DEADLINE_UNKNOWN;
+    in->failed = in->failed || flags >= FLAGS_END;
 }
 
 int state_value_read(struct slice bytes, struct state_value *v, struct error *e)
@@ -38,6 +48,9 @@ void state_value_begin(const struct key_times *times, uint64_t indexed_ms, struc
 {
     int flags = (times->latest_ms > 0 ? HAS_LATEST : 0) |
                 (times->timeout_ms > 0 ? HAS_TIMEOUT : 0) | (times->named.size > 0 ? HAS_NAMED : 0);
+    if (times->deadline_ms > 0 && times->kind != DEADLINE_UNKNOWN) {
+        flags |= times->kind == DEADLINE_OF_TIMER ? OF_TIMER : OF_TIMEOUT;
+    }
     int rc = bytes_add_u64(into, times->deadline_ms);
     rc = rc == 0 ? bytes_add_u64(into, indexed_ms) : rc;
     if (flags != 0) {

@@ -4,7 +4,8 @@
  *     deadline u64, indexed u64, [extension], state
  *
  *     extension   0xc1 0x00 0x00, flags u8, then for each flag that is set:
- *                 1 latest u64;  2 timeout u64;  4 named timers, as a string (timers.h)
+ *                 1 latest u64;  2 timeout u64;  4 named timers, as a string (timers.h).
+ *                 8: the deadline is a timer's;  16: it is a timeout's
  *     state       msgpack, with its version (state/value_version.h). No version is 0
  *
  * Pure. @thread any
@@ -17,12 +18,16 @@
 #include "base/bytes.h"
 #include "base/error.h"
 
+/** A reload may change which of the two a script has. Releases before 0.3.0 did not store it. */
+enum deadline_kind { DEADLINE_UNKNOWN, DEADLINE_OF_TIMER, DEADLINE_OF_TIMEOUT };
+
 /** Times are in ms; 0: there is none. */
 struct key_times {
     uint64_t deadline_ms; /**< of the timer without a name, or of a timeout by the clock */
-    uint64_t timeout_ms;  /**< of a timeout in event time */
-    uint64_t latest_ms;   /**< of the key's records, where their order is checked */
-    struct slice named;   /**< borrowed */
+    enum deadline_kind kind;
+    uint64_t timeout_ms; /**< of a timeout in event time */
+    uint64_t latest_ms;  /**< of the key's records, in the order of arrival */
+    struct slice named;  /**< borrowed */
 };
 
 struct state_value {

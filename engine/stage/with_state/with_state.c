@@ -38,6 +38,7 @@
 #define KEYS_MAX        STAGE_CHUNK_GROUPS_MAX
 #define BYTES_WANTED    MIB
 #define VALUE_BYTES_MAX (LIMIT_STATE_VALUE_BYTES_MAX + TIMERS_NAMED_BYTES_MAX + KIB)
+#define SMALL_BYTES     KIB /* such a state is written again only to note a later record */
 #define STORED_KEY      "a key of map_with_state"
 
 /* What the stage knows of a key, beside its struct call_key. */
@@ -245,7 +246,9 @@ static int write_key(struct with_state *w, const struct call_key *k, const struc
         /* Timers of an earlier script stay in the store until the state changes. */
         bool has_timers = w->calls.rules.has_timers || w->calls.rules.timeout_ms > 0;
         uint64_t indexed_ms = keep_entry(w, k, s->indexed_ms);
-        if (s->is_changed || (has_timers && (k->has_new_timers || indexed_ms != s->indexed_ms))) {
+        bool is_small = !cell_has_bytes(&k->state) || k->state.len < SMALL_BYTES;
+        if (s->is_changed || (has_timers && (k->has_new_timers || indexed_ms != s->indexed_ms)) ||
+            (k->has_later_record && is_small)) {
             put(w, k, indexed_ms);
         }
     }
@@ -413,6 +416,7 @@ static int keep_initials(struct with_state *w, struct error *e)
             .state = cell_of_msgpack((struct slice){i->value, i->value_size}),
             .old_version = t->initial_version,
             .times.deadline_ms = deadline_ms,
+            .times.kind = DEADLINE_OF_TIMEOUT,
             .earliest_ms = deadline_ms,
         };
         rc = write_key(w, &k, &(struct stored_key){.is_changed = true}, e);
@@ -482,7 +486,8 @@ static void report(const struct with_state *w)
 {
     struct host *h = w->c->h;
     int64_t *end_ms = &h->stages[w->c->task->stage].window_end;
-    int64_t reached_ms = (int64_t)w->calls.reached_ms;
+    const struct stage_task *t = w->c->task;
+    int64_t reached_ms = t->is_second_pass ? t->watermark_ms : (int64_t)w->calls.reached_ms;
     *end_ms = reached_ms > 0 && reached_ms > *end_ms ? reached_ms : *end_ms;
     h->counts.heads[w->c->task->stage].out_of_order += w->calls.cursor.out_of_order;
     if (w->calls.cursor.out_of_order > 0) {

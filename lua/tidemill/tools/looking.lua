@@ -208,6 +208,9 @@ end
 local function print_late(e, late_by, is_trace)
    local text = "%s: %s of these records belong to windows that have closed"
    if is_trace then text = "%s: late by %s, so its window has closed" end
+   if not e.reason:find("window") then
+      text = is_trace and "%s: late by %s" or "%s: %s of these records are behind the watermark"
+   end
    printing.line(text:format(e.operator, is_trace and duration(late_by) or count(e.count)))
 end
 
@@ -230,6 +233,10 @@ local function print_steps(answer, is_trace)
    for _, step in ipairs(answer.steps) do
       printing.line(step.step .. " gives " .. rows_of(step))
       for _, line in ipairs(lines_of(step.rows)) do printing.line("   " .. line) end
+   end
+   for _, operator in ipairs(answer.in_time_order or {}) do
+      printing.line(operator .. " holds records until the watermark has passed them, so its rows "
+         .. "may be those of other records")
    end
    for _, e in ipairs(answer.errors) do
       if e.kind == "late" and answer.late_by then
