@@ -492,42 +492,42 @@ static int64_t end_of_windows(const struct window_shape *w, int64_t time_ms)
     return window_time(w, window_last(w, window_scaled(w, time_ms)) + w->size_ms);
 }
 
-/* How far the end of the input may move a watermark: not to windows that only times are in which it
- * does not believe. Results of windows may go into further ones. */
-static int64_t end_of_believed(const struct times *t, uint32_t event)
+/* Follow the largest time that is believed through the operators. Each comes after its inputs.
+ * @return by operator: the largest time that its results have of it. @owns the caller */
+static int64_t *follow_believed(const struct graph *g, int64_t believed_ms)
 {
-    const struct graph *g = t->job->graph;
-    int64_t end_ms = t->marks[event].next.believed.time_ms;
-    if (!watermark_holds_back(&t->marks[event])) {
-        return WATERMARK_END;
-    }
-    if (end_ms == WATERMARK_NONE) {
-        return WATERMARK_NONE;
-    }
-    end_ms++;
-    for (uint32_t i = 0; i < g->stage_count; i++) {
-        const struct graph_stage *s = &g->stages[i];
-        if (graph_stage_has_ends(s) && graph_stage_goes_by(s, event)) {
-            int64_t ms = end_of_windows(&s->window, end_ms - 1);
-            end_ms = ms > end_ms ? ms : end_ms;
+    int64_t *times = memory_zero(g->operator_count + 1, sizeof *times);
+    for (uint32_t id = 1; id <= g->operator_count; id++) {
+        const struct graph_operator *o = &g->operators[id];
+        int64_t ms = believed_ms;
+        for (uint32_t i = 0; i < o->input_count; i++) {
+            ms = times[o->inputs[i]] > ms ? times[o->inputs[i]] : ms;
         }
+        const struct graph_stage *s =
+            o->role == ROLE_STAGE ? &g->stages[graph_stage_of(g, id)] : NULL;
+        times[id] = s != NULL && graph_stage_has_ends(s) ? end_of_windows(&s->window, ms) - 1 : ms;
     }
-    return end_ms;
+    return times;
 }
 
-static void close_to_ends(struct times *t, const struct pool *pool)
+/* The end of the input moves a watermark only to the windows of the times that it believes. */
+static void close_to_ends(struct times *t, const struct pool *pool, uint32_t event)
 {
-    for (uint32_t event = 0; event < t->count; event++) {
-        int64_t most_ms = end_of_believed(t, event);
-        for (uint32_t i = 0; i < t->job->graph->stage_count; i++) {
-            const struct graph_stage *s = &t->job->graph->stages[i];
-            if (!s->is_endless && graph_stage_goes_by(s, event)) {
-                int64_t end_ms = end_of_stage(t, pool, i);
-                watermark_close(&t->marks[event], end_ms < most_ms ? end_ms : most_ms);
-                t->is_uncovered[event] |= end_ms > most_ms && end_ms > t->marks[event].next_ms;
-            }
+    const struct graph *g = t->job->graph;
+    struct watermark *w = &t->marks[event];
+    int64_t believed_ms = w->next.believed.time_ms < 0 ? 0 : w->next.believed.time_ms;
+    OWNED int64_t *times = watermark_holds_back(w) ? follow_believed(g, believed_ms) : NULL;
+    int64_t last_ms = WATERMARK_NONE;
+    for (uint32_t i = 0; i < g->stage_count; i++) {
+        const struct graph_stage *s = &g->stages[i];
+        if (!s->is_endless && graph_stage_goes_by(s, event)) {
+            int64_t end_ms = end_of_stage(t, pool, i);
+            int64_t most_ms = times == NULL ? end_ms : times[s->operator_id] + 1 + s->behind_ms;
+            watermark_close(w, end_ms < most_ms ? end_ms : most_ms);
+            last_ms = end_ms > last_ms ? end_ms : last_ms;
         }
     }
+    t->is_uncovered[event] = last_ms > w->next_ms;
 }
 
 /* Of a stage's event times, the one that is least far has made its records late. */
@@ -574,7 +574,9 @@ static void explain_late(const struct times *t, const struct pool *pool)
 void times_end_stages(struct times *t, const struct pool *pool)
 {
     if (t->closes_all) {
-        close_to_ends(t, pool);
+        for (uint32_t event = 0; event < t->count; event++) {
+            close_to_ends(t, pool, event);
+        }
     } else if (t->exchange == NULL) { /* a cluster has stepped before its stages ran */
         step_to_ends(t, pool);
     }

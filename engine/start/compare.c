@@ -325,9 +325,8 @@ static int find_resets(struct job *job, struct error *e)
         if (c->kind == OVERRIDE_RESET_TIME && job->graph->cluster.count > 0) {
             return error_set(e, MILL_EINVAL,
                              "--reset-time %s: the instances of a cluster have promised each other "
-                             "their watermarks, so none can be taken back. Give event_time() and "
-                             "the operators that go by it new names with named(), and drop the "
-                             "old states with --drop-state",
+                             "their watermarks, so none can be taken back. To start over, give the "
+                             "cluster a new id",
                              c->name);
         }
         rc = c->kind == OVERRIDE_RESET_TIME ? find_reset(job, c, e) : 0;

@@ -1,7 +1,9 @@
 """Watermarks that cannot run away: silence, records that are ahead, and --reset-time."""
 import collections
 import json
+import re
 import time
+import urllib.request
 
 import jobs
 import oracle
@@ -87,6 +89,33 @@ def the_clock_does_not_move_the_watermark_towards_a_far_end(place):
     check_equal(event_time(place)["watermark"], OLD, "the watermark")
 
 
+@test(sample=0)
+def a_stall_loses_nothing_with_correct_for(place):
+    write_job(place, ":key_by(function(e) return e.k end):tumbling('100ms', {correct_for = '50ms'})"
+              ":count():values():to_files('out')", "idle = '50ms'")
+    running = start(place)
+    feed(place, lines([OLD]))
+    wait_for_clock(place, OLD + 600)
+    feed(place, lines([OLD + 1]))
+    running.signal(15).wait().says_not("late")
+    check_equal(oracle.part_rows(place / "out"), [1, 2], "rows")
+
+
+@test(sample=0)
+def the_watermark_steps_to_a_timer_and_no_further(place):
+    write_job(place, """:key_by(function(e) return e.k end):map_with_state(function(_, e, state)
+        if not e then return state.time end
+        state:update(true)
+        state:wake_at(e.t + 100, "near")
+        state:wake_at(e.t + 3600000, "far")
+    end, {order = "time"}):to_files('out')""", "idle = '50ms'")
+    start(place)
+    feed(place, lines([OLD]))
+    wait_for_clock(place, OLD + 600)
+    check_equal(oracle.part_rows(place / "out"), [OLD + 100], "rows")
+    check_equal(event_time(place)["watermark"], OLD + 101, "the watermark")
+
+
 JOIN = """:filter(function(e) return e.k == 'a' end):key_by(function() return 1 end)
    :%s(timed:filter(function(e) return e.k == 'b' end):key_by(function() return 1 end),
       {within = '100ms'})
@@ -169,7 +198,7 @@ def one_fast_device_makes_no_record_late(place, batch):
 @test(sample=0)
 def the_clock_does_not_start_from_a_fast_device(place):
     write_job(place, COUNT % "1h", "idle = '50ms'")
-    running = start(place)
+    running = start(place, "--http", "0")
     first = now_ms()
     feed(place, lines([first + 2 * HOUR]))
     feed(place, lines([first, first + 2 * HOUR + 1]))
@@ -178,6 +207,12 @@ def the_clock_does_not_start_from_a_fast_device(place):
     check(seen["by_clock"] < first + HOUR, "the clock is at {}", seen["by_clock"] - first)
     check_equal((seen["ahead_records"], seen["ahead_time"]), (1, first + 2 * HOUR + 1), "held back")
     check(b"too far ahead to move it: 1" in place.run("stats", "job").out, "stats does not say it")
+    address = re.search(r"http://127.0.0.1:\d+", running.err())[0]
+    with urllib.request.build_opener(urllib.request.ProxyHandler({})) \
+            .open(f"{address}/metrics") as answer:
+        found = re.findall(rb"\ntidemill_(?:ahead_records_total|feed_ahead)\{.*\} (\d+)",
+                           answer.read())
+    check_equal(found, [b"1", b"0"], "the metrics")
     running.signal(15).wait().says_not("late")
 
 
@@ -190,6 +225,17 @@ def a_feed_that_is_ahead_as_a_whole_closes_its_windows(place):
     check_equal(counts(place), {first: 1}, "counts")
     place.write("in/2.json", lines([first]))
     jobs.run_once(place).exits(0).says("1 record was late.* by the record at in/1.json:2 .*max_ahead")
+
+
+@test
+def the_end_of_once_covers_the_punctual_windows_after_an_outer_join(place):
+    first = now_ms() // 1000 * 1000
+    write_job(place, (JOIN % "left_outer_join").split(":map(")[0] + COUNT.replace("e.k", "1") % "1s")
+    place.write("in/1.json", lines([first, first + 2 * HOUR]))
+    jobs.run_once(place).exits(0)
+    place.write("in/2.json", lines([first + 1050]))
+    jobs.run_once(place).exits(0).says("1 record was late")
+    check_equal(counts(place), {first: 1, first + 2 * HOUR: 1}, "counts")
 
 
 # --- max_jump ---
@@ -233,6 +279,16 @@ def the_warning_names_the_record_and_a_start_takes_the_watermark_back_once(place
     place.write("in/5.json", lines([OLD + 3 * 60000]))
     jobs.run_once(place).exits(0).says("by the end of an earlier run with --once; --keep-open")
     jobs.run_once(place, *reset).exits(0).says("is taken back")
+
+
+@test(sample=0)
+def a_reload_does_not_repeat_the_option_of_the_start(place):
+    run_away(place)
+    start(place, "--reset-time", "event_time")
+    feed(place, lines([OLD + 60000]))
+    place.append("job.lua", "-- changed\n")
+    place.run("reload", "job").exits(0)
+    check_equal(event_time(place)["watermark"], OLD + 60000, "the watermark")
 
 
 @test(sample=0)
