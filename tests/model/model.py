@@ -66,9 +66,11 @@ def groups(rows):
 
 class Operator:
     """Its options are fields. It has the watermark of what it reads: `before` is in force during
-    the batch, `after` at its end. Windows close by `closing`: the end of the input closes all."""
+    the batch, `after` at its end. Windows close by `closing`: the end of the input closes all.
+    It is the smallest of its event times, less the longest delay on a way from them: what an operator
+    `waits` delays itself and those after it, what it `holds` only those."""
     before = after = NEVER
-    waits = 0
+    waits = holds = behind = 0
 
     def __init__(self, *inputs, **options):
         self.inputs = inputs
@@ -78,8 +80,9 @@ class Operator:
 
     def run(self, batch):
         if self.inputs:
-            self.before = min(i.before for i in self.inputs) - self.waits
-            self.after = min(i.after for i in self.inputs) - self.waits
+            self.behind = max(i.behind + i.holds for i in self.inputs) + self.waits
+            self.before = min(i.before + i.behind for i in self.inputs) - self.behind
+            self.after = min(i.after + i.behind for i in self.inputs) - self.behind
             self.closing = math.inf if batch.ends_input else self.after
         given = [i.rows for i in self.inputs]
         self.rows = None if None in given else self.step(batch, *given)
@@ -528,11 +531,9 @@ class JoinWithin(TimeJoin):
     """Those that are at most `within` apart, with the later time. In outer joins also the values that
     met none, when none can come any more; so the watermark behind these is lower."""
 
-    def run(self, batch):
-        super().run(batch)
-        if self.how != "inner":
-            self.before -= self.within
-            self.after -= self.within
+    @property
+    def holds(self):
+        return 0 if self.how == "inner" else self.within
 
     def join(self, past, new):
         out = []
