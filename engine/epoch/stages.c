@@ -261,20 +261,29 @@ uint64_t stages_count_held(const struct stages *s)
     return count;
 }
 
-static bool waits_for_end(const struct stages *s, uint32_t stage)
-{
-    const struct stage_ops *ops = stage_ops_of(&s->job->graph->stages[stage]);
-    struct stage_task t = task_of(s, stage, 0);
-    return ops->waits_for_end != NULL && ops->waits_for_end(&t);
-}
-
-/* Windows that correct their results stay in the store when they have closed. */
-static bool has_open_windows(const struct stages *s, uint32_t stage)
+/* Whether an epoch without records has something to do if it ends the input. */
+static bool is_busy_at_end(const struct stages *s, uint32_t stage)
 {
     const struct graph_stage *g = &s->job->graph->stages[stage];
     struct stage_task t = task_of(s, stage, 0);
     t.watermark_ms = t.final_ms = WATERMARK_END;
+    t.is_due = true;
     return !stage_ops_of(g)->is_idle(g, &t);
+}
+
+/* Held records do, and the values of joins that give a row when their time has passed. In the
+ * order of time, timers that an end has left wait for new input. */
+static bool waits_for_end(const struct stages *s, uint32_t stage)
+{
+    const struct graph_stage *g = &s->job->graph->stages[stage];
+    const struct stage_ops *ops = stage_ops_of(g);
+    struct stage_task t = task_of(s, stage, 0);
+    if (ops->waits_for_end != NULL && ops->waits_for_end(&t)) {
+        return true;
+    }
+    bool gives_all =
+        g->ends_with_input && !g->ignores_clock && !settings_flag(&g->settings, "is_by_time");
+    return gives_all && !s->times->closes_all && is_busy_at_end(s, stage);
 }
 
 int stages_have_windows(const struct stages *s, struct error *e)
@@ -283,7 +292,7 @@ int stages_have_windows(const struct stages *s, struct error *e)
     for (uint32_t i = 0; i < s->job->graph->stage_count && rc == 0; i++) {
         const struct graph_stage *g = &s->job->graph->stages[i];
         if (g->correct_ms > 0) {
-            rc = has_open_windows(s, i);
+            rc = is_busy_at_end(s, i); /* its windows stay in the store when they have closed */
         } else {
             rc = graph_stage_has_ends(g) ? has_entries(s, i, e) : waits_for_end(s, i);
         }

@@ -43,7 +43,7 @@ bool stages_rest(struct stages *s, int64_t clock_ms);
 bool stages_have_expired(const struct stages *s, int64_t clock_ms);
 /** How many records wait for a watermark, of all stages. For messages. */
 uint64_t stages_count_held(const struct stages *s);
-/** Whether windows, held records or timers wait in the store for the end of the input.
+/** Whether windows, joins, held records or timers wait in the store for the end of the input.
  *  @return 1, 0, MILL_EIO, MILL_ECORRUPT */
 int stages_have_windows(const struct stages *s, struct error *e);
 /** How many windows of keys are open, of all stages. For messages. */

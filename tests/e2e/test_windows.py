@@ -138,6 +138,18 @@ def the_end_of_the_input_closes_what_an_earlier_run_left_open(place):
     jobs.run_once(place).exits(0).says("nothing new")
 
 
+@test(each=["left_outer_join(none, {within = '1s'})", "join_latest(none)"])
+def the_end_of_the_input_closes_joins_that_an_earlier_run_left_open(place, join):
+    jobs.script(place, PARSE.replace("@DELAY@", "20") + "local none = keyed:filter(function() end)\n"
+                f"keyed:{join}:to_files('out')")
+    make_files(place, seed=1, files=1, lines=30)
+    jobs.run_once(place, "job.lua", "--keep-open").exits(0)
+    check(len(oracle.part_rows(place / "out")) < 30, "no value has waited")
+    jobs.run_once(place).exits(0).says_not("nothing new")
+    check_equal(len(oracle.part_rows(place / "out")), 30, "values without a partner")
+    jobs.run_once(place).exits(0).says("nothing new")
+
+
 @test
 def the_watermark_goes_to_the_end_of_the_last_window_and_not_beyond(place):
     write_job(place, "tumbling('100ms')", "count()", delay=0)
