@@ -45,6 +45,7 @@ M.BY_NAME = {
 
 --- The operator of a node; nil when the node is something else.
 function M.of(node)
+   if node.stage then return nil end -- a join in time has the name of a batch's join
    return M.BY_NAME[node.kind]
 end
 
