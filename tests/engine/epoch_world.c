@@ -1,6 +1,7 @@
 #include "epoch_world.h"
 
 #include <string.h>
+#include <unistd.h>
 
 #include "start/start.h"
 
@@ -151,7 +152,12 @@ static void wait_for_more(struct epochs *x)
         driver_on(&x->driver);
         return;
     }
-    assert_true(x->wake_us > x->elapsed_us); /* or it would wait for ever */
+    if (x->wake_us <= x->elapsed_us) { /* only the answer of a broker can bring it on */
+        assert_true(x->driver.epoch.stage == 0 && ++x->broker_waits < 100000);
+        usleep(200);
+        driver_on(&x->driver);
+        return;
+    }
     x->elapsed_us = x->wake_us;
     driver_wake(&x->driver);
 }

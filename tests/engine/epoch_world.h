@@ -24,6 +24,7 @@ struct epochs {
     int64_t now_ms;     /* the machine's clock; set before epochs_open, then it goes on by itself */
     int64_t elapsed_us; /* since epochs_open */
     int64_t wake_us;
+    uint32_t broker_waits;
     enum epochs_state state; /* what the last step has come to */
     struct epoch_report report;
     uint32_t count;           /* of committed epochs */

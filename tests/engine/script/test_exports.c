@@ -87,10 +87,11 @@ static void a_group_follows_the_last_that_changed_the_state(void **state)
     mill_state_follow(g, 1);
     assert_true(g[1].state.num == 1);
     mill_state_number(&g[0], 2);
-    mill_state_follow(g, 2); /* the one between failed */
+    g[1].changed = 0;
+    mill_state_follow(g, 2); /* the one between failed before it had a state */
     assert_true(g[2].state.kind == MILL_NUMBER && g[2].state.num == 2);
     mill_state_remove(&g[2]);
-    assert_int_equal(g[2].changed, 1);
+    assert_int_equal(g[2].changed, GROUP_CHANGED | GROUP_FOLLOWS);
 }
 
 static void a_value_that_did_not_fit_is_refused(void **state)

@@ -126,10 +126,10 @@ static void a_newer_format_is_refused(void **state)
 {
     struct fixture *x = *state;
     assert_int_equal(open_again(x), 0);
-    put(x, "version", "\0\0\0\6\0\0\0\0\0\0\0\1", 12);
+    put(x, "version", "\0\0\0\7\0\0\0\0\0\0\0\1", 12);
     assert_int_equal(open_again(x), MILL_EREFUSED);
     assert_non_null(
-        strstr(x->e.message, "written by a newer tidemill (format 6, this one reads 5)"));
+        strstr(x->e.message, "written by a newer tidemill (format 7, this one reads 6)"));
 }
 
 static void formats_that_were_never_released_are_refused(void **state)
@@ -156,7 +156,7 @@ static void an_older_format_becomes_this_one(void **state)
     buffer_init(&version, 64);
     assert_int_equal(
         store_get(x->d.store, STORE_META, (struct slice){"version", 7}, &version, &x->e), 0);
-    assert_memory_equal(version.data, "\0\0\0\5\0\0\0\0\0\0\0\7", 12);
+    assert_memory_equal(version.data, "\0\0\0\6\0\0\0\0\0\0\0\7", 12);
     buffer_deinit(&version);
 }
 
