@@ -53,12 +53,16 @@ def to_kafka_partitions_many_keys_like_librdkafka(place, partitioner):
         f'format = "text", key = function(line) return line end, options = {{ {options} }}')
     job.once().exits(0)
     other = job.kafka.topic(5)
-    job.kafka.send(other, [{"key": line} for line in job.lines], {"partitioner": partitioner})
+    job.kafka.send(other, [{"key": line} for line in job.lines],
+                   {"partitioner": partitioner, "enable.idempotence": True})
 
     def places(topic):
         by_partition = sorted(job.messages(topic), key=lambda one: one.partition())
         return [(one.partition(), one.key()) for one in by_partition]
-    check_equal(places(job.topic), places(other), "partitions and order")
+    partition_of = {key: partition for partition, key in places(other)}
+    wanted = sorted(((partition_of[key], key) for key in job.lines),
+                    key=lambda place: place[0])
+    check_equal(places(job.topic), wanted, "partitions and order")
 
 
 @test
