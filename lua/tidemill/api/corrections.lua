@@ -65,6 +65,23 @@ function M.inherit(node, operator)
    end
 end
 
+--- See to it that late records reach a window with correct_for. drop_duplicates in the order of
+--- arrival can wait as long as the window; other operators before it get a warning.
+function M.open_way(window, node, seen)
+   if seen[node] or not node.event then return end
+   seen[node] = true
+   if node.only_frees and not node.is_by_time then
+      node.waits_for_corrections =
+         math.max(node.waits_for_corrections or 0, window.window.correct_for)
+   elseif node.refuses_late or node.window then
+      table.insert(node.job.notes, ("%s has correct_for, but records behind the watermark are late "
+         .. "for %s before it, so they correct nothing; raise max_delay to wait for them")
+         :format(place(window), place(node)))
+      return
+   end
+   for _, input in ipairs(node.inputs or { node.input }) do M.open_way(window, input, seen) end
+end
+
 --- Check the key of a table that gets the records of a node.
 ---@param names table? its columns; nil: rows are appended
 function M.check_table(what, input, names)

@@ -160,6 +160,7 @@ local function aggregate(self, name, node)
    if not self.window.is_endless then stream.node.event, stream.node.windowed = event, true end
    if self.window.correct_for then
       node.corrected_by, node.nulls_from = node, self.window.kind == "session" and node or nil
+      corrections.open_way(node, self.stream.node, {})
    end
    return stream
 end
