@@ -77,7 +77,7 @@ int times_open(struct times *t, const struct job *job, struct error *e)
     for (uint32_t i = 0; i < g->event_count && rc == 0; i++) {
         const struct graph_event *event = &g->events[i];
         struct watermark_options options = {event->max_delay_ms, event->idle_ms, job->options.once,
-                                            event->max_jump_ms};
+                                            event->max_jump_ms, job->options.keep_open};
         watermark_init(&t->marks[i], &options);
         t->numbers[i] = identity_find(&job->identities, IDENTITY_EVENT, i)->number;
         t->count++;
@@ -306,7 +306,8 @@ static void find_partitions(struct times *t, uint32_t event, const struct range_
         }
         s->ops->each_partition(s, on_partition, &f);
         if (source_has_lines(s)) {
-            watermark_found_files(f.mark, s->store_id);
+            const struct settings *given = &t->job->graph->sources[g->sources[i]].settings;
+            watermark_found_files(f.mark, s->store_id, settings_flag(given, "by_name"));
         }
     }
     if (t->exchange != NULL) {
@@ -542,10 +543,17 @@ static struct watermark_cause cause_of_late(const struct times *t, uint32_t stag
         if (i > 0 && ms >= cause.watermark_ms) {
             continue;
         }
-        cause = (struct watermark_cause){s->events[i], ms, w->basis.mover, w->basis.earned_by,
-                                         w->basis.feed == FEED_AHEAD};
+        cause = (struct watermark_cause){s->events[i],
+                                         ms,
+                                         w->basis.mover,
+                                         w->basis.earned_by,
+                                         w->basis.feed == FEED_AHEAD,
+                                         watermark_small_lead(w, w->basis.earned_by.time_ms)};
         if (s->ignores_clock && t->exchange == NULL) {
             cause.mover = ms > w->earned_ms ? MOVED_BY_END : MOVED_BY_RECORD;
+        }
+        if (cause.mover == MOVED_BY_CLOCK && cause.is_ahead) { /* it only went on from there */
+            cause.mover = MOVED_BY_RECORD;
         }
         if (s->correct_ms > 0) {
             cause.mover = MOVED_BY_RECORD;

@@ -8,6 +8,7 @@
 #include "source/source_report.h"
 
 #define TEXT_BYTES_MAX ((size_t)16 * KIB)
+#define SMALL_LEAD_MS  2000 /* less may be the time of the batch itself */
 
 static struct source *source_numbered(const struct job *job, uint16_t number)
 {
@@ -76,6 +77,14 @@ static void add_record(const struct job *job, const struct watermark_record *r, 
 static void add_ways_from_record(const struct job *job, const struct watermark_cause *cause,
                                  struct buffer *b)
 {
+    if (cause->ahead_ms >= SMALL_LEAD_MS) {
+        (void)!buffer_printf(b,
+                             "; that is %" PRId64 " s ahead of the machine's clock. A max_delay "
+                             "above such a lead covers it, and a max_ahead below it refuses such "
+                             "records",
+                             cause->ahead_ms / 1000);
+        return;
+    }
     (void)!buffer_append_text(b, "; a larger max_delay waits longer. If that time is wrong, ");
     if (cause->is_ahead) {
         (void)!buffer_append_text(b, "max_ahead = \"10m\" refuses such records");
@@ -156,7 +165,7 @@ void times_add_reset(const struct job *job, uint32_t event, int64_t watermark_ms
     (void)!buffer_append_text(b, "the watermark is taken back, and the next records set it. "
                                  "Windows and joins that end up to ");
     add_time(b, watermark_ms);
-    (void)!buffer_append_text(b, " may come again if they get new records");
+    (void)!buffer_append_text(b, " may come again, with only the records that come from now on");
     const char *separator = ": ";
     for (uint32_t i = 0; i < g->stage_count; i++) {
         if (graph_stage_goes_by(&g->stages[i], event) && !g->stages[i].is_endless) {

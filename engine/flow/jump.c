@@ -29,6 +29,11 @@ static bool vote(struct jump *j, int64_t time_ms)
     return has_group && j->lead >= LEAD_MIN && j->lead >= j->believed / 2;
 }
 
+void jump_confirm(struct jump *j)
+{
+    j->believed = j->believed < 2 * LEAD_MIN ? j->believed : 2 * LEAD_MIN;
+}
+
 enum jump_verdict jump_judge(struct jump *j, int64_t max_jump_ms, int64_t time_ms)
 {
     bool is_among_first = j->own < JUMP_FIRST;

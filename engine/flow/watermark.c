@@ -1,5 +1,6 @@
 #include "flow/watermark.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/check.h"
@@ -15,6 +16,7 @@
 #define ALONE_MS     30000 /* stands for idle = "never" */
 #define WAIT_IDLES   20
 #define WAIT_MS_MAX  600000
+#define STALE_MS     86400000
 
 #define NO_RECORD ((struct watermark_record){.time_ms = WATERMARK_NONE})
 
@@ -195,7 +197,12 @@ static bool is_far(struct watermark *w, struct watermark_partition *p, int64_t t
     if (w->basis.clock_ms != WATERMARK_NONE) { /* a pause that the clock has seen is no jump */
         j->reached_ms = larger(j->reached_ms, w->basis.clock_ms + w->options.max_delay_ms);
     }
-    enum jump_verdict verdict = jump_judge(j, w->options.max_jump_ms, time_ms);
+    int64_t jump_ms = w->options.max_jump_ms;
+    if (j->reached_ms != WATERMARK_NONE && w->next.jump.reached_ms != WATERMARK_NONE &&
+        time_ms > j->reached_ms + jump_ms && llabs(time_ms - w->next.jump.reached_ms) <= jump_ms) {
+        jump_confirm(j); /* it has paused while others went on */
+    }
+    enum jump_verdict verdict = jump_judge(j, jump_ms, time_ms);
     if (verdict == JUMP_ANEW) {
         begin_anew(w, p);
     }
@@ -247,20 +254,22 @@ void watermark_found(struct watermark *w, uint16_t source, uint64_t partition,
     p->was_found = true;
 }
 
-void watermark_found_files(struct watermark *w, uint16_t source)
+void watermark_found_files(struct watermark *w, uint16_t source, bool is_sorted)
 {
     bool has_new = false;
-    for (uint32_t i = 0; i < w->count && w->options.idle_ms == WATERMARK_NEVER; i++) {
+    int64_t furthest_ms = WATERMARK_NONE;
+    uint32_t first = place_of(w, source, 0);
+    uint32_t end = w->options.idle_ms == WATERMARK_NEVER ? place_of(w, source, UINT64_MAX) : first;
+    for (uint32_t i = first; i < end; i++) {
         struct watermark_partition *p = &w->partitions[i];
-        if (p->source == source && p->is_new) {
+        furthest_ms = larger(furthest_ms, p->next.seen_ms);
+        if (p->is_new) {
             has_new = p->is_dirty = true; /* so that it is not new again after a restart */
         }
     }
-    for (uint32_t i = 0; i < w->count && has_new; i++) {
+    for (uint32_t i = first; i < end; i++) {
         struct watermark_partition *p = &w->partitions[i];
-        if (p->source == source && !p->is_new) {
-            p->next.idle_ms = WATERMARK_NEVER; /* note_idle undoes it if the file is not quiet */
-        }
+        p->is_succeeded = (has_new && !p->is_new) || (is_sorted && p->next.seen_ms < furthest_ms);
     }
 }
 
@@ -313,6 +322,11 @@ static bool has_time(const struct watermark *w, const struct watermark_times *t)
            (t->ahead_ms != WATERMARK_NONE && w->next.feed != FEED_PUNCTUAL);
 }
 
+static bool waits_for_ended(const struct watermark_options *o)
+{
+    return !o->once || (o->keep_open && o->idle_ms == WATERMARK_NEVER);
+}
+
 static bool counts(const struct watermark *w, const struct watermark_partition *p)
 {
     bool is_never = w->options.idle_ms == WATERMARK_NEVER;
@@ -323,13 +337,17 @@ static bool counts(const struct watermark *w, const struct watermark_partition *
     if (p->progress != PARTITION_ENDED) {
         return true;
     }
-    return !w->options.once && has_time(w, &p->next) && p->next.idle_ms < w->options.idle_ms;
+    return waits_for_ended(&w->options) && has_time(w, &p->next) &&
+           p->next.idle_ms < w->options.idle_ms;
 }
 
 static void note_idle(struct watermark *w, struct watermark_partition *p, int64_t elapsed_ms)
 {
     bool is_quiet = p->was_found && p->progress == PARTITION_ENDED && !p->was_read;
     p->next.idle_ms = is_quiet || is_only_ahead(w, p) ? p->next.idle_ms + elapsed_ms : 0;
+    if (p->is_succeeded && p->progress == PARTITION_ENDED) {
+        p->next.idle_ms = WATERMARK_NEVER;
+    }
     bool was_idle = p->now.idle_ms >= w->options.idle_ms;
     bool is_idle = p->next.idle_ms >= w->options.idle_ms;
     p->is_dirty = p->is_dirty || was_idle != is_idle || p->next.seen_ms != p->now.seen_ms ||
@@ -345,7 +363,19 @@ static struct watermark_record time_of(const struct watermark *w,
         return NO_RECORD;
     }
     bool takes_ahead = w->next.feed != FEED_PUNCTUAL && p->next.ahead_ms > p->next.seen_ms;
-    return takes_ahead ? ahead_of(p) : seen_of(p);
+    struct watermark_record r = takes_ahead ? ahead_of(p) : seen_of(p);
+    /* The backlog of a fast device also has times that are only a little ahead. */
+    if (w->next.feed == FEED_PUNCTUAL && w->next_largest_ms > w->punctual_ms) {
+        r.time_ms = smaller(r.time_ms, w->punctual_ms - AHEAD_MS);
+    }
+    return r;
+}
+
+int64_t watermark_small_lead(const struct watermark *w, int64_t time_ms)
+{
+    bool is_small =
+        w->machine_ms != WATERMARK_END && time_ms > w->machine_ms && time_ms <= w->punctual_ms;
+    return is_small ? time_ms - w->machine_ms : 0;
 }
 
 /* The least of those that count; NO_RECORD when one of them holds. @return false: none counts */
@@ -391,6 +421,18 @@ static bool turns_ahead(const struct watermark *w)
     return turns;
 }
 
+/* Times that are days old beside times that are ahead come from a clock that was reset, unless a
+ * backlog is being read. */
+static bool has_only_stale_times(const struct watermark *w)
+{
+    bool is_stale = w->newest_punctual_ms < w->machine_ms - STALE_MS &&
+                    (w->newest_ahead_ms != WATERMARK_NONE || w->next.alone_epochs > 0);
+    for (uint32_t i = 0; i < w->count && is_stale; i++) {
+        is_stale = !w->partitions[i].was_punctual || w->partitions[i].progress == PARTITION_ENDED;
+    }
+    return is_stale;
+}
+
 static void judge_feed(struct watermark *w)
 {
     struct watermark_basis *b = &w->next;
@@ -402,8 +444,13 @@ static void judge_feed(struct watermark *w)
         b->feed = b->believed.time_ms > w->punctual_ms ? FEED_AHEAD : FEED_PUNCTUAL;
     }
     if (w->newest_punctual_ms != WATERMARK_NONE && w->newest_punctual_ms >= w->earned_ms) {
-        wait_for_punctual(w, w->newest_punctual_ms);
-        return;
+        bool is_stale = has_only_stale_times(w);
+        if (!is_stale || b->feed == FEED_UNKNOWN) {
+            wait_for_punctual(w, w->newest_punctual_ms);
+        }
+        if (!is_stale) {
+            return;
+        }
     }
     if (b->feed == FEED_PUNCTUAL && b->punctual_until_ms == WATERMARK_NONE) {
         wait_for_punctual(w, w->machine_ms);
@@ -584,7 +631,7 @@ void watermark_abandon(struct watermark *w)
     for (uint32_t i = 0; i < w->count; i++) {
         struct watermark_partition *p = &w->partitions[i];
         p->next = p->now;
-        p->was_read = p->was_found = p->was_punctual = p->was_ahead = false;
+        p->was_read = p->was_found = p->was_punctual = p->was_ahead = p->is_succeeded = false;
     }
     w->next_ms = w->now_ms;
     w->next_earned_ms = w->earned_ms;
@@ -621,7 +668,7 @@ void watermark_committed(struct watermark *w, bool is_stored)
 static bool has_counted(const struct watermark *w, const struct watermark_partition *p)
 {
     return p->progress != PARTITION_ENDED ||
-           (!w->options.once && p->now.idle_ms < w->options.idle_ms &&
+           (waits_for_ended(&w->options) && p->now.idle_ms < w->options.idle_ms &&
             p->now.seen_ms != WATERMARK_NONE);
 }
 

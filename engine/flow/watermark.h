@@ -42,6 +42,7 @@ struct watermark_options {
     int64_t idle_ms;
     bool once;
     int64_t max_jump_ms; /**< 0: none */
+    bool keep_open;      /**< with once: the next run goes on with the same input */
 };
 
 enum watermark_progress { PARTITION_WAITS, PARTITION_IS_OPEN, PARTITION_ENDED };
@@ -80,6 +81,7 @@ struct watermark_partition {
     enum watermark_progress progress;
     bool was_found; /**< its source knows it */
     bool was_read;
+    bool is_succeeded; /**< by another file: watermark_found_files */
     bool was_punctual; /**< it brought a time that is believed and not well ahead of the clock */
     bool was_ahead;    /**< it brought one that is */
     uint32_t shards;   /**< in a cluster: a bit for each shard that reports it */
@@ -147,6 +149,7 @@ struct watermark_cause {
     enum watermark_mover mover;
     struct watermark_record record; /**< of MOVED_BY_RECORD */
     bool is_ahead;                  /**< of the clock, with its whole feed */
+    int64_t ahead_ms;               /**< of the record's time, if it is not well ahead; or 0 */
 };
 
 void watermark_init(struct watermark *w, const struct watermark_options *options);
@@ -172,8 +175,9 @@ void watermark_read(struct watermark *w, uint16_t source, uint64_t partition);
 void watermark_found(struct watermark *w, uint16_t source, uint64_t partition,
                      enum watermark_progress progress);
 /** The partitions of a source were found, and are files. With idle = "never", a new one succeeds
- *  those that are at their end: else each would hold the watermark for ever. */
-void watermark_found_files(struct watermark *w, uint16_t source);
+ *  those that are at their end: else each would hold the watermark for ever.
+ *  @param is_sorted  they follow each other in time, so the furthest succeeds all others */
+void watermark_found_files(struct watermark *w, uint16_t source, bool is_sorted);
 /** Instead of these: what a shard of another instance reports.
  *  @param seen_ms  its watermark_of_shard. @param believed_ms  its basis.believed */
 void watermark_hear(struct watermark *w, uint32_t shard, int64_t seen_ms, int64_t believed_ms);
@@ -191,6 +195,8 @@ int64_t watermark_of_shard(const struct watermark *w, uint32_t shard);
 int64_t watermark_reach(const struct watermark *w);
 /** A stage has closed something that needs this watermark. */
 void watermark_step(struct watermark *w, int64_t end_ms);
+/** How far a time is ahead of the machine's clock, if it counts as punctual even so; else 0. */
+int64_t watermark_small_lead(const struct watermark *w, int64_t time_ms);
 /** Whether some record of this or an earlier epoch has a time beyond all that are believed. */
 bool watermark_holds_back(const struct watermark *w);
 /** The end of the input: closed up to the end of the last window. */

@@ -11,6 +11,7 @@
 
 #define LOOSE_MAX     1024 /* bytes of records in a header, which is written with each change */
 #define PART_MAX      (4 * MIB) /* a larger part stays as it is */
+#define AGAIN_MS      60000     /* at least, until a key that only the clock has passed comes up */
 #define CHECKED_EVERY MIB       /* bytes of changes */
 
 void join_keep_init(struct join_keep *k, struct stage_chunk *c, int64_t due_ms)
@@ -21,9 +22,13 @@ void join_keep_init(struct join_keep *k, struct stage_chunk *c, int64_t due_ms)
         .gives_lonely = {settings_flag(s, "keeps_left"), settings_flag(s, "keeps_right")},
         .within_ms = settings_flag(s, "is_by_time") ? -1 : (double)settings_count(s, "within_ms"),
         .before_ms = (double)c->task->before_ms,
-        .due_ms = (double)due_ms,
+        .sure_ms = (double)due_ms,
+        .reach_ms = (double)due_ms,
         .is_end = c->task->watermark_ms == WATERMARK_END,
     };
+    if (!k->is_end && c->task->watermark_ms > c->task->earned_ms) {
+        k->sure_ms = fmin(fmax(-1, fmax(k->before_ms, (double)c->task->earned_ms)), k->reach_ms);
+    }
     k->parts = store_batch_create();
     k->checked = store_batch_bytes(shard_changes(c->task));
     join_times_init(&k->times, c->task, c->h->epoch.number, due_ms);
@@ -68,6 +73,7 @@ static void adopt_within(struct join_keep *k)
 int join_keep_begin(struct join_keep *k, struct slice key, struct slice stored, struct error *e)
 {
     k->key = key;
+    k->due_ms = k->sure_ms;
     k->exists = stored.data != NULL;
     k->sides[0].count = k->sides[1].count = 0;
     k->is_changed = false;
@@ -86,7 +92,7 @@ int join_keep_begin(struct join_keep *k, struct slice key, struct slice stored, 
 
 bool join_keep_is_due(const struct join_keep *k)
 {
-    return k->exists && (double)k->header.indexed_ms <= k->due_ms;
+    return k->exists && (double)k->header.indexed_ms <= k->reach_ms;
 }
 
 /* Whether a record was there at the end of the epoch before. Inner joins do not look at a key each
@@ -195,7 +201,7 @@ int join_keep_load(struct join_keep *k, const struct join_coming *coming, struct
     for (uint32_t i = 0; i < k->header.part_count && rc == 0; i++) {
         const struct join_part *p = &k->header.parts[i];
         bool counts_expired = is_tight || (k->is_end && is_later(k, p->last_ms));
-        bool is_needed = coming->any[1 - p->side] || p->lonely_ms <= k->due_ms ||
+        bool is_needed = coming->any[1 - p->side] || p->lonely_ms <= k->reach_ms ||
                          (counts_expired && !is_open(k, p->least_ms)) ||
                          ((absorbed | k->is_stale) >> i & 1) != 0;
         if (!is_open(k, p->last_ms)) {
@@ -354,9 +360,11 @@ static void set_time(struct join_keep *k, const struct join_part loose[2])
         lonely_ms = fmin(lonely_ms, k->header.parts[i].lonely_ms);
         last_ms = fmax(last_ms, k->header.parts[i].last_ms);
     }
-    bool is_listed = k->exists && (double)k->header.indexed_ms > k->due_ms;
+    bool is_listed = k->exists && (double)k->header.indexed_ms > k->reach_ms;
     if (!is_listed || lonely_ms < (double)k->header.indexed_ms) {
         bool is_exact = lonely_ms <= last_ms;
+        /* What the clock has passed stays, and must not come up again in each epoch. */
+        last_ms = last_ms <= k->reach_ms ? k->reach_ms + fmax(k->within_ms, AGAIN_MS) : last_ms;
         k->header.indexed_ms =
             join_times_add(&k->times, k->key, is_exact ? lonely_ms : last_ms, is_exact);
         k->is_changed = true;
@@ -398,26 +406,18 @@ static void note_end(const struct join_keep *k)
     }
 }
 
-/* The watermark follows the clock only to the last record that goes, so the key is closed no
- * further. @return that time */
-static double note_expired(const struct join_keep *k)
+void join_keep_step(struct join_keep *k)
 {
-    double last_ms = fmax(k->header.closed_ms, k->before_ms);
-    for (uint32_t i = 0; i < k->header.part_count; i++) {
-        double part_ms = k->header.parts[i].last_ms;
-        last_ms = part_ms <= k->due_ms ? fmax(last_ms, part_ms) : last_ms;
-    }
-    for (uint32_t side = 0; side < 2; side++) {
-        for (uint32_t i = 0; i < k->sides[side].count; i++) {
-            double until_ms = k->sides[side].records[i].until_ms;
-            last_ms = until_ms <= k->due_ms ? fmax(last_ms, until_ms) : last_ms;
+    for (uint32_t side = 0; side < 2 && k->sure_ms < k->reach_ms; side++) {
+        for (uint32_t i = 0; k->gives_lonely[side] && i < k->sides[side].count; i++) {
+            const struct join_record *r = &k->sides[side].records[i];
+            bool is_given = !r->is_matched && r->until_ms <= k->reach_ms;
+            k->due_ms = is_given ? fmax(k->due_ms, r->until_ms) : k->due_ms;
         }
     }
-    last_ms = fmin(ceil(last_ms), k->due_ms);
-    if (is_later(k, last_ms)) {
-        k->c->h->stages[k->c->task->stage].window_end = (int64_t)last_ms;
+    if (k->due_ms > k->sure_ms && is_later(k, k->due_ms)) {
+        k->c->h->stages[k->c->task->stage].window_end = (int64_t)k->due_ms;
     }
-    return last_ms;
 }
 
 static int check_changes(struct join_keep *k, struct error *e)
@@ -442,8 +442,8 @@ int join_keep_end(struct join_keep *k, struct error *e)
     if (k->is_end) {
         note_end(k);
     }
-    bool is_by_clock = !k->is_end && k->c->task->watermark_ms > k->c->task->earned_ms;
-    double closed_ms = is_by_clock ? note_expired(k) : k->due_ms;
+    bool is_by_clock = k->sure_ms < k->reach_ms;
+    double closed_ms = is_by_clock ? fmax(k->header.closed_ms, k->due_ms) : k->due_ms;
     renew_parts(k);
     struct join_part loose[] = {no_part(0), no_part(1)};
     size_t size[2];

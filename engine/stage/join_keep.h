@@ -40,8 +40,9 @@ struct join_keep {
     struct stage_chunk *c;
     bool gives_lonely[2]; /**< by side: a record that meets none is given */
     double within_ms;     /**< below 0: until a time of the left record's own */
-    double before_ms;     /**< the watermark before the epoch, and... */
-    double due_ms;        /**< ...after it: records up to here expire */
+    double before_ms;     /**< the watermark before the epoch */
+    double sure_ms;       /**< the least that it is after the epoch */
+    double reach_ms;      /**< the most: the clock moves it only to records that are given alone */
     bool is_end;          /**< all do: the input has ended */
     struct join_times times;
     struct arena arena;        /**< parts that were read */
@@ -50,7 +51,8 @@ struct join_keep {
 
     /* Of the key in hand. */
     struct slice key;
-    bool exists; /**< the store has it */
+    double due_ms; /**< its records up to here expire */
+    bool exists;   /**< the store has it */
     struct join_header header;
     struct join_list_of_side sides[2];
     double longer_ms;  /**< by which `within` has grown since its records were written */
@@ -77,6 +79,8 @@ bool join_keep_has_room(const struct join_keep *k, const struct join_record *r);
 void join_keep_add(struct join_keep *k, const struct join_record *r);
 /** A record of the key has met one. */
 void join_keep_match(struct join_keep *k, struct join_record *r);
+/** After its new records: let due_ms follow the clock to the last record that is given alone. */
+void join_keep_step(struct join_keep *k);
 /** Write what has changed, without what has expired. @return 0, or what the store or delta_check
  *  returned */
 int join_keep_end(struct join_keep *k, struct error *e);

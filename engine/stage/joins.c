@@ -122,6 +122,7 @@ static int match(struct joins *w, struct slice key, struct join_record *r, struc
 static int give_lonely(struct joins *w, struct slice key, struct error *e)
 {
     int rc = 0;
+    join_keep_step(&w->keep);
     for (uint32_t side = 0; side < 2; side++) {
         const struct join_list_of_side *all = &w->keep.sides[side];
         for (uint32_t i = 0; w->keep.gives_lonely[side] && i < all->count && rc == 0; i++) {
@@ -164,7 +165,7 @@ static int run_key(struct joins *w, const struct join_key *k, struct slice store
     for (uint32_t i = 0; i < k->count; i++) {
         const struct join_record *r = &w->records[k->first + i];
         coming.any[r->side] = true;
-        coming.kept[r->side] += r->until_ms > w->keep.due_ms ? join_record_size(r) : 0;
+        coming.kept[r->side] += r->until_ms > w->keep.sure_ms ? join_record_size(r) : 0;
     }
     int rc = join_keep_begin(&w->keep, k->key, stored, e);
     if (rc != 0 || (k->count == 0 && !join_keep_is_due(&w->keep))) {

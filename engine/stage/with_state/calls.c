@@ -4,10 +4,12 @@
 
 #include "base/check.h"
 #include "base/limits.h"
+#include "base/log.h"
 #include "base/memory.h"
 #include "data/time/timestamp.h"
 
 #define TIMER_MS_MAX 0x1p52 /* exact as a double; the year 144000 */
+#define YEAR_MS      31536e6
 
 void calls_init(struct calls *c, struct stage_chunk *chunk, const struct call_rules *rules)
 {
@@ -296,7 +298,9 @@ static void end_call(struct calls *c)
         c->is_named = c->is_named || c->timers.count > 0;
         timers_cancel_all(&c->timers);
     }
-    if (c->rules.is_by_time ? call->kind != MILL_CALL_MIGRATION : call->kind == MILL_CALL_TIMER) {
+    bool is_timed =
+        c->rules.is_by_time ? call->kind != MILL_CALL_MIGRATION : call->kind == MILL_CALL_TIMER;
+    if (is_timed && !(c->rules.only_frees && call->kind == MILL_CALL_TIMER)) {
         uint64_t time_ms = (uint64_t)((int64_t)call->time_ms - c->rules.offset_ms);
         c->reached_ms = larger(c->reached_ms, time_ms + c->rules.is_by_time);
     }
@@ -375,6 +379,19 @@ static enum mill_wake judge_repeat(struct calls *c, struct timer_setting *settin
     return setting->stalls < LIMIT_TIMER_STALLS ? MILL_WAKE_TOO_OFTEN : MILL_WAKE_STALLS;
 }
 
+/* A duration, or a time in seconds. A number below 1000 may mean "at once". */
+static void warn_of_1970(struct calls *c, double time_ms)
+{
+    if (time_ms >= 1000 && time_ms < YEAR_MS && c->shared->time_ms > 10 * YEAR_MS &&
+        !c->has_warned) {
+        c->has_warned = true;
+        log_warn_once("wake_at",
+                      "wake_at(%.0f) is a time in 1970, so the timer fires at once. It takes "
+                      "milliseconds since 1970: in five minutes is state.time + 300000",
+                      time_ms);
+    }
+}
+
 uint32_t mill_call_wake(struct mill_call *shared, double time_ms, const struct buffer *name)
 {
     struct calls *c = shared->calls;
@@ -384,6 +401,7 @@ uint32_t mill_call_wake(struct mill_call *shared, double time_ms, const struct b
     if (name != NULL && name->size > LIMIT_TIMER_NAME_BYTES) {
         return MILL_WAKE_LONG_NAME;
     }
+    warn_of_1970(c, time_ms);
     double kept_ms = time_ms > 0 ? fmax(1, time_ms - (double)c->rules.offset_ms) : 0;
     struct timer_setting setting = {.time_ms = (uint64_t)fmin(kept_ms, TIMER_MS_MAX)};
     uint32_t number = name == NULL ? TIMER_UNNAMED : timers_number(&c->timers, buffer_slice(name));

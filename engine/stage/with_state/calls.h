@@ -26,6 +26,7 @@ struct call_rules {
     bool is_by_time;      /**< else in the order of arrival */
     bool has_timers;      /**< the function may call wake_at */
     bool checks_order;    /**< count the records that come after a later one of their key */
+    bool only_frees;      /**< its timers give no row, so they do not move the watermark */
     bool has_event_time;  /**< records have one */
     uint64_t timeout_ms;  /**< 0: keys do not time out */
     uint64_t now_ms;      /**< from which a timeout runs, unless from its record's time */
@@ -91,6 +92,7 @@ struct calls {
 
     /* The newest call. */
     bool is_running; /**< its outcome was not taken over yet */
+    bool has_warned;
     bool is_stopped; /**< it has met a limit of timers in a row */
     uint32_t mark;
     uint32_t timer; /**< number of its timer */

@@ -102,6 +102,15 @@ static uint64_t due_of(const struct graph_stage *stage, const struct stage_task 
     return now_ms < 0 ? 0 : (uint64_t)now_ms + 1;
 }
 
+/* Timers that only free a state wait for records to move the watermark, not for the clock. */
+static uint64_t timers_due_of(const struct graph_stage *stage, const struct stage_task *t)
+{
+    uint64_t due_ms = due_of(stage, t);
+    uint64_t earned_ms = not_negative(t->earned_ms);
+    bool waits = is_by_time(stage) && settings_flag(&stage->settings, "only_frees");
+    return waits && earned_ms < due_ms ? earned_ms : due_ms;
+}
+
 static struct call_rules rules_of(const struct stage_chunk *c)
 {
     const struct stage_task *t = c->task;
@@ -111,7 +120,8 @@ static struct call_rules rules_of(const struct stage_chunk *c)
         .checks_order = settings_flag(&c->stage->settings, "checks_order"),
         .has_event_time = c->stage->event_count > 0,
         .timeout_ms = settings_count_or_zero(&c->stage->settings, "timeout_ms"),
-        .due_ms = due_of(c->stage, t),
+        .only_frees = settings_flag(&c->stage->settings, "only_frees"),
+        .due_ms = timers_due_of(c->stage, t),
         .earliest_ms = not_negative(t->before_ms),
         .offset_ms = c->stage->event_count > 0 ? 0 : t->clock_offset_ms,
     };
@@ -452,7 +462,7 @@ static int release(struct with_state *w, struct error *e)
     const struct call_rules *rules = &w->calls.rules;
     bool is_last = !rules->is_by_time || w->c->task->watermark_ms == WATERMARK_END;
     struct held_release r = {
-        .until_ms = is_last ? UINT64_MAX : rules->due_ms,
+        .until_ms = is_last ? UINT64_MAX : due_of(w->c->stage, w->c->task),
         .untimed_ms = rules->has_event_time ? rules->earliest_ms : rules->now_ms,
         .has_times = rules->has_event_time,
         .is_last = is_last,
@@ -552,7 +562,7 @@ static bool is_idle(const struct graph_stage *stage, const struct stage_task *t)
     uint64_t due_ms = due_of(stage, t);
     bool has_held =
         is_by_time(stage) ? held_has_due(t, due_ms) : held_has_note(t, ~t->ignored_shards);
-    return !has_held && !(uses_time(stage) && shard_has_due(t, due_ms));
+    return !has_held && !(uses_time(stage) && shard_has_due(t, timers_due_of(stage, t)));
 }
 
 static bool waits_for_end(const struct stage_task *t)

@@ -71,7 +71,8 @@ end
 local function only_frees(node)
    local is_inner_join = node.stage == "joins" and not node.keeps_left and not node.keeps_right
    local updates = node.window and node.window.emit == "update"
-   return (node.only_frees or node.ages_by or is_inner_join or updates) and true or false
+   local is_immediate = node.only_frees and not node.is_by_time
+   return (is_immediate or node.ages_by or is_inner_join or updates) and true or false
 end
 
 --- From one result of a node to the next, if windows over batches come before it.
@@ -97,6 +98,7 @@ local function describe_stages(plan)
       describe_values(described, node)
       described.spread = described.spread or "keys"
       described.events, described.behind = events_of(plan, node), behind_of(node)
+      described.behind = described.behind + (node.waits_for_corrections or 0)
       described.ends_with_input = node.ends_with_input or false
       described.ignores_clock = only_frees(node)
       described.version = node.version or 1

@@ -10,7 +10,7 @@
 static struct watermark make(int64_t max_delay, int64_t idle, bool once)
 {
     struct watermark w;
-    watermark_init(&w, &(struct watermark_options){max_delay, idle, once, 0});
+    watermark_init(&w, &(struct watermark_options){max_delay, idle, once, 0, false});
     return w;
 }
 
@@ -312,7 +312,7 @@ static int64_t end_with_files(struct watermark *w, uint64_t count)
     for (uint64_t i = 1; i <= count; i++) {
         watermark_found(w, 1, i, PARTITION_ENDED);
     }
-    watermark_found_files(w, 1);
+    watermark_found_files(w, 1, false);
     return end_epoch(w, 3600000);
 }
 

@@ -79,7 +79,7 @@ function State:wake_at(time, name)
          .. "call it in the function of map_with_state or in a local function of the same file, "
          .. "so that tidemill can detect the call", 0)
    elseif time ~= nil and (type(time) ~= "number" or time ~= time or time < 0) then
-      error("wake_at: needs a time in ms, or nil", 0)
+      error("wake_at: needs a time in ms, or nil; in five minutes is state.time + 300000", 0)
    end
    local encoded = nil
    if name ~= nil then

@@ -167,7 +167,7 @@ function M.METHODS.drop_duplicates(stream, f, given)
    local before = stream:key_by(options.check_function("drop_duplicates", by))
    local node = {
       fn = first_of(within), has_timers = within ~= nil, version = 1,
-      refuses_late = within and stream.node.event and true, only_frees = checked.order ~= "time",
+      refuses_late = within and stream.node.event and true, only_frees = true,
    }
    return time_order.add_order("drop_duplicates", node, before.node, checked.order), before
 end
