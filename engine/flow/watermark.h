@@ -154,6 +154,10 @@ struct watermark_cause {
 
 void watermark_init(struct watermark *w, const struct watermark_options *options);
 void watermark_deinit(struct watermark *w);
+
+/** It is added if it is not known. */
+struct watermark_partition *watermark_find(struct watermark *w, uint16_t source,
+                                           uint64_t partition);
 /** Go on from where another one is, with options of its own. No epoch runs. */
 void watermark_follow(struct watermark *w, const struct watermark *before);
 /** Forget all times but largest_ms: the next records set it. No epoch runs. */
