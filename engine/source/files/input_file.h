@@ -13,7 +13,7 @@
 
 #include "base/error.h"
 #include "flow/graph.h"
-#include "source/files/file_format.h"
+#include "format/coding/file_format.h"
 #include "source/files/known_file.h"
 
 /** What the reader of a packed file has found. */

@@ -28,7 +28,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "source/files/file_format.h"
+#include "format/coding/file_format.h"
 #include "source/files/file_list.h"
 
 #define FILE_HEAD_BYTES 4096

@@ -12,7 +12,7 @@
 #include <stdint.h>
 
 #include "flow/reasons.h"
-#include "source/files/file_format.h"
+#include "format/coding/file_format.h"
 
 #define LINE_POSITIONS_KEPT 8
 

@@ -7,7 +7,7 @@
 #include "base/file.h"
 #include "base/limits.h"
 #include "base/memory.h"
-#include "source/files/packings.h"
+#include "format/coding/packings.h"
 
 #define PACKED_BYTES (256 * KIB)
 #define MAGIC_BYTES  10 /* so many tell how a member is packed */

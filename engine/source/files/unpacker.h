@@ -12,7 +12,7 @@
 #include <stdint.h>
 
 #include "base/error.h"
-#include "source/files/file_format.h"
+#include "format/coding/file_format.h"
 
 struct unpacker; /* opaque */
 

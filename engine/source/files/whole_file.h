@@ -10,7 +10,7 @@
 
 #include "base/buffer.h"
 #include "base/error.h"
-#include "source/files/file_format.h"
+#include "format/coding/file_format.h"
 #include "source/files/file_list.h"
 
 /**

@@ -1,5 +1,5 @@
 --- Finds the format of a file from its name and its first lines, as mill.file needs it.
---- How a file is packed and encoded is the engine's to find (source/files/file_format.h).
+--- How a file is packed and encoded is the engine's to find (format/coding/file_format.h).
 local abi = require "tidemill.abi"
 local ffi, C = abi.ffi, abi.C
 

@@ -7,7 +7,7 @@
 #include <zstd.h>
 
 #include "base/memory.h"
-#include "source/files/packings.h"
+#include "format/coding/packings.h"
 #include "testing.h"
 
 enum { SIZE = 100000 };

@@ -1,4 +1,4 @@
-#include "source/files/packings.h"
+#include "format/coding/packings.h"
 
 #define ZLIB_CONST
 #include <bzlib.h>

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "base/memory.h"
-#include "source/files/file_format.h"
+#include "format/coding/file_format.h"
 #include "testing.h"
 
 static struct file_format find(const char *head, size_t size, const char *encoding)

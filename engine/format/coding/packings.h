@@ -9,7 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "source/files/file_format.h"
+#include "format/coding/file_format.h"
 
 /** Memory that a packed file may ask for: `xz -9` needs 65 MiB, `zstd --ultra -22` 128 MiB. */
 #define PACKING_MEMORY_MAX (UINT64_C(256) * 1024 * 1024)

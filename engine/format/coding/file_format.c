@@ -1,4 +1,4 @@
-#include "source/files/file_format.h"
+#include "format/coding/file_format.h"
 
 #include <stdint.h>
 #include <string.h>
