@@ -17,6 +17,7 @@
 #include "run/launch.h"
 #include "run/log_writer.h"
 #include "run/standard_output.h"
+#include "run/terminal.h"
 #include "script/loading.h"
 #include "script/lua_state.h"
 #include "script/typed_call.h"
@@ -78,6 +79,7 @@ int main(int argc, char **argv)
     fill_standard_descriptors();
     raise_file_limit();
     memory_begin();
+    terminal_begin();
     log_to(log_write_text, NULL, LOG_INFO);
     standard_output_begin();
     if (failpoint_configure(getenv("TIDEMILL_FAILPOINT"), &e) != 0) {

@@ -5,8 +5,10 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/controls.h"
 #include "base/hash.h"
 #include "base/lock.h"
+#include "base/memory.h"
 
 #define LOG_LINE_BYTES_MAX 4096
 /* Lines and topics that are remembered. Other lines may come again, and other topics never come. */
@@ -41,13 +43,10 @@ void log_to(log_sink_fn sink, void *context, enum log_level level_max)
 /* A name from outside must not write to the terminal on its own, nor make a line of its own. */
 static void escape_controls(char *line)
 {
-    for (unsigned char *p = (unsigned char *)line; *p != '\0'; p++) {
-        if (*p == '\n' || *p == '\t') {
-            *p = ' ';
-        } else if (*p < ' ' || *p == 0x7f) {
-            *p = '?';
-        }
+    for (char *p = strpbrk(line, "\n\t"); p != NULL; p = strpbrk(p, "\n\t")) {
+        *p = ' ';
     }
+    controls_replace(line);
 }
 
 void log_take_prints(bool is_taken)
@@ -102,13 +101,21 @@ static bool remember(struct memory_of_lines *known, const char *text)
     return false;
 }
 
-void log_text(enum log_level level, const char *text)
+static void give(enum log_level level, const char *text)
 {
     LOCKED(&log_state.lock);
     if (log_state.sink != NULL && level <= log_state.level_max &&
         !(log_state.skips_repeats && remember(&log_state.printed, text))) {
         log_state.sink(log_state.context, level, text);
     }
+}
+
+void log_text(enum log_level level, const char *text)
+{
+    char *clean = memory_text(text);
+    controls_replace(clean);
+    give(level, clean);
+    memory_free(clean);
 }
 
 void log_take_fields(log_fields_fn sink)
@@ -133,7 +140,7 @@ void log_with(enum log_level level, const char *fields, const char *format, ...)
     }
     pthread_mutex_unlock(&log_state.lock);
     if (sink == NULL) {
-        log_text(level, line);
+        give(level, line);
     }
 }
 

@@ -34,7 +34,7 @@ void log_relay(const char *format, ...) __attribute__((format(printf, 1, 2)));
  * that is tried again and again. */
 void log_skip_repeats(bool is_on);
 
-/** Text of the program's own as it is, of several lines perhaps. */
+/** A message that keeps its line ends and tabs. */
 void log_text(enum log_level level, const char *text);
 
 /** A sink for lines that have fields. @param fields  members of a JSON object, in UTF-8 */

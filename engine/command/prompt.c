@@ -2,6 +2,7 @@
 
 #include <signal.h>
 #include <stdbool.h>
+#include <string.h>
 #include <sys/ioctl.h>
 #include <unistd.h>
 
@@ -10,6 +11,7 @@
 #include "base/clock.h"
 #include "base/disk.h"
 #include "command/line_editor.h"
+#include "run/terminal.h"
 
 #define WIDTH_DEFAULT  80
 #define LINE_BYTES_MAX ((size_t)32 << 20)
@@ -71,6 +73,22 @@ static void take_text(lua_State *L, int index, struct buffer *into)
     }
 }
 
+/* The editor writes it as it is, and it has names of fields and files. */
+static void take_shown(lua_State *L, int index, struct buffer *into)
+{
+    struct controls_state state = {.held_size = 0};
+    struct slice text = {NULL, 0};
+    text.data = lua_tolstring(L, index, &text.size);
+    while (text.size > 0) {
+        const char *end = memmem(text.data, text.size, "\r\n", 2);
+        size_t size = end == NULL ? text.size : (size_t)(end - text.data);
+        size_t line_end = end == NULL ? 0 : 2;
+        controls_escape(&state, (struct slice){text.data, size}, into);
+        (void)!buffer_append(into, "\r\n", line_end);
+        text = (struct slice){text.data + size + line_end, text.size - size - line_end};
+    }
+}
+
 /* A completion that fails completes nothing. */
 static void complete(void *context, const char *text, size_t size, struct line_completion *result)
 {
@@ -81,7 +99,7 @@ static void complete(void *context, const char *text, size_t size, struct line_c
     lua_pushlstring(L, text, size);
     if (lua_pcall(L, 1, 3, 0) == 0) {
         take_text(L, -3, &result->inserted);
-        take_text(L, -2, &result->shown);
+        take_shown(L, -2, &result->shown);
         result->removed = (uint32_t)lua_tointeger(L, -1);
     }
     lua_settop(L, top);
@@ -100,6 +118,7 @@ static int read_line(lua_State *L)
     struct lua_editor *x = luaL_checkudata(L, 1, EDITOR);
     OWNED_BUFFER line = {.max = LINE_BYTES_MAX};
     x->L = L;
+    (void)!fflush(stdout);
     enum line_end end = line_editor_read(x->editor, luaL_checkstring(L, 2), &line);
     signal(SIGINT, SIG_IGN); /* Ctrl-C ends what runs, but never the program */
     if (end == LINE_READ) {
@@ -147,7 +166,7 @@ static int make_editor(lua_State *L)
     x->complete_ref = luaL_ref(L, LUA_REGISTRYINDEX);
     struct line_editor_options options = {
         .input = stdin,
-        .output = stdout,
+        .output = terminal_plain_output(),
         .history_path = lua_tostring(L, 1),
         .complete = complete,
         .context = x,

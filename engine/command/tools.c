@@ -25,6 +25,7 @@
 #include "reload/watch.h"
 #include "run/log_writer.h"
 #include "run/standard_output.h"
+#include "run/terminal.h"
 #include "start/versions.h"
 
 static enum log_level check_level(lua_State *L, int index)
@@ -156,6 +157,15 @@ static int is_terminal(lua_State *L)
     return 1;
 }
 
+/* ("stdout" or "stderr", code) */
+static int set_colour(lua_State *L)
+{
+    static const char *const names[] = {"stdout", "stderr", NULL};
+    int fd = luaL_checkoption(L, 1, NULL, names) == 0 ? STDOUT_FILENO : STDERR_FILENO;
+    terminal_set_colour(fd, (int)luaL_checkinteger(L, 2));
+    return 0;
+}
+
 static int make_folder(lua_State *L)
 {
     const char *path = luaL_checkstring(L, 1);
@@ -203,6 +213,7 @@ void tools_register(lua_State *L)
 {
     static const luaL_Reg functions[] = {
         {"is_terminal", is_terminal},
+        {"set_colour", set_colour},
         {"jobs", job_list_from_lua},
         {"is_folder", is_folder},
         {"make_folder", make_folder},

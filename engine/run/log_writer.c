@@ -8,6 +8,7 @@
 
 #include "base/clock.h"
 #include "data/json/json.h"
+#include "run/terminal.h"
 
 #define LINE_BYTES_MAX ((size_t)1 << 20)
 
@@ -19,9 +20,12 @@ static const char *const names[] = {"error", "warn", "info", "debug"};
 
 static void write_all(struct buffer *b)
 {
+    struct controls_state state = {.held_size = 0};
+    OWNED_BUFFER room = {.max = SIZE_MAX / 2};
+    struct slice text = terminal_text(STDERR_FILENO, &state, buffer_slice(b), &room);
     size_t at = 0;
-    while (at < b->size) {
-        ssize_t n = write(STDERR_FILENO, b->data + at, b->size - at);
+    while (at < text.size) {
+        ssize_t n = write(STDERR_FILENO, text.data + at, text.size - at);
         if (n < 0 && errno != EINTR) {
             break; /* nobody is left to tell */
         }
@@ -49,8 +53,10 @@ void log_write_text(void *context, enum log_level level, const char *line)
     const char *script = context;
     struct buffer b;
     buffer_init(&b, LINE_BYTES_MAX);
-    (void)!buffer_printf(&b, "%s%s: %s", atomic_load(&writes_over) ? CLEAR_LINE : "",
-                         script == NULL ? "tidemill" : script, prefixes[level]);
+    if (atomic_load(&writes_over)) {
+        (void)!write(STDERR_FILENO, CLEAR_LINE, sizeof CLEAR_LINE - 1);
+    }
+    (void)!buffer_printf(&b, "%s: %s", script == NULL ? "tidemill" : script, prefixes[level]);
     for (const char *end = strchr(line, '\n'); script != NULL && end != NULL;
          line = end + 1, end = strchr(line, '\n')) {
         (void)!buffer_printf(&b, "%.*s\n%s: ", (int)(end - line), line, script);

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "run/log_writer.h"
+#include "run/terminal.h"
 
 /* How soon a write that waits sees that the job ends. */
 #define STDOUT_POLL_MS 200
@@ -20,6 +21,7 @@
 static struct {
     int lock; /* a folder; -1: no other job writes */
     bool is_ours;
+    struct controls_state controls;
 } shared = {.lock = -1};
 
 void standard_output_share(const char *folder)
@@ -78,7 +80,11 @@ static bool is_file(void)
 int standard_output_write(struct publisher *publisher, const void *bytes, size_t size,
                           struct error *e)
 {
-    const char *at = bytes;
+    OWNED_BUFFER room = {.max = SIZE_MAX / 2};
+    struct slice text =
+        terminal_text(STDOUT_FILENO, &shared.controls, (struct slice){bytes, size}, &room);
+    const char *at = text.data;
+    size = text.size;
     size_t size_max = is_file() ? size : PIPE_BUF;
     int rc = wait_for_turn(publisher, e);
     log_make_way();

@@ -173,6 +173,8 @@ end
 
 function M.is_interactive() return M.answers.lines ~= nil end
 
+function M.set_colour(stream, code) io[stream]:write(("\27[%dm"):format(code)) end
+
 function M.is_terminal() return M.answers.is_terminal or false end
 
 function M.failpoints() return M.answers.failpoints or {} end

@@ -3,6 +3,7 @@
 local cli = require "tidemill.tools.cli"
 local codegen = require "tidemill.compile.codegen"
 local launch_module = require "tidemill.tools.launch"
+local printing = require "tidemill.tools.printing"
 local units = require "tidemill.api.units"
 
 local M = {}
@@ -106,7 +107,7 @@ function M.show(spec, jit_off)
    spec.overrides.workers = "1"
    local ok, launch, plan = pcall(launch_module.prepare, spec)
    if not ok then
-      io.stderr:write("tidemill: ", tostring(launch), "\n")
+      io.stderr:write("tidemill: ", printing.visible(tostring(launch)), "\n")
       return 2
    end
    print_graph(plan)
@@ -119,7 +120,7 @@ end
 function M.main(options)
    local spec, err = cli.make_spec(options)
    if not spec then
-      io.stderr:write("tidemill: ", err, "\n")
+      io.stderr:write("tidemill: ", printing.visible(err), "\n")
       return 2
    end
    return M.show(spec, options.jit == "off")

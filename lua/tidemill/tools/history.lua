@@ -100,8 +100,8 @@ end
 local function print_lines(lines)
    local is_coloured = engine.is_terminal() and not os.getenv("NO_COLOR")
    for _, line in ipairs(lines) do
-      local colour, text = is_coloured and COLOURS[line:sub(1, 1)], printing.visible(line)
-      io.stdout:write(colour and ("\27[%dm%s\27[m"):format(colour, text) or text, "\n")
+      printing.coloured("stdout", is_coloured and COLOURS[line:sub(1, 1)], printing.visible(line))
+      io.stdout:write("\n")
    end
 end
 

@@ -14,6 +14,15 @@ end
 
 function M.line(text) io.stdout:write(M.visible(text), "\n") end
 
+--- Write a text in a colour. A sequence in the text itself would not reach the terminal.
+---@param stream string "stdout" or "stderr"
+---@param code integer? of the colour; nil: none
+function M.coloured(stream, code, text)
+   if code then engine.set_colour(stream, code) end
+   io[stream]:write(text)
+   if code then engine.set_colour(stream, 0) end
+end
+
 --- Print a value in a line of its own.
 function M.json(value)
    io.stdout:write(require("tidemill.values.records").json.encode(value), "\n")

@@ -15,15 +15,18 @@ local completion = require "tidemill.tools.completion"
 local engine = require "tidemill.engine"
 local evaluation = require "tidemill.tools.evaluation"
 local inspect = require "tidemill.tools.inspect"
+local printing = require "tidemill.tools.printing"
 local similar = require "tidemill.api.similar"
 local tokens = require "tidemill.tools.tokens"
 
 local M = {}
 
+local RED, DIM = 31, 2
+
 local Prompt = {}
 Prompt.__index = Prompt
 
---- @param screen table {width = function, is_live = whether a person looks, paint = function}
+--- @param screen table {width = function, is_live = whether a person looks, has_colours =}
 function M.new(world, screen)
    return setmetatable({ world = world, screen = screen }, Prompt)
 end
@@ -52,7 +55,8 @@ function Prompt:fail(text)
       lines[#lines + 1] = inspect.clean(line)
    end
    io.stdout:flush()
-   io.stderr:write(self.screen.paint("error", "error: "), table.concat(lines, "\n"), "\n")
+   printing.coloured("stderr", self.screen.has_colours and RED, "error: ")
+   io.stderr:write(table.concat(lines, "\n"), "\n")
    return false
 end
 
@@ -130,7 +134,9 @@ function Prompt:run(text)
    local ran, ok = pcall(self.run_entries, self, text)
    if not ran then ok = self:fail(tostring(ok)) end
    if self.screen.is_live then
-      write(self.screen.paint("dim", ("%.1f ms"):format((engine.clock() - begin) * 1000)))
+      local took = ("%.1f ms"):format((engine.clock() - begin) * 1000)
+      printing.coloured("stdout", self.screen.has_colours and DIM, took)
+      write("")
    end
    return ok
 end

@@ -8,18 +8,12 @@ local prompt = require "tidemill.tools.prompt"
 local M = {}
 
 local TEXT_MAX = 16 * 2 ^ 20
-local CODES = { error = "31", dim = "2" }
 
 local function make_screen(options)
    local is_live = engine.is_terminal()
    local is_plain = options.plain or not is_live or (os.getenv("NO_COLOR") or "") ~= ""
       or os.getenv("TERM") == "dumb"
-   return {
-      is_live = is_live, width = engine.terminal_width,
-      paint = function(kind, text)
-         return is_plain and text or ("\27[%sm%s\27[0m"):format(CODES[kind], text)
-      end,
-   }
+   return { is_live = is_live, width = engine.terminal_width, has_colours = not is_plain }
 end
 
 --- Reads lines as the terminal gives them.

@@ -109,6 +109,10 @@ static void control_characters_are_replaced(void **state)
     struct memory *m = *state;
     log_info("%s", "a\x1b[2Jb\x7f\r\a\tc\nd\xc3\xa4");
     assert_string_equal(m->line, "a?[2Jb??? c d\xc3\xa4");
+    log_info("%s", "a\xc2\x9b!\x9b!\xe5\x9b\x9b");
+    assert_string_equal(m->line, "a?!?!\xe5\x9b\x9b");
+    log_text(LOG_ERROR, "a\x1b[2J\r\n\tat b");
+    assert_string_equal(m->line, "a?[2J?\n\tat b");
 }
 
 static void a_line_that_is_too_long_is_cut(void **state)

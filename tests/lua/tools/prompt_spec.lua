@@ -24,10 +24,7 @@ local function new_world()
 end
 
 local function run(text, is_live)
-   local screen = {
-      is_live = is_live, width = function() return 80 end,
-      paint = function(_, words) return words end,
-   }
+   local screen = { is_live = is_live, width = function() return 80 end }
    return half.capture(function() return prompt.new(new_world(), screen):run_text(text) end)
 end
 
@@ -65,7 +62,7 @@ it("the first entry that fails ends a text", function()
 end)
 
 it("a person types lines, and leaves", function()
-   local screen = { width = function() return 80 end, paint = function(_, words) return words end }
+   local screen = { width = function() return 80 end }
    local function type_lines(...)
       engine.answers = { lines = { ... } }
       local session = prompt.new(new_world(), screen)
@@ -105,7 +102,7 @@ it("no message acts on the terminal, and no script ends the prompt", function()
    assert.truthy(#err < 5000)
    local world = new_world()
    world.keep = function() error("broken", 0) end
-   local screen = { width = print, paint = function(_, words) return words end }
+   local screen = { width = print }
    assert.same({ 1, "", "error: broken\n" },
       { half.capture(function() return prompt.new(world, screen):run_text("1") end) })
 end)

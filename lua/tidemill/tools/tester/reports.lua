@@ -1,4 +1,6 @@
 --- Tells how tests went: as text for people, as TAP, and as a JUnit file.
+local printing = require "tidemill.tools.printing"
+
 local M = {}
 
 -- The characters that XML may have, by their bytes in UTF-8.
@@ -65,18 +67,18 @@ local function in_a_line(text) return (text:gsub("%c", " ")) end
 
 local function write_text(test, is_verbose)
    if test.err then
-      io.stdout:write(("not ok: %s\n%s\n"):format(test.label, test.err))
+      printing.line(("not ok: %s\n%s"):format(test.label, test.err))
    elseif is_verbose then
-      io.stdout:write(("ok: %s\n"):format(test.label))
+      printing.line(("ok: %s"):format(test.label))
    end
 end
 
 local function write_tap(test, number)
    -- After a #, TAP would read a directive such as SKIP.
    local label = in_a_line(test.label):gsub("[\\#]", "\\%0")
-   io.stdout:write(("%s %d - %s\n"):format(test.err and "not ok" or "ok", number, label))
+   printing.line(("%s %d - %s"):format(test.err and "not ok" or "ok", number, label))
    for line in ((test.err or "") .. "\n"):gmatch("([^\n]*)\n") do
-      if test.err then io.stdout:write("#   ", line, "\n") end
+      if test.err then printing.line("#   " .. line) end
    end
 end
 

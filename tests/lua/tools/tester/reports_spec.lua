@@ -2,6 +2,7 @@
 -- hold.
 -- Method: reports of tests that the spec makes up; tests/e2e has other programs read them.
 local half = require "half"
+require "fake_engine"
 local reports = require "tidemill.tools.tester.reports"
 
 local GOOD = { file = "a.lua", name = "good", label = "a.lua: good", seconds = 0.25 }

@@ -1,0 +1,74 @@
+#include "base/controls.h"
+
+#include <string.h>
+
+#include "base/text.h"
+
+/* @return bytes of the character that a text begins with; 1 if it is no UTF-8 */
+static size_t measure(const char *text, size_t size, bool *is_control)
+{
+    unsigned char first = (unsigned char)text[0];
+    size_t length = first < 0x80 ? 0 : text_character(text, size);
+    if (length > 0) {
+        *is_control = first == 0xc2 && (unsigned char)text[1] < 0xa0;
+        return length;
+    }
+    *is_control =
+        (first < ' ' && first != '\n' && first != '\t') || (first >= 0x7f && first < 0xa0);
+    return 1;
+}
+
+/* Whether a text is only the beginning of a character. */
+static bool is_unfinished(const char *text, size_t size)
+{
+    unsigned char first = (unsigned char)text[0];
+    size_t length = first < 0xc2 || first > 0xf4 ? 1 : first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4;
+    bool is_open = size < length;
+    for (size_t i = 1; is_open && i < size; i++) {
+        is_open = ((unsigned char)text[i] & 0xc0) == 0x80;
+    }
+    return is_open;
+}
+
+/* @param text  may be what the state holds */
+static void escape(struct controls_state *state, const char *text, size_t size, struct buffer *into)
+{
+    size_t at = 0;
+    while (at < size && !is_unfinished(text + at, size - at)) {
+        bool is_control = false;
+        size_t length = measure(text + at, size - at, &is_control);
+        for (size_t end = at + length; at < end; at++) {
+            (void)!(is_control ? buffer_printf(into, "\\x%02X", (unsigned char)text[at])
+                               : buffer_append_byte(into, (uint8_t)text[at]));
+        }
+    }
+    state->held_size = size - at;
+    memmove(state->held, text + at, size - at);
+}
+
+void controls_escape(struct controls_state *state, struct slice piece, struct buffer *into)
+{
+    size_t at = 0;
+    while (state->held_size > 0 && at < piece.size) {
+        state->held[state->held_size] = piece.data[at++];
+        escape(state, state->held, state->held_size + 1, into);
+    }
+    if (at < piece.size) {
+        escape(state, piece.data + at, piece.size - at, into);
+    }
+}
+
+void controls_replace(char *text)
+{
+    const char *end = text + strlen(text);
+    char *to = text;
+    for (const char *at = text; at < end;) {
+        bool is_control = false;
+        size_t length = measure(at, (size_t)(end - at), &is_control);
+        size_t kept = is_control ? 1 : length;
+        memmove(to, is_control ? "?" : at, kept);
+        to += kept;
+        at += length;
+    }
+    *to = '\0';
+}

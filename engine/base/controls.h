@@ -1,0 +1,23 @@
+/*
+ * Control characters in text from outside, on which a terminal would act: C0 but for line feed and
+ * tab, DEL, and C1. The last are U+0080 to U+009F, and the bytes 0x80 to 0x9f where they are no
+ * part of a character of UTF-8.
+ *
+ * Pure. @thread any
+ */
+#pragma once
+
+#include "base/buffer.h"
+#include "base/bytes.h"
+
+/** What is kept between the pieces of one text. All zero at its beginning. */
+struct controls_state {
+    char held[4]; /**< a character whose end is in the next piece */
+    size_t held_size;
+};
+
+/** Append a piece of a text, with the bytes of control characters written as \x1B. */
+void controls_escape(struct controls_state *state, struct slice piece, struct buffer *into);
+
+/** Put a question mark in the place of each control character. */
+void controls_replace(char *text);
