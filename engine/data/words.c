@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/memory.h"
 #include "data/scan.h"
+#include "data/wide_blank.h"
 
 #define STRETCH_BYTES 64 /* are searched for words at once: a bit for each */
 
@@ -73,7 +74,7 @@ void splitter_clear(struct mill_splitter *s)
 
 static const char *find_blank(const char *at, const char *end)
 {
-    while (at < end && !is_blank(*at)) {
+    while (at < end && !is_blank(*at) && !wide_blank_begins(at, end)) {
         at++;
     }
     return at;
@@ -85,8 +86,8 @@ static uint32_t find_words(const char **from, const char *end, struct slice *spa
     const char *at = *from;
     uint32_t count = 0;
     while (count < count_max) {
-        while (at < end && is_blank(*at)) {
-            at++;
+        while (at < end && (is_blank(*at) || wide_blank_begins(at, end))) {
+            at += is_blank(*at) ? 1 : WIDE_BLANK_BYTES;
         }
         if (at == end) {
             break;
@@ -110,8 +111,8 @@ static inline uint64_t word_bits(const char *at)
     return ~blanks;
 }
 
-/* Like find_words for DICTIONARY_BATCH, but it may find fewer. It takes no branch at the end of a
- * word, which the processor could not predict. */
+/* Like find_words for DICTIONARY_BATCH in a text without wide blanks, but it may find fewer. It
+ * takes no branch at the end of a word, which the processor could not predict. */
 static uint32_t find_many_words(const char **from, const char *end, struct slice *spans)
 {
     const char *edges[2 * DICTIONARY_BATCH]; /* where words begin and end, in turn */
@@ -178,6 +179,9 @@ static void look_up(struct mill_splitter *s, const struct slice *spans, uint32_t
 void splitter_begin(struct mill_splitter *s, const char *text, size_t size, bool is_one_record)
 {
     check(size <= UINT32_MAX);
+    const char *wide = s->separator_size > 0 || size == 0 ? NULL : memchr(text, *WIDE_BLANK, size);
+    s->has_wide_blanks = wide != NULL && memmem(wide, (size_t)(text + size - wide), WIDE_BLANK,
+                                                WIDE_BLANK_BYTES) != NULL;
     s->is_one_record = is_one_record;
     s->field_begins = is_one_record || size > 0;
     s->text = text;
@@ -188,6 +192,9 @@ void splitter_begin(struct mill_splitter *s, const char *text, size_t size, bool
 
 static uint32_t find(struct mill_splitter *s, struct slice *spans)
 {
+    if (s->has_wide_blanks) {
+        return find_words(&s->at, s->end, spans, DICTIONARY_BATCH);
+    }
     return s->separator_size == 0 ? find_many_words(&s->at, s->end, spans)
                                   : find_fields(s, spans, DICTIONARY_BATCH);
 }

@@ -38,6 +38,7 @@ struct mill_splitter {
     char separator[256];          /**< between words; empty: runs of blanks, as awk does */
     uint32_t separator_size;      /**< bytes; 0: blanks */
     bool is_one_record;           /**< line ends are bytes like others */
+    bool has_wide_blanks;         /**< the text may have U+3000 */
     bool field_begins;            /**< a field begins at `at`, be it empty */
     const char *at;               /**< where to go on, borrowed */
     const char *end;
@@ -47,7 +48,7 @@ struct mill_splitter {
     uint32_t word_capacity;
 };
 
-/** @param separator  empty: words are runs of bytes that are no blanks ("C" isspace);
+/** @param separator  empty: words are runs of bytes that are no blanks (isspace, U+3000);
  *                    else fields between exact separators, empty ones too; below 256 bytes */
 void splitter_init(struct mill_splitter *s, const char *separator, size_t separator_size);
 void splitter_deinit(struct mill_splitter *s);

@@ -5,6 +5,7 @@
 #include "data/cell.h"
 #include "data/json/json_number.h"
 #include "data/time/timestamp.h"
+#include "data/wide_blank.h"
 
 static const char *const type_names[] = {"string", "number", "boolean", "time"};
 
@@ -33,7 +34,8 @@ int32_t field_find(const struct field *fields, uint32_t count, struct slice name
 
 static bool is_currency_of(const struct field_format *form, struct slice currency)
 {
-    return currency.size == 0 || slice_is(currency, form->currency);
+    return currency.size == 0 || slice_is(currency, form->currency) ||
+           strcmp(form->currency, FIELD_ANY_CURRENCY) == 0;
 }
 
 /* Texts that no double can hold ("1e400") and "inf" or "0x10" are refused. */
@@ -77,13 +79,18 @@ bool field_names_option(const char *reason)
 
 static struct slice trim(struct slice s)
 {
-    while (s.size > 0 && (s.data[0] == ' ' || s.data[0] == '\t')) {
-        s = (struct slice){s.data + 1, s.size - 1};
+    if (s.size == 0 || ((int8_t)s.data[0] > ' ' && (int8_t)s.data[s.size - 1] > ' ')) {
+        return s;
     }
-    while (s.size > 0 && (s.data[s.size - 1] == ' ' || s.data[s.size - 1] == '\t')) {
-        s.size--;
+    const char *at = s.data;
+    const char *end = at + s.size;
+    while (at < end && (*at == ' ' || *at == '\t' || wide_blank_begins(at, end))) {
+        at += *at == *WIDE_BLANK ? WIDE_BLANK_BYTES : 1;
     }
-    return s;
+    while (at < end && (end[-1] == ' ' || end[-1] == '\t' || wide_blank_ends(at, end))) {
+        end -= (int8_t)end[-1] < 0 ? WIDE_BLANK_BYTES : 1;
+    }
+    return (struct slice){at, (size_t)(end - at)};
 }
 
 #define WORD_BYTES_MAX 8
@@ -110,9 +117,9 @@ static bool is_nothing(struct slice text)
 
 static const char *read_boolean(struct slice text, struct mill_cell *cell)
 {
-    bool is_true = slice_is(text, "true") || is_one_of(text, " true yes y t on 1 ");
+    bool is_true = slice_is(text, "true") || is_one_of(text, " true yes y t on 1 是 ");
     *cell = (struct mill_cell){.kind = MILL_BOOLEAN, .len = is_true};
-    return is_true || slice_is(text, "false") || is_one_of(text, " false no n f off 0 ")
+    return is_true || slice_is(text, "false") || is_one_of(text, " false no n f off 0 否 ")
                ? NULL
                : "neither true nor false";
 }

@@ -23,6 +23,7 @@
 enum field_type { FIELD_STRING, FIELD_NUMBER, FIELD_BOOLEAN, FIELD_TIME };
 
 #define FIELD_CURRENCY_BYTES 8
+#define FIELD_ANY_CURRENCY   "*" /**< as field_format.currency, of a value that is in no column */
 
 /** How the values of a column are written, where they do not show it themselves. All zero: nothing
  * is known. */

@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "data/wide_blank.h"
+
 #define MARKS_MAX 16
 
 /* A number's digits, and the marks between them. */
@@ -36,9 +38,27 @@ static bool ends(struct slice s, const char *text)
     return s.size >= size && memcmp(s.data + s.size - size, text, size) == 0;
 }
 
+/* Chinese and Japanese text has a wide form of each character of ASCII, from U+FF01 to U+FF5E.
+ * @param into  as large as the text  @param has_comma  out: one of them was a comma */
+static struct slice narrow(struct slice s, char *into, bool *has_comma)
+{
+    size_t size = 0;
+    while (s.size > 0) {
+        const uint8_t *b = (const uint8_t *)s.data;
+        bool is_wide = s.size >= 3 && b[0] == 0xef &&
+                       ((b[1] == 0xbc && b[2] >= 0x81 && b[2] <= 0xbf) ||
+                        (b[1] == 0xbd && b[2] >= 0x80 && b[2] <= 0x9e));
+        into[size++] = is_wide ? (char)(' ' + (b[1] - 0xbc) * 64 + (b[2] - 0x80)) : *s.data;
+        *has_comma = *has_comma || (is_wide && into[size - 1] == ',');
+        s = after(s, is_wide ? 3 : 1);
+    }
+    return (struct slice){into, size};
+}
+
 /* --- around the digits --- */
 
-static const char *const blanks[] = {" ", "\t", "\xc2\xa0", "\xe2\x80\xaf", "\xe2\x80\x89"};
+static const char *const blanks[] = {" ",       "\t", "\xc2\xa0", "\xe2\x80\xaf", "\xe2\x80\x89",
+                                     WIDE_BLANK};
 
 static struct slice trim(struct slice s)
 {
@@ -61,21 +81,56 @@ static const char *const currencies[] = {
     "EUR", "GBP", "HKD", "HUF", "INR", "JPY", "KRW", "MXN", "NOK", "NZD", "PLN",
     "RUB", "SEK", "SGD", "THB", "TRY", "TWD", "UAH", "USD", "ZAR"};
 
-/* Take a currency off one of the ends. */
-static struct slice take_currency(struct slice s, struct slice *currency)
+/* Other ways to write a currency, and the one that stands for them. The same order holds. */
+static const char *const spellings[][2] = {
+    {"美元", "$"},   {"欧元", "€"},  {"日元", "円"}, {"港元", "HKD"},
+    {"港币", "HKD"}, {"HK$", "HKD"}, {"NT$", "TWD"}, {"人民币", "¥"},
+    {"RMB", "¥"},    {"￥", "¥"},    {"元", "¥"},    {"圆", "¥"},
+    {"円", "円"},    {"￡", "£"},    {"￦", "₩"},    {"원", "₩"}};
+
+/* Take a word off one of the ends. */
+static bool take(struct slice *s, const char *word)
 {
-    for (size_t i = 0; i < sizeof currencies / sizeof *currencies && currency->size == 0; i++) {
-        size_t size = strlen(currencies[i]);
-        if (begins(s, currencies[i])) {
-            *currency = (struct slice){s.data, size};
-            return trim(after(s, size));
-        }
-        if (ends(s, currencies[i])) {
-            *currency = (struct slice){s.data + s.size - size, size};
-            return trim((struct slice){s.data, s.size - size});
+    size_t size = strlen(word);
+    bool is_before = begins(*s, word);
+    if (!is_before && !ends(*s, word)) {
+        return false;
+    }
+    *s = trim(is_before ? after(*s, size) : (struct slice){s->data, s->size - size});
+    return true;
+}
+
+/* @return the currency that was taken off one of the ends, or "" */
+static const char *take_currency(struct slice *s)
+{
+    if (s->size == 0 || (is_digit(*s->data) && is_digit(s->data[s->size - 1]))) {
+        return "";
+    }
+    for (size_t i = 0; i < sizeof spellings / sizeof *spellings; i++) {
+        if (take(s, spellings[i][0])) {
+            return spellings[i][1];
         }
     }
-    return s;
+    for (size_t i = 0; i < sizeof currencies / sizeof *currencies; i++) {
+        if (take(s, currencies[i])) {
+            return currencies[i];
+        }
+    }
+    return "";
+}
+
+static bool is_yuan_or_yen(struct slice currency)
+{
+    return slice_is(currency, "¥") || slice_is(currency, "円");
+}
+
+/* Yuan may be named at both ends: "￥12.50元". */
+static struct slice take_currencies(struct slice s, struct slice *currency)
+{
+    const char *name = take_currency(&s);
+    struct slice rest = s;
+    *currency = (struct slice){name, strlen(name)};
+    return strcmp(name, "¥") == 0 && strcmp(take_currency(&rest), name) == 0 ? rest : s;
 }
 
 /* A sign before or after the number, or the parentheses of accountants: one of them. */
@@ -233,14 +288,21 @@ void number_format_read(struct slice text, enum number_mark mark, struct number_
     if (text.size > NUMBER_TEXT_MAX) {
         return;
     }
-    struct slice s = take_sign(trim(text), &signs, &p.is_negative);
-    s = take_currency(s, &form->currency);
+    char narrowed[NUMBER_TEXT_MAX];
+    bool has_wide_comma = false;
+    struct slice s = trim(narrow(text, narrowed, &has_wide_comma));
+    s = take_currencies(take_sign(s, &signs, &p.is_negative), &form->currency);
     s = form->currency.size > 0 && signs == 0 ? take_sign(s, &signs, &p.is_negative) : s;
     if (!read_digits(s, &p)) {
         return;
     }
     bool has_fraction = false;
     form->shape = find_shape(&p, &has_fraction);
+    if (form->shape == NUMBER_EITHER && mark != NUMBER_MARK_COMMA && p.marks[0] == ',' &&
+        (has_wide_comma || is_yuan_or_yen(form->currency))) {
+        form->shape = NUMBER_POINTS; /* who writes these has no comma before a fraction */
+        has_fraction = false;
+    }
     if (form->shape == NUMBER_EITHER) {
         bool is_point = p.marks[0] == '.';
         if (mark == NUMBER_MARK_OPEN || (mark == NUMBER_MARK_USUAL && !is_point)) {

@@ -2,6 +2,7 @@
  * Numbers as people, banks and spreadsheets write them, made into the text that JSON has for them.
  *
  *     1,250.75   1.250,75   1 250,75   1'250.75   12,34,567.89   (12.50)   1.250,00-   € 12,50
+ *     ￥12.50   12.50元   １，２５０．７５
  *
  * Groups of digits may be apart by points, commas, apostrophes or blanks, narrow and non-breaking
  * ones too. Most texts show which mark stands before the fraction. "1,250" and "1.250" do not:
@@ -41,7 +42,7 @@ struct number_format {
     enum number_shape shape;
     uint32_t size; /**< of the text */
     char text[NUMBER_TEXT_MAX + 4];
-    struct slice currency; /**< borrowed of what was read; empty: there is none */
+    struct slice currency; /**< constant, and the same for all its spellings; empty: none */
 };
 
 /**

@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "data/time/timestamp.h"
 #include "data/utf8.h"
+#include "data/wide_blank.h"
 #include "format/field.h"
 
 static bool is_blank(char c)
@@ -50,8 +51,12 @@ uint32_t mill_text_find(const char *s, size_t size, uint32_t from, const char *w
 
 static const char *skip(const char *at, const char *end, bool blanks)
 {
-    while (at < end && is_blank(*at) == blanks) {
-        at++;
+    while (at < end) {
+        bool is_wide = *at == *WIDE_BLANK && wide_blank_begins(at, end);
+        if ((is_wide || is_blank(*at)) != blanks) {
+            break;
+        }
+        at += is_wide ? WIDE_BLANK_BYTES : 1;
     }
     return at;
 }
@@ -92,8 +97,8 @@ void mill_text_trim(const char *s, size_t size, struct mill_part *found)
 {
     const char *end = s + size;
     const char *from = skip(s, end, true);
-    while (end > from && is_blank(end[-1])) {
-        end--;
+    while (end > from && (is_blank(end[-1]) || wide_blank_ends(from, end))) {
+        end -= is_blank(end[-1]) ? 1 : WIDE_BLANK_BYTES;
     }
     *found = (struct mill_part){.from = (uint32_t)(from - s), .to = (uint32_t)(end - s)};
 }
@@ -114,7 +119,7 @@ const char *mill_text_time_reason(const char *s, size_t size, const struct mill_
 double mill_text_number(const char *s, size_t size)
 {
     struct mill_cell cell = {.kind = MILL_EMPTY};
-    static const struct field number = {.type = FIELD_NUMBER};
+    static const struct field number = {.type = FIELD_NUMBER, .form.currency = FIELD_ANY_CURRENCY};
     const char *wrong = field_read(&number, (struct slice){s, size}, &cell);
     if (wrong != NULL || cell.kind == MILL_EMPTY) {
         return (double)NAN;
