@@ -23,6 +23,10 @@
 #define LIMIT_HEADER_BYTES          MIB         /* of the first line of a CSV file */
 #define LIMIT_TEXT_PADDING          64          /* that may be read behind a text, of any content */
 
+/* Records of several lines in a container's log; beyond each, the open ones end */
+#define LIMIT_JOIN_GAP_BYTES     (4 * MIB)  /* of the other stream, between two lines of one */
+#define LIMIT_JOIN_WAITING_BYTES (64 * MIB) /* of records that overlap each other */
+
 /* Timers of a key of map_with_state; beyond each, wake_at raises an error */
 #define LIMIT_TIMERS_MAX       65536
 #define LIMIT_TIMER_NAME_BYTES 257      /* encoded: a string of 256 */

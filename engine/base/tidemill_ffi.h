@@ -361,6 +361,8 @@ bool mill_text_latin1(const char *s, size_t size, struct buffer *into);
 
 /* Whether a text is a pattern (format/logs/pattern.h). Else the message says why not. */
 bool mill_pattern_check(const char *text, size_t size, char *message, size_t message_size);
+/* The same for the option record_begins (format/logs/record_start.h). */
+bool mill_record_start_check(const char *text, char *message, size_t message_size);
 
 /* The columns of a CSV file that have nothing but numbers in its first rows. @param text  its first
  * lines  @param names  out: slices of the text. @return how many there are */

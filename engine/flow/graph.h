@@ -23,6 +23,7 @@
 #include "flow/window.h"
 #include "format/csv/csv_decoder.h"
 #include "format/decoder.h"
+#include "format/logs/container_line.h"
 
 /** What an operator does to the number of records. */
 enum graph_role {
@@ -103,8 +104,17 @@ struct graph_source {
     struct csv_options csv;   /**< of RECORDS_CSV */
     struct field_format form; /**< how values are written */
     const char *layout; /**< of RECORDS_PATTERN: the pattern (format/logs/pattern.h); it is right */
-    struct settings settings; /**< what only its kind knows */
+    enum container_format container; /**< of the log of a container: who wrote it */
+    const char *record_begins; /**< format/logs/record_start.h; it is right. NULL: there is none */
+    int64_t record_wait_ms;    /**< of joined lines: after so long a pause, a record is complete */
+    struct settings settings;  /**< what only its kind knows */
 };
+
+/** Whether its records may have several lines (source/joined_reader.h). */
+static inline bool graph_joins_lines(const struct graph_source *s)
+{
+    return s->record_begins != NULL || s->container != CONTAINER_NONE;
+}
 
 /** What messages call a source. */
 static inline const char *graph_source_name(const struct graph_source *s)

@@ -25,6 +25,7 @@ enum reason_kind {
     REASON_SKIPPED,
     REASON_LATE,
     REASON_BYTES, /**< they were written, but their text is not UTF-8 */
+    REASON_STRAY, /**< they went on, but their first line does not match record_begins */
     REASON_FILE,  /**< a file was not read, or not to its end */
     REASON_SOURCE /**< a source could not be asked whether it has anything new */
 };

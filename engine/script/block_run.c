@@ -438,6 +438,18 @@ static int list_messages(struct host *h, const struct messages *m, struct error 
     return rc == 0 ? count : rc;
 }
 
+/* Joined lines that follow no beginning are a record, but perhaps not the one that was meant. */
+static void count_strays(struct host *h, const struct source_piece *piece)
+{
+    for (uint32_t i = 0; i < piece->stray_count; i++) {
+        struct message m = messages_get(piece->messages, piece->strays[i]);
+        record_location_count(h, REASON_STRAY, 0,
+                              "record_begins must match each first line; lines that follow a "
+                              "longer pause need a longer record_wait",
+                              &(struct record_location){.offset = m.offset, .record = m.value});
+    }
+}
+
 static int run_messages(struct host *h, const struct source_piece *piece, struct error *e)
 {
     struct mill_records *r = h->chunk.records[h->position.source];
@@ -458,7 +470,10 @@ static int run_messages(struct host *h, const struct source_piece *piece, struct
     if (r != NULL) {
         print_notice(h, r->decoder);
     }
-    if (h->options.recent != NULL) {
+    count_strays(h, piece);
+    if (h->options.recent != NULL && !h->graph->sources[h->position.source].has_messages) {
+        recent_records_note(h->options.recent, h->position.source, piece->text);
+    } else if (h->options.recent != NULL) {
         recent_records_note_messages(h->options.recent, h->position.source, piece->messages);
     }
     return rc;

@@ -254,6 +254,8 @@ static void read_format(lua_State *L, struct arena *arena, struct graph_source *
     s->format = (enum graph_record_format)get_enum(L, "format", record_format_words);
     s->is_strict = get_boolean(L, "strict");
     s->layout = get_text(L, "layout", arena);
+    s->record_begins = get_text(L, "record_begins", arena);
+    s->record_wait_ms = (int64_t)get_number(L, "record_wait");
     read_field_format(L, arena, &s->form);
     if (s->format == RECORDS_CSV) {
         s->csv.form = s->form;

@@ -121,7 +121,7 @@ bool mill_message_get(const struct mill_control *c, struct mill_message *found)
 {
     const struct host *h = c->host;
     const struct messages *all = h->position.messages;
-    if (all == NULL) {
+    if (all == NULL || !h->graph->sources[h->position.source].has_messages) {
         return false;
     }
     uint32_t row = record_location_root(h, h->position.segment);
@@ -169,14 +169,17 @@ static void fill_in(const struct host *h, const struct record_location *place,
     if (h->position.input == INPUT_GROUPS) {
         return; /* one row for the whole batch has no key */
     }
-    size_t head = place->record.size;
+    /* Between the lines of a record, the input may have other line ends, or other records. */
+    size_t head = place->record.size < REASON_HEAD_BYTES ? place->record.size : REASON_HEAD_BYTES;
+    const char *newline = head == 0 ? NULL : memchr(place->record.data, '\n', head);
+    head = newline == NULL ? head : (size_t)(newline - place->record.data);
     first->source = h->position.source;
     first->partition = h->position.partition;
     first->offset = place->offset;
     first->ordinal = place->ordinal;
     first->name =
         h->position.partition_name == NULL ? NULL : memory_text(h->position.partition_name);
-    first->head_size = (uint32_t)(head < REASON_HEAD_BYTES ? head : REASON_HEAD_BYTES);
+    first->head_size = (uint32_t)head;
     if (first->head_size > 0) {
         memcpy(first->head, place->record.data, first->head_size);
     }

@@ -12,6 +12,7 @@
 #include "base/check.h"
 #include "base/memory.h"
 #include "data/msgpack.h"
+#include "source/joined_reader.h"
 #include "source/reader.h"
 #include "source/source.h"
 #include "source/source_report.h"
@@ -114,6 +115,7 @@ static const struct source_reader_ops message_reader = {
 struct queue_source {
     struct source base;
     const char *name; /* for messages */
+    const struct graph_source *graph;
     const struct source_reader_ops *reader;
     struct queue_batch *batches; /* their bytes are in `arena` */
     struct arena arena;
@@ -162,6 +164,9 @@ static int next_block(struct source *base, struct source_block *block, struct er
         .bytes = batch->bytes.size,
         .reader = q->reader,
         .input = batch,
+        .starts_a_record = true,
+        .takes_unfinished = true,
+        .graph = q->graph,
     };
     return 1;
 }
@@ -227,7 +232,10 @@ static int open_source(const struct source_options *o, struct source **result, s
     q->base = (struct source){&queue_source, o->index, o->store_id};
     arena_init(&q->arena);
     q->name = arena_copy(&q->arena, name, strlen(name) + 1);
-    q->reader = o->graph->has_messages ? &message_reader : &queue_reader;
+    q->graph = o->graph;
+    q->reader = o->graph->has_messages        ? &message_reader
+                : graph_joins_lines(o->graph) ? &joined_queue_reader
+                                              : &queue_reader;
     q->count = o->batch_count;
     q->batches = memory_zero(q->count + 1, sizeof *q->batches);
     for (uint64_t i = 0; i < q->count; i++) {

@@ -73,6 +73,11 @@ void line_limit_use_up(struct line_limit *l)
  */
 static uint64_t count_lines(const struct source_piece *piece, uint64_t max, uint64_t *stop)
 {
+    const struct messages *joined = piece->messages;
+    if (joined != NULL) {
+        *stop = joined->count > max ? joined->entries[max].offset : 0;
+        return least_offset(joined->count, max);
+    }
     if (piece->fault != NULL) { /* of a line that is too long, text is only the beginning */
         *stop = 0;
         return 1;

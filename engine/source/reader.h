@@ -17,6 +17,8 @@
 #include "data/messages.h"
 #include "source/source.h"
 
+#define SOURCE_SAMPLE_BYTES (32 * 1024)
+
 struct source_piece {
     struct slice text;    /**< whole lines with their line ends, the last one of a file perhaps
                                without; or records of a stream. Borrowed until the next call */
@@ -27,6 +29,10 @@ struct source_piece {
     const char *fault;    /**< why text is not a record but a dead letter; else NULL */
     /** Not NULL: the piece is these, and its offset only orders the pieces of a block. */
     const struct messages *messages;
+    /** Of messages that are joined lines: those that do not match record_begins, by index. `text`
+     *  is a sample then: the lines of the last records, at most SOURCE_SAMPLE_BYTES. */
+    const uint32_t *strays;
+    uint32_t stray_count;
 
     bool is_stream;   /**< line ends do not separate its records */
     size_t own;       /**< of a stream: records that begin in these bytes belong to the block */

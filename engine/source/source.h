@@ -57,14 +57,15 @@ struct source_block {
     bool takes_unfinished; /**< the last line counts also without a line end */
     bool is_stream; /**< line ends do not separate its records: it begins with one, and is the only
                          block of its file in the epoch. Of a packed file, its reader decides */
-    const struct graph_source *graph; /**< of a file: how its text is read */
+    const struct graph_source *graph; /**< of a file, or of joined lines: how its text is read */
 };
 
 /** What a worker reports of a block that it has read. */
 struct source_done {
-    uint64_t next;  /**< offset after the last record that begins in the block; 0: none does. A
-                         partition was read up to the largest one of its blocks */
-    uint64_t bytes; /**< of the records, with their line ends */
+    uint64_t next;       /**< offset after the last record that begins in the block; 0: none does. A
+                              partition was read up to the largest one of its blocks */
+    uint64_t bytes;      /**< of the records, with their line ends */
+    uint64_t lines_left; /**< of joined lines: so many were read from `next` on */
 };
 
 /** What a source may need when it is opened, whatever its kind. All pointers are borrowed until it
@@ -90,6 +91,7 @@ struct source_options {
     uint32_t batch_count;
 
     bool once;          /**< read what there is now; then the job ends */
+    bool keep_open;     /**< with once: the next run goes on with the same input */
     bool virtual_clock; /**< time begins at 0 */
     bool capture;       /**< epochs are run one by one, and no peer is heard */
     bool queues_only;   /**< a test: `batches` are the input of every source */

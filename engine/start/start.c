@@ -34,6 +34,7 @@ static struct source_options source_options_of(struct job *job, uint32_t index)
         .batches = queue == NULL ? NULL : queue->batches,
         .batch_count = queue == NULL ? 0 : queue->count,
         .once = job->options.once,
+        .keep_open = job->options.keep_open,
         .virtual_clock = job->options.virtual_clock,
         .capture = job->options.capture,
         .queues_only = job->options.queues_only,

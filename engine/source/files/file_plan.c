@@ -3,7 +3,7 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "base/memory.h"
-#include "source/reader.h"
+#include "source/joined_reader.h"
 
 #define OPEN_FILES_MAX 64
 
@@ -180,7 +180,8 @@ void file_plan_peek(struct file_plan *p, uint32_t source, struct source_block *b
         .order = SOURCE_ORDER(source, p->sequence),
         .partition = range->serial,
         .partition_name = range->path,
-        .reader = &file_reader,
+        .reader =
+            p->graph != NULL && graph_joins_lines(p->graph) ? &joined_file_reader : &file_reader,
         .input = range->file,
         .start = range->at,
         .end = block_end(range),
@@ -269,7 +270,8 @@ static enum watermark_progress place_of(const struct known_file *known)
     struct known_file f = *known;
     f.offset = f.next_offset;
     f.packed_size = f.next_packed_size;
-    if (known_file_unread(&f) == 0) {
+    bool holds_record = f.has_open_record && !f.is_blocked && known_file_left(&f) > 0;
+    if (known_file_unread(&f) == 0 && !holds_record) {
         return PARTITION_ENDED;
     }
     return f.offset == 0 && f.packed_size == 0 ? PARTITION_WAITS : PARTITION_IS_OPEN;

@@ -117,12 +117,23 @@ static void wait_for_last_lines(struct file_watch *w, int64_t listed_us)
     }
 }
 
+/* The next run goes on with the same files, so more lines may belong to their last records. */
+static void keep_last_records(struct file_watch *w, int64_t now_ms)
+{
+    for (struct known_file *f = w->registry.files; f < w->registry.files + w->registry.count; f++) {
+        bool is_unpacked = (f->flags & FILE_PACKED) != 0 && !f->is_live;
+        f->is_still &= is_unpacked || now_ms - f->mtime_ns / 1000000 >= w->record_wait_ms;
+    }
+}
+
 static int list(struct file_watch *w, int64_t now_ms, struct error *e)
 {
     struct file_registry *r = &w->registry;
     /* While the clock is behind, the times of new files are, too. They must not look old. */
     int64_t behind_ms = w->doubted_ms < 0 ? -w->doubted_ms : 0;
-    struct file_moment when = {now_ms - behind_ms, clock_elapsed_us(), w->still_ms,
+    bool waits_longer = !w->once && w->record_wait_ms > w->still_ms;
+    struct file_moment when = {now_ms - behind_ms, clock_elapsed_us(),
+                               waits_longer ? w->record_wait_ms : w->still_ms,
                                w->offset_ms - behind_ms};
     int rc = file_list_read(&w->list, w->folder, w->pattern, e);
     if (rc != 0) {
@@ -142,6 +153,9 @@ static int list(struct file_watch *w, int64_t now_ms, struct error *e)
     }
     if (rc == 0 && w->once) {
         wait_for_last_lines(w, when.elapsed_us);
+    }
+    if (rc == 0 && w->once && w->record_wait_ms > 0) {
+        keep_last_records(w, when.now_ms);
     }
     file_backlog_fill(&r->backlog, r->files, r->count);
     w->was_listed = rc == 0;

@@ -367,6 +367,9 @@ static uint64_t line(struct source_reader *base, uint64_t offset)
     if (r->counter == NULL) {
         r->counter = line_counter_create(r->w.is_unwanted);
     }
+    if (offset < r->w.at) { /* of a record of several lines. An unknown count gives 0 */
+        return line_counter_find(r->counter, &r->block, offset) + 1;
+    }
     if (r->counted_to < r->w.at || r->counted_to > offset) {
         r->line_ends = line_counter_find(r->counter, &r->block, r->w.at);
         r->counted_to = r->w.at;

@@ -125,7 +125,7 @@ static enum input_opening open_kept(struct file_source *s, struct file_range *ra
 /* If a file changes again, its last line waits, even if the file stood still before. */
 static void note_opened(struct file_source *s, struct file_range *range, struct known_file *known)
 {
-    known->was_warned = false;
+    known->was_warned = known->has_open_record = false;
     bool is_unpacked = range->file->is_packed && !known->is_live;
     if (range->file->has_changed && !is_unpacked) {
         range->takes_unfinished = false;
@@ -274,6 +274,10 @@ static void block_done(struct source *base, const struct source_block *block,
     struct file_source *s = of(base);
     const struct input_file *file = block->input; /* file_plan_done may close it */
     struct packed_text packed = file->packed;
+    if (file->is_packed && done->next < packed.end) { /* a record of several lines is left */
+        packed.tail = 0;
+        packed.read_to = input_file_before_lines(file, done->lines_left);
+    }
     uint64_t tail = file->is_packed ? packed.tail : input_file_tail(file, done->next);
     const struct file_range *range = file_plan_done(&s->plan, block);
     struct known_file *known = known_of(s, range);
@@ -315,9 +319,10 @@ static void note_unfinished(const struct file_source *s, const struct file_range
         return;
     }
     known->is_stuck = true;
+    known->has_open_record = graph_joins_lines(s->plan.graph);
     if (s->watch.once) {
-        log_info("%s is still being written: its unfinished last line is left to the next run",
-                 range->path);
+        log_info("%s is still being written: its %s is left to the next run", range->path,
+                 known->has_open_record ? "last record" : "unfinished last line");
     }
     if (known->is_still && file_watch_awaits_records(&s->watch, known)) {
         if (known->awaited == 0) {
@@ -386,6 +391,8 @@ static struct file_reading reading_of(const struct graph_source *graph)
 static void set_options(struct file_source *s, const struct source_options *o)
 {
     s->watch.still_ms = o->batch_ms < STILL_MS_MAX ? o->batch_ms : STILL_MS_MAX;
+    bool waits = graph_joins_lines(o->graph) && (!o->once || o->keep_open);
+    s->watch.record_wait_ms = waits ? o->graph->record_wait_ms : 0;
     s->watch.reading = s->lines.reading = reading_of(o->graph);
     if (s->kept != NULL) {
         s->kept->reading = s->watch.reading;

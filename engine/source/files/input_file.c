@@ -183,8 +183,9 @@ bool input_file_is_stream(const struct input_file *file, uint64_t size,
     return result;
 }
 
-/* The offset after the last line end that is not before `from`; `from`: there is none. */
-static uint64_t find_last_end(const struct input_file *file, uint64_t from)
+/* The offset after the last line end that is not before `from`, if so many are passed over;
+ * `from`: there is none. */
+static uint64_t find_last_end(const struct input_file *file, uint64_t from, uint64_t passed)
 {
     char bytes[4096]; /* whole characters of each size */
     struct slice end = file_format_line_end(&file->format);
@@ -197,7 +198,7 @@ static uint64_t find_last_end(const struct input_file *file, uint64_t from)
             return from;
         }
         for (size_t at = size; at > 0; at -= end.size) {
-            if (memcmp(bytes + at - end.size, end.data, end.size) == 0) {
+            if (memcmp(bytes + at - end.size, end.data, end.size) == 0 && passed-- == 0) {
                 return to - size + at;
             }
         }
@@ -206,9 +207,18 @@ static uint64_t find_last_end(const struct input_file *file, uint64_t from)
     return from;
 }
 
+uint64_t input_file_before_lines(const struct input_file *file, uint64_t count)
+{
+    /* Where lines end with \r, a \n ends one in the text, too. */
+    struct slice end = file_format_line_end(&file->format);
+    bool is_exact =
+        file_format_is_live(file->format.kind) && memchr(end.data, '\r', end.size) == NULL;
+    return is_exact && count > 0 ? find_last_end(file, 0, count) : 0;
+}
+
 bool input_file_end_at_line(struct input_file *file)
 {
-    file->size = find_last_end(file, file->read);
+    file->size = find_last_end(file, file->read, 0);
     return file->size > file->read;
 }
 

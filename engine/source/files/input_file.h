@@ -25,6 +25,8 @@ struct packed_text {
     uint64_t tail;             /**< hash of its last bytes: file_tail_of(); 0: not known */
     uint64_t end;              /**< size of the text... */
     uint64_t read;             /**< ...and of that in bytes of the file */
+    uint64_t read_to;          /**< where an unfinished record that is left begins in the file;
+                                    0: only the text knows */
     uint64_t rest;             /**< bytes at the end of the file that were left out */
 };
 
@@ -79,6 +81,10 @@ bool input_file_is_stream(const struct input_file *file, uint64_t size,
 
 /** True when the last of the file's listed bytes is not a line end (or it cannot be read). */
 bool input_file_ends_unfinished(const struct input_file *file);
+
+/** Where the last lines of a file begin that is converted, and ends with a line end.
+ *  @return 0: it is not known */
+uint64_t input_file_before_lines(const struct input_file *file, uint64_t count);
 
 /** Let a file that is converted while it grows end after its last line end. @return false: it has
  *  none after what was read before */

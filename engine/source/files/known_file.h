@@ -94,15 +94,16 @@ struct known_file {
                              not unpacked */
     bool is_stuck;      /**< the rest of it cannot be read now: an unfinished line, or a packed
                              file that does not unpack */
-    bool is_blocked;    /**< it cannot be opened; until the next listing */
-    bool must_check;    /**< its head must be checked before it is read */
-    bool must_compare;  /**< it has changed since it was compared with a file that it may be a
-                             copy of */
-    bool is_another;    /**< it was another file when it was opened; until the next listing, which
-                             may see no change: a clock's ticks are some ms apart */
-    bool is_cut;        /**< the last listing found it shorter than what was read of it */
-    bool is_dirty;      /**< to be written with the next commit */
-    bool was_warned;    /**< it was reported that it cannot be read */
+    bool has_open_record; /**< it is stuck because more lines may belong to its last record */
+    bool is_blocked;      /**< it cannot be opened; until the next listing */
+    bool must_check;      /**< its head must be checked before it is read */
+    bool must_compare;    /**< it has changed since it was compared with a file that it may be a
+                               copy of */
+    bool is_another;      /**< it was another file when it was opened; until the next listing, which
+                               may see no change: a clock's ticks are some ms apart */
+    bool is_cut;          /**< the last listing found it shorter than what was read of it */
+    bool is_dirty;        /**< to be written with the next commit */
+    bool was_warned;      /**< it was reported that it cannot be read */
 };
 
 enum file_verdict { FILE_SAME, FILE_ANOTHER, FILE_SMALLER };

@@ -73,8 +73,7 @@ bool packed_file_done(struct file_watch *w, const struct file_range *range,
                        range->path, text->rest, file_format_name(text->packing));
         known->was_warned = true;
     }
-    /* An unfinished record of several lines is left: only the text knows where it begins. */
-    known->next_packed_size = known->is_live && next < text->end ? 0 : text->read;
+    known->next_packed_size = known->is_live && next < text->end ? text->read_to : text->read;
     known->text = text->head.size > 0 ? text->head : known->text;
     return true;
 }

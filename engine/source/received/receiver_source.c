@@ -1,13 +1,25 @@
 #include "source/received/receiver_source.h"
 
 #include "base/check.h"
+#include "base/clock.h"
 #include "base/limits.h"
 #include "base/memory.h"
 #include "base/text.h"
-#include "source/reader.h"
+#include "source/joined_reader.h"
 #include "source/source.h"
 #include "source/source_reload.h"
 #include "source/source_report.h"
+
+/* Of a source whose records have several lines. Its blocks end where a record is known to end,
+ * because they are handed out while lines arrive. */
+struct joining {
+    struct source_reader *reader; /* finds that place */
+    uint64_t limit;               /* of the epoch's last block */
+    uint64_t look_at;             /* look again when the text has so many bytes */
+    uint64_t seen;                /* bytes of the text at the last poll... */
+    int64_t seen_us;              /* ...and since when */
+    bool has_paused;              /* for record_wait */
+};
 
 struct receiver_source {
     struct source base;
@@ -26,6 +38,8 @@ struct receiver_source {
     uint64_t in_flight;
     bool is_rerun; /* plan_end is where the abandoned run stopped */
     struct line_limit limit;
+    const struct graph_source *graph;
+    struct joining joining;
 };
 
 static struct receiver_source *of(struct source *s)
@@ -36,6 +50,23 @@ static struct receiver_source *of(struct source *s)
 static const struct receiver_source *of_const(const struct source *s)
 {
     return (const struct receiver_source *)s;
+}
+
+static int poll(struct source *base, int64_t now_ms, struct error *e)
+{
+    (void)now_ms;
+    (void)e;
+    struct receiver_source *s = of(base);
+    struct joining *j = &s->joining;
+    if (graph_joins_lines(s->graph)) {
+        uint64_t end = receiver_log_text_end(s->log);
+        j->seen_us = end != j->seen || j->seen_us == 0 ? clock_elapsed_us() : j->seen_us;
+        j->seen = end;
+        j->has_paused =
+            !s->once && clock_elapsed_us() - j->seen_us >= s->graph->record_wait_ms * 1000;
+        j->look_at = 0;
+    }
+    return 0;
 }
 
 static int plan(struct source *base, uint64_t bytes_max, uint64_t *bytes, struct error *e)
@@ -66,6 +97,44 @@ static int limit_lines(struct receiver_source *s, struct source_block *block, st
     return rc;
 }
 
+/* Let a block end with a complete record. @return 1; 0: it has none yet; or why it cannot be read
+ */
+static int end_at_record(struct receiver_source *s, struct source_block *block, struct error *e)
+{
+    struct joining *j = &s->joining;
+    uint64_t limit = s->is_rerun ? j->limit : receiver_log_text_end(s->log);
+    bool is_stuck = s->is_blocked && s->at == s->committed.text; /* only a commit makes room */
+    bool is_complete = s->is_rerun || s->has_ended || (j->has_paused && limit == j->seen);
+    if (!is_complete && !s->is_blocked && limit < j->look_at) {
+        return 0;
+    }
+    block->reader = &joined_receiver_reader;
+    block->graph = s->graph;
+    block->limit = limit;
+    block->starts_a_record = true;
+    block->takes_unfinished = is_complete;
+    uint64_t end = 0;
+    int rc = joined_reader_find_end(&j->reader, block, &end, e);
+    if (rc != 0) {
+        return rc;
+    }
+    is_stuck = is_stuck && end == block->start;
+    end = is_stuck ? limit : end;
+    bool waits = s->once && !s->is_blocked && end < block->end; /* blocks do not depend on timing */
+    if (end == block->start || waits) {
+        j->look_at = limit + (limit - end) / 2; /* a long record is not read again for each line */
+        return 0;
+    }
+    if (end == limit && !s->is_rerun && (is_complete || is_stuck)) {
+        s->plan_end = least_offset(s->plan_end, end); /* a rerun must not join what comes later */
+    }
+    block->end = block->limit = end;
+    block->bytes = end - block->start;
+    block->takes_unfinished = true;
+    j->limit = s->is_rerun ? j->limit : end;
+    return 1;
+}
+
 static int next_block(struct source *base, struct source_block *block, struct error *e)
 {
     struct receiver_source *s = of(base);
@@ -90,7 +159,11 @@ static int next_block(struct source *base, struct source_block *block, struct er
         .limit = end,
         .bytes = end - s->at,
     };
-    int rc = limit_lines(s, block, e);
+    int rc = graph_joins_lines(s->graph) ? end_at_record(s, block, e) : 1;
+    if (rc != 1) {
+        return rc;
+    }
+    rc = limit_lines(s, block, e);
     if (rc != 0) {
         return rc;
     }
@@ -192,6 +265,7 @@ static bool keep(struct source *base, const struct source_options *o)
     line_limit_deinit(&s->limit);
     line_limit_init(&s->limit, o->graph->records_max);
     receiver_log_limit(s->log, o->received_max);
+    s->graph = o->graph;
     begin(s);
     return true;
 }
@@ -200,6 +274,7 @@ static void close_source(struct source *base)
 {
     struct receiver_source *s = of(base);
     line_limit_deinit(&s->limit);
+    source_readers_destroy(s->joining.reader);
     receiver_log_close(s->log);
     memory_free(s->name);
     memory_free(s);
@@ -246,6 +321,7 @@ static int open_source(const struct source_options *o, struct source **result, s
     s->base = (struct source){&receiver_source, o->index, o->store_id};
     s->name = memory_text(graph_source_name(o->graph));
     s->once = o->once;
+    s->graph = o->graph;
     line_limit_init(&s->limit, o->graph->records_max);
     int rc = load_committed(o->store, o->store_id, &s->committed, e);
     rc = rc == 0 ? open_log(s, o, e) : rc;
@@ -314,6 +390,7 @@ static void count(const struct source *base, struct source_count *count)
 }
 
 static const struct source_epoch_ops epoch_ops = {
+    .poll = poll,
     .prepare = prepare,
     .is_waiting = is_waiting,
     .has_ended = has_ended,

@@ -1,5 +1,6 @@
 --- The formats of a source's input (lines, JSON, CSV...) and their options.
 local abi = require "tidemill.abi"
+local joining = require "tidemill.api.joining"
 local options = require "tidemill.api.options"
 local times = require "tidemill.api.times"
 local ffi, C = abi.ffi, abi.C
@@ -14,7 +15,7 @@ local FORMAT = { type = "choice", default = "text" }
 for i, name in ipairs(NAMES) do FORMAT[i] = name end
 
 --- Options of all formats. They are among the options of a source.
-local SCHEMA = {
+local SCHEMA = joining.schema {
    format = FORMAT,
    strict = { type = "boolean" },
    columns = { type = "table" },
@@ -165,6 +166,7 @@ function M.check(what, given, is_file)
       end
    end
    check_values(what, given)
+   joining.check(what, given)
    local check = CHECKS[given.format]
    if check then check(what, given, is_file) end
    if is_file then
@@ -208,6 +210,7 @@ end
 function M.describe(given, source, names)
    source.format, source.strict = given.format or "text", given.strict or false
    source.layout = given.layout
+   joining.describe(given, source)
    for _, name in ipairs(VALUE_OPTIONS) do source[name] = given[name] end
    if source.format == "csv" then source.csv = describe_csv(given, names) end
    return source

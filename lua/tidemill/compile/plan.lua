@@ -14,6 +14,7 @@
 --- (description.lua).
 local cluster_check = require "tidemill.compile.cluster_check"
 local graph = require "tidemill.compile.graph"
+local joining = require "tidemill.api.joining"
 local operators = require "tidemill.api.operators"
 local options = require "tidemill.api.options"
 local stages = require "tidemill.api.stages"
@@ -125,9 +126,10 @@ function Planner:end_in_tee(segment, node, readers)
 end
 
 --- If a text source's lines are split first, C splits the whole chunk, and the segment begins with
---- the words. Messages are split one by one, since they may contain line ends.
+--- the words. Messages and joined lines are split one by one, since they may contain line ends.
 local function take_splitter(self, segment, node)
-   if segment.input.kind ~= "lines" or segment.input.messages or not node.splitter then
+   local input = segment.input
+   if input.kind ~= "lines" or input.messages or input.is_joined or not node.splitter then
       return false
    end
    segment.input = {
@@ -269,7 +271,7 @@ function M.make(job)
    local planner = setmetatable({ plan = plan, readers = readers }, Planner)
    for i, source in ipairs(plan.sources) do
       local input = { kind = input_kind(source), from = i, keyed = source.node.keyed or false,
-         messages = source.node.messages }
+         messages = source.node.messages, is_joined = joining.joins(source.node.options) }
       planner:segments_from(input, source.node, readers[source.node])
    end
    for _, stage in ipairs(plan.stages) do planner:stage_segments(stage.node) end

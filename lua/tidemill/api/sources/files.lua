@@ -1,11 +1,12 @@
 --- The files in a folder: text_file_stream, file_stream.
 local encodings = require "tidemill.api.encodings"
 local formats = require "tidemill.api.formats"
+local joining = require "tidemill.api.joining"
 local options = require "tidemill.api.options"
 
 local M = {}
 
-local TEXT_FILE_OPTIONS = {
+local TEXT_FILE_OPTIONS = joining.schema {
    max_bytes_per_batch = formats.BYTES_MAX, max_records_per_batch = formats.RECORDS_MAX,
    encoding = encodings.OPTION,
    pattern = { type = "string", default = "*" },
@@ -55,6 +56,7 @@ end
 function M.text_file_stream(_, dir, given)
    check_folder("text_file_stream", dir)
    local checked = options.check("text_file_stream", TEXT_FILE_OPTIONS, given)
+   joining.check("text_file_stream", checked)
    encodings.check("text_file_stream", checked.encoding)
    return files(dir, checked)
 end

@@ -1,0 +1,81 @@
+--- Options of sources whose records have several lines: record_begins, and the logs of containers.
+local abi = require "tidemill.abi"
+local options = require "tidemill.api.options"
+local ffi, C = abi.ffi, abi.C
+
+local M = {}
+
+local CONTAINERS = { cri = true, docker = true }
+local JOINABLE = { text = true, pattern = true, syslog = true, cri = true, docker = true }
+local WAIT_MS = 5000
+
+--- Why a source cannot join lines.
+local MIXED = "the lines of its clients are mixed; let them send each record as one line of JSON"
+local CANNOT = {
+   listen = MIXED, flume = "each event is a record", kafka = "each message is a record",
+   ["mill.table"] = "each row has a key",
+}
+
+--- Add the options to those of a source.
+function M.schema(own)
+   own.record_begins, own.record_wait = { type = "string" }, { type = "duration" }
+   return own
+end
+
+--- Whether checked options make records of several lines.
+function M.joins(given)
+   return given.record_begins ~= nil or CONTAINERS[given.format] == true
+end
+
+--- Text in another language of patterns would be taken as it is, and match no line.
+local function check_language(what, text)
+   local class = text:match("%%[dsSwaulx]")
+   if class then
+      options.fail("%s: record_begins is not a Lua pattern (%s); write a pattern such as "
+         .. '"<time:time>", or a regular expression such as [[^\\d{4}-]]', what, class)
+   elseif text:sub(1, 1) == "^" then
+      return
+   elseif text:find("\\[dsSw%[]") or text:find("%[%w%-%w") or text:find("^%(%?") then
+      options.fail("%s: record_begins looks like a regular expression; those begin with ^", what)
+   elseif text == "" or text:find("^<[%w_.-]+>$") then
+      options.fail('%s: record_begins matches every line; give its field a type: "<time:time>"',
+         what)
+   end
+end
+
+local function check_start(what, text)
+   if text:find("[%z\n]") then
+      options.fail("%s: record_begins describes one line, and has no line end or NUL byte", what)
+   end
+   check_language(what, text)
+   local message = ffi.new("char[256]")
+   if not C.mill_record_start_check(text, message, 256) then
+      options.fail("%s: record_begins: %s", what, ffi.string(message))
+   end
+end
+
+---@param what string the source
+---@param given table its checked options
+function M.check(what, given)
+   local format = given.format or "text"
+   if not M.joins(given) then
+      if given.record_wait then
+         options.fail('%s: record_wait needs record_begins, or format = "cri" or "docker"', what)
+      end
+      return
+   elseif CANNOT[what] then
+      options.fail("%s: %s joins lines, which this source cannot do: %s", what,
+         given.record_begins and "record_begins" or ('format = "%s"'):format(format), CANNOT[what])
+   elseif not JOINABLE[format] then
+      options.fail('%s: record_begins is not an option of format = "%s"%s', what, format,
+         format == "csv" and "; multiline = true reads line ends in quotes" or "")
+   end
+   if given.record_begins then check_start(what, given.record_begins) end
+end
+
+--- Add the options to a source's description for C.
+function M.describe(given, source)
+   source.record_begins, source.record_wait = given.record_begins, given.record_wait or WAIT_MS
+end
+
+return M
