@@ -96,7 +96,7 @@ add("tidemill.examples", ("return {%s}"):format(table.concat(examples)))
 local base = source_dir .. "/engine/base/"
 add("tidemill.header",
    ("return %q"):format(read(base .. "tidemill_ffi.h") .. read(base .. "summary_ffi.h")
-      .. read(base .. "key_ffi.h")
+      .. read(base .. "key_ffi.h") .. read(base .. "text_ffi.h")
       .. read(base .. "members_ffi.h") .. read(base .. "message_ffi.h")))
 
 -- What `?map` shows at a prompt comes from the reference, whose first page lists the others.

@@ -10,6 +10,7 @@ local stages = require "tidemill.api.stages"
 local streams = require "tidemill.api.stream"
 local strings = require "tidemill.api.strings"
 local tables = require "tidemill.api.tables"
+local text = require "tidemill.api.text"
 local values = require "tidemill.values.values"
 
 local ffi, C = abi.ffi, abi.C
@@ -44,6 +45,7 @@ function M.make(spec)
    }
 
    for name, f in pairs(strings) do mill[name] = f end
+   text.add(mill, spec)
 
    function mill.job(name, given)
       if spec.is_running then options.fail("mill.job: a job cannot be made while one runs") end
@@ -76,7 +78,9 @@ function M.make(spec)
 
    --- A password or a token, for an option. The script gets only a reference to it.
    function mill.secret(name, default)
-      if spec.is_running then options.fail("mill.secret: only options can use a secret") end
+      if spec.is_running then
+         options.fail("mill.secret: only options can use a secret, or mill.hmac above an operator")
+      end
       if default ~= nil then options.fail("mill.secret: takes only a name; it has no default") end
       return secrets.new(name) or options.fail(
          'mill.secret: needs the name of an environment variable, such as "KAFKA_PASSWORD"')

@@ -6,6 +6,7 @@
 local abi = require "tidemill.abi"
 local script_text = require "tidemill.api.script_text"
 local traversal = require "tidemill.values.traversal"
+local utf8 = require("tidemill.api.text").utf8
 local is_view = require("tidemill.values.views").is_view
 local ffi, C = abi.ffi, abi.C
 
@@ -189,6 +190,7 @@ function M.make(spec, mill)
    env.coroutine = copy(coroutine)
    env.table = copy(table)
    env.string = make_string()
+   env.utf8 = copy(utf8)
    env.math = make_math(spec.control)
    env.os = make_os(spec.control, spec.allowed)
    env.io = closed("io", io, spec.allowed)

@@ -5,6 +5,7 @@ local api = require "tidemill"
 local environment = require "tidemill.api.environment"
 local fingerprint = require "tidemill.compile.fingerprint"
 local job_module = require "tidemill.api.job"
+local literals = require "tidemill.compile.literals"
 local sources = require "tidemill.api.sources"
 local script_text = require "tidemill.api.script_text"
 local plan = require "tidemill.compile.plan"
@@ -102,6 +103,7 @@ end
 ---   is_offline boolean, whether a mill.table reads its sample instead of a database
 ---   is_tested  boolean, whether its functions are to be tried (compile/rules.lua)
 ---   time_ms    number, the time of os.time() while the script runs; 0 by default
+---   missing_secret  out: string, why mill.hmac has no key; such a script must not run
 ---@return table job
 function M.load(spec)
    check_bytecode(spec)
@@ -132,6 +134,8 @@ function M.load(spec)
       if not job:find(spec.path, 1, true) then job = ("%s: %s"):format(spec.path, job) end
       error(job, 0)
    end
+   literals.check(spec.text, spec.path)
+   for _, module in pairs(spec.modules) do literals.check(module.text, module.path) end
    if not job_module.is_job(job) then
       error(("%s: the script must end with `return job`; it returned %s"):format(spec.path,
          job == nil and "nothing" or "a " .. type(job)), 0)

@@ -130,7 +130,7 @@ local function run_once(options)
    local launch_module = require "tidemill.tools.launch"
    local ok, launch, plan = pcall(launch_module.prepare, spec)
    if not ok then return 2, tostring(launch), false, spec end
-   err = refusal_of_cluster(plan, options)
+   err = spec.missing_secret or refusal_of_cluster(plan, options)
    if err then return 2, err end
    warn_about(plan, spec)
    local text, stopped

@@ -2,6 +2,7 @@
 --- names come from the API itself, the texts from the reference (tools/manual.lua).
 local api = require "tidemill"
 local job_module = require "tidemill.api.job"
+local utf8 = require("tidemill.api.text").utf8
 local public_names = require("tidemill.tools.completion").public_names
 
 local M = {}
@@ -22,6 +23,8 @@ local TYPES = {
    duration = { "string", "1m" }, batches = { "any[][]", {} }, stream = { STREAM },
    functions = { "table<string, function>", { init = print, add = print, merge = print } },
    event = { "string", "stopped" }, s = { "string", "x" }, text = { "string", "x" },
+   pattern = { "string", "x" }, networks = { "string|string[]", "::1" },
+   with = { "string|function", "x" },
 }
 local FUNCTIONS = {
    for_each_batch = "fun(rows: tidemill.Rows, time: number, epoch: integer)",
@@ -32,7 +35,9 @@ local FUNCTIONS = {
 }
 local OPTIONAL = {
    default = true, duration = true, options = true, output = true, separator = true, suffix = true,
-   version = true, ["print n"] = true,
+   version = true, ["print n"] = true, ["replace n"] = true, ["query all"] = true,
+   ["len i"] = true, ["len j"] = true, ["codepoint i"] = true, ["codepoint j"] = true,
+   ["offset i"] = true,
 }
 
 -- operators.md lists all operators, and these pages continue it.
@@ -165,8 +170,14 @@ function Writer:add_table(path, functions)
    self:add("")
    self:add("%s = {}", path)
    for _, name in ipairs(public_names(functions)) do
-      self:add("---@return any")
-      self:add("function %s.%s(value) end", path, name)
+      if type(functions[name]) == "function" then
+         local parameters = parameters_of(functions[name], "")
+         for _, parameter in ipairs(parameters) do self:add_parameter({}, name, parameter) end
+         self:add("---@return any ...")
+         self:add("function %s.%s(%s) end", path, name, table.concat(parameters, ", "))
+      else
+         self:add("%s.%s = %q", path, name, "")
+      end
    end
 end
 
@@ -251,11 +262,19 @@ local function classes_of(topics)
          gives = { prefix ~= "t" and "any", each = "fun(): any, any, any" },
          methods = methods, fields = fields, is_about = starts_with("^" .. prefix .. ":") }
    end
+   for prefix, variable in pairs { regex = "Regex", network = "Network" } do
+      classes[#classes + 1] = { name = "tidemill." .. variable, variable = variable,
+         gives = { "any ...", test = "boolean", contains = "boolean?", replace = "string",
+            split = "string[]", matches = "any[]" },
+         methods = members_in(topics, prefix), is_about = starts_with("^" .. prefix .. ":") }
+   end
    table.sort(classes, function(a, b) return a.name < b.name end)
    classes[#classes + 1] = { name = "tidemill", variable = "mill", dot = ".", objects = { {} },
       methods = mill, is_about = is_of_mill,
-      options_pages = { job = "jobs.md", table = "formats.md" },
-      gives = { "any", job = "tidemill.Job", source = "string, integer", origin = ORIGIN } }
+      options_pages = { job = "jobs.md", table = "formats.md", regex = "text.md" },
+      gives = { "any", job = "tidemill.Job", source = "string, integer", origin = ORIGIN,
+         regex = "tidemill.Regex", network = "tidemill.Network", sha256 = "string",
+         hmac = "fun(s: string): string" } }
    return classes
 end
 
@@ -268,6 +287,7 @@ function M.text(topics)
    writer:add("--- What runs in C in place of a function, such as mill.sum and mill.words.")
    writer:add("---@class tidemill.Native")
    for _, class in ipairs(classes_of(topics)) do writer:add_class(class) end
+   writer:add_table("utf8", utf8)
    writer:add("")
    writer:add("return mill")
    return table.concat(writer.lines, "\n") .. "\n"

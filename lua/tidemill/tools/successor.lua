@@ -38,6 +38,7 @@ function M.prepare(request, known)
    end
    local ok, made, plan = pcall(launch.prepare, spec)
    if not ok then error(evaluation.point_into(tostring(made), M.texts()), 0) end
+   if spec.missing_secret then error(spec.missing_secret, 0) end
    return made, { warnings = launch.warnings(plan, spec), choices = request.choices }
 end
 

@@ -1,0 +1,24 @@
+--- The tools for text of scripts: docs/reference/text.md.
+local codings = require "tidemill.api.text.codings"
+local digests = require "tidemill.api.text.digests"
+local networks = require "tidemill.api.text.networks"
+local regex = require "tidemill.api.text.regex"
+local utf8 = require "tidemill.api.text.utf8"
+
+local M = { utf8 = utf8, regex = regex.new, network = networks.new, has_regex = regex.is_used }
+
+local function copy(functions)
+   local result = {}
+   for name, f in pairs(functions) do result[name] = f end
+   return result
+end
+
+--- Add them to the `mill` of one run of a script.
+---@param spec table see compile/script.lua
+function M.add(mill, spec)
+   mill.regex, mill.network, mill.sha256 = regex.new, networks.new, digests.sha256
+   for name, functions in pairs(codings) do mill[name] = copy(functions) end
+   function mill.hmac(key, ...) return (digests.hmac(spec, key, ...)) end
+end
+
+return M

@@ -1,0 +1,47 @@
+--- What the tools for text share in their calls of C. As in api/strings.lua, no function of this
+--- folder ends with a tail call, which would end a trace that begins in it.
+local abi = require "tidemill.abi"
+local options = require "tidemill.api.options"
+local ffi, C = abi.ffi, abi.C
+
+local M = {}
+
+local TEXT_MAX = 112 * 2 ^ 20 -- the same as for JSON texts in records.lua
+local KEPT_MAX = 1000
+
+--- For the result of a call. It is read right after the call that fills it.
+local buffer = ffi.gc(C.mill_buffer_create(TEXT_MAX), C.mill_buffer_destroy)
+M.buffer = buffer
+
+--- The text in the buffer. @param name string of the function, for the message
+function M.result(name)
+   if C.mill_buffer_failed(buffer) then
+      options.fail("%s: the result is larger than 112 MiB", name)
+   end
+   local text = ffi.string(C.mill_buffer_data(buffer), C.mill_buffer_size(buffer))
+   return text
+end
+
+--- Raise the error for an argument that is not a string.
+function M.refuse(name, what, value)
+   options.fail("%s: %s is a string, not %s", name, what, type(value))
+end
+
+--- Keeps what was made from a text, so that a script may ask for it again with each record.
+---@return fun(key: string, ...): any  calls make(key, ...) for a new key
+function M.cached(make)
+   local kept, count = {}, 0
+   return function(key, ...)
+      local made = kept[key]
+      if made then return made end
+      if count == KEPT_MAX then
+         kept, count = {}, 0
+         collectgarbage() -- it does not see how much memory they have in C
+      end
+      made = make(key, ...)
+      kept[key], count = made, count + 1
+      return made
+   end
+end
+
+return M

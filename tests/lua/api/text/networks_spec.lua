@@ -1,0 +1,25 @@
+-- Goal: the edges of mill.network, and its messages. tests/e2e/test_text_tools.py compares with
+-- Python.
+local half = require "half"
+local network = require("tidemill.api.text.networks").new
+
+it("the two families are apart", function()
+   assert.is_true(network("0.0.0.0/0"):contains("255.255.255.255"))
+   assert.is_false(network("0.0.0.0/0"):contains("::1"))
+   assert.is_false(network("::/0"):contains("1.2.3.4"))
+   assert.is_true(network("fe80::1"):contains("FE80::1%eth0"))
+   assert.is_false(network({}):contains("::1"))
+end)
+
+it("a wrong network is named", function()
+   for text, message in pairs {
+      ["10.0.0.1/8"] = "is not the beginning of a network; write 10.0.0.0/8",
+      ["10.0.0.0/33"] = "needs a number from 0 to 32 after the /",
+      ["::/"] = "needs a number from 0 to 128 after the /",
+      ["10/8"] = "is not a network such as 10.0.0.0/8 or 2001:db8::/32",
+   } do
+      assert.equal(("mill.network: %q %s"):format(text, message),
+         half.failure(network, { "::1", text }))
+   end
+   assert.matches("are a list", half.failure(network, "::1", "::2"))
+end)
