@@ -5,17 +5,22 @@
 
 #include "base/ffi.h"
 #include "base/limits.h"
+#include "base/log.h"
 #include "base/memory.h"
 #include "base/text.h"
+#include "base/text_ffi.h"
 #include "format/logs/pattern.h"
 
 #define REST "<_rest.of.line>"
 
-#define TIME_BYTES_MIN 6 /* "3 rows" does not begin with a time */
+#define STEPS_MAX      1000000 /* of a regular expression, in one line */
+#define TIME_BYTES_MIN 6       /* "3 rows" does not begin with a time */
 
 struct record_start {
     /* A pattern that ends with a field has two forms: a blank follows the field, or nothing. */
     struct pattern *forms[2];
+    struct mill_regex *regex; /* or NULL */
+    struct mill_matcher *matcher;
 };
 
 /* In "<<" and in "->" no field ends. */
@@ -49,10 +54,24 @@ static int compile_pattern(const char *text, struct record_start *s, struct erro
     return rc;
 }
 
+static int compile_regex(const char *text, struct record_start *s, struct error *e)
+{
+    OWNED_BUFFER why = {.max = KIB};
+    int32_t place = 0;
+    s->regex = mill_regex_create(text, strlen(text), 0, STEPS_MAX, &place, &why);
+    if (s->regex != NULL) {
+        s->matcher = mill_matcher_create();
+        return 0;
+    }
+    return place < 0 ? error_set(e, MILL_EINVAL, "%.*s", (int)why.size, why.data)
+                     : error_set(e, MILL_EINVAL, "after byte %d of the regular expression: %.*s",
+                                 place, (int)why.size, why.data);
+}
+
 int record_start_compile(const char *text, struct record_start **result, struct error *e)
 {
     struct record_start *s = memory_zero(1, sizeof *s);
-    int rc = compile_pattern(text, s, e);
+    int rc = text[0] == '^' ? compile_regex(text, s, e) : compile_pattern(text, s, e);
     if (rc != 0) {
         record_start_destroy(s);
         return rc;
@@ -63,6 +82,10 @@ int record_start_compile(const char *text, struct record_start **result, struct 
 
 void record_start_destroy(struct record_start *s)
 {
+    if (s != NULL && s->regex != NULL) {
+        mill_regex_destroy(s->regex);
+        mill_matcher_destroy(s->matcher);
+    }
     if (s != NULL) {
         pattern_destroy(s->forms[0]);
         pattern_destroy(s->forms[1]);
@@ -103,9 +126,23 @@ static bool matches(const struct pattern *p, struct slice line)
     return is_match;
 }
 
+static bool matches_regex(struct record_start *s, struct slice line)
+{
+    int32_t count = mill_regex_search(s->regex, s->matcher, line.data, line.size, 1);
+    if (count < 0) {
+        log_warn_once("record_begins backtracks",
+                      "record_begins backtracks too much on some lines, so they begin no record; "
+                      "avoid a repeat within a repeat, such as (a+)+");
+    }
+    return count > 0;
+}
+
 bool record_start_matches(struct record_start *s, struct slice line)
 {
     line.data = line.size == 0 ? "" : line.data;
+    if (s->regex != NULL) {
+        return matches_regex(s, line);
+    }
     return matches(s->forms[0], line) || (s->forms[1] != NULL && matches(s->forms[1], line));
 }
 

@@ -439,6 +439,11 @@ static bool keep(struct source *base, const struct source_options *o)
     if (s->plan.sequence > 0) {
         abandon(base); /* the epoch that failed had these files */
     }
+    for (uint32_t i = 0; i < s->watch.registry.count; i++) {
+        struct known_file *f = &s->watch.registry.files[i];
+        f->is_stuck = f->is_stuck && !f->has_open_record; /* it may end elsewhere now */
+        file_backlog_update(&s->watch.registry.backlog, f);
+    }
     line_limit_deinit(&s->limit);
     set_options(s, o);
     return true;
