@@ -164,7 +164,8 @@ set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
 set(CPACK_DEBIAN_PACKAGE_DEPENDS tzdata)
 # Jobs load these when they need them (engine/base/library.h).
 set(CPACK_DEBIAN_PACKAGE_RECOMMENDS
-   "ca-certificates, libcurl4, libhiredis0.14, libmicrohttpd12, libpq5, librdkafka1, libsqlite3-0")
+   "ca-certificates, libcurl4, libhiredis0.14, libmicrohttpd12, libpq5, librdkafka1, libsqlite3-0, \
+libuchardet0")
 include(CPack)
 
 if(TIDEMILL_TESTS)

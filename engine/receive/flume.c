@@ -106,11 +106,13 @@ static void read_headers(struct flume_call *call, struct reader *in, struct buff
     call->token = call->event_count++ == 0 || slice_equal(token, call->token) ? token : none;
 }
 
-static void read_event(struct flume_call *call, struct reader *in, struct buffer *lines)
+static void read_event(struct flume_call *call, struct reader *in, struct buffer *converted,
+                       struct buffer *lines)
 {
     (void)!buffer_append_text(lines, call->form == FLUME_EVENT ? "{\"headers\":{" : "");
     read_headers(call, in, lines);
-    struct slice body = avro_take_bytes(in);
+    struct slice body = recoder_convert(call->recoder, avro_take_bytes(in), converted);
+    lines->failed = lines->failed || converted->failed;
     if (call->form == FLUME_EVENT) {
         (void)!buffer_append_text(lines, "},\"body\":");
         mill_json_string(lines, body.data, body.size);
@@ -126,6 +128,7 @@ static void read_event(struct flume_call *call, struct reader *in, struct buffer
 bool flume_read_call(struct flume_call *call, struct slice bytes, struct buffer *lines)
 {
     struct reader in;
+    OWNED_BUFFER converted = {.max = lines->max};
     reader_init(&in, bytes.size > 0 ? bytes.data : "", bytes.size);
     if (call->has_handshake) {
         skip_handshake(&in);
@@ -133,10 +136,10 @@ bool flume_read_call(struct flume_call *call, struct slice bytes, struct buffer 
     skip_map(&in);
     struct slice name = avro_take_bytes(&in);
     if (slice_is(name, "append")) {
-        read_event(call, &in, lines);
+        read_event(call, &in, &converted, lines);
     } else if (slice_is(name, "appendBatch")) {
         for (uint64_t left = 0; has_item(&in, &left);) {
-            read_event(call, &in, lines);
+            read_event(call, &in, &converted, lines);
         }
     } else {
         return false;

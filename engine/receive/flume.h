@@ -10,6 +10,7 @@
 #pragma once
 
 #include "base/bytes.h"
+#include "format/coding/recoder.h"
 
 /** The frames of a connection. All zero at first, but for call.max. */
 struct flume_frames {
@@ -35,6 +36,7 @@ enum flume_format {
 
 struct flume_call {
     enum flume_format form;
+    struct recoder *recoder; /**< of the bodies; may be NULL. Headers are UTF-8 */
     bool has_handshake;
     bool takes_token;     /**< the header "token" does not go into the lines */
     struct slice token;   /**< out: that header, if all events have the same; else empty */

@@ -49,8 +49,10 @@ static void give_ack(const struct ack *ack)
 static const char *read_call(struct receive_flume *f, const struct sink *sink, struct buffer *lines)
 {
     const char *token = f->listen.token;
-    struct flume_call call = {
-        .form = f->form, .has_handshake = !sink->has_greeted, .takes_token = token != NULL};
+    struct flume_call call = {.form = f->form,
+                              .recoder = f->listen.base.recoder,
+                              .has_handshake = !sink->has_greeted,
+                              .takes_token = token != NULL};
     if (!flume_read_call(&call, buffer_slice(&sink->frames.call), lines)) {
         return no_flume;
     }
@@ -168,5 +170,6 @@ const struct receiver_ops receive_flume = {
     .heard = heard,
     .stop = stop,
     .deinit = listen_deinit,
+    .has_protocol = true,
     .has_clients = true,
 };

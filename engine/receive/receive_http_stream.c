@@ -21,7 +21,8 @@ struct receive_http_stream {
     struct receive_thread thread;
     struct http_client *client;
     struct http_response response;
-    struct buffer refusal; /* the body of a response that is no success */
+    struct buffer refusal;   /* the body of a response that is no success */
+    struct buffer converted; /* the last bytes of the body */
     struct sse events;
     struct buffer lines; /* of events */
     bool is_sse;         /* whatever the response calls itself */
@@ -35,13 +36,8 @@ static struct receive_http_stream *of(struct receiver *x)
     return (struct receive_http_stream *)x;
 }
 
-static bool on_body(void *context, struct slice bytes)
+static bool take_text(struct receive_http_stream *s, struct slice bytes)
 {
-    struct receive_http_stream *s = context;
-    if (s->trouble != NO_TROUBLE && s->trouble != s->response.status) {
-        log_info("%s: connected", s->thread.base.name);
-        s->trouble = NO_TROUBLE;
-    }
     if (s->is_sse || s->response.is_event_stream) {
         buffer_trim(&s->lines, LIMIT_RECEIVE_BYTES);
         sse_take(&s->events, bytes, &s->lines);
@@ -52,6 +48,31 @@ static bool on_body(void *context, struct slice bytes)
     }
     s->is_within_line = bytes.data[bytes.size - 1] != '\n';
     return receive_thread_wait_for_room(&s->thread) && receive_thread_take(&s->thread, bytes);
+}
+
+static bool on_body(void *context, struct slice bytes)
+{
+    struct receive_http_stream *s = context;
+    if (s->trouble != NO_TROUBLE && s->trouble != s->response.status) {
+        log_info("%s: connected", s->thread.base.name);
+        s->trouble = NO_TROUBLE;
+    }
+    if (s->thread.base.recoder == NULL) {
+        return take_text(s, bytes);
+    }
+    buffer_clear(&s->converted);
+    recoder_add(s->thread.base.recoder, bytes, &s->converted);
+    return s->converted.size == 0 || take_text(s, buffer_slice(&s->converted));
+}
+
+/* The response may have ended within a character. */
+static bool end_text(struct receive_http_stream *s)
+{
+    buffer_clear(&s->converted);
+    if (s->thread.base.recoder != NULL) {
+        recoder_end(s->thread.base.recoder, &s->converted);
+    }
+    return s->converted.size == 0 || take_text(s, buffer_slice(&s->converted));
 }
 
 /* @return as http_send */
@@ -69,7 +90,7 @@ static int read_response(struct receive_http_stream *s, struct error *e)
     s->is_within_line = false;
     error_clear(e);
     int rc = http_send(s->client, &request, &s->response, e);
-    bool goes_on = rc != MILL_ESTOPPED && receive_thread_wait_for_room(&s->thread);
+    bool goes_on = rc != MILL_ESTOPPED && end_text(s) && receive_thread_wait_for_room(&s->thread);
     if (goes_on && rc == 0 && s->is_within_line) { /* a whole response needs no last line end */
         goes_on = receive_thread_take(&s->thread, (struct slice){"\n", 1});
     }
@@ -124,6 +145,7 @@ static int start(struct receiver *base, struct error *e)
     /* An event that is cut must still be too long for a record, so that it is a dead letter. */
     sse_init(&s->events, settings_text(&base->settings, "event"), LIMIT_RECORD_BYTES_MAX + 1);
     buffer_init(&s->lines, 2 * LIMIT_RECORD_BYTES_MAX);
+    buffer_init(&s->converted, LIMIT_RECORD_BYTES_MAX); /* libcurl gives 16 KiB at a time */
     buffer_init(&s->refusal, LIMIT_RECEIVE_BYTES);
     s->response.body = &s->refusal;
     s->is_sse = settings_flag(&base->settings, "is_sse");
@@ -141,6 +163,7 @@ static void stop(struct receiver *base)
     s->client = NULL;
     sse_deinit(&s->events);
     buffer_deinit(&s->lines);
+    buffer_deinit(&s->converted);
     buffer_deinit(&s->refusal);
 }
 
@@ -152,4 +175,5 @@ const struct receiver_ops receive_http_stream = {
     .heard = receive_thread_heard,
     .stop = stop,
     .deinit = receive_thread_deinit,
+    .has_protocol = true,
 };

@@ -25,6 +25,7 @@
 struct receive_syslog {
     struct receive_listen listen;
     struct time_zone zone;
+    struct buffer converted; /* a message */
     struct buffer tcp_lines;
     struct buffer udp_lines; /* they wait here while the log has no room */
     uv_poll_t poll;
@@ -60,6 +61,15 @@ static bool take_token(struct receive_syslog *s, struct slice *message)
     return true;
 }
 
+/* RFC 5424 puts a byte order mark before a text that is UTF-8. */
+static struct slice convert(struct receive_syslog *s, struct slice message)
+{
+    struct recoder *recoder = s->listen.base.recoder;
+    bool is_utf8 =
+        recoder == NULL || memmem(message.data, message.size, " \xef\xbb\xbf", 4) != NULL;
+    return is_utf8 ? message : recoder_convert(recoder, message, &s->converted);
+}
+
 static struct syslog_arrival arrival_from(const struct receive_syslog *s, const char *address)
 {
     return (struct syslog_arrival){address, clock_now_ms(&clock_machine), s->zone, false};
@@ -91,7 +101,7 @@ static struct slice decode(struct stream_peer *p, struct slice bytes)
         }
         if (message.size > 0 && take_token(s, &message)) {
             p->is_admitted = true;
-            syslog_add_line(&s->tcp_lines, message, &arrival);
+            syslog_add_line(&s->tcp_lines, convert(s, message), &arrival);
         }
         buffer_clear(&sender->frames.message);
     }
@@ -128,7 +138,7 @@ static bool read_datagram(struct receive_syslog *s)
         char address[INET6_ADDRSTRLEN] = "";
         uv_ip_name((struct sockaddr *)&from, address, sizeof address);
         struct syslog_arrival arrival = arrival_from(s, address);
-        syslog_add_line(&s->udp_lines, message, &arrival);
+        syslog_add_line(&s->udp_lines, convert(s, message), &arrival);
     }
     return size >= 0;
 }
@@ -215,6 +225,7 @@ static int start(struct receiver *base, struct error *e)
         return error_set(e, MILL_ESCRIPT, "%s: cannot load the zone %s", base->name, zone);
     }
     s->tcp_lines.max = s->udp_lines.max = LINES_BYTES_MAX;
+    s->converted.max = RECODER_GROWTH_MAX * LIMIT_SYSLOG_BYTES_MAX;
     int rc = listen_start(base, &protocol, e);
     rc = rc != 0 ? rc : check_token(&s->listen, e);
     rc = rc != 0 ? rc : open_socket(s, e);
@@ -251,6 +262,7 @@ static void stop(struct receiver *base)
         log_warn("%s: the messages over UDP that waited for room in the log are lost", base->name);
     }
     listen_stop(base);
+    buffer_deinit(&s->converted);
     buffer_deinit(&s->tcp_lines);
     buffer_deinit(&s->udp_lines);
 }
@@ -261,5 +273,6 @@ const struct receiver_ops receive_syslog = {
     .update = update,
     .stop = stop,
     .deinit = listen_deinit,
+    .has_protocol = true,
     .has_clients = true,
 };

@@ -6,8 +6,10 @@
 #include <strings.h>
 
 #include "base/secret.h"
+#include "base/text.h"
 #include "data/json/json_lines.h"
 #include "data/url_text.h"
+#include "format/coding/encoding_check.h"
 #include "receive/acks.h"
 #include "receive/http_guard.h"
 #include "receive/http_serve.h"
@@ -19,6 +21,7 @@ struct receive_webhook {
     struct acks acks;
     char *token; /* NULL: none */
     uint64_t requests;
+    bool has_advised; /* on the encoding of a body */
 };
 
 static struct receive_webhook *of(struct receiver *x)
@@ -81,10 +84,32 @@ static void admit(void *context, struct http_call *call)
     }
 }
 
+/* The way on is an option of the job, so the sender's answer is not enough. */
+static void refuse_as_no_json(struct receive_webhook *w, struct slice body)
+{
+    char advice[ENCODING_ADVICE_BYTES];
+    if (encoding_check(body, NULL) == ENCODING_FITS) {
+        receiver_refused(&w->base,
+                         "the body does not consist of JSON objects; for other bodies, set format");
+    } else if (w->has_advised) {
+        w->base.refusals++;
+    } else {
+        encoding_advise(ENCODING_NOT_UTF8, body, NULL, advice);
+        OWNED char *why = text_format("the body is not UTF-8; %s", advice);
+        receiver_refused(&w->base, why);
+        w->has_advised = true;
+    }
+}
+
 /* @return false: the call was refused */
 static bool read_body(struct receive_webhook *w, struct http_call *call, struct buffer *lines)
 {
-    struct slice body = http_body(call);
+    OWNED_BUFFER converted = {.max = LIMIT_REQUEST_BYTES_MAX};
+    struct slice body = recoder_convert(w->base.recoder, http_body(call), &converted);
+    if (converted.failed) {
+        refuse(w, call, 413, "the body has more than 16 MiB as UTF-8");
+        return false;
+    }
     const char *wrong = NULL;
     size_t at = 0;
     if (settings_flag(&w->base.settings, "is_json")) {
@@ -94,8 +119,7 @@ static bool read_body(struct receive_webhook *w, struct http_call *call, struct 
         (void)!buffer_append(lines, "\n", body.data[body.size - 1] != '\n');
     }
     if (wrong != NULL) {
-        receiver_refused(&w->base,
-                         "the body does not consist of JSON objects; for other bodies, set format");
+        refuse_as_no_json(w, body);
         http_answer_line(call, 400, "at byte %zu of the body: %s", at, wrong);
     } else if (lines->failed) {
         refuse(w, call, 413, "the records have more than 16 MiB");
@@ -172,5 +196,6 @@ const struct receiver_ops receive_webhook = {
     .heard = heard,
     .stop = stop,
     .deinit = deinit,
+    .has_protocol = true,
     .has_clients = true,
 };

@@ -160,7 +160,9 @@ static void free_parts(struct receiver *x)
 {
     line_receiver_destroy(x->lines);
     arena_deinit(&x->texts);
+    recoder_destroy(x->recoder);
     x->lines = NULL;
+    x->recoder = NULL;
 }
 
 void receivers_drop(struct receivers *r, uint32_t at)

@@ -21,6 +21,7 @@
 #include "base/error.h"
 #include "base/limits.h"
 #include "flow/settings.h"
+#include "format/coding/recoder.h"
 #include "source/received/line_receiver.h"
 #include "source/source.h"
 
@@ -46,8 +47,9 @@ struct receiver_ops {
     void (*stop)(struct receiver *x);
     /** After the loop was closed. */
     void (*deinit)(struct receiver *x);
-    bool has_end;     /**< its input ends by itself, and the last line counts without a line end */
-    bool has_clients; /**< as many as the setting `clients` */
+    bool has_end;      /**< its input ends by itself, and the last line counts without a line end */
+    bool has_protocol; /**< it converts the texts in it by `recoder`; else `lines` converts all */
+    bool has_clients;  /**< as many as the setting `clients` */
 };
 
 extern const struct receiver_ops receive_flume;
@@ -69,14 +71,15 @@ struct receiver {
     struct source *source;
     struct receiver_log *log;
     struct line_receiver *lines;
-    bool is_started;    /**< and not stopped */
-    bool is_held;       /**< it reads nothing now */
-    bool is_forgotten;  /**< a script without its source has committed: its log may be gone */
-    struct error fault; /**< with --once: its input was processed, but has ended badly */
-    bool is_ending;     /**< receivers_stop waits for it */
-    bool is_blocked;    /**< its log has no room */
-    bool said_blocked;  /**< it was logged that there is no room; false once there is */
-    uint64_t refusals;  /**< calls of receiver_refused */
+    struct recoder *recoder; /**< with has_protocol and the setting `encoding`; else NULL */
+    bool is_started;         /**< and not stopped */
+    bool is_held;            /**< it reads nothing now */
+    bool is_forgotten;       /**< a script without its source has committed: its log may be gone */
+    struct error fault;      /**< with --once: its input was processed, but has ended badly */
+    bool is_ending;          /**< receivers_stop waits for it */
+    bool is_blocked;         /**< its log has no room */
+    bool said_blocked;       /**< it was logged that there is no room; false once there is */
+    uint64_t refusals;       /**< calls of receiver_refused */
 };
 
 struct receivers_options {

@@ -55,6 +55,19 @@ def keys_make_pairs_and_a_tombstone_has_no_value(place):
 
 
 @test
+def keys_and_values_take_an_encoding(place):
+    pairs = [["上海", {"n": "订单"}], ["深圳", None]]
+    kafka, topic = filled([{"key": key.encode("gbk"),
+                            "value": value and json.dumps(value, ensure_ascii=False).encode("gbk")}
+                           for key, value in pairs])
+    job = Job(place, kafka, topic, 'key = "text", format = "json", encoding = "gbk"')
+    job.gives(pairs).says_not("warning")
+    kafka.send(topic, [{"key": "a", "value": '{"n":"取消"}'.encode("gbk")}])
+    job.gives([*pairs, ["a", {"n": "取消"}]])
+    job.gives([*pairs, ["a", {"n": "取消"}]]).says("nothing new")
+
+
+@test
 def a_message_without_a_key_can_be_printed(place):
     kafka, topic = filled([{"key": "k", "value": "a"}, "b"])
     place.write("job.lua", f"""local job = require("tidemill").job("printing")

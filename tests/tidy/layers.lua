@@ -47,6 +47,8 @@ local HOMES = {
       says = "only client/redis.c knows hiredis" },
    { header = "^microhttpd", home = "^engine/receive/http_serve%.c$",
       says = "only receive/http_serve.c knows libmicrohttpd" },
+   { header = "^uchardet/", home = "^engine/format/coding/encoding_guess%.c$",
+      says = "only format/coding/encoding_guess.c knows uchardet" },
    { header = "^msgpack", home = "^engine/data/", also = { "^engine/format/", "^engine/script/" },
       says = "only data/, format/ and script/ know msgpack" },
 }

@@ -2,6 +2,7 @@
 
 #include "base/backoff.h"
 #include "base/clock.h"
+#include "base/limits.h"
 #include "base/lock.h"
 #include "base/log.h"
 #include "source/kafka/positions.h"
@@ -12,13 +13,23 @@
 int converter_open(struct converter *c, struct client_thread *thread, const struct settings *s,
                    struct error *e)
 {
-    *c = (struct converter){.thread = thread};
+    *c = (struct converter){
+        .thread = thread,
+        .recoder = recoder_create(settings_text(s, "encoding")),
+        .converts_keys = settings_flag(s, "has_text_keys"),
+        /* What is cut must still be too long for a record, so that it is a dead letter. */
+        .key.max = 2 * LIMIT_RECORD_BYTES_MAX,
+        .value.max = 2 * LIMIT_RECORD_BYTES_MAX,
+    };
     return confluent_reader_open(&c->reader, s, &thread->must_stop, e);
 }
 
 void converter_close(struct converter *c)
 {
     confluent_reader_close(c->reader);
+    recoder_destroy(c->recoder);
+    buffer_deinit(&c->key);
+    buffer_deinit(&c->value);
 }
 
 /* @return false: the thread is to end */
@@ -48,11 +59,17 @@ bool converter_run(struct converter *c, struct message *message)
 {
     const struct message raw = *message;
     struct error e;
-    int rc = c->has_ended ? MILL_ESTOPPED : confluent_read(c->reader, message, &e);
+    int rc = c->has_ended        ? MILL_ESTOPPED
+             : c->reader == NULL ? 0
+                                 : confluent_read(c->reader, message, &e);
     rc = rc == MILL_EDOWN ? wait_for_registry(c, message, &e) : rc;
     if (rc != 0 && rc != MILL_ESTOPPED) {
         error_prefix(&e, "%s: ", c->thread->label);
         client_thread_fail(c->thread, &e);
+    }
+    if (rc == 0 && message->fault == NULL) {
+        message->value = recoder_convert(c->recoder, message->value, &c->value);
+        message->key = recoder_convert(c->converts_keys ? c->recoder : NULL, message->key, &c->key);
     }
     if (message->value.data != raw.value.data) {
         message->raw_hash = position_after(&raw).mark_hash; /* a script may change its format */

@@ -1,5 +1,6 @@
 /*
- * Converts the fetcher's messages from Confluent's formats to JSON (client/confluent_reader.h).
+ * Converts the fetcher's messages from Confluent's formats to JSON (client/confluent_reader.h),
+ * and from the source's encoding to UTF-8.
  * While the schema registry is down it waits, as the fetcher does while the brokers are down.
  *
  * Owner: the fetcher. @thread the fetcher's
@@ -7,11 +8,16 @@
 #pragma once
 
 #include "client/confluent_reader.h"
+#include "format/coding/recoder.h"
 #include "source/kafka/client_thread.h"
 
 struct converter {
     struct client_thread *thread;
     struct confluent_reader *reader; /**< NULL: the source's formats need none */
+    struct recoder *recoder;         /**< NULL: it has no encoding */
+    bool converts_keys;              /**< they are text, and the script reads them */
+    struct buffer key;
+    struct buffer value;
     bool has_ended;
 };
 
@@ -21,5 +27,10 @@ int converter_open(struct converter *c, struct client_thread *thread, const stru
 /** Also for one that is all zero. */
 void converter_close(struct converter *c);
 
-/** Only with a reader. @return false: the thread is to end, and must not use this message */
+static inline bool converter_is_needed(const struct converter *c)
+{
+    return c->reader != NULL || c->recoder != NULL;
+}
+
+/** @return false: the thread is to end, and must not use this message */
 bool converter_run(struct converter *c, struct message *message);

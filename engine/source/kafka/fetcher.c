@@ -204,7 +204,7 @@ static void on_message(rd_kafka_message_t *m, void *context)
             .key = {m->key, m->key_len},
             .headers = f->wants_headers ? pack_headers(&f->headers, m) : (struct slice){NULL, 0},
         };
-        if (f->converter.reader != NULL && !converter_run(&f->converter, &message)) {
+        if (converter_is_needed(&f->converter) && !converter_run(&f->converter, &message)) {
             f->current->partition_cursor.state = PARTITION_CURSOR_STOPPED;
         }
         partition_cursor_message(&f->current->partition_cursor, &message);

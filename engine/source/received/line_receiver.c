@@ -5,6 +5,7 @@
 #include "base/buffer.h"
 #include "base/check.h"
 #include "base/memory.h"
+#include "format/coding/recoder.h"
 
 /* A part and the lines after it go into one record if they have at most so many bytes. */
 #define JOINED_BYTES_MAX (2 * LIMIT_RECEIVE_BYTES)
@@ -23,12 +24,14 @@ struct line_connection {
     struct line_connection **link; /* what points to it */
     uint64_t number;
     enum state state;
-    struct buffer part; /* of a line that has not ended */
-    uint64_t line_size; /* of PASSES_LONG: bytes so far */
-    bool ends_in_cr;    /* the last of them is a CR */
-    size_t saved;       /* bytes of the part that were noted in the log... */
-    uint64_t saved_at;  /* ...from this place of the log on */
-    bool is_cut;        /* its last line is not whole without a line end */
+    struct buffer part;      /* of a line that has not ended */
+    uint64_t line_size;      /* of PASSES_LONG: bytes so far */
+    bool ends_in_cr;         /* the last of them is a CR */
+    size_t saved;            /* bytes of the part that were noted in the log... */
+    uint64_t saved_at;       /* ...from this place of the log on */
+    bool is_cut;             /* its last line is not whole without a line end */
+    struct recoder *recoder; /* NULL: its bytes are the text */
+    struct buffer converted; /* text for which the log had no room yet */
 };
 
 struct line_receiver {
@@ -38,6 +41,7 @@ struct line_receiver {
     uint64_t unfinished;
     uint64_t unfinished_max;
     bool ends_last_line;
+    const char *encoding;
 };
 
 struct line_receiver *line_receiver_create(struct receiver_log *log, uint64_t unfinished_max,
@@ -52,11 +56,18 @@ struct line_receiver *line_receiver_create(struct receiver_log *log, uint64_t un
     return r;
 }
 
+void line_receiver_set_encoding(struct line_receiver *r, const char *encoding)
+{
+    r->encoding = encoding;
+}
+
 struct line_connection *line_receiver_begin(struct line_receiver *r)
 {
     struct line_connection *c = memory_zero(1, sizeof *c);
     c->number = r->next_number++;
     buffer_init(&c->part, RECEIVED_BYTES_MAX + JOINED_BYTES_MAX);
+    buffer_init(&c->converted, RECODER_GROWTH_MAX * LIMIT_RECEIVE_BYTES);
+    c->recoder = recoder_create(r->encoding);
     c->next = r->connections;
     if (c->next != NULL) {
         c->next->link = &c->next;
@@ -74,6 +85,8 @@ static void forget(struct line_receiver *r, struct line_connection *c)
         c->next->link = c->link;
     }
     buffer_deinit(&c->part);
+    buffer_deinit(&c->converted);
+    recoder_destroy(c->recoder);
     memory_free(c);
 }
 
@@ -256,8 +269,8 @@ static int64_t take_some(struct line_receiver *r, struct line_connection *c, con
     return rc == 0 ? (int64_t)all : rc;
 }
 
-int line_receiver_take(struct line_receiver *r, struct line_connection *c, const char *bytes,
-                       size_t size, size_t *taken, struct error *e)
+static int take_text(struct line_receiver *r, struct line_connection *c, const char *bytes,
+                     size_t size, size_t *taken, struct error *e)
 {
     *taken = 0;
     while (*taken < size) {
@@ -271,6 +284,36 @@ int line_receiver_take(struct line_receiver *r, struct line_connection *c, const
     return 0;
 }
 
+static int take_converted(struct line_receiver *r, struct line_connection *c, struct error *e)
+{
+    size_t taken = 0;
+    check(!c->converted.failed);
+    int rc = take_text(r, c, c->converted.data, c->converted.size, &taken, e);
+    if (rc == 0) {
+        buffer_trim(&c->converted, KEPT_BYTES_MAX);
+    } else {
+        buffer_drop(&c->converted, taken);
+    }
+    return rc;
+}
+
+int line_receiver_take(struct line_receiver *r, struct line_connection *c, const char *bytes,
+                       size_t size, size_t *taken, struct error *e)
+{
+    if (c->recoder == NULL) {
+        return take_text(r, c, bytes, size, taken, e);
+    }
+    *taken = 0;
+    int rc = take_converted(r, c, e);
+    while (rc == 0 && *taken < size) {
+        size_t step = size - *taken < LIMIT_RECEIVE_BYTES ? size - *taken : LIMIT_RECEIVE_BYTES;
+        recoder_add(c->recoder, (struct slice){bytes + *taken, step}, &c->converted);
+        *taken += step;
+        rc = take_converted(r, c, e);
+    }
+    return rc;
+}
+
 void line_receiver_cut(struct line_connection *c)
 {
     c->is_cut = true;
@@ -278,7 +321,13 @@ void line_receiver_cut(struct line_connection *c)
 
 int line_receiver_end(struct line_receiver *r, struct line_connection *c, struct error *e)
 {
-    int rc = 0;
+    if (c->recoder != NULL) {
+        recoder_end(c->recoder, &c->converted);
+    }
+    int rc = take_converted(r, c, e);
+    if (rc != 0) {
+        return rc;
+    }
     if (c->state == PASSES_LONG) {
         rc = append_too_long(r, c, e);
     } else if (c->part.size > 0 && r->ends_last_line && !c->is_cut) {

@@ -30,11 +30,16 @@ struct line_receiver *line_receiver_create(struct receiver_log *log, uint64_t un
 /** Also destroys its connections. Their unfinished lines are lost. */
 void line_receiver_destroy(struct line_receiver *r);
 
+/** Connections that begin from now on have this encoding, and are converted to UTF-8 before their
+ *  lines are cut. @param encoding  borrowed; iconv knows it. NULL: UTF-8 */
+void line_receiver_set_encoding(struct line_receiver *r, const char *encoding);
+
 struct line_connection *line_receiver_begin(struct line_receiver *r);
 
 /**
  * Take bytes that a connection has sent.
- * @param taken  out: how many were taken; give the others again before any more
+ * @param taken  out: how many were taken; after a failure, give the others again before any more,
+ *               even if they are none
  * @return 0 (all were taken), or why the log takes no more now: MILL_ELIMIT, MILL_ENOSPC; MILL_EIO
  */
 int line_receiver_take(struct line_receiver *r, struct line_connection *c, const char *bytes,

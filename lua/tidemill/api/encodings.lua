@@ -1,4 +1,4 @@
---- The option `encoding` of sources and tables that read files.
+--- The option `encoding` of sources and tables.
 local abi = require "tidemill.abi"
 local options = require "tidemill.api.options"
 
@@ -16,6 +16,20 @@ function M.check(what, encoding)
       options.fail("%s: there is no encoding %s; many older files are in \"windows-1252\", and "
          .. "iconv --list shows all names", what, options.show(encoding))
    end
+end
+
+--- Check the option of a source, and give it to the source's C half.
+---@param what string the source, for messages
+---@param node table as api/sources.lua describes it
+function M.pass_on(what, node)
+   local encoding = node.options.encoding
+   if not encoding then return end
+   M.check(what, encoding)
+   if node.options.format == "msgpack" then
+      options.fail("%s: encoding is an option of text formats, not of msgpack", what)
+   end
+   node.settings = node.settings or {}
+   node.settings.encoding = encoding
 end
 
 return M

@@ -16,6 +16,7 @@
 ---     keyed         it gives pairs of a message's key and value
 ---     batches       the script's own input
 ---     no_input      if a test of the job cannot give it input: why
+local encodings = require "tidemill.api.encodings"
 local files = require "tidemill.api.sources.files"
 local sockets = require "tidemill.api.sources.sockets"
 local stream = require "tidemill.api.stream"
@@ -45,6 +46,7 @@ function M.install(Job)
       Job[name] = function(self, ...)
          local node = describe(self.nodes, ...)
          node.kind = name
+         encodings.pass_on(name, node)
          return stream.new(self:add(node))
       end
    end

@@ -17,6 +17,16 @@ static void a_single_event_is_read_only_as_a_whole(void **state)
     }
 }
 
+static void a_body_is_converted_before_it_becomes_json(void **state)
+{
+    (void)state;
+    OWNED_BUFFER lines = {.max = 100};
+    struct flume_call call = {.recoder = recoder_create("cp932")};
+    assert_true(flume_read_call(&call, BYTES("\0\14append\0\4\x95\\"), &lines));
+    assert_true(slice_is(buffer_slice(&lines), "{\"headers\":{},\"body\":\"表\"}\n"));
+    recoder_destroy(call.recoder);
+}
+
 static void each_event_must_have_the_token(void **state)
 {
     (void)state;
@@ -41,6 +51,7 @@ TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_single_event_is_read_only_as_a_whole),
+        cmocka_unit_test(a_body_is_converted_before_it_becomes_json),
         cmocka_unit_test(each_event_must_have_the_token),
         cmocka_unit_test(a_wrong_frame_is_refused_by_its_head),
     };

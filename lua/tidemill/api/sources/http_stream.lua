@@ -1,10 +1,12 @@
 --- http_stream: records from a response without an end (engine/receive/receive_http_stream.c).
+local encodings = require "tidemill.api.encodings"
 local formats = require "tidemill.api.formats"
 local http = require "tidemill.api.http"
 local options = require "tidemill.api.options"
 
 local OPTIONS = http.schema(formats.schema {
    max_bytes_per_batch = formats.BYTES_MAX, max_records_per_batch = formats.RECORDS_MAX,
+   encoding = encodings.OPTION,
    format = {
       type = "choice", default = "json",
       "json", "ndjson", "sse", "text", "csv", "pattern", "access_log",

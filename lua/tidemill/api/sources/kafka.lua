@@ -1,4 +1,5 @@
 --- Topics of Kafka: job:kafka. engine/source/kafka reads the settings that are made here.
+local encodings = require "tidemill.api.encodings"
 local formats = require "tidemill.api.formats"
 local kafka = require "tidemill.api.kafka"
 local options = require "tidemill.api.options"
@@ -8,6 +9,7 @@ local values = require "tidemill.values.values"
 
 local OPTIONS = schemas.source_options(kafka.schema(formats.schema {
    max_bytes_per_batch = formats.BYTES_MAX, max_records_per_batch = formats.RECORDS_MAX,
+   encoding = encodings.OPTION,
    topics = { type = "any" },
    key = { type = "choice", "text", "json" },
    start = { type = "any", default = "earliest" },
@@ -96,6 +98,10 @@ return function(_, given)
    schemas.refuse_missing("kafka", given)
    local checked = options.check("kafka", OPTIONS, given)
    local settings = kafka.settings("kafka", "consumer", checked)
+   if checked.encoding and checked.format == "avro" then
+      options.fail("kafka: encoding is an option of text formats, not of avro")
+   end
+   settings.has_text_keys = checked.encoding and (checked.key == "text" or checked.key == "json")
    schemas.set_up_source("kafka", settings, checked)
    add_topics(settings, checked)
    add_start(settings, checked.start)

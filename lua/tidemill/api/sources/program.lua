@@ -1,9 +1,11 @@
 --- Lines or records that a program prints.
+local encodings = require "tidemill.api.encodings"
 local formats = require "tidemill.api.formats"
 local options = require "tidemill.api.options"
 
 local OPTIONS = formats.schema {
    max_bytes_per_batch = formats.BYTES_MAX, max_records_per_batch = formats.RECORDS_MAX,
+   encoding = encodings.OPTION,
 }
 
 --- Divide what the script gives into the command, a list, and the options, which have names.

@@ -1,5 +1,6 @@
 --- Peers on the network.
 --- socket_text_stream connects to a server; listen and flume wait for clients.
+local encodings = require "tidemill.api.encodings"
 local formats = require "tidemill.api.formats"
 local options = require "tidemill.api.options"
 local times = require "tidemill.api.times"
@@ -19,6 +20,7 @@ end
 local SOCKET_OPTIONS = {
    format = { type = "choice", default = "text", "text" },
    max_bytes_per_batch = formats.BYTES_MAX, max_records_per_batch = formats.RECORDS_MAX,
+   encoding = encodings.OPTION,
 }
 
 --- Lines that a TCP server sends.
@@ -40,6 +42,7 @@ end
 local function listening(clients, own)
    own.max_bytes_per_batch, own.max_records_per_batch = formats.BYTES_MAX, formats.RECORDS_MAX
    own.clients = { type = "integer", default = clients, min = 1, max = 65536 }
+   own.encoding = encodings.OPTION
    own.token = { type = "secret" }
    return own
 end

@@ -110,6 +110,25 @@ static void standard_input_ends_its_last_line(void **state)
     received_expect(&f->x, 0, "a\nb\nc\n[cut][d]");
 }
 
+static void converted_text_waits_while_the_disk_is_full(void **state)
+{
+    struct fixture *f = *state;
+    size_t taken = 0;
+    line_receiver_set_encoding(f->lines, "gbk");
+    end_connection(f, 0);
+    f->c[0] = line_receiver_begin(f->lines);
+    fake_disk_fail(f->x.fake, 1, MILL_ENOSPC);
+    assert_int_equal(line_receiver_take(f->lines, f->c[0], "\xb6\xa9\n\xb5", 4, &taken, NULL),
+                     MILL_ENOSPC);
+    assert_int_equal(taken, 4);
+    fake_disk_fail(f->x.fake, 0, 0);
+    take(f, 0, "");
+    received_expect(&f->x, 0, "订\n");
+    take(f, 0, "\xa5\n\xb5");
+    end_connection(f, 0);
+    received_expect(&f->x, 0, "订\n单\n[\uFFFD]");
+}
+
 /* --- too long --- */
 
 #define RECORD_MAX ((size_t)LIMIT_RECORD_BYTES_MAX)
@@ -307,6 +326,7 @@ TEST_SUITE()
         CASE(lines_stand_in_order_of_their_ends),
         CASE(a_connection_that_ends_within_a_line_leaves_a_broken_one),
         CASE(standard_input_ends_its_last_line),
+        CASE(converted_text_waits_while_the_disk_is_full),
         CASE(a_line_of_the_limit_is_a_line),
         CASE(a_longer_line_leaves_its_beginning),
         CASE(the_longest_line_goes_when_all_are_too_many),

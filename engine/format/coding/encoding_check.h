@@ -1,0 +1,38 @@
+/*
+ * Whether a text was read in the right encoding, and what to do if it was not. The text is what
+ * decoders get: the bytes, or what the option `encoding` made of them. It is checked as a whole, at
+ * the speed of memory; its lines are looked at only if that finds something.
+ *
+ * Most bytes are valid in most encodings, so a wrong option often gives no error. To notice it, a
+ * sample is converted back to its bytes, and these are judged (encoding_guess.h).
+ *
+ * @thread any
+ */
+#pragma once
+
+#include <stdbool.h>
+
+#include "base/bytes.h"
+
+#define ENCODING_ADVICE_BYTES 160
+
+enum encoding_fault {
+    ENCODING_FITS,
+    ENCODING_NOT_UTF8,
+    ENCODING_REPLACED, /**< some bytes do not exist in the given encoding */
+    ENCODING_MISREAD   /**< the bytes have another one than the given */
+};
+
+/** @param text  whole lines  @param given  the option; NULL: there is none */
+enum encoding_fault encoding_check(struct slice text, const char *given);
+
+/** Find the next line that has a fault. @param rest  in, out  @param line  out: without its end */
+bool encoding_next_line(enum encoding_fault fault, struct slice *rest, struct slice *line);
+
+/** What is wrong, as a predicate: "is not UTF-8". */
+const char *encoding_fault_text(enum encoding_fault fault);
+
+/** The way on, in UTF-8: `encoding = "gb18030" reads it as "北京"`. This takes about a millisecond.
+ */
+void encoding_advise(enum encoding_fault fault, struct slice text, const char *given,
+                     char advice[ENCODING_ADVICE_BYTES]);
