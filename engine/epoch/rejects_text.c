@@ -18,7 +18,9 @@ static bool is_of_input(const struct reason *reason)
 uint64_t rejects_line(const struct job *job, const struct reason *reason, uint64_t bytes_max)
 {
     uint32_t source = reason->first.source;
-    return source == REASON_NO_SOURCE
+    bool is_binary = reason->kind == REASON_BYTES && source != REASON_NO_SOURCE &&
+                     job->graph->sources[source].format == RECORDS_MSGPACK;
+    return source == REASON_NO_SOURCE || is_binary
                ? 0
                : source_find_line(job->sources[source], &reason->first, bytes_max);
 }
@@ -43,14 +45,6 @@ static void add_location(const struct job *job, const struct reason *reason, uin
     }
 }
 
-/* The file may be in another encoding, and file sources have an option for that. */
-static bool is_encoded(const struct job *job, const struct reason *reason)
-{
-    uint32_t source = reason->first.source;
-    bool is_text = reason->kind == REASON_BYTES || strcmp(reason->text, "invalid UTF-8") == 0;
-    return is_text && (source == REASON_NO_SOURCE || source_has_lines(job->sources[source]));
-}
-
 void rejects_add_first(const struct job *job, const struct reason *reason, uint64_t line,
                        struct buffer *b)
 {
@@ -59,11 +53,11 @@ void rejects_add_first(const struct job *job, const struct reason *reason, uint6
         return;
     }
     add_location(job, reason, line, b);
-    if (reason->kind != REASON_LATE && reason->kind != REASON_BYTES) {
+    if (reason->kind != REASON_LATE && !reason_is_of_encoding(reason)) {
         (void)!buffer_printf(b, ": %s", reason->text);
     }
-    if (is_encoded(job, reason)) {
-        (void)!buffer_append_text(b, "; encoding = \"windows-1252\" reads many older files");
+    if (reason->first.advice[0] != '\0') {
+        (void)!buffer_printf(b, "; %s", reason->first.advice);
     }
 }
 
@@ -86,6 +80,9 @@ static void add_fate(const struct job *job, const struct reason *reason, struct 
     case REASON_BYTES:
         (void)!buffer_printf(b, "%s not UTF-8, so JSON shows bytes as \\xe9",
                              is_one ? "is" : "are");
+        break;
+    case REASON_ENCODING:
+        (void)!buffer_printf(b, "%s not fit the option encoding", is_one ? "does" : "do");
         break;
     case REASON_STRAY:
         (void)!buffer_printf(b, "%s of lines without a beginning", is_one ? "consists" : "consist");
@@ -138,8 +135,8 @@ void rejects_add_text(const struct job *job, const struct reason *reason, uint64
 
 /* --- for programs --- */
 
-static const char *const kind_names[] = {"dead_letter", "skipped", "late",  "bytes",
-                                         "stray",       "file",    "source"};
+static const char *const kind_names[] = {"dead_letter", "skipped", "late", "bytes",
+                                         "encoding",    "stray",   "file", "source"};
 
 static const char *kept_in(const struct job *job, const struct reason *reason)
 {

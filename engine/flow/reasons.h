@@ -18,16 +18,18 @@
 #include <stdint.h>
 
 #include "flow/watermark.h"
+#include "format/coding/encoding_check.h"
 
 /** What became of the records. */
 enum reason_kind {
     REASON_DEAD_LETTER,
     REASON_SKIPPED,
     REASON_LATE,
-    REASON_BYTES, /**< they were written, but their text is not UTF-8 */
-    REASON_STRAY, /**< they went on, but their first line does not match record_begins */
-    REASON_FILE,  /**< a file was not read, or not to its end */
-    REASON_SOURCE /**< a source could not be asked whether it has anything new */
+    REASON_BYTES,    /**< they went on, but their text is not UTF-8 */
+    REASON_ENCODING, /**< they went on, but their bytes do not fit the option `encoding` */
+    REASON_STRAY,    /**< they went on, but their first line does not match record_begins */
+    REASON_FILE,     /**< a file was not read, or not to its end */
+    REASON_SOURCE    /**< a source could not be asked whether it has anything new */
 };
 
 #define REASON_NO_SOURCE  UINT32_MAX /* after a shuffle a record has no place in the input */
@@ -45,6 +47,7 @@ struct reason_location {
                            owned */
     char head[REASON_HEAD_BYTES]; /**< how the record begins */
     uint32_t head_size;
+    char advice[ENCODING_ADVICE_BYTES]; /**< if the encoding of the text there is to blame; or "" */
 };
 
 struct reason {
@@ -58,6 +61,12 @@ struct reason {
     uint64_t printed;             /**< how many were printed already, and... */
     int64_t printed_us;           /**< ...when: kept by whoever prints them */
 };
+
+/** Whether it is about the encoding of records that went on. */
+static inline bool reason_is_of_encoding(const struct reason *r)
+{
+    return r->kind == REASON_BYTES || r->kind == REASON_ENCODING;
+}
 
 struct reasons {
     struct reason *items;

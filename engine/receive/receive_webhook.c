@@ -21,7 +21,6 @@ struct receive_webhook {
     struct acks acks;
     char *token; /* NULL: none */
     uint64_t requests;
-    bool has_advised; /* on the encoding of a body */
 };
 
 static struct receive_webhook *of(struct receiver *x)
@@ -91,13 +90,13 @@ static void refuse_as_no_json(struct receive_webhook *w, struct slice body)
     if (encoding_check(body, NULL) == ENCODING_FITS) {
         receiver_refused(&w->base,
                          "the body does not consist of JSON objects; for other bodies, set format");
-    } else if (w->has_advised) {
+    } else if (w->base.has_advised) {
         w->base.refusals++;
     } else {
         encoding_advise(ENCODING_NOT_UTF8, body, NULL, advice);
         OWNED char *why = text_format("the body is not UTF-8; %s", advice);
         receiver_refused(&w->base, why);
-        w->has_advised = true;
+        w->base.has_advised = true;
     }
 }
 

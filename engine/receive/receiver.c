@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "data/json/json.h"
+#include "format/coding/encoding_check.h"
 #include "source/received/receiver_source.h"
 
 static void on_heard(uv_async_t *handle)
@@ -250,11 +251,24 @@ static void warn_once(const struct receiver *x, const char *what, const char *wh
     log_warn_once(line, "%s", line);
 }
 
-void receiver_make_utf8(const struct receiver *x, struct buffer *lines)
+void receiver_make_utf8(struct receiver *x, struct buffer *lines)
 {
-    if (lines->size > 0 && json_make_utf8(lines, 0)) {
-        warn_once(x, "a text is not UTF-8", "such bytes are written like \\xe9");
+    struct slice rest = buffer_slice(lines);
+    struct slice line;
+    if (encoding_check(rest, NULL) == ENCODING_FITS) {
+        return;
     }
+    if (!x->has_advised) {
+        char advice[ENCODING_ADVICE_BYTES];
+        encoding_advise(ENCODING_NOT_UTF8, rest, NULL, advice);
+        log_warn("%s: a text is not UTF-8, so such bytes are written like \\xe9; %s", x->name,
+                 advice);
+        x->has_advised = true;
+    }
+    while (encoding_next_line(ENCODING_NOT_UTF8, &rest, &line)) {
+        receiver_source_count_escaped(x->source, 1);
+    }
+    (void)json_make_utf8(lines, 0);
 }
 
 void receiver_refused(struct receiver *x, const char *why)

@@ -79,6 +79,7 @@ struct receiver {
     bool is_ending;          /**< receivers_stop waits for it */
     bool is_blocked;         /**< its log has no room */
     bool said_blocked;       /**< it was logged that there is no room; false once there is */
+    bool has_advised;        /**< it was logged which encoding its input has */
     uint64_t refusals;       /**< calls of receiver_refused */
 };
 
@@ -150,8 +151,9 @@ bool receiver_is_full(const struct receiver *x);
 /** Append whole lines, up to RECEIVED_BYTES_MAX, as one record.
  *  @return false: nothing was appended, and the reason was reported */
 bool receiver_append(struct receiver *x, uint64_t connection, struct slice lines);
-/** Make lines of JSON valid UTF-8 (data/json/json.h). Logged once if they were not. */
-void receiver_make_utf8(const struct receiver *x, struct buffer *lines);
+/** Make lines of JSON valid UTF-8 (data/json/json.h). Counted, and logged once, if they were not.
+ */
+void receiver_make_utf8(struct receiver *x, struct buffer *lines);
 /** Input was not taken. Each reason is logged once, and the count at the stop. @param why  constant
  */
 void receiver_refused(struct receiver *x, const char *why);

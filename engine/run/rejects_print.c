@@ -70,11 +70,29 @@ static void print_all(struct rejects *l, const struct reason **list, uint32_t co
     }
 }
 
+/* An encoding is named once. Keys that are not UTF-8 are no news if a source's text is not. */
+static bool is_known(const struct rejects *l, const struct reason *whole)
+{
+    bool known = reason_is_of_encoding(whole) && whole->printed > 0;
+    bool is_of_keys = whole->kind == REASON_BYTES && whole->first.source == REASON_NO_SOURCE;
+    for (uint32_t i = 0; i < l->run.count && is_of_keys; i++) {
+        const struct reason *other = &l->run.items[i];
+        known = known || (other->kind == REASON_BYTES && other->first.source != REASON_NO_SOURCE);
+    }
+    return known;
+}
+
 /* A reason was not printed for so long; a --once run has its end to say it. */
 static bool is_due(const struct rejects *l, const struct reason *whole, int64_t begun_us,
                    int64_t now_us)
 {
     int64_t last_us = whole->printed_us;
+    if (is_known(l, whole)) {
+        return false;
+    }
+    if (l->job->options.capture) { /* the prompt shows what failed, but cannot see this */
+        return reason_is_of_encoding(whole) && !l->job->options.queues_only;
+    }
     if (last_us == 0 && !l->job->options.once) {
         return true;
     }
@@ -84,7 +102,7 @@ static bool is_due(const struct rejects *l, const struct reason *whole, int64_t 
 void rejects_print_due(struct rejects *l, int64_t begun_us)
 {
     rejects_take_unread(l);
-    if (l->job->options.capture || l->fresh.count == 0) {
+    if (l->fresh.count == 0) {
         return;
     }
     const struct reason **due = memory_alloc(l->fresh.count * sizeof(const struct reason *));
@@ -127,7 +145,7 @@ void rejects_print_rest(struct rejects *l)
     int64_t now_us = clock_elapsed_us();
     for (uint32_t i = 0; i < l->run.count; i++) {
         const struct reason *whole = &l->run.items[i];
-        if (!is_said(whole, now_us)) {
+        if (!is_said(whole, now_us) && !is_known(l, whole)) {
             list[count++] = whole;
         }
     }

@@ -259,18 +259,35 @@ static void pack_unread(struct source *source, const struct source_count *left, 
     }
 }
 
-static void pack_source(struct source *source, const struct graph *g, uint32_t index,
-                        struct buffer *b)
+/* Records of a source that went on, though something is wrong with them. */
+static uint64_t count_doubted(const struct driver *d, uint32_t source, enum reason_kind kind)
 {
+    const struct reasons *all = &d->commit.rejects.run;
+    uint64_t count = 0;
+    for (uint32_t i = 0; i < all->count; i++) {
+        const struct reason *r = &all->items[i];
+        count += r->kind == kind && r->first.source == source ? r->count : 0;
+    }
+    return count;
+}
+
+static void pack_source(const struct driver *d, uint32_t index, struct buffer *b)
+{
+    const struct graph *g = d->job->graph;
+    struct source *source = d->job->sources[index];
     struct source_unread unread[PARTITIONS_MAX];
     struct source_count left = {.unread = unread, .unread_max = PARTITIONS_MAX};
     source_count(source, &left);
-    mill_pack_map(b, left.has_messages ? 8 : 6);
+    mill_pack_map(b, left.has_messages ? 10 : 8);
     pack_text(b, "source", g->operators[g->sources[index].operator_id].label);
     pack_number(b, "files", (double)left.files);
     pack_number(b, "bytes", (double)left.bytes);
     pack_number(b, "received_bytes", (double)left.received_bytes);
     pack_number(b, "files_done", (double)left.files_done);
+    pack_number(b, "misencoded",
+                (double)(left.escaped + count_doubted(d, index, REASON_BYTES) +
+                         count_doubted(d, index, REASON_ENCODING)));
+    pack_number(b, "stray", (double)count_doubted(d, index, REASON_STRAY));
     if (left.has_messages) {
         pack_number(b, "lag", (double)left.lag);
         pack_name(b, "connected");
@@ -355,7 +372,7 @@ void stats_pack_figures(const struct stats *s, const struct driver *d, struct bu
     pack_name(into, "sources");
     mill_pack_array(into, g->source_count);
     for (uint32_t i = 0; i < g->source_count; i++) {
-        pack_source(d->job->sources[i], g, i, into);
+        pack_source(d, i, into);
     }
     pack_name(into, "event_times");
     mill_pack_array(into, d->commit.times.count);

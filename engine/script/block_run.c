@@ -208,14 +208,19 @@ static int refuse_faults(struct host *h, const struct mill_records *r, struct er
     return rc;
 }
 
-/* The decoder cannot read the file at all: nothing of the chunk counts. */
-static int check_refusal(const struct host *h, struct error *e)
+/* The decoder cannot read the file at all: nothing of the chunk counts. @param text  that it saw */
+static int check_refusal(const struct host *h, struct slice text, struct error *e)
 {
     const struct mill_records *r = h->chunk.records[h->position.source];
-    bool is_refused = r != NULL && r->decoder->refusal[0] != '\0';
-    return is_refused ? error_set(e, MILL_EREFUSED, "%s: %s", h->position.partition_name,
-                                  r->decoder->refusal)
-                      : 0;
+    const struct settings *settings = &h->graph->sources[h->position.source].settings;
+    if (r == NULL || r->decoder->refusal[0] == '\0') {
+        return 0;
+    }
+    error_set(e, MILL_EREFUSED, "%s", r->decoder->refusal);
+    if (!r->decoder->is_binary) {
+        encoding_explain(text, settings_text(settings, "encoding"), e);
+    }
+    return error_prefix(e, "%s: ", h->position.partition_name);
 }
 
 static void print_notice(const struct host *h, struct decoder *d)
@@ -246,7 +251,7 @@ static int run_records(struct host *h, struct source_piece *piece, uint32_t *cou
         host_end_life(h, MILL_OF_CHUNK);
         used = records_next(r, left, offset);
         h->input.lines = r->rows;
-        rc = check_refusal(h, e);
+        rc = check_refusal(h, left, e);
         rc = rc == 0 ? refuse_faults(h, r, e) : rc;
         rc = rc == 0 ? run_rows(h, piece->text, r->count, e) : rc;
         *count += r->count;
@@ -331,6 +336,7 @@ static int run_text(struct host *h, struct source_piece *piece, struct error *e)
     } else if (reads_lines(h)) {
         rc = run_lines(h, text, &count, e);
     } else {
+        h->position.input = INPUT_LINES;
         count = count_lines(text);
     }
     for (uint32_t i = 0; i < h->graph->splitter_count && rc == 0; i++) {
@@ -339,6 +345,10 @@ static int run_text(struct host *h, struct source_piece *piece, struct error *e)
         }
     }
     count_records(h, count);
+    if (rc == 0) {
+        record_location_check_text(h, piece->is_stream ? (struct slice){text.data, piece->used}
+                                                       : text);
+    }
     return rc;
 }
 
@@ -471,6 +481,7 @@ static int run_messages(struct host *h, const struct source_piece *piece, struct
         print_notice(h, r->decoder);
     }
     count_strays(h, piece);
+    record_location_check_text(h, text);
     if (h->options.recent != NULL && !h->graph->sources[h->position.source].has_messages) {
         recent_records_note(h->options.recent, h->position.source, piece->text);
     } else if (h->options.recent != NULL) {
@@ -512,7 +523,7 @@ static int give_header(struct host *h, struct source_reader *reader, uint64_t st
     if (rc == 0 && later.size > 0) {
         (void)d->ops->head(d, later);
     }
-    return rc == 0 ? check_refusal(h, e) : rc;
+    return rc == 0 ? check_refusal(h, later.size > 0 ? later : head, e) : rc;
 }
 
 static int run_piece(struct host *h, struct source_piece *piece, struct error *e)

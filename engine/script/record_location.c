@@ -4,7 +4,10 @@
 
 #include "base/buffer.h"
 #include "base/clock.h"
+#include "base/limits.h"
 #include "base/memory.h"
+#include "base/text.h"
+#include "data/cell.h"
 #include "data/json/json.h"
 #include "data/utf8.h"
 #include "data/words.h"
@@ -205,6 +208,56 @@ void record_location_count(struct host *h, enum reason_kind kind, uint32_t opera
     }
 }
 
+/* JSON that is not UTF-8 is a dead letter already, so it needs no second look, only advice. */
+static void advise_dead_letters(struct host *h, struct slice text)
+{
+    for (uint32_t i = 0; i < h->counts.reasons.count; i++) {
+        struct reason_location *first = &h->counts.reasons.items[i].first;
+        if (first->advice[0] == '\0' && first->source == h->position.source &&
+            strcmp(h->counts.reasons.items[i].text, "invalid UTF-8") == 0) {
+            encoding_advise(ENCODING_NOT_UTF8, text, NULL, first->advice);
+        }
+    }
+}
+
+static void count_lines(struct host *h, enum encoding_fault fault, struct slice text,
+                        const char *given)
+{
+    struct reasons *reasons = &h->counts.reasons;
+    uint32_t source = h->graph->sources[h->position.source].operator_id;
+    enum reason_kind kind = fault == ENCODING_NOT_UTF8 ? REASON_BYTES : REASON_ENCODING;
+    OWNED char *why = text_format("its text %s", encoding_fault_text(fault));
+    struct record_location place = {.offset = UINT64_MAX};
+    for (struct slice rest = text; encoding_next_line(fault, &rest, &place.record);) {
+        uint64_t before = place.offset;
+        uint64_t byte = h->position.text_offset + (uint64_t)(place.record.data - h->position.text);
+        place.offset = record_location_offset(h, byte); /* a message may have many lines */
+        struct reason *reason =
+            place.offset == before ? NULL : reasons_count(reasons, kind, source, why, NULL);
+        if (reason != NULL) {
+            fill_in(h, &place, &reason->first);
+            encoding_advise(fault, text, given, reason->first.advice);
+        }
+    }
+}
+
+void record_location_check_text(struct host *h, struct slice text)
+{
+    const struct graph_source *source = &h->graph->sources[h->position.source];
+    const char *given = settings_text(&source->settings, "encoding");
+    bool is_json = source->format == RECORDS_JSON;
+    if (is_json) {
+        advise_dead_letters(h, text);
+    }
+    if (source->format == RECORDS_MSGPACK || (is_json && given == NULL)) {
+        return;
+    }
+    enum encoding_fault fault = encoding_check(text, given);
+    if (fault != ENCODING_FITS && !(is_json && fault == ENCODING_NOT_UTF8)) {
+        count_lines(h, fault, text, given);
+    }
+}
+
 /* Dead letters have another way to show bytes. */
 static uint64_t take_repaired(struct host *h)
 {
@@ -216,15 +269,31 @@ static uint64_t take_repaired(struct host *h)
     return repaired;
 }
 
+/* Keys and msgpack have other bytes than those of their texts. */
+static bool shows_bytes(const struct record_location *place, struct buffer *json)
+{
+    buffer_clear(json);
+    if (place->key.size > 0) {
+        (void)json_add_key(json, place->key.data, place->key.size);
+    } else if (place->record.size > 0) {
+        cell_scanned_to_json(place->record, json);
+    }
+    return json->size > 0 && !json->failed && !utf8_is_valid(json->data, json->size);
+}
+
 void record_location_count_bytes(struct host *h, uint32_t count)
 {
-    if (take_repaired(h) == 0) {
+    enum graph_input input = h->position.input;
+    if (take_repaired(h) == 0 ||
+        (input != INPUT_GROUPS &&
+         (input != INPUT_RECORDS ||
+          h->graph->sources[h->position.source].format != RECORDS_MSGPACK))) {
         return;
     }
+    OWNED_BUFFER json = {.max = (size_t)8 * LIMIT_RECORD_BYTES_MAX};
     for (uint32_t i = 0; i < count; i++) {
         struct record_location place = record_location_find(h, i);
-        struct slice text = place.key.size > 0 ? place.key : place.record;
-        if (text.size > 0 && !utf8_is_valid(text.data, text.size)) {
+        if (shows_bytes(&place, &json)) {
             record_location_count(h, REASON_BYTES, 0, "its text is not UTF-8", &place);
         }
     }

@@ -37,7 +37,12 @@ void record_location_keep(struct host *h, const struct record_location *place);
 void record_location_count(struct host *h, enum reason_kind kind, uint32_t operator_id,
                            const char *message, const struct record_location *place);
 
-/** Outputs have written rows of the running chunk: count the records whose text is not UTF-8.
+/** A piece was run: count its records that are not UTF-8, or do not fit the source's encoding.
+ *  @param text  whole records; it lies in h->position.text */
+void record_location_check_text(struct host *h, struct slice text);
+
+/** Outputs have written rows of the running chunk: count the keys and the binary records whose
+ * text is not UTF-8. Other records were counted when they were read.
  *  @param count  of the chunk at the source or stage */
 void record_location_count_bytes(struct host *h, uint32_t count);
 

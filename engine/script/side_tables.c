@@ -6,8 +6,8 @@
 #include "base/buffer.h"
 #include "base/log.h"
 #include "base/memory.h"
-#include "data/utf8.h"
 #include "flow/graph.h"
+#include "format/coding/encoding_check.h"
 #include "script/side_query.h"
 #include "source/files/whole_file.h"
 
@@ -54,21 +54,22 @@ static void set_newest(struct side_tables *t, struct side_table *table, struct m
 
 /* --- reading --- */
 
-/* Its rows are JSON, and go into outputs. */
+/* Keys in another encoding are never found. */
 static void warn_of_encoding(const struct graph_side *g, struct slice text)
 {
-    uint64_t line = 1;
-    while (text.size > 0 && !utf8_is_valid(text.data, text.size)) {
-        const char *end = memchr(text.data, '\n', text.size);
-        size_t size = end == NULL ? text.size : (size_t)(end + 1 - text.data);
-        if (!utf8_is_valid(text.data, size)) {
-            log_warn("%s: %s:%llu is not UTF-8; encoding = \"windows-1252\" reads many older files",
-                     g->label, g->path, (unsigned long long)line);
-            return;
-        }
-        text = (struct slice){text.data + size, text.size - size};
-        line++;
+    char advice[ENCODING_ADVICE_BYTES];
+    enum encoding_fault fault = encoding_check(text, g->encoding);
+    struct slice rest = text;
+    struct slice first;
+    if (fault == ENCODING_FITS || !encoding_next_line(fault, &rest, &first)) {
+        return;
     }
+    unsigned long long line = 1;
+    for (const char *at = text.data; at < first.data; at++) {
+        line += *at == '\n';
+    }
+    encoding_advise(fault, text, g->encoding, advice);
+    log_warn("%s: %s:%llu %s; %s", g->label, g->path, line, encoding_fault_text(fault), advice);
 }
 
 static int build(const struct graph_side *g, const struct buffer *text, struct mill_side **rows,
@@ -80,8 +81,10 @@ static int build(const struct graph_side *g, const struct buffer *text, struct m
                                    .is_stream = graph_is_stream(&g->format, bytes)};
     struct decoder *decoder = graph_decoder_create(&g->format);
     int rc = side_build(bytes, LIMIT_TEXT_PADDING, decoder, &options, rows, e);
-    if (rc == 0) {
+    if (g->format.format != RECORDS_MSGPACK && rc == 0) {
         warn_of_encoding(g, bytes);
+    } else if (g->format.format != RECORDS_MSGPACK && rc != MILL_ELIMIT) {
+        encoding_explain(bytes, g->encoding, e);
     }
     return rc == 0 ? 0 : error_prefix(e, "%s: ", g->path);
 }

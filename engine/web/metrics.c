@@ -59,6 +59,10 @@ static const struct metric of_source[] = {
     {"tidemill_source_received_lag_bytes", "received_bytes",
      "Received bytes that are left to read.", AS_IS},
     {"tidemill_source_lag_messages", "lag", "Messages of topics that are left to read.", AS_IS},
+    {"tidemill_source_misencoded_records_total", "misencoded",
+     "Records that are not UTF-8, or do not fit the option encoding.", AS_IS},
+    {"tidemill_source_stray_records_total", "stray",
+     "Records whose first line does not match record_begins.", AS_IS},
     {0},
 };
 

@@ -339,3 +339,20 @@ void encoding_advise(enum encoding_fault fault, struct slice text, const char *g
         advise_option(name, &raw, advice);
     }
 }
+
+void encoding_explain(struct slice text, const char *given, struct error *e)
+{
+    char advice[ENCODING_ADVICE_BYTES];
+    const char *last = text.size == 0 ? NULL : memrchr(text.data, '\n', text.size);
+    text.size = last == NULL ? text.size : (size_t)(last - text.data);
+    enum encoding_fault fault = encoding_check(text, given);
+    if (fault == ENCODING_FITS) {
+        return;
+    }
+    encoding_advise(fault, text, given, advice);
+    if (utf8_is_valid(e->message, strlen(e->message))) {
+        error_prefix(e, "it %s; %s. As it is: ", encoding_fault_text(fault), advice);
+    } else { /* nobody could read the names in the message */
+        error_set(e, e->code, "it %s; %s", encoding_fault_text(fault), advice);
+    }
+}

@@ -13,6 +13,7 @@
 #include <stdbool.h>
 
 #include "base/bytes.h"
+#include "base/error.h"
 
 #define ENCODING_ADVICE_BYTES 160
 
@@ -31,6 +32,10 @@ bool encoding_next_line(enum encoding_fault fault, struct slice *rest, struct sl
 
 /** What is wrong, as a predicate: "is not UTF-8". */
 const char *encoding_fault_text(enum encoding_fault fault);
+
+/** A text was refused. If its encoding is wrong, say that first, as the likely cause.
+ *  @param text  may end within a line  @param e  in, out */
+void encoding_explain(struct slice text, const char *given, struct error *e);
 
 /** The way on, in UTF-8: `encoding = "gb18030" reads it as "北京"`. This takes about a millisecond.
  */

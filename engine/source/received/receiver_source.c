@@ -26,8 +26,9 @@ struct receiver_source {
     struct receiver_log *log;
     char *name; /* for messages */
     bool once;
-    bool has_ended;  /* nothing more will be received */
-    bool is_blocked; /* there is no room for more before a commit */
+    bool has_ended;   /* nothing more will be received */
+    bool is_blocked;  /* there is no room for more before a commit */
+    uint64_t escaped; /* records, since it was opened */
 
     struct receiver_committed committed;
     struct receiver_committed next; /* what the running epoch will commit */
@@ -361,6 +362,11 @@ void receiver_source_block_input(struct source *s, bool is_blocked)
     of(s)->is_blocked = is_blocked;
 }
 
+void receiver_source_count_escaped(struct source *s, uint64_t records)
+{
+    of(s)->escaped += records;
+}
+
 uint64_t receiver_source_handed(const struct source *s)
 {
     return of_const(s)->at;
@@ -386,6 +392,7 @@ static void count(const struct source *base, struct source_count *count)
     const struct receiver_source *s = of_const(base);
     uint64_t left = receiver_log_text_end(s->log) - s->committed.text;
     count->received_bytes += left;
+    count->escaped += s->escaped;
     source_count_unread(count, &(struct source_unread){0, s->committed.text, .bytes = left});
 }
 

@@ -124,6 +124,13 @@ end
 local function print_sources(sources)
    for _, s in ipairs(sources) do
       if s.lag then print_lag(s) else print_unread(s) end
+      if (s.misencoded or 0) > 0 then
+         printing.line(("%s: records in a wrong encoding: %s"):format(s.source,
+            count(s.misencoded)))
+      end
+      if (s.stray or 0) > 0 then
+         printing.line(("%s: records without a beginning: %s"):format(s.source, count(s.stray)))
+      end
    end
 end
 
