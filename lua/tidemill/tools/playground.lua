@@ -12,7 +12,9 @@ local job = require "tidemill.api.job"
 local launch_module = require "tidemill.tools.launch"
 local literal = require "tidemill.tools.literal"
 local options = require "tidemill.api.options"
+local records = require "tidemill.values.records"
 local sample = require "tidemill.tools.sample"
+local saving = require "tidemill.tools.saving"
 local session_commands = require "tidemill.tools.session_commands"
 local script = require "tidemill.compile.script"
 local stream = require "tidemill.api.stream"
@@ -231,9 +233,11 @@ end
 
 --- The session as a script that shows a stream.
 ---@param expression string its text
-function Playground:script_of(expression)
+---@param files table? in place of the session's
+function Playground:script_of(expression, files)
    local holes = {
-      JOB = self.returned, FILES = literal.write(self.files), NAMED = literal.write(self.named),
+      JOB = self.returned, FILES = literal.write(files or self.files),
+      NAMED = literal.write(self.named),
    }
    local parts = { self.begin, (HELPERS:gsub("%u%u%u+", holes):gsub("\n%s*", " ")) }
    for _, entry in ipairs(self.entries) do parts[#parts + 1] = entry end
@@ -317,6 +321,21 @@ function Playground:source_rows(text, name, id)
    return self:run_sample(text .. "\n" .. SHOW:gsub("\n%s*", " ") .. source .. ")").rows
 end
 
+--- The first rows of a stream. The guessed type of a column that it does not read costs it no rows.
+local function sample_of(self, expression)
+   local found = self:run_sample(self:script_of(expression))
+   if #found.letters == 0 then return found end
+   local files, unread = saving.files_for({
+      entries = self.entries, files = self.files, begin = self.begin, modules = self.spec.modules,
+   }, expression)
+   for _, letter in ipairs(found.letters) do
+      if unread[records.json.decode(letter).reason:match('^(.-): "') or ""] then
+         return self:run_sample(self:script_of(expression, files))
+      end
+   end
+   return found
+end
+
 --- The lines that show a value; nil if it is neither a stream nor a job.
 ---@param expression string the text that gave it
 ---@param width integer of the terminal
@@ -331,7 +350,7 @@ function Playground:show(value, expression, width)
    end
    if not self:is_stream(value) then return nil end
    self.last = { value = value, expression = expression }
-   return sample.lines(self:run_sample(self:script_of(expression)), width, function(message)
+   return sample.lines(sample_of(self, expression), width, function(message)
       return evaluation.describe_error({ err = message }, "", self.name, function(number)
          return self:line_of(number, expression)
       end)

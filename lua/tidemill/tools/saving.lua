@@ -1,6 +1,7 @@
 --- Makes a script of what was built at the prompt: only the entries that the last stream needs,
 --- with the job's sources instead of mill.stream and mill.file, which scripts do not have.
 local literal = require "tidemill.tools.literal"
+local read_columns = require "tidemill.tools.read_columns"
 local tokens = require "tidemill.tools.tokens"
 
 local M = {}
@@ -150,20 +151,31 @@ local function join(entries)
    return table.concat(parts)
 end
 
+--- The files of a session, with guessed types only for the columns that a stream reads.
+---@return table files, table the names of the other columns, as a set
+function M.files_for(session, expression)
+   local texts = needed_entries(session.entries, expression)
+   texts[#texts + 1] = expression
+   texts[#texts + 1] = session.begin
+   for _, module in pairs(session.modules or {}) do texts[#texts + 1] = module.text end
+   return read_columns.narrow(session.files, texts)
+end
+
 --- @param session table {begin = text of a script or nil, job = its variable, name = of a new job,
---- entries =, files = by path (tools/playground.lua)}
+--- entries =, modules = those that it loaded, files = by path (tools/playground.lua)}
 --- @param expression string the stream that the script is to put out
 --- @param is_output boolean whether it ends in an output already
 --- @return string text without the end, `return job`
 function M.write(session, expression, is_output)
    local entries, seen = {}, {}
    local wanted = needed_entries(session.entries, expression)
+   local files = M.files_for(session, expression)
    for i, entry in ipairs(wanted) do
-      entries[i] = translate(add_local(entry, seen), session.job, session.files)
+      entries[i] = translate(add_local(entry, seen), session.job, files)
    end
    local begin = session.begin or ('local mill = require "tidemill"\n\nlocal job = mill.job(%s)\n')
       :format(literal.write(session.name))
-   local output = translate(expression, session.job, session.files)
+   local output = translate(expression, session.job, files)
    if not is_output then
       output = output .. (output:find("\n") and "\n   :print()" or ":print()")
    end

@@ -18,7 +18,8 @@ local function csv_cell(value, options)
    local text = type(value) == "string" and value or inspect.show(value)
    if type(value) == "number" then text = text:gsub("%.", options.decimal or ".") end
    local separator = options.separator or ","
-   if not text:find('["\r\n' .. separator .. "]") then return text end
+   local is_apart = (text .. separator):find(separator, 1, true) > #text
+   if is_apart and not text:find('["\r\n]') then return text end
    return '"' .. text:gsub('"', '""') .. '"'
 end
 

@@ -62,6 +62,7 @@ local function script_of(world, name)
    return saving.write({
       begin = world.is_script and world.begin:gsub("%s*$", "\n") or nil, job = job,
       name = name or "playground", entries = world.entries, files = world.files,
+      modules = world.spec.modules,
    }, world.last.expression, world.last.value.node.output), job
 end
 

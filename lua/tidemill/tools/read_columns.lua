@@ -1,0 +1,61 @@
+--- Which columns of a file some code reads. A guessed type makes a dead letter of each row that
+--- does not fit, so it is only worth having for those.
+---
+--- The code's words tell: a column is read if its name comes after a dot, or is a string. That
+--- finds it also in helper functions and after a shuffle.
+local tokens = require "tidemill.tools.tokens"
+
+local M = {}
+
+--- As the engine compares names (format/csv/csv_names.h).
+local function plain(name) return name:gsub("\227\128\128", " "):match("^[%s#]*(.-)%s*$"):lower() end
+
+--- @return table {names = set, starts = list of strings to which the code appends, is_all = it goes
+--- through the fields of records}
+local function words_of(texts)
+   local words, seen = { names = {}, starts = {} }, {}
+   for _, text in ipairs(texts) do
+      local list = tokens.of(text)
+      for i, t in ipairs(list) do
+         local before, after = (list[i - 1] or {}).text, (list[i + 1] or {}).text
+         local chunk = t.kind == "string" and loadstring("return " .. t.text)
+         local name = chunk and chunk() or t.kind == "name" and before == "." and t.text
+         if name then words.names[plain(name)] = true end
+         if chunk and before == "[" and after == ".." then
+            words.starts[#words.starts + 1] = plain(name)
+         end
+         seen[t.text] = true
+      end
+   end
+   words.is_all = words.names.fields or words.names.copy and (seen.pairs or seen.next)
+   return words
+end
+
+local function is_read(words, name)
+   name = plain(name)
+   for _, start in ipairs(words.starts) do
+      if name:sub(1, #start) == start then return true end
+   end
+   return words.is_all or words.names[name]
+end
+
+--- The files of a session, with types only for the columns that are read.
+---@param files table by path: {folder =, options =}
+---@param texts table list of pieces of Lua
+---@return table files
+---@return table the names that have lost their types, as a set
+function M.narrow(files, texts)
+   local words, result, dropped = words_of(texts), {}, {}
+   for path, file in pairs(files) do
+      local options, types = {}, {}
+      for name, value in pairs(file.options) do options[name] = value end
+      for name, kind in pairs(options.types or {}) do
+         if is_read(words, name) then types[name] = kind else dropped[name] = true end
+      end
+      options.types = next(types) and types or nil
+      result[path] = { folder = file.folder, options = options }
+   end
+   return result, dropped
+end
+
+return M
