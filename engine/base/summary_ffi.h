@@ -1,14 +1,17 @@
 /*
- * What C and Lua share for summarize{} and top() of windows. It belongs to tidemill_ffi.h, and
- * follows its rules.
+ * What C and Lua share for summarize{}, top() of windows, and 64-bit integers. It
+ * belongs to tidemill_ffi.h, and follows its rules.
  */
 
 struct buffer;
 struct mill_cell;
 struct mill_shuffle;
+struct mill_side;
 struct mill_table;
+struct mill_top;
 
-/* The running value of one aggregate of summarize{}. */
+/* The running value of one aggregate of summarize{}. Of the smallest or largest, `count` only says
+ * what `value` is: 0 nothing, above 0 a double, -MILL_INT64 or -MILL_UINT64 the bits of that. */
 struct mill_column {
     double count; /* of the records that it has; of `distinct` only when the value is written */
     double value; /* their sum, the smallest or the largest */
@@ -37,16 +40,32 @@ bool mill_summary_wants(const struct mill_summaries *shared, uint32_t slot, uint
 /* Keep it: it is in the buffer, as msgpack. */
 void mill_summary_keep(struct mill_summaries *shared, uint32_t slot, uint32_t i,
                        const double place[4], const struct buffer *value);
-/* The results of a value: NUMBER, STRING, RECORD, PACKED (msgpack); EMPTY: there is none. The rest
- * is borrowed from the value. */
+/* The results of a value: NUMBER, INT64, UINT64, STRING, RECORD, PACKED (msgpack); EMPTY: there is
+ * none. The rest is borrowed from the value. */
 void mill_summary_read(const char *ptr, uint32_t len, struct mill_cell *results);
 
 /* What ranks record i among those of its key: flow/ranks.h. */
 struct mill_rank {
-    double score, time_ms, i;
+    double score, rest; /* data/numbers.h */
+    double time_ms, i;
     double number; /* of it among the elements of one record */
 };
 
 /* Keep a value, RECORD or PACKED, if it is one of the best in its slot. */
 void mill_table_rank(struct mill_table *shared, uint32_t slot, const struct mill_rank *r,
                      const struct mill_shuffle *s, const struct mill_cell *value);
+
+/* --- where a number may be a 64-bit integer: data/numbers.h --- */
+
+/* What it is above the nearest double. */
+double mill_number_rest(const struct mill_cell *number);
+/* Add it to the largest or smallest of a slot, which may be empty, or of a column. */
+void mill_table_extreme(struct mill_table *shared, uint32_t slot, const struct mill_cell *number,
+                        bool is_max);
+void mill_column_extreme(struct mill_column *c, const struct mill_cell *number, bool is_max);
+/* mill_top_put for a score that is no double. */
+int mill_top_put_split(struct mill_top *t, double score, double rest, const struct buffer *key,
+                       const struct buffer *value);
+/* mill_side_find and mill_text_number for it. The latter gives EMPTY for what is no number. */
+uint32_t mill_side_find_integer(const struct mill_side *t, const struct mill_cell *key);
+void mill_text_integer(const char *s, size_t size, struct mill_cell *number);

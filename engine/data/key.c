@@ -126,6 +126,13 @@ static bool is_canonical(double floor, uint16_t above)
     return floor >= -0x1p63 && floor < 0x1p64 && above < nextafter(floor, HUGE_VAL) - floor;
 }
 
+/* Whether a key that a double equals is read as a 64-bit integer. One id in a few hundred is such a
+ * key, and as a double it would be written with other digits. */
+static bool is_long_integer(double v)
+{
+    return fabs(v) > 0x1p53 && v >= -0x1p63 && v < 0x1p64;
+}
+
 static bool read_number(struct reader *r, struct key_part *part)
 {
     double floor = number_of(reader_u64(r));
@@ -136,7 +143,7 @@ static bool read_number(struct reader *r, struct key_part *part)
     }
     part->type = KEY_IS_NUMBER;
     part->number = floor;
-    if (above == 0) {
+    if (above == 0 && !is_long_integer(floor)) {
         return true;
     }
     if (floor < 0x1p63) {
@@ -155,7 +162,7 @@ double mill_key_as_number(const char *key, size_t size)
         return NAN;
     }
     double number = number_of(bytes_get_u64(key + 1));
-    return is_canonical(number, 0) ? number : (double)NAN;
+    return is_canonical(number, 0) && !is_long_integer(number) ? number : (double)NAN;
 }
 
 static bool read_part_string(struct reader *r, struct key_part *part)

@@ -10,7 +10,8 @@
  *
  * One value has one encoding whatever its Lua type: 1, 1.0 and 1LL are one key, 1 and "1" two.
  * A 64-bit integer that no double equals is the next double below it plus an offset, so integers
- * and fractions sort together. -0 is 0; NaN and nil are no keys.
+ * and fractions sort together. -0 is 0; NaN and nil are no keys. A number beyond 2^53 is read as a
+ * 64-bit integer if it fits, whatever it was written as.
  *
  * Stored in every data directory: changing it is a new format version.
  *

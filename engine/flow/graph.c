@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/hash.h"
+#include "data/numbers.h"
 #include "format/json/json_cut.h"
 #include "format/logs/pattern.h"
 
@@ -121,7 +122,16 @@ bool graph_is_stream(const struct graph_source *s, struct slice head)
 
 void combine_cells(enum graph_combine how, struct mill_cell *into, const struct mill_cell *from)
 {
-    check(into->kind == MILL_NUMBER && from->kind == MILL_NUMBER && combine_has_numbers(how));
+    check(combine_has_numbers(how));
+    if (into->kind != MILL_NUMBER || from->kind != MILL_NUMBER) {
+        check(how == COMBINE_MIN || how == COMBINE_MAX);
+        if (number_is_extreme(from, into, how == COMBINE_MAX)) {
+            into->kind = from->kind;
+            into->u64 = from->u64;
+        }
+        into->len += from->len;
+        return;
+    }
     switch (how) {
     case COMBINE_MIN:
         into->num = from->num < into->num ? from->num : into->num;

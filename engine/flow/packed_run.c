@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/hash.h"
+#include "data/numbers.h"
 #include "state/table.h"
 
 #define HEADER_BYTES_MAX 64
@@ -34,7 +35,7 @@ static inline uint64_t take_varint(struct reader *r)
 
 static size_t value_size(const struct mill_cell *cell)
 {
-    return cell->kind == MILL_NUMBER ? sizeof cell->num : cell->len;
+    return kind_is_number(cell->kind) ? sizeof cell->num : cell->len;
 }
 
 static char *put_header(char *at, const struct shuffle_entry *entry, bool has_times)
@@ -55,7 +56,7 @@ void packed_run_add(struct buffer *into, const struct shuffle_entry *entry, bool
     char *key = put_header(into->data + into->size, entry, has_times);
     char *value = key + entry->key_size;
     memcpy(key, entry->key, entry->key_size);
-    if (entry->cell.kind == MILL_NUMBER) {
+    if (kind_is_number(entry->cell.kind)) {
         bytes_put_u64(value, entry->cell.u64);
     } else if (size > 0) {
         memcpy(value, entry->cell.ptr, size);
@@ -77,7 +78,7 @@ static void take_header(struct reader *r, struct shuffle_entry *entry)
 static bool is_valid(const struct shuffle_entry *entry, uint32_t shard)
 {
     uint16_t kind = entry->cell.kind;
-    bool is_value = kind == MILL_NUMBER || kind == MILL_STRING || kind == MILL_PACKED ||
+    bool is_value = kind_is_number(kind) || kind == MILL_STRING || kind == MILL_PACKED ||
                     kind == MILL_RECORD || kind == MILL_BAD;
     return is_value && entry->key_size > 0 && entry->key_size <= ELEMENT_KEY_BYTES_MAX &&
            shard_of_group(entry->key_group) == shard;
@@ -99,7 +100,7 @@ int packed_run_next(struct packed_run *run, struct shuffle_entry *entry, struct 
                          run->shard);
     }
     entry->key = (const char *)r.at;
-    if (entry->cell.kind == MILL_NUMBER) {
+    if (kind_is_number(entry->cell.kind)) {
         entry->cell.u64 = bytes_get_u64(entry->key + entry->key_size);
     } else {
         entry->cell.ptr = entry->key + entry->key_size;

@@ -139,7 +139,8 @@ void mill_table_rank(struct mill_table *shared, uint32_t slot, const struct mill
                      const struct mill_shuffle *s, const struct mill_cell *value)
 {
     struct table *t = (struct table *)shared;
-    struct ranked rank = {.score = r->score, .number = r->number, .place = {r->time_ms}};
+    struct ranked rank = {
+        .score = r->score, .rest = r->rest, .number = r->number, .place = {r->time_ms}};
     mill_place(s, (uint32_t)r->i, rank.place + 1);
     keep(t, slot, &rank, value);
 }

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "data/numbers.h"
 #include "state/table.h"
 
 #define WRITE_BYTES   ((size_t)256 * 1024)
@@ -17,13 +18,13 @@ struct frame {
     uint16_t input;
     uint16_t kind;
     uint16_t known;
-    uint32_t len; /* bytes of the value, after the key; of a number: values in it */
-    double num;
+    uint32_t len;    /* bytes of the value, after the key; of a number: values in it */
+    uint64_t number; /* its bits */
 };
 
 static size_t value_bytes(uint32_t kind, uint32_t len)
 {
-    return kind == MILL_NUMBER ? 0 : len;
+    return kind_is_number(kind) ? 0 : len;
 }
 
 /* The buffer has room for the largest entry. */
@@ -38,7 +39,7 @@ static void append_entry(struct buffer *b, const struct shuffle_entry *entry)
         .kind = entry->cell.kind,
         .known = entry->cell.known,
         .len = entry->cell.len,
-        .num = entry->cell.kind == MILL_NUMBER ? entry->cell.num : 0,
+        .number = kind_is_number(entry->cell.kind) ? entry->cell.u64 : 0,
     };
     size_t size = value_bytes(entry->cell.kind, entry->cell.len);
     int rc = buffer_append(b, &frame, sizeof frame);
@@ -132,9 +133,9 @@ int run_reader_next(struct run_reader *r, struct shuffle_entry *entry, struct er
         .input = frame.input,
         .order = frame.order,
         .origin = frame.origin,
-        .cell = {.kind = frame.kind, .known = frame.known, .len = frame.len, .num = frame.num},
+        .cell = {.kind = frame.kind, .known = frame.known, .len = frame.len, .u64 = frame.number},
     };
-    if (frame.kind != MILL_NUMBER) {
+    if (!kind_is_number(frame.kind)) {
         entry->cell.ptr = key + frame.key_size;
     }
     r->at += sizeof frame + frame.key_size + value;

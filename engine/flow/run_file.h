@@ -15,6 +15,7 @@
 #include "base/ffi.h"
 #include "base/limits.h"
 #include "base/spill.h"
+#include "data/numbers.h"
 
 /** A record, or a value of a table, on its way to a stage. */
 struct shuffle_entry {
@@ -38,7 +39,7 @@ static inline void shuffle_entries_prefetch(const struct shuffle_entry *entries,
         return;
     }
     const struct shuffle_entry *next = &entries[sorted[AHEAD]];
-    uint32_t size = next->cell.kind == MILL_NUMBER ? 0 : next->cell.len;
+    uint32_t size = kind_is_number(next->cell.kind) ? 0 : next->cell.len;
     __builtin_prefetch(&entries[sorted[FAR]]);
     __builtin_prefetch(next->key);
     for (uint32_t at = 0; at < size && at < LINES_MAX * LINE; at += LINE) {

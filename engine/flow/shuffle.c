@@ -7,6 +7,7 @@
 #include "base/hash.h"
 #include "data/cell.h"
 #include "data/key.h"
+#include "data/numbers.h"
 
 /* Sorting moves these instead of entries. 64 bits of the key decide nearly every comparison. */
 struct shuffle_key {
@@ -89,7 +90,7 @@ int shuffle_add_entry(struct mill_shuffle *s, const struct shuffle_entry *given)
 {
     check(given->key_size > 0 && given->key_size <= ELEMENT_KEY_BYTES_MAX);
     const struct mill_cell *cell = &given->cell;
-    if (cell->kind != MILL_NUMBER && cell->len > LIMIT_RECORD_BYTES_MAX) {
+    if (!kind_is_number(cell->kind) && cell->len > LIMIT_RECORD_BYTES_MAX) {
         return MILL_ELIMIT;
     }
     if (shuffle_memory(s) > s->bytes_max) {
@@ -101,7 +102,7 @@ int shuffle_add_entry(struct mill_shuffle *s, const struct shuffle_entry *given)
     struct shuffle_entry *entry = append(s);
     *entry = *given;
     entry->key = arena_copy(&s->keys, given->key, given->key_size);
-    if (cell->kind != MILL_NUMBER) {
+    if (!kind_is_number(cell->kind)) {
         entry->cell.ptr = arena_copy(&s->arena, cell->ptr, cell->len);
     }
     return 0;
@@ -231,7 +232,7 @@ void shuffle_add_table(struct mill_shuffle *s, const struct table *t)
             .order = s->order,
             .cell = table_cell(t, slot),
         };
-        if (entry->cell.kind == MILL_NUMBER) {
+        if (kind_is_number(entry->cell.kind)) {
             entry->cell.len = t->shared.slots[slot].count;
         }
         if (t->panes != TABLE_KEYS) {

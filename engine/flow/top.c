@@ -41,6 +41,9 @@ static int compare(const struct top_entry *a, const struct top_entry *b)
     if (a->score != b->score) {
         return a->score > b->score ? -1 : 1;
     }
+    if (a->rest != b->rest) {
+        return a->rest > b->rest ? -1 : 1;
+    }
     int order = key_compare(a->bytes, a->key_size, b->bytes, b->key_size);
     if (order != 0) {
         return order;
@@ -109,14 +112,15 @@ static void put(struct mill_top *t, const struct top_entry *entry)
     sift_down(t, 0);
 }
 
-int mill_top_put(struct mill_top *t, double score, const struct buffer *key,
-                 const struct buffer *value)
+int mill_top_put_split(struct mill_top *t, double score, double rest, const struct buffer *key,
+                       const struct buffer *value)
 {
     if (value->failed || value->size > LIMIT_RECORD_BYTES_MAX) {
         return MILL_ELIMIT;
     }
     struct top_entry entry = {
         .score = score,
+        .rest = rest,
         .order = t->order,
         .ordinal = t->ordinal++,
         .key_size = (uint32_t)key->size,
@@ -129,6 +133,12 @@ int mill_top_put(struct mill_top *t, double score, const struct buffer *key,
     memcpy(entry.bytes + key->size, value->data, value->size);
     put(t, &entry);
     return 0;
+}
+
+int mill_top_put(struct mill_top *t, double score, const struct buffer *key,
+                 const struct buffer *value)
+{
+    return mill_top_put_split(t, score, 0, key, value);
 }
 
 void top_merge(struct mill_top *const *tops, uint32_t top_count)

@@ -15,6 +15,7 @@
 
 struct top_entry {
     double score;
+    double rest;      /**< of a score that is a 64-bit integer: data/numbers.h */
     uint64_t order;   /**< position: block... */
     uint64_t ordinal; /**< ...and place in it */
     char *bytes;      /**< key, then the value as msgpack; owned */

@@ -7,6 +7,7 @@
 #include "base/memory.h"
 #include "data/key.h"
 #include "data/keyset.h"
+#include "data/numbers.h"
 #include "format/records.h"
 
 #define KEYS_MAX (UINT32_C(1) << 30)
@@ -56,6 +57,13 @@ static double normalise(double v)
     return v == 0 ? 0 : v;
 }
 
+/* An integer that a double equals is the same key as that. @return the bytes of `key` that count */
+static size_t integer_key(const struct mill_cell *cell, struct split_number *key)
+{
+    *key = number_split(cell);
+    return key->rest == 0 ? sizeof key->near : sizeof *key;
+}
+
 /* @return the key's number; 0: there is no room, or it is none (*wrong says why) */
 static uint32_t add_key(struct keyset *keys, const struct mill_cell *cell, const char **wrong)
 {
@@ -68,9 +76,14 @@ static uint32_t add_key(struct keyset *keys, const struct mill_cell *cell, const
         double v = normalise(cell->num);
         return keyset_add(keys, hash_tagged(KEY_NUMBER, &v, sizeof v), KEY_NUMBER, &v, sizeof v);
     }
+    if (kind_is_number(cell->kind)) {
+        struct split_number key;
+        size_t size = integer_key(cell, &key);
+        return keyset_add(keys, hash_tagged(KEY_NUMBER, &key, size), KEY_NUMBER, &key, size);
+    }
     *wrong = cell->kind == MILL_EMPTY    ? "has no value"
              : cell->kind == MILL_STRING ? "is longer than 64 KiB"
-                                         : "is neither a string nor a number within 2^53";
+                                         : "is neither a string nor a number";
     return 0;
 }
 
@@ -193,6 +206,13 @@ uint32_t mill_side_find_number(const struct mill_side *t, double key)
 {
     double v = normalise(key);
     return keyset_find(&t->keys, hash_tagged(KEY_NUMBER, &v, sizeof v), KEY_NUMBER, &v, sizeof v);
+}
+
+uint32_t mill_side_find_integer(const struct mill_side *t, const struct mill_cell *key)
+{
+    struct split_number split;
+    size_t size = integer_key(key, &split);
+    return keyset_find(&t->keys, hash_tagged(KEY_NUMBER, &split, size), KEY_NUMBER, &split, size);
 }
 
 bool mill_side_key(const struct mill_side *t, uint32_t number, struct mill_slice *key)

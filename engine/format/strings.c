@@ -116,12 +116,23 @@ const char *mill_text_time_reason(const char *s, size_t size, const struct mill_
     return timestamp_read((struct slice){s, size}, form, &ms);
 }
 
-double mill_text_number(const char *s, size_t size)
+static struct mill_cell read_number(const char *s, size_t size)
 {
     struct mill_cell cell = {.kind = MILL_EMPTY};
     static const struct field number = {.type = FIELD_NUMBER, .form.currency = FIELD_ANY_CURRENCY};
     const char *wrong = field_read(&number, (struct slice){s, size}, &cell);
-    if (wrong != NULL || cell.kind == MILL_EMPTY) {
+    return wrong == NULL ? cell : (struct mill_cell){.kind = MILL_EMPTY};
+}
+
+void mill_text_integer(const char *s, size_t size, struct mill_cell *number)
+{
+    *number = read_number(s, size);
+}
+
+double mill_text_number(const char *s, size_t size)
+{
+    struct mill_cell cell = read_number(s, size);
+    if (cell.kind == MILL_EMPTY) {
         return (double)NAN;
     }
     return cell.kind == MILL_INT64    ? (double)cell.i64

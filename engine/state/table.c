@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "base/hash.h"
 #include "data/key.h"
+#include "data/numbers.h"
 
 #define TABLE_KEYS_MAX  ((uint32_t)1 << 30)
 #define TABLE_SLOTS_MIN 512
@@ -247,14 +248,31 @@ struct mill_cell table_cell(const struct table *t, uint32_t slot)
     struct mill_cell cell = {.kind = (uint16_t)s->kind};
     if (s->kind == MILL_BAD) {
         cell.ptr = "";
-    } else if (s->kind == MILL_NUMBER) {
-        cell.num = s->num;
+    } else if (kind_is_number(s->kind)) {
+        memcpy(&cell.u64, &s->num, sizeof cell.u64);
     } else {
         check(has_bytes((enum mill_kind)s->kind));
         cell.ptr = t->packed[slot].data;
         cell.len = (uint32_t)t->packed[slot].size;
     }
     return cell;
+}
+
+void mill_table_extreme(struct mill_table *shared, uint32_t slot, const struct mill_cell *number,
+                        bool is_max)
+{
+    struct mill_slot *s = &shared->slots[slot];
+    if (s->kind == MILL_EMPTY) {
+        s->count = 1;
+        mill_table_touch(shared, slot);
+    } else {
+        struct mill_cell so_far = table_cell((struct table *)shared, slot);
+        if (!number_is_extreme(number, &so_far, is_max)) {
+            return;
+        }
+    }
+    s->kind = number->kind;
+    memcpy(&s->num, &number->u64, sizeof s->num);
 }
 
 /* Slots go too: they are numbered by the keys, and alone could hold the table above its budget. */

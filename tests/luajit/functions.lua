@@ -18,6 +18,7 @@ local function add(text, ...) out[#out + 1] = (" "):rep(3 * depth) .. text:forma
 -- fields x y z, numbers or booleans in w, and a list; rows[i], a record; k, a 64-bit integer.
 local NUMBERS, STRINGS, TABLES = { "a", "b", "c" }, { "s", "r" }, { "t", "u", "v" }
 local FIELDS = { "x", "y", "z", "w" }
+local INTEGERS = { "k", "(k % 7)", "(i % 5 + 0ULL)", "(2LL ^ 53 + i % 3)", "(2ULL ^ 53 + k % 3)" }
 
 local number, text
 
@@ -39,6 +40,8 @@ local CONDITIONS = {
    function() return ("%s[%d]"):format(pick(TABLES), chance(4)) end,
    function() return ("mill.starts_with(rows[i].kind, %q)"):format(pick { "v", "cl", "x" }) end,
    function() return ("k %% %dLL == 0"):format(chance(5) + 1) end,
+   function() return ("%s < %s"):format(pick(INTEGERS), pick { "a", "-b", "k", "i / 2" }) end,
+   function() return ("seen[%s]"):format(pick(INTEGERS)) end,
 }
 
 local NUMBER_FORMS = {
@@ -143,6 +146,9 @@ statements = {
    function() add("last, count = %s, count + 1", pick(TABLES)) end,
    function() add("%s = two(%s, %s)", pick(NUMBERS), number(1), number(1)) end,
    function() add("k = k * %dLL + %d", chance(1000), chance(99)) end,
+   function() add("seen[%s] = (seen[%s] or 0) + 1", pick(INTEGERS), pick(INTEGERS)) end,
+   function() add("%s = %s .. %s", pick(STRINGS), pick(INTEGERS), pick { "''", "k % 9", "i" }) end,
+   function() add("k = math.%s(%s, k %% 99)", pick { "min", "max" }, pick(INTEGERS)) end,
    function() add("for _, e in pairs(%s) do a = a + n(e) end", pick(TABLES)) end,
    function()
       if depth >= 3 then return set_number() end

@@ -23,4 +23,16 @@ class Corrections(Job):
                             events.window_rows(name, self.portions()), name)
 
 
-add_tests(Corrections)
+class Ids(Job):
+    name = "ids"
+
+    def wanted(self):
+        bases = {1: -2**60, 2: 2**60, 3: 2**64 - 16}
+        portions = [[{**e, "v": bases[e["k"]] + e["v"]} for e in one] for one in self.portions()]
+        own = {"ends": lambda values: {"min": min(values), "max": max(values)}}
+        return [row for kind in ("tumbling", "sliding", "session", "running")
+                for which in ("min", "max", "top", "ties", "ends")
+                for row in events.window_rows(f"{kind} {which}", portions, own.get(which))]
+
+
+add_tests(Corrections, Ids)

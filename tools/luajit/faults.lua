@@ -212,6 +212,24 @@ fault("math.ceil(-0.9) without the JIT (674afcd4)", function()
    return f(-0.9), -math.huge
 end)
 
+-- LuaJIT means the next three to be otherwise. Scripts rely on integers.patch, which changes them.
+fault("whole numbers as text", function()
+   return 2 ^ 53 .. " " .. tostring(2LL ^ 60), "9007199254740992 1152921504606846976"
+end)
+
+fault("64-bit integers as keys", function()
+   local seen, count = {}, 0
+   for i = 1, 1000 do
+      local id = 2LL ^ 60 + i % 10
+      if not seen[id] then seen[id], count = true, count + 1 end
+   end
+   return count, 10
+end)
+
+fault("64-bit integers in comparisons", function()
+   return 2LL ^ 60 < math.huge and -1LL < 1ULL, true
+end)
+
 local number = tonumber((...))
 if not number then return #faults end
 local got, wanted = faults[number].run()

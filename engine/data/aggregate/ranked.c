@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "data/cell.h"
 #include "data/msgpack.h"
+#include "data/numbers.h"
 
 /* The fields of an entry. */
 enum { VALUE, TIME, EPOCH, BLOCK, PLACE, SCORE, NUMBER, IS_PACKED, FIELD_COUNT };
@@ -15,6 +16,7 @@ static int compare_numbers(double a, double b)
 int ranked_compare(const struct ranked *a, const struct ranked *b)
 {
     int order = compare_numbers(b->score, a->score);
+    order = order == 0 ? compare_numbers(b->rest, a->rest) : order;
     for (uint32_t i = 0; i < 4 && order == 0; i++) {
         order = compare_numbers(a->place[i], b->place[i]);
     }
@@ -45,7 +47,7 @@ void ranked_add(struct buffer *into, const struct ranked *rank, const struct mil
     for (uint32_t i = 0; i < 4; i++) {
         mill_pack_number(into, rank->place[i]);
     }
-    mill_pack_number(into, rank->score);
+    number_add_split(into, (struct split_number){rank->score, rank->rest});
     mill_pack_number(into, rank->number);
     if (is_packed) {
         mill_pack_boolean(into, true);
@@ -79,6 +81,18 @@ static bool read_number(struct slice field, double *number)
     return cell.kind == MILL_NUMBER;
 }
 
+static bool read_score(struct slice field, struct ranked *rank)
+{
+    struct mill_cell cell = cell_of_scalar(field);
+    if (!kind_is_number(cell.kind)) {
+        return false;
+    }
+    struct split_number score = number_split(&cell);
+    rank->score = score.near;
+    rank->rest = score.rest;
+    return true;
+}
+
 bool ranked_next(struct slice entries, size_t *at, struct ranked *rank)
 {
     struct slice fields[FIELD_COUNT] = {{0}};
@@ -88,7 +102,7 @@ bool ranked_next(struct slice entries, size_t *at, struct ranked *rank)
         good = read_number(fields[TIME + i], &rank->place[i]);
     }
     bool has_number = fields[NUMBER].size > 0;
-    return good && read_number(fields[SCORE], &rank->score) &&
+    return good && read_score(fields[SCORE], rank) &&
            (!has_number || read_number(fields[NUMBER], &rank->number));
 }
 

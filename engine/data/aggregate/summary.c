@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "base/memory.h"
 #include "data/cell.h"
+#include "data/numbers.h"
 
 #define MARK        1 /* the first byte of a value */
 #define HEAD_BYTES  (1 + sizeof(uint32_t))
@@ -187,18 +188,37 @@ void summary_space_deinit(struct summary_space *space)
     buffer_deinit(&space->bytes);
 }
 
+/* The smallest or largest of a column that has one. */
+static struct mill_cell extreme_of(const struct mill_column *c)
+{
+    if (c->count >= 0) {
+        return cell_number(c->value);
+    }
+    uint16_t kind = c->count == -MILL_INT64 ? MILL_INT64 : MILL_UINT64;
+    return (struct mill_cell){.kind = kind, .u64 = bits_of(c->value)};
+}
+
+void mill_column_extreme(struct mill_column *c, const struct mill_cell *number, bool is_max)
+{
+    struct mill_cell so_far = extreme_of(c);
+    if (c->count == 0 || number_is_extreme(number, &so_far, is_max)) {
+        c->count = number->kind == MILL_NUMBER ? 1 : -number->kind;
+        c->value = number_of(number->u64);
+    }
+}
+
 static void merge_column(enum summary_kind kind, struct mill_column *a, const struct mill_column *b)
 {
-    bool takes = a->count == 0 || (kind == SUMMARY_MIN ? b->value < a->value : b->value > a->value);
     if (b->count == 0) {
         return;
     }
     if (kind == SUMMARY_MIN || kind == SUMMARY_MAX) {
-        a->value = takes ? b->value : a->value;
+        struct mill_cell number = extreme_of(b);
+        mill_column_extreme(a, &number, kind == SUMMARY_MAX);
     } else {
         a->value += b->value;
+        a->count += b->count;
     }
-    a->count += b->count;
 }
 
 static void merge_numbers(const struct summary_schema *schema, struct summary *a,
@@ -270,6 +290,8 @@ void mill_summary_read(const char *ptr, uint32_t len, struct mill_cell *results)
             results[i] = (struct mill_cell){.kind = MILL_EMPTY};
         } else if (summary_has_entry(kind)) {
             results[i] = entry_cell(&s.entries[i]);
+        } else if (c->count < 0) {
+            results[i] = extreme_of(c);
         } else {
             results[i] = cell_number(kind == SUMMARY_AVG ? c->value / c->count : c->value);
         }

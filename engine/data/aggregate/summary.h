@@ -3,7 +3,7 @@
  * different values of all `distinct` are one set, and `first` and `last` know their places.
  *
  *     u8 1, u32 size, form       [u8 kind, u16 size, name]...
- *     columns                    [f64 count, f64 value]...
+ *     columns                    [f64 count, f64 value]...    as struct mill_column
  *     entries                    [f64 place x 4, u32 size, msgpack]...    that have a value
  *     set                        data/aggregate/element_set.h
  *

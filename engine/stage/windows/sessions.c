@@ -19,6 +19,7 @@
 
 #include "base/hash.h"
 #include "data/cell.h"
+#include "data/numbers.h"
 #include "flow/graph.h"
 #include "flow/merge.h"
 #include "stage/migration.h"
@@ -467,7 +468,7 @@ static int add_entry(struct session_run *w, const struct shuffle_entry *entry, s
     }
     struct piece *p = append(&w->pieces, &w->piece_count, &w->piece_capacity);
     *p = (struct piece){span, entry->cell, is_mark ? PIECE_WANTED : PIECE_NEW};
-    if (entry->cell.kind != MILL_NUMBER) {
+    if (!kind_is_number(entry->cell.kind)) {
         p->cell.ptr = arena_copy(&w->arena, entry->cell.ptr, entry->cell.len);
     }
     w->keys[w->key_count - 1].count++;

@@ -3,6 +3,7 @@
 #include "data/aggregate/summary_adopt.h"
 #include "data/cell.h"
 #include "data/msgpack.h"
+#include "data/numbers.h"
 #include "flow/graph.h"
 #include "script/dead_letter.h"
 #include "stage/shard.h"
@@ -70,15 +71,17 @@ static int get_summary(const struct stage_chunk *c, struct slice bytes, struct m
     return 0;
 }
 
-static int get_number(struct slice bytes, struct mill_cell *cell, struct error *e)
+static int get_number(enum graph_combine how, struct slice bytes, struct mill_cell *cell,
+                      struct error *e)
 {
     size_t size = 0;
     bool good = msgpack_scan(bytes.data, bytes.size, &size) == 0;
-    *cell = cell_of_msgpack((struct slice){bytes.data, good ? size : 0});
+    *cell = cell_of_scalar((struct slice){bytes.data, good ? size : 0});
     if (good) {
         struct slice rest = {bytes.data + size, bytes.size - size};
-        good = cell->kind == MILL_NUMBER && rest.size > 0 &&
-               msgpack_scan(rest.data, rest.size, &size) == 0 && size == rest.size;
+        bool is_extreme = how == COMBINE_MIN || how == COMBINE_MAX;
+        good = (is_extreme ? kind_is_number(cell->kind) : cell->kind == MILL_NUMBER) &&
+               rest.size > 0 && msgpack_scan(rest.data, rest.size, &size) == 0 && size == rest.size;
         struct mill_cell count = cell_of_msgpack((struct slice){rest.data, good ? size : 0});
         good = good && count.kind == MILL_NUMBER && count.num >= 1 && count.num <= UINT32_MAX;
         cell->len = good ? (uint32_t)count.num : 0;
@@ -90,7 +93,7 @@ int window_part_get(const struct stage_chunk *c, struct slice bytes, struct mill
                     struct error *e)
 {
     if (combine_has_numbers(c->stage->combine)) {
-        return get_number(bytes, cell, e);
+        return get_number(c->stage->combine, bytes, cell, e);
     }
     return c->stage->combine == COMBINE_SUMMARY ? get_summary(c, bytes, cell, e)
                                                 : get_value(c, bytes, cell, e);

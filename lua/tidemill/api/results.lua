@@ -1,5 +1,6 @@
 --- Checks of what the script's functions return. Loops call these when something is wrong; the
 --- message becomes the reason of a dead letter.
+local integers = require "tidemill.values.integers"
 local values = require "tidemill.values.values"
 local views = require "tidemill.values.views"
 
@@ -42,11 +43,20 @@ function M.to_number(v)
    return n
 end
 
---- The same of a value to sort by.
+--- A value for min or max that is no number, if it is a 64-bit integer. Raises an error for others.
+function M.to_extreme(v)
+   if not integers.is_one(v) then error(("needs numbers, not %s"):format(describe(v)), 0) end
+   return (integers.plain(v))
+end
+
+--- The same of a value to sort by, as a number and a rest (integers.split).
 function M.to_score(v)
    if v ~= v then error("needs a number to sort by, not NaN", 0) end
-   if type(v) == "cdata" then return M.to_number(v) end
-   error(("needs a number to sort by, not %s"):format(describe(v)), 0)
+   if type(v) ~= "cdata" then
+      error(("needs a number to sort by, not %s"):format(describe(v)), 0)
+   end
+   local near, rest = integers.split(M.to_extreme(v))
+   return near, rest
 end
 
 return M

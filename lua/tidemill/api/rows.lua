@@ -214,15 +214,17 @@ local FOLDS = {
    min = function(a, b) return b < a and b or a end,
    max = function(a, b) return b > a and b or a end,
 }
+local CONVERTS = { min = results.to_extreme, max = results.to_extreme }
 
 --- What mill.sum or one of its kin gives for all records; nil without rows.
 ---@param way string "sum", "min", "max", "count" or "avg"
 local function fold(next_row, way)
    local f, count, result = FOLDS[way], 0, nil
+   local convert = CONVERTS[way] or results.to_number
    for v in next_row do
       count = count + 1
       if f then
-         if type(v) ~= "number" then v = results.to_number(whole(v)) end
+         if type(v) ~= "number" then v = convert(whole(v)) end
          result = result and f(result, v) or v
       end
    end

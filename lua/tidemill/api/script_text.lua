@@ -79,6 +79,7 @@ local function skip(text, at)
    end
    return to
 end
+M.skip = skip
 
 local function place_of(text, at)
    local _, line = text:sub(1, at - 1):gsub("\n", "")

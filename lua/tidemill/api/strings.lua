@@ -5,6 +5,7 @@
 --- None of them ends with a tail call: LuaJIT gives up a trace that begins in a function and leaves
 --- it by a tail call.
 local abi = require "tidemill.abi"
+local integers = require "tidemill.values.integers"
 local options = require "tidemill.api.options"
 local times = require "tidemill.api.times"
 local ffi, C = abi.ffi, abi.C
@@ -158,12 +159,22 @@ function M.time(s, given)
    return ms
 end
 
---- Read a number; nil if the text is not one. A number is returned as it is.
+local long = ffi.new("struct mill_cell")
+
+--- Read a number; nil if the text is not one. A number is returned as it is. A whole one beyond
+--- 2^53 is a 64-bit integer, as in a record.
 function M.number(s)
    if type(s) == "number" then return s end
-   if type(s) ~= "string" then refuse("number", "the text", s) end
+   if type(s) ~= "string" then
+      if not integers.is_one(s) then refuse("number", "the text", s) end
+      return (integers.plain(s))
+   end
    local n = C.mill_text_number(s, #s)
+   if n < 2 ^ 53 and n > -2 ^ 53 then return n end
    if n ~= n then return nil end
+   C.mill_text_integer(s, #s, long)
+   if long.kind == abi.INT64 then return long.i64 end
+   if long.kind == abi.UINT64 then return long.u64 end
    return n
 end
 

@@ -4,6 +4,7 @@
 local abi = require "tidemill.abi"
 local encodings = require "tidemill.api.encodings"
 local formats = require "tidemill.api.formats"
+local integers = require "tidemill.values.integers"
 local options = require "tidemill.api.options"
 local query = require "tidemill.api.tables.query"
 local views = require "tidemill.values.views"
@@ -103,6 +104,8 @@ function handle.__index(self, key)
       number = C.mill_side_find_number(newest, key)
    elseif key == nil then
       return nil
+   elseif integers.is_one(key) then
+      number = C.mill_side_find_integer(newest, integers.to_cell(key))
    else
       bad_key(key)
    end

@@ -5,8 +5,9 @@
 --- `for name, f in pairs(list) do words:map(function(w) return f(w) end) end` the operators differ
 --- only in captured variables.
 local abi = require "tidemill.abi"
+local integers = require "tidemill.values.integers"
 local traversal = require "tidemill.values.traversal"
-local C, ffi = abi.C, abi.ffi
+local C = abi.C
 
 local M = {}
 
@@ -81,7 +82,7 @@ end
 local function hash_plain(v)
    local kind = type(v)
    if kind == "number" then return hash(kind, ("%.17g"):format(v)) end
-   local has_text = kind == "string" or kind == "boolean" or ffi.istype("int64_t", v)
+   local has_text = kind == "string" or kind == "boolean" or integers.is_one(v)
    return hash(kind, has_text and tostring(v) or "")
 end
 

@@ -8,6 +8,7 @@ local ffi, C = abi.ffi, abi.C
 local type, error = type, error
 local null = values.null
 local NUMBER, STRING, RECORD = abi.NUMBER, abi.STRING, abi.RECORD
+local INT64, UINT64 = abi.INT64, abi.UINT64
 
 local M = {}
 
@@ -25,6 +26,8 @@ local function make_value_of(ctl, unpack_arg)
       if c.kind == NUMBER then return c.num end
       if c.kind == 0 then return nil end
       if c.kind == RECORD then return of_chunk(c.ptr, c.len) end
+      if c.kind == INT64 then return c.i64 end
+      if c.kind == UINT64 then return c.u64 end
       ctl.arg_ptr, ctl.arg_len = c.ptr, c.len
       return unpack_arg()
    end

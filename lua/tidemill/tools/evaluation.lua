@@ -4,6 +4,7 @@
 --- as globals, so that later entries see them, also those of a script that was pasted. An entry
 --- that fails changes no variable.
 local engine = require "tidemill.engine"
+local long_literals = require "tidemill.api.long_literals"
 local tokens = require "tidemill.tools.tokens"
 
 local M = {}
@@ -89,6 +90,7 @@ function M.run(place, text)
    if not chunk then
       return { err = kind, at = at ~= true and at or #text, is_incomplete = at == true }
    end
+   for _, one in ipairs(long_literals.find(text)) do engine.log("warn", one.text) end
    local shown = { n = 0 }
    local function take(...) shown = { n = select("#", ...), ... } end
    local before = copy(place.env)

@@ -63,7 +63,7 @@ end
 local function show_cdata(v)
    if views.is_view(v) then return "a view, which ended with its call" end
    local is_integer = ffi.istype("int64_t", v) or ffi.istype("uint64_t", v)
-   return is_integer and (tostring(v):gsub("U?LL$", "")) or tostring(ffi.typeof(v))
+   return is_integer and tostring(v) or tostring(ffi.typeof(v))
 end
 
 local function show_function(f)

@@ -2,6 +2,7 @@
 --- and gives C what it needs to run the job.
 local engine = require "tidemill.engine"
 local abi = require "tidemill.abi"
+local long_literals = require "tidemill.api.long_literals"
 local options = require "tidemill.api.options"
 local script_text = require "tidemill.api.script_text"
 local upvalues = require "tidemill.api.upvalues"
@@ -116,6 +117,7 @@ function M.warnings(plan, spec)
       end
    end
    for _, text in ipairs(plan.notes) do list[#list + 1] = text end
+   for _, text in ipairs(long_literals.warnings(spec)) do list[#list + 1] = text end
    for _, text in ipairs(upvalues.check(plan)) do list[#list + 1] = text end
    return list
 end

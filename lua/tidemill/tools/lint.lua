@@ -4,6 +4,7 @@ local cli = require "tidemill.tools.cli"
 local engine = require "tidemill.engine"
 local fields = require "tidemill.compile.fields"
 local functions = require "tidemill.tools.lint.functions"
+local literals = require "tidemill.tools.lint.literals"
 local luacheck = require "tidemill.tools.lint.luacheck"
 local launch = require "tidemill.tools.launch"
 local operators = require "tidemill.tools.lint.operators"
@@ -15,7 +16,7 @@ local M = {}
 local RULES = {
    functions.globals, functions.captured, functions.closures, functions.patterns,
    functions.orders, operators.fields, operators.unnamed, operators.reductions,
-   operators.arrivals, views.kept, views.in_states, luacheck.findings,
+   operators.arrivals, views.kept, views.in_states, literals.long_numbers, luacheck.findings,
 }
 
 --- The name of a file as messages have it: the beginning of a long one is left out.

@@ -1,5 +1,6 @@
 --- Writes plain values as Lua text, as a person would.
 local inspect = require "tidemill.tools.inspect"
+local integers = require "tidemill.values.integers"
 local values = require "tidemill.values.values"
 
 local M = {}
@@ -44,6 +45,7 @@ end
 function M.write(value)
    if type(value) == "string" then return write_string(value) end
    if type(value) == "number" then return write_number(value) end
+   if integers.is_one(value) then return integers.literal(value) end
    return type(value) == "table" and write_table(value) or tostring(value)
 end
 

@@ -4,13 +4,15 @@
 --- streams in a pairs loop would be a different job in each worker. A function that joins a table's
 --- members would give a different row when its epoch runs again.
 ---
---- pairs gives numbers, then strings, then booleans, each ascending. Keys without an order (tables,
---- functions, cdata) come last, in Lua's order. next is ordered only while a script is loaded,
---- because its first call must sort all keys. So a loop over next is faster, where the order does
---- not matter.
+--- pairs gives numbers and 64-bit integers, then strings, then booleans, each ascending. Keys
+--- without an order (tables, functions, other cdata) come last, in Lua's order. next is ordered
+--- only while a script is loaded, because its first call must sort all keys. So a loop over next is
+--- faster, where the order does not matter.
 ---
 --- Compared to Lua's pairs, a loop over 5 keys takes 1.2 times as long, over 8 keys 2 times, over
 --- 1,000 keys 9 times. A loop over a list takes the same time.
+local is_integer = require("tidemill.values.integers").is_one
+
 local M = {}
 
 local next, type, error, rawget, min = next, type, error, rawget, math.min
@@ -20,11 +22,14 @@ local KEPT_MAX = 1024 -- a place with a longer list of keys is not used again
 
 local RANKS = { number = 1, string = 2, boolean = 3 }
 
+local function rank_of_other(key) return is_integer(key) and 1 or 4 end
+
 local function comes_before(a, b)
    if type(a) == "string" and type(b) == "string" then return a < b end
-   local p, q = RANKS[type(a)] or 4, RANKS[type(b)] or 4
+   local p, q = RANKS[type(a)] or rank_of_other(a), RANKS[type(b)] or rank_of_other(b)
    if p ~= q then return p < q end
-   if p == 1 then return a < b end
+   -- 2^60 and 2LL^60 are equal, but two keys.
+   if p == 1 then return a < b or type(a) ~= type(b) and a == b and type(a) == "number" end
    return p == 3 and b and not a
 end
 

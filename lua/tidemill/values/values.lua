@@ -2,6 +2,7 @@
 --- compare them. All of it compiles: there are no pattern functions, closures or varargs, and
 --- tables are read with next.
 local abi = require "tidemill.abi"
+local integers = require "tidemill.values.integers"
 local joined = require "tidemill.values.joined"
 local marks = require "tidemill.values.marks"
 local views = require "tidemill.values.views"
@@ -9,7 +10,7 @@ local views = require "tidemill.values.views"
 local ffi, C = abi.ffi, abi.C
 
 local type, next, error, tostring = type, next, error, tostring
-local istype = ffi.istype
+local istype, is_integer = ffi.istype, integers.is_one
 local is_view, text_of = views.is_view, views.text_of
 
 local M = {}
@@ -55,8 +56,11 @@ for depth = 1, DEPTH_MAX + 1 do names_at[depth] = {} end
 
 local function comes_before(a, b)
    local ta, tb = type(a), type(b)
+   if ta == tb and (ta == "string" or ta == "number") then return a < b end
+   if (ta == "number" or is_integer(a)) and (tb == "number" or is_integer(b)) and a ~= b then
+      return a < b
+   end
    if ta ~= tb then return ta < tb end
-   if ta == "string" or ta == "number" then return a < b end
    return tostring(a) < tostring(b)
 end
 
@@ -267,9 +271,9 @@ local function json_member_name(b, k)
    local t = type(k)
    if t == "string" then
       C.mill_json_string(b, k, #k)
-   elseif t == "number" and k == k and k ~= math.huge and k ~= -math.huge then
+   elseif t == "number" and k == k and k ~= math.huge and k ~= -math.huge or is_integer(k) then
       C.mill_json_raw(b, '"', 1)
-      C.mill_json_number(b, k)
+      json(b, k)
       C.mill_json_raw(b, '"', 1)
    else
       error(("a %s cannot be a member name in JSON"):format(is_view(k) and "view" or t), 0)

@@ -92,7 +92,8 @@ static void reads_back(long double v)
     if (got != v) {
         fail_msg("%Lf came back as %Lf", v, got);
     }
-    assert_true(part.type == KEY_IS_NUMBER || (long double)(double)v != v);
+    bool is_long = fabsl(v) > 0x1p53L && v >= -0x1p63L && v < 0x1p64L;
+    assert_int_equal(part.type != KEY_IS_NUMBER, is_long);
 }
 
 static void the_numbers_that_hurt_sort_and_read_back(void **state)

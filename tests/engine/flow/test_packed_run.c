@@ -21,6 +21,7 @@ static struct shuffle_entry random_entry(struct chance *c)
     if (chance_below(c, 2) == 0) {
         entry.cell = cell_number((double)chance_next(c) / 7);
         entry.cell.len = (uint32_t)chance_next(c);
+        entry.cell.kind = (uint16_t[]){MILL_NUMBER, MILL_INT64, MILL_UINT64}[chance_below(c, 3)];
     }
     return entry;
 }

@@ -85,7 +85,7 @@ static void try_records(uint32_t max, uint64_t seed)
     for (uint32_t i = 0; i < RECORDS; i++) {
         double time_ms = (double)chance_below(&chance, 20);
         double score = (double)chance_below(&chance, 20);
-        records[i] = (struct record){{score, time_ms, i, 1}, i};
+        records[i] = (struct record){{score, 0, time_ms, i, 1}, i};
         keep(&t, &s, slot, &records[i]);
     }
     ranks_seal(&t);

@@ -147,11 +147,11 @@ static void a_wrong_line_makes_it_no_table(void **state)
     is_refused("{\"id\":\"a\"}\n{\"id\":null}\n", json_decoder_create(false),
                "line 2: the key \"id\" has no value");
     is_refused("{\"id\":{}}", json_decoder_create(false),
-               "line 1: the key \"id\" is neither a string nor a number within 2^53");
-    is_refused("{\"id\":9007199254740993}", json_decoder_create(false),
-               "line 1: the key \"id\" is neither a string nor a number within 2^53");
+               "line 1: the key \"id\" is neither a string nor a number");
+    is_refused("{\"id\":[9007199254740993]}", json_decoder_create(false),
+               "line 1: the key \"id\" is neither a string nor a number");
     is_refused("{\"id\":1}\n{\"id\":true}\n{\"id\"", json_decoder_create(false),
-               "line 2: the key \"id\" is neither a string nor a number within 2^53");
+               "line 2: the key \"id\" is neither a string nor a number");
     is_refused("\"id,v\na,1\n", csv(), "line 1: a quoted field has no end");
     is_refused("id\na\n", typed(), "line 1: types: there is no column \"n\"");
 }

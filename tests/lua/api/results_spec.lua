@@ -5,8 +5,9 @@ local results = require "tidemill.api.results"
 
 it("a number is taken from a 64-bit integer that is exactly one", function()
    assert.equal(2 ^ 40, results.to_number(2LL ^ 40))
-   assert.equal(5, results.to_score(5ULL))
-   assert.equal("needs numbers, and no number is exactly 9007199254740993LL",
+   assert.same({ 5, 0 }, { results.to_score(5ULL) })
+   assert.same({ 2 ^ 64, -1 }, { results.to_score(18446744073709551615ULL) })
+   assert.equal("needs numbers, and no number is exactly 9007199254740993",
       half.failure(results.to_number, 9007199254740993LL))
 end)
 

@@ -117,8 +117,8 @@ describe("an initial state", function()
          refusal(initial("{ { 1, 1 }, { 1LL, 2 } }")))
       assert.equal("job.lua:2: initial: element 2 has the key of element 1",
          refusal(initial("{ { { 'a', 1 }, 1 }, { { 'a', 1 }, 2 } }")))
-      assert.is_not_nil(refusal(initial("{ [1LL] = 1, [2LL] = 2, [1] = 3 }"))
-         :find("^job%.lua:2: initial: element 1L?L? has the key of element 1L?L?$"))
+      assert.is_not_nil(refusal(initial("{ [2LL ^ 60] = 1, [2LL] = 2, [2 ^ 60] = 3 }"))
+         :find("^job%.lua:2: initial: element 1%S+ has the key of element 1%S+$"))
       assert.equal(3, #prepare(initial("{ { 1, 1 }, { '1', 2 }, { true, 3 } }")).initials)
    end)
 

@@ -23,7 +23,7 @@ it("wide integers are exact", function()
    local e = of '{"i":-9223372036854775808,"u":18446744073709551615}'
    assert.is_true(e.i == -2LL ^ 63)
    assert.is_true(ffi.istype("uint64_t", e.u))
-   assert.equal("18446744073709551615ULL", tostring(e.u))
+   assert.equal("18446744073709551615", tostring(e.u))
 end)
 
 it("what is nested is a view, or a list of values and views", function()

@@ -5,6 +5,7 @@ local abi = require "tidemill.abi"
 local entries = require "tidemill.api.stages.entries"
 local folds = require "tidemill.api.stages.folds"
 local groups = require "tidemill.api.stages.groups"
+local integers = require "tidemill.values.integers"
 local values = require "tidemill.values.values"
 local views = require "tidemill.values.views"
 
@@ -18,7 +19,7 @@ local SORTED_BY_INSERTION = 16 -- so few entries of top: LuaJIT does not compile
 
 local function to_score(v)
    if type(v) == "number" and v == v then return v end
-   if type(v) == "cdata" and values.exact_number(v) then return values.exact_number(v) end
+   if integers.is_one(v) then return (integers.plain(v)) end
    error(("needs a number to sort by, not %s"):format(v ~= v and "NaN" or type(v)), 0)
 end
 M.to_score = to_score

@@ -1,5 +1,6 @@
 --- How a loop folds a record's value into the running value of its key: slot s of the stage's
 --- table, whose number is q.
+local integers = require "tidemill.values.integers"
 local results = require "tidemill.api.results"
 
 local M = {}
@@ -36,22 +37,35 @@ function ways.count(w, t)
    first_value(w, t, "1")
 end
 
-local function needs_number(w)
-   w:constant("to_number", results.to_number)
+---@param convert string the function of results.lua for a value that is no number
+local function needs_number(w, convert)
+   w:constant(convert, results[convert])
    local n = w:fresh("n")
-   w:add("local %s = %s if type(%s) ~= 'number' then %s = to_number(%s) end", n, w.value, n, n, n)
+   w:add("local %s = %s if type(%s) ~= 'number' then %s = %s(%s) end", n, w.value, n, n, convert, n)
    w.value = n
 end
 
-local FOLDS = {
-   sum = "s.num = s.num + N", avg = "s.num = s.num + N s.count = s.count + 1",
-   min = "if N < s.num then s.num = N end", max = "if N > s.num then s.num = N end",
-}
+local FOLDS = { sum = "s.num = s.num + N", avg = "s.num = s.num + N s.count = s.count + 1" }
 for name, fold in pairs(FOLDS) do
    ways[name] = function(w, t)
-      needs_number(w)
+      needs_number(w, "to_number")
       w:add("if s.kind == 1 then %s", (fold:gsub("N", w.value)))
       first_value(w, t, w.value)
+   end
+end
+
+-- Where the value or the slot is a 64-bit integer, C compares them.
+for name, sign in pairs { min = "<", max = ">" } do
+   ways[name] = function(w, t)
+      needs_number(w, "to_extreme")
+      w:constant("to_cell", integers.to_cell)
+      local n = w.value
+      w:add("if s.kind == 1 and type(%s) == 'number' then if %s %s s.num then s.num = %s end", n, n,
+         sign, n)
+      w:add("elseif s.kind ~= 0 or type(%s) ~= 'number' then", n)
+      w:add("C.mill_table_extreme(%s, q, to_cell(%s), %s)", w:table(t, "pointer"), n, name == "max")
+      end_when_full(w, t)
+      first_value(w, t, n)
    end
 end
 

@@ -8,9 +8,14 @@ local function bad_result()
 end
 
 --- Read the group's only value, or the first one, into v.
-function M.read_value(w)
+function M.read_value(w, node)
    w:add("local c = cells[g.first]")
-   w:add("local v = c.num if c.kind ~= 1 then v = value_of(c) end")
+   if node and (node.combine == "min" or node.combine == "max") then
+      -- Read as a number, the bits of a 64-bit integer may look like a pointer to LuaJIT.
+      w:add("local v if c.kind == 1 then v = c.num else v = value_of(c) end")
+   else
+      w:add("local v = c.num if c.kind ~= 1 then v = value_of(c) end")
+   end
 end
 
 --- Take the window out of the key, if the stage's keys have one.

@@ -228,7 +228,7 @@ end
 M.MERGED = {
    write = function(w, node)
       M.begin_window(w, node)
-      groups.read_value(w)
+      groups.read_value(w, node)
    end,
 }
 

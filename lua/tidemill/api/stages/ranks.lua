@@ -4,6 +4,7 @@
 local abi = require "tidemill.abi"
 local accumulators = require "tidemill.api.stages.accumulators"
 local folds = require "tidemill.api.stages.folds"
+local integers = require "tidemill.values.integers"
 local values = require "tidemill.values.values"
 local views = require "tidemill.values.views"
 
@@ -20,6 +21,11 @@ local function too_large()
    error("the value is larger than 16 MiB", 0)
 end
 
+local function to_rank(v)
+   local near, rest = integers.split(accumulators.to_score(v))
+   return near, rest
+end
+
 --- Make the functions that keep a record in slot q.
 local function make(linker, node)
    local t, shuffle = linker:table(linker.plan.stage_of[node]).pointer, linker:shuffle_of(node)
@@ -28,9 +34,9 @@ local function make(linker, node)
    local made = {}
    rank.i = -1
 
-   function made.keep(q, v, score, time, i)
+   function made.keep(q, v, score, rest, time, i)
       rank.number = i == rank.i and rank.number + 1 or 1
-      rank.score, rank.time_ms, rank.i = score, time, i
+      rank.score, rank.rest, rank.time_ms, rank.i = score, rest, time, i
       if is_view(v) then
          local text, size = text_of(v)
          if size > RECORD_MAX then too_large() end
@@ -50,9 +56,10 @@ end
 --- Keep the value in hand, if it is among those that slot s keeps; its number is q.
 function M.add(w, t, node)
    local score = node.fn and ("%s(%s, %s)"):format(w:function_of(node), w.value, w.key) or w.value
-   w:constant("to_score", accumulators.to_score)
-   w:add("local z = %s if type(z) ~= 'number' or z ~= z then z = to_score(z) end", score)
-   w:add("if s.kind == 0 or z >= s.num then %s(q, %s, z, %s, %s)",
+   w:constant("to_rank", to_rank)
+   w:add("local z, rest = %s, 0", score)
+   w:add("if type(z) ~= 'number' or z ~= z then z, rest = to_rank(z) end")
+   w:add("if s.kind == 0 or z >= s.num then %s(q, %s, z, rest, %s, %s)",
       w:made(("rank%d"):format(node.id), node, make, "keep"), w.value, w.time or "0", w.origin)
    folds.end_when_full(w, t)
    w:add("end")

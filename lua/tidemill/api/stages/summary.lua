@@ -10,6 +10,7 @@ local abi = require "tidemill.abi"
 local entries = require "tidemill.api.stages.entries"
 local folds = require "tidemill.api.stages.folds"
 local groups = require "tidemill.api.stages.groups"
+local integers = require "tidemill.values.integers"
 local results = require "tidemill.api.results"
 local values = require "tidemill.values.values"
 local views = require "tidemill.values.views"
@@ -37,9 +38,12 @@ KINDS.sum = {
 KINDS.avg = KINDS.sum
 for name, sign in pairs { min = "<", max = ">" } do
    KINDS[name] = {
-      read = NUMBER, result = FOUND,
-      add = ("if X then if A.count == 0 or X %s A.value then A.value = X end "
-         .. "A.count = A.count + 1 end"):format(sign),
+      read = "if X and type(X) ~= 'number' then X = to_extreme(X) end",
+      add = ("if type(X) == 'number' and A.count > 0 then if X %s A.value then A.value = X end "
+         .. "elseif type(X) == 'number' and A.count == 0 then A.count, A.value = 1, X "
+         .. "elseif X then C.mill_column_extreme(A, to_cell(X), %s) end")
+         :format(sign, name == "max"),
+      result = "value_of(R)",
    }
 end
 KINDS.distinct = {
@@ -113,7 +117,8 @@ local function make_tools(linker, node)
    local write_key, pack_value = values.key, values.pack
    return {
       C = C, S = summaries, T = linker:table(stage).pointer, BOXED = abi.BOXED, type = type,
-      to_number = results.to_number, place = place,
+      to_number = results.to_number, to_extreme = results.to_extreme, to_cell = integers.to_cell,
+      place = place,
       encode = function(v, part)
          write_key(keys[part], v)
          return keys[part]
@@ -161,10 +166,12 @@ function M.add(w, t, node)
    folds.end_when_full(w, t)
 end
 
---- The value of `first` or `last`.
+--- The value of `min`, `max`, `first` or `last`.
 local function value_of(cell)
    if cell.kind == abi.EMPTY then return nil end
    if cell.kind == abi.NUMBER then return cell.num end
+   if cell.kind == abi.INT64 then return cell.i64 end
+   if cell.kind == abi.UINT64 then return cell.u64 end
    if cell.kind == abi.RECORD then return views.of_chunk(cell.ptr, cell.len) end
    local bytes = ffi.string(cell.ptr, cell.len)
    if cell.kind == abi.STRING then return bytes end

@@ -11,14 +11,14 @@ local ffi, C = abi.ffi, abi.C
 local function make_list(linker, node)
    local t = ffi.cast("struct mill_top *", linker.host.tops[linker.plan.stage_of[node]])
    local key_buffer, value, write_key, pack = linker.key, linker.value, values.key, values.pack
-   local function put(score, v, k)
+   local function put(score, rest, v, k)
       C.mill_buffer_clear(key_buffer)
       if k ~= nil then write_key(key_buffer, k) end
       C.mill_buffer_clear(value)
       pack(value, v, 1)
-      if C.mill_top_put(t, score, key_buffer, value) ~= 0 then
-         error("the record is larger than 16 MiB", 0)
-      end
+      local rc = rest == 0 and C.mill_top_put(t, score, key_buffer, value)
+         or C.mill_top_put_split(t, score, rest, key_buffer, value)
+      if rc ~= 0 then error("the record is larger than 16 MiB", 0) end
    end
    return { pointer = t, put = put }
 end
@@ -39,12 +39,12 @@ return {
 
    gather = function(w, node, stage)
       w:constant("to_score", results.to_score)
-      w:add("local score = %s(%s)", w:function_of(node), w:arguments(node.fn))
-      w:add("if type(score) ~= 'number' or score ~= score then score = to_score(score) end")
+      w:add("local score, rest = %s(%s), 0", w:function_of(node), w:arguments(node.fn))
+      w:add("if type(score) ~= 'number' or score ~= score then score, rest = to_score(score) end")
       local list = w:made(("top%d"):format(stage), node, make_list, "pointer")
       local put = w:made(list .. "_put", node, make_list, "put")
-      w:add("if C.mill_top_wants(%s, score) then %s(score, %s, %s) end", list, put, w.value,
-         w.key or "nil")
+      w:add("if C.mill_top_wants(%s, score) then %s(score, rest, %s, %s) end", list, put,
+         w.value, w.key or "nil")
    end,
 
    head = function() return HEAD end,

@@ -15,6 +15,6 @@ end)
 
 it("a record is packed if it is among the largest now", function()
    local text = half.loop("values:top(3, print):print()")
-   assert.truthy(text:find("if C.mill_top_wants(top1, score) then top1_put(score, r, nil) end", 1,
-      true))
+   assert.truthy(text:find(
+      "if C.mill_top_wants(top1, score) then top1_put(score, rest, r, nil) end", 1, true))
 end)
