@@ -193,11 +193,12 @@ static void say_what_is_lost(struct file_watch *w)
     for (uint32_t i = 0; w->list.count > 0 && i < w->registry.count; i++) {
         const struct known_file *f = &w->registry.files[i];
         uint64_t read = known_file_read(f);
+        uint64_t size = f->size > 0 ? f->size : f->emptied;
         bool is_new = (f->flags & (FILE_MISSED | FILE_NEVER)) == 0;
-        if (!f->is_listed && is_new && f->copy_of == 0 && f->size > read && f->head.size > 0) {
+        if (!f->is_listed && is_new && f->copy_of == 0 && size > read && f->head.size > 0) {
             char *path = file_watch_path(w, f);
             file_watch_say(w, path, "%s %s, and %" PRIu64 " bytes of it were not read", path,
-                           f->is_cut ? "was rewritten" : "is gone", f->size - read);
+                           f->is_cut ? "was rewritten" : "is gone", size - read);
             memory_free(path);
         }
     }

@@ -132,6 +132,7 @@ static void take_over(const struct file_registry *r, struct known_file *f,
     }
     f->is_outside = listed->is_outside;
     f->is_cut = listed->size < ((f->flags & FILE_NEVER) != 0 ? f->size : known_file_read(f));
+    f->emptied = listed->size > 0 ? 0 : f->size > 0 ? f->size : f->emptied;
     f->size = listed->size;
     f->last_mtime_ns = f->mtime_ns;
     f->mtime_ns = listed->mtime_ns;

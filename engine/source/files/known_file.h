@@ -86,6 +86,7 @@ struct known_file {
     uint64_t counted;   /**< its share of the backlog's bytes */
     uint64_t compared;  /**< of a copy: so many bytes were found equal to its original */
     uint64_t awaited;   /**< its size when it last stood still within a binary record; 0: never */
+    uint64_t emptied;   /**< it is empty: the size that it had before */
     uint32_t listed_at; /**< index in the listing that is being taken */
     bool is_listed;     /**< the last listing had it */
     bool is_outside;    /**< the pattern does not match its name any more */
