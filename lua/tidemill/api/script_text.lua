@@ -87,9 +87,53 @@ local function place_of(text, at)
    return line + 1, #before:gsub("[\128-\191]", "") + 1
 end
 
+-- What a Chinese or Japanese keyboard gives in the place of a character of Lua.
+local FULL_WIDTH = {
+   ["。"] = ".", ["、"] = ",", ["【"] = "[", ["】"] = "]", ["「"] = '"', ["」"] = '"', ["『"] = '"',
+   ["』"] = '"', ["《"] = "<", ["》"] = ">", ["〈"] = "<", ["〉"] = ">",
+}
+for code = 0x21, 0x7e do FULL_WIDTH[utf8_of(0xfee0 + code)] = char(code) end
+
+--- Whether a full-width character belongs to the name of a field, as in e.金额（元）.
+local function is_of_field(text, at, plain)
+   local before = text:sub(math.max(1, at - 200), at - 1):match("%.([%w_\128-\255]*)$")
+   return before and before:find("[\228-\237]") and plain:find("[%w()%%/_]")
+end
+
+--- Find the first full-width character outside of strings and comments. Lua takes it for a letter,
+--- so the text may still be right.
+---@return string? what to say of it, integer? its line
+function M.find_full_width(text)
+   local at = text:find("[\227\239]") and 1
+   while at do
+      at = text:find("[\"'%-%[\227\239]", at)
+      local to = at and skip(text, at)
+      local found = at and not to and text:sub(at, at + 2)
+      local plain = FULL_WIDTH[found or 1]
+      if plain and not is_of_field(text, at, plain) then
+         local line, column = place_of(text, at)
+         return ('"%s" in column %d is a full-width character; write %s'):format(found, column,
+            plain), line
+      end
+      at = at and (to or at) + 1
+   end
+end
+
+--- The same as a message with its place, or nil.
+function M.full_width_message(text, path)
+   local hint, line = M.find_full_width(text)
+   return hint and ("%s:%d: %s"):format(path, line, hint)
+end
+
+local function check_full_width(text, path)
+   local message = M.full_width_message(text, path)
+   if message and not loadstring(text) then error(message, 0) end
+end
+
 --- Refuse characters outside of strings and comments that only look like those of Lua.
 ---@param path string for the message
 function M.check(text, path)
+   check_full_width(text, path)
    local at = text:find("^\239\187\191") and 4 or 1
    while at do
       at = text:find("[\"'%-%[\194\226\227\239]", at)

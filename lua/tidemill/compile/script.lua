@@ -86,6 +86,13 @@ local function run_alike(spec, chunk)
    return ok, job
 end
 
+local function explain_failure(spec, message)
+   -- After a stack overflow, the handler has no room to add the place.
+   if not message:find(spec.path, 1, true) then message = ("%s: %s"):format(spec.path, message) end
+   local full_width = script_text.full_width_message(spec.text, spec.path)
+   return full_width and message .. "\n" .. full_width or message
+end
+
 --- Load and run a script.
 ---@param spec table
 ---   path       string, for messages and for finding modules
@@ -129,13 +136,7 @@ function M.load(spec)
    local chunk, err = load(spec.text, "@" .. spec.path, "t", env)
    if not chunk then error(err, 0) end
    local ok, job = run_alike(spec, chunk)
-   if not ok then
-      -- After a stack overflow, the handler has no room to add the place.
-      if not job:find(spec.path, 1, true) then job = ("%s: %s"):format(spec.path, job) end
-      error(job, 0)
-   end
-   literals.check(spec.text, spec.path)
-   for _, module in pairs(spec.modules) do literals.check(module.text, module.path) end
+   if not ok then error(explain_failure(spec, job), 0) end
    if not job_module.is_job(job) then
       error(("%s: the script must end with `return job`; it returned %s"):format(spec.path,
          job == nil and "nothing" or "a " .. type(job)), 0)

@@ -116,6 +116,10 @@ function M.warnings(plan, spec)
          list[#list + 1] = ("--set %s: the script does not use it"):format(name)
       end
    end
+   list[#list + 1] = script_text.full_width_message(spec.text, spec.path)
+   for _, module in pairs(spec.modules) do
+      list[#list + 1] = script_text.full_width_message(module.text, module.path)
+   end
    for _, text in ipairs(plan.notes) do list[#list + 1] = text end
    for _, text in ipairs(long_literals.warnings(spec)) do list[#list + 1] = text end
    for _, text in ipairs(upvalues.check(plan)) do list[#list + 1] = text end
@@ -132,10 +136,7 @@ local function set_folders(spec, made)
    end
 end
 
---- Load a script and make it ready to run.
----@param spec table see tidemill.compile.script; path and text at least
----@return userdata launch, table plan
-function M.prepare(spec)
+local function prepare(spec)
    for _, field in ipairs { "modules", "args", "overrides" } do spec[field] = spec[field] or {} end
    spec.read_file = M.read_file
    spec.call = engine.call_loader
@@ -143,13 +144,25 @@ function M.prepare(spec)
    if made.cluster then spec.allow = spec.allowed end -- what scripts of other instances may use
    spec.canonical = engine.real_path(spec.path)
    set_folders(spec, made)
-   local launch = engine.launch(spec, describe(spec, made))
+   local ok, launch = pcall(engine.launch, spec, describe(spec, made))
+   if not ok then error(("%s: %s"):format(spec.path, launch), 0) end
    for i, source in ipairs(made.sources) do
       if source.node.batches then add_queue(launch, i, source.node) end
    end
    for i, stage in ipairs(made.stages) do
       if stage.node.initial then M.add_initial(launch, i, stage.node) end
    end
+   return launch, made
+end
+
+--- Load a script and make it ready to run.
+---@param spec table see tidemill.compile.script; path and text at least
+---@return userdata launch, table plan
+function M.prepare(spec)
+   -- Made before: afterwards there is no memory for it. The limit is CONTROL_BYTES_MAX of main.c.
+   local too_large = ("%s: loading the script needs more than 1024 MiB of memory"):format(spec.path)
+   local ok, launch, made = pcall(prepare, spec)
+   if not ok then error(launch == "not enough memory" and too_large or launch, 0) end
    return launch, made
 end
 

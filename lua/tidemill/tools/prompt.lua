@@ -16,6 +16,7 @@ local engine = require "tidemill.engine"
 local evaluation = require "tidemill.tools.evaluation"
 local inspect = require "tidemill.tools.inspect"
 local printing = require "tidemill.tools.printing"
+local script_text = require "tidemill.api.script_text"
 local similar = require "tidemill.api.similar"
 local tokens = require "tidemill.tools.tokens"
 
@@ -105,6 +106,8 @@ function Prompt:run_entry(text, is_last)
    local world = self.world
    local result = evaluation.run(world, text)
    if result.err then
+      local full_width = not result.is_stopped and script_text.find_full_width(text)
+      if full_width then result.err = result.err .. "; " .. full_width end
       return self:fail(evaluation.describe_error(result, text, world.name, function(number)
          return world:line_of(number, text)
       end))

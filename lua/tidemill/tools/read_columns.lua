@@ -8,7 +8,18 @@ local tokens = require "tidemill.tools.tokens"
 local M = {}
 
 --- As the engine compares names (format/csv/csv_names.h).
-local function plain(name) return name:gsub("\227\128\128", " "):match("^[%s#]*(.-)%s*$"):lower() end
+local function plain(name)
+   return name:gsub("\227\128\128", " "):match("^[%s#]*(.-)%s*$"):lower()
+end
+
+--- The name of a field that a token can be, or nil.
+local function name_of(token, before)
+   local chunk = token.kind == "string" and loadstring("return " .. token.text)
+   local name = chunk and chunk() or token.kind == "name" and before == "." and token.text
+   return name and plain(name) or nil
+end
+
+local function text_at(list, i) return list[i] and list[i].text end
 
 --- @return table {names = set, starts = list of strings to which the code appends, is_all = it goes
 --- through the fields of records}
@@ -17,12 +28,10 @@ local function words_of(texts)
    for _, text in ipairs(texts) do
       local list = tokens.of(text)
       for i, t in ipairs(list) do
-         local before, after = (list[i - 1] or {}).text, (list[i + 1] or {}).text
-         local chunk = t.kind == "string" and loadstring("return " .. t.text)
-         local name = chunk and chunk() or t.kind == "name" and before == "." and t.text
-         if name then words.names[plain(name)] = true end
-         if chunk and before == "[" and after == ".." then
-            words.starts[#words.starts + 1] = plain(name)
+         local name = name_of(t, text_at(list, i - 1))
+         if name then words.names[name] = true end
+         if name and text_at(list, i - 1) == "[" and text_at(list, i + 1) == ".." then
+            words.starts[#words.starts + 1] = name
          end
          seen[t.text] = true
       end
