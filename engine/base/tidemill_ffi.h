@@ -343,6 +343,8 @@ struct mill_time_form {
     const void *zone;   /* of times that have none: struct time_zone; NULL: UTC */
     uint8_t order;      /* enum date_order, by the format or by other dates of a file */
     uint8_t unit;       /* enum time_unit */
+    uint8_t digits;     /* of the format's times, if they have nothing else; or 0 */
+    uint16_t year;      /* of times that have none; 0: it is guessed */
 };
 /* Set a form. The format is borrowed; NULL or "" leaves an option out. @return NULL, or what the
  * option that is wrong must be */
@@ -353,6 +355,9 @@ double mill_text_time(const char *s, size_t size, const struct mill_time_form *f
 double mill_number_time(double number, const struct mill_time_form *form);
 /* Why a text is no time: "no time", or what it leaves open. */
 const char *mill_text_time_reason(const char *s, size_t size, const struct mill_time_form *form);
+/* A time as text, in the zone of a form. @return as time_write in data/time/time_write.h */
+int mill_time_write(double ms, const char *format, const struct mill_time_form *form, char *into,
+                    size_t size);
 /* NaN when the text is no number. */
 double mill_text_number(const char *s, size_t size);
 /* A text as UTF-8: each byte that is none is one of Windows-1252, which has the letters of Latin-1.

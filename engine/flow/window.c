@@ -31,7 +31,7 @@ struct window_shape window_shape(enum window_kind kind, int64_t size_ms, int64_t
 
 struct window_shape window_of_calendar(const struct calendar *calendar)
 {
-    int64_t size_ms = calendar_length_ms(calendar->unit);
+    int64_t size_ms = calendar_length_ms(calendar);
     struct window_shape s = window_shape(WINDOW_TUMBLING, size_ms, size_ms);
     s.calendar = calendar;
     return s;

@@ -12,9 +12,9 @@
  *
  * Times are ms since 1970, 0 and above. Pure. @thread any
  *
- * Tumbling windows can be days, weeks or months of a place. Then panes, starts and watermarks are
- * on the even scale of their calendar (data/time/calendar.h): window_scaled brings a time there,
- * window_time back.
+ * Tumbling windows can be days, their parts, weeks or months of a place. Then panes, starts and
+ * watermarks are on the even scale of their calendar (data/time/calendar.h): window_scaled brings a
+ * time there, window_time back.
  */
 #pragma once
 

@@ -29,7 +29,8 @@ enum field_type { FIELD_STRING, FIELD_NUMBER, FIELD_BOOLEAN, FIELD_TIME };
  * is known. */
 struct field_format {
     enum number_mark mark;
-    bool has_null; /**< the script says what stands for no value: no other word does */
+    bool has_null;  /**< the script says what stands for no value: no other word does */
+    bool is_padded; /**< of a pattern: a blank in it stands for one or more */
     char currency[FIELD_CURRENCY_BYTES]; /**< numbers may have this one; '\0' after it */
     struct mill_time_form time;
 };

@@ -24,6 +24,7 @@
 #include "base/error.h"
 #include "base/ffi.h"
 #include "base/memory.h"
+#include "data/time/time_context.h"
 #include "data/words.h"
 #include "flow/graph.h"
 #include "flow/identity.h"
@@ -242,6 +243,11 @@ struct host {
     struct host_times times;
     struct host_counts counts;
     struct host_failure failure;
+    struct time_context time_context; /**< see host_context_begin */
+    struct {
+        int rc;
+        struct error error;
+    } read_back; /**< why that context could not read the file of the block */
 };
 
 /** Everything of a host but its Lua state. host_create calls it. */
@@ -279,3 +285,12 @@ void host_give_back_cells(struct host *h);
 /** @return 0, or the code of the first failed write of rows or shuffled records, which ends the
  * epoch */
 int host_write_error(const struct host *h, struct error *e);
+
+/* --- what surrounds the times that are read: host_context.c --- */
+
+/** Make the host's context the current one, for a block or for the chunk of a stage.
+ *  @param block  NULL: times are read without an input */
+void host_context_begin(struct host *h, const struct source_block *block);
+
+/** @param rc  of the work since the beginning @return it, or why the file could not be read */
+int host_context_end(struct host *h, int rc, struct error *e);

@@ -74,7 +74,7 @@ static const char *const input_words[] = {"lines",  "records", "words", "cells",
                                           "groups", "tee",     NULL};
 static const char *const terminal_words[] = {"stage", "output", "tee", "state", NULL};
 static const char *const window_words[] = {"tumbling", "sliding", "session", NULL};
-static const char *const unit_words[] = {"day", "week", "month", NULL};
+static const char *const unit_words[] = {"day", "week", "month", "part", NULL};
 static const char *const late_words[] = {"dead_letter", "drop", NULL};
 static const char *const event_words[] = {"batch_started", "batch_completed", "error", "stopped",
                                           NULL};
@@ -244,6 +244,11 @@ static void read_field_format(lua_State *L, struct arena *arena, struct field_fo
         mill_time_form_set(&form->time, get_text(L, "unit", arena),
                            get_text(L, "time_format", arena), get_text(L, "zone", arena));
     check(wrong == NULL);
+    lua_getfield(L, -1, "year");
+    form->time.year = (uint16_t)lua_tointeger(L, -1);
+    lua_getfield(L, -2, "padded");
+    form->is_padded = lua_toboolean(L, -1);
+    lua_pop(L, 2);
     form->mark = decimal == NULL   ? NUMBER_MARK_USUAL
                  : *decimal == ',' ? NUMBER_MARK_COMMA
                                    : NUMBER_MARK_POINT;
@@ -457,6 +462,7 @@ static int read_calendars(struct graph *graph, struct arena *arena, struct error
         }
         struct calendar *calendar = arena_alloc(arena, sizeof *calendar);
         calendar->unit = s->unit;
+        calendar->part_ms = s->window.size_ms;
         if (!time_zone_load(s->zone, &calendar->zone)) {
             return error_set(e, MILL_ENOENT, "there is no time zone \"%s\"", s->zone);
         }

@@ -308,10 +308,14 @@ int segment_run_one(struct host *h, uint32_t segment, uint32_t index, struct err
 int segment_run(struct host *h, uint32_t segment, uint32_t count, struct error *e)
 {
     bool has_skips = skip_is_possible(h);
+    bool is_of_stage = h->graph->segments[segment].input == INPUT_GROUPS;
+    if (is_of_stage) {
+        host_context_begin(h, NULL);
+    }
     int rc = has_skips ? 0 : run(h, segment, 0, count, e);
     for (uint32_t i = 0; has_skips && i < count && rc == 0; i++) {
         rc = segment_run_one(h, segment, i, e); /* the checked loop gets only the skipped */
     }
     record_location_count_bytes(h, has_skips ? count : rc == 0 ? h->control.n : 0);
-    return rc;
+    return is_of_stage ? host_context_end(h, rc, e) : rc;
 }

@@ -69,6 +69,12 @@ struct source_reader_ops {
      * not known. This may read all of the file that is before the piece. NULL: there are no files
      */
     uint64_t (*line)(struct source_reader *r, uint64_t offset);
+    /** The same: up to `size` bytes of the file's text, at most LIMIT_HEADER_BYTES, from any
+     *  offset. Borrowed until the next call. @return 0, MILL_EIO, MILL_ESTOPPED */
+    int (*text_at)(struct source_reader *r, uint64_t offset, size_t size, struct slice *text,
+                   struct error *e);
+    /** The same: when the file was last written, in ms since 1970; 0: it is not known */
+    int64_t (*written_ms)(struct source_reader *r);
     /** The same: the number of the connection that sent what is at an offset. NULL: nobody did */
     uint64_t (*client)(struct source_reader *r, uint64_t offset);
     /** The same: the last line before the block that begins with `mark`. Empty: there is none. */

@@ -18,7 +18,10 @@ struct civil {
     int year, month, day;
     int hour, minute, second, ms;
     bool has_offset;
-    int offset_min; /**< ahead of UTC; valid with has_offset */
+    bool has_clock;        /**< the text has a time of day */
+    bool lacks_year;       /**< the text has none */
+    int offset_min;        /**< ahead of UTC; valid with has_offset */
+    const char *zone_name; /**< "CST": data/time/zone_names.h decides the offset; or NULL */
 };
 
 /* Counted in years that begin in March, so that the leap day is the last of its year. */
@@ -43,17 +46,28 @@ static inline bool civil_is_date(int year, int month, int day)
     return day <= days[month] + (month == 2 && is_leap);
 }
 
+static inline bool civil_is_time(const struct civil *c)
+{
+    return civil_is_date(c->year, c->month, c->day) && c->hour <= 23 && c->minute <= 59 &&
+           c->second <= 60;
+}
+
+/** Seconds since the clocks showed 1970. */
+static inline int64_t civil_local_s(const struct civil *c)
+{
+    return civil_days(c->year, c->month, c->day) * 86400 +
+           (c->hour * 60 + c->minute) * (int64_t)60 + c->second;
+}
+
 /** @param zone  of a time without an offset  @return false: there is no such time; *ms is untouched
  */
 static inline __attribute__((always_inline)) bool civil_to_ms(const struct civil *c,
                                                               struct time_zone zone, int64_t *ms)
 {
-    if (!civil_is_date(c->year, c->month, c->day) || c->hour > 23 || c->minute > 59 ||
-        c->second > 60) {
+    if (!civil_is_time(c)) {
         return false;
     }
-    int64_t at_s = civil_days(c->year, c->month, c->day) * 86400 +
-                   (c->hour * 60 + c->minute) * (int64_t)60 + c->second;
+    int64_t at_s = civil_local_s(c);
     if (c->has_offset) {
         at_s -= c->offset_min * (int64_t)60;
     } else if (zone.rules != NULL) {

@@ -99,3 +99,73 @@ bool date_take_offset(struct date_cursor *c, struct civil *found)
     found->offset_min = (hours * 60 + minutes) * (is_west ? -1 : 1);
     return hours <= 23 && minutes <= 59;
 }
+
+bool date_take_one_of(struct date_cursor *c, const char *texts)
+{
+    while (*texts != '\0') {
+        size_t size = strcspn(texts, " ");
+        if ((size_t)(c->end - c->at) >= size && memcmp(c->at, texts, size) == 0) {
+            c->at += size;
+            return true;
+        }
+        texts += size + (texts[size] == ' ');
+    }
+    return false;
+}
+
+enum date_half date_take_half(struct date_cursor *c)
+{
+    return date_take_one_of(c, "上午 早上 早晨 清晨 凌晨 午前") ? DATE_HALF_MORNING
+           : date_take_one_of(c, "中午")                        ? DATE_HALF_NOON
+           : date_take_one_of(c, "下午 傍晚 午後")              ? DATE_HALF_LATER
+           : date_take_one_of(c, "晚上")                        ? DATE_HALF_NIGHT
+                                                                : DATE_HALF_NONE;
+}
+
+bool date_apply_half(enum date_half half, int *hour)
+{
+    int given = *hour;
+    switch (half) {
+    case DATE_HALF_MORNING:
+        *hour = given % 12;
+        return given <= 12;
+    case DATE_HALF_NOON:
+        *hour = given <= 2 ? given + 12 : given;
+        return *hour >= 10 && *hour <= 14;
+    case DATE_HALF_LATER:
+        *hour = given < 12 ? given + 12 : given;
+        return true;
+    case DATE_HALF_NIGHT: /* its 12 and its 1 may be of this day or of the next */
+        *hour = given < 12 ? given + 12 : given;
+        return *hour >= 17;
+    case DATE_HALF_NONE:
+    default:
+        return true;
+    }
+}
+
+struct slice date_narrow(struct slice text, char *into)
+{
+    struct date_cursor c = {text.data, text.data + text.size};
+    size_t size = 0;
+    while (c.at < c.end) {
+        uint8_t second = (uint8_t)date_peek(&c, 1);
+        uint8_t third = (uint8_t)date_peek(&c, 2);
+        unsigned point = 0xf000U | (second & 0x3fU) << 6 | (third & 0x3fU);
+        bool is_wide = (uint8_t)*c.at == 0xef && second >> 6 == 2 && third >> 6 == 2 &&
+                       point >= 0xff01 && point <= 0xff5e;
+        if (is_wide) {
+            into[size] = (char)(point - 0xfee0);
+            c.at += 3;
+        } else if ((uint8_t)*c.at >= 0x80 && date_take_one_of(&c, "\u3000 \u00a0 \u202f \u2009")) {
+            into[size] = ' ';
+        } else {
+            into[size] = *c.at++;
+        }
+        size += size > 0 || into[0] != ' ';
+    }
+    while (size > 0 && into[size - 1] == ' ') {
+        size--;
+    }
+    return (struct slice){into, size};
+}

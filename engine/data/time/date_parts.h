@@ -53,3 +53,24 @@ void date_take_fraction(struct date_cursor *c, struct civil *found);
 
 /** "+02", "-0230", "+02:00", from the sign on. */
 bool date_take_offset(struct date_cursor *c, struct civil *found);
+
+/** Take one of some texts, which blanks separate. */
+bool date_take_one_of(struct date_cursor *c, const char *texts);
+
+/** The parts of a day that Chinese and Japanese name before the time. */
+enum date_half {
+    DATE_HALF_NONE,
+    DATE_HALF_MORNING,
+    DATE_HALF_NOON,
+    DATE_HALF_LATER,
+    DATE_HALF_NIGHT
+};
+enum date_half date_take_half(struct date_cursor *c);
+/** Make an hour one of 24. @return false: that part of the day has no such hour */
+bool date_apply_half(enum date_half half, int *hour);
+
+/**
+ * Copy a text, with full-width digits, letters and marks, and wide or narrow blanks, as ASCII.
+ * @param into  has room for the text @return the copy, without blanks around it
+ */
+struct slice date_narrow(struct slice text, char *into);

@@ -4,35 +4,24 @@
 #include <strings.h>
 
 #include "data/time/date_parts.h"
+#include "data/time/zone_names.h"
 
 struct reading {
     struct date_cursor cursor;
     enum date_order order;
     struct civil *found;
     enum date_shape shape; /* NONE until there is a date */
+    enum date_half half;   /* named before the time */
     bool has_year, has_clock, has_half, has_zone;
 };
 
 /* --- words --- */
 
-/* Names of zones have several meanings, but for those of RFC 2822 and of Europe.
- * @return whether it is one of these; *hours: ahead of UTC */
-static bool is_zone(struct slice word, int *hours)
+static bool is_utc(struct slice word)
 {
-    static const struct {
-        const char *name;
-        int hours;
-    } zones[] = {{"z", 0},    {"ut", 0},   {"utc", 0},  {"gmt", 0},  {"est", -5}, {"edt", -4},
-                 {"cst", -6}, {"cdt", -5}, {"mst", -7}, {"mdt", -6}, {"pst", -8}, {"pdt", -7},
-                 {"wet", 0},  {"west", 1}, {"cet", 1},  {"cest", 2}, {"eet", 2},  {"eest", 3}};
-    for (size_t i = 0; i < sizeof zones / sizeof *zones; i++) {
-        if (word.size == strlen(zones[i].name) &&
-            strncasecmp(word.data, zones[i].name, word.size) == 0) {
-            *hours = zones[i].hours;
-            return true;
-        }
-    }
-    return false;
+    return (word.size == 1 && (word.data[0] | 0x20) == 'z') ||
+           ((word.size == 2 || word.size == 3) && strncasecmp(word.data, "utc", word.size) == 0) ||
+           (word.size == 3 && strncasecmp(word.data, "gmt", 3) == 0);
 }
 
 /* After a time on a clock of twelve hours. */
@@ -56,13 +45,12 @@ static bool take_word(struct reading *r)
     if (word.size == 2 && (word.data[1] | 0x20) == 'm' && (first == 'a' || first == 'p')) {
         return apply_half(r, first == 'p');
     }
-    int hours = 0;
-    if (is_zone(word, &hours)) {
+    bool is_named = zone_name_take(word, r->found);
+    if (is_named || is_utc(word)) {
         bool is_first = r->has_clock && !r->has_zone;
-        r->found->has_offset = true;
-        r->found->offset_min = hours * 60;
         bool goes_on = date_peek(c, 0) == '+' || date_peek(c, 0) == '-'; /* "GMT+0200" */
-        r->has_zone = hours != 0 || !goes_on;
+        r->found->has_offset = r->found->has_offset || !is_named;
+        r->has_zone = is_named || !goes_on;
         return is_first;
     }
     int month = date_month(word);
@@ -216,12 +204,94 @@ static bool take_number(struct reading *r, size_t digits)
     return is_day;
 }
 
+/* --- Chinese and Japanese --- */
+
+/* The number before one of these signs, which may have a blank before it. */
+static bool take_counted(struct date_cursor *c, size_t digits_max, const char *signs, int *value)
+{
+    struct date_cursor after = *c;
+    (void)date_take(&after, " ");
+    size_t digits = date_digits(&after);
+    if (digits == 0 || digits > digits_max) {
+        return false;
+    }
+    int number = date_take_digits(&after, digits);
+    (void)date_take(&after, " ");
+    if (!date_take_one_of(&after, signs)) {
+        return false;
+    }
+    *c = after;
+    *value = number;
+    return true;
+}
+
+/* 14时30分15秒, 2点半, 14点30 */
+static bool take_counted_clock(struct reading *r)
+{
+    struct date_cursor *c = &r->cursor;
+    struct civil *f = r->found;
+    if (r->has_clock || !take_counted(c, 2, "时 時 点 點", &f->hour)) {
+        return false;
+    }
+    r->has_clock = true;
+    if (take_counted(c, 2, "分", &f->minute)) {
+        (void)take_counted(c, 2, "秒", &f->second);
+    } else if (date_digits(c) == 2) {
+        f->minute = date_take_digits(c, 2);
+    } else if (date_take_one_of(c, "半")) {
+        f->minute = 30;
+    }
+    return true;
+}
+
+/* 2024年5月13日, 24年5月13号, 5月13日 */
+static bool take_counted_date(struct reading *r, size_t digits)
+{
+    struct date_cursor *c = &r->cursor;
+    struct civil *f = r->found;
+    if (r->has_year || f->month != 0 || f->day != 0) {
+        return false;
+    }
+    if ((digits == 2 || digits == 4) && take_counted(c, 4, "年", &f->year)) {
+        f->year = digits == 2 ? date_long_year(f->year) : f->year;
+        r->has_year = true;
+    }
+    if (!take_counted(c, 2, "月", &f->month)) {
+        return false;
+    }
+    (void)take_counted(c, 2, "日 号 號", &f->day);
+    return true;
+}
+
+/* 下午, 星期一, (周一) */
+static bool take_signs(struct reading *r)
+{
+    struct date_cursor *c = &r->cursor;
+    enum date_half half = date_take_half(c);
+    if (half != DATE_HALF_NONE) {
+        bool is_first = r->half == DATE_HALF_NONE;
+        r->half = half;
+        return is_first;
+    }
+    bool is_open = date_take(c, "(");
+    return date_take_one_of(c, "星期 周 週 礼拜") &&
+           date_take_one_of(c, "一 二 三 四 五 六 日 天") && (!is_open || date_take(c, ")"));
+}
+
+/* --- all of it --- */
+
 static bool take_digits_part(struct reading *r, const char *start)
 {
     const struct date_cursor *c = &r->cursor;
     size_t digits = date_digits(c);
     char next = date_peek(c, digits);
     char after = date_peek(c, digits + 1);
+    if ((uint8_t)(next == ' ' ? after : next) >= 0x80) {
+        const char *at = c->at;
+        if (take_counted_clock(r) || take_counted_date(r, digits) || c->at != at) {
+            return r->found->month != 0 || r->has_clock;
+        }
+    }
     if (next == ':' && digits <= 2) {
         return take_clock(r, digits);
     }
@@ -236,8 +306,6 @@ static bool take_digits_part(struct reading *r, const char *start)
     return take_number(r, digits);
 }
 
-/* --- all of it --- */
-
 static bool take_part(struct reading *r, const char *start)
 {
     struct date_cursor *c = &r->cursor;
@@ -250,6 +318,9 @@ static bool take_part(struct reading *r, const char *start)
     if (*c->at == '(' && r->has_zone && c->end[-1] == ')') { /* the zone's name */
         c->at = c->end;
         return true;
+    }
+    if ((uint8_t)*c->at >= 0x80 || *c->at == '(') {
+        return take_signs(r);
     }
     bool is_first = r->has_clock && !r->has_zone;
     r->has_zone = true;
@@ -266,6 +337,12 @@ enum date_shape date_text_read(struct slice text, enum date_order order, struct 
             return DATE_NONE;
         }
     }
-    bool is_named = r.shape == DATE_NONE && r.has_year && found->month != 0 && found->day != 0;
-    return is_named ? DATE_CLEAR : r.shape;
+    if (r.half != DATE_HALF_NONE &&
+        (!r.has_clock || r.has_half || !date_apply_half(r.half, &found->hour))) {
+        return DATE_NONE;
+    }
+    found->has_clock = r.has_clock;
+    found->lacks_year = !r.has_year;
+    bool is_named = r.shape == DATE_NONE && found->month != 0 && found->day != 0;
+    return is_named && (r.has_year || r.has_clock) ? DATE_CLEAR : r.shape;
 }

@@ -19,6 +19,22 @@ bool is_name(const char *name)
            name[0] != '/' && name[size - 1] != '/' && std::strcmp(name, "localtime") != 0;
 }
 
+bool load_offset(const char *name, cctz::time_zone *zone)
+{
+    static const char digits[] = "0123456789";
+    size_t size = std::strlen(name);
+    bool has_colon = size == 6 && name[3] == ':';
+    if ((size != 3 && size != 5 && !has_colon) || std::strspn(name + 1, digits) < 2 ||
+        std::strspn(name + size - 2, digits) != 2) {
+        return false;
+    }
+    int hours = 10 * (name[1] - '0') + (name[2] - '0');
+    int minutes = size == 3 ? 0 : 10 * (name[size - 2] - '0') + (name[size - 1] - '0');
+    int seconds = (60 * hours + minutes) * (name[0] == '-' ? -60 : 60);
+    *zone = cctz::fixed_time_zone(cctz::seconds(seconds));
+    return hours <= 23 && minutes <= 59;
+}
+
 /* A zone of the library is a pointer to rules that it keeps for good. */
 static_assert(sizeof(cctz::time_zone) == sizeof(struct time_zone));
 static_assert(std::is_trivially_copyable_v<cctz::time_zone>);
@@ -40,7 +56,9 @@ cctz::time_point<cctz::seconds> point(int64_t time_s)
 bool time_zone_load(const char *name, struct time_zone *zone)
 {
     cctz::time_zone loaded;
-    if (!is_name(name) || !cctz::load_time_zone(name, &loaded)) {
+    bool is_offset = name[0] == '+' || name[0] == '-';
+    if (is_offset ? !load_offset(name, &loaded)
+                  : !is_name(name) || !cctz::load_time_zone(name, &loaded)) {
         return false;
     }
     std::memcpy(zone, &loaded, sizeof *zone);
@@ -56,4 +74,21 @@ int64_t time_zone_from_local(struct time_zone zone, int64_t local_s)
 {
     cctz::civil_second shown = cctz::civil_second() + local_s;
     return cctz::convert(shown, zone_of(zone)).time_since_epoch().count();
+}
+
+int64_t time_zone_find(struct time_zone zone, int64_t local_s, struct time_zone_span *twice)
+{
+    using lookup = cctz::time_zone::civil_lookup;
+    lookup found = zone_of(zone).lookup(cctz::civil_second() + local_s);
+    *twice = {0, 0};
+    if (found.kind == lookup::REPEATED) {
+        twice->from_s = local_s - (found.post - found.trans).count();
+        twice->to_s = twice->from_s + (found.post - found.pre).count();
+    }
+    return (found.kind == lookup::SKIPPED ? found.trans : found.pre).time_since_epoch().count();
+}
+
+const char *time_zone_name_at(struct time_zone zone, int64_t time_s)
+{
+    return zone_of(zone).lookup(point(time_s)).abbr;
 }

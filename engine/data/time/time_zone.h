@@ -21,8 +21,8 @@ struct time_zone {
     const void *rules;
 };
 
-/** @param name  "Europe/Copenhagen" @return false: there is no zone of that name, or its data are
- * damaged */
+/** @param name  "Europe/Copenhagen", or an offset: "+08:00", "-0330", "+08" @return false: there is
+ * no zone of that name, or its data are damaged */
 bool time_zone_load(const char *name, struct time_zone *zone);
 
 /** What the clocks show at a time. Both in seconds since 1970. */
@@ -33,6 +33,18 @@ int64_t time_zone_to_local(struct time_zone zone, int64_t time_s);
  * is 3:00 in the night in which summer time begins at 2:00.
  */
 int64_t time_zone_from_local(struct time_zone zone, int64_t local_s);
+
+/** Times on the clocks that they show twice. */
+struct time_zone_span {
+    int64_t from_s, to_s;
+};
+
+/** As time_zone_from_local. @param twice  out: what the clocks show again if they do so with this
+ *  time, as long after it as the span is; else empty */
+int64_t time_zone_find(struct time_zone zone, int64_t local_s, struct time_zone_span *twice);
+
+/** "CEST", "+08". It stays as long as the program runs. */
+const char *time_zone_name_at(struct time_zone zone, int64_t time_s);
 
 #ifdef __cplusplus
 }

@@ -17,9 +17,11 @@
  * years ahead. All others are milliseconds. The log tells once for each unit that a number was
  * taken so.
  *
- * How a text is read depends on itself and the form alone, never on what was read before: an epoch
- * that runs again finds the same times. What the calendar does not have (month 13, 25:00) is
- * refused. Which times make sense is the caller's to judge, e.g. by the two bounds below.
+ * An option wins over every guess. How a text is read depends on itself and the form; a missing
+ * year and the hour that comes twice also on its file (data/time/time_context.h), but never on what
+ * was read before: an epoch that runs again finds the same times. What the calendar does not have
+ * (month 13, 25:00) is refused. Which times make sense is the caller's to judge, e.g. by the two
+ * bounds below.
  * @thread any
  */
 #pragma once

@@ -6,6 +6,7 @@
 #include "base/ffi.h"
 #include "base/limits.h"
 #include "base/memory.h"
+#include "data/time/time_text.h"
 
 /* A pattern is text, field, text, field, ..., text: the texts stand between the fields, the first
  * and the last may be empty. */
@@ -22,6 +23,7 @@ struct pattern {
     uint32_t part_count; /* the first has no field */
     struct field fields[LIMIT_PATTERN_FIELDS_MAX];
     uint32_t field_count;
+    bool is_padded;
 };
 
 struct compiler {
@@ -163,6 +165,7 @@ void pattern_set_format(struct pattern *p, const struct field_format *form)
     for (uint32_t i = 0; i < p->field_count; i++) {
         p->fields[i].form = *form;
     }
+    p->is_padded = form->is_padded;
 }
 
 static bool stands_at(const char *at, const char *end, struct slice text)
@@ -184,20 +187,84 @@ static const char *find_text(const char *at, const char *end, struct slice text,
     return stands_at(end - text.size, end, text) ? end - text.size : NULL;
 }
 
+/* @return the end of a text in which each run of blanks stands for any; NULL: it is not there */
+static const char *pass_padded(const char *at, const char *end, struct slice text)
+{
+    for (size_t i = 0; i < text.size; i++) {
+        if (i > 0 && text.data[i] == ' ' && text.data[i - 1] == ' ') {
+            continue;
+        }
+        if (at == end || *at++ != text.data[i]) {
+            return NULL;
+        }
+        while (text.data[i] == ' ' && at < end && *at == ' ') {
+            at++;
+        }
+    }
+    return at;
+}
+
+/* As find_text. @param after  out: where the text ends */
+static const char *find_padded(const char *at, const char *end, struct slice text, bool is_last,
+                               const char **after)
+{
+    if (text.size == 0) {
+        return *after = end;
+    }
+    for (const char *start = at; at < end; at++) {
+        bool is_within_blanks = at > start && *at == ' ' && at[-1] == ' ';
+        *after = is_within_blanks ? NULL : pass_padded(at, end, text);
+        if (*after != NULL && (!is_last || *after == end)) {
+            return at;
+        }
+    }
+    return NULL;
+}
+
+/* How many bytes the field of a part has at least. */
+static size_t least_size(const struct pattern *p, const struct part *part, const char *at,
+                         const char *end)
+{
+    if (part->field == FIELD_SKIPPED || p->fields[part->field].type != FIELD_TIME) {
+        return 0;
+    }
+    struct slice then = part->text;
+    then.size = p->is_padded && then.size > 0 ? 1 : then.size;
+    return then.size == 0 ? 0
+                          : time_text_extent((struct slice){at, (size_t)(end - at)}, then,
+                                             &p->fields[part->field].form.time);
+}
+
+/* @return what follows the text with which the pattern begins; NULL: it is not there */
+static const char *pass_beginning(const struct pattern *p, const char *at, const char *end)
+{
+    struct slice text = p->parts[0].text;
+    if (!p->is_padded) {
+        return stands_at(at, end, text) ? at + text.size : NULL;
+    }
+    while (text.size == 0 && at < end && *at == ' ') {
+        at++;
+    }
+    return pass_padded(at, end, text);
+}
+
 bool pattern_match(const struct pattern *p, struct slice line, struct slice *values,
                    size_t *stopped, struct slice *wanted)
 {
-    const char *at = line.data;
     const char *end = line.data + line.size;
-    if (!stands_at(at, end, p->parts[0].text)) {
+    const char *at = pass_beginning(p, line.data, end);
+    if (at == NULL) {
         *stopped = 0;
         *wanted = p->parts[0].text;
         return false;
     }
-    at += p->parts[0].text.size;
     for (uint32_t i = 1; i < p->part_count; i++) {
         const struct part *part = &p->parts[i];
-        const char *stop = find_text(at, end, part->text, i + 1 == p->part_count);
+        bool is_last = i + 1 == p->part_count;
+        const char *from = is_last ? at : at + least_size(p, part, at, end);
+        const char *after = NULL;
+        const char *stop = p->is_padded ? find_padded(from, end, part->text, is_last, &after)
+                                        : find_text(from, end, part->text, is_last);
         if (stop == NULL) {
             *stopped = (size_t)(at - line.data);
             *wanted = part->text;
@@ -206,9 +273,25 @@ bool pattern_match(const struct pattern *p, struct slice line, struct slice *val
         if (part->field != FIELD_SKIPPED) {
             values[part->field] = (struct slice){at, (size_t)(stop - at)};
         }
-        at = stop + part->text.size;
+        at = p->is_padded ? after : stop + part->text.size;
     }
     return true;
+}
+
+struct slice pattern_find_padding(const struct pattern *p, struct slice line,
+                                  const struct slice *values)
+{
+    const char *end = line.data + line.size;
+    for (uint32_t i = 0; i < p->field_count && !p->is_padded; i++) {
+        const char *from = values[i].data;
+        const char *to = from + values[i].size;
+        bool is_trimmed = p->fields[i].type != FIELD_STRING && to > from;
+        if (to < end && from > line.data && !is_trimmed &&
+            ((from[-1] == ' ' && *from == ' ') || (to[-1] == ' ' && *to == ' '))) {
+            return p->fields[i].name;
+        }
+    }
+    return (struct slice){NULL, 0};
 }
 
 bool mill_pattern_check(const char *text, size_t size, char *message, size_t message_size)

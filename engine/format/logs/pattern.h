@@ -8,8 +8,12 @@
  * number, boolean, or time (data/time/timestamp.h). All other text must stand in the line as it
  * stands in the pattern; << is a <.
  *
+ * A time takes as much as is a time, even if the text that follows it stands within it. In lines
+ * that are padded (field_format.is_padded), a blank of the pattern stands for one or more.
+ *
  * Compiled once; matching allocates nothing and looks at each byte about once: a field ends at the
- * first place where the text behind it stands, and that is never tried again. Pure. @thread any
+ * first place where the text behind it stands, a time within 128 bytes, and that is never tried
+ * again. Pure. @thread any
  */
 #pragma once
 
@@ -45,3 +49,8 @@ void pattern_set_format(struct pattern *p, const struct field_format *form);
  */
 bool pattern_match(const struct pattern *p, struct slice line, struct slice *values,
                    size_t *stopped, struct slice *wanted);
+
+/** Whether the values of a line that matched have blanks that look like padding, in a pattern that
+ *  takes them as they are. @return such a field's name; empty: there is none */
+struct slice pattern_find_padding(const struct pattern *p, struct slice line,
+                                  const struct slice *values);

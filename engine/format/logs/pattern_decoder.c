@@ -16,6 +16,7 @@
 struct pattern_decoder {
     struct named_decoder base; /* first */
     struct pattern *pattern;   /* NULL: access logs */
+    bool has_noted_padding;
     struct slice texts[LIMIT_PATTERN_FIELDS_MAX];
 };
 
@@ -33,12 +34,27 @@ static void take_texts(struct named_decoder *d, struct csv_field *values)
     }
 }
 
+static void note_padding(struct pattern_decoder *d, struct slice row)
+{
+    static const char topic[] = "several blanks in a row";
+    struct slice name = d->has_noted_padding ? (struct slice){NULL, 0}
+                                             : pattern_find_padding(d->pattern, row, d->texts);
+    if (name.size > 0) {
+        d->has_noted_padding = true;
+        decoder_notice(&d->base.base, sizeof topic - 1,
+                       "%s leave <%.*s> empty, or stay in it; with padded = true, a blank of the "
+                       "pattern stands for any number of them",
+                       topic, (int)name.size, name.data);
+    }
+}
+
 static const char *split_by_pattern(struct named_decoder *d, struct slice row,
                                     struct csv_field *values)
 {
     size_t stopped = 0;
     struct slice wanted = {NULL, 0};
     if (pattern_match(of(d)->pattern, row, of(d)->texts, &stopped, &wanted)) {
+        note_padding(of(d), row);
         take_texts(d, values);
         return NULL;
     }

@@ -85,6 +85,10 @@ static struct column *add(struct columns *c, struct slice name)
     struct column *column = &c->items[c->count++];
     *column = (struct column){.name = {keep(c, name), name.size}, .fallback = ""};
     column->type = column_is_of_window(column) ? COLUMN_TIME : COLUMN_UNKNOWN;
+    const char *zone = column_is_of_window(column) ? settings_text(c->settings, "zone") : NULL;
+    if (zone != NULL) {
+        (void)time_zone_load(zone, &column->zone); /* the windows have loaded it */
+    }
     return column;
 }
 

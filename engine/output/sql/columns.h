@@ -6,6 +6,7 @@
  *     key      missing: rows are appended
  *     value    the column that gets whole values
  *     columns  "TYPE NAME"; the output then writes no others
+ *     zone     of the rows' windows, if they have one
  *
  * Owner: one transaction. The next one reads the table again, since it may have been altered.
  */
@@ -13,6 +14,7 @@
 
 #include "base/error.h"
 #include "base/limits.h"
+#include "data/time/time_zone.h"
 #include "flow/settings.h"
 
 /** How a value must be written for a column. A script can name those before COLUMN_LIST. */
@@ -33,6 +35,7 @@ struct column {
     const char *sql_type; /**< without a length; NULL: the table does not have the column yet */
     const char *fallback; /**< its default, as SQL; "" if it has none */
     enum column_type type;
+    struct time_zone zone; /**< of a window's start or end, if the windows have one */
     bool is_key;
     bool is_declared; /**< the script names it */
     bool is_written;  /**< the output has had a value for it, in this epoch or an earlier one */

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "data/json/json.h"
+#include "output/sql/window_times.h"
 
 #define TIME_MS_MAX 1e15 /* later than any year of four digits */
 
@@ -20,8 +21,15 @@ static double ms_of(const struct column *column, const struct mill_cell *value)
     return column_is_of_window(column) ? number : mill_number_time(number, &by_size);
 }
 
-static void add_time(double ms, struct buffer *into)
+/* Columns of the types date and timestamp ignore the offset. */
+static void add_time(const struct column *column, double ms, struct buffer *into)
 {
+    char text[WINDOW_TIME_BYTES];
+    struct slice local = window_time_text(column, ms, "%F %T.%f%:z", text);
+    if (local.size > 0) {
+        mill_json_raw(into, local.data, local.size);
+        return;
+    }
     if (!(fabs(ms) < TIME_MS_MAX)) {
         json_add_text(into, "out of range");
         return;
@@ -94,7 +102,7 @@ struct slice postgres_text_of(const struct column *column, const struct mill_cel
     if (column->type == COLUMN_JSON) {
         row_parts_add_json(value, scratch);
     } else if (column->type == COLUMN_TIME && (is_number || value->kind == MILL_INT64)) {
-        add_time(ms_of(column, value), scratch);
+        add_time(column, ms_of(column, value), scratch);
     } else if (column->type == COLUMN_INTEGER && is_number && is_integer(value->num)) {
         mill_json_int64(scratch, (int64_t)value->num); /* JSON would have 1e+17 */
     } else if (column->type == COLUMN_BYTES && value->kind == MILL_STRING) {

@@ -3,10 +3,12 @@
  */
 #include <math.h>
 #include <stdlib.h>
+#include <strings.h>
 
 #include "client/sqlite.h"
 #include "output/sql/statement.h"
 #include "output/sql/transaction.h"
+#include "output/sql/window_times.h"
 
 struct sqlite_output {
     struct sql_output sql;
@@ -76,13 +78,30 @@ static const char *find_misfit(const struct column *column, const struct mill_ce
     return is_numeric && cell_has_bytes(value) ? no_number : NULL;
 }
 
+/* A window in a zone, in a column for dates or local times, is a text as SQLite's functions have
+ * it. Other columns get milliseconds. @param text  WINDOW_TIME_BYTES */
+static struct mill_cell localize(const struct column *column, struct mill_cell value, char *text)
+{
+    if (column->zone.rules == NULL || value.kind != MILL_NUMBER || column->sql_type == NULL) {
+        return value;
+    }
+    const char *format = strcasecmp(column->sql_type, "date") == 0        ? "%F"
+                         : strcasecmp(column->sql_type, "timestamp") != 0 ? NULL
+                         : fmod(value.num, 1000) == 0                     ? "%F %T"
+                                                                          : "%F %T.%f";
+    struct slice local = {text, 0};
+    local = format == NULL ? local : window_time_text(column, value.num, format, text);
+    return local.size > 0 ? cell_bytes(MILL_STRING, local) : value;
+}
+
 static void bind_row(struct row_batch *row_batch, struct row_batch_row *row,
                      struct sqlite3_stmt *statement, struct buffer *scratch)
 {
     int number = 0;
     for (uint32_t i = 0; i < row_batch->columns->count && row->refusal == NULL; i++) {
         const struct column *column = &row_batch->columns->items[i];
-        struct mill_cell value = *row_batch_cell(row, i);
+        char time[WINDOW_TIME_BYTES];
+        struct mill_cell value = localize(column, *row_batch_cell(row, i), time);
         const char *misfit = find_misfit(column, &value, scratch);
         if (misfit != NULL) {
             OWNED char *reason = text_format("the value for \"%s\" %s", column->name.data, misfit);

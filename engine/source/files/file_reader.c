@@ -12,6 +12,7 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "format/json/json_cut.h"
+#include "source/files/file_list.h"
 #include "source/files/later_header.h"
 #include "source/files/line_counter.h"
 #include "source/files/text_window.h"
@@ -30,6 +31,7 @@ struct file_reader {
     struct text_window w;
     bool must_begin; /* nothing of the block was read yet */
     bool is_through;
+    bool has_read_back; /* text_at was called for the block */
     struct source_done done;
     struct later_headers *later_headers; /* NULL until the first block that needs it */
     char fault[128];                     /* of a line that is too long */
@@ -65,6 +67,7 @@ static void begin(struct source_reader *base, const struct source_block *block)
     text_window_begin(&r->w, block, block->starts_a_record ? block->start : block->start - 1);
     r->must_begin = true;
     r->is_through = false;
+    r->has_read_back = false;
     r->counted_to = UINT64_MAX;
     if (r->counter != NULL) {
         line_counter_begin(r->counter);
@@ -383,6 +386,24 @@ static uint64_t line(struct source_reader *base, uint64_t offset)
     return r->line_ends + 1;
 }
 
+static int text_at(struct source_reader *base, uint64_t offset, size_t size, struct slice *text,
+                   struct error *e)
+{
+    struct file_reader *r = of(base);
+    bool is_first = !r->has_read_back;
+    r->has_read_back = true;
+    if (r->later_headers == NULL) {
+        r->later_headers = later_headers_create(r->w.is_unwanted);
+    }
+    return later_header_read(r->later_headers, &r->block, is_first, offset, size, text, e);
+}
+
+static int64_t written_ms(struct source_reader *base)
+{
+    struct listed_file now;
+    return file_fstat(of(base)->w.file->fd, &now) == 0 ? now.mtime_ns / 1000000 : 0;
+}
+
 const struct source_reader_ops file_reader = {
     .size = sizeof(struct file_reader),
     .init = init,
@@ -393,4 +414,6 @@ const struct source_reader_ops file_reader = {
     .head = head,
     .later_header = later_header,
     .line = line,
+    .text_at = text_at,
+    .written_ms = written_ms,
 };

@@ -105,6 +105,17 @@ static int read_text(struct later_headers *h, const struct source_block *block, 
     return rc == 0 ? 0 : error_set_system(e, errno, "cannot read %s", block->partition_name);
 }
 
+int later_header_read(struct later_headers *h, const struct source_block *block, bool is_first,
+                      uint64_t offset, size_t size, struct slice *text, struct error *e)
+{
+    check(size <= LIMIT_HEADER_BYTES);
+    if (is_first && file_of(block)->is_packed) {
+        begin_stream(h, file_of(block));
+    }
+    *text = (struct slice){h->text, 0};
+    return read_text(h, block, size, offset, &text->size, e);
+}
+
 /* --- lines --- */
 
 static struct place *place_of(struct later_headers *h, const struct source_block *block)

@@ -32,4 +32,9 @@ void later_headers_destroy(struct later_headers *h);
 int later_header_find(struct later_headers *h, const struct source_block *block, const char *mark,
                       struct slice *line, struct error *e) __attribute__((warn_unused_result));
 
+/** Other text that a block needs of its file, as source_reader_ops.text_at gives it.
+ *  @param is_first  it is the first call for this block */
+int later_header_read(struct later_headers *h, const struct source_block *block, bool is_first,
+                      uint64_t offset, size_t size, struct slice *text, struct error *e);
+
 #define LATER_HEADER_MARK_MAX 32

@@ -28,17 +28,18 @@ local SCHEMA = joining.schema {
    pattern = { type = "string" },
    decimal = { type = "choice", ".", "," },
    unit = times.OPTIONS.unit, time_format = times.OPTIONS.time_format, zone = times.OPTIONS.zone,
+   year = times.OPTIONS.year, padded = { type = "boolean" },
 }
 
 -- The format to which each option belongs. `pattern` is not here, as it can also be one of file
 -- names.
 local OF = {
    strict = "json", columns = "csv", types = "csv", separator = "csv", header = "csv",
-   multiline = "csv", escape = "csv", null = "csv",
+   multiline = "csv", escape = "csv", null = "csv", padded = "pattern",
 }
 
 -- How values are written, in formats whose fields can have types.
-local VALUE_OPTIONS = { "decimal", "unit", "time_format", "zone" }
+local VALUE_OPTIONS = { "decimal", "unit", "time_format", "zone", "year" }
 
 -- Limits of what a batch takes from a source: max_bytes_per_batch, up to the end of the line in
 -- which the last byte is, and max_records_per_batch.
@@ -209,6 +210,7 @@ end
 ---@param names table? for CSV: {reads = fields that are surely read, spelled = names in the script}
 function M.describe(given, source, names)
    source.format, source.strict = given.format or "text", given.strict or false
+   source.padded = given.padded
    source.layout = given.layout
    joining.describe(given, source)
    for _, name in ipairs(VALUE_OPTIONS) do source[name] = given[name] end

@@ -1,5 +1,5 @@
---- How times are written: the options `unit`, `time_format` and `zone` of sources, event_time() and
---- mill.time(). What they mean is in engine/data/time/timestamp.h.
+--- How times are written: the options `unit`, `time_format`, `zone` and `year` of sources,
+--- event_time() and mill.time(). What they mean is in engine/data/time/timestamp.h.
 local abi = require "tidemill.abi"
 local options = require "tidemill.api.options"
 local ffi, C = abi.ffi, abi.C
@@ -11,6 +11,7 @@ M.OPTIONS = {
    unit = { type = "choice", "s", "ms", "us", "ns", "serial" },
    time_format = { type = "string" },
    zone = { type = "string" },
+   year = { type = "integer", min = 1970, max = 9998 },
 }
 
 -- C borrows the texts of formats, so they stay.
@@ -23,18 +24,59 @@ function M.form(what, given)
    local form = ffi.new("struct mill_time_form")
    local wrong = C.mill_time_form_set(form, given.unit, given.time_format, given.zone)
    if wrong ~= nil then options.fail("%s: %s", what, ffi.string(wrong)) end
+   form.year = given.year or 0
    if given.time_format then formats[given.time_format] = true end
    return form
 end
 
--- Numbers between these are milliseconds in the years 1970 to 2099, whatever their unit could be.
-local DATE_MIN, MS_MIN, MS_MAX = 19000101, 4102444800, 4102444800000
+-- Numbers below the first, and between the others, are milliseconds, whatever their unit could be.
+local DATE_MIN, MS_MIN, MS_MAX = 19000101, 315532800000, 4102444800000
 
 --- A number as milliseconds since 1970. Most records need no call into C.
 function M.of_number(x, form)
-   if form.unit == 0 and (x < DATE_MIN or x >= MS_MIN and x < MS_MAX) then return x end
+   if form.unit + form.digits == 0 and (x < DATE_MIN or x >= MS_MIN and x < MS_MAX) then
+      return x
+   end
    local ms = C.mill_number_time(x, form)
    return ms
+end
+
+local FORMAT_OPTIONS = { zone = M.OPTIONS.zone }
+local TEXT_BYTES = 1024
+local ZONES_MAX = 1000
+local text = ffi.new("char[?]", TEXT_BYTES)
+local utc = ffi.new("struct mill_time_form")
+local zones, zone_count = {}, 0
+
+local function add_zone(given)
+   local checked = options.check("mill.format_time", FORMAT_OPTIONS, given)
+   if zone_count == ZONES_MAX then zones, zone_count = {}, 0 end
+   local form = M.form("mill.format_time", checked)
+   zones[checked.zone or ""], zone_count = form, zone_count + 1
+   return form
+end
+
+local PROBLEMS = {
+   "the format has an unknown %; write for example \"%Y-%m-%d %H:%M:%S.%f %z\"",
+   "the text is longer than 1023 bytes",
+   "the time is not in the years 1 to 9999; it is in milliseconds since 1970",
+}
+
+--- mill.format_time: a time in ms since 1970 as text, on the clocks of a zone.
+---@param format string? as for strftime; by default that of ISO 8601
+---@param given table? zone
+function M.format(ms, format, given)
+   format = format or "%FT%T.%f%:z"
+   if type(ms) ~= "number" or type(format) ~= "string" then
+      error(("mill.format_time: needs milliseconds and a format, not %s and %s")
+         :format(options.show(ms), options.show(format)), 2)
+   end
+   local form = given == nil and utc or type(given) == "table" and zones[given.zone]
+      or add_zone(given)
+   local size = C.mill_time_write(ms, format, form, text, TEXT_BYTES)
+   if size < 0 then error("mill.format_time: " .. PROBLEMS[-size], 2) end
+   local result = ffi.string(text, size)
+   return result
 end
 
 return M

@@ -56,18 +56,30 @@ local TUMBLING_OPTIONS = {
 }
 local UNITS = { ["1d"] = "day", ["1w"] = "week", ["7d"] = "week", month = "month" }
 
---- Windows of days, weeks or months in a time zone. They are not all equally long.
+local DAY_MS = 24 * 3600 * 1000
+
+--- @return string? unit of the calendar, number size
+local function unit_of(size)
+   if UNITS[size] then return UNITS[size], 1 end
+   local ms = check_duration("tumbling", "the size", size)
+   if ms == DAY_MS then return "day", 1 end
+   return DAY_MS % ms == 0 and "part" or nil, ms
+end
+
+--- Windows of a time zone: days, parts of them, weeks or months. They are not all equally long.
 local function of_calendar(self, size, checked)
    local zone = checked.zone or "UTC"
-   if not UNITS[size] then
-      fail("tumbling", 'windows of a time zone are "1d", "1w" (from Monday on) or "month", '
-         .. "not %s", options.show(size))
+   local unit, ms = unit_of(size)
+   if not unit then
+      fail("tumbling", 'windows of a time zone have a size that divides a day, such as "6h", or '
+         .. 'are "1w" (from Monday on) or "month"; not %s', options.show(size))
    elseif not abi.C.mill_zone_exists(zone) then
       fail("tumbling", 'zone: there is no time zone %s; write for example "Europe/Copenhagen"',
          options.show(zone))
    end
-   return windows_of(self, { kind = "tumbling", size = 1, slide = 1, pane = 1, zone = zone,
-      unit = UNITS[size], emit = checked.emit, correct_for = checked.correct_for })
+   return windows_of(self, { kind = "tumbling", size = ms, slide = ms, pane = ms, zone = zone,
+      is_local = checked.zone and true, unit = unit,
+      emit = checked.emit, correct_for = checked.correct_for })
 end
 
 local OTHER_OPTIONS = { correct_for = CORRECT_FOR }
@@ -76,6 +88,12 @@ local OTHER_OPTIONS = { correct_for = CORRECT_FOR }
 local function check_other_options(name, given)
    if type(given) == "table" and given.emit == "update" then
       fail(name, "emit = \"update\" is for tumbling windows")
+   end
+   if type(given) == "table" and given.zone ~= nil then
+      fail(name, "zone is for tumbling windows: %s", name == "session"
+         and "a session begins with its first record, in any zone"
+         or "sliding ones all have the same length and slide, which days on which the clocks "
+         .. 'change have not. A slide that divides "15m" fits the clocks of every zone without it')
    end
    if type(given) == "table" and given.emit == "final" then
       given = { correct_for = given.correct_for }

@@ -21,6 +21,7 @@ local OPTIONS = {
    max_jump = { type = "duration" },
    max_ahead = { type = "duration", default = "1d" },
    unit = times.OPTIONS.unit, time_format = times.OPTIONS.time_format, zone = times.OPTIONS.zone,
+   year = times.OPTIONS.year,
 }
 
 --- How the times of a stream are written. Those of a rate_stream are milliseconds of the clock. A

@@ -57,6 +57,24 @@ local function column_lines(what, columns)
    return table.concat(lines, "\n")
 end
 
+--- The time zone that the script has given the windows of a stream's records, if any.
+local function zone_of(what, node)
+   if not node.windowed then return nil end
+   if node.window then return node.window.is_local and node.window.zone or nil end
+   local zone
+   for i, input in ipairs(node.inputs or { node.input }) do
+      local own = zone_of(what, input)
+      if i > 1 and own ~= zone then
+         table.insert(node.job.notes, ("%s: the windows of %s at %s have different zones, so their "
+            .. "times are written in UTC; give each stream an output of its own")
+            :format(what, node.kind, node.line))
+         return nil
+      end
+      zone = own
+   end
+   return zone
+end
+
 --- Add the settings that engine/output/sql/columns.h describes.
 local function describe(what, checked, settings)
    settings.columns = checked.columns and column_lines(what, checked.columns)
@@ -66,6 +84,7 @@ local function describe(what, checked, settings)
    local node = databases.output(what, checked.table, checked.id, settings)
    function node.follow(input)
       local key = checked.key
+      settings.zone = zone_of(what, input)
       corrections.check_table(what, input, type(key) == "string" and { key } or key)
    end
    return node

@@ -35,7 +35,7 @@ static bool begins_period(const struct tm *local)
 
 static void check_period_of(int64_t time_ms)
 {
-    int64_t length = calendar_length_ms(calendar.unit);
+    int64_t length = calendar_length_ms(&calendar);
     int64_t place = calendar_place(&calendar, time_ms);
     int64_t from = calendar_begin(&calendar, place);
     int64_t to = calendar_begin(&calendar, place + length);
