@@ -137,6 +137,8 @@ function M.load(spec)
    if not chunk then error(err, 0) end
    local ok, job = run_alike(spec, chunk)
    if not ok then error(explain_failure(spec, job), 0) end
+   literals.check(spec.text, spec.path)
+   for _, module in pairs(spec.modules) do literals.check(module.text, module.path) end
    if not job_module.is_job(job) then
       error(("%s: the script must end with `return job`; it returned %s"):format(spec.path,
          job == nil and "nothing" or "a " .. type(job)), 0)
