@@ -13,7 +13,10 @@ local function described(text)
 end
 
 it("sources with one sender take record_begins", function()
-   for _, call in ipairs { 'text_file_stream("in", %s)', 'file_stream("in", %s)', "stdin(%s)" } do
+   for _, call in ipairs {
+      'text_file_stream("in", %s)', 'file_stream("in", %s)', "stdin(%s)",
+      'socket_text_stream("localhost", 1, %s)',
+   } do
       local source = described(call:format '{record_begins = "<time:time>"}')
       assert.same({ "<time:time>", 5000 }, { source.record_begins, source.record_wait })
    end

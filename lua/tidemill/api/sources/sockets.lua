@@ -2,6 +2,7 @@
 --- socket_text_stream connects to a server; listen and flume wait for clients.
 local encodings = require "tidemill.api.encodings"
 local formats = require "tidemill.api.formats"
+local joining = require "tidemill.api.joining"
 local options = require "tidemill.api.options"
 local times = require "tidemill.api.times"
 local urls = require "tidemill.api.url"
@@ -17,7 +18,7 @@ local function check_port(what, port, min)
    return number
 end
 
-local SOCKET_OPTIONS = {
+local SOCKET_OPTIONS = joining.schema {
    format = { type = "choice", default = "text", "text" },
    max_bytes_per_batch = formats.BYTES_MAX, max_records_per_batch = formats.RECORDS_MAX,
    encoding = encodings.OPTION,
@@ -30,10 +31,12 @@ function M.socket_text_stream(_, host, port, given)
          options.show(host, true))
    end
    port = check_port("socket_text_stream", port, 1)
+   local checked = options.check("socket_text_stream", SOCKET_OPTIONS, given)
+   joining.check("socket_text_stream", checked)
    local shown = host:find(":", 1, true) and "[" .. host .. "]" or host
    return {
       source = "socket", target = ("%s:%d"):format(shown, port), is_received = true,
-      options = options.check("socket_text_stream", SOCKET_OPTIONS, given),
+      options = checked,
       settings = { host = host, port = port },
    }
 end
