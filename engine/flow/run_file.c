@@ -59,7 +59,7 @@ int run_file_write(struct spill *spill, const struct shuffle_entry *entries, con
                    const uint32_t *shard_start, struct shuffle_run *run, struct error *e)
 {
     OWNED_BUFFER b = {.max = WRITE_BYTES + sizeof(struct frame) + KEY_BYTES_MAX +
-                             LIMIT_RECORD_BYTES_MAX};
+                             LIMIT_RECORD_BYTES_MAX + KIB};
     int rc = 0;
     for (uint32_t shard = 0; shard < SHARD_COUNT; shard++) {
         run->shard_offset[shard] = spill->size + b.size;
@@ -77,7 +77,7 @@ void run_reader_init(struct run_reader *r, const struct spill *spill, uint64_t f
 {
     *r = (struct run_reader){.spill = spill, .offset = from, .end = end};
     buffer_init(&r->window,
-                READ_BYTES + sizeof(struct frame) + KEY_BYTES_MAX + LIMIT_RECORD_BYTES_MAX);
+                READ_BYTES + sizeof(struct frame) + KEY_BYTES_MAX + LIMIT_RECORD_BYTES_MAX + KIB);
 }
 
 void run_reader_deinit(struct run_reader *r)

@@ -86,11 +86,17 @@ static uint16_t first_group(uint16_t group)
     return first_group_of_shard(shard_of_group(group));
 }
 
+/* A record's time and the header of its msgpack do not count. */
+static size_t value_bytes_max(uint32_t kind)
+{
+    return LIMIT_RECORD_BYTES_MAX + (kind == MILL_PACKED ? 32 : 0);
+}
+
 int shuffle_add_entry(struct mill_shuffle *s, const struct shuffle_entry *given)
 {
     check(given->key_size > 0 && given->key_size <= ELEMENT_KEY_BYTES_MAX);
     const struct mill_cell *cell = &given->cell;
-    if (!kind_is_number(cell->kind) && cell->len > LIMIT_RECORD_BYTES_MAX) {
+    if (!kind_is_number(cell->kind) && cell->len > value_bytes_max(cell->kind)) {
         return MILL_ELIMIT;
     }
     if (shuffle_memory(s) > s->bytes_max) {
@@ -173,7 +179,7 @@ int mill_shuffle_number(struct mill_shuffle *s, const struct buffer *key, double
 static int add_bytes(struct mill_shuffle *s, const struct buffer *key, enum mill_kind kind,
                      struct slice bytes, uint32_t origin)
 {
-    if (bytes.size > LIMIT_RECORD_BYTES_MAX) {
+    if (bytes.size > value_bytes_max(kind)) {
         return MILL_ELIMIT;
     }
     struct mill_cell cell = cell_bytes(kind, bytes);
