@@ -87,6 +87,9 @@ static void add_fate(const struct job *job, const struct reason *reason, struct 
     case REASON_STRAY:
         (void)!buffer_printf(b, "%s of lines without a beginning", is_one ? "consists" : "consist");
         break;
+    case REASON_TIME:
+        (void)!buffer_printf(b, "%s a time that was guessed", is_one ? "has" : "have");
+        break;
     case REASON_FILE:
     case REASON_SOURCE:
         break;
@@ -135,8 +138,8 @@ void rejects_add_text(const struct job *job, const struct reason *reason, uint64
 
 /* --- for programs --- */
 
-static const char *const kind_names[] = {"dead_letter", "skipped", "late", "bytes",
-                                         "encoding",    "stray",   "file", "source"};
+static const char *const kind_names[] = {"dead_letter", "skipped", "late", "bytes", "encoding",
+                                         "stray",       "time",    "file", "source"};
 
 static const char *kept_in(const struct job *job, const struct reason *reason)
 {

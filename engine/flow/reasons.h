@@ -28,6 +28,7 @@ enum reason_kind {
     REASON_BYTES,    /**< they went on, but their text is not UTF-8 */
     REASON_ENCODING, /**< they went on, but their bytes do not fit the option `encoding` */
     REASON_STRAY,    /**< they went on, but their first line does not match record_begins */
+    REASON_TIME,     /**< they went on, with a time that was guessed and may be wrong */
     REASON_FILE,     /**< a file was not read, or not to its end */
     REASON_SOURCE    /**< a source could not be asked whether it has anything new */
 };

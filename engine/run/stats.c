@@ -278,7 +278,7 @@ static void pack_source(const struct driver *d, uint32_t index, struct buffer *b
     struct source_unread unread[PARTITIONS_MAX];
     struct source_count left = {.unread = unread, .unread_max = PARTITIONS_MAX};
     source_count(source, &left);
-    mill_pack_map(b, left.has_messages ? 10 : 8);
+    mill_pack_map(b, left.has_messages ? 11 : 9);
     pack_text(b, "source", g->operators[g->sources[index].operator_id].label);
     pack_number(b, "files", (double)left.files);
     pack_number(b, "bytes", (double)left.bytes);
@@ -288,6 +288,7 @@ static void pack_source(const struct driver *d, uint32_t index, struct buffer *b
                 (double)(left.escaped + count_doubted(d, index, REASON_BYTES) +
                          count_doubted(d, index, REASON_ENCODING)));
     pack_number(b, "stray", (double)count_doubted(d, index, REASON_STRAY));
+    pack_number(b, "guessed_times", (double)count_doubted(d, index, REASON_TIME));
     if (left.has_messages) {
         pack_number(b, "lag", (double)left.lag);
         pack_name(b, "connected");

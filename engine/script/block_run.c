@@ -529,6 +529,7 @@ static int give_header(struct host *h, struct source_reader *reader, uint64_t st
 static int run_piece(struct host *h, struct source_piece *piece, struct error *e)
 {
     h->position.messages = piece->messages;
+    host_context_set_piece(h, piece);
     if (piece->messages != NULL) {
         return run_messages(h, piece, e);
     }
@@ -572,7 +573,8 @@ int block_run(struct host *h, const struct source_block *block, struct source_do
     host_seed(h, block->partition, block->start);
     begin_times(h, block->order);
     reader->ops->begin(reader, block);
-    int rc = run_pieces(h, reader, block->start, e);
+    host_context_begin(h, block);
+    int rc = host_context_end(h, run_pieces(h, reader, block->start, e), e);
     *done = reader->ops->done(reader);
     h->position.messages = NULL;
     h->counts.bytes += done->bytes;

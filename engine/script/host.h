@@ -86,6 +86,8 @@ struct host_skip {
     uint32_t key_size;
 };
 
+struct source_piece;
+
 struct host_epoch {
     uint64_t number;
     int64_t time_ms;
@@ -291,6 +293,9 @@ int host_write_error(const struct host *h, struct error *e);
 /** Make the host's context the current one, for a block or for the chunk of a stage.
  *  @param block  NULL: times are read without an input */
 void host_context_begin(struct host *h, const struct source_block *block);
+
+/** The piece of the block that is read next. */
+void host_context_set_piece(struct host *h, const struct source_piece *piece);
 
 /** @param rc  of the work since the beginning @return it, or why the file could not be read */
 int host_context_end(struct host *h, int rc, struct error *e);

@@ -4,7 +4,6 @@
  *
  * @thread the host's worker
  */
-#include "base/log.h"
 #include "script/host.h"
 #include "script/record_location.h"
 #include "source/reader.h"
@@ -53,9 +52,15 @@ static int64_t written_ms(void *owner)
 
 static void say(void *owner, struct slice time, const char *message)
 {
-    (void)owner;
-    (void)time;
-    log_warn_once("guessed time", "the time %s", message);
+    struct host *h = owner;
+    const struct time_context *c = &h->time_context;
+    struct record_location place = {.record = time};
+    if (time.size > 0) {
+        place.offset = record_location_offset(h, c->offset + (uint64_t)(time.data - c->text.data));
+    } else {
+        place = place_in_hand(h);
+    }
+    record_location_count(h, REASON_TIME, 0, message, &place);
 }
 
 void host_context_begin(struct host *h, const struct source_block *block)
@@ -68,6 +73,13 @@ void host_context_begin(struct host *h, const struct source_block *block)
     time_context_begin_block(&h->time_context,
                              is_file ? (uint64_t)(block->source + 1) << 32 | block->partition : 0);
     time_context_use(&h->time_context);
+}
+
+void host_context_set_piece(struct host *h, const struct source_piece *piece)
+{
+    struct slice text = piece->value_count > 0 ? (struct slice){NULL, 0} : piece->text;
+    h->time_context.text = piece->messages != NULL ? buffer_slice(&piece->messages->text) : text;
+    h->time_context.offset = piece->offset;
 }
 
 int host_context_end(struct host *h, int rc, struct error *e)

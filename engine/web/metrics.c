@@ -63,6 +63,8 @@ static const struct metric of_source[] = {
      "Records that are not UTF-8, or do not fit the option encoding.", AS_IS},
     {"tidemill_source_stray_records_total", "stray",
      "Records whose first line does not match record_begins.", AS_IS},
+    {"tidemill_source_guessed_times_total", "guessed_times",
+     "Times that were read by a guess which may be wrong.", AS_IS},
     {0},
 };
 

@@ -121,7 +121,7 @@ function M.latin1(s)
    return text
 end
 
--- Forms of mill.time by zone, then format, then unit, so that a call makes nothing new.
+-- Forms of mill.time by zone, then format, year and unit, so that a call makes nothing new.
 local FORMS_MAX = 1000
 local forms, form_count = {}, 0
 local no_form = ffi.new("struct mill_time_form")
@@ -133,7 +133,8 @@ local function make_form(given)
    forms[zone] = forms[zone] or {}
    forms[zone][format] = forms[zone][format] or {}
    local form = times.form("mill.time", checked)
-   forms[zone][format][given.unit or ""] = form
+   local by_unit = forms[zone][format][given.year or 0] or {}
+   forms[zone][format][given.year or 0], by_unit[given.unit or ""] = by_unit, form
    form_count = form_count + 1
    return form
 end
@@ -141,12 +142,13 @@ end
 local function form_of(given)
    if type(given) ~= "table" then return make_form(given) end
    local by_format = forms[given.zone or ""]
-   local by_unit = by_format and by_format[given.time_format or ""]
+   local by_year = by_format and by_format[given.time_format or ""]
+   local by_unit = by_year and by_year[given.year or 0]
    return by_unit and by_unit[given.unit or ""] or make_form(given)
 end
 
 --- Read a time, a text or a number: ms since 1970, or nil if the text is not a time.
----@param given table? unit, time_format, zone
+---@param given table? unit, time_format, zone, year
 function M.time(s, given)
    local form = given == nil and no_form or form_of(given)
    if type(s) == "number" then
@@ -160,6 +162,8 @@ function M.time(s, given)
 end
 
 local long = ffi.new("struct mill_cell")
+
+M.format_time = times.format
 
 --- Read a number; nil if the text is not one. A number is returned as it is. A whole one beyond
 --- 2^53 is a 64-bit integer, as in a record.

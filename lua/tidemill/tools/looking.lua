@@ -128,6 +128,9 @@ local function print_sources(sources)
          printing.line(("%s: records in a wrong encoding: %s"):format(s.source,
             count(s.misencoded)))
       end
+      if (s.guessed_times or 0) > 0 then
+         printing.line(("%s: times that were guessed: %s"):format(s.source, count(s.guessed_times)))
+      end
       if (s.stray or 0) > 0 then
          printing.line(("%s: records without a beginning: %s"):format(s.source, count(s.stray)))
       end

@@ -62,7 +62,8 @@ function M.duration(ms)
       or ("%.1f days"):format(ms / 86400000)
 end
 
-local WHAT = { late = "were late", skipped = "failed, and were skipped", dead_letter = "failed" }
+local WHAT = { late = "were late", skipped = "failed, and were skipped", dead_letter = "failed",
+   time = "had a time that was guessed" }
 
 --- Why records of an operator failed or were late: an entry of what `errors` answers.
 function M.failure(e)

@@ -100,8 +100,9 @@ local function make_period(linker, node)
    local period = ffi.new("struct mill_period")
    local kept = ffi.new("struct mill_period[?]", DAYS_KEPT)
    local calendar = ffi.cast("struct calendar *", linker.host.calendars[stage])
+   local step = node.window.unit == "part" and node.window.size or DAY_MS
    local function find(time)
-      local found = kept[(time - time % DAY_MS) / DAY_MS % DAYS_KEPT]
+      local found = kept[(time - time % step) / step % DAYS_KEPT]
       if time < found.from_ms or time >= found.to_ms then
          C.mill_calendar_find(calendar, time, found)
       end
