@@ -120,4 +120,5 @@ def a_literal_that_loses_digits_is_said(place):
     jobs.run_once(place).exits(0).says(
         r"job.lua:5: 18000000000000000001 loses digits.*write 18000000000000000001ULL",
         r"watched.lua:2: .* it is 1790123456789012480; write 1790123456789012481LL")
+    place.run("test", "job.lua").says("write 1790123456789012481LL")
     place.run("repl", "-e", "x = 1790123456789012481").exits(0).says("write 1790123456789012481LL")

@@ -9,6 +9,7 @@ local checks = require "tidemill.tools.tester.checks"
 local cli = require "tidemill.tools.cli"
 local engine = require "tidemill.engine"
 local launch_module = require "tidemill.tools.launch"
+local long_literals = require "tidemill.api.long_literals"
 local messages = require "tidemill.values.messages"
 local plans = require "tidemill.compile.plan"
 local reports_module = require "tidemill.tools.tester.reports"
@@ -161,8 +162,10 @@ local function refuse(settings, path, err)
 end
 
 local function run_script(path, text, settings)
-   local ok, err, plan = pcall(launch_module.prepare, spec_of(path, text, settings))
+   local spec = spec_of(path, text, settings)
+   local ok, err, plan = pcall(launch_module.prepare, spec)
    if not ok then return refuse(settings, path, err) end
+   for _, warning in ipairs(long_literals.warnings(spec)) do engine.log("warn", warning) end
    if #plan.job.tests == 0 and not settings.if_any and #settings.filters == 0 then
       refuse(settings, path, "the script has no tests (job:test)")
    end
