@@ -5,6 +5,29 @@
 
 struct buffer;
 struct mill_cell;
+struct mill_cursor;
+
+/* What becomes of a member that is null, when a record is written as its table would be. */
+enum mill_nulls {
+    MILL_NULLS_DROPPED = 0,
+    MILL_NULLS_KEPT = 1,
+    MILL_NULLS_NOT_SAID = 2 /* it is not written: Lua makes the table, and says what it drops */
+};
+
+/* --- numbers that keep their text: data/json/json_spelling.h --- */
+/* Bytes of the text of the number that a cursor has just read, which ends at c->at; 0 if the engine
+ * writes the value like that anyway. */
+uint32_t mill_spelling_size(const struct mill_cursor *c);
+/* Append a number with its text. @return false, and nothing is appended: the text is not that of
+ * this number; or, for msgpack, the number does not need it */
+bool mill_json_spelled(struct buffer *b, double v, const char *text, size_t size);
+bool mill_pack_spelled(struct buffer *b, double v, const char *text, size_t size);
+/* Append the value of a member that is null, and that scripts do not see. */
+void mill_pack_unseen_null(struct buffer *b);
+/* Say once that a member was dropped, and which option keeps it. */
+void mill_null_dropped(const char *name, size_t size);
+
+/* --- objects of known members --- */
 
 /* A member of the objects that a loop makes, with its value in the one that it makes now. */
 struct mill_member {
@@ -13,6 +36,9 @@ struct mill_member {
     const char *name;               /* as JSON with its colon, or as msgpack */
     uint32_t name_len;              /* bytes */
     uint32_t is_field;              /* it has a column, or will have one */
+    const char *picked;             /* its plain name, if mill.pick copies it; else NULL */
+    const char *text;               /* of its value, as mill_members_spell has found it */
+    size_t text_size;
 };
 
 /* They are sorted by name. */
@@ -21,10 +47,14 @@ struct mill_members {
     uint32_t count;
     uint16_t is_object;  /* without any value it is {}, else [], as of a table without members */
     uint16_t is_copying; /* objects in fields are written anew, not as they came */
+    uint32_t nulls;      /* enum mill_nulls, for members that are picked */
 };
 
 /* Whether the fields of a row can be written as they are in their columns. */
 bool mill_members_ready(const struct mill_members *m, uint32_t row);
+/* Where they cannot: whether they can with the text of the record, which has the digits of picked
+ * numbers. It is borrowed until the object is appended. */
+bool mill_members_spell(struct mill_members *m, uint32_t row, const char *text, size_t size);
 /* Append the object. @return false: a value has no such form, and what was written is of no use */
 bool mill_members_json(const struct mill_members *m, uint32_t row, struct buffer *b);
 bool mill_members_pack(const struct mill_members *m, uint32_t row, struct buffer *b);

@@ -29,7 +29,8 @@ enum mill_kind {
 struct mill_cell {
     uint16_t kind;  /* enum mill_kind */
     uint16_t known; /* of a string in a column: its number among those that come often, or 0; of a
-                       part of a window: its version, if it is not the script's; else 0 */
+                       part of a window: its version, if it is not the script's; of what was read
+                       from JSON: 1 for null, and for a number that may need its text; else 0 */
     uint32_t len;   /* bytes at ptr */
     union {
         double num;
@@ -305,9 +306,12 @@ const char *mill_json_value(struct mill_cursor *c, const char *text, size_t size
 /* Whether a record surely has no value that cannot be read. */
 bool mill_json_is_plain(const char *text, size_t size);
 /* Append a record as its table would be written, as JSON or msgpack. @param depth  of the table,
- * from 1 on. @return false: nothing was written, and a table must be made */
-bool mill_json_sorted(struct buffer *b, const char *text, size_t size, uint32_t depth);
-bool mill_json_pack(struct buffer *b, const char *text, size_t size, uint32_t depth);
+ * from 1 on  @param nulls  enum mill_nulls
+ * @return false: nothing was written, and a table must be made */
+bool mill_json_sorted(struct buffer *b, const char *text, size_t size, uint32_t depth,
+                      uint32_t nulls);
+bool mill_json_pack(struct buffer *b, const char *text, size_t size, uint32_t depth,
+                    uint32_t nulls);
 
 /* --- buffers --- */
 /* @owns the caller, until mill_buffer_destroy */

@@ -1,5 +1,6 @@
 #include "data/cell.h"
 
+#include <math.h>
 #include <string.h>
 
 #include "base/check.h"
@@ -81,6 +82,18 @@ struct mill_cell cell_of_msgpack(struct slice bytes)
     return cell_bytes(MILL_PACKED, bytes);
 }
 
+/* @param packed  an extension that is no record */
+static struct mill_cell read_spelled(struct mill_cell packed)
+{
+    double v = 0;
+    if (msgpack_spelling((struct slice){packed.ptr, packed.len}, &v).data == NULL) {
+        return packed;
+    }
+    struct mill_cell cell = isnan(v) ? (struct mill_cell){.kind = MILL_EMPTY} : cell_number(v);
+    cell.known = 1;
+    return cell;
+}
+
 struct mill_cell cell_of_scalar(struct slice bytes)
 {
     struct mill_cell cell = cell_of_msgpack(bytes);
@@ -97,6 +110,12 @@ struct mill_cell cell_of_scalar(struct slice bytes)
         size_t skip = 1 + ((size_t)1 << (head - 0xc4));
         return cell_bytes(MILL_STRING, (struct slice){bytes.data + skip, bytes.size - skip});
     }
+    case 0xc7:
+    case 0xc8:
+    case 0xc9:
+    case 0xd6:
+    case 0xd8:
+        return read_spelled(cell);
     case 0xca: {
         uint32_t bits = bytes_get_u32(bytes.data + 1);
         float v = 0;
@@ -228,7 +247,12 @@ static void add_value(struct slice bytes, size_t *at, struct buffer *into)
     struct msgpack_item item = msgpack_step(bytes, at);
     if (item.scalar.data != NULL) {
         struct mill_cell cell = cell_of_scalar(item.scalar);
-        cell_add_json(&cell, into);
+        if (cell.known == 0) {
+            cell_add_json(&cell, into);
+        } else {
+            struct slice text = msgpack_spelling(item.scalar, &cell.num);
+            mill_json_raw(into, text.data, text.size);
+        }
         return;
     }
     mill_json_raw(into, item.is_map ? "{" : "[", 1);

@@ -34,7 +34,8 @@ static inline struct mill_cell cell_bad(const char *reason)
  * records as RECORD, all else as PACKED. The cell borrows the bytes. Empty bytes give EMPTY. */
 struct mill_cell cell_of_msgpack(struct slice bytes);
 
-/** The same, but only arrays and maps stay PACKED, and nil is EMPTY. Binary data is a STRING. */
+/** The same, but only arrays and maps stay PACKED, and nil is EMPTY. Binary data is a STRING.
+ *  A number with its text is a NUMBER whose `known` is 1; msgpack_spelling() has the text. */
 struct mill_cell cell_of_scalar(struct slice bytes);
 
 /** The value of a name in a msgpack map, as msgpack. @return borrowed; empty if the map has no such

@@ -7,6 +7,7 @@
 #include "base/ffi.h"
 #include "data/cell.h"
 #include "data/json/json.h"
+#include "data/json/json_read.h"
 
 static bool is_plain(const struct mill_cell *cell, bool is_copying)
 {
@@ -29,12 +30,48 @@ static bool is_plain(const struct mill_cell *cell, bool is_copying)
     return false;
 }
 
+static bool has_plain_field(const struct mill_members *m, const struct mill_member *member,
+                            uint32_t row)
+{
+    return member->column != NULL && is_plain(&member->column[row], m->is_copying != 0);
+}
+
+/* Whether mill.pick copies more than the cell has: the text of a number, or a null. */
+static bool needs_text(const struct mill_members *m, const struct mill_member *member,
+                       const struct mill_cell *cell)
+{
+    return member->picked != NULL && cell->known != 0 &&
+           (cell->kind == MILL_NUMBER ||
+            (cell->kind == MILL_EMPTY && m->nulls != MILL_NULLS_DROPPED));
+}
+
 bool mill_members_ready(const struct mill_members *m, uint32_t row)
 {
     for (uint32_t i = 0; i < m->count; i++) {
         const struct mill_member *member = &m->list[i];
         if (member->is_field != 0 &&
-            (member->column == NULL || !is_plain(&member->column[row], m->is_copying != 0))) {
+            (!has_plain_field(m, member, row) || needs_text(m, member, &member->column[row]))) {
+            return false;
+        }
+    }
+    return true;
+}
+
+bool mill_members_spell(struct mill_members *m, uint32_t row, const char *text, size_t size)
+{
+    for (uint32_t i = 0; i < m->count; i++) {
+        struct mill_member *member = &m->list[i];
+        if (member->is_field != 0 && !has_plain_field(m, member, row)) {
+            return false;
+        }
+        if (member->is_field == 0 || !needs_text(m, member, &member->column[row])) {
+            continue;
+        }
+        if (member->column[row].kind == MILL_NUMBER) {
+            struct slice found = json_member_text((struct slice){text, size}, member->picked);
+            member->text = found.data;
+            member->text_size = found.size;
+        } else if (m->nulls == MILL_NULLS_NOT_SAID) {
             return false;
         }
     }
@@ -47,20 +84,40 @@ static const struct mill_cell *value_of(const struct mill_member *member, uint32
     return is_from_column ? &member->column[row] : member->value;
 }
 
+static bool add_json_number(const struct mill_members *m, const struct mill_member *member,
+                            const struct mill_cell *value, struct buffer *b)
+{
+    return (needs_text(m, member, value) &&
+            mill_json_spelled(b, value->num, member->text, member->text_size)) ||
+           mill_json_number(b, value->num);
+}
+
+static bool pack_value(const struct mill_members *m, const struct mill_member *member,
+                       const struct mill_cell *value, struct buffer *b)
+{
+    if (value->kind == MILL_EMPTY) {
+        mill_pack_unseen_null(b);
+        return true;
+    }
+    return (needs_text(m, member, value) &&
+            mill_pack_spelled(b, value->num, member->text, member->text_size)) ||
+           cell_add_msgpack(value, b);
+}
+
 bool mill_members_json(const struct mill_members *m, uint32_t row, struct buffer *b)
 {
     size_t begin = b->size;
     for (uint32_t i = 0; i < m->count; i++) {
         const struct mill_member *member = &m->list[i];
         const struct mill_cell *value = value_of(member, row);
-        if (value->kind == MILL_EMPTY) {
+        if (value->kind == MILL_EMPTY && !needs_text(m, member, value)) {
             continue;
         }
         mill_json_raw(b, b->size == begin ? "{" : ",", 1);
         mill_json_raw(b, member->name, member->name_len);
         if (value->kind != MILL_NUMBER) {
             cell_add_json(value, b);
-        } else if (!mill_json_number(b, value->num)) {
+        } else if (!add_json_number(m, member, value, b)) {
             return false;
         }
     }
@@ -76,7 +133,8 @@ bool mill_members_pack(const struct mill_members *m, uint32_t row, struct buffer
 {
     uint32_t count = 0;
     for (uint32_t i = 0; i < m->count; i++) {
-        count += value_of(&m->list[i], row)->kind != MILL_EMPTY;
+        const struct mill_cell *value = value_of(&m->list[i], row);
+        count += value->kind != MILL_EMPTY || needs_text(m, &m->list[i], value);
     }
     if (count == 0 && m->is_object == 0) {
         mill_pack_array(b, 0);
@@ -85,9 +143,9 @@ bool mill_members_pack(const struct mill_members *m, uint32_t row, struct buffer
     mill_pack_map(b, count);
     for (uint32_t i = 0; i < m->count; i++) {
         const struct mill_cell *value = value_of(&m->list[i], row);
-        if (value->kind != MILL_EMPTY) {
+        if (value->kind != MILL_EMPTY || needs_text(m, &m->list[i], value)) {
             (void)!buffer_append(b, m->list[i].name, m->list[i].name_len);
-            if (!cell_add_msgpack(value, b)) {
+            if (!pack_value(m, &m->list[i], value, b)) {
                 return false;
             }
         }

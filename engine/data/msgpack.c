@@ -2,6 +2,7 @@
 
 #include <math.h>
 #include <msgpack.h>
+#include <string.h>
 
 #include "base/bytes.h"
 #include "base/check.h"
@@ -92,12 +93,27 @@ void msgpack_add_packed_record(struct buffer *b, struct slice json)
     mill_pack_record(b, json.data, n);
 }
 
+void msgpack_add_spelled(struct buffer *b, double number, struct slice text)
+{
+    uint64_t bits = 0;
+    memcpy(&bits, &number, sizeof bits);
+    PACK(b, msgpack_pack_ext(&packer, sizeof bits + text.size, MSGPACK_SPELLED));
+    (void)!bytes_add_u64(b, bits);
+    (void)!buffer_append(b, text.data, text.size);
+}
+
+void mill_pack_unseen_null(struct buffer *b)
+{
+    PACK(b, msgpack_pack_ext_with_body(&packer, "null", 4, MSGPACK_SPELLED));
+}
+
 /* What one header byte announces. */
 struct head {
     size_t skip;    /* bytes of content */
     uint64_t count; /* of elements, or of members */
     unsigned each;  /* values of each: 1 in an array, 2 in a map */
     bool is_extension;
+    bool is_spelled;
     bool is_bad; /* also extensions that we do not write */
 };
 
@@ -122,7 +138,9 @@ static inline struct head read_wide_header(struct reader *r, uint8_t byte)
     struct head h = {.skip = size, .is_bad = byte == 0xc1}; /* which is never used */
     h.is_extension = (byte >= 0xc7 && byte <= 0xc9) || (byte >= 0xd4 && byte <= 0xd8);
     if (h.is_extension) {
-        h.is_bad = reader_u8(r) != MSGPACK_RECORD;
+        uint8_t type = reader_u8(r);
+        h.is_spelled = type == MSGPACK_SPELLED;
+        h.is_bad = type != MSGPACK_RECORD && !h.is_spelled;
     }
     return h;
 }
@@ -179,7 +197,35 @@ struct slice msgpack_record(struct slice value)
     reader_init(&r, value.data, value.size);
     struct head h = read_head(&r);
     struct slice json = reader_bytes(&r, h.skip);
-    return r.failed || !h.is_extension || h.is_bad ? (struct slice){NULL, 0} : json;
+    bool is_record = !r.failed && h.is_extension && !h.is_bad && !h.is_spelled;
+    return is_record ? json : (struct slice){NULL, 0};
+}
+
+static bool is_spelling(struct slice content)
+{
+    size_t end = sizeof(double);
+    while (end < content.size && msgpack_is_of_number(content.data[end])) {
+        end++;
+    }
+    return (end == content.size && end > sizeof(double)) || slice_is(content, "null");
+}
+
+struct slice msgpack_spelling(struct slice value, double *number)
+{
+    struct reader r;
+    reader_init(&r, value.data, value.size);
+    struct head h = read_head(&r);
+    struct slice content = reader_bytes(&r, h.skip);
+    *number = (double)NAN;
+    if (r.failed || !h.is_spelled) {
+        return (struct slice){NULL, 0};
+    }
+    if (content.size <= sizeof *number) {
+        return (struct slice){"null", 4};
+    }
+    uint64_t bits = bytes_get_u64(content.data);
+    memcpy(number, &bits, sizeof bits);
+    return (struct slice){content.data + sizeof bits, content.size - sizeof bits};
 }
 
 static int scan(const void *bytes, size_t size, bool takes_extensions, size_t *value_size)
@@ -196,9 +242,9 @@ static int scan(const void *bytes, size_t size, bool takes_extensions, size_t *v
         }
         left[depth]--;
         struct head h = read_head(&r);
-        reader_bytes(&r, h.skip);
+        struct slice content = reader_bytes(&r, h.skip);
         if (r.failed || h.is_bad || h.count * h.each > reader_left(&r) ||
-            (h.is_extension && !takes_extensions)) {
+            (h.is_extension && (!takes_extensions || (h.is_spelled && !is_spelling(content))))) {
             return MILL_ECORRUPT;
         }
         if (h.each > 0) {

@@ -11,6 +11,10 @@
  * Records that a script sees as views are kept as they came: an extension of type
  * MSGPACK_RECORD whose bytes are the text of a JSON object.
  *
+ * Inside of an array or a map, an extension of type MSGPACK_SPELLED is what a script's table has
+ * unseen (lua/tidemill/values/spelling.lua): a number as the 8 bytes of a float, followed by its
+ * text in JSON; or just "null", for a member that is null.
+ *
  * Values are written with mill_pack_* of base/tidemill_ffi.h, as the Lua half does.
  */
 #pragma once
@@ -23,8 +27,22 @@
 #include "base/error.h"
 #include "base/ffi.h"
 
-/** The type of the extension; stored for ever. */
-#define MSGPACK_RECORD 1
+/** The types of the extensions; stored for ever. */
+#define MSGPACK_RECORD  1
+#define MSGPACK_SPELLED 2
+
+/** Whether a byte can be part of a number in JSON. */
+static inline bool msgpack_is_of_number(char c)
+{
+    return (c >= '0' && c <= '9') || c == '.' || c == '-' || c == '+' || c == 'e' || c == 'E';
+}
+
+/** Append a number with its text. */
+void msgpack_add_spelled(struct buffer *b, double number, struct slice text);
+
+/** The JSON text of such a number, or of such a null; data is NULL when the value is another.
+ *  @param value  one whole value  @param number  out: NaN for null */
+struct slice msgpack_spelling(struct slice value, double *number);
 
 /** The text of a record; data is NULL when the value is another. @param value  one whole value */
 struct slice msgpack_record(struct slice value);
@@ -52,7 +70,7 @@ struct slice msgpack_next(struct slice bytes, size_t *at);
  * Measure the value at the start of the bytes without allocating.
  * @param value_size  out: its bytes
  * @return 0, or MILL_ECORRUPT: cut short, counts beyond the bytes left, too deep, or an
- *         extension that is no record
+ *         extension that is not one of ours
  */
 int msgpack_scan(const void *bytes, size_t size, size_t *value_size);
 

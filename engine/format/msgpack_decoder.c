@@ -136,8 +136,8 @@ static struct mill_cell read_value(struct msgpack_decoder *m, struct slice value
         bool is_list = msgpack_array_header(value.data, value.size, &count) > 0;
         return as_json(m, value, is_list ? MILL_LIST : MILL_RECORD, arena);
     }
-    bool has_none = cell.kind == MILL_NUMBER && !isfinite(cell.num);
-    return has_none ? (struct mill_cell){.kind = MILL_EMPTY} : cell;
+    bool is_null = cell.kind == MILL_EMPTY || (cell.kind == MILL_NUMBER && !isfinite(cell.num));
+    return is_null ? (struct mill_cell){.kind = MILL_EMPTY, .known = 1} : cell;
 }
 
 static struct slice take_value(struct slice *rest)

@@ -18,6 +18,15 @@ bool mill_print(const char *text)
     return log_print(text);
 }
 
+void mill_null_dropped(const char *name, size_t size)
+{
+    log_warn_once("nulls",
+                  "the field \"%.*s\" is null, and copies of records and the sides of a join leave "
+                  "such fields out; nulls = \"keep\" in mill.job keeps them, nulls = \"drop\" ends "
+                  "this warning",
+                  (int)(size < LIMIT_COLUMN_NAME_BYTES ? size : LIMIT_COLUMN_NAME_BYTES), name);
+}
+
 static void set_state(struct mill_group *g, const struct mill_cell *cell)
 {
     g->after = *cell;

@@ -65,6 +65,7 @@ static int set_up(lua_State *L)
     lua_getfield(L, -1, "null");
     lua_getfield(L, -2, "OBJECT");
     lua_getfield(L, -3, "view_from_c");
+    lua_getfield(L, -4, "attach_texts");
     values_set_markers(L);
     lua_pushcfunction(L, values_unpack);
     lua_setfield(L, -2, "unpack");

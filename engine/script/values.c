@@ -16,6 +16,7 @@ static const char object_key;
 static const char int64_key;
 static const char uint64_key;
 static const char view_key;
+static const char attach_key;
 
 void values_push_pointer(lua_State *L, const void *p)
 {
@@ -41,6 +42,7 @@ static void registry_get(lua_State *L, const char *key)
 
 void values_set_markers(lua_State *L)
 {
+    registry_set(L, &attach_key);
     registry_set(L, &view_key);
     registry_set(L, &object_key);
     registry_set(L, &null_key);
@@ -126,51 +128,98 @@ static void push_cell(lua_State *L, const struct mill_cell *cell)
     }
 }
 
-static void push_value(lua_State *L, struct slice bytes, size_t *at);
+static bool push_value(lua_State *L, struct slice bytes, size_t *at);
 
-static void push_element(lua_State *L, struct slice bytes, size_t *at)
+static void show_null(lua_State *L)
 {
-    push_value(L, bytes, at);
     if (lua_isnil(L, -1)) {
         lua_pop(L, 1);
         values_push_null(L);
     }
 }
 
+/* Note the text of a member. The stack has the table, the name and the value. The table's texts lie
+ * below it, from the first one on. */
+static void add_text(lua_State *L, struct slice packed, bool *has_texts)
+{
+    double number = 0;
+    struct slice text = msgpack_spelling(packed, &number);
+    if (!*has_texts) {
+        lua_newtable(L);
+        lua_insert(L, -4);
+        *has_texts = true;
+    }
+    lua_pushvalue(L, -2);
+    lua_pushlstring(L, text.data, text.size);
+    lua_rawset(L, -6);
+}
+
+/* Make one table of the two. */
+static void attach_texts(lua_State *L, bool is_object)
+{
+    lua_insert(L, -2);
+    registry_get(L, &attach_key);
+    lua_insert(L, -3);
+    lua_pushboolean(L, is_object);
+    lua_call(L, 3, 1);
+}
+
 static void push_array(lua_State *L, struct slice bytes, size_t *at, uint32_t count)
 {
+    bool has_texts = false;
     lua_createtable(L, (int)count, 0);
     for (uint32_t i = 0; i < count; i++) {
-        push_element(L, bytes, at);
+        size_t from = *at;
+        if (push_value(L, bytes, at)) {
+            lua_pushnumber(L, i + 1);
+            lua_insert(L, -2);
+            add_text(L, (struct slice){bytes.data + from, *at - from}, &has_texts);
+            lua_remove(L, -2);
+        }
+        show_null(L);
         lua_rawseti(L, -2, (int)i + 1);
+    }
+    if (has_texts) {
+        attach_texts(L, false);
     }
 }
 
 static void push_map(lua_State *L, struct slice bytes, size_t *at, uint32_t count)
 {
+    bool has_texts = false;
     lua_createtable(L, 0, (int)count);
     for (uint32_t i = 0; i < count; i++) {
-        push_element(L, bytes, at);
-        push_element(L, bytes, at);
+        (void)push_value(L, bytes, at);
+        show_null(L);
+        size_t from = *at;
+        if (push_value(L, bytes, at)) {
+            add_text(L, (struct slice){bytes.data + from, *at - from}, &has_texts);
+        } else {
+            show_null(L);
+        }
         lua_rawset(L, -3);
     }
-    if (count == 0) {
+    if (has_texts) {
+        attach_texts(L, true);
+    } else if (count == 0) {
         registry_get(L, &object_key);
         lua_setmetatable(L, -2);
     }
 }
 
-/* Push the value at *at, which moves to its end. msgpack_scan limits the depth. */
-static void push_value(lua_State *L, struct slice bytes, size_t *at)
+/* Push the value at *at, which moves to its end. msgpack_scan limits the depth.
+ * @return whether it has a text */
+static bool push_value(lua_State *L, struct slice bytes, size_t *at)
 {
     struct msgpack_item item = msgpack_step(bytes, at);
-    luaL_checkstack(L, 4, "value nested too deep");
+    luaL_checkstack(L, 8, "value nested too deep");
     if (item.scalar.data == NULL) {
         (item.is_map ? push_map : push_array)(L, bytes, at, item.count);
-    } else {
-        struct mill_cell cell = cell_of_scalar(item.scalar);
-        push_cell(L, &cell);
+        return false;
     }
+    struct mill_cell cell = cell_of_scalar(item.scalar);
+    push_cell(L, &cell);
+    return cell.known != 0;
 }
 
 int values_push_msgpack(lua_State *L, struct slice bytes, size_t *used)
@@ -181,7 +230,7 @@ int values_push_msgpack(lua_State *L, struct slice bytes, size_t *used)
         return rc;
     }
     size_t at = 0;
-    push_value(L, bytes, &at);
+    (void)push_value(L, bytes, &at);
     if (used != NULL) {
         *used = at;
     }

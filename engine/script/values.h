@@ -2,7 +2,8 @@
  * Makes Lua values of msgpack and of encoded keys, and pushes them on the stack.
  *
  * Whole numbers within 2^53 become Lua numbers, larger ones int64_t or uint64_t. nil inside an
- * array or a map becomes mill.null. An empty map is marked, so that it stays an object.
+ * array or a map becomes mill.null. An empty map is marked, so that it stays an object. The texts
+ * of numbers stay with their tables, unseen (lua/tidemill/values/spelling.lua).
  *
  * These functions raise Lua errors if memory is short: call them inside a pcall.
  */
@@ -33,5 +34,6 @@ int values_push_key(lua_State *L, struct slice key);
 int values_unpack(lua_State *L);
 
 /** Take from the stack what a state needs for these functions: mill.null, the metatable of empty
- * objects, and on top the function that makes a view of a record (pointer, bytes). */
+ * objects, the function that makes a view of a record (pointer, bytes), and on top the one that
+ * gives a table its texts (table, texts, is_object). */
 void values_set_markers(lua_State *L);

@@ -69,20 +69,17 @@ static bool meet(const struct joins *w, const struct join_record *left,
                          : ahead <= w->keep.within_ms && ahead >= -w->keep.within_ms;
 }
 
-/* @param as_table  show a record as a table, as a side that was kept always was */
-static void add_side(struct joins *w, const struct join_record *r, bool as_table)
+static void add_side(struct joins *w, const struct join_record *r)
 {
     struct mill_cell cell = {.kind = MILL_EMPTY};
     if (r != NULL) {
         cell = cell_of_msgpack(r->value);
-        cell.known = as_table;
     }
     stage_chunk_add_cell(w->c, &cell, false);
 }
 
-/* @param newer  which of the two has just come; NULL: one comes alone */
 static int give(struct joins *w, struct slice key, const struct join_record *const sides[2],
-                const struct join_record *newer, struct error *e)
+                struct error *e)
 {
     if (stage_chunk_is_full(w->c)) {
         int rc = stage_chunk_flush(w->c, e);
@@ -93,7 +90,7 @@ static int give(struct joins *w, struct slice key, const struct join_record *con
     struct mill_group *g = stage_chunk_add_group(w->c, key.data, (uint32_t)key.size);
     for (uint32_t i = 0; i < 2; i++) {
         const struct join_record *r = sides[i];
-        add_side(w, r, !is_by_time(w) || r != newer);
+        add_side(w, r);
         g->start_ms = r != NULL && r->time_ms > g->start_ms ? r->time_ms : g->start_ms;
     }
     g->count = 2;
@@ -112,7 +109,7 @@ static int match(struct joins *w, struct slice key, struct join_record *r, struc
         if (meet(w, sides[0], sides[1])) {
             join_keep_match(&w->keep, other);
             r->is_matched = true;
-            rc = give(w, key, sides, r, e);
+            rc = give(w, key, sides, e);
         }
     }
     return rc;
@@ -129,7 +126,7 @@ static int give_lonely(struct joins *w, struct slice key, struct error *e)
             const struct join_record *r = &all->records[i];
             const struct join_record *sides[] = {side == 0 ? r : NULL, side == 0 ? NULL : r};
             if (!r->is_matched && r->until_ms <= w->keep.due_ms) {
-                rc = give(w, key, sides, NULL, e);
+                rc = give(w, key, sides, e);
             }
         }
     }

@@ -5,6 +5,7 @@ import random
 
 import jobs
 import oracle
+import untouched
 from harness import check, check_equal, test
 
 SCALARS = ["0", "-0", "1", "-7", "0.1", "1e-7", "1e300", "-2.50", "1e2", "0.30000000000000004",
@@ -20,9 +21,9 @@ SHAPES = {
     "{ b = e.a, a = e.b }": lambda e: {"b": e["a"], "a": e["b"]},
     '{ a = e.a, k = 1, s = "\\"x\\"", ["a b\\n"] = e.c, no = false, n = nil }':
         lambda e: {"a": e["a"], "k": 1, "s": '"x"', "a b\n": e["c"], "no": False},
-    'mill.pick(e, "c", "a", "missing")': lambda e: {"c": e["c"], "a": e["a"]},
+    'mill.pick(e, "c", "a", "missing")': lambda e: picked(e, "c", "a"),
     'mill.with(mill.pick(e, "a", "b"), { d = e.c, t = type(e.c) == "string" })':
-        lambda e: {"a": e["a"], "b": e["b"], "d": e["c"], "t": isinstance(e["c"], str)},
+        lambda e: {**picked(e, "a", "b"), "d": e["c"], "t": isinstance(e["c"], str)},
     "{ a = e.a or e.b, b = e.b == nil }":
         lambda e: {"a": e["b"] if e["a"] is None or e["a"] is False else e["a"], "b": e["b"] is None},
     'mill.with(mill.pick(e, "a"), { a = e.b })': None,
@@ -74,7 +75,13 @@ return job
     return rows, [{**letter, "epoch": 0} for letter in jobs.letters_of(place)]
 
 
+def picked(e, *names):
+    return {name: e["as it came"].get(name) for name in names}
+
+
 def text_of(value):
+    if isinstance(value, untouched.Number):
+        return value.text
     if isinstance(value, float) and value.is_integer() and abs(value) <= 2**53:
         return "-0" if str(value) == "-0.0" else str(int(value))
     return json.dumps(value, ensure_ascii=False)
@@ -87,7 +94,7 @@ def row_of(made):
 
 def parse(line):
     e = json.loads(line, parse_int=lambda text: -0.0 if text == "-0" else int(text))
-    return {name: e.get(name) for name in "abc"}
+    return {"as it came": untouched.read(line), **{name: e.get(name) for name in "abc"}}
 
 
 @test(each=["on", "off"])

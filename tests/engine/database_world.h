@@ -31,7 +31,7 @@ static inline struct slice row_of(const char *json)
         *at = '"';
     }
     buffer_clear(&packed);
-    assert_true(mill_json_pack(&packed, object, strlen(object), 1));
+    assert_true(mill_json_pack(&packed, object, strlen(object), 1, MILL_NULLS_DROPPED));
     packed.data[packed.size] = '\0';
     size_t head = strlen("\x81\xa1r");
     return (struct slice){packed.data + head, packed.size - head};

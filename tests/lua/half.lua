@@ -9,7 +9,7 @@ local M = {}
 -- that was collected.
 local KEPT = {
    ["tidemill.api.tables"] = true, ["tidemill.values.marks"] = true,
-   ["tidemill.values.views"] = true,
+   ["tidemill.values.spelling"] = true, ["tidemill.values.views"] = true,
 }
 
 local function keep(name, chunk)

@@ -1,6 +1,7 @@
 #include "data/json/json_number.h"
 
 #include <float.h>
+#include <math.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,7 +11,8 @@
 
 #define EXACT_INTEGER_MAX ((uint64_t)1 << 53)
 #define EXACT_DIGITS_MAX  15
-#define EXACT_POWER_MAX   22 /* 10^22 is the last power of ten that a double holds */
+#define EXACT_POWER_MAX   22   /* 10^22 is the last power of ten that a double holds */
+#define PLAIN_MIN         1e-4 /* smaller numbers are written with an exponent */
 #define COPY_BYTES        64
 
 /* Digits as they stand, the point taken out: digits * 10^exponent. */
@@ -18,7 +20,8 @@ struct decimal {
     uint64_t digits;
     int32_t exponent;
     bool is_negative;
-    bool is_whole;   /* neither point nor exponent */
+    bool is_whole; /* neither point nor exponent */
+    bool has_exponent;
     bool is_inexact; /* more digits than were counted */
 };
 
@@ -85,6 +88,7 @@ static const char *read_decimal(struct slice text, struct decimal *d)
     }
     if (at < end && (*at == 'e' || *at == 'E')) {
         d->is_whole = false;
+        d->has_exponent = true;
         at = take_exponent(d, at, end);
     }
     return at;
@@ -195,5 +199,9 @@ struct mill_cell json_number_cell(struct slice token)
     if (d.is_whole && fits) {
         return whole_number(&d);
     }
-    return exact_number(&d, &v) ? cell_number(v) : slow_number(token);
+    struct mill_cell cell = exact_number(&d, &v) ? cell_number(v) : slow_number(token);
+    cell.known = cell.kind == MILL_NUMBER &&
+                 (d.has_exponent || token.data[token.size - 1] == '0' ||
+                  token.size > EXACT_DIGITS_MAX + 1 || fabs(cell.num) < PLAIN_MIN);
+    return cell;
 }

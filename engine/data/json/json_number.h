@@ -7,7 +7,9 @@
 #include "base/bytes.h"
 #include "base/ffi.h"
 
-/** @param token  without blanks around it @return NUMBER, INT64, UINT64, or BAD with the reason */
+/** @param token  without blanks around it
+ *  @return NUMBER, INT64, UINT64, or BAD with the reason. `known` is 0 if the engine surely writes
+ *          the value as this text; else json_spelling.h can tell */
 struct mill_cell json_number_cell(struct slice token);
 
 /** Bytes of the number at the beginning of the text, by JSON's grammar; 0: there is none. */

@@ -28,7 +28,7 @@ static const char *skip_blanks(const char *at, const char *end)
 static struct mill_cell word_cell(struct slice token)
 {
     if (slice_is(token, "null")) {
-        return (struct mill_cell){.kind = MILL_EMPTY};
+        return (struct mill_cell){.kind = MILL_EMPTY, .known = 1};
     }
     if (slice_is(token, "true") || slice_is(token, "false")) {
         return (struct mill_cell){.kind = MILL_BOOLEAN, .len = token.size == 4};

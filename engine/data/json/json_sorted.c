@@ -1,7 +1,8 @@
 /*
  * Records as the tables that scripts make of them, without a table: whether one can be made, and
- * how it would be written as JSON or msgpack. Its members are sorted then, null is no member, and
- * numbers and strings are spelled as the engine spells them.
+ * how it would be written as JSON or msgpack. Its members are sorted then, null is no member
+ * unless the job keeps nulls, numbers keep their text, and strings are spelled as the engine spells
+ * them.
  *
  * The text is that of a record that was read: its structure was checked, but not how its values are
  * spelled (data/json/json_read.h).
@@ -195,27 +196,36 @@ static bool is_null(const struct member *m)
     return !m->is_plain && slice_is(m->value, "null");
 }
 
-static bool add_value(struct buffer *b, struct slice value, uint32_t depth);
+/* Leave out the members that are null, unless they are kept. @return false: Lua must do that */
+static bool drop_nulls(struct members *all, uint32_t nulls)
+{
+    uint32_t count = all->count;
+    all->count = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        all->order[all->count] = all->order[i];
+        all->count += nulls == MILL_NULLS_KEPT || !is_null(&all->items[all->order[i]]);
+    }
+    return all->count == count || nulls == MILL_NULLS_DROPPED;
+}
 
-static bool add_object(struct buffer *b, struct slice text, uint32_t depth)
+static bool add_value(struct buffer *b, struct slice value, uint32_t depth, uint32_t nulls);
+
+static bool add_object(struct buffer *b, struct slice text, uint32_t depth, uint32_t nulls)
 {
     struct members all;
     uint8_t before = '{';
-    if (depth > DEPTH_MAX || !read_members(text, &all)) {
+    if (depth > DEPTH_MAX || !read_members(text, &all) || !drop_nulls(&all, nulls)) {
         return false;
     }
     for (uint32_t i = 0; i < all.count; i++) {
         const struct member *m = &all.items[all.order[i]];
-        if (is_null(m)) {
-            continue;
-        }
         (void)!buffer_append_byte(b, before);
         before = ',';
         (void)!buffer_append(b, m->name.data - 1, m->name.size + 2);
         (void)!buffer_append_byte(b, ':');
         if (m->is_plain) {
             (void)!buffer_append(b, m->value.data, m->value.size);
-        } else if (!add_value(b, m->value, depth + 1)) {
+        } else if (!add_value(b, m->value, depth + 1, nulls)) {
             return false;
         }
     }
@@ -223,7 +233,7 @@ static bool add_object(struct buffer *b, struct slice text, uint32_t depth)
     return true;
 }
 
-static bool add_list(struct buffer *b, struct slice text, uint32_t depth)
+static bool add_list(struct buffer *b, struct slice text, uint32_t depth, uint32_t nulls)
 {
     const char *end = text.data + text.size - 1;
     const char *at = skip_blanks(text.data + 1, end);
@@ -231,7 +241,7 @@ static bool add_list(struct buffer *b, struct slice text, uint32_t depth)
     while (at < end && depth <= DEPTH_MAX) {
         mill_json_raw(b, &before, 1);
         before = ',';
-        if (!add_value(b, take_element(&at, end), depth + 1)) {
+        if (!add_value(b, take_element(&at, end), depth + 1, nulls)) {
             return false;
         }
     }
@@ -257,14 +267,14 @@ static bool add_string(struct buffer *b, struct slice value)
     return size != SIZE_MAX;
 }
 
-static bool add_value(struct buffer *b, struct slice value, uint32_t depth)
+static bool add_value(struct buffer *b, struct slice value, uint32_t depth, uint32_t nulls)
 {
     const char *end = value.data + value.size;
     switch (value.size == 0 ? '\0' : value.data[0]) {
     case '{':
-        return add_object(b, value, depth);
+        return add_object(b, value, depth, nulls);
     case '[':
-        return add_list(b, value, depth);
+        return add_list(b, value, depth, nulls);
     case '"':
         return add_string(b, value);
     default:
@@ -276,45 +286,45 @@ static bool add_value(struct buffer *b, struct slice value, uint32_t depth)
     }
     struct mill_cell cell = json_number_cell(value);
     if (cell.kind != MILL_BAD) {
-        cell_add_json(&cell, b);
+        mill_json_raw(b, value.data, value.size);
     }
     return cell.kind != MILL_BAD;
 }
 
-bool mill_json_sorted(struct buffer *b, const char *text, size_t size, uint32_t depth)
+bool mill_json_sorted(struct buffer *b, const char *text, size_t size, uint32_t depth,
+                      uint32_t nulls)
 {
     size_t before = b->size;
-    bool is_written = add_object(b, json_trim((struct slice){text, size}), depth);
+    bool is_written = add_object(b, json_trim((struct slice){text, size}), depth, nulls);
     b->size = is_written ? b->size : before;
     return is_written;
 }
 
 /* --- packing --- */
 
-static bool pack_value(struct buffer *b, struct slice value, uint32_t depth);
+static bool pack_value(struct buffer *b, struct slice value, uint32_t depth, uint32_t nulls);
 
-static bool pack_object(struct buffer *b, struct slice text, uint32_t depth)
+static bool pack_object(struct buffer *b, struct slice text, uint32_t depth, uint32_t nulls)
 {
     struct members all;
-    uint32_t kept = 0;
-    if (depth > DEPTH_MAX || !read_members(text, &all)) {
+    if (depth > DEPTH_MAX || !read_members(text, &all) || !drop_nulls(&all, nulls)) {
         return false;
     }
-    for (uint32_t i = 0; i < all.count; i++) {
-        all.order[kept] = all.order[i];
-        kept += is_null(&all.items[all.order[i]]) ? 0 : 1;
-    }
-    mill_pack_map(b, kept);
+    mill_pack_map(b, all.count);
     bool is_packed = true;
-    for (uint32_t i = 0; i < kept && is_packed; i++) {
+    for (uint32_t i = 0; i < all.count && is_packed; i++) {
         const struct member *m = &all.items[all.order[i]];
         mill_pack_string(b, m->name.data, m->name.size);
-        is_packed = pack_value(b, m->value, depth + 1);
+        if (is_null(m)) {
+            mill_pack_unseen_null(b);
+        } else {
+            is_packed = pack_value(b, m->value, depth + 1, nulls);
+        }
     }
     return is_packed;
 }
 
-static bool pack_list(struct buffer *b, struct slice text, uint32_t depth)
+static bool pack_list(struct buffer *b, struct slice text, uint32_t depth, uint32_t nulls)
 {
     const char *end = text.data + text.size - 1;
     const char *first = skip_blanks(text.data + 1, end);
@@ -325,7 +335,7 @@ static bool pack_list(struct buffer *b, struct slice text, uint32_t depth)
     mill_pack_array(b, count);
     bool is_packed = depth <= DEPTH_MAX;
     for (const char *at = first; at < end && is_packed;) {
-        is_packed = pack_value(b, take_element(&at, end), depth + 1);
+        is_packed = pack_value(b, take_element(&at, end), depth + 1, nulls);
     }
     return is_packed;
 }
@@ -349,11 +359,11 @@ static bool pack_string(struct buffer *b, struct slice value)
     return size != SIZE_MAX;
 }
 
-static bool pack_value(struct buffer *b, struct slice value, uint32_t depth)
+static bool pack_value(struct buffer *b, struct slice value, uint32_t depth, uint32_t nulls)
 {
     char first = value.size == 0 ? '\0' : value.data[0];
     if (first == '{' || first == '[') {
-        return (first == '{' ? pack_object : pack_list)(b, value, depth);
+        return (first == '{' ? pack_object : pack_list)(b, value, depth, nulls);
     }
     if (first == '"') {
         return value.size > 1 && pack_string(b, value);
@@ -363,13 +373,14 @@ static bool pack_value(struct buffer *b, struct slice value, uint32_t depth)
         mill_pack_nil(b);
         return true;
     }
-    return cell_add_msgpack(&cell, b);
+    return (cell.known != 0 && mill_pack_spelled(b, cell.num, value.data, value.size)) ||
+           cell_add_msgpack(&cell, b);
 }
 
-bool mill_json_pack(struct buffer *b, const char *text, size_t size, uint32_t depth)
+bool mill_json_pack(struct buffer *b, const char *text, size_t size, uint32_t depth, uint32_t nulls)
 {
     size_t before = b->size;
-    bool is_packed = pack_object(b, json_trim((struct slice){text, size}), depth);
+    bool is_packed = pack_object(b, json_trim((struct slice){text, size}), depth, nulls);
     b->size = is_packed ? b->size : before;
     return is_packed;
 }

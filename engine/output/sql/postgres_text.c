@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "data/json/json.h"
+#include "data/json/json_spelling.h"
 #include "output/sql/window_times.h"
 
 #define TIME_MS_MAX 1e15 /* later than any year of four digits */
@@ -62,6 +63,14 @@ static void add_element(struct slice text, struct buffer *into)
     json_add_text(into, "\"");
 }
 
+/* A number keeps its text, but 1.0 must fit into an array of integers. */
+static struct slice text_of_element(const struct mill_cursor *c, struct buffer *scratch)
+{
+    struct slice text = json_spelling(c);
+    bool is_kept = text.size > 0 && (!is_integer(c->value.num) || json_spelling_is_long(text));
+    return is_kept ? text : row_parts_text(&c->value, scratch);
+}
+
 /* [1,null,"a"] becomes {"1",NULL,"a"}. The depth of values bounds the recursion. */
 static void add_array(struct slice json, struct buffer *into)
 {
@@ -77,7 +86,7 @@ static void add_array(struct slice json, struct buffer *into)
         } else if (c.value.kind == MILL_EMPTY) {
             json_add_text(into, "NULL");
         } else {
-            add_element(row_parts_text(&c.value, &scratch), into);
+            add_element(text_of_element(&c, &scratch), into);
         }
     }
     json_add_text(into, "}");

@@ -3,9 +3,8 @@
 #include "base/hash.h"
 #include "base/text.h"
 #include "data/json/json_read.h"
+#include "data/json/json_spelling.h"
 #include "data/msgpack.h"
-
-#define DOUBLE_DIGITS 15 /* a double keeps so many in any case */
 
 void row_batch_init(struct row_batch *s, struct columns *columns, bool is_keyed)
 {
@@ -147,23 +146,26 @@ static void put_whole(struct row_batch *s, struct slice name, const struct mill_
     put_named(s, name, value, true);
 }
 
-/* The key of a pair stays as it is, since a delete has no record to take the digits from.
- * @param at  before the member that `c` has read */
-static void restore_digits(struct row_batch *s, struct mill_cursor at, const struct mill_cursor *c)
+/* Give a column the text of a number that was just put there. 1.0 and 1 are one key, so a key takes
+ * only digits that would be lost. That of a pair takes none: a delete has no record to get them. */
+static void restore_text(struct row_batch *s, struct slice name, double number, struct slice text)
 {
-    struct json_item item;
-    if (c->at - at.at <= DOUBLE_DIGITS || !json_next_item(&at, &item) ||
-        item.value.size <= DOUBLE_DIGITS) {
+    const struct column *column = text.size == 0 ? NULL : columns_find(s->columns, name);
+    struct mill_cell *cell = column == NULL ? NULL : &s->cells[column - s->columns->items];
+    if (cell == NULL || cell->kind != MILL_NUMBER || cell->num != number) {
         return;
     }
-    const struct column *column = columns_find(s->columns, (struct slice){c->key.ptr, c->key.len});
-    if (column == NULL || (column->type != COLUMN_NUMBER && column->type != COLUMN_STRING)) {
+    if (column->type == COLUMN_NUMBER && !s->keeps_digits) {
+        s->rounded = json_spelling_is_long(text) ? column : s->rounded;
         return;
     }
-    struct mill_cell *cell = &s->cells[column - s->columns->items];
-    if (cell->kind == MILL_NUMBER && cell->num == c->value.num &&
-        !(column->is_key && s->is_keyed)) {
-        *cell = cell_bytes(MILL_STRING, item.value);
+    if (column->is_key && (s->is_keyed || !json_spelling_is_long(text))) {
+        return;
+    }
+    if (column->type == COLUMN_NUMBER || column->type == COLUMN_STRING) {
+        *cell = cell_bytes(MILL_STRING, text);
+    } else if (column->type == COLUMN_JSON) {
+        *cell = cell_bytes(MILL_LIST, text); /* which is written as it stands */
     }
 }
 
@@ -171,13 +173,13 @@ static void put_record(struct row_batch *s, struct slice json)
 {
     struct mill_cursor c;
     mill_json_begin(&c, json.data, json.size);
-    for (struct mill_cursor before = c; mill_json_next(&c, &s->scratch); before = c) {
+    while (mill_json_next(&c, &s->scratch)) {
         if (c.value.kind == MILL_STRING && s->scratch.size > 0) {
             c.value.ptr = arena_copy(&s->arena, c.value.ptr, c.value.len);
         }
         put_named(s, (struct slice){c.key.ptr, c.key.len}, &c.value, true);
-        if (s->keeps_digits && c.value.kind == MILL_NUMBER) {
-            restore_digits(s, before, &c);
+        if (c.value.kind == MILL_NUMBER && c.value.known != 0) {
+            restore_text(s, (struct slice){c.key.ptr, c.key.len}, c.value.num, json_spelling(&c));
         }
     }
 }
@@ -189,8 +191,15 @@ static bool put_table(struct row_batch *s, struct slice table)
     struct msgpack_item head = msgpack_step(table, &at);
     for (uint32_t i = 0; head.is_map && i < head.count; i++) {
         struct mill_cell name = cell_of_scalar(msgpack_next(table, &at));
-        struct mill_cell value = cell_of_scalar(msgpack_next(table, &at));
-        put_named(s, row_parts_text(&name, &s->scratch), &value, true);
+        struct slice packed = msgpack_next(table, &at);
+        struct mill_cell value = cell_of_scalar(packed);
+        struct slice name_text = row_parts_text(&name, &s->scratch);
+        put_named(s, name_text, &value, true);
+        if (value.kind == MILL_NUMBER && value.known != 0) {
+            double number = 0;
+            struct slice text = msgpack_spelling(packed, &number);
+            restore_text(s, name_text, number, text);
+        }
     }
     return head.is_map || head.count == 0;
 }

@@ -30,8 +30,8 @@ struct row_batch {
     uint32_t count;
     uint32_t misfits; /**< rows that were refused for their form or a type, not for a constraint */
     const struct column *contested; /**< a row had two different values for it; or NULL */
-    bool
-        keeps_digits; /**< set by the owner: a long number of JSON stays text, and is not rounded */
+    const struct column *rounded;   /**< a number had more digits than it keeps; or NULL */
+    bool keeps_digits; /**< set by the owner: a column of numbers can keep any number of digits */
 
     uint32_t capacity;
     bool is_keyed;

@@ -156,7 +156,7 @@ static int check_types(struct transaction *t, struct error *e)
                     : 0;
 }
 
-static void report_contested(const struct transaction *t)
+static void report_losses(const struct transaction *t)
 {
     const char *label = t->output->database.remote.base.graph->label;
     if (t->row_batch.contested != NULL) {
@@ -166,13 +166,20 @@ static void report_contested(const struct transaction *t)
                       "written; the key of a pair comes before the fields",
                       label, t->row_batch.contested->name.data);
     }
+    if (t->row_batch.rounded != NULL) {
+        OWNED char *topic = text_format("digits in %s", label);
+        log_warn_once(topic,
+                      "%s: the column \"%s\" keeps about 16 digits of a number, and one has more; "
+                      "a column of text keeps them all: give it the type \"string\" in `columns`",
+                      label, t->row_batch.rounded->name.data);
+    }
 }
 
 static int write_row_batch(struct transaction *t, struct error *e)
 {
     struct sql_output *o = t->output;
     row_batch_finish(&t->row_batch);
-    report_contested(t);
+    report_losses(t);
     bool has_rows = t->row_batch.misfits < t->row_batch.count;
     int rc = has_rows ? schema_provide(o, &t->columns, e) : 0;
     if (rc == 0 && has_rows) {

@@ -5,6 +5,7 @@
 --- scripts deterministic and apart from the engine. It does not protect against hostile scripts.
 local abi = require "tidemill.abi"
 local script_text = require "tidemill.api.script_text"
+local spelling = require "tidemill.values.spelling"
 local traversal = require "tidemill.values.traversal"
 local utf8 = require("tidemill.api.text").utf8
 local is_view = require("tidemill.values.views").is_view
@@ -198,6 +199,7 @@ function M.make(spec, mill)
    env.loadstring = env.load
    env.getmetatable = function(v)
       if type(v) == "string" then return false end
+      if type(v) == "table" and spelling.texts_of(v) then return nil end
       return getmetatable(v)
    end
    env.xpcall = M.xpcall

@@ -17,6 +17,7 @@ local JOB_OPTIONS = {
    batch_bytes = { type = "size", default = "1GiB", min = 4096 },
    on_error = { type = "choice", default = "dead_letter", "dead_letter", "fail", "skip" },
    late = { type = "choice", default = "dead_letter", "dead_letter", "drop" },
+   nulls = { type = "choice", "drop", "keep" },
    max_error_ratio = { type = "number", default = 0.05, min = 0, max = 1 },
    deadline = { type = "duration", default = "5s", min = 10 },
    max_strikes = { type = "integer", default = 3, min = 0, max = 1000 },

@@ -253,8 +253,8 @@ local IDENTITY_MAX = 2 ^ 10
 --- A key that equal rows have in common. That of a large row has two hashes instead of the row.
 local function identity(a, b, window)
    C.mill_buffer_clear(buffer)
-   values.pack(buffer, records.copy(a))
-   values.pack(buffer, records.copy(b))
+   values.pack(buffer, records.plain(a))
+   values.pack(buffer, records.plain(b))
    if shown(window) then values.pack(buffer, window) end
    local data, size = C.mill_buffer_data(buffer), C.mill_buffer_size(buffer)
    if size <= IDENTITY_MAX then return ffi.string(data, size) end

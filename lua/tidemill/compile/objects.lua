@@ -9,6 +9,7 @@ local abi = require "tidemill.abi"
 local constructors = require "tidemill.compile.constructors"
 local records = require "tidemill.values.records"
 local row_writers = require "tidemill.compile.row_writers"
+local spelling = require "tidemill.values.spelling"
 local values = require "tidemill.values.values"
 local views = require "tidemill.values.views"
 
@@ -81,6 +82,7 @@ local function make_members(object, buffer, write_name)
       kept[#kept + 1] = name
       one.name, one.name_len, one.value = name, #name, cell
       one.is_field = member.field and 1 or 0
+      if member.is_picked then one.picked, kept[#kept + 1] = member.name, member.name end
       if member.value then cells[member.value] = cell end
       if member.constant ~= nil then
          set(cell, member.constant)
@@ -88,7 +90,8 @@ local function make_members(object, buffer, write_name)
       end
    end
    local is_picked = found.names and 1 or 0
-   local members = ffi.new("struct mill_members", list, #found.members, is_picked, is_picked)
+   local members = ffi.new("struct mill_members", list, #found.members, is_picked, is_picked,
+      spelling.nulls())
    owned[members] = kept
    return members, cells
 end
@@ -97,18 +100,19 @@ end
 --- finds their columns.
 local function make_ready(object, members)
    local is_bound = false
-   local function bind(row)
-      if is_bound then return false end
+   local function bind()
       is_bound = true
       for i, member in ipairs(object.found.members) do
          if member.field then members.list[i - 1].column = views.column_of(member.field) end
       end
-      return C.mill_members_ready(members, row)
    end
    return function(row)
       if C.mill_members_ready(members, row) then return true end
-      local is_ready = bind(row)
-      return is_ready
+      if not is_bound then bind() end
+      if not object.found.names then return (C.mill_members_ready(members, row)) end
+      members.nulls = spelling.nulls()
+      local text, size = views.text_of_row(row)
+      return (C.mill_members_spell(members, row, text, size))
    end
 end
 

@@ -1,9 +1,11 @@
 --- Writes the rows of outputs: records, pairs, and pairs with a window, in each format.
 local abi = require "tidemill.abi"
+local spelling = require "tidemill.values.spelling"
 local values = require "tidemill.values.values"
 
 local ffi, C = abi.ffi, abi.C
 local type, error, tostring = type, error, tostring
+local plain = spelling.plain -- {1.0} and {1} are one key
 
 local M = {}
 
@@ -106,8 +108,8 @@ function M.make(linker, what)
       write(b, v, k, first, last)
       if C.mill_row_end(rows, key_buffer) ~= 0 then error("the row is larger than 16 MiB", 0) end
    end
-   if what.windowed then return function(k, v, first, last) put(v, k, first, last) end end
-   if what.keyed then return function(k, v) put(v, k) end end
+   if what.windowed then return function(k, v, first, last) put(v, plain(k), first, last) end end
+   if what.keyed then return function(k, v) put(v, plain(k)) end end
    return put
 end
 

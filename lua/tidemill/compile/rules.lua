@@ -121,7 +121,7 @@ local function try(f)
    local ok, result = pcall(f)
    if not ok then return nil, tostring(result) end
    if result == nil then return nil, "returned nothing" end
-   return records.copy(result)
+   return records.plain(result)
 end
 
 --- Whether two results are the same, or become so by `finish`, if there is one.
@@ -140,7 +140,7 @@ local function check(rule, operands, left, right, finish)
    local p, fails = try(left)
    if fails then return end
    local made_of = {}
-   for i = 1, #rule.names do made_of[i] = records.copy(operands[i]) end
+   for i = 1, #rule.names do made_of[i] = records.plain(operands[i]) end
    local q, wrong = try(right)
    if not wrong and agree(rule, p, q, made_of, finish) then return end
    if not agree(rule, p, try(left), made_of, finish) then return end
@@ -186,7 +186,7 @@ local function watch_fold(f, inverse)
       local result = f(a, b)
       -- After the first two values of a key, there is a third one.
       local z = last ~= nil and rawequal(a, last) and last_b or y
-      last, last_b = result, views.is_view(y) and records.copy(y) or y
+      last, last_b = result, views.is_view(y) and records.plain(y) or y
       check(GROUPS, { x, y, z }, function() return fold(fold(x, y), z) end,
          function() return fold(x, fold(y, z)) end)
       check(ORDER, { x, y }, function() return fold(x, y) end, function() return fold(y, x) end)

@@ -10,6 +10,7 @@ local readers = require "tidemill.compile.readers"
 local row_writers = require "tidemill.compile.row_writers"
 local rules = require "tidemill.compile.rules"
 local table_link = require "tidemill.compile.table_link"
+local spelling = require "tidemill.values.spelling"
 local stages = require "tidemill.api.stages"
 local tables = require "tidemill.api.tables"
 local views = require "tidemill.values.views"
@@ -253,6 +254,7 @@ end
 ---   forget_table, forget_words, forget_lists   functions(number) that free memory
 function M.link(plan, host)
    if plan.is_tested then rules.watch(plan) end
+   spelling.set_nulls(plan.options.nulls)
    local linker = new_linker(plan, host)
    set_migrations(linker)
    tables.bind(host.sides, host.side_count)

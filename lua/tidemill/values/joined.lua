@@ -5,6 +5,7 @@
 --- A function may change an object or an array that is in a field. So the first read of one makes
 --- the side's table, which stands for the side from then on.
 local abi = require "tidemill.abi"
+local spelling = require "tidemill.values.spelling"
 local views = require "tidemill.values.views"
 
 local ffi, C = abi.ffi, abi.C
@@ -79,13 +80,13 @@ end
 ---@return boolean whether this could be done without one
 function M.json(b, v, depth)
    if has_tables and tables[v] then return false end
-   return C.mill_json_sorted(b, v.tidemill_text_, v.tidemill_size_, depth)
+   return C.mill_json_sorted(b, v.tidemill_text_, v.tidemill_size_, depth, spelling.nulls())
 end
 
 --- The same as msgpack.
 function M.pack(b, v, depth)
    if has_tables and tables[v] then return false end
-   return C.mill_json_pack(b, v.tidemill_text_, v.tidemill_size_, depth)
+   return C.mill_json_pack(b, v.tidemill_text_, v.tidemill_size_, depth, spelling.nulls())
 end
 
 return M

@@ -1,8 +1,10 @@
 --- Functions for whole records: mill.copy, mill.with, mill.pick, mill.fields, mill.json and
---- mill.msgpack. A record is a view or a table. The results have no views in them.
+--- mill.msgpack. A record is a view or a table. The results have no views in them, and keep
+--- the texts of the numbers that they copy (spelling.lua).
 local abi = require "tidemill.abi"
 local marks = require "tidemill.values.marks"
 local new_table = require "table.new"
+local spelling = require "tidemill.values.spelling"
 local values = require "tidemill.values.values"
 local views = require "tidemill.values.views"
 
@@ -20,19 +22,22 @@ local function check_record(name, e)
    end
 end
 
-local function copy(v, depth)
-   if is_view(v) then return views.to_table(v) end
+local function copy(v, depth, nulls)
+   if is_view(v) then return views.to_table(v, nulls) end
    if type(v) ~= "table" or v == marks.null then return v end
    if depth > DEPTH_MAX then
       error("a table nested deeper than 32 (or one that holds itself)", 0)
    end
    local result = {}
-   for k, inner in pairs(v) do result[k] = copy(inner, depth + 1) end
+   for k, inner in pairs(v) do result[k] = copy(inner, depth + 1, nulls) end
    return setmetatable(result, debug.getmetatable(v))
 end
 
 --- A copy that the script may keep and change; views in it become tables.
 function M.copy(v) return copy(v, 1) end
+
+--- A copy to compare with others: it has only what a script sees.
+function M.plain(v) return spelling.plain(copy(v, 1, false)) end
 
 --- A copy of a record with some fields set. A field that is set to mill.null is removed.
 function M.with(e, fields)
@@ -44,27 +49,45 @@ function M.with(e, fields)
    for name, value in pairs(fields) do
       if value == marks.null then result[name] = nil else result[name] = copy(value, 1) end
    end
+   spelling.replace(result, fields)
    return result
 end
 
-local function pick_one(result, e, name) result[name] = copy(e[name], 1) end
+local function spelling_of(e, name)
+   if is_view(e) then return (views.spelling(e, name)) end
+   local texts = spelling.texts_of(e)
+   return texts and texts[name]
+end
+
+--- @return table? the texts of the result so far
+local function pick_one(result, texts, e, name)
+   local value = e[name]
+   local text = (type(value) == "number" or type(value) == "nil") and spelling_of(e, name)
+   result[name] = copy(value, 1)
+   if text then
+      texts = texts or {}
+      texts[name] = text
+   end
+   return texts
+end
 
 --- A table of some fields of a record. The first eight take no loop, since a loop would end the
 --- trace of the loop over the records.
 function M.pick(e, ...)
    check_record("pick", e)
    local count = select("#", ...)
-   local result = setmetatable(new_table(0, count), marks.OBJECT)
+   local result, texts = new_table(0, count), nil
    local n1, n2, n3, n4, n5, n6, n7, n8 = ...
-   if count >= 1 then pick_one(result, e, n1) end
-   if count >= 2 then pick_one(result, e, n2) end
-   if count >= 3 then pick_one(result, e, n3) end
-   if count >= 4 then pick_one(result, e, n4) end
-   if count >= 5 then pick_one(result, e, n5) end
-   if count >= 6 then pick_one(result, e, n6) end
-   if count >= 7 then pick_one(result, e, n7) end
-   if count >= 8 then pick_one(result, e, n8) end
-   for i = 9, count do pick_one(result, e, (select(i, ...))) end
+   if count >= 1 then texts = pick_one(result, texts, e, n1) end
+   if count >= 2 then texts = pick_one(result, texts, e, n2) end
+   if count >= 3 then texts = pick_one(result, texts, e, n3) end
+   if count >= 4 then texts = pick_one(result, texts, e, n4) end
+   if count >= 5 then texts = pick_one(result, texts, e, n5) end
+   if count >= 6 then texts = pick_one(result, texts, e, n6) end
+   if count >= 7 then texts = pick_one(result, texts, e, n7) end
+   if count >= 8 then texts = pick_one(result, texts, e, n8) end
+   for i = 9, count do texts = pick_one(result, texts, e, (select(i, ...))) end
+   if texts then spelling.attach(result, texts, true) else setmetatable(result, marks.OBJECT) end
    return result
 end
 
@@ -116,10 +139,10 @@ end
 
 M.msgpack = {}
 
---- A value as msgpack; views become maps.
+--- A value as msgpack that any program reads: views become maps, and numbers have no texts.
 function M.msgpack.encode(v)
    C.mill_buffer_clear(buffer)
-   values.pack(buffer, copy(v, 1))
+   values.pack(buffer, spelling.plain(copy(v, 1), marks.null))
    return take_text()
 end
 

@@ -5,6 +5,7 @@ local abi = require "tidemill.abi"
 local integers = require "tidemill.values.integers"
 local joined = require "tidemill.values.joined"
 local marks = require "tidemill.values.marks"
+local spelling = require "tidemill.values.spelling"
 local views = require "tidemill.values.views"
 
 local ffi, C = abi.ffi, abi.C
@@ -12,6 +13,7 @@ local ffi, C = abi.ffi, abi.C
 local type, next, error, tostring = type, next, error, tostring
 local istype, is_integer = ffi.istype, integers.is_one
 local is_view, text_of = views.is_view, views.text_of
+local texts_of, NULL = spelling.texts_of, spelling.NULL
 
 local M = {}
 
@@ -28,7 +30,7 @@ function M.exact_number(v)
 end
 
 local null, OBJECT = marks.null, marks.OBJECT
-M.null, M.OBJECT, M.view_from_c = null, OBJECT, views.from_c
+M.null, M.OBJECT, M.view_from_c, M.attach_texts = null, OBJECT, views.from_c, spelling.attach
 
 --- The length of a list; nil if the table is not a list. An empty table is a list unless it is
 --- marked as an object.
@@ -36,7 +38,8 @@ local function list_length(t)
    local n = #t
    if n == 0 then
       if next(t) ~= nil or debug.getmetatable(t) == OBJECT then return nil end
-      return 0
+      local _, is_object = texts_of(t)
+      return not is_object and 0 or nil
    end
    local count, k = 0, next(t)
    while k ~= nil do
@@ -87,6 +90,26 @@ local function sorted_names(t, depth, unordered)
    for i = #names, n + 1, -1 do names[i] = nil end
    if n > INSERTION_MAX and not unordered then table.sort(names, comes_before) end
    return names, n
+end
+
+--- Add to the sorted names of a table those of its nulls, which only its texts have.
+---@return integer how many there are now
+local function add_nulls(t, texts, names, count)
+   local n, name, text = count, next(texts)
+   while name ~= nil do
+      if text == NULL and type(t[name]) == "nil" then
+         n = n + 1
+         local at = n
+         while n <= INSERTION_MAX and at > 1 and comes_before(name, names[at - 1]) do
+            names[at] = names[at - 1]
+            at = at - 1
+         end
+         names[at] = name
+      end
+      name, text = next(texts, name)
+   end
+   if n > count and n > INSERTION_MAX then table.sort(names, comes_before) end
+   return n
 end
 
 --- A copy of a table, and of the tables in it.
@@ -162,8 +185,8 @@ local function forget_met()
 end
 
 local function look_at(t)
-   if met[t] or captured[t]
-      or getmetatable(t) ~= nil and (next(t) ~= nil or debug.getmetatable(t) ~= OBJECT) then
+   if met[t] or captured[t] or getmetatable(t) ~= nil and not texts_of(t)
+      and (next(t) ~= nil or debug.getmetatable(t) ~= OBJECT) then
       changes = true
    end
    met_count = met_count + 1
@@ -188,6 +211,21 @@ local function bad_member(k)
    error(("a %s cannot be the key of a table that is kept"):format(kind), 0)
 end
 
+--- Pack a member that has a text.
+local function pack_spelled(b, v, text, depth)
+   if type(v) == "nil" then
+      C.mill_pack_unseen_null(b)
+   elseif type(v) ~= "number" or not C.mill_pack_spelled(b, v, text, #text) then
+      if captured then changes = true end -- it is read back without the text
+      pack(b, v, depth)
+   end
+end
+
+local function pack_member(b, t, k, texts, depth)
+   local text = texts and texts[k]
+   if text then pack_spelled(b, t[k], text, depth) else pack(b, t[k], depth) end
+end
+
 local function pack_table(b, t, depth)
    if t == null then
       C.mill_pack_nil(b)
@@ -198,19 +236,20 @@ local function pack_table(b, t, depth)
    -- many times could be written almost without end.
    if C.mill_buffer_failed(b) then return end
    if captured then look_at(t) end
-   local n = list_length(t)
+   local n, texts = list_length(t), texts_of(t)
    if n then
       C.mill_pack_array(b, n)
-      for i = 1, n do pack(b, t[i], depth + 1) end
+      for i = 1, n do pack_member(b, t, i, texts, depth + 1) end
       return
    end
    local names, count = sorted_names(t, depth, is_unordered)
+   if texts then count = add_nulls(t, texts, names, count) end
    C.mill_pack_map(b, count)
    for i = 1, count do
       local k = names[i]
       if type(k) == "table" or is_view(k) then bad_member(k) end
       pack(b, k, depth + 1)
-      pack(b, t[k], depth + 1)
+      pack_member(b, t, k, texts, depth + 1)
    end
 end
 
@@ -280,14 +319,22 @@ local function json_member_name(b, k)
    end
 end
 
-local function json_object(b, t, depth)
+local function json_member(b, t, k, texts, depth)
+   local v, text = t[k], texts and texts[k]
+   if not (text and type(v) == "number" and C.mill_json_spelled(b, v, text, #text)) then
+      json(b, v, depth)
+   end
+end
+
+local function json_object(b, t, texts, depth)
    C.mill_json_raw(b, "{", 1)
    local names, count = sorted_names(t, depth)
+   if texts then count = add_nulls(t, texts, names, count) end
    for i = 1, count do
       if i > 1 then C.mill_json_raw(b, ",", 1) end
       json_member_name(b, names[i])
       C.mill_json_raw(b, ":", 1)
-      json(b, t[names[i]], depth + 1)
+      json_member(b, t, names[i], texts, depth + 1)
    end
    C.mill_json_raw(b, "}", 1)
 end
@@ -298,12 +345,12 @@ local function json_table(b, t, depth)
       return
    end
    if depth > DEPTH_MAX then cannot("written as JSON", t) end
-   local n = list_length(t)
-   if not n then return json_object(b, t, depth) end
+   local n, texts = list_length(t), texts_of(t)
+   if not n then return json_object(b, t, texts, depth) end
    C.mill_json_raw(b, "[", 1)
    for i = 1, n do
       if i > 1 then C.mill_json_raw(b, ",", 1) end
-      json(b, t[i], depth + 1)
+      json_member(b, t, i, texts, depth + 1)
    end
    C.mill_json_raw(b, "]", 1)
 end

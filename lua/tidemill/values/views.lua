@@ -10,6 +10,7 @@
 --- script keeps it.
 local abi = require "tidemill.abi"
 local marks = require "tidemill.values.marks"
+local spelling = require "tidemill.values.spelling"
 
 local ffi, C = abi.ffi, abi.C
 local type, error, tostring = type, error, tostring
@@ -17,6 +18,7 @@ local istype, str = ffi.istype, ffi.string
 local STRING, NUMBER, EMPTY, BOOLEAN = abi.STRING, abi.NUMBER, abi.EMPTY, abi.BOOLEAN
 local INT64, UINT64, RECORD, LIST = abi.INT64, abi.UINT64, abi.RECORD, abi.LIST
 local null, OBJECT = marks.null, marks.OBJECT
+local attach, of_null = spelling.attach, spelling.of_null
 
 local M = {}
 
@@ -62,8 +64,9 @@ local last_text = ""
 local scratch = ffi.gc(C.mill_buffer_create(SCRATCH_MAX), C.mill_buffer_destroy)
 local found, text_slice = cursor_type(), ffi.new("struct mill_slice")
 
--- Side tables by their numbers: {rows=, count=, fields=, field_count=}. fields[name][row] is a
--- gathered value, or NOT_GATHERED; `count` is how many rows have gathered fields.
+-- Side tables by their numbers: {rows=, count=, fields=, field_count=, is_marked=}.
+-- fields[name][row] is a gathered value, or NOT_GATHERED; `count` is how many rows have gathered
+-- fields. is_marked[name]: some row has a null there, or a number that may need its text.
 local sides = {}
 local NOT_GATHERED = {}
 local GATHERED_MAX = 64 -- names
@@ -111,9 +114,25 @@ local function cell_value(c, name, generation, life, owner)
    return other_value(c, name, generation, life, owner)
 end
 
+--- The text of the number that a cursor has just read; nil if it needs none.
+local function spelling_at(c)
+   if c.value.known == 0 then return nil end
+   local size = C.mill_spelling_size(c)
+   return size > 0 and str(c.at - size, size) or nil
+end
+
+--- @return table? the texts of a table that is being made, with one more if there is one
+local function add_text(texts, name, text)
+   if text then
+      texts = texts or {}
+      texts[name] = text
+   end
+   return texts
+end
+
 --- An array as a list. In it, null is mill.null, and objects are views.
 function read_list(text, size, generation, life, owner)
-   local c, list, n = cursor_type(), {}, 0
+   local c, list, n, texts = cursor_type(), {}, 0, nil
    C.mill_json_begin(c, text, size)
    while C.mill_json_next(c, scratch) do
       n = n + 1
@@ -121,8 +140,10 @@ function read_list(text, size, generation, life, owner)
          list[n] = null
       else
          list[n] = cell_value(c.value, "an element", generation, life, owner)
+         texts = add_text(texts, n, spelling_at(c))
       end
    end
+   if texts then attach(list, texts, false) end
    return list
 end
 
@@ -216,6 +237,7 @@ local function gather(side, name)
       local text, value = side.rows[row], NOT_GATHERED
       if C.mill_json_find(found, text.ptr, text.len, name, #name, scratch) then
          if IS_GATHERED[c.kind] then value = cell_value(c, name) end
+         if c.known ~= 0 then side.is_marked[name] = true end
       end
       values[row] = value
    end
@@ -245,6 +267,12 @@ function document.__index(self, name)
    return value
 end
 
+--- The JSON text of a record of the running chunk. @return pointer, bytes
+function M.text_of_row(row)
+   C.mill_records_text(current.records, row, text_slice)
+   return text_slice.ptr, text_slice.len
+end
+
 --- The JSON text of a view. @return pointer, bytes
 local function text_of(v)
    if istype(view_type, v) then
@@ -257,6 +285,28 @@ local function text_of(v)
    return text, size -- a tail call would end a trace that begins here
 end
 M.text_of = text_of
+
+--- The text of a field that was just read and gave a number or nil, as spelling.lua keeps it; nil
+--- if it needs none.
+function M.spelling(v, name)
+   if istype(view_type, v) then
+      local column = columns[name]
+      if column then
+         local c = column[v.tidemill_row_]
+         if c.known == 0 then return nil end
+         if c.kind == EMPTY then return (of_null(name)) end
+      end
+   elseif v.tidemill_row_ ~= 0 then
+      local side = sides[v.tidemill_side_]
+      if side.fields[name] and not side.is_marked[name] then return nil end
+   elseif found.value.known == 0 then
+      return nil
+   end
+   local text, size = text_of(v)
+   if not C.mill_json_find(found, text, size, name, #name, scratch) then return nil end
+   if found.value.kind == EMPTY then return (of_null(name)) end
+   return (spelling_at(found))
+end
 
 for _, meta in ipairs { view, document } do
    function meta.__newindex(_, name)
@@ -318,7 +368,7 @@ end
 ---@param rows ffi.cdata* struct mill_slice *, by their numbers
 ---@param count integer of rows whose fields may be gathered: all or 0
 function M.set_side(side, rows, count)
-   sides[side] = { rows = rows, count = count, fields = {}, field_count = 0 }
+   sides[side] = { rows = rows, count = count, fields = {}, field_count = 0, is_marked = {} }
 end
 
 --- A view of a running value in a table.
@@ -399,7 +449,7 @@ local read_object
 local function plain_value(c, name, nulls, depth)
    if c.kind == RECORD then return read_object(c.ptr, c.len, nulls, depth + 1) end
    if c.kind == LIST then
-      local inner, list, n = cursors[depth + 1], {}, 0
+      local inner, list, n, texts = cursors[depth + 1], {}, 0, nil
       C.mill_json_begin(inner, c.ptr, c.len)
       while C.mill_json_next(inner, scratch) do
          n = n + 1
@@ -407,8 +457,10 @@ local function plain_value(c, name, nulls, depth)
             list[n] = null
          else
             list[n] = plain_value(inner.value, "an element", nulls, depth + 1)
+            texts = add_text(texts, n, spelling_at(inner))
          end
       end
+      if texts then attach(list, texts, false) end
       return list
    end
    return cell_value(c, name)
@@ -416,31 +468,36 @@ end
 
 --- A JSON object as a table, with everything in it. Of several members with one name, the first
 --- counts.
----@param nulls table? the value of members that are null; nil leaves them out
+---@param nulls table|false|nil the value of members that are null; false leaves them out, and nil
+---   does what the job's option says
 function read_object(text, size, nulls, depth)
-   local c, object, dropped = cursors[depth], {}, nil
+   local c, object, dropped, texts = cursors[depth], {}, nil, nil
    C.mill_json_begin(c, text, size)
    while C.mill_json_next(c, scratch) do
       local name = name_of(c)
       if object[name] == nil and not (dropped and dropped[name]) then
          if c.value.kind ~= EMPTY then
             object[name] = plain_value(c.value, name, nulls, depth)
+            texts = add_text(texts, name, spelling_at(c))
          elseif nulls then
             object[name] = nulls
          else
             dropped = dropped or {}
             dropped[name] = true
+            if nulls == nil then texts = add_text(texts, name, of_null(name)) end
          end
       end
    end
+   if texts then return (attach(object, texts, true)) end
    if next(object) == nil then return setmetatable(object, OBJECT) end
    return object
 end
 
 --- A view's fields as a table without views.
-function M.to_table(v)
+---@param nulls false? false: members that are null are left out, and nothing is said
+function M.to_table(v, nulls)
    local text, size = text_of(v)
-   return read_object(text, size, nil, 1)
+   return read_object(text, size, nulls, 1)
 end
 
 --- Whether all members of an object or an array can be read.

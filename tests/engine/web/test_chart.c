@@ -24,7 +24,7 @@ static void add(int64_t time_ms, const char *row)
     OWNED char *json = with_quotes(row);
     OWNED char *record = text_format("{\"row\":%s}", json);
     OWNED_BUFFER packed = {.max = MIB};
-    assert_true(mill_json_pack(&packed, record, strlen(record), 1));
+    assert_true(mill_json_pack(&packed, record, strlen(record), 1, MILL_NULLS_DROPPED));
     chart_add(chart, cell_find(buffer_slice(&packed), "row"), row[0] == '[', time_ms);
 }
 

@@ -12,7 +12,7 @@ static void a_report_becomes_lines(void **state)
     static struct time_series time_series;
     OWNED_BUFFER report = {.max = KIB};
     OWNED_BUFFER text = {.max = MIB};
-    assert_true(mill_json_pack(&report, json, strlen(json), 1));
+    assert_true(mill_json_pack(&report, json, strlen(json), 1, MILL_NULLS_DROPPED));
     time_series_add(&time_series, &(struct epoch_report){.processing_us = 10000}, 1);
     metrics_write(buffer_slice(&report), &time_series, &text);
     assert_int_equal(buffer_append_byte(&text, 0), 0);

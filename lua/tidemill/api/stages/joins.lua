@@ -59,8 +59,8 @@ local function check_until(ends)
    if type(ends) ~= "number" or ends ~= ends then error("until_time returned no time", 0) end
 end
 
---- Makes the functions that read a side of a pair. A record is a table, if the pair's other side
---- came later. It may also be what acts as one, for functions that do not see the difference.
+--- Makes the functions that read a side of a pair. A record is a table, whichever side came
+--- first. It may also be what acts as one, for functions that do not see the difference.
 local function make_side(linker)
    local value_of, null = linker.runtime.value_of, values.null
    local function maker(record_of)
@@ -68,7 +68,7 @@ local function make_side(linker)
          local kind = c.kind
          if kind == NUMBER then return c.num end
          if kind == 0 then return nil end
-         if kind == RECORD and c.known ~= 0 then return record_of(c.ptr, c.len) end
+         if kind == RECORD then return record_of(c.ptr, c.len) end
          local v = value_of(c)
          if v == nil then return null end
          return v

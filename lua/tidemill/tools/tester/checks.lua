@@ -8,6 +8,7 @@ local literal = require "tidemill.tools.literal"
 local marks = require "tidemill.values.marks"
 local records = require "tidemill.values.records"
 local rows_module = require "tidemill.tools.tester.rows"
+local spelling = require "tidemill.values.spelling"
 local values = require "tidemill.values.values"
 
 local ffi, C = abi.ffi, abi.C
@@ -18,11 +19,11 @@ local M = {}
 local SHOWN_MAX = 3 -- reasons of records that failed
 local ROUNDING = { "1e-12", "1e-9", "1e-6" }
 
---- JSON of a value, as an output would write it.
+--- JSON of a value, as an output would write it; but equal numbers have one text.
 local function to_json(launch, value)
    local b = ffi.cast("struct buffer *", launch:value())
    C.mill_buffer_clear(b)
-   values.json(b, value, 1)
+   values.json(b, spelling.plain(value, marks.null), 1)
    C.mill_json_end(b)
    return launch:value_text()
 end

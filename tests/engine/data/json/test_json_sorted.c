@@ -20,7 +20,7 @@ static const struct {
     {"{\"l\":[1, null,{\"z\":true,\"y\":[]}]}", "{\"l\":[1,null,{\"y\":[],\"z\":true}]}", true},
     {"{\"ab\":-12,\"a\":0,\"abc\":false}", "{\"a\":0,\"ab\":-12,\"abc\":false}", true},
     {"{\"a\":\"\\u00e6\\\"\\/\"}", "{\"a\":\"\xc3\xa6\\\"/\"}", false},
-    {"{\"a\":1.50,\"b\":1e2,\"c\":-0}", "{\"a\":1.5,\"b\":100,\"c\":-0}", false},
+    {"{\"a\":1.50,\"b\":1e2,\"c\":-0}", "{\"a\":1.50,\"b\":1e2,\"c\":-0}", false},
     {"{\"a\":9007199254740993}", "{\"a\":9007199254740993}", false},
     {"{\"a\":18446744073709551615}", "{\"a\":18446744073709551615}", false},
     {"{\"a\":1e999}", NULL, false},
@@ -37,7 +37,7 @@ static void a_record_is_written_as_its_table(void **state)
         const char *text = records[i].text;
         OWNED_BUFFER b = {.max = 1000};
         assert_int_equal(buffer_append_text(&b, ">"), 0);
-        bool is_written = mill_json_sorted(&b, text, strlen(text), 1);
+        bool is_written = mill_json_sorted(&b, text, strlen(text), 1, MILL_NULLS_DROPPED);
         assert_int_equal(is_written, records[i].wanted != NULL);
         assert_int_equal(b.size, 1 + (is_written ? strlen(records[i].wanted) : 0));
         assert_memory_equal(b.data + 1, is_written ? records[i].wanted : "", b.size - 1);
@@ -49,9 +49,9 @@ static void tables_that_are_too_deep_are_not_written(void **state)
 {
     (void)state;
     OWNED_BUFFER b = {.max = 1000};
-    assert_true(mill_json_sorted(&b, "{\"a\":{\"b\":1}}", 13, 31));
-    assert_false(mill_json_sorted(&b, "{\"a\":{\"b\":1}}", 13, 32));
-    assert_false(mill_json_sorted(&b, "{\"a\":[1]}", 9, 32));
+    assert_true(mill_json_sorted(&b, "{\"a\":{\"b\":1}}", 13, 31, MILL_NULLS_DROPPED));
+    assert_false(mill_json_sorted(&b, "{\"a\":{\"b\":1}}", 13, 32, MILL_NULLS_DROPPED));
+    assert_false(mill_json_sorted(&b, "{\"a\":[1]}", 9, 32, MILL_NULLS_DROPPED));
 }
 
 static void a_record_is_packed_as_its_table(void **state)
@@ -61,11 +61,11 @@ static void a_record_is_packed_as_its_table(void **state)
         "{\"b\":[1,null,{\"y\":null}],\"a\":\"\\u0041\",\"n\":null,\"c\":true}";
     static const char wanted[] = "\x83\xa1\x61\xa1\x41\xa1\x62\x93\x01\xc0\x80\xa1\x63\xc3";
     OWNED_BUFFER b = {.max = 1000};
-    assert_true(mill_json_pack(&b, text, sizeof text - 1, 1));
+    assert_true(mill_json_pack(&b, text, sizeof text - 1, 1, MILL_NULLS_DROPPED));
     assert_int_equal(b.size, sizeof wanted - 1);
     assert_memory_equal(b.data, wanted, b.size);
-    assert_false(mill_json_pack(&b, "{\"a\":1e999}", 11, 1));
-    assert_false(mill_json_pack(&b, "{\"a\":{}}", 8, 32));
+    assert_false(mill_json_pack(&b, "{\"a\":1e999}", 11, 1, MILL_NULLS_DROPPED));
+    assert_false(mill_json_pack(&b, "{\"a\":{}}", 8, 32, MILL_NULLS_DROPPED));
     assert_int_equal(b.size, sizeof wanted - 1);
 }
 
@@ -77,8 +77,8 @@ static void nothing_is_read_behind_a_text(void **state)
             OWNED_BUFFER b = {.max = 1000};
             char *copy = exact_copy(records[i].text, size);
             (void)mill_json_is_plain(copy, size);
-            (void)mill_json_sorted(&b, copy, size, 1);
-            (void)mill_json_pack(&b, copy, size, 1);
+            (void)mill_json_sorted(&b, copy, size, 1, MILL_NULLS_DROPPED);
+            (void)mill_json_pack(&b, copy, size, 1, MILL_NULLS_DROPPED);
             memory_free(copy);
         }
     }

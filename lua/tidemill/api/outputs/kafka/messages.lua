@@ -3,6 +3,7 @@
 local abi = require "tidemill.abi"
 local caller = require "tidemill.api.row_function"
 local kafka = require "tidemill.api.kafka"
+local spelling = require "tidemill.values.spelling"
 local values = require "tidemill.values.values"
 local views = require "tidemill.values.views"
 
@@ -82,7 +83,7 @@ local function header_chooser(form, tools, names)
    return function(v, k, first, last)
       local headers = choose(v, k, first, last)
       if is_nothing(headers) then return nil, 0 end
-      if views.is_view(headers) then headers = views.to_table(headers) end
+      if views.is_view(headers) then headers = views.to_table(headers, false) end
       return headers, M.header_names(headers, names)
    end
 end
@@ -130,7 +131,7 @@ function M.writer(form, tools)
    return function(b, v, k, first, last)
       local topic = topic_of and topic_of(v, k, first, last)
       local headers, count = headers_of(v, k, first, last)
-      if key_of then k = key_of(v, k, first, last) end
+      if key_of then k = spelling.plain((key_of(v, k, first, last))) end
       C.mill_pack_array(b, 3 + 2 * count + (first and 4 or 0))
       add_text(b, topic)
       local start = C.mill_buffer_size(b)
