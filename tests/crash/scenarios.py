@@ -20,6 +20,7 @@ import signal
 
 import corrections_oracle
 import oracle
+import untouched
 import windows_oracle
 from harness import DEBUG, REPOSITORY, check, check_equal
 
@@ -425,6 +426,22 @@ class Corrections(Scenario):
             check(len(rows) > len(wanted), "{} has no correction", kind)
             check(name == "distinct" or len(set(map(repr, rows))) == len(rows),
                   "a row of {} came twice", kind)
+
+
+class Untouched(Scenario):
+    """Copies wait in a state, with the texts of their numbers and with their nulls."""
+    script, name = JOBS / "untouched.lua", "untouched"
+    number = 0
+
+    def line(self):
+        self.number += 1
+        members = [f'"id":{self.number},"k":{self.number % 50}',
+                   f'"n":{untouched.random_number(self.random)},"z":null']
+        return ("{" + ",".join(members) + "}").encode()
+
+    def check_output(self):
+        untouched.check_rows(oracle.part_bytes(self.out).splitlines(),
+                             [untouched.read(line) for line in self.records()[:-50]], "out")
 
 
 class Joins(Scenario):
