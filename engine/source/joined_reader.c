@@ -30,7 +30,7 @@ struct joined_reader {
     bool is_through;
 
     struct messages messages;
-    uint64_t given;                            /* bytes of messages in earlier pieces */
+    uint64_t given_to; /* a piece begins after the last one, also if records overlap */
     uint64_t numbers[LIMIT_CHUNK_RECORDS_MAX]; /* of each message: lines before it in the block */
     uint32_t strays[LIMIT_CHUNK_RECORDS_MAX];
     uint32_t stray_count;
@@ -101,7 +101,7 @@ static void begin(struct source_reader *base, const struct source_block *block)
     r->block.end = is_queue(r) ? UINT64_MAX : block->end;
     r->piece = (struct source_piece){.used = 0};
     r->at = 0;
-    r->line_count = r->first_line = r->given = 0;
+    r->line_count = r->first_line = r->given_to = 0;
     r->is_skipping = !block->starts_a_record;
     r->has_all_lines = r->is_through = false;
 }
@@ -283,14 +283,15 @@ static int next(struct source_reader *base, struct source_piece *piece, struct e
             }
         }
     }
+    uint64_t first = r->messages.count > 0 ? r->messages.entries[0].offset : 0;
     *piece = (struct source_piece){
         .text = sample_of(r),
-        .offset = r->block.start + r->given,
+        .offset = first > r->given_to ? first : r->given_to,
         .messages = &r->messages,
         .strays = r->strays,
         .stray_count = r->stray_count,
     };
-    r->given += r->messages.text.size;
+    r->given_to = piece->offset + r->messages.text.size;
     return r->messages.count > 0;
 }
 
@@ -326,6 +327,17 @@ static uint64_t line(struct source_reader *base, uint64_t offset)
     return r->first_line == 0 ? 0 : r->first_line + r->numbers[low];
 }
 
+static int text_at(struct source_reader *base, uint64_t offset, size_t size, struct slice *text,
+                   struct error *e)
+{
+    return of(base)->lines->ops->text_at(of(base)->lines, offset, size, text, e);
+}
+
+static int64_t written_ms(struct source_reader *base)
+{
+    return of(base)->lines->ops->written_ms(of(base)->lines);
+}
+
 static uint64_t client(struct source_reader *base, uint64_t offset)
 {
     return of(base)->lines->ops->client(of(base)->lines, offset);
@@ -335,6 +347,7 @@ static uint64_t client(struct source_reader *base, uint64_t offset)
     .size = sizeof(struct joined_reader), .init = init, .deinit = deinit, .begin = begin,          \
     .next = next, .done = done
 
-const struct source_reader_ops joined_file_reader = {JOINED_READER, .line = line};
+const struct source_reader_ops joined_file_reader = {JOINED_READER, .line = line,
+                                                     .text_at = text_at, .written_ms = written_ms};
 const struct source_reader_ops joined_queue_reader = {JOINED_READER};
 const struct source_reader_ops joined_receiver_reader = {JOINED_READER, .client = client};

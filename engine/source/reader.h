@@ -17,7 +17,7 @@
 #include "data/messages.h"
 #include "source/source.h"
 
-#define SOURCE_SAMPLE_BYTES (32 * 1024)
+#define SOURCE_SAMPLE_BYTES ((size_t)32 * 1024)
 
 struct source_piece {
     struct slice text;    /**< whole lines with their line ends, the last one of a file perhaps

@@ -9,12 +9,13 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "base/text_ffi.h"
+#include "data/time/time_text.h"
 #include "format/logs/pattern.h"
 
 #define REST "<_rest.of.line>"
 
-#define STEPS_MAX      1000000 /* of a regular expression, in one line */
-#define TIME_BYTES_MIN 6       /* "3 rows" does not begin with a time */
+#define STEPS_MAX       1000000 /* of a regular expression, in one line */
+#define TIME_NUMBER_MIN 1e7     /* "3000 rows" does not begin with a time; 20240513 does */
 
 struct record_start {
     /* A pattern that ends with a field has two forms: a blank follows the field, or nothing. */
@@ -100,16 +101,30 @@ void record_start_set_format(struct record_start *s, const struct field_format *
     }
 }
 
+/* Its year, its zone and the order of day and month need not be known, and nothing is guessed. */
+static bool is_time(struct slice text, const struct mill_time_form *form)
+{
+    struct time_text found = {.is_number = false};
+    while (text.size > 0 && text.data[0] == ' ') {
+        text = (struct slice){text.data + 1, text.size - 1};
+    }
+    while (text.size > 0 && text.data[text.size - 1] == ' ') {
+        text.size--;
+    }
+    return text.size > 0 && time_text_read(text, form, &found) != time_text_none &&
+           (!found.is_number || found.number >= TIME_NUMBER_MIN);
+}
+
 /* Lines that go on a record are often indented, so a value may not begin with a blank there. */
 static bool has_value(const struct field *field, struct slice text, struct slice line)
 {
     struct mill_cell cell;
-    size_t size_min = field->type == FIELD_TIME ? TIME_BYTES_MIN : 1;
-    if (text.size < size_min ||
-        (text.data == line.data && (*text.data == ' ' || *text.data == '\t'))) {
+    if (text.size == 0 || (text.data == line.data && (*text.data == ' ' || *text.data == '\t'))) {
         return false;
     }
-    return field_read(field, text, &cell) == NULL && cell.kind != MILL_EMPTY;
+    return field->type == FIELD_TIME
+               ? is_time(text, &field->form.time)
+               : field_read(field, text, &cell) == NULL && cell.kind != MILL_EMPTY;
 }
 
 static bool matches(const struct pattern *p, struct slice line)
