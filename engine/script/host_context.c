@@ -67,7 +67,8 @@ void host_context_begin(struct host *h, const struct source_block *block)
 {
     static const struct time_context_ops ops = {
         .record = record, .read = read_file, .written_ms = written_ms, .say = say};
-    bool is_file = block != NULL && block->reader->text_at != NULL;
+    bool is_file = block != NULL && block->reader->text_at != NULL &&
+                   h->graph->sources[block->source].format != RECORDS_MSGPACK; /* it has no lines */
     h->time_context.ops = &ops;
     h->time_context.owner = h;
     time_context_begin_block(&h->time_context,

@@ -96,6 +96,22 @@ def a_window_has_two_columns(place, kind):
 
 
 @test(each=SQL)
+def a_window_in_a_zone_has_its_local_time_in_columns_without_a_zone(place, kind):
+    target = kind(place)
+    target.sql("CREATE TABLE t (window_start date, window_end timestamp, value int)")
+    target.sql("CREATE TABLE u (window_start timestamptz, value int)")
+    days = ('keyed(records:event_time("t")):tumbling("1d", {zone = "Asia/Tokyo"}):count()'
+            ':map_values(function(n) return n end):')
+    options = 'value = "value", create = true'
+    job = Job(place, f'{days}{target.to(options)}\n{days}{target.to(options, "u")}')
+    job.write({"k": "a", "v": 1, "t": "2023-11-07T01:00+09:00"}).once().exits(0)
+    target.holds(("2023-11-07", "2023-11-08 00:00:00"),
+                 columns="CAST(window_start AS text), CAST(window_end AS text)")
+    start = "extract(epoch FROM window_start) * 1000" if kind is Postgres else "window_start"
+    check_equal(target.sql(f"SELECT {start} FROM u"), [(1699282800000,)], "the instant")
+
+
+@test(each=SQL)
 def an_epoch_that_is_larger_than_a_sheet_keeps_its_order(place, kind):
     stream = 'records:map(function(r) return {k = r.n % 3, n = r.n, s = ("x"):rep(2^16)} end)'
     target, job = writing(place, kind, "", 'create = true, key = "k"', stream)

@@ -77,6 +77,13 @@ class Summaries(Job):
                 + window_rows("tumbling many", portions))
 
 
+class DayParts(Job):
+    name = "day_parts"
+
+    def wanted(self):
+        return window_rows("tumbling sum", self.portions())
+
+
 class Running(Job):
     name = "running"
 
@@ -234,4 +241,4 @@ class Jumps(Job):
 
 
 add_tests(Windows, Lists, Tops, Summaries, Running, States, Redo, Bulk, Forms, BatchWindows, Joins,
-          Timers, Jumps, Ordered)
+          Timers, DayParts, Jumps, Ordered)

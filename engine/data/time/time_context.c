@@ -39,18 +39,24 @@ void time_context_begin_block(struct time_context *c, uint64_t file)
 
 /* --- where a time is --- */
 
+static bool is_in_piece(const struct time_context *c, const char *at)
+{
+    return (uintptr_t)at - (uintptr_t)c->text.data < c->text.size;
+}
+
 /* A script may have made a copy of it. @return it within c->text; empty: it is not there */
 static struct slice locate(const struct time_context *c, struct slice time)
 {
     if (c == NULL || c->text.size == 0) {
         return (struct slice){NULL, 0};
     }
-    if ((uintptr_t)time.data - (uintptr_t)c->text.data < c->text.size) {
+    if (is_in_piece(c, time.data)) {
         return time;
     }
     struct slice record = c->ops->record(c->owner);
-    const char *at =
-        record.size == 0 ? NULL : memmem(record.data, record.size, time.data, time.size);
+    const char *at = !is_in_piece(c, record.data)
+                         ? NULL
+                         : memmem(record.data, record.size, time.data, time.size);
     return (struct slice){at, at == NULL ? 0 : time.size};
 }
 
@@ -358,10 +364,12 @@ void time_context_check_number(struct slice time, const struct mill_time_form *f
         return;
     }
     char what[200];
+    const char *options = !is_date ? "unit or time_format"
+                          : time.size == 6
+                              ? "time_format = \"%y%m%d\" or the like, or unit = \"ms\""
+                              : "time_format = \"%Y%m%d%H%M\" or the like, or unit = \"ms\"";
     snprintf(what, sizeof what, "is read as %s, which gives the year %.0f%s; choose with %s",
              words[way], floor(1970 + ms / (365.2425 * DAY_S * 1000)),
-             is_date ? "" : ", far from the other records",
-             is_date ? "time_format = \"%Y%m%d%H%M\" or the like, or unit = \"ms\""
-                     : "unit or time_format");
+             is_date ? "" : ", far from the other records", options);
     time_context_doubt(TIME_DOUBT_NUMBER, time, what);
 }
