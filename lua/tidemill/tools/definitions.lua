@@ -24,7 +24,7 @@ local TYPES = {
    functions = { "table<string, function>", { init = print, add = print, merge = print } },
    event = { "string", "stopped" }, s = { "string", "x" }, text = { "string", "x" },
    pattern = { "string", "x" }, networks = { "string|string[]", "::1" },
-   with = { "string|function", "x" },
+   with = { "string|function", "x" }, ms = { "number", 0 }, format = { "string", "%F" },
 }
 local FUNCTIONS = {
    for_each_batch = "fun(rows: tidemill.Rows, time: number, epoch: integer)",
@@ -37,7 +37,7 @@ local OPTIONAL = {
    default = true, duration = true, options = true, output = true, separator = true, suffix = true,
    version = true, ["print n"] = true, ["replace n"] = true, ["query all"] = true,
    ["len i"] = true, ["len j"] = true, ["codepoint i"] = true, ["codepoint j"] = true,
-   ["offset i"] = true,
+   ["offset i"] = true, ["format_time format"] = true,
 }
 
 -- operators.md lists all operators, and these pages continue it.
