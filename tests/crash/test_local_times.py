@@ -29,5 +29,5 @@ def a_crash_within_the_repeated_hour_changes_no_time(place, batch):
         scenario.run("--once", failpoint=failpoint, may_die=True).exits(-9)
     scenario.run("--once").exits(0)
     wanted = collections.Counter(s // 900 * 900000 for s in SECONDS)
-    came = sorted((window["start_ms"], n) for _, n, window in oracle.part_rows(scenario.out))
+    came = sorted((window[b"start_ms"], n) for _, n, window in oracle.part_rows(scenario.out))
     check_equal(came, sorted(wanted.items()), "the windows")
