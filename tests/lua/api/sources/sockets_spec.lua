@@ -22,7 +22,7 @@ describe("socket_text_stream", function()
          assert.truthy(refusal(('job:socket_text_stream("a", %s)'):format(wrong))
             :find("^socket_text_stream: the port is a whole number from 1 to 65535, not "))
       end
-      assert.equal('socket_text_stream: unknown option "retry"; known are: format, '
+      assert.equal('socket_text_stream: unknown option "retry"; known are: encoding, format, '
          .. 'max_bytes_per_batch, max_records_per_batch',
          refusal('job:socket_text_stream("a", 1, { retry = true })'))
    end)

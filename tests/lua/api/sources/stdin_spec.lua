@@ -19,8 +19,8 @@ describe("stdin", function()
          refusal('job:stdin{ format = "xml" }'))
       assert.equal('stdin: strict is an option of format = "json"',
          refusal('job:stdin{ strict = true }'))
-      assert.equal('stdin: unknown option "fromat"; known are: columns, decimal, escape, format, '
-         .. "header, max_bytes_per_batch, max_records_per_batch, multiline, null, pattern, "
+      assert.equal('stdin: unknown option "fromat"; known are: columns, decimal, encoding, escape, '
+         .. "format, header, max_bytes_per_batch, max_records_per_batch, multiline, null, pattern, "
          .. "separator, strict, time_format, types, unit, zone",
          refusal('job:stdin{ fromat = "text" }'))
    end)
