@@ -85,7 +85,7 @@ add_custom_command(OUTPUT ${EMBEDDED}
    COMMAND ${LUAJIT_FOLDER}/bin/luajit ${CMAKE_CURRENT_SOURCE_DIR}/tools/embed.lua
            ${CMAKE_CURRENT_SOURCE_DIR} ${LUAJIT_FOLDER} ${EMBEDDED} ${LUA_MODULES} ${EXAMPLES}
    DEPENDS tools/embed.lua engine/base/key_ffi.h engine/base/members_ffi.h engine/base/message_ffi.h
-           engine/base/summary_ffi.h engine/base/tidemill_ffi.h
+           engine/base/summary_ffi.h engine/base/text_ffi.h engine/base/tidemill_ffi.h
            ${LUA_MODULES} ${EXAMPLES} ${REFERENCE} ${DASHBOARD}
    COMMENT "Embedding the Lua half" VERBATIM)
 
@@ -161,7 +161,7 @@ set(CPACK_STRIP_FILES ON)
 set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
 set(CPACK_DEBIAN_PACKAGE_SECTION utils)
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
-set(CPACK_DEBIAN_PACKAGE_DEPENDS tzdata)
+set(CPACK_DEBIAN_PACKAGE_DEPENDS "libnettle8, libpcre2-8-0, tzdata")
 # Jobs load these when they need them (engine/base/library.h).
 set(CPACK_DEBIAN_PACKAGE_RECOMMENDS
    "ca-certificates, libcurl4, libhiredis0.14, libmicrohttpd12, libpq5, librdkafka1, libsqlite3-0, \

@@ -1,5 +1,6 @@
 --- What is strange in the functions of a script.
 local bytecode = require "tidemill.compile.bytecode"
+local has_regex = require("tidemill.api.text").has_regex
 local upvalues = require "tidemill.api.upvalues"
 
 local M = {}
@@ -60,16 +61,20 @@ end
 
 local INSTEAD = {
    match = 'mill.between(s, left, right) or mill.field(s, i), or read the fields with '
-      .. 'format = "pattern"',
-   gmatch = "flat_map(mill.words), flat_map(mill.split(separator)) or mill.field(s, i)",
-   gsub = "mill.trim(s), mill.lower(s) or mill.between(s, left, right)",
+      .. 'format = "pattern" or mill.regex',
+   gmatch = "flat_map(mill.words), flat_map(mill.split(separator)) or mill.field(s, i), or "
+      .. "use matches of a mill.regex",
+   gsub = "mill.trim(s), mill.lower(s) or mill.between(s, left, right), or use replace of a "
+      .. "mill.regex",
 }
 
 --- Whether an instruction fetches a function of strings: s:match or string.match, and not a field.
 local function is_of_strings(list, i)
    local ins, before = list[i], list[i - 1]
    if ins.op ~= "TGETS" or not INSTEAD[ins.constant] or not before then return false end
-   return before.op == "MOV" and before.a > ins.a and before.a <= ins.a + 2
+   -- regex:match(s) looks like s:match(pattern), but its argument is not a constant.
+   local may_be_regex = ins.constant == "match" and has_regex() and list[i + 1].op ~= "KSTR"
+   return before.op == "MOV" and before.a > ins.a and before.a <= ins.a + 2 and not may_be_regex
       or before.op == "GGET" and before.constant == "string" and before.a == ins.b
 end
 

@@ -49,3 +49,10 @@ it("T105: pattern functions, but not fields of that name", function()
    assert.equal("", findings "values:map(function(e) return e.match + e.gsub end):print()")
    assert.equal("", findings "lines:map(function(x) return x:sub(1, 2):upper() end):print()")
 end)
+
+it("T105: match of a mill.regex is not string.match", function()
+   local made = "local re = mill.regex 'a' "
+   assert.equal("", findings(made .. "lines:map(function(x) return re:match(x) end):print()"))
+   assert.equal("T105:1", findings(made .. "lines:map(function(x) return x:match"
+      .. "('a') end):print()"))
+end)
