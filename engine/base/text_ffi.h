@@ -68,6 +68,14 @@ bool mill_url_next(const char *s, struct mill_part *parts);
 bool mill_url_parameter(const char *s, size_t size, const char *name, size_t name_size,
                         struct buffer *into);
 
+/* --- key=value pairs: format/logs/logfmt.c --- */
+
+/* @return the number of pairs; 0 if the text is not logfmt */
+int32_t mill_logfmt_count(const char *s, size_t size);
+/* Take one of them off the text. @param parts  in and out: the rest of the text; out: the key
+ * @return false: the key stands alone */
+bool mill_logfmt_next(const char *s, struct mill_part *parts, struct buffer *into);
+
 /* --- UTF-8 as Lua 5.3 reads it, which includes surrogates: characters.c --- */
 
 /* @param next  out: the offset after it  @return the code point at an offset; -1: there is none */

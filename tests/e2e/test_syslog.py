@@ -9,6 +9,7 @@ import time
 
 import inlet
 import jobs
+import syslog_headers
 from harness import check, check_equal, test, wait_until
 
 URL = "'syslog://127.0.0.1:0'"
@@ -67,3 +68,18 @@ def syslog_counts_the_datagrams_that_the_kernel_drops(place):
     lost = int(re.search(r"(\d+) messages over UDP", running.err())[1])
     inlet.finish(place, running, 1000 - lost)
     check_equal(len(inlet.rows(place)) + lost, 1000, "messages")
+
+
+@test
+def syslog_reads_the_headers_of_devices(place):
+    inlet.write(place, f"listen({URL}, {{zone = '{syslog_headers.ZONE}'}})")
+    running, messages = inlet.start(place), list(syslog_headers.messages())
+    with socket.create_connection(("127.0.0.1", running.port)) as client:
+        client.sendall(b"<189>7: sw1: 2y10w: %SYS-5-X: up\n3000 rows were left\n"
+                       + "".join(f"<188>{message}\n" for message, _ in messages).encode())
+    inlet.finish(place, running, len(messages) + 2)
+    uptime, digits, *rows = map(syslog_headers.meaning, inlet.rows(place))
+    check_equal([uptime[:2], uptime[3], digits[3]], [["sw1", "%SYS-5-X"], "up", "3000 rows were left"],
+                "messages without a time")
+    for row, (message, wanted) in zip(rows, messages):
+        check_equal(row, wanted, message)

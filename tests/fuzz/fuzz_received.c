@@ -27,7 +27,7 @@ static void check_json(struct buffer *lines)
 static void read_syslog(struct slice all, size_t step, struct buffer *lines)
 {
     struct syslog_arrival arrival = {.sender = "::1", .time_ms = 1700000000000};
-    struct syslog_frames f = {.message.max = MESSAGE_BYTES_MAX};
+    struct syslog_frames f = {.message.max = MESSAGE_BYTES_MAX, .first = '<'};
     syslog_add_line(lines, all, &arrival);
     for (size_t at = 0; at < all.size; at += step) {
         for (struct slice rest = {all.data + at, step}; syslog_frames_take(&f, &rest);) {

@@ -1,11 +1,7 @@
 /*
- * A syslog message as a line of JSON. docs/reference/network.md lists the fields.
- *
- *     RFC 5424   <34>1 2003-10-11T22:14:15.003Z host su 77 ID47 [origin ip="192.0.2.1"] text
- *     RFC 3164   <34>Oct 11 22:14:15 host su[77]: text
- *
- * As RFC 3164 says, any bytes are a message: what does not fit stays in the text.
- * Pure. @thread any
+ * A syslog message that was received, as a line of JSON. docs/reference/network.md lists the
+ * fields, and format/logs/syslog_header.h the forms of messages.
+ * @thread any
  */
 #pragma once
 

@@ -17,17 +17,20 @@ static void keep(struct syslog_frames *f, struct slice *rest, size_t size)
     drop(rest, size);
 }
 
-/* The digits are kept, because they belong to the message unless a blank follows. */
+/* The digits are kept, because they belong to the message unless a blank and a message follow. */
 static void take_count(struct syslog_frames *f, struct slice *rest)
 {
     unsigned char c = (unsigned char)*rest->data;
-    if (isdigit(c) && f->count < COUNT_MAX) {
+    bool is_after = f->state == SYSLOG_AFTER_COUNT;
+    if (is_after && (f->first == 0 || *rest->data == f->first)) {
+        buffer_clear(&f->message);
+        f->state = SYSLOG_COUNTED;
+    } else if (!is_after && isdigit(c) && f->count < COUNT_MAX) {
         f->count = 10 * f->count + (uint32_t)(c - '0');
         keep(f, rest, 1);
-    } else if (c == ' ' && f->count > 0) {
-        buffer_clear(&f->message);
-        drop(rest, 1);
-        f->state = SYSLOG_COUNTED;
+    } else if (!is_after && c == ' ' && f->count > 0) {
+        keep(f, rest, 1);
+        f->state = SYSLOG_AFTER_COUNT;
     } else {
         f->count = 0;
         f->state = SYSLOG_DELIMITED;
@@ -56,7 +59,7 @@ static bool take_delimited(struct syslog_frames *f, struct slice *rest)
 
 bool syslog_frames_take(struct syslog_frames *f, struct slice *rest)
 {
-    while (rest->size > 0 && f->state == SYSLOG_BEGINS) {
+    while (rest->size > 0 && (f->state == SYSLOG_BEGINS || f->state == SYSLOG_AFTER_COUNT)) {
         take_count(f, rest);
     }
     bool is_whole = f->state == SYSLOG_COUNTED ? take_counted(f, rest) : take_delimited(f, rest);

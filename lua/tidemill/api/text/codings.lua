@@ -1,4 +1,5 @@
---- mill.base64, mill.base64url, mill.hex and mill.url (engine/format/text/codings.c).
+--- mill.base64, mill.base64url, mill.hex and mill.url (engine/format/text/codings.c), and
+--- mill.logfmt.
 local abi = require "tidemill.abi"
 local calls = require "tidemill.api.text.calls"
 local marks = require "tidemill.values.marks"
@@ -6,7 +7,7 @@ local ffi, C = abi.ffi, abi.C
 
 local type, buffer, refuse, result = type, calls.buffer, calls.refuse, calls.result
 
-local M = { base64 = {}, base64url = {}, hex = {}, url = {} }
+local M = { base64 = {}, base64url = {}, hex = {}, logfmt = {}, url = {} }
 
 function M.base64.encode(s)
    if type(s) ~= "string" then refuse("mill.base64.encode", "the text", s) end
@@ -83,6 +84,21 @@ function M.url.query(s, all)
       elseif all then
          known[#known + 1] = value
       end
+   end
+   return found
+end
+
+--- The key=value pairs of a text as a table; nil if it is not logfmt.
+function M.logfmt.decode(s)
+   if type(s) ~= "string" then refuse("mill.logfmt.decode", "the text", s) end
+   local count = C.mill_logfmt_count(s, #s)
+   if count == 0 then return nil end
+   local found = {}
+   parts[0].from, parts[0].to = 0, #s
+   for _ = 1, count do
+      local value = not C.mill_logfmt_next(s, parts, buffer) or result("mill.logfmt.decode")
+      local key = s:sub(parts[1].from + 1, parts[1].to)
+      if found[key] == nil then found[key] = value end
    end
    return found
 end

@@ -49,12 +49,31 @@ static void what_does_not_fit_stays_in_the_text(void **state)
     expect("<0>1 - h - - - [a b] c", "'host':'h','time':1072915199000,'message':'[a b] c'");
 }
 
+static void a_parameter_that_comes_again_is_a_list(void **state)
+{
+    (void)state;
+    expect("<0>1 - - - - - [o ip=\"a\" n=\"1\" ip=\"b\" ip=\"\"][p ip=\"c\"]",
+           "'data':{'o':{'ip':['a','b',''],'n':'1'},'p':{'ip':'c'}},");
+}
+
+static void an_app_is_not_taken_for_a_part_of_a_devices_header(void **state)
+{
+    (void)state;
+    expect("<0>Oct 11 22:14:15 BOOT: done", ":0,'app':'BOOT','time':1065910455000,");
+    expect("<0>Oct 11 22:14:15 df: %used is 9", ":0,'app':'df','time':1065910455000,");
+    expect("<0>job: Oct 11 22:14:15: done", "'job','time':1072915199000,'message':'Oct 11");
+    expect("<0>12: apples", "'app':'12','time':1072915199000,'message':'apples'");
+    expect("<0>Oct 11 22:14:15 1234 su: a", "'host':'1234','app':'su'");
+}
+
 TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_new_form_has_fields_and_data),
         cmocka_unit_test(the_old_form_may_lack_parts),
         cmocka_unit_test(what_does_not_fit_stays_in_the_text),
+        cmocka_unit_test(a_parameter_that_comes_again_is_a_list),
+        cmocka_unit_test(an_app_is_not_taken_for_a_part_of_a_devices_header),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -20,10 +20,28 @@ static void messages_are_counted_or_delimited(void **state)
     buffer_deinit(&f.message);
 }
 
+static void a_line_may_begin_with_a_number(void **state)
+{
+    (void)state;
+    static const char bytes[] = "2000 rows\n5 <1>a\n7 \n1  <\n";
+    static const char *const wanted[] = {"2000 rows", "<1>a\n", "7 ", "1  <"};
+    struct syslog_frames f = {.message.max = 50, .first = '<'};
+    size_t count = 0;
+    for (size_t at = 0; at < sizeof bytes - 1; at++) {
+        if (syslog_frames_take(&f, &(struct slice){bytes + at, 1})) {
+            assert_true(count < 4 && slice_is(buffer_slice(&f.message), wanted[count++]));
+            buffer_clear(&f.message);
+        }
+    }
+    assert_int_equal(count, 4);
+    buffer_deinit(&f.message);
+}
+
 TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(messages_are_counted_or_delimited),
+        cmocka_unit_test(a_line_may_begin_with_a_number),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -24,3 +24,11 @@ it("a query may stand alone", function()
       assert.same(wanted, codings.url.query(text))
    end
 end)
+
+it("logfmt is read from a text", function()
+   assert.same({ a = "1", b = 'x "y"', c = "", d = true, e = [[D\user]], f = "é🌊\255" },
+      codings.logfmt.decode [[ a=1 b="x \"y\"" c= d a=2 e="D\user" f="\u00e9\ud83c\udf0a\xff"]])
+   for _, text in ipairs { "", "two words", 'a="b', 'a="b"c', "=b" } do
+      assert.is_nil(codings.logfmt.decode(text), text)
+   end
+end)
