@@ -6,7 +6,10 @@
 #include "base/hash.h"
 #include "data/numbers.h"
 #include "format/json/json_cut.h"
+#include "format/logs/logfmt_decoder.h"
 #include "format/logs/pattern.h"
+#include "format/logs/pattern_decoder.h"
+#include "format/logs/syslog_decoder.h"
 
 uint32_t graph_stage_of(const struct graph *g, uint32_t operator_id)
 {
@@ -105,7 +108,11 @@ struct decoder *graph_decoder_create(const struct graph_source *source)
     case RECORDS_PATTERN:
         return create_pattern_decoder(source);
     case RECORDS_ACCESS_LOG:
-        return access_log_decoder_create();
+        return access_log_decoder_extend(access_log_decoder_create(), &source->csv);
+    case RECORDS_LOGFMT:
+        return logfmt_decoder_create(&source->csv);
+    case RECORDS_SYSLOG:
+        return syslog_decoder_create(&source->form.time);
     case RECORDS_MSGPACK:
         return msgpack_decoder_create();
     case RECORDS_TEXT:

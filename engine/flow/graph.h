@@ -72,7 +72,9 @@ enum graph_record_format {
     RECORDS_CSV,
     RECORDS_PATTERN,
     RECORDS_ACCESS_LOG,
-    RECORDS_MSGPACK
+    RECORDS_MSGPACK,
+    RECORDS_LOGFMT,
+    RECORDS_SYSLOG
 };
 
 struct graph_operator {
@@ -101,7 +103,7 @@ struct graph_source {
     uint64_t records_max; /**< the same, lines or values */
     enum graph_record_format format;
     bool is_strict;           /**< of RECORDS_JSON: check values that no one reads, too */
-    struct csv_options csv;   /**< of RECORDS_CSV */
+    struct csv_options csv;   /**< of RECORDS_CSV; names and types of some others */
     struct field_format form; /**< how values are written */
     const char *layout; /**< of RECORDS_PATTERN: the pattern (format/logs/pattern.h); it is right */
     enum container_format container; /**< of the log of a container: who wrote it */

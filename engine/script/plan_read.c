@@ -68,8 +68,8 @@ static const char *const combine_words[] = {"lua", "count", "sum",     "min",
                                             "max", "avg",   "summary", NULL};
 static const char *const summary_words[] = {"count",    "sum",   "avg",  "min", "max",
                                             "distinct", "first", "last", NULL};
-static const char *const record_format_words[] = {"text",       "json",    "csv", "pattern",
-                                                  "access_log", "msgpack", NULL};
+static const char *const record_format_words[] = {
+    "text", "json", "csv", "pattern", "access_log", "msgpack", "logfmt", "syslog", NULL};
 static const char *const input_words[] = {"lines",  "records", "words", "cells",
                                           "groups", "tee",     NULL};
 static const char *const terminal_words[] = {"stage", "output", "tee", "state", NULL};
@@ -262,7 +262,8 @@ static void read_format(lua_State *L, struct arena *arena, struct graph_source *
     s->record_begins = get_text(L, "record_begins", arena);
     s->record_wait_ms = (int64_t)get_number(L, "record_wait");
     read_field_format(L, arena, &s->form);
-    if (s->format == RECORDS_CSV) {
+    if (s->format == RECORDS_CSV || s->format == RECORDS_LOGFMT ||
+        s->format == RECORDS_ACCESS_LOG) {
         s->csv.form = s->form;
         lua_getfield(L, -1, "csv");
         read_csv(L, arena, &s->csv);

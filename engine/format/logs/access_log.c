@@ -336,6 +336,63 @@ const char *access_log_split(struct slice line, struct slice *values, size_t *st
         struct cursor again = {.at = line.data, .end = line.data + line.size};
         clear(values);
         wanted = split_balancer(&again, values) ? NULL : wanted;
+        *stopped = wanted == NULL ? (size_t)(again.at - line.data) : *stopped;
     }
     return wanted;
+}
+
+/* --- added fields --- */
+
+/* nginx writes "a, b" if it has tried several servers, and "a : b" after a redirect. */
+static struct slice take_extra(struct cursor *c)
+{
+    struct cursor quoted = *c;
+    struct slice value;
+    if (take_text(&quoted, "\"") && take_quoted(&quoted, &value)) {
+        *c = quoted;
+        return value;
+    }
+    const char *start = c->at;
+    while (take_word(c, &value) &&
+           (take_text(c, " : ") || (c->at[-1] == ',' && take_text(c, " ")))) {
+    }
+    return or_none((struct slice){start, (size_t)(c->at - start)});
+}
+
+/* @return the name before a =; empty: there is none */
+static struct slice take_name(struct cursor *c)
+{
+    const char *at = c->at;
+    while (at < c->end && is_token(*at)) {
+        at++;
+    }
+    struct slice name = {c->at, at < c->end && *at == '=' ? (size_t)(at - c->at) : 0};
+    c->at += name.size > 0 ? name.size + 1 : 0;
+    return name;
+}
+
+void access_log_split_extra(struct slice extra, const struct field *fields, uint32_t count,
+                            struct slice *values)
+{
+    struct cursor c = {.at = extra.data, .end = extra.data + extra.size};
+    memset(values, 0, count * sizeof *values);
+    for (uint32_t next = 0; next < count && c.at < c.end;) {
+        if (take_text(&c, " ")) {
+            continue;
+        }
+        if (slice_is(fields[next].name, "rest")) {
+            values[next] = or_none((struct slice){c.at, (size_t)(c.end - c.at)});
+            return;
+        }
+        struct slice name = take_name(&c);
+        struct slice value = take_extra(&c);
+        int32_t place = name.size > 0 ? field_find(fields, count, name) : (int32_t)next;
+        if (place >= 0) {
+            values[place] = value;
+            next += place == (int32_t)next;
+        }
+        while (next < count && values[next].data != NULL) {
+            next++;
+        }
+    }
 }

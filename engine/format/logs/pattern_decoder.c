@@ -3,8 +3,11 @@
  * access logs (format/logs/access_log.h). For a line of another form, the error names the first
  * byte that does not fit.
  */
+#include "format/logs/pattern_decoder.h"
+
 #include <string.h>
 
+#include "base/check.h"
 #include "format/csv/csv.h"
 #include "format/decoder.h"
 #include "format/logs/access_log.h"
@@ -18,6 +21,7 @@ struct pattern_decoder {
     struct pattern *pattern;   /* NULL: access logs */
     bool has_noted_padding;
     struct slice texts[LIMIT_PATTERN_FIELDS_MAX];
+    struct field fields[LIMIT_PATTERN_FIELDS_MAX]; /* of access logs, with the added ones */
 };
 
 _Static_assert(ACCESS_LOG_FIELDS <= LIMIT_PATTERN_FIELDS_MAX, "texts of an access log");
@@ -97,6 +101,9 @@ static const char *split_access_log(struct named_decoder *d, struct slice row,
         return named_decoder_refuse(d, "not an access log: at byte %zu, expected %s", stopped + 1,
                                     wanted);
     }
+    access_log_split_extra((struct slice){row.data + stopped, row.size - stopped},
+                           d->fields + ACCESS_LOG_FIELDS, d->field_count - ACCESS_LOG_FIELDS,
+                           of(d)->texts + ACCESS_LOG_FIELDS);
     take_texts(d, values);
     return NULL;
 }
@@ -144,4 +151,22 @@ struct decoder *access_log_decoder_create(void)
     p->base.has_comments = true;
     named_decoder_set_fields(&p->base, access_log_fields(), ACCESS_LOG_FIELDS);
     return &p->base.base;
+}
+
+struct decoder *access_log_decoder_extend(struct decoder *d, const struct csv_options *extra)
+{
+    struct pattern_decoder *p = (struct pattern_decoder *)d;
+    memcpy(p->fields, access_log_fields(), ACCESS_LOG_FIELDS * sizeof *p->fields);
+    uint32_t count = ACCESS_LOG_FIELDS;
+    for (uint32_t i = 0; i < extra->columns.count; i++) {
+        struct slice name = extra->columns.items[i];
+        int32_t typed = field_find(extra->types, extra->type_count, name);
+        check(count < LIMIT_PATTERN_FIELDS_MAX);
+        p->fields[count++] =
+            (struct field){.name = name,
+                           .type = typed < 0 ? FIELD_STRING : extra->types[typed].type,
+                           .form = extra->form};
+    }
+    named_decoder_set_fields(&p->base, p->fields, count);
+    return d;
 }

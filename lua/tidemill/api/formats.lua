@@ -7,9 +7,14 @@ local ffi, C = abi.ffi, abi.C
 
 local M = {}
 
-local NAMES = { "text", "json", "csv", "pattern", "access_log", "msgpack" }
+local NAMES = {
+   "text", "json", "csv", "pattern", "access_log", "msgpack", "logfmt", "syslog",
+}
 local TYPES = { "string", "number", "boolean", "time" }
 local COLUMNS_MAX = 1024 -- LIMIT_COLUMNS_MAX
+local ACCESS_LOG_FIELDS =
+   " ip ident user time request method path protocol status bytes referer agent host port "
+local EXTRA_MAX = 50 -- with these, LIMIT_PATTERN_FIELDS_MAX
 
 local FORMAT = { type = "choice", default = "text" }
 for i, name in ipairs(NAMES) do FORMAT[i] = name end
@@ -20,6 +25,7 @@ local SCHEMA = joining.schema {
    strict = { type = "boolean" },
    columns = { type = "table" },
    types = { type = "table" },
+   extra = { type = "table" },
    separator = { type = "string" },
    escape = { type = "string" },
    null = { type = "string" },
@@ -34,7 +40,7 @@ local SCHEMA = joining.schema {
 -- The format to which each option belongs. `pattern` is not here, as it can also be one of file
 -- names.
 local OF = {
-   strict = "json", columns = "csv", types = "csv", separator = "csv", header = "csv",
+   strict = "json", columns = "csv", extra = "access_log", separator = "csv", header = "csv",
    multiline = "csv", escape = "csv", null = "csv", padded = "pattern",
 }
 
@@ -132,6 +138,24 @@ local function check_pattern(what, given)
    given.layout, given.pattern = pattern, nil
 end
 
+local function check_logfmt(what, given) check_types(what, given.types or {}) end
+
+--- `extra` names the fields that a server adds to an access log.
+local function check_access_log(what, given)
+   local names, count = {}, 0
+   for i, name in pairs(given.extra or {}) do
+      count = count + 1
+      if type(i) ~= "number" or i > #given.extra or type(name) ~= "string" or name == "" then
+         options.fail('%s: extra is a list of names: extra = {"request_time"}', what)
+      elseif names[name] or ACCESS_LOG_FIELDS:find(" " .. name .. " ", 1, true) then
+         options.fail("%s: extra: there is a field %s already", what, options.show(name))
+      end
+      names[name] = true
+   end
+   if count > EXTRA_MAX then options.fail("%s: extra has at most %d names", what, EXTRA_MAX) end
+   check_types(what, given.types or {}, names)
+end
+
 local function check_msgpack(what, given, is_file)
    if given.are_messages then return end
    if not is_file then
@@ -143,17 +167,26 @@ local function check_msgpack(what, given, is_file)
 end
 
 local function check_values(what, given)
-   local is_typed = given.format == "csv" or given.format == "pattern"
+   local format = given.format
+   local has_types = format == "csv" or format == "logfmt" or given.extra ~= nil
+   if given.types and not has_types then
+      options.fail('%s: types is an option of format = "csv" and "logfmt", and of "access_log" '
+         .. "with extra", what)
+   end
    for _, name in ipairs(VALUE_OPTIONS) do
-      if given[name] ~= nil and not is_typed then
-         options.fail('%s: %s is an option of format = "csv" and "pattern"%s', what, name,
+      local is_of_syslog = format == "syslog" and (name == "zone" or name == "year")
+      if given[name] ~= nil and not (has_types or format == "pattern" or is_of_syslog) then
+         options.fail('%s: %s is an option of format = "csv", "logfmt" and "pattern"%s', what, name,
             name ~= "decimal" and ", and of event_time and mill.time" or "")
       end
    end
    times.form(what, given)
 end
 
-local CHECKS = { csv = check_csv, pattern = check_pattern, msgpack = check_msgpack }
+local CHECKS = {
+   csv = check_csv, pattern = check_pattern, msgpack = check_msgpack,
+   logfmt = check_logfmt, access_log = check_access_log,
+}
 
 --- Check the options of a source's format. For files, `files` is the pattern of their names, and so
 --- is `pattern`, unless the format has a pattern itself.
@@ -215,6 +248,10 @@ function M.describe(given, source, names)
    joining.describe(given, source)
    for _, name in ipairs(VALUE_OPTIONS) do source[name] = given[name] end
    if source.format == "csv" then source.csv = describe_csv(given, names) end
+   if source.format == "logfmt" then source.csv = describe_csv { types = given.types } end
+   if source.format == "access_log" then
+      source.csv = describe_csv { types = given.types, columns = given.extra or { "rest" } }
+   end
    return source
 end
 

@@ -107,11 +107,13 @@ end)
 it("an option of another format is named", function()
    for option, owner in pairs {
       ["strict = true"] = "json", ["header = true"] = "csv", ["multiline = true"] = "csv",
-      ["columns = {}"] = "csv", ["types = {}"] = "csv", ['separator = ";"'] = "csv",
+      ["columns = {}"] = "csv", ['separator = ";"'] = "csv",
    } do
       assert.equal(('stdin: %s is an option of format = "%s"'):format(option:match("%w+"), owner),
          refusal(('job:stdin { format = "access_log", %s }'):format(option)))
    end
+   assert.equal('stdin: types is an option of format = "csv" and "logfmt", and of "access_log" '
+      .. "with extra", refusal 'job:stdin { format = "access_log", types = {} }')
    assert.equal('stdin: pattern is an option of format = "pattern"',
       refusal 'job:stdin { format = "json", pattern = "<a>" }')
 end)
@@ -119,10 +121,10 @@ end)
 it("options of values are for formats whose fields have types", function()
    local d = described('file_stream("in", { format = "csv", decimal = ",", unit = "s" })')
    assert.same({ ",", "s" }, { d.decimal, d.unit, d.time_format, d.zone })
-   assert.equal('stdin: decimal is an option of format = "csv" and "pattern"',
+   assert.equal('stdin: decimal is an option of format = "csv", "logfmt" and "pattern"',
       refusal 'job:stdin { format = "json", decimal = "," }')
-   assert.equal('stdin: unit is an option of format = "csv" and "pattern", and of event_time and '
-      .. "mill.time", refusal 'job:stdin { unit = "s" }')
+   assert.equal('stdin: unit is an option of format = "csv", "logfmt" and "pattern", and of '
+      .. "event_time and mill.time", refusal 'job:stdin { unit = "s" }')
 end)
 
 it("a pattern is compiled when the script is loaded", function()

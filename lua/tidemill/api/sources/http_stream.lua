@@ -9,7 +9,7 @@ local OPTIONS = http.schema(formats.schema {
    encoding = encodings.OPTION,
    format = {
       type = "choice", default = "json",
-      "json", "ndjson", "sse", "text", "csv", "pattern", "access_log",
+      "json", "ndjson", "sse", "text", "csv", "pattern", "access_log", "logfmt", "syslog",
    },
    event = { type = "string" },
    timeout = { type = "duration", default = "90s" },

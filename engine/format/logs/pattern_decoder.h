@@ -1,0 +1,12 @@
+/*
+ * The option `extra` of format = "access_log": names for the fields that a server adds.
+ */
+#pragma once
+
+#include "format/csv/csv_columns.h"
+#include "format/decoder.h"
+
+/** Call it once, before the decoder reads.
+ *  @param d      of access_log_decoder_create
+ *  @param extra  borrowed; its columns, types and form count  @return d */
+struct decoder *access_log_decoder_extend(struct decoder *d, const struct csv_options *extra);

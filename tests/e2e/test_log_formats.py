@@ -1,0 +1,108 @@
+"""The formats logfmt and syslog, and the fields that a server adds to an access log: records are
+what Python wrote into the lines."""
+import calendar
+import gzip
+import json
+import os
+import random
+
+import jobs
+import oracle
+import syslog_headers
+from harness import check_equal, test
+
+
+def read(place, options, text, body=""):
+    """@return the result of the run, and the rows"""
+    if text is not None:
+        place.write("in/a.log", text)
+    place.write("job.lua", 'local job = require("tidemill").job("job", { max_error_ratio = 1 })\n'
+                f'job:file_stream("in", {{ {options} }}){body}:to_files("out")\nreturn job\n')
+    result = jobs.run_once(place, "job.lua", "--fresh").exits(0)
+    rows = [json.loads(line) for line in oracle.part_bytes(place / "out").splitlines()]
+    (place / "out").rename(place.new_path("out"))
+    return result, rows
+
+
+def by_fields(*names):
+    return f":map(function(e) return {{ {', '.join(f'{n} = e.{n}' for n in names)} }} end)"
+
+
+@test
+def logfmt_has_its_keys_in_any_order(place):
+    chance, lines, records = random.Random(1), [], []
+    for n in range(2000):
+        record = {key: "".join(chance.choices('ab =\\"\n\té🌊', k=chance.randrange(5)))
+                  for key in chance.sample(["a", "b", "msg"], chance.randrange(4))}
+        pairs = [f"{key}={value if value.isalnum() or not value else json.dumps(value, ensure_ascii=n % 2)}"
+                 for key, value in record.items()] + [f"n={2**60 + n}"] + ["on"] * (n % 2)
+        lines.append(chance.choice([" ", "  ", "\t"]).join(chance.sample(pairs, len(pairs))) + "\n")
+        records.append({**record, "n": 2**60 + n, **({"on": True} if n % 2 else {})})
+    for body in ("", by_fields("a", "b", "msg", "n", "on")):
+        _, rows = read(place, 'format = "logfmt", types = { n = "number" }', "".join(lines), body)
+        check_equal(rows, records, "rows")
+
+
+@test
+def what_is_not_logfmt_costs_its_line(place):
+    _, rows = read(place, 'format = "logfmt", types = { t = "time" }, zone = "Asia/Tokyo"',
+                   'panic: boom\na="open\n{"a":1}\nt=soon\n\nt="2024-05-13 09:00" a=1 a=2\n',
+                   by_fields("a", "t"))
+    check_equal(rows, [{"a": "1", "t": calendar.timegm((2024, 5, 13, 0, 0, 0)) * 1000}], "rows")
+    check_equal([letter["reason"].decode().split(" ", 1)[1] for letter in jobs.letters_of(place)],
+                ["not logfmt: the line has no key=value", "not logfmt: at byte 8, expected a closing quote",
+                 'not logfmt: at byte 2, expected a =; format = "json" reads JSON', 't: "soon" is no time'],
+                "reasons")
+
+
+@test
+def files_of_syslog_have_the_headers_of_devices(place):
+    messages = list(syslog_headers.messages())
+    for body in ("", by_fields("host", "app", "time", "message")):
+        result, rows = read(place, f'format = "syslog", zone = "{syslog_headers.ZONE}"',
+                            "".join(f"{message}\n" for message, _ in messages), body)
+        result.says_not("failed")
+        for row, (message, wanted) in zip(rows, messages, strict=True):
+            check_equal(syslog_headers.meaning(row), wanted, message)
+
+
+@test
+def a_file_of_syslog_goes_over_new_year(place):
+    def ms(*parts):
+        return calendar.timegm(parts) * 1000
+
+    text = ('Dec 31 23:59:59 box sshd(pam_unix)[19]: closed\nJan  1 00:00:01 box daemon.warn ntpd: late\n'
+            '\tat a.b\n<14>1 - h a - - [o ip="1" ip="2"] hi\n')
+    wanted = [
+        {"host": "box", "app": "sshd(pam_unix)", "pid": "19", "time": ms(2019, 12, 31, 23, 59, 59),
+         "message": "closed"},
+        {"facility": "daemon", "severity": "warning", "level": 4, "host": "box", "app": "ntpd",
+         "time": ms(2020, 1, 1, 0, 0, 1), "message": "late"},
+        {"facility": "user", "severity": "info", "level": 6, "host": "h", "app": "a",
+         "data": {"o": {"ip": ["1", "2"]}}, "message": "hi"}]
+    check_equal(read(place, 'format = "syslog", year = 2019', text)[1], wanted, "with the option")
+    (place / "in/a.log").unlink()
+    os.utime(place.write("in/a.log.gz", gzip.compress(text.encode())), (1578000000, 1578000000))
+    result, rows = read(place, 'format = "syslog"', None, by_fields(*{*wanted[0], *wanted[2]}))
+    check_equal(rows, wanted, "by the file's time")
+    result.says("not syslog: the line begins with neither")
+    _, rows = read(place, 'format = "syslog", record_begins = "<time:time> box"', None)
+    check_equal(rows[1]["message"][:12], "late\n\tat a.b", "lines that are joined")
+
+
+@test
+def an_access_log_keeps_what_the_server_adds(place):
+    added = ['"-" "curl" 0.125 "10.0.0.1, 10.0.0.2" 502, 200 : 200 more', '"-" "curl" - "-"',
+             '"-" "curl" via="a b" uct="0.1" took=2.5', "7", '"-" "curl"']
+    text = "".join(f'::1 - - [10/Oct/2000:13:55:36 -0700] "GET / HTTP/1.1" 200 5 {a}\n' for a in added)
+
+    def extras(options):
+        rows = read(place, f'format = "access_log", {options}', text)[1]
+        return [[row.get(name) for name in ("took", "via", "codes", "rest")] for row in rows]
+
+    check_equal([row[3] for row in extras("")],
+                [a.removeprefix('"-" "curl"').strip() or None for a in added], "rest")
+    check_equal(extras("extra = {}"), [[None] * 4] * 5, "without any")
+    check_equal(extras('extra = { "took", "via", "codes", "rest" }, types = { took = "number" }'),
+                [[0.125, "10.0.0.1, 10.0.0.2", "502, 200 : 200", "more"], [None] * 4,
+                 [2.5, "a b", None, None], [7, None, None, None], [None] * 4], "by name")
