@@ -348,6 +348,15 @@ static bool belongs(struct slice text, size_t from, size_t to, const struct time
     return !date_is_weekday(date_take_word(&c));
 }
 
+/* Whether a word follows that is neither AM or PM nor a zone, such as a level. Most lines of logs
+ * need no further try then. */
+static bool has_other_word(struct slice text, size_t at)
+{
+    struct date_cursor c = {text.data + at, text.data + text.size};
+    struct slice word = date_take(&c, " ") ? date_take_word(&c) : (struct slice){NULL, 0};
+    return word.size > 4 || (word.size > 0 && strchr("ckmtz", c.at[-1] | 0x20) == NULL);
+}
+
 size_t time_text_extent(struct slice text, struct slice then, const struct mill_time_form *form)
 {
     struct time_text best = {.is_number = false};
@@ -368,6 +377,9 @@ size_t time_text_extent(struct slice text, struct slice then, const struct mill_
              (!best.is_by_format && (!is_complete || belongs(text, best_size, size, &best))))) {
             best = found;
             best_size = size;
+            if (found.civil.has_clock && form->format == NULL && has_other_word(text, size)) {
+                break;
+            }
         } else if (is_complete && (form->format == NULL || best.is_by_format) &&
                    memchr(text.data + best_size, '(', size - best_size) == NULL) {
             break;
