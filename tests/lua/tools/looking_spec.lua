@@ -113,12 +113,15 @@ map gives 1 row:
 
    it("say how late a record is", function()
       local late = { steps = {}, late_by = 4000,
-         errors = { { operator = "count", kind = "late", count = 2, reason = "late: x" } } }
+         errors = { { operator = "count", kind = "late", count = 2, reason = "late: a window" } } }
       engine.answers = { ask = { late } }
       local _, out = half.capture(looking.trace, { data = "d", record = "a 1" })
       assert.equal("count: late by 4.0 s, so its window has closed\n", out)
       _, out = half.capture(looking.peek, { data = "d" })
       assert.equal("count: 2 of these records belong to windows that have closed\n", out)
+      late.errors[1].reason = "late: the watermark had passed its time"
+      _, out = half.capture(looking.peek, { data = "d" })
+      assert.equal("count: 2 of these records are behind the watermark\n", out)
    end)
 
    it("show records as a table", function()
