@@ -49,7 +49,7 @@ def what_is_not_logfmt_costs_its_line(place):
                    'panic: boom\na="open\n{"a":1}\nt=soon\n\nt="2024-05-13 09:00" a=1 a=2\n',
                    by_fields("a", "t"))
     check_equal(rows, [{"a": "1", "t": calendar.timegm((2024, 5, 13, 0, 0, 0)) * 1000}], "rows")
-    check_equal([letter["reason"].decode().split(" ", 1)[1] for letter in jobs.letters_of(place)],
+    check_equal([letter["reason"].decode() for letter in jobs.letters_of(place)],
                 ["not logfmt: the line has no key=value", "not logfmt: at byte 8, expected a closing quote",
                  'not logfmt: at byte 2, expected a =; format = "json" reads JSON', 't: "soon" is no time'],
                 "reasons")
