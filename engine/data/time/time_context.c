@@ -330,7 +330,7 @@ static bool is_far(const struct time_context *c, struct slice located,
         }
         *(other == way ? &same : ahead_s < 0 ? &earlier : &later) += 1;
     }
-    int others = earlier > 0 && later > 0 ? 0 : earlier + later;
+    int others = abs(earlier - later);
     bool is_unlikely = way == TIME_WAY_EARLY_MS || way == TIME_WAY_DATE;
     return others > same + 1 || (is_unlikely && others > same / 2);
 }

@@ -338,7 +338,7 @@ static bool belongs(struct slice text, size_t from, size_t to, const struct time
     while (date_take(&c, " ")) {
     }
     if (date_take(&c, "+-")) {
-        return c.end - c.at >= 4;
+        return c.end - c.at >= 4 || c.at[-1] == '+' || date_peek(&c, 0) == '0';
     }
     if (before->civil.lacks_year && date_digits(&c) > 0 && text.data[from] == ' ') {
         c = (struct date_cursor){text.data, text.data + to};
@@ -355,6 +355,24 @@ static bool has_other_word(struct slice text, size_t at)
     struct date_cursor c = {text.data + at, text.data + text.size};
     struct slice word = date_take(&c, " ") ? date_take_word(&c) : (struct slice){NULL, 0};
     return word.size > 4 || (word.size > 0 && strchr("ckmtz", c.at[-1] | 0x20) == NULL);
+}
+
+/* A date is not the whole time if something like a time of day follows it, such as 25:00:00. Then
+ * the field takes both, and is no time. @return the size with it */
+static size_t add_wrong_clock(struct slice text, size_t size)
+{
+    struct date_cursor c = {text.data + size, text.data + text.size};
+    size_t digits = date_take(&c, " ") ? date_digits(&c) : 0;
+    char mark = date_peek(&c, digits);
+    c.at += digits;
+    if (digits == 0 || digits > 2 || !date_take(&c, ":.") || date_digits(&c) != 2) {
+        return size;
+    }
+    const char *minutes = c.at;
+    while (date_take(&c, "0123456789:.")) {
+    }
+    bool is_clock = mark == ':' || (c.at - minutes == 5 && minutes[2] == '.');
+    return is_clock ? (size_t)(c.at - text.data) : size;
 }
 
 size_t time_text_extent(struct slice text, struct slice then, const struct mill_time_form *form)
@@ -385,5 +403,6 @@ size_t time_text_extent(struct slice text, struct slice then, const struct mill_
             break;
         }
     }
-    return best_size;
+    bool is_date = best_size > 0 && !best.civil.has_clock && !best.is_number && !best.is_by_format;
+    return is_date ? add_wrong_clock(text, best_size) : best_size;
 }

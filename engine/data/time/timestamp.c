@@ -80,6 +80,9 @@ static double serial_to_ms(double days, struct time_zone zone)
 {
     double ms = round((days - SERIAL_1970) * CIVIL_DAY_MS);
     double local_s = floor(ms / 1000);
+    if (!(fabs(ms) < 0x1p63)) {
+        return ms;
+    }
     return (double)time_zone_from_local(zone, (int64_t)local_s) * 1000 + (ms - local_s * 1000);
 }
 
@@ -170,7 +173,11 @@ read_slowly(struct slice text, const struct mill_time_form *form, int64_t *ms)
     struct time_text found;
     const char *reason = time_text_read(text, form, &found);
     if (reason == NULL && found.is_number) {
-        *ms = (int64_t)number_to_ms(text, found.number, form);
+        double number_ms = number_to_ms(text, found.number, form);
+        if (fabs(number_ms) >= 0x1p63) {
+            return time_text_none;
+        }
+        *ms = (int64_t)number_ms;
         return NULL;
     }
     reason = reason == NULL ? complete(text, form, &found.civil) : reason;
