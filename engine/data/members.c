@@ -40,9 +40,9 @@ static bool has_plain_field(const struct mill_members *m, const struct mill_memb
 static bool needs_text(const struct mill_members *m, const struct mill_member *member,
                        const struct mill_cell *cell)
 {
-    return member->picked != NULL && cell->known != 0 &&
-           (cell->kind == MILL_NUMBER ||
-            (cell->kind == MILL_EMPTY && m->nulls != MILL_NULLS_DROPPED));
+    bool is_marked = cell->kind <= MILL_NUMBER && cell->known != 0; /* most fields end here */
+    return is_marked && member->picked != NULL &&
+           (cell->kind == MILL_NUMBER || m->nulls != MILL_NULLS_DROPPED);
 }
 
 bool mill_members_ready(const struct mill_members *m, uint32_t row)
