@@ -373,14 +373,16 @@ bool mill_pattern_check(const char *text, size_t size, char *message, size_t mes
 /* The same for the option record_begins (format/logs/record_start.h). */
 bool mill_record_start_check(const char *text, char *message, size_t message_size);
 
-/* The columns of a CSV file that have nothing but numbers in its first rows. @param text  its first
- * lines  @param names  out: slices of the text. @return how many there are */
-uint32_t mill_csv_numbers(const char *text, size_t size, struct mill_slice *names,
-                          uint32_t names_max);
+/* The columns of a CSV file that have nothing but numbers in its first rows.
+ * @param text   its first lines; then the options of its source, NULL where there is none
+ * @param names  in: the `columns`; out: slices of these, or of the text. @return how many */
+uint32_t mill_csv_numbers(const char *text, size_t size, const char *separator, const char *escape,
+                          const char *null, bool has_header, bool is_multiline,
+                          struct mill_slice *names, uint32_t column_count, uint32_t names_max);
 
 /* The first bytes of a file's text as a source reads it: unpacked, and in UTF-8.
- * @return how many there are; 0 also if it cannot be read */
-size_t mill_file_text_head(const char *path, char *into, size_t size);
+ * @param encoding  the option, or NULL. @return how many there are; 0 also if it cannot be read */
+size_t mill_file_text_head(const char *path, const char *encoding, char *into, size_t size);
 /* The size of a file's name without the ending of a packed file, such as ".gz" or ".XZ". */
 size_t mill_file_unpacked_name(const char *name, size_t size);
 
@@ -528,6 +530,8 @@ uint32_t mill_side_find_number(const struct mill_side *t, double key);
 /* The rows by their numbers, each the text of a JSON object. */
 const struct mill_slice *mill_side_rows(const struct mill_side *t);
 uint32_t mill_side_count(const struct mill_side *t);
+/* A script reads a field of a row. @return false, with a warning: it is no column */
+bool mill_side_check_column(const struct mill_side *t, const char *name, size_t size);
 /* The key of a row. @return false: it is a number */
 bool mill_side_key(const struct mill_side *t, uint32_t number, struct mill_slice *key);
 

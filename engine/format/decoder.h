@@ -26,6 +26,7 @@
 #include "base/ffi.h"
 #include "base/memory.h"
 
+struct csv_dialect;
 struct decoder;
 
 enum decoder_result {
@@ -118,9 +119,13 @@ struct decoder {
     bool is_stream;          /**< in, of JSON: line ends do not separate the records of this text */
     bool is_whole;           /**< in: what cut() gets ends where its last record ends, as at the end
                                   of a file, or where a record becomes larger than it may be */
-    bool is_broken;          /**< out of cut(): the rest of the partition cannot be told apart. Its
-                                  beginning is the last row, and bad */
-    const char *own_end;     /**< in: a record that begins at or behind it is not cut */
+    bool is_cut_off;         /**< in, with is_whole: the file may go on behind the text */
+    const struct csv_dialect
+        *too_long;  /**< out of cut(): the text begins with a record of this dialect that is larger
+                       than it may be, and whose end the reader must find; else NULL */
+    bool is_broken; /**< out of cut(): the rest of the partition cannot be told apart. Its
+                         beginning is the last row, and bad */
+    const char *own_end;      /**< in: a record that begins at or behind it is not cut */
     const char *readable_end; /**< bytes in front of it may be read, also those behind a row */
     char refusal[DECODER_REFUSAL_BYTES]; /**< of decoder_refuse(); empty: the file can be read */
     char notice[DECODER_REFUSAL_BYTES];  /**< of decoder_notice(), until it is printed */

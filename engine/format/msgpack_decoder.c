@@ -91,7 +91,8 @@ static uint32_t cut(struct decoder *d, const char *text, size_t *size, struct mi
         struct slice rest = {at, (size_t)(end - at)};
         size_t used = 0;
         enum msgpack_found found = msgpack_measure(at, rest.size, &used);
-        if (found == MSGPACK_SHORT && !d->is_whole) {
+        bool may_go_on = !d->is_whole || (d->is_cut_off && rest.size <= LIMIT_RECORD_BYTES_MAX);
+        if (found == MSGPACK_SHORT && may_go_on) {
             break;
         }
         if (found != MSGPACK_WHOLE) {

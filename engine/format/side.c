@@ -2,13 +2,17 @@
 
 #include <stdatomic.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "base/hash.h"
+#include "base/log.h"
 #include "base/memory.h"
+#include "base/text.h"
 #include "data/key.h"
 #include "data/keyset.h"
 #include "data/numbers.h"
 #include "format/records.h"
+#include "format/side_columns.h"
 
 #define KEYS_MAX (UINT32_C(1) << 30)
 
@@ -18,6 +22,9 @@ struct mill_side {
     struct mill_slice *rows; /* by the key's number, from 1 on */
     size_t row_capacity;
     struct arena text; /* of the rows */
+    struct side_columns columns;
+    char *name;   /* for warnings */
+    char *notice; /* of its decoder, or NULL */
 };
 
 struct builder {
@@ -173,6 +180,9 @@ int side_build(struct slice text, size_t padding, struct decoder *decoder,
     struct builder b = {
         .t = t, .options = options, .records = records_create(decoder), .text = text, .e = e};
     int rc = add_all(&b, padding);
+    const struct mill_slice *rows = t->rows == NULL ? NULL : t->rows + 1;
+    t->columns = side_columns_of(decoder, rows, rc == 0 ? t->keys.count : 0, &t->text);
+    t->notice = decoder->notice[0] == '\0' ? NULL : memory_text(decoder->notice);
     records_destroy(b.records);
     if (rc != 0) {
         side_destroy(t);
@@ -182,12 +192,40 @@ int side_build(struct slice text, size_t padding, struct decoder *decoder,
     return 0;
 }
 
+static void warn(const struct mill_side *t, const char *text, size_t topic_size)
+{
+    char *topic = text_format("%s: %.*s", t->name, (int)topic_size, text);
+    log_warn_once(topic, "%s: %s", t->name, text);
+    memory_free(topic);
+}
+
+void side_announce(struct mill_side *t, const char *label, const char *path)
+{
+    t->name = text_format("%s: %s", label, path);
+    if (t->notice != NULL) {
+        warn(t, t->notice, strlen(t->notice));
+    }
+}
+
+bool mill_side_check_column(const struct mill_side *t, const char *name, size_t size)
+{
+    char text[DECODER_REFUSAL_BYTES];
+    size_t topic = side_columns_explain(&t->columns, t->rows + 1, t->keys.count,
+                                        (struct slice){name, size}, text, sizeof text);
+    if (topic > 0 && t->name != NULL) {
+        warn(t, text, topic);
+    }
+    return topic == 0;
+}
+
 void side_destroy(struct mill_side *t)
 {
     if (t != NULL) {
         keyset_deinit(&t->keys);
         arena_deinit(&t->text);
         memory_free(t->rows);
+        memory_free(t->name);
+        memory_free(t->notice);
         memory_free(t);
     }
 }

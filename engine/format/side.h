@@ -35,5 +35,8 @@ struct side_options {
  */
 int side_build(struct slice text, size_t padding, struct decoder *decoder,
                const struct side_options *options, struct mill_side **result, struct error *e);
+/** Give the table the name that warnings about it begin with, and say what its decoder noticed.
+ *  Before anyone else has the table. */
+void side_announce(struct mill_side *t, const char *label, const char *path);
 /** Does nothing for NULL. */
 void side_destroy(struct mill_side *t);

@@ -244,6 +244,7 @@ static int run_records(struct host *h, struct source_piece *piece, uint32_t *cou
     h->position.input = INPUT_RECORDS;
     r->decoder->is_stream = piece->is_stream;
     r->decoder->is_whole = piece->is_whole;
+    r->decoder->is_cut_off = piece->is_cut_off;
     records_begin(r, left, piece->starts_anew ? 0 : piece->offset, piece->padding);
     r->decoder->own_end = left.data + (piece->own > 0 ? piece->own : left.size);
     while (left.size > 0 && used > 0 && rc == 0) {
@@ -261,6 +262,7 @@ static int run_records(struct host *h, struct source_piece *piece, uint32_t *cou
     print_notice(h, r->decoder);
     piece->used = piece->text.size - left.size;
     piece->is_broken = r->decoder->is_broken;
+    piece->too_long = r->decoder->too_long;
     return rc;
 }
 

@@ -226,7 +226,8 @@ static void read_csv(lua_State *L, struct arena *arena, struct csv_options *o)
     o->spellings = read_names(L, "spelled", arena);
     o->needs_reads = get_boolean(L, "has_key");
     read_types(L, arena, o);
-    o->dialect.separator = get_text(L, "separator", arena)[0];
+    const char *separator = get_text(L, "separator", arena);
+    o->dialect.separator = csv_separator_of((struct slice){separator, strlen(separator)});
     o->dialect.escape = get_text(L, "escape", arena)[0];
     if (get_boolean(L, "has_null")) {
         const char *null = get_text(L, "null", arena);

@@ -45,6 +45,7 @@ static void leave(struct side_version *v)
 static void set_newest(struct side_tables *t, struct side_table *table, struct mill_side *rows)
 {
     struct side_version *v = memory_zero(1, sizeof *v);
+    side_announce(rows, table->graph->label, table->graph->path);
     *v = (struct side_version){.rows = rows, .users = 1};
     pthread_mutex_lock(&t->lock);
     leave(table->newest);

@@ -19,6 +19,8 @@
 
 #define SOURCE_SAMPLE_BYTES ((size_t)32 * 1024)
 
+struct csv_dialect;
+
 struct source_piece {
     struct slice text;    /**< whole lines with their line ends, the last one of a file perhaps
                                without; or records of a stream. Borrowed until the next call */
@@ -37,11 +39,14 @@ struct source_piece {
     bool is_stream;   /**< line ends do not separate its records */
     size_t own;       /**< of a stream: records that begin in these bytes belong to the block */
     bool is_whole;    /**< of a stream: its last record ends with text, or is too long */
+    bool is_cut_off;  /**< with is_whole: it is too long, and more text may follow */
     bool starts_anew; /**< a test's batch: it is like the beginning of a new file */
 
     /* Of a stream, the caller sets this for the next call: */
     size_t used;    /**< bytes of text that were whole records. 0: the piece comes again, longer */
     bool is_broken; /**< no more records can be found: the rest counts as read */
+    const struct csv_dialect
+        *too_long; /**< not NULL: text begins with a record of CSV that is too long */
 };
 
 struct source_reader;

@@ -158,7 +158,8 @@ def a_first_line_longer_than_it_may_be_makes_no_columns(place):
     jobs.run_once(place).exits(0)
     check_equal([letter["reason"] for letter in jobs.letters_of(place)],
                 [b"a first line of more than 1 MiB",
-                 b"the file's first line has no column names"], "reasons")
+                 b"the file's first line has no column names: a first line of more than 1 MiB"],
+                "reasons")
 
 
 @test

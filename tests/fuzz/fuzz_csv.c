@@ -37,13 +37,16 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         .spellings = {columns, flags & 8 ? 2 : 0},
         .types = types,
         .type_count = flags & 1 && flags & 2 ? 2 : 0,
-        .dialect.separator = flags & 4 ? ';' : '\0',
+        .dialect.separator = flags & 4 ? (flags & 128 ? CSV_WIDE_COMMA : ';') : 0,
         .has_header = (flags & 9) != 1,
         .is_multiline = (flags & 16) != 0,
         .dialect.escape = flags & 32 ? '\\' : '\0',
         .dialect.null = flags & 64 ? (struct slice){"\\N", 2} : (struct slice){NULL, 0},
     };
     check_form(&options, (struct slice){(const char *)data + 1, size - 1});
+    struct csv_scan scan = {.is_quoted = false};
+    struct slice text = {(const char *)data + 1, size - 1};
+    check(csv_scan_record(&scan, text, flags & 1, &options.dialect) <= text.size);
     check_decoder(csv_decoder_create(&options), data + 1, size - 1);
     return 0;
 }

@@ -2,6 +2,24 @@
 
 #include <string.h>
 
+csv_separator csv_separator_of(struct slice text)
+{
+    csv_separator separator = 0;
+    for (size_t i = text.size; i-- > 0;) {
+        separator = separator << 8 | (uint8_t)text.data[i];
+    }
+    return separator;
+}
+
+struct csv_separator_name csv_separator_name(csv_separator separator)
+{
+    struct csv_separator_name name = {""};
+    for (size_t i = 0; i < sizeof separator; i++) {
+        name.text[i] = (char)(separator >> 8 * i);
+    }
+    return separator == '\t' ? (struct csv_separator_name){"\\t"} : name;
+}
+
 static const char *find(const char *at, const char *end, char byte)
 {
     const char *found = memchr(at, byte, (size_t)(end - at));
@@ -17,14 +35,15 @@ static const char *find_near(const char *at, const char *end, char byte)
     return at;
 }
 
-/* Whether an escape stands here, and not a byte like others. */
-static bool is_escape(const char *at, const char *end, char escape, char separator)
+/* @return how many bytes an escape at this place makes plain; 0: it is a byte like others */
+static size_t escaped_size(const char *at, const char *end, char escape, csv_separator separator)
 {
     if (*at != escape || escape == '\0' || end - at < 2) {
-        return false;
+        return 0;
     }
     char next = at[1];
-    return next == '"' || next == escape || next == separator || next == '\n' || next == '\r';
+    bool is_one = next == '"' || next == escape || next == '\n' || next == '\r';
+    return is_one ? 1 : csv_separator_at(at + 1, end, separator);
 }
 
 /* The quote that closes a field, `end` when none does. @param at  behind the quote that opens it */
@@ -41,20 +60,19 @@ static const char *find_closing(const char *at, const char *end, bool *has_doubl
     }
 }
 
-/* The same, and the end of a field without quotes, where there may be escapes. */
+/* The same, and the end of a field without quotes, where there may be escapes, or separators of
+ * several bytes. */
 static const char *find_stop(const char *at, const char *end, const struct csv_dialect *d,
                              struct csv_field *field)
 {
-    char stop = d->separator;
-    if (field->is_quoted) {
-        stop = '"';
-    }
+    csv_separator stop = field->is_quoted ? '"' : d->separator;
     for (; at < end; at++) {
         bool is_double = field->is_quoted && *at == '"' && end - at > 1 && at[1] == '"';
-        if (is_double || is_escape(at, end, d->escape, d->separator)) {
+        size_t marked = is_double ? 1 : escaped_size(at, end, d->escape, d->separator);
+        if (marked > 0) {
             field->has_marks = true;
-            at++;
-        } else if (*at == stop) {
+            at += marked;
+        } else if (csv_separator_at(at, end, stop) > 0) {
             break;
         }
     }
@@ -89,7 +107,7 @@ static const char *take_quoted(const char *at, const char *end, const struct csv
         return NULL;
     }
     const char *stop = d->is_padded ? skip_blanks(closing + 1, end) : closing + 1;
-    if (stop != end && *stop != d->separator) {
+    if (stop != end && csv_separator_at(stop, end, d->separator) == 0) {
         *reason = CSV_BEHIND_THE_QUOTE;
         return NULL;
     }
@@ -101,8 +119,9 @@ static const char *take_quoted(const char *at, const char *end, const struct csv
 static inline __attribute__((always_inline)) const char *
 take_plain(const char *at, const char *end, const struct csv_dialect *d, struct csv_field *field)
 {
-    const char *stop =
-        d->escape == '\0' ? find_near(at, end, d->separator) : find_stop(at, end, d, field);
+    const char *stop = d->escape == '\0' && d->separator <= 0xff
+                           ? find_near(at, end, (char)d->separator)
+                           : find_stop(at, end, d, field);
     size_t size = (size_t)(stop - at);
     size = d->is_padded ? trimmed_size(at, size) : size;
     bool is_null = d->null.data != NULL && size == d->null.size &&
@@ -128,6 +147,7 @@ uint32_t csv_split(struct slice row, const struct csv_dialect *dialect, struct c
 {
     const char *at = row.data;
     const char *end = row.data + row.size;
+    size_t step = csv_separator_size(dialect->separator);
     for (uint32_t count = 1;; count++) {
         struct csv_field field;
         const char *stop = take(at, end, dialect, &field, reason);
@@ -140,7 +160,7 @@ uint32_t csv_split(struct slice row, const struct csv_dialect *dialect, struct c
         if (stop == end) {
             return count;
         }
-        at = stop + 1;
+        at = stop + step;
     }
 }
 
@@ -152,8 +172,9 @@ bool csv_next(struct slice *row, const struct csv_dialect *dialect, struct csv_f
     if (stop == NULL) {
         return false;
     }
-    *row =
-        stop == end ? (struct slice){NULL, 0} : (struct slice){stop + 1, (size_t)(end - stop - 1)};
+    size_t step = csv_separator_size(dialect->separator);
+    *row = stop == end ? (struct slice){NULL, 0}
+                       : (struct slice){stop + step, (size_t)(end - stop) - step};
     return true;
 }
 
@@ -168,7 +189,7 @@ size_t csv_unquote(const struct csv_field *field, char *into)
     }
     for (; at < end; at++) {
         bool is_double = field->is_quoted && *at == '"'; /* in it, there are only two */
-        at += is_double || is_escape(at, end, field->escape, field->separator);
+        at += is_double || escaped_size(at, end, field->escape, field->separator) > 0;
         into[size++] = *at;
     }
     return size;
@@ -188,13 +209,50 @@ size_t csv_record_size(struct slice text, const struct csv_dialect *dialect, boo
         if (at == end) {
             break;
         }
-        bool is_marked =
-            !field.is_quoted && is_escape(at, end, dialect->escape, dialect->separator);
-        at += is_marked;
-        begins_field = !field.is_quoted && !is_marked && *at == dialect->separator;
+        size_t marked =
+            field.is_quoted ? 0 : escaped_size(at, end, dialect->escape, dialect->separator);
+        size_t between =
+            field.is_quoted || marked > 0 ? 0 : csv_separator_at(at, end, dialect->separator);
+        begins_field = between > 0 || (begins_field && dialect->is_padded && *at == ' ');
+        at += between > 0 ? between - 1 : marked;
     }
     *ends = at < end;
     return (size_t)(at - text.data) + (at < end);
+}
+
+/* @return bytes of what stands at a place within quotes */
+static size_t scan_quoted(struct csv_scan *s, const char *at, const char *end,
+                          const struct csv_dialect *d)
+{
+    if (*at != '"') {
+        return 1 + escaped_size(at, end, d->escape, d->separator);
+    }
+    bool is_end = end - at == 1 || at[1] == '\n' || at[1] == '\r' ||
+                  (d->is_padded && at[1] == ' ') || csv_separator_at(at + 1, end, d->separator) > 0;
+    s->is_quoted = !is_end && at[1] == '"';
+    s->is_broken = !is_end && !s->is_quoted;
+    return s->is_quoted ? 2 : 1;
+}
+
+size_t csv_scan_record(struct csv_scan *s, struct slice piece, bool is_last,
+                       const struct csv_dialect *d)
+{
+    const char *end = piece.data + piece.size;
+    size_t ahead = is_last ? 0 : CSV_SCAN_AHEAD;
+    size_t used = 0;
+    while (used + ahead < piece.size && !s->has_ended && !s->is_broken) {
+        const char *at = piece.data + used;
+        if (s->is_quoted) {
+            used += scan_quoted(s, at, end, d);
+            continue;
+        }
+        size_t between = csv_separator_at(at, end, d->separator);
+        s->has_ended = *at == '\n';
+        s->is_quoted = *at == '"' && !s->is_in_field;
+        s->is_in_field = between == 0 && (s->is_in_field || !d->is_padded || *at != ' ');
+        used += between > 0 ? between : 1 + escaped_size(at, end, d->escape, d->separator);
+    }
+    return used;
 }
 
 static bool begins(struct slice line, const char *with)
@@ -246,7 +304,7 @@ static bool has(struct slice line, char c)
     return line.size > 0 && memchr(line.data, c, line.size) != NULL;
 }
 
-char w3c_separator(struct slice names, struct slice row)
+csv_separator w3c_separator(struct slice names, struct slice row)
 {
     if (has(names, ',')) {
         return ',';

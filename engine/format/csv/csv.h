@@ -24,8 +24,41 @@
 
 #include "base/bytes.h"
 
+/** One to four bytes, the first of them in the lowest bits: ',' is itself. 0: none. */
+typedef uint32_t csv_separator;
+
+#define CSV_WIDE_COMMA     UINT32_C(0x8cbcef) /* U+FF0C */
+#define CSV_WIDE_SEMICOLON UINT32_C(0x9bbcef) /* U+FF1B */
+#define CSV_WIDE_BAR       UINT32_C(0x9cbdef) /* U+FF5C */
+
+/** @param text  of at most four bytes, none of them 0 */
+csv_separator csv_separator_of(struct slice text);
+
+/** @return the bytes of the separator if it stands at a place, else 0 */
+static inline size_t csv_separator_at(const char *at, const char *end, csv_separator separator)
+{
+    size_t size = 0;
+    for (; separator != 0; separator >>= 8, size++) {
+        if (at + size == end || (uint8_t)at[size] != (uint8_t)separator) {
+            return 0;
+        }
+    }
+    return size;
+}
+
+static inline size_t csv_separator_size(csv_separator separator)
+{
+    return separator <= 0xff ? 1 : separator <= 0xffff ? 2 : separator <= 0xffffff ? 3 : 4;
+}
+
+/** A separator as a script writes it between quotes. */
+struct csv_separator_name {
+    char text[sizeof(csv_separator) + 1];
+};
+struct csv_separator_name csv_separator_name(csv_separator separator);
+
 struct csv_dialect {
-    char separator;
+    csv_separator separator;
     char escape; /**< before a separator, a quote, a line end or itself it makes that a byte like
                       others; anywhere else it is one. 0: there is none */
     struct slice null; /**< a field that is this, without quotes, is no value; data NULL: none is */
@@ -37,7 +70,7 @@ struct csv_field {
     bool is_quoted;    /**< set where has_marks is */
     bool has_marks;    /**< double quotes or escapes: csv_unquote() gives what they stand for */
     char escape;       /**< of the dialect, and its separator; set where it has escapes */
-    char separator;
+    csv_separator separator;
 };
 
 #define CSV_OPEN_QUOTE       "a quoted field has no end"
@@ -71,6 +104,22 @@ size_t csv_unquote(const struct csv_field *field, char *into);
  */
 size_t csv_record_size(struct slice text, const struct csv_dialect *dialect, bool *ends);
 
+/** Finds the end of a record that is too large to be in memory at once. All zero at its start. */
+struct csv_scan {
+    bool is_quoted;
+    bool is_in_field;
+    bool has_ended; /**< the line end of the record was passed */
+    bool is_broken; /**< it has text behind a closing quote */
+};
+
+/** So many bytes at the end of a piece cannot be judged without those after them. */
+#define CSV_SCAN_AHEAD (1 + sizeof(csv_separator))
+
+/** Go through the next piece of the record. @param is_last  nothing follows
+ *  @return bytes that were passed; the others begin the next piece */
+size_t csv_scan_record(struct csv_scan *s, struct slice piece, bool is_last,
+                       const struct csv_dialect *d);
+
 /*
  * W3C extended log files, as CloudFront and IIS write them: rows with blanks or tabs between their
  * fields, after lines that describe them.
@@ -92,4 +141,4 @@ bool w3c_has_fields(struct slice line, struct slice *names);
 
 /** What separates the fields of a row: a comma if one separates the names (Exchange); else a tab
  * (CloudFront), or a blank if the row has no tab (IIS). Of the names themselves, too. */
-char w3c_separator(struct slice names, struct slice row);
+csv_separator w3c_separator(struct slice names, struct slice row);

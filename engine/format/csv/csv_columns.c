@@ -160,6 +160,50 @@ void csv_columns_set(struct csv_columns *c, struct slice line, const struct csv_
     }
 }
 
+/* --- a line with the names that the script gives --- */
+
+static int32_t place_of(const struct csv_columns *c, struct slice name)
+{
+    for (uint32_t i = 0; i < c->known.count; i++) {
+        if (slice_equal(c->known.items[i], name)) {
+            return (int32_t)i;
+        }
+    }
+    return csv_names_index(&c->known, name);
+}
+
+enum csv_head_order csv_columns_compare(const struct csv_columns *c, struct slice line,
+                                        const struct csv_dialect *dialect, struct csv_field *values)
+{
+    bool is_named[LIMIT_COLUMNS_MAX] = {false};
+    const char *reason = NULL;
+    struct csv_dialect d = {.separator = dialect->separator, .escape = dialect->escape};
+    d.is_padded = d.separator != ' ' && d.separator != '\t';
+    uint32_t count = csv_split(line, &d, values, LIMIT_COLUMNS_MAX, &reason);
+    uint32_t named = 0;
+    bool is_moved = false;
+    for (uint32_t i = 0; i < count && i < LIMIT_COLUMNS_MAX; i++) {
+        int32_t place = place_of(c, values[i].text);
+        if (place >= 0 && !is_named[place]) {
+            is_named[place] = true;
+            named++;
+            is_moved = is_moved || (uint32_t)place != i;
+        }
+    }
+    if (named == count && count == c->known.count) {
+        return is_moved ? CSV_OTHER_ORDER : CSV_SAME_ORDER;
+    }
+    return is_moved ? CSV_MISPLACED : CSV_NO_NAMES;
+}
+
+void csv_columns_order(struct csv_columns *c, const struct csv_field *values)
+{
+    c->count = 0;
+    for (uint32_t i = 0; i < c->known.count; i++) {
+        add(c, c->known.items[values == NULL ? i : (uint32_t)place_of(c, values[i].text)]);
+    }
+}
+
 /* --- what is missing --- */
 
 static bool is_missing(const struct csv_columns *c, uint32_t read)
@@ -201,6 +245,21 @@ static void put_name(struct text *t, struct slice name, const char *before)
         is_long ? "..." : "");
 }
 
+/* @param meant  the column that was probably meant, or -1 */
+static void put_columns(struct text *t, const struct field *fields, uint32_t count, int32_t meant)
+{
+    if (meant >= 0) {
+        put_name(t, fields[meant].name, "; did you mean ");
+    }
+    put(t, meant >= 0 ? "? The columns are " : "; the columns are ");
+    for (uint32_t i = 0; i < count && i < SHOWN_MAX; i++) {
+        put_name(t, fields[i].name, i == 0 ? "" : ", ");
+    }
+    if (count > SHOWN_MAX) {
+        put(t, " and %u others", count - SHOWN_MAX);
+    }
+}
+
 size_t csv_columns_explain(const struct csv_columns *c, char *into, size_t size)
 {
     struct text t = {into, size};
@@ -216,16 +275,17 @@ size_t csv_columns_explain(const struct csv_columns *c, char *into, size_t size)
         }
     }
     size_t topic = (size_t)(t.at - into);
-    if (meant >= 0) {
-        put_name(&t, c->fields[meant].name, "; did you mean ");
-    }
-    put(&t, meant >= 0 ? "? The columns are " : "; the columns are ");
-    for (uint32_t i = 0; i < c->count && i < SHOWN_MAX; i++) {
-        put_name(&t, c->fields[i].name, i == 0 ? "" : ", ");
-    }
-    if (c->count > SHOWN_MAX) {
-        put(&t, " and %u others", c->count - SHOWN_MAX);
-    }
+    put_columns(&t, c->fields, c->count, meant);
+    return topic;
+}
+
+size_t csv_columns_explain_name(const struct field *fields, uint32_t count, struct slice name,
+                                char *into, size_t size)
+{
+    struct text t = {into, size};
+    put_name(&t, name, "there is no column ");
+    size_t topic = (size_t)(t.at - into);
+    put_columns(&t, fields, count, csv_names_guess(fields, count, name));
     return topic;
 }
 

@@ -65,6 +65,23 @@ struct slice csv_columns_keep(struct csv_columns *c, struct slice text);
 void csv_columns_set(struct csv_columns *c, struct slice line, const struct csv_dialect *dialect,
                      struct csv_field *values);
 
+/** How a line stands to the columns that the script names. */
+enum csv_head_order {
+    CSV_NO_NAMES,    /**< it has none of their names, or only some, in their places */
+    CSV_SAME_ORDER,  /**< it has all of them and nothing else, in their order */
+    CSV_OTHER_ORDER, /**< the same, in another order */
+    CSV_MISPLACED    /**< it has only some, and not all of those in their places */
+};
+
+/** @param values  LIMIT_COLUMNS_MAX fields; out: those of the line */
+enum csv_head_order csv_columns_compare(const struct csv_columns *c, struct slice line,
+                                        const struct csv_dialect *dialect,
+                                        struct csv_field *values);
+
+/** Put the columns that the script names in an order.
+ *  @param values  of a line of CSV_OTHER_ORDER; NULL: the script's own order */
+void csv_columns_order(struct csv_columns *c, const struct csv_field *values);
+
 /** The script reads a field. @return false: that was known */
 bool csv_columns_note_read(struct csv_columns *c, struct slice name);
 /** How many of the fields that the script reads are no columns. */
@@ -77,3 +94,7 @@ uint32_t csv_columns_count_missing(const struct csv_columns *c);
  * @return bytes of it that are the same for all files without these columns
  */
 size_t csv_columns_explain(const struct csv_columns *c, char *into, size_t size);
+
+/** The same of one name, among any columns. */
+size_t csv_columns_explain_name(const struct field *fields, uint32_t count, struct slice name,
+                                char *into, size_t size);

@@ -11,6 +11,7 @@
 #define BYTE_ORDER_MARK "\xef\xbb\xbf"
 #define LOOKED_AT_MAX   20                 /* rows */
 #define DOUBT_SHOWN     40                 /* bytes of a name or a value */
+#define LINE_SHOWN      100                /* bytes of a head or a title */
 #define OPEN_BYTES_MAX  ((size_t)64 * KIB) /* that a quoted field is followed over line ends */
 
 struct csv_decoder {
@@ -28,17 +29,28 @@ struct csv_decoder {
     bool has_json;          /* instead of a table */
     bool lacks_null;        /* it has \N, which is no value if the option `null` says so */
     bool was_given_header;  /* the file's beginning, by take_head */
-    char doubt[NAMED_REASON_BYTES]; /* a value that can be two things, or empty */
-    bool is_judged;                 /* whether the form is clear, and has what the script reads */
-    struct slice text;              /* the piece */
-    const char *head;               /* where the header is in the piece, or NULL */
-    const char *rows;               /* where its rows begin */
-    struct slice open;              /* the last record with a line end in quotes */
+    char doubt[NAMED_REASON_BYTES];         /* a value that can be two things, or empty */
+    char remark[DECODER_REFUSAL_BYTES / 2]; /* on the head, for a notice; or empty */
+    bool is_judged;           /* whether the form is clear, and has what the script reads */
+    bool may_begin_head[256]; /* by the first byte of a row */
+    struct slice text;        /* the piece */
+    const char *head;         /* where the header is in the piece, or NULL */
+    const char *rows;         /* where its rows begin */
+    struct slice open;        /* the last record with a line end in quotes */
 };
 
 static struct csv_decoder *of(struct decoder *d)
 {
     return (struct csv_decoder *)d;
+}
+
+static struct slice strip_line_end(const char *line, size_t size)
+{
+    if (size > 0 && line[size - 1] == '\n') {
+        size--;
+        size -= size > 0 && line[size - 1] == '\r';
+    }
+    return (struct slice){line, size};
 }
 
 /* --- the form of a file --- */
@@ -49,7 +61,7 @@ static size_t mark_size(struct slice text)
     return text.size >= mark && memcmp(text.data, BYTE_ORDER_MARK, mark) == 0 ? mark : 0;
 }
 
-static void set_columns(struct csv_decoder *c, struct slice head, char separator)
+static void set_columns(struct csv_decoder *c, struct slice head, csv_separator separator)
 {
     struct csv_dialect dialect = c->dialect;
     dialect.separator = separator;
@@ -85,7 +97,7 @@ static void learn_values(struct csv_decoder *c, struct slice text)
         return;
     }
     /* Programs write semicolons where a comma stands before fractions, but not only there. */
-    bool is_open = c->given.separator == '\0' && c->form.separator == ';';
+    bool is_open = c->given.separator == 0 && c->form.separator == ';';
     given.mark = is_open && given.mark == NUMBER_MARK_USUAL ? NUMBER_MARK_OPEN : given.mark;
     const struct csv_beginning file = {.text = text,
                                        .rows_at = c->form.rows_at,
@@ -107,6 +119,60 @@ static bool is_json(struct slice head)
            (memcmp(head.data, "{\"", 2) == 0 || memcmp(head.data, "[{", 2) == 0);
 }
 
+static int shown_size(struct slice text, size_t size_max)
+{
+    size_t size = text.size < size_max ? text.size : size_max;
+    while (size > 0 && size < text.size && (text.data[size] & 0xc0) == 0x80) {
+        size--;
+    }
+    return (int)size;
+}
+
+static void remark_on_title(struct csv_decoder *c)
+{
+    struct slice title = c->form.title;
+    struct slice head = c->form.head;
+    int size = shown_size(title, LINE_SHOWN);
+    snprintf(c->remark, sizeof c->remark,
+             "a line is skipped as a title: \"%.*s\", above the names \"%.*s\"; if it names the "
+             "only column, set columns = {\"%.*s\"}",
+             size, title.data, shown_size(head, LINE_SHOWN), head.data, size, title.data);
+}
+
+static void remark_on_order(struct csv_decoder *c, struct slice line)
+{
+    snprintf(c->remark, sizeof c->remark,
+             "a line has the names in another order than columns = {...}: \"%.*s\"; the values are "
+             "read in the order of the option, so %s",
+             shown_size(line, LINE_SHOWN), line.data,
+             c->base.base.is_file ? "correct it or leave it out" : "correct it");
+}
+
+/* The script names the columns. A file that has just these names has them in its own order, unless
+ * the script says that its first line is only to be skipped. Received input cannot: its first line
+ * is not seen by all workers. */
+static void order_columns(struct csv_decoder *c, struct slice first)
+{
+    enum csv_head_order order =
+        csv_columns_compare(&c->columns, first, &c->dialect, c->base.values);
+    bool follows = order == CSV_OTHER_ORDER && c->base.base.is_file && !c->has_header;
+    csv_columns_order(&c->columns, follows ? c->base.values : NULL);
+    named_decoder_set_fields(&c->base, c->columns.fields, c->columns.count);
+    if (!follows && (order == CSV_OTHER_ORDER || order == CSV_MISPLACED)) {
+        remark_on_order(c, first);
+    }
+}
+
+static struct slice first_line(const struct csv_format *form, struct slice text)
+{
+    if (form->head.data != NULL) {
+        return form->head;
+    }
+    struct slice rows = {text.data + form->rows_at, text.size - form->rows_at};
+    const char *end = rows.size == 0 ? NULL : memchr(rows.data, '\n', rows.size);
+    return strip_line_end(rows.data, end == NULL ? rows.size : (size_t)(end + 1 - rows.data));
+}
+
 /* @return whether no further text could change the form */
 static bool set_format(struct csv_decoder *c, struct slice text)
 {
@@ -126,8 +192,9 @@ static bool set_format(struct csv_decoder *c, struct slice text)
     c->dialect = c->given;
     c->dialect.separator = c->form.separator;
     c->dialect.is_padded = c->form.is_padded;
-    c->w3c_names = c->form.separator;
+    c->w3c_names = (char)c->form.separator;
     c->is_judged = false;
+    c->remark[0] = '\0';
     c->has_json = c->names_in_header && is_json(c->form.head);
     if (c->names_in_header) {
         struct slice head = c->form.head;
@@ -135,6 +202,11 @@ static bool set_format(struct csv_decoder *c, struct slice text)
                       head.data + head.size == text.data + text.size;
         set_columns(c, head, c->form.separator);
         c->columns.wrong = is_cut ? "a first line of more than 1 MiB" : c->columns.wrong;
+    } else if (text.size > 0) {
+        order_columns(c, first_line(&c->form, text));
+    }
+    if (c->form.title.size > 0) {
+        remark_on_title(c);
     }
     c->lacks_null = c->given.null.data == NULL && !c->form.is_w3c && has_database_null(c, text);
     learn_values(c, text);
@@ -146,13 +218,12 @@ static bool set_format(struct csv_decoder *c, struct slice text)
 
 static void refuse_unclear(struct csv_decoder *c)
 {
-    char a = c->form.separator;
-    char b = c->form.rival;
+    struct csv_separator_name a = csv_separator_name(c->form.separator);
+    struct csv_separator_name b = csv_separator_name(c->form.rival);
     decoder_refuse(&c->base.base,
                    "its first lines have as many fields with \"%s\" between them as with \"%s\"; "
                    "choose with separator = \"%s\"",
-                   a == '\t' ? "\\t" : (char[]){a, '\0'}, b == '\t' ? "\\t" : (char[]){b, '\0'},
-                   a == '\t' ? "\\t" : (char[]){a, '\0'});
+                   a.text, b.text, a.text);
 }
 
 /* A file without any field that the script reads is another one than the script is for. One field
@@ -173,19 +244,28 @@ static void judge_columns(struct csv_decoder *c)
     }
 }
 
+/* Remarks of one kind begin alike, up to the colon. */
+static void give_remark(struct csv_decoder *c)
+{
+    decoder_notice(&c->base.base, strcspn(c->remark, ":"), "%s", c->remark);
+}
+
 static void judge(struct csv_decoder *c)
 {
     bool is_ready = c->form.has_rows && !c->is_judged;
     c->is_judged = c->is_judged || is_ready;
     if (is_ready && c->has_json) {
         decoder_refuse(&c->base.base, "it has JSON and no columns; format = \"json\" reads it");
-    } else if (is_ready && c->form.rival != '\0') {
+    } else if (is_ready && c->form.rival != 0) {
         refuse_unclear(c);
     } else if (is_ready && c->names_in_header) {
         judge_columns(c);
     }
     if (is_ready && c->doubt[0] != '\0') {
         decoder_refuse(&c->base.base, "%s", c->doubt);
+    }
+    if (is_ready && c->remark[0] != '\0' && c->base.base.notice[0] == '\0') {
+        give_remark(c);
     }
     if (is_ready && c->lacks_null && c->base.base.notice[0] == '\0') {
         static const char text[] = "\\N is a string here; null = \"\\\\N\" reads it as no value";
@@ -210,6 +290,7 @@ static void begin(struct decoder *d, struct slice text, uint64_t offset)
     }
     bool has_header = c->header_at >= offset && c->header_at - offset < text.size;
     c->text = text;
+    d->too_long = NULL;
     c->open = (struct slice){NULL, 0};
     c->head = has_header ? text.data + (c->header_at - offset) : NULL;
     c->rows = c->form.is_w3c ? text.data : place_of(text, offset, c->form.rows_at);
@@ -226,15 +307,6 @@ static bool take_head(struct decoder *d, struct slice text)
     return is_certain;
 }
 
-static struct slice strip_line_end(const char *line, size_t size)
-{
-    if (size > 0 && line[size - 1] == '\n') {
-        size--;
-        size -= size > 0 && line[size - 1] == '\r';
-    }
-    return (struct slice){line, size};
-}
-
 /* Rows that quoted line ends do not cut. An open quote costs its own line, not all that follow. */
 static uint32_t cut(struct decoder *d, const char *text, size_t *size, struct mill_slice *rows,
                     uint32_t rows_max)
@@ -246,7 +318,8 @@ static uint32_t cut(struct decoder *d, const char *text, size_t *size, struct mi
         bool ends = false;
         size_t used =
             csv_record_size((struct slice){at, (size_t)(end - at)}, &of(d)->dialect, &ends);
-        if (!ends && !d->is_whole) {
+        if (!ends && (!d->is_whole || d->is_cut_off)) {
+            d->too_long = d->is_cut_off && at == of(d)->text.data ? &of(d)->dialect : NULL;
             break;
         }
         if (!ends) {
@@ -268,7 +341,7 @@ static const struct csv_dialect *dialect_of(struct csv_decoder *c, struct slice 
 {
     if (c->form.is_w3c) {
         c->dialect = c->given;
-        if (c->given.separator == '\0') {
+        if (c->given.separator == 0) {
             struct slice names = {&c->w3c_names, 1};
             c->dialect.separator = w3c_separator(names, row);
         }
@@ -314,13 +387,31 @@ static bool is_in_open(const struct csv_decoder *c, struct slice row)
 }
 
 /* Spreadsheets end rows with separators for columns that were used once. */
-static bool has_empty_rest(struct slice row, char separator, uint32_t count)
+static bool has_empty_rest(struct slice row, csv_separator separator, uint32_t count)
 {
-    uint32_t i = 0;
-    while (i < count && i < row.size && row.data[row.size - 1 - i] == separator) {
+    size_t size = csv_separator_size(separator);
+    const char *end = row.data + row.size;
+    size_t i = 1;
+    while (i <= count && i * size <= row.size &&
+           csv_separator_at(end - i * size, end, separator) > 0) {
         i++;
     }
-    return i == count;
+    return i > count;
+}
+
+static const char *refuse_count(struct csv_decoder *c, struct slice row, uint32_t count,
+                                const char *help)
+{
+    uint32_t columns = c->columns.count;
+    bool may_be_other = help[0] == '\0' && !c->form.is_w3c && (count == 1 || columns == 1);
+    csv_separator other = may_be_other ? csv_format_fitting(row, &c->dialect, columns) : 0;
+    if (other != 0) {
+        return named_decoder_refuse(&c->base,
+                                    "%u fields; there are %u columns, as with separator = \"%s\"",
+                                    count, columns, csv_separator_name(other).text);
+    }
+    return named_decoder_refuse(&c->base, "%u fields; there are %u columns%s", count, columns,
+                                help);
 }
 
 static const char *split(struct named_decoder *d, struct slice row, struct csv_field *values)
@@ -329,7 +420,8 @@ static const char *split(struct named_decoder *d, struct slice row, struct csv_f
     const char *reason = c->columns.wrong;
     uint32_t columns = c->columns.count;
     if (reason != NULL) {
-        return CSV_NO_HEADER;
+        bool is_limit = strstr(reason, "more than") != NULL;
+        return is_limit ? named_decoder_refuse(d, "%s: %s", CSV_NO_HEADER, reason) : CSV_NO_HEADER;
     }
     if (c->open.data != NULL && is_in_open(c, row)) {
         return "the rest of a quoted field; multiline = true reads line ends in quotes";
@@ -341,9 +433,8 @@ static const char *split(struct named_decoder *d, struct slice row, struct csv_f
         return NULL;
     }
     const char *help = advice(c, row, values);
-    return count == 0
-               ? named_decoder_refuse(d, "%s%s", reason, help)
-               : named_decoder_refuse(d, "%u fields; there are %u columns%s", count, columns, help);
+    return count == 0 ? named_decoder_refuse(d, "%s%s", reason, help)
+                      : refuse_count(c, row, count, help);
 }
 
 /* @return whether the names are wrong; then there is a reason */
@@ -380,27 +471,53 @@ static enum decoder_result read_directive(struct csv_decoder *c, struct slice ro
     if (at > 0) {
         return DECODER_LATER;
     }
-    c->w3c_names = w3c_separator(names, names);
-    set_columns(c, names, c->w3c_names);
+    csv_separator separator = w3c_separator(names, names);
+    c->w3c_names = (char)separator;
+    set_columns(c, names, separator);
     return refuse_header(c) ? DECODER_BAD : DECODER_NOTHING;
 }
 
 /* Blanks, or separators without anything between them. */
 static bool is_bare(struct csv_decoder *c, struct slice row)
 {
-    char separator = dialect_of(c, row)->separator;
+    csv_separator separator = dialect_of(c, row)->separator;
+    if (row.size > 0 && (uint8_t)row.data[0] > ' ' && row.data[0] != (char)separator) {
+        return false; /* most rows */
+    }
     size_t i = 0;
-    while (i < row.size &&
-           (row.data[i] == separator || row.data[i] == ' ' || row.data[i] == '\t')) {
-        i++;
+    for (size_t size = 1; size > 0 && i < row.size; i += size) {
+        size = csv_separator_at(row.data + i, row.data + row.size, separator);
+        size = size > 0 ? size : row.data[i] == ' ' || row.data[i] == '\t';
     }
     return i == row.size;
 }
 
 static bool is_comment(const struct csv_decoder *c, struct slice row)
 {
-    return row.data[0] == '#' && c->columns.count > 1 &&
-           memchr(row.data, c->dialect.separator, row.size) == NULL;
+    bool is_one = row.data[0] == '#' && c->columns.count > 1;
+    for (size_t i = 0; is_one && i < row.size; i++) {
+        is_one = csv_separator_at(row.data + i, row.data + row.size, c->dialect.separator) == 0;
+    }
+    return is_one;
+}
+
+/* Each sender of received input may begin with a head. A row of one field is too like a value. */
+static bool is_received_head(struct csv_decoder *c, struct slice row)
+{
+    struct csv_field first;
+    size_t mark = mark_size(row);
+    row = (struct slice){row.data + mark, row.size - mark};
+    struct slice left = row;
+    if (c->columns.count == 1 || !csv_next(&left, &c->dialect, &first) ||
+        csv_names_index(&c->columns.known, first.text) < 0) {
+        return false;
+    }
+    enum csv_head_order order = csv_columns_compare(&c->columns, row, &c->dialect, c->base.values);
+    if (order == CSV_OTHER_ORDER) {
+        remark_on_order(c, row);
+        give_remark(c);
+    }
+    return order == CSV_OTHER_ORDER || order == CSV_SAME_ORDER;
 }
 
 static enum decoder_result read_row(struct decoder *d, struct slice row,
@@ -417,6 +534,10 @@ static enum decoder_result read_row(struct decoder *d, struct slice row,
     }
     if (c->form.is_w3c && row.data[0] == '#') {
         return read_directive(c, row, at);
+    }
+    if (!d->is_file && !c->names_in_header && c->may_begin_head[(uint8_t)row.data[0]] &&
+        is_received_head(c, row)) {
+        return DECODER_NOTHING;
     }
     return is_comment(c, row) ? DECODER_NOTHING : named_decoder_read(d, row, columns, at, arena);
 }
@@ -448,6 +569,22 @@ static void destroy(struct decoder *d)
     memory_free(c);
 }
 
+const struct csv_columns *csv_decoder_columns(const struct decoder *d)
+{
+    return d->ops->destroy == destroy ? &((const struct csv_decoder *)d)->columns : NULL;
+}
+
+static void note_first_bytes(struct csv_decoder *c, const struct csv_names *names)
+{
+    for (const char *at = "\" #" BYTE_ORDER_MARK; *at != '\0'; at++) {
+        c->may_begin_head[(uint8_t)*at] = true;
+    }
+    for (uint32_t i = 0; i < names->count; i++) {
+        uint8_t first = names->items[i].size == 0 ? 0 : (uint8_t)names->items[i].data[0];
+        c->may_begin_head[first] = c->may_begin_head[first ^ ('a' - 'A')] = true;
+    }
+}
+
 struct decoder *csv_decoder_create(const struct csv_options *options)
 {
     static const struct decoder_ops lines = {.begin = begin,
@@ -472,6 +609,7 @@ struct decoder *csv_decoder_create(const struct csv_options *options)
     if (options->dialect.null.data != NULL) {
         c->given.null = csv_columns_keep(&c->columns, options->dialect.null);
     }
+    note_first_bytes(c, &options->columns);
     c->dialect = c->given;
     c->is_multiline = options->is_multiline;
     c->names_in_header = options->columns.count == 0;

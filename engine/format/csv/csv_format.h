@@ -25,8 +25,9 @@
 
 /** What the script says of a table. */
 struct csv_hints {
-    char separator; /**< 0: the lines decide between , ; | and tab */
-    char escape;    /**< as in struct csv_dialect */
+    csv_separator separator; /**< 0: the lines decide between , ; | and tab; where none of these
+                                serves, between the full-width , ; and | */
+    char escape;             /**< as in struct csv_dialect */
     bool is_multiline;
     bool has_header;        /**< with column_count: the first line is no row */
     uint32_t column_count;  /**< the script names the columns; 0: a line does */
@@ -35,13 +36,15 @@ struct csv_hints {
 };
 
 struct csv_format {
-    char separator;
-    char rival;        /**< another separator that fits as well: the format is not clear. Else 0 */
-    bool is_padded;    /**< blanks around fields do not count: "id, name" */
-    bool is_w3c;       /**< the header is the text after "#Fields:" (format/csv/csv.h) */
-    struct slice head; /**< names the columns; borrowed, without line end. data NULL: none does */
-    size_t rows_at;    /**< where the first row begins in the text */
-    bool has_rows;     /**< the text has a row */
+    csv_separator separator;
+    csv_separator
+        rival;          /**< another separator that fits as well: the format is not clear. Else 0 */
+    bool is_padded;     /**< blanks around fields do not count: "id, name" */
+    bool is_w3c;        /**< the header is the text after "#Fields:" (format/csv/csv.h) */
+    struct slice head;  /**< names the columns; borrowed, without line end. data NULL: none does */
+    struct slice title; /**< a line that is skipped, but may name the only column; else empty */
+    size_t rows_at;     /**< where the first row begins in the text */
+    bool has_rows;      /**< the text has a row */
 };
 
 /**
@@ -52,6 +55,10 @@ struct csv_format {
  * a format that is not clear
  */
 bool csv_format_find(struct slice text, const struct csv_hints *hints, struct csv_format *form);
+
+/** Another separator that may be guessed, with which a row has so many fields. 0: there is none */
+csv_separator csv_format_fitting(struct slice row, const struct csv_dialect *dialect,
+                                 uint32_t count);
 
 /**
  * The rows at the beginning of a table, one after the other, to look at their values. Empty rows

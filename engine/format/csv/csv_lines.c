@@ -20,19 +20,23 @@ static void end_field(struct csv_line *line, struct scan *s, uint32_t separator)
     s->has_content[separator] = false;
 }
 
-static void take_byte(const struct csv_lines *l, struct csv_line *line, struct scan *s, char c)
+/* @return where the byte ends, or the separator that begins with it */
+static size_t take_byte(const struct csv_lines *l, struct csv_line *line, struct scan *s, size_t at)
 {
-    bool is_separator = false;
+    const char *c = l->text.data + at;
+    size_t separator_size = 0;
     for (uint32_t i = 0; i < l->separator_count; i++) {
-        if (c == l->separators[i]) {
+        size_t size = csv_separator_at(c, l->text.data + l->text.size, l->separators[i]);
+        if (size > 0) {
             end_field(line, s, i);
-            is_separator = true;
-        } else if (!is_blank(c)) {
+            separator_size = size;
+        } else if (!is_blank(*c)) {
             s->has_content[i] = true;
         }
     }
-    s->is_quoted = c == '"' && s->begins_field;
-    s->begins_field = is_separator || (s->begins_field && is_blank(c));
+    s->is_quoted = *c == '"' && s->begins_field;
+    s->begins_field = separator_size > 0 || (s->begins_field && is_blank(*c));
+    return at + (separator_size > 0 ? separator_size : 1);
 }
 
 /* @return where the byte ends: an escape and two quotes are one */
@@ -46,8 +50,9 @@ static size_t take(const struct csv_lines *l, struct csv_line *line, struct scan
         return at + 2;
     }
     if (!s->is_quoted) {
-        take_byte(l, line, s, c);
-    } else if (c == '"') {
+        return take_byte(l, line, s, at);
+    }
+    if (c == '"') {
         s->is_quoted = next == '"';
         return at + 1 + s->is_quoted;
     }

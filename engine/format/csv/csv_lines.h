@@ -11,6 +11,7 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
+#include "format/csv/csv.h"
 
 #define CSV_LINES_MAX      12 /* that are looked at, empty ones aside */
 #define CSV_SEPARATORS_MAX 4
@@ -28,7 +29,7 @@ struct csv_lines {
     struct slice text;
     char escape;       /**< as in struct csv_dialect */
     bool is_multiline; /**< quoted fields may hold line ends */
-    char separators[CSV_SEPARATORS_MAX + 1];
+    csv_separator separators[CSV_SEPARATORS_MAX];
     uint32_t separator_count;
     struct csv_line items[CSV_LINES_MAX]; /**< neither empty ones nor comments */
     uint32_t count;

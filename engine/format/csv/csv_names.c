@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "data/wide_blank.h"
+
 #define GUESSED_BYTES_MAX 64
 
 static bool is_blank(char c)
@@ -16,11 +18,14 @@ static char to_lower(char c)
 
 static struct slice strip_name(struct slice s)
 {
-    while (s.size > 0 && (is_blank(s.data[0]) || s.data[0] == '#')) {
-        s = (struct slice){s.data + 1, s.size - 1};
+    for (size_t size = 1; size > 0 && s.size > 0;) {
+        bool is_wide = wide_blank_begins(s.data, s.data + s.size);
+        size = is_wide ? WIDE_BLANK_BYTES : is_blank(s.data[0]) || s.data[0] == '#';
+        s = (struct slice){s.data + size, s.size - size};
     }
-    while (s.size > 0 && is_blank(s.data[s.size - 1])) {
-        s.size--;
+    for (size_t size = 1; size > 0 && s.size > 0; s.size -= size) {
+        bool is_wide = wide_blank_ends(s.data, s.data + s.size);
+        size = is_wide ? WIDE_BLANK_BYTES : is_blank(s.data[s.size - 1]);
     }
     return s;
 }

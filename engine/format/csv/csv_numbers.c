@@ -2,6 +2,8 @@
  * Which columns of a table hold numbers: for the prompt, where nobody gives types. The contract is
  * in base/tidemill_ffi.h. Pure. @thread any
  */
+#include <string.h>
+
 #include "base/ffi.h"
 #include "base/limits.h"
 #include "base/memory.h"
@@ -29,43 +31,86 @@ static bool is_number(struct slice text)
     return is_digit(at, end) && !has_zeros && field_read(&number, text, &cell) == NULL;
 }
 
-static void classify_rows(struct slice text, const struct csv_format *form, uint8_t *contents)
+struct table {
+    struct slice text;
+    struct csv_hints hints;
+    struct csv_format form;
+    struct csv_dialect dialect;
+    struct slice names[LIMIT_COLUMNS_MAX]; /* in the file's order; empty: it gets no type */
+    uint32_t count;
+    struct slice columns[LIMIT_COLUMNS_MAX]; /* that the script names */
+    struct csv_field fields[LIMIT_COLUMNS_MAX];
+    uint8_t contents[LIMIT_COLUMNS_MAX];
+};
+
+static void find_names(struct table *t)
 {
-    struct csv_dialect dialect = {.separator = form->separator, .is_padded = form->is_padded};
-    struct csv_field *fields = memory_zero(LIMIT_COLUMNS_MAX, sizeof *fields);
-    size_t at = form->rows_at;
+    const char *reason = NULL;
+    struct csv_dialect d = {.separator = t->form.separator, .escape = t->dialect.escape};
+    d.is_padded = d.separator != '\t' && d.separator != ' ';
+    bool has_columns = t->hints.column_count > 0;
+    if (has_columns && (t->hints.has_header || t->form.head.data == NULL)) {
+        t->count = t->hints.column_count;
+        memcpy(t->names, t->columns, sizeof t->names);
+    } else if (t->form.head.data != NULL && !t->form.is_w3c) {
+        uint32_t count = csv_split(t->form.head, &d, t->fields, LIMIT_COLUMNS_MAX, &reason);
+        t->count = count > LIMIT_COLUMNS_MAX ? 0 : count;
+        for (uint32_t i = 0; i < t->count; i++) {
+            struct slice name = t->fields[i].has_marks ? t->names[i] : t->fields[i].text;
+            int32_t given = csv_names_index(&t->hints.names, name);
+            t->names[i] = !has_columns ? name : given < 0 ? t->names[i] : t->columns[given];
+        }
+    }
+}
+
+/* A row that lacks fields is no record, so it says nothing. */
+static void classify_rows(struct table *t)
+{
+    size_t at = t->form.rows_at;
     uint32_t count = 1;
     for (int row = 0; row < ROWS_MAX && count > 0; row++) {
-        count = csv_format_row(&dialect, false, text, &at, fields, LIMIT_COLUMNS_MAX);
-        for (uint32_t i = 0; i < count && i < LIMIT_COLUMNS_MAX; i++) {
-            if (fields[i].text.size > 0 && contents[i] != HAS_TEXTS) {
-                contents[i] = is_number(fields[i].text) ? HAS_NUMBERS : HAS_TEXTS;
+        count = csv_format_row(&t->dialect, t->hints.is_multiline, t->text, &at, t->fields,
+                               LIMIT_COLUMNS_MAX);
+        for (uint32_t i = 0; count >= t->count && i < t->count; i++) {
+            if (t->fields[i].text.size > 0 && t->contents[i] != HAS_TEXTS) {
+                t->contents[i] = is_number(t->fields[i].text) ? HAS_NUMBERS : HAS_TEXTS;
             }
         }
     }
-    memory_free(fields);
 }
 
-uint32_t mill_csv_numbers(const char *text, size_t size, struct mill_slice *names,
-                          uint32_t names_max)
+uint32_t mill_csv_numbers(const char *text, size_t size, const char *separator, const char *escape,
+                          const char *null, bool has_header, bool is_multiline,
+                          struct mill_slice *names, uint32_t column_count, uint32_t names_max)
 {
-    uint8_t contents[LIMIT_COLUMNS_MAX] = {HAS_NOTHING};
-    struct csv_hints hints = {.separator = '\0'};
-    struct csv_format form;
-    struct csv_field name;
+    struct table *t = memory_zero(1, sizeof *t);
+    size_t separator_size = separator == NULL ? 0 : strnlen(separator, sizeof(csv_separator));
+    t->text = (struct slice){text, size};
+    t->hints = (struct csv_hints){
+        .separator = csv_separator_of((struct slice){separator, separator_size}),
+        .escape = *(escape == NULL ? "" : escape),
+        .is_multiline = is_multiline,
+        .has_header = has_header,
+        .column_count = column_count,
+        .names = {t->columns, column_count},
+    };
+    for (uint32_t i = 0; i < column_count; i++) {
+        t->columns[i] = (struct slice){names[i].ptr, names[i].len};
+    }
+    (void)csv_format_find(t->text, &t->hints, &t->form);
+    t->dialect = (struct csv_dialect){.separator = t->form.separator,
+                                      .escape = t->hints.escape,
+                                      .null = {null, null == NULL ? 0 : strlen(null)},
+                                      .is_padded = t->form.is_padded};
+    find_names(t);
+    classify_rows(t);
     uint32_t count = 0;
-    (void)csv_format_find((struct slice){text, size}, &hints, &form);
-    classify_rows((struct slice){text, size}, &form, contents);
-    struct csv_dialect dialect = {.separator = form.separator, .is_padded = form.separator != '\t'};
-    struct slice left = form.is_w3c ? (struct slice){NULL, 0} : form.head;
-    for (uint32_t i = 0; i < LIMIT_COLUMNS_MAX && left.data != NULL && count < names_max; i++) {
-        if (!csv_next(&left, &dialect, &name)) {
-            break;
-        }
-        if (contents[i] == HAS_NUMBERS && name.text.size > 0 && !name.has_marks) {
-            names[count++] =
-                (struct mill_slice){.ptr = name.text.data, .len = (uint32_t)name.text.size};
+    for (uint32_t i = 0; i < t->count && count < names_max; i++) {
+        struct slice name = t->names[i];
+        if (t->contents[i] == HAS_NUMBERS && name.size > 0) {
+            names[count++] = (struct mill_slice){.ptr = name.data, .len = (uint32_t)name.size};
         }
     }
+    memory_free(t);
     return count;
 }

@@ -7,10 +7,12 @@
  * last one to its end, beyond `end` (never beyond `limit`). It looks for the first line only within
  * the block: so a line that goes through many blocks is read once.
  */
+#include <stdio.h>
 #include <string.h>
 
 #include "base/check.h"
 #include "base/limits.h"
+#include "format/csv/csv.h"
 #include "format/json/json_cut.h"
 #include "source/files/file_list.h"
 #include "source/files/later_header.h"
@@ -24,6 +26,9 @@
 /* A line with its line end. */
 #define LINE_BYTES_MAX ((size_t)LIMIT_RECORD_BYTES_MAX + 2)
 
+/* So far a quote is followed in a file that still grows; then it counts as one without an end. */
+#define OPEN_BYTES_MAX (16 * LIMIT_RECORD_BYTES_MAX)
+
 struct file_reader {
     struct source_reader base;
     struct source_block block;
@@ -31,6 +36,7 @@ struct file_reader {
     struct text_window w;
     bool must_begin; /* nothing of the block was read yet */
     bool is_through;
+    bool must_seek;     /* to done.next, after a record that was too long */
     bool has_read_back; /* text_at was called for the block */
     struct source_done done;
     struct later_headers *later_headers; /* NULL until the first block that needs it */
@@ -66,7 +72,7 @@ static void begin(struct source_reader *base, const struct source_block *block)
     r->end = least_offset(block->end, block->limit);
     text_window_begin(&r->w, block, block->starts_a_record ? block->start : block->start - 1);
     r->must_begin = true;
-    r->is_through = false;
+    r->is_through = r->must_seek = false;
     r->has_read_back = false;
     r->counted_to = UINT64_MAX;
     if (r->counter != NULL) {
@@ -324,8 +330,67 @@ static int give_stream(struct file_reader *r, bool is_longer, struct source_piec
         .is_stream = true,
         .own = (size_t)least_offset(r->w.text.size, r->end - r->w.at),
         .is_whole = ends || r->w.text.size > LIMIT_RECORD_BYTES_MAX,
+        .is_cut_off = r->w.text.size > LIMIT_RECORD_BYTES_MAX,
         .padding = r->w.text.capacity - r->w.text.size,
     };
+    return 1;
+}
+
+/* Go through the record of CSV with which the window begins, without keeping it.
+ * @param end       out: where the scan stopped
+ * @param line_end  out: where its first line ends; 0: the scan did not come so far */
+static int scan_record(struct file_reader *r, const struct csv_dialect *dialect,
+                       struct csv_scan *scan, uint64_t *end, uint64_t *line_end, struct error *e)
+{
+    char *room = r->w.text.data + SOURCE_TOO_LONG_BYTES;
+    struct slice text = buffer_slice(&r->w.text);
+    *end = r->w.at;
+    for (;;) {
+        uint64_t from = *end + text.size;
+        const char *newline = *line_end > 0 ? NULL : memchr(text.data, '\n', text.size);
+        *line_end = newline == NULL ? *line_end : *end + (uint64_t)(newline + 1 - text.data);
+        size_t used = csv_scan_record(scan, text, from == r->w.limit, dialect);
+        used = scan->is_broken ? text.size : used;
+        *end += used;
+        if (scan->has_ended || (scan->is_broken && *line_end > 0) || from == r->w.limit) {
+            return 0;
+        }
+        size_t kept = text.size - used;
+        size_t size = (size_t)least_offset(TEXT_WINDOW_BYTES, r->w.limit - from);
+        memmove(room, text.data + used, kept);
+        text = (struct slice){room, kept + size};
+        int rc = text_window_read(&r->w, room + kept, size, from, e);
+        if (rc != 0) {
+            return rc;
+        }
+    }
+}
+
+/* A record of CSV that is too long is one dead letter. If a quote of it has no end, only its first
+ * line is, as in shorter ones. */
+static int give_long_record(struct file_reader *r, struct source_piece *piece, struct error *e)
+{
+    struct csv_scan scan = {.is_quoted = false};
+    uint64_t end = 0;
+    uint64_t line_end = 0;
+    int rc = scan_record(r, piece->too_long, &scan, &end, &line_end, e);
+    bool is_stray = scan.is_broken || (scan.is_quoted && end - r->w.at > OPEN_BYTES_MAX);
+    if (rc != 0 || !(scan.has_ended || r->block.takes_unfinished || (is_stray && line_end > 0))) {
+        r->is_through = true;
+        return rc;
+    }
+    bool is_open = (scan.is_quoted || scan.is_broken) && line_end > 0;
+    r->w.next_at = is_open ? line_end : end;
+    r->must_seek = true;
+    uint64_t size = r->w.next_at - r->w.at;
+    (void)give_too_long(r, size, piece);
+    piece->text.size = strip(piece->text.data, least_offset(size, SOURCE_TOO_LONG_BYTES));
+    if (is_open) {
+        snprintf(r->fault, sizeof r->fault, "%s", CSV_OPEN_QUOTE);
+    } else {
+        snprintf(r->fault, sizeof r->fault, "a record of %llu bytes; one has at most 16 MiB",
+                 (unsigned long long)size);
+    }
     return 1;
 }
 
@@ -343,6 +408,14 @@ static int next_records(struct file_reader *r, bool is_first, struct source_piec
     if (piece->is_broken) {
         let_go(r);
         return 0;
+    }
+    if (r->must_seek) {
+        r->must_seek = false;
+        int rc = text_window_seek(&r->w, r->block.start, r->done.next, e);
+        return rc != 0 ? rc : give_stream(r, false, piece, e);
+    }
+    if (piece->too_long != NULL) {
+        return give_long_record(r, piece, e);
     }
     size_t used = piece->used;
     use(r, used);

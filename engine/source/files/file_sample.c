@@ -95,9 +95,11 @@ const struct file_sample *file_sampler_take(struct file_sampler *s, const char *
     return read_head(s) ? sample : NULL;
 }
 
-size_t mill_file_text_head(const char *path, char *into, size_t size)
+size_t mill_file_text_head(const char *path, const char *encoding, char *into, size_t size)
 {
-    struct input_file file = {.fd = file_open(path)};
+    const struct file_reading reading = {
+        .encoding = encoding != NULL && mill_encoding_exists(encoding) ? encoding : NULL};
+    struct input_file file = {.fd = file_open(path), .reading = reading};
     struct stat status;
     size_t got = 0;
     if (file.fd < 0) {

@@ -169,6 +169,13 @@ static int skip_to(struct text_window *w, uint64_t from, uint64_t start, struct 
     return rc;
 }
 
+int text_window_seek(struct text_window *w, uint64_t start, uint64_t at, struct error *e)
+{
+    w->at = w->next_at = at;
+    w->text.size = w->next_from = 0;
+    return w->file->is_packed ? skip_to(w, begin_stream(w, start), at, e) : 0;
+}
+
 int text_window_unpack(struct text_window *w, uint64_t start, struct error *e)
 {
     struct packed_text *text = &w->file->packed;

@@ -50,6 +50,10 @@ int text_window_read(struct text_window *w, char *into, size_t size, uint64_t of
 /** Let the window begin after what was given. */
 void text_window_move_on(struct text_window *w);
 
+/** Let the window begin, empty, at any offset of its block. A packed file is unpacked again.
+ *  @param start  of the block. @return as text_window_extend() */
+int text_window_seek(struct text_window *w, uint64_t start, uint64_t at, struct error *e);
+
 /** The first bytes of the text, before anything else is read. A file that does not unpack has none.
  *  @return 0, MILL_EIO, MILL_ESTOPPED */
 int text_window_head(struct text_window *w, size_t size, struct slice *head, struct error *e);

@@ -102,11 +102,11 @@ end
 --- Check the bytes with a meaning: separator, escape, null.
 local function check_marks(what, given)
    local separator = given.separator or ","
-   if #separator ~= 1 or separator:find('["\r\n%z]') then
-      options.fail("%s: separator is one byte, and not a quote or line end", what)
+   if #separator == 0 or #separator > 4 or separator:find('["\r\n%z]') then
+      options.fail("%s: separator is one to four bytes, without a quote or line end", what)
    end
    local escape = given.escape
-   if escape and (#escape ~= 1 or escape:find('["\r\n%z]') or escape == separator) then
+   if escape and (#escape ~= 1 or escape:find('["\r\n%z]') or separator:find(escape, 1, true)) then
       options.fail('%s: escape is one byte that comes before a quote: escape = "\\\\"', what)
    elseif given.null and given.null:find("%z") then
       options.fail("%s: null contains a NUL byte", what)

@@ -78,7 +78,7 @@ local function renew(index, newest)
       for i = 1, KEPT_MAX do kept[i] = false end
       kept_of[index] = kept
    end
-   views.set_side(index, rows, gathered)
+   views.set_side(index, rows, gathered, newest)
    sides[index].serial = cast(head_pointer, newest).serial -- last, so that a failure is tried again
 end
 

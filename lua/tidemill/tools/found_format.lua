@@ -12,15 +12,42 @@ local HEAD_BYTES, COLUMNS_MAX = 64 * 1024, 1024
 local names_type = ffi.typeof("struct mill_slice[?]")
 local bytes_type = ffi.typeof("char[?]")
 
+--- Options are checked later, by the source.
+local function text_or_nil(value) return type(value) == "string" and value or nil end
+
 --- The engine finds the form of a CSV file, but a script gives the types of its columns.
-local function describe_csv(path)
+---@param given table options that say how the file is read
+---@return table? types
+local function guess_types(path, given)
    local names, types, bytes = names_type(COLUMNS_MAX), {}, bytes_type(HEAD_BYTES)
-   local head = ffi.string(bytes, C.mill_file_text_head(path, bytes, HEAD_BYTES))
-   head = head:gsub("^\239\187\191", "")
-   for i = 0, C.mill_csv_numbers(head, #head, names, COLUMNS_MAX) - 1 do
-      types[ffi.string(names[i].ptr, names[i].len)] = "number"
+   local size = C.mill_file_text_head(path, text_or_nil(given.encoding), bytes, HEAD_BYTES)
+   local head = ffi.string(bytes, size):gsub("^\239\187\191", "")
+   if size < HEAD_BYTES then head = head .. "\n" end
+   local count = 0
+   for i, name in ipairs(type(given.columns) == "table" and given.columns or {}) do
+      if i > COLUMNS_MAX or not text_or_nil(name) then return nil end
+      names[i - 1].ptr, names[i - 1].len, count = name, #name, i
    end
-   return { format = "csv", types = next(types) and types or nil }
+   count = C.mill_csv_numbers(head, #head, text_or_nil(given.separator), text_or_nil(given.escape),
+      text_or_nil(given.null), given.header == true, given.multiline == true, names, count,
+      COLUMNS_MAX)
+   for i = 0, count - 1 do types[ffi.string(names[i].ptr, names[i].len)] = "number" end
+   return next(types) and types or nil
+end
+
+local WILDCARDS = { ["*"] = ".*", ["?"] = ".", ["["] = "[", ["]"] = "]" }
+
+--- Whether the option `files` chooses a name.
+local function is_chosen(name, files)
+   for _, glob in ipairs(type(files) == "table" and files or { files }) do
+      local pattern = tostring(glob):gsub("%p", function(c) return WILDCARDS[c] or "%" .. c end)
+      pattern = pattern:gsub("%b[]", function(set)
+         return (set:gsub("^%[%%[!^]", "[^"):gsub("%%%-", "-"))
+      end)
+      local ok, at = pcall(string.find, name, "^" .. pattern .. "$")
+      if ok and at then return true end
+   end
+   return files == nil
 end
 
 local function is_seen(name) return not name:find("^[._]") and not name:find("%.tmp$") end
@@ -34,18 +61,24 @@ local function ending_of(name)
    return (ending or ""):lower(), at and name:sub(at)
 end
 
+local function chosen_names(names, files)
+   local list = {}
+   for _, name in ipairs(names) do
+      if is_seen(name) and is_chosen(name, files) then list[#list + 1] = name end
+   end
+   table.sort(list)
+   return list
+end
+
 --- The format of a folder is that of its first file, and all files of that format are read. Any
 --- file can be read as text.
 ---@param names table list of the names of its files
+---@param given table? options of file_stream
 ---@return table options of file_stream
 ---@return integer? how many files have another format; nil if none has
-function M.find_in_folder(folder, names)
-   local seen = {}
-   for _, name in ipairs(names) do
-      if is_seen(name) then seen[#seen + 1] = name end
-   end
-   table.sort(seen)
-   local found = M.find(folder .. "/" .. (seen[1] or ""))
+function M.find_in_folder(folder, names, given)
+   local seen = chosen_names(names, given and given.files)
+   local found = M.find(folder .. "/" .. (seen[1] or ""), given)
    if found.format == "text" then return found end
    local patterns, has_tail, left_out = {}, {}, nil
    for _, name in ipairs(seen) do
@@ -69,10 +102,13 @@ function M.is_data(name)
 end
 
 --- @param path string of the file; it is read if its format is CSV
+--- @param given table? options of file_stream
 --- @return table options of file_stream
-function M.find(path)
+function M.find(path, given)
+   given = given or {}
    local format = FORMATS[ending_of(path)] or "text"
-   return format == "csv" and describe_csv(path) or { format = format }
+   local is_csv = (given.format or format) == "csv"
+   return { format = format, types = is_csv and guess_types(path, given) or nil }
 end
 
 return M

@@ -75,13 +75,13 @@ end)(]]
 local Playground = {}
 Playground.__index = Playground
 
-local function look_at_folder(path, is_quiet)
+local function look_at_folder(path, given)
    local names = {}
    for _, name in ipairs(engine.names(path)) do
       if not engine.is_folder(path .. "/" .. name) then names[#names + 1] = name end
    end
-   local found, left_out = found_format.find_in_folder(path, names)
-   if left_out and not is_quiet then
+   local found, left_out = found_format.find_in_folder(path, names, given)
+   if left_out and given.files == nil then
       engine.log("warn", ("mill.file: reads only %s in %s, so %d %s left out; choose the files "
          .. "with the option files"):format(literal.write(found.files), path, left_out,
          left_out == 1 and "file is" or "files are"))
@@ -92,17 +92,18 @@ end
 --- Where sources find a file or folder, and its format.
 ---@param given table? the options of mill.file
 local function look_at(path, given)
+   given = type(given) == "table" and given or {}
    if type(path) ~= "string" or path == "" then
       options.fail('mill.file: write mill.file("x.csv"), not %s', options.show(path))
    elseif engine.is_folder(path) then
-      return look_at_folder(path, type(given) == "table" and given.files ~= nil)
+      return look_at_folder(path, given)
    end
    local file, err = io.open(path, "rb")
    if not file then options.fail("mill.file: %s", err) end
    local folder, name = path:match("^(.*)/([^/]*)$")
    name = name or path
    file:close()
-   local found = found_format.find(path)
+   local found = found_format.find(path, given)
    if not found_format.is_seen(name) then
       options.fail("mill.file: sources do not see %s, as its name begins with . or _, or ends "
          .. "in .tmp", options.show(name))

@@ -246,6 +246,15 @@ local function gather(side, name)
    return values
 end
 
+--- C warns of a field that is no column of a table. Names may come from records, so only the
+--- first ones are checked, and a mistake uses up a quarter of them.
+local function check_column(side, name)
+   if side.checks_left <= 0 or type(name) ~= "string" then return end
+   side.checked[name] = true
+   local is_column = C.mill_side_check_column(side.handle, name, #name)
+   side.checks_left = side.checks_left - (is_column and 1 or GATHERED_MAX / 4)
+end
+
 function document.__index(self, name)
    local life, generation = self.tidemill_life_, self.tidemill_generation_
    if generation ~= hot.lives[life] then stale() end
@@ -260,6 +269,7 @@ function document.__index(self, name)
          local value = values[row]
          if value ~= NOT_GATHERED then return value end
       end
+      if not side.checked[name] then check_column(side, name) end
    end
    local owner = life == OF_ROWS and owners[self] or nil
    local text, size = text_of_document(self)
@@ -367,8 +377,12 @@ end
 --- Give a side table its rows, or new rows.
 ---@param rows ffi.cdata* struct mill_slice *, by their numbers
 ---@param count integer of rows whose fields may be gathered: all or 0
-function M.set_side(side, rows, count)
-   sides[side] = { rows = rows, count = count, fields = {}, field_count = 0, is_marked = {} }
+---@param handle ffi.cdata* struct mill_side *
+function M.set_side(side, rows, count, handle)
+   sides[side] = {
+      rows = rows, count = count, fields = {}, field_count = 0, is_marked = {}, handle = handle,
+      checked = {}, checks_left = GATHERED_MAX,
+   }
 end
 
 --- A view of a running value in a table.

@@ -84,10 +84,10 @@ it("types are of columns, by name", function()
    end
 end)
 
-it("a separator is one byte", function()
-   for _, separator in ipairs { "", ",,", '\\"', "\\n", "\\r", "\\0" } do
-      assert.equal("file_stream: separator is one byte, and not a quote or line end", refusal(
-         ('job:file_stream("in", { format = "csv", separator = "%s" })'):format(separator)))
+it("a separator is one to four bytes", function()
+   for _, separator in ipairs { "", ",,,,,", '\\"', "\\n", "\\r", "\\0" } do
+      assert.equal("file_stream: separator is one to four bytes, without a quote or line end",
+         refusal(('job:file_stream("in", { format = "csv", separator = "%s" })'):format(separator)))
    end
 end)
 

@@ -293,6 +293,30 @@ static void separators_are_found(void **state)
     assert_int_equal(w3c_separator((struct slice){NULL, 0}, (struct slice){NULL, 0}), ' ');
 }
 
+/* Where no text follows a closing quote, both ways agree. */
+static void a_scan_in_pieces_finds_the_end_of_a_record(void **state)
+{
+    static const char *const parts[] = {"a", "\"", "\"\"", "，", "，\"", "\"，", "\n", "\\"};
+    struct chance r = {1};
+    (void)state;
+    for (uint32_t round = 0; round < rounds(4000); round++) {
+        struct csv_dialect d = {.separator = CSV_WIDE_COMMA, .escape = round % 2 ? '\\' : '\0'};
+        char text[128] = "";
+        for (int i = 0; i < 12; i++) {
+            strcat(text, parts[chance_below(&r, sizeof parts / sizeof *parts)]);
+        }
+        bool ends = false;
+        size_t size = strlen(text);
+        size_t wanted = csv_record_size((struct slice){text, size}, &d, &ends);
+        struct csv_scan scan = {.is_quoted = false};
+        size_t at = 0;
+        for (size_t to = 1; to <= size; to++) {
+            at += csv_scan_record(&scan, (struct slice){text + at, to - at}, to == size, &d);
+        }
+        assert_true(scan.is_broken || (at == wanted && scan.has_ended == ends));
+    }
+}
+
 TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
@@ -309,6 +333,7 @@ TEST_SUITE()
         cmocka_unit_test(directives_are_told_from_rows),
         cmocka_unit_test(fields_have_names),
         cmocka_unit_test(separators_are_found),
+        cmocka_unit_test(a_scan_in_pieces_finds_the_end_of_a_record),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -26,8 +26,9 @@ static void has_form_with(const char *text, const struct csv_hints *hints, const
     char shown[512];
     (void)csv_format_find(of(text), hints, &form);
     struct slice row = line_at(of(text), form.rows_at);
-    snprintf(shown, sizeof shown, "%c%.*s %.*s %.*s", form.separator, form.rival != '\0',
-             &form.rival, (int)form.head.size, form.head.data, (int)row.size, row.data);
+    snprintf(shown, sizeof shown, "%.4s%.4s %.*s %.*s", (const char *)&form.separator,
+             (const char *)&form.rival, (int)form.head.size, form.head.data, (int)row.size,
+             row.data);
     assert_string_equal(shown, expected);
 }
 
@@ -145,13 +146,26 @@ static void rows_are_split_for_a_look_at_their_values(void **state)
     assert_int_equal(csv_format_row(&dialect, false, text, &at, fields, 2), 0);
 }
 
+static void full_width_separators_come_second(void **state)
+{
+    (void)state;
+    has_form("a，b\n1,5，2,5\n3,5，4,5\n", "， a，b 1,5，2,5");
+    has_form("sep=；\na；b\n1；2\n", "； a；b 1；2");
+    has_form("a,b，c\n1,2，3\n", ", a,b，c 1,2，3");
+    has_form("a\nx，y\nz，w\n", ", a x，y");
+    has_form_for_names("May, 2024\nid，price\n1，2\n", "， id，price 1，2");
+}
+
 static void write_table(struct chance *r, char *into)
 {
     static const char *const parts[] = {"a", "b c", "1",  "",   "\"x\"", ",",   ",", ";",
                                         ";", "|",   "\n", "\n", "\n\n",  "# x", "id"};
+    static const char *const wide[] = {"，", "，", "；"};
+    bool is_wide = chance_below(r, 3) == 0;
     *into = '\0';
     for (int i = 0; i < 24; i++) {
-        strcat(into, parts[chance_below(r, sizeof parts / sizeof *parts)]);
+        const char *part = parts[chance_below(r, sizeof parts / sizeof *parts)];
+        strcat(into, is_wide && (*part == ',' || *part == ';') ? wide[chance_below(r, 3)] : part);
     }
 }
 
@@ -183,6 +197,7 @@ TEST_SUITE()
         cmocka_unit_test(the_rows_decide_the_separator),
         cmocka_unit_test(two_separators_that_fit_alike_are_not_clear),
         cmocka_unit_test(a_line_for_excel_names_the_separator),
+        cmocka_unit_test(full_width_separators_come_second),
         cmocka_unit_test(titles_and_notes_are_above_the_head),
         cmocka_unit_test(what_looks_like_a_title_may_be_a_head),
         cmocka_unit_test(known_names_find_the_head),

@@ -9,7 +9,7 @@
 static struct csv_lines of(const char *text)
 {
     return (struct csv_lines){
-        .text = {text, strlen(text)}, .separators = ",;", .separator_count = 2};
+        .text = {text, strlen(text)}, .separators = {',', ';'}, .separator_count = 2};
 }
 
 static void has_fields(const char *text, uint32_t commas, uint32_t filled, uint32_t semicolons)

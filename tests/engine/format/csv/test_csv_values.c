@@ -14,7 +14,7 @@ static struct field fields[3];
 static struct csv_doubt doubt;
 
 /* The columns n (a number), t (a time) and s (a string), with their names in the first line. */
-static bool learn(char separator, const char *text)
+static bool learn(csv_separator separator, const char *text)
 {
     static struct csv_field values[3];
     struct csv_dialect dialect = {.separator = separator};

@@ -1,0 +1,206 @@
+"""Tables as people save them are read right, or with a message: as a stream, as a side table, and
+at the prompt."""
+import gzip
+import json
+
+import jobs
+from harness import check, check_equal, test, wait_until
+
+MIB = 1 << 20
+PAIR = ":map(function(e) return {e.town, e.store} end):to_stdout()"
+
+
+def source(options="", kind='file_stream("in", '):
+    return f'job:{kind}{{format = "csv", {options}}})'
+
+
+def run(place, body, text=None, **more):
+    if text is not None:
+        place.write("in/a.csv", text)
+    jobs.script(place, body)
+    return jobs.run_once(place, "job.lua", "--fresh", **more)
+
+
+def rows_of(end):
+    return [json.loads(line) for line in end.exits(0).out.splitlines()]
+
+
+def gives(end, rows):
+    check_equal(rows_of(end), rows, "rows")
+    check_equal(end.err.count("warning"), end.err.count("leads to no output"), "warnings")
+
+
+@test(each=("，", "；", "｜"))
+def a_full_width_separator_is_found(place, mark):
+    table = 'town，store\n苏州，"茶，馆"\n，\n无锡，1,5，\n'.replace("，", mark)
+    rows = [["苏州", f"茶{mark}馆"], ["无锡", "1,5"]]
+    gives(run(place, source() + PAIR, table), rows)
+    gives(run(place, source() + PAIR, "五月, 2024\n" + table), rows)
+    gives(run(place, source('columns = {"town", "store"}') + PAIR, table), rows)
+    gives(run(place, source('encoding = "gbk"') + ":count():to_stdout()", table.encode("gbk")), [2])
+
+
+@test
+def full_width_commas_of_a_text_separate_nothing(place):
+    for table in ("评论\n好，很快\n差，太慢\n", "号,评论，备注\n1,好，很快\n2,差，太慢\n"):
+        values = [list(row.values())[-1] for row in
+                  rows_of(run(place, source() + ":to_stdout()", table))]
+        check_equal(values, ["好，很快", "差，太慢"], "values")
+
+
+@test(each=("、", "::", "|~|"))
+def a_separator_may_have_several_bytes(place, mark):
+    table = f'town{mark}store\na{mark[:-1]}b{mark}"c{mark}\n"\n'
+    gives(run(place, source(f'separator = "{mark}", multiline = true') + PAIR, table),
+          [[f"a{mark[:-1]}b", f"c{mark}\n"]])
+
+
+@test
+def full_width_characters_in_a_script_are_named(place):
+    run(place, "lines:print（）").exits(2).says(r'job.lua:4: "（" in column 12 .*; write \(')
+    run(place, source() + ":map(function(e) return {e.a，1} end):print()", "a\n1\n").says(
+        'warning: job.lua:4: "，" in column .* full-width')
+    gives(run(place, source() + ":map(function(e) return e.价（元） end):to_stdout() -- ，",
+              "价（元）\n5\n"), ["5"])
+    place.run("repl", "-e", "mill.stream{1}:count（）").exits(1).says('"（" in column 21')
+
+
+@test
+def the_name_of_the_only_column_is_no_title(place):
+    count = source() + ":count():to_stdout()"
+    gives(run(place, count, "labels\nnew|sale\nold|new\nsale|x\n"), [3])
+    gives(run(place, count, "pairs\n1;2\n3;4\n"), [2])
+    gives(run(place, count, "Orders\ntown;amount\nOslo;4\n"), [1])
+    names = "name\nAda;King\nBo;Lee\n"
+    run(place, count, names).says('title: "name", .*set columns = {"name"}')
+    gives(run(place, source('columns = {"name"}') + ":count():to_stdout()", names), [2])
+
+
+def long_field(size):
+    return '"' + ("in,side" + "y" * 1016 + "\n") * (size // 1024) + '"'
+
+
+KEYS = source("multiline = true") + ":map(function(e) return e.k end):to_stdout()"
+
+
+@test(each=(False, True), sample=0)
+def a_quoted_field_over_the_limit_is_one_dead_letter(place, is_packed):
+    rest = "".join(f"{n},v\n" for n in range(9))
+    text = f"k,v\nfirst,v\nlong,{long_field(17 * MIB)}\n{rest}".encode()
+    place.write("in/a.csv" + ".gz" * is_packed, gzip.compress(text, 1) if is_packed else text)
+    end = run(place, KEYS).says(r":3: a record of \d+ bytes; one has at most 16 MiB")
+    check_equal(rows_of(end), ["first", *map(str, range(9))], "rows")
+    check_equal(len(jobs.letters_of(place)), 1, "dead letters")
+
+
+@test(each=("open", "packed", "after a long one"), sample=0)
+def rows_after_a_long_or_open_quote_stay_whole(place, kind):
+    # The second of them makes the reader's window as large as it may be.
+    long_ones = f"{long_field(5 * MIB)}\nsecond,{long_field(13 * MIB)}"
+    first = long_ones if kind == "after a long one" else '"open'
+    keys = [f"{n:0999}" for n in range(17000)]
+    text = (f"k,v\nfirst,{first}\n" + "".join(f"{k},v\n" for k in keys)).encode()
+    place.write("in/a.csv", gzip.compress(text, 1) if kind == "packed" else text)
+    check(rows_of(run(place, KEYS))[-17000:] == keys, "rows are lost or cut")
+    check_equal(len(jobs.letters_of(place)), int(first == '"open'), "dead letters")
+
+
+@test(sample=0)
+def a_long_field_that_is_still_written_is_waited_for(place):
+    field = long_field(17 * MIB)
+    place.write("in/a.csv", "k,v\nfirst,v\nlong," + field[:-5000])
+    jobs.script(place, KEYS, 'batch = "2s"')
+    running = place.start("run", "job.lua")
+
+    def grows():  # a file that stands still counts as ended
+        place.append("in/a.csv", "y")
+        return b"first" in running.out()
+    wait_until(grows, "the first row")
+    place.append("in/a.csv", field[-5000:] + "\nlast,v\n")
+    wait_until(lambda: b"last" in running.out(), "the last row")
+    check_equal(running.out().split(), [b'"first"', b'"last"'], "rows")
+
+
+@test(sample=0)
+def records_of_msgpack_after_a_long_one_stay_whole(place):
+    def record(size):
+        return b"\x81\xa1v\xdb" + size.to_bytes(4, "big") + b"x" * size
+    place.write("in/a", record(5 * MIB) + record(13 * MIB) + record(1000) * 9000)
+    gives(run(place, 'job:file_stream("in", {format = "msgpack"}):count():to_stdout()'), [9002])
+
+
+@test
+def a_head_in_another_order_is_followed_or_said(place):
+    columns = 'columns = {"town", "store"}'
+    place.write("in/a.csv", "Store,Town\nInn,Oslo\n")
+    place.write("in/b.csv", "Rome,Bar\n")
+    gives(run(place, source(columns) + PAIR), [["Oslo", "Inn"], ["Rome", "Bar"]])
+    run(place, source(columns + ", header = true") + PAIR).says('another order .*"Store,Town"')
+    for text in ("store,town\nInn,Oslo\n", "town,store\na,b\nstore,town\nInn,Oslo\n"):
+        with open(place.write("sent", text), "rb") as sent:
+            end = run(place, source(columns, "stdin(") + PAIR, stdin=sent)
+        check(["store", "town"] not in rows_of(end), "the head is a record")
+        end.says('another order than columns = {...}: "store,town"')
+
+
+def look_up(place, name, text, field):
+    place.write(name, text)
+    return run(place, f'local t = mill.table("{name}", {{key = "id"}}) job:queue_stream{{{{"a"}}}}'
+                      f":map(function(k) return t[k].{field} or 0 end):to_stdout()")
+
+
+@test
+def a_side_table_says_which_column_it_lacks(place):
+    look_up(place, "t.csv", "id,titel\na,x\n", "title").says(
+        'job.lua:4: t.csv: there is no column "title"; did you mean "titel"')
+    look_up(place, "t.json", '{"id":"a","titel":1}\n', "title").says('did you mean "titel"')
+    look_up(place, "t.csv", "id,title\na,\\N\n", "title").says(r"t.csv: \\N is a string")
+    gives(look_up(place, "t.json", '{"id":"a","tag1":1}\n{"id":"b","tag2":1}\n', "tag2"), [0])
+    gives(look_up(place, "t.csv", "id，Title\na，x\n", "title"), ["x"])
+
+
+@test
+def a_saved_job_loses_no_row_to_a_column_that_it_does_not_read(place):
+    place.write("t.csv", "town,stars,n\n" + "Oslo,1,2\n" * 300 + "Oslo,many,2\n")
+    typed = 'mill.file("t.csv"):map(function(e) return e.n end):reduce(mill.sum)\nsave "s.lua"'
+    check(b"602" in place.run("repl", "-e", typed).exits(0).out, "the prompt loses a row")
+    check('types = { n = "number" }' in (place / "s.lua").read_text(), "other types")
+    check(b"602" in jobs.run_once(place, "s.lua").exits(0).out, "the job loses a row")
+
+
+FORMS = {
+    'encoding = "gbk"': "店,数\r\n甲,1.5\r\n乙,3\r\n".encode("gbk"),
+    'separator = "::"': "店::数\n甲::1.5\n乙::3",
+    'columns = {"店", "数"}': "甲,1.5\n乙,3\n",
+    'columns = {"店", "数"}, header = true': "a,b\n甲,1.5\n乙,3\n",
+    "multiline = true": '店,数\n"甲\nx,y",1.5\n乙,3\n',
+    'null = "-"': "店,数\n甲,4.5\n乙,-\n",
+    'files = "b*"': "店，数\n甲，1.5\n乙，3\n",
+}
+
+
+@test(each=tuple(FORMS), sample=2)
+def the_prompt_guesses_types_as_the_options_read_the_file(place, options):
+    place.write("in/a.csv", "other\n1\n")
+    place.write("in/b.csv", FORMS[options])
+    path = "in" if "files" in options else "in/b.csv"
+    out = place.run("repl", "-e", f'mill.file("{path}", {{{options}}})'
+                    ':map(function(e) return e["数"] or 0 end):reduce(mill.sum)').exits(0).out
+    check(b"4.5" in out and b"failed" not in out, "it shows {}", out.decode())
+
+
+@test
+def a_refusal_at_a_limit_names_the_cause_and_the_script(place):
+    run(place, 'for i = 1, 65 do lines:to_files("o" .. i) end').exits(2).says(
+        "^tidemill: job.lua: the job has 65 outputs")
+    wide = ",".join(f"c{n}" for n in range(1025)) + "\n"
+    run(place, source() + ":to_stdout()", wide * 2)
+    check_equal([b"1,024 columns" in x["reason"] for x in jobs.letters_of(place)], [True, True],
+                "reasons that name the limit")
+
+
+@test(sample=0)
+def a_script_that_needs_too_much_memory_is_named(place):
+    run(place, 'local t, s = {}, ("x"):rep(2 ^ 20) for i = 1, 1100 do t[i] = i .. s end '
+        "lines:map(function() return #t end):print()", "").exits(2).says(
+        r"job\.lua.*loading the script needs more than \d+ MiB")
