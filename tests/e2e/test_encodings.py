@@ -138,6 +138,14 @@ def a_running_job_says_it_once_and_counts_all(place, scheme):
     check_equal((advice_of(result), result.err.count("not UTF-8")), ("gb18030", 1), "warnings")
 
 
+@test(each=["gbk", "cp1252"], sample=2)
+def the_prompt_gives_one_advice(place, encoding):
+    place.write("a.txt", "\n".join(NAMES[encoding]).encode(encoding))
+    result = place.run("repl", "-e", 'mill.file("a.txt")').exits(0)
+    check_equal(advice_of(result), "gb18030" if encoding == "gbk" else "windows-1252", "advice")
+    check(b"encoding =" not in result.out, "a second advice: {}", result.out)
+
+
 @test
 def the_prompt_names_the_encoding_of_rows_that_it_does_not_show(place):
     place.write("a.txt", "杭州\n成都\n".encode("gbk"))

@@ -173,7 +173,7 @@ local function add_letters(lines, letters, describe)
 end
 
 local OTHER_ENCODING =
-   'strings with \\xe4 are not UTF-8: try the option encoding = "windows-1252"'
+   'strings with \\xe4 are not UTF-8: the option encoding reads files of such text'
 
 --- Whether some of the first rows have bytes that are no UTF-8. Their JSON shows them as \\xe4.
 local function has_other_encoding(rows, count)

@@ -43,7 +43,7 @@ end)
 
 it("a file in another encoding has a remedy", function()
    local text = show("lines", { '"Kr\\\\xe4mer"\n' })
-   assert.truthy(text:find('encoding = "windows-1252"', 1, true), text)
+   assert.truthy(text:find("not UTF-8: the option encoding reads", 1, true), text)
    assert.falsy(show("lines", { '"Krämer"\n' }):find("encoding", 1, true))
 end)
 
