@@ -46,7 +46,8 @@ static int64_t written_ms(void *owner)
 {
     const struct host *h = owner;
     struct source_reader *reader = h->position.reader;
-    int64_t ms = h->time_context.file == 0 ? 0 : reader->ops->written_ms(reader);
+    bool is_file = h->time_context.text.size > 0 && reader->ops->written_ms != NULL;
+    int64_t ms = is_file ? reader->ops->written_ms(reader) : 0;
     return ms > 0 ? ms : h->epoch.time_ms;
 }
 
@@ -63,12 +64,19 @@ static void say(void *owner, struct slice time, const char *message)
     record_location_count(h, REASON_TIME, 0, message, &place);
 }
 
+/* Whether the text of the pieces is lines as they stand in a file. */
+static bool has_lines_of_file(const struct host *h, const struct source_block *block)
+{
+    const struct graph_source *source = &h->graph->sources[block->source];
+    return block->reader->text_at != NULL && source->format != RECORDS_MSGPACK &&
+           source->container == CONTAINER_NONE;
+}
+
 void host_context_begin(struct host *h, const struct source_block *block)
 {
     static const struct time_context_ops ops = {
         .record = record, .read = read_file, .written_ms = written_ms, .say = say};
-    bool is_file = block != NULL && block->reader->text_at != NULL &&
-                   h->graph->sources[block->source].format != RECORDS_MSGPACK; /* it has no lines */
+    bool is_file = block != NULL && has_lines_of_file(h, block);
     h->time_context.ops = &ops;
     h->time_context.owner = h;
     time_context_begin_block(&h->time_context,

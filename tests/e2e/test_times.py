@@ -43,6 +43,9 @@ FORMS = {  # a line; the source, which gives {n =, at =}
     "no year": (lambda n, s: f"{local(s, '%b %e %H:%M:%S')} {n} box",
                 'file_stream("in", {format = "pattern", pattern = "<at:time> <n:number> <_>", '
                 f'year = 2024, {ZONE}, LIMIT}})'),
+    "several lines": (lambda n, s: f"{local(s)} {n} failed\r\n\tat main\n",
+                      'file_stream("in", {format = "pattern", record_begins = "<at:time> ", '
+                      f'pattern = "<at:time> <n:number> <_>", {ZONE}, LIMIT}})'),
 }
 
 
