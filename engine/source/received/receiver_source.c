@@ -56,7 +56,6 @@ static const struct receiver_source *of_const(const struct source *s)
 static int poll(struct source *base, int64_t now_ms, struct error *e)
 {
     (void)now_ms;
-    (void)e;
     struct receiver_source *s = of(base);
     struct joining *j = &s->joining;
     if (graph_joins_lines(s->graph)) {
@@ -67,7 +66,8 @@ static int poll(struct source *base, int64_t now_ms, struct error *e)
             !s->once && clock_elapsed_us() - j->seen_us >= s->graph->record_wait_ms * 1000;
         j->look_at = 0;
     }
-    return 0;
+    /* An epoch without input is not prepared, so it would never make room. */
+    return s->is_blocked ? receiver_log_release(s->log, s->committed.text, e) : 0;
 }
 
 static int plan(struct source *base, uint64_t bytes_max, uint64_t *bytes, struct error *e)
@@ -104,7 +104,6 @@ static int end_at_record(struct receiver_source *s, struct source_block *block, 
 {
     struct joining *j = &s->joining;
     uint64_t limit = s->is_rerun ? j->limit : receiver_log_text_end(s->log);
-    bool is_stuck = s->is_blocked && s->at == s->committed.text; /* only a commit makes room */
     bool is_complete = s->is_rerun || s->has_ended || (j->has_paused && limit == j->seen);
     if (!is_complete && !s->is_blocked && limit < j->look_at) {
         return 0;
@@ -119,14 +118,12 @@ static int end_at_record(struct receiver_source *s, struct source_block *block, 
     if (rc != 0) {
         return rc;
     }
-    is_stuck = is_stuck && end == block->start;
-    end = is_stuck ? limit : end;
     bool waits = s->once && !s->is_blocked && end < block->end; /* blocks do not depend on timing */
     if (end == block->start || waits) {
         j->look_at = limit + (limit - end) / 2; /* a long record is not read again for each line */
         return 0;
     }
-    if (end == limit && !s->is_rerun && (is_complete || is_stuck)) {
+    if (end == limit && !s->is_rerun && is_complete) {
         s->plan_end = least_offset(s->plan_end, end); /* a rerun must not join what comes later */
     }
     block->end = block->limit = end;
