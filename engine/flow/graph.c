@@ -6,6 +6,7 @@
 #include "base/hash.h"
 #include "data/numbers.h"
 #include "format/json/json_cut.h"
+#include "format/logs/container_decoder.h"
 #include "format/logs/logfmt_decoder.h"
 #include "format/logs/pattern.h"
 #include "format/logs/pattern_decoder.h"
@@ -92,6 +93,9 @@ static struct decoder *create_pattern_decoder(const struct graph_source *source)
     int rc = pattern_compile(source->layout, strlen(source->layout), &pattern, NULL);
     check(rc == 0);
     pattern_set_format(pattern, &source->form);
+    if (graph_joins_lines(source)) {
+        pattern_keep_to_lines(pattern);
+    }
     return pattern_decoder_create(pattern);
 }
 
@@ -115,6 +119,9 @@ struct decoder *graph_decoder_create(const struct graph_source *source)
         return syslog_decoder_create(&source->form.time);
     case RECORDS_MSGPACK:
         return msgpack_decoder_create();
+    case RECORDS_CRI:
+    case RECORDS_DOCKER:
+        return container_decoder_create(graph_container_of(source));
     case RECORDS_TEXT:
         break;
     }
@@ -124,6 +131,7 @@ struct decoder *graph_decoder_create(const struct graph_source *source)
 bool graph_is_stream(const struct graph_source *s, struct slice head)
 {
     return s->format == RECORDS_MSGPACK || (s->format == RECORDS_CSV && s->csv.is_multiline) ||
+           graph_container_of(s) != CONTAINER_NONE ||
            (s->format == RECORDS_JSON && json_is_stream(head));
 }
 

@@ -74,7 +74,9 @@ enum graph_record_format {
     RECORDS_ACCESS_LOG,
     RECORDS_MSGPACK,
     RECORDS_LOGFMT,
-    RECORDS_SYSLOG
+    RECORDS_SYSLOG,
+    RECORDS_CRI,
+    RECORDS_DOCKER
 };
 
 struct graph_operator {
@@ -106,16 +108,22 @@ struct graph_source {
     struct csv_options csv;   /**< of RECORDS_CSV; names and types of some others */
     struct field_format form; /**< how values are written */
     const char *layout; /**< of RECORDS_PATTERN: the pattern (format/logs/pattern.h); it is right */
-    enum container_format container; /**< of the log of a container: who wrote it */
     const char *record_begins; /**< format/logs/record_start.h; it is right. NULL: there is none */
     int64_t record_wait_ms;    /**< of joined lines: after so long a pause, a record is complete */
     struct settings settings;  /**< what only its kind knows */
 };
 
+static inline enum container_format graph_container_of(const struct graph_source *s)
+{
+    return s->format == RECORDS_CRI      ? CONTAINER_CRI
+           : s->format == RECORDS_DOCKER ? CONTAINER_DOCKER
+                                         : CONTAINER_NONE;
+}
+
 /** Whether its records may have several lines (source/joined_reader.h). */
 static inline bool graph_joins_lines(const struct graph_source *s)
 {
-    return s->record_begins != NULL || s->container != CONTAINER_NONE;
+    return s->record_begins != NULL || graph_container_of(s) != CONTAINER_NONE;
 }
 
 /** What messages call a source. */

@@ -68,8 +68,9 @@ static const char *const combine_words[] = {"lua", "count", "sum",     "min",
                                             "max", "avg",   "summary", NULL};
 static const char *const summary_words[] = {"count",    "sum",   "avg",  "min", "max",
                                             "distinct", "first", "last", NULL};
-static const char *const record_format_words[] = {
-    "text", "json", "csv", "pattern", "access_log", "msgpack", "logfmt", "syslog", NULL};
+static const char *const record_format_words[] = {"text",       "json",    "csv",    "pattern",
+                                                  "access_log", "msgpack", "logfmt", "syslog",
+                                                  "cri",        "docker",  NULL};
 static const char *const input_words[] = {"lines",  "records", "words", "cells",
                                           "groups", "tee",     NULL};
 static const char *const terminal_words[] = {"stage", "output", "tee", "state", NULL};

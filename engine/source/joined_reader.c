@@ -90,7 +90,8 @@ static void begin(struct source_reader *base, const struct source_block *block)
 {
     struct joined_reader *r = of(base);
     const struct graph_source *graph = block->graph;
-    struct joiner_options options = {graph->container, start_of(r, graph), graph->record_wait_ms};
+    struct joiner_options options = {graph_container_of(graph), start_of(r, graph),
+                                     graph->record_wait_ms};
     check(block->starts_a_record || options.container == CONTAINER_NONE);
     joiner_begin(r->joiner, &options);
     struct source_block lines = *block;

@@ -24,6 +24,7 @@ struct pattern {
     struct field fields[LIMIT_PATTERN_FIELDS_MAX];
     uint32_t field_count;
     bool is_padded;
+    bool keeps_to_lines;
 };
 
 struct compiler {
@@ -166,6 +167,21 @@ void pattern_set_format(struct pattern *p, const struct field_format *form)
         p->fields[i].form = *form;
     }
     p->is_padded = form->is_padded;
+}
+
+void pattern_keep_to_lines(struct pattern *p)
+{
+    p->keeps_to_lines = true;
+}
+
+struct slice pattern_find_line_end(const struct pattern *p, const struct slice *values)
+{
+    for (uint32_t i = 0; p->keeps_to_lines && i + 1 < p->field_count; i++) {
+        if (values[i].size > 0 && memchr(values[i].data, '\n', values[i].size) != NULL) {
+            return p->fields[i].name;
+        }
+    }
+    return (struct slice){NULL, 0};
 }
 
 static bool stands_at(const char *at, const char *end, struct slice text)

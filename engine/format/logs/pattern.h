@@ -41,6 +41,12 @@ const struct field *pattern_fields(const struct pattern *p, uint32_t *count);
 /** How the values of all fields are written. */
 void pattern_set_format(struct pattern *p, const struct field_format *form);
 
+/** Its texts have several lines: only the last field with a name may go over a line end. */
+void pattern_keep_to_lines(struct pattern *p);
+/** @param values  of a match. @return the name of a field that breaks that rule; empty: none does
+ */
+struct slice pattern_find_line_end(const struct pattern *p, const struct slice *values);
+
 /**
  * Match a whole line.
  * @param values   out: one for each field of pattern_fields, in the line

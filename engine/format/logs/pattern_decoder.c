@@ -52,20 +52,40 @@ static void note_padding(struct pattern_decoder *d, struct slice row)
     }
 }
 
+/* One line, as Java, Python, Node and .NET write their frames. */
+static bool is_of_trace(struct slice row)
+{
+    size_t at = 0;
+    while (at < row.size && (row.data[at] == ' ' || row.data[at] == '\t')) {
+        at++;
+    }
+    size_t left = row.size - at;
+    return at > 0 && left > 6 && memchr(row.data, '\n', row.size) == NULL &&
+           (memcmp(row.data + at, "at ", 3) == 0 || memcmp(row.data + at, "File \"", 6) == 0);
+}
+
 static const char *split_by_pattern(struct named_decoder *d, struct slice row,
                                     struct csv_field *values)
 {
     size_t stopped = 0;
     struct slice wanted = {NULL, 0};
     if (pattern_match(of(d)->pattern, row, of(d)->texts, &stopped, &wanted)) {
+        struct slice name = pattern_find_line_end(of(d)->pattern, of(d)->texts);
+        if (name.size > 0) {
+            return named_decoder_refuse(d,
+                                        "the field %.*s does not end in its line; only the last "
+                                        "field takes the following lines",
+                                        (int)name.size, name.data);
+        }
         note_padding(of(d), row);
         take_texts(d, values);
         return NULL;
     }
     int shown = (int)(wanted.size < WANTED_SHOWN ? wanted.size : WANTED_SHOWN);
     return named_decoder_refuse(
-        d, "the pattern matches up to byte %zu; after that there is no \"%.*s\"", stopped, shown,
-        wanted.data);
+        d, "the pattern matches up to byte %zu; after that there is no \"%.*s\"%s", stopped, shown,
+        wanted.data,
+        is_of_trace(row) ? "; record_begins joins a stack trace with its first line" : "");
 }
 
 /* @return NULL, or what the line is instead of one of an access log */

@@ -8,7 +8,7 @@ local ffi, C = abi.ffi, abi.C
 local M = {}
 
 local NAMES = {
-   "text", "json", "csv", "pattern", "access_log", "msgpack", "logfmt", "syslog",
+   "text", "json", "csv", "pattern", "access_log", "msgpack", "logfmt", "syslog", "cri", "docker",
 }
 local TYPES = { "string", "number", "boolean", "time" }
 local COLUMNS_MAX = 1024 -- LIMIT_COLUMNS_MAX
@@ -175,7 +175,8 @@ local function check_values(what, given)
    end
    for _, name in ipairs(VALUE_OPTIONS) do
       local is_of_syslog = format == "syslog" and (name == "zone" or name == "year")
-      if given[name] ~= nil and not (has_types or format == "pattern" or is_of_syslog) then
+      local is_used = is_of_syslog or name == "time_format" and given.record_begins
+      if given[name] ~= nil and not (has_types or format == "pattern" or is_used) then
          options.fail('%s: %s is an option of format = "csv", "logfmt" and "pattern"%s', what, name,
             name ~= "decimal" and ", and of event_time and mill.time" or "")
       end

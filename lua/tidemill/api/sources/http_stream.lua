@@ -10,6 +10,7 @@ local OPTIONS = http.schema(formats.schema {
    format = {
       type = "choice", default = "json",
       "json", "ndjson", "sse", "text", "csv", "pattern", "access_log", "logfmt", "syslog",
+      "cri", "docker",
    },
    event = { type = "string" },
    timeout = { type = "duration", default = "90s" },

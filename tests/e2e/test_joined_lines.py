@@ -1,0 +1,311 @@
+"""Records of several lines (docs/reference/logs.md): each counts once and whole, however the input
+is cut. joined_logs.py makes the lines from the records, so nothing here joins lines."""
+import gzip
+import json
+import os
+import random
+import signal
+import subprocess
+import time
+
+import jobs
+import joined_logs
+import rotation
+from harness import DEBUG, check, check_equal, test, wait_until
+from joined_logs import KINDS, Cri, Plain, script
+
+FAST = ("--option", "batch=20ms")
+STARTS = {"a pattern": joined_logs.BEGINS, "a regular expression": r"[[^\d{4}-]]"}
+A, B, C = (f"2024-05-13 10:00:0{n} ERROR {name}" for n, name in enumerate("abc"))
+
+
+def rows(place):
+    return [json.loads(line) for line in jobs.lines_out(place)] if (place / "out").exists() else []
+
+
+def check_rows(place, records):
+    came, wanted = sorted(rows(place)), sorted(records)
+    check(came == wanted, "%d records for %d; missing %r, unexpected %r", len(came), len(wanted),
+          sorted(set(wanted) - set(came))[:2], sorted(set(came) - set(wanted))[:2])
+
+
+def wait_for_rows(place, count):
+    wait_until(lambda: len(rows(place)) >= count, f"{count} records are out")
+
+
+def stop(running):
+    return running.signal(signal.SIGTERM).wait().exits(0)
+
+
+@test(each=STARTS, sample=0)
+def records_cross_the_borders_of_blocks(place, name):
+    """One record is longer than two blocks."""
+    log = Plain(random.Random(1))
+    lines, records = log.make(60000, frames_max=20)
+    long = A + "\n\tat Deep.call(Deep.java:1)" * 350000
+    more_lines, more = log.make(20000)
+    place.write("in/app.log", "".join(lines) + long + "\n" + "".join(more_lines))
+    place.write("job.lua", script(Plain, begins=STARTS[name]))
+    jobs.run_once(place, "job.lua", "--option", "workers=3").exits(0).says_not("warning")
+    check_rows(place, records + [long] + more)
+
+
+LIMITS = {f"{kind}, {limit}, {source}": (KINDS[kind], limit, source) for kind in KINDS
+          for limit in ("max_records_per_batch = 7", 'max_bytes_per_batch = "700B"')
+          for source in ("file", "stdin")}
+
+
+@test(each=LIMITS)
+def small_batches_cut_no_record(place, case):
+    kind, limit, source = LIMITS[case]
+    lines, records = kind(random.Random(case)).make(150)
+    path = place.write("in/app.log", "".join(lines))
+    place.write("job.lua", script(kind, limit, *(["stdin{%s}"] if source == "stdin" else [])))
+    jobs.run_once(place, stdin=open(path, "rb")).exits(0).says_not("warning")
+    check_rows(place, records)
+
+
+@test(each=("cri", "docker"))
+def parts_are_joined_without_record_begins(place, name):
+    lines, records = KINDS[name](random.Random(2)).make(3000, whole_lines=True)
+    place.write("in/0.log", "".join(lines))
+    place.write("job.lua", script(KINDS[name], 'max_bytes_per_batch = "100KiB"', begins=None))
+    jobs.run_once(place).exits(0).says_not("warning")
+    check_rows(place, records)
+
+
+@test
+def the_limit_of_a_batch_counts_records(place):
+    place.write("in/app.log", f"{A}\n a\n b\n" * 5)
+    place.write("job.lua", script(Plain, "max_records_per_batch = 2")
+                .replace(':to_files("out")', ":count():to_stdout()"))
+    check_equal(jobs.run_once(place).exits(0).out.split(), [b"2", b"2", b"1"], "counts")
+
+
+FORMS = {
+    "gzip": (lambda text: gzip.compress(text.encode()), ""),
+    "CRLF and a byte order mark": (lambda text: text.replace("\n", "\r\n").encode("utf-8-sig"), ""),
+    "UTF-16": (lambda text: text.encode("utf-16"), ""),
+    "GBK": (lambda text: text.encode("gbk"), 'encoding = "gbk"'),
+}
+
+
+@test(each=FORMS)
+def records_are_joined_in_each_form_of_file(place, name):
+    encode, options = FORMS[name]
+    lines, records = Plain(random.Random(3)).make(9000)
+    place.write("in/app.log", encode("".join(lines)))
+    place.write("job.lua", script(Plain, options))
+    jobs.run_once(place).exits(0).says_not("warning")
+    check_rows(place, records)
+
+
+@test(each=("utf-8", "gbk", "utf-16le"))
+def keep_open_leaves_the_last_record_to_the_next_run(place, encoding):
+    place.write("job.lua", script(Plain, f'record_wait = "1h", encoding = "{encoding}"'))
+    path = place.write("in/app.log", "")
+    for text in (f"{A}\n 订单 1\n", " 订单 2\n", f"{B}\n 订单 3\n", f" 订单 4\n{C}\n"):
+        place.append("in/app.log", text.encode(encoding))
+        jobs.run_once(place, "job.lua", "--keep-open").exits(0).says("last record is left")
+    wanted = [f"{A}\n 订单 1\n 订单 2", f"{B}\n 订单 3\n 订单 4", C]
+    check_equal(rows(place), wanted[:2], "records")
+    rotation.compress(path.rename(place / "in/app.log.1"))
+    jobs.run_once(place).exits(0).says_not("warning")
+    check_equal(rows(place), wanted, "records")
+
+
+@test(each=("file", "stdin"), sample=0)
+def the_last_record_waits_and_later_lines_are_said(place, source):
+    place.write("in/app.log", "")
+    place.write("job.lua", script(Plain, 'record_wait = "2s"',
+                                  *(["stdin{%s}"] if source == "stdin" else [])))
+    running = place.start("run", *FAST, "job.lua", stdin=subprocess.PIPE)
+
+    def write(text):
+        place.append("in/app.log", text)
+        os.write(running.process.stdin.fileno(), text.encode())
+    write(f"{A}\n{B}\n one\n")
+    wait_for_rows(place, 1)
+    time.sleep(0.2)
+    write(" two\n")
+    wait_for_rows(place, 2)
+    write(f" three\n four\n{C}\n")
+    wait_for_rows(place, 4)
+    stop(running).says("1 record consists of lines without a beginning", "record_wait",
+                       *(["app.log:5"] if source == "file" else []))
+    check_equal(rows(place), [A, f"{B}\n one\n two", " three\n four", C], "records")
+
+
+@test(each={way.__name__: way for way in rotation.LOGROTATE}, sample=0)
+def a_record_that_waits_is_rotated_with_its_log(place, name):
+    rotate = next(way for way in rotation.LOGROTATE if way.__name__ == name)
+    log, made, records = rotation.Log(place), Plain(random.Random(4)), []
+    place.write("job.lua", script(Plain, 'files = "app.log", record_wait = "1h"'))
+    for count in (3, 1, 4, 2):
+        lines, more = made.make(count)
+        records += more
+        place.append("in/app.log", "".join(lines))
+        jobs.run_once(place, "job.lua", "--keep-open").exits(0)
+        rotate(log)
+    jobs.run_once(place).exits(0).says_not("warning")
+    check_rows(place, records)
+
+
+@test(sample=0)
+def a_record_that_waits_in_a_log_that_is_emptied_is_said(place):
+    place.write("in/app.log", f"{A}\n{B}\n")
+    place.write("job.lua", script(Plain, 'record_wait = "1h"'))
+    running = place.start("run", *FAST, "job.lua")
+    wait_for_rows(place, 1)
+    place.write("in/app.log", "")
+    time.sleep(0.5)
+    place.append("in/app.log", "2025-01-01 10:00:00 INFO new\n" * 2)
+    wait_for_rows(place, 2)
+    stop(running).says(f"app.log was rewritten, and {len(B) + 1} bytes of it were not read")
+
+
+@test(each=KINDS, sample=0)
+def kills_cut_no_record(place, name):
+    """The log grows by bytes, not by lines, while the job is killed and started again."""
+    rng = random.Random(name)
+    lines, records = KINDS[name](rng).make(3000)
+    text = "".join(lines).encode()
+    cuts = sorted(rng.randrange(len(text)) for _ in range(100))
+    place.write("in/app.log", "")
+    place.write("job.lua", script(KINDS[name], 'record_wait = "1h", max_bytes_per_batch = "4KiB"'))
+    running = None
+    for n, (begin, end) in enumerate(zip([0, *cuts], [*cuts, len(text)])):
+        running = running or place.start("run", "--option", "batch=10ms", "job.lua")
+        place.append("in/app.log", text[begin:end])
+        time.sleep(rng.random() * 0.06)
+        if n % 10 == 9:
+            running.kill()
+            running = None
+    running.kill()
+    check(rows(place), "no record came out before the last run")
+    jobs.run_once(place).exits(0).says_not("without a beginning")
+    check_rows(place, records)
+
+
+@test(each={f"{kind}{words}": 0 for kind in KINDS for words in ("", " --once")}, sample=0)
+def records_are_whole_however_they_arrive(place, case):
+    name, *words = case.split()
+    rng = random.Random(case)
+    lines, records = KINDS[name](rng).make(20000 if name == "plain" else 4000)
+    text = "".join(lines).encode()
+    place.write("job.lua", script(KINDS[name], 'record_wait = "1h"', "stdin{%s}"))
+    running = place.start("run", *FAST, *words, "job.lua", stdin=subprocess.PIPE)
+    at = 0
+    while at < len(text):
+        size = rng.choice([1, 30, 500, 40000])
+        running.process.stdin.write(text[at:at + size])
+        running.process.stdin.flush()
+        at += size
+        time.sleep(0.003)
+    running.process.stdin.close()
+    running.wait().exits(0).says_not("warning")
+    check_rows(place, records)
+
+
+@test(each=("", "--once"), sample=0)
+def a_full_log_cuts_no_record(place, words):
+    lines, records = Plain(random.Random(5)).make(40000)
+    path = place.write("sent", "".join(lines))
+    place.write("job.lua", script(Plain, 'record_wait = "1h"', "stdin{%s}"))
+    small = {"TIDEMILL_TEST_RECEIVED_BYTES": "900000", "TIDEMILL_TEST_SEGMENT_BYTES": "60000"}
+    place.run("run", *FAST, *words.split(), "job.lua", stdin=open(path, "rb"), env=small,
+              program=DEBUG).exits(0).says("is full").says_not("without a beginning")
+    check_rows(place, records)
+
+
+@test
+def a_received_record_that_waits_outlives_a_kill(place):
+    place.write("job.lua", script(Plain, 'record_wait = "1h"', "stdin{%s}"))
+    running = place.start("run", *FAST, "job.lua", stdin=subprocess.PIPE)
+    os.write(running.process.stdin.fileno(), f"{A}\n{B}\n one\n".encode())
+    wait_for_rows(place, 1)
+    running.kill()
+    jobs.run_once(place, stdin=open(place.write("rest", f" two\n{C}\n"), "rb")).exits(0)
+    check_equal(rows(place), [A, f"{B}\n one\n two", C], "records")
+
+
+@test(sample=0)
+def a_record_over_the_limit_is_one_dead_letter(place):
+    place.write("in/app.log", f"{A}\n{B}\n" + ("\t" + "x" * 1022 + "\n") * 17000 + f"{C}\n")
+    place.write("job.lua", script(Plain))
+    jobs.run_once(place).says(r"app.log:2: a record of 17001 lines and \d+ bytes")
+    check_equal(rows(place), [A, C], "records")
+    check_equal([(d["offset"], d["record"][:len(B)]) for d in jobs.letters_of(place)],
+                [(len(A) + 1, B.encode())], "dead letters")
+
+
+@test(each=("plain", "cri"))
+def a_record_has_the_place_of_its_first_line(place, name):
+    texts = [A, " one", " two", B, " three", C]
+    lines = [t + "\r\n" if name == "plain" else Cri(None).line("stderr", t, True) for t in texts]
+    place.write("in/app.log", "".join(lines))
+    place.write("job.lua", script(KINDS[name]).replace("return e", """
+        local at = mill.origin()
+        assert(at.line ~= 4, "no")
+        do return { at.line, at.offset, at.topic } end return e""", 1))
+    jobs.run_once(place).says("app.log:4: job.lua")
+    check_equal(rows(place), [[1, 0], [6, len("".join(lines[:5]))]], "places")
+    check_equal([d["offset"] for d in jobs.letters_of(place)], [len("".join(lines[:3]))], "offsets")
+
+
+@test
+def times_of_joined_records_follow_their_file(place):
+    """The year is that of the file, and the hour that comes twice follows the order."""
+    minutes = [*range(110, 180), *range(120, 190)]
+    path = place.write("in/app.log", "".join(
+        f"Oct 29 {m // 60:02}:{m % 60:02}:00 failed\n" + "\tat Shop.pay\n" * 500 for m in minutes))
+    os.utime(path, (1700000000, 1700000000))
+    place.write("job.lua", script(Plain, 'format = "pattern", pattern = "<time:time> <message>", '
+                                  'zone = "Europe/Berlin"').replace("return e", "return e.time", 1))
+    jobs.run_once(place).exits(0).says_not("warning")
+    check_equal(rows(place), [1698537000000 + n * 60000 for n in range(len(minutes))], "times")
+
+
+@test
+def a_stream_that_is_silent_does_not_hold_back_the_other(place):
+    log = Cri(None)
+    lines = [log.line("stderr", A, True), log.line("stdout", B, True)]
+    log.count = 3600 * 1000 + 1
+    place.write("in/0.log", "".join(lines) + log.line("stdout", C, True))
+    place.write("job.lua", script(Cri, 'record_wait = "1h"'))
+    jobs.run_once(place, "job.lua", "--keep-open").exits(0)
+    check_equal(rows(place), [f"stderr {A}", f"stdout {B}"], "records")
+
+
+@test
+def a_record_that_waits_holds_the_watermark(place):
+    place.write("in/a.log", f"{A}\n")
+    place.write("in/b.log", "2024-05-13 11:00:00 INFO x\n2024-05-13 12:00:00 INFO y\n")
+    place.write("job.lua", script(Plain, 'record_wait = "1h"').replace(":map(function(e) return e end)", """
+        :event_time(function(e) return mill.time(e:sub(1, 19)) end)
+        :key_by(function() return "all" end):tumbling("1m"):count()"""))
+    running = place.start("run", *FAST, "job.lua")
+    time.sleep(1)
+    place.append("in/a.log", "2024-05-13 12:00:00 INFO z\n")
+    time.sleep(0.3)
+    stop(running).says_not("late")
+    jobs.run_once(place).exits(0).says_not("late")
+    check_equal(len(rows(place)), 3, "windows")
+
+
+@test(each=("file", "stdin"), sample=0)
+def a_reload_changes_how_lines_are_joined(place, source):
+    call = ["stdin{%s}"] if source == "stdin" else []
+    place.write("in/app.log", "")
+    place.write("job.lua", script(Plain, "", *call, begins=None))
+    running = place.start("run", *FAST, "job.lua", stdin=subprocess.PIPE)
+    for count, text, begins in ((2, f"{A}\n one\n", joined_logs.BEGINS),
+                                (3, f"{B}\n two\n{C}\n three\n> x\n", '"> "'), (4, "", None)):
+        place.append("in/app.log", text)
+        os.write(running.process.stdin.fileno(), text.encode())
+        wait_for_rows(place, count)
+        place.write("job.lua", script(Plain, 'record_wait = "1h"' if begins else "", *call, begins=begins))
+        place.run("reload", "job.lua").exits(0)
+    wait_for_rows(place, 5)
+    stop(running)
+    check_equal(rows(place), [A, " one", f"{B}\n two", f"{C}\n three", "> x"], "records")
