@@ -20,9 +20,9 @@ describe("stdin", function()
       assert.equal('stdin: strict is an option of format = "json"',
          refusal('job:stdin{ strict = true }'))
       assert.equal('stdin: unknown option "fromat"; known are: columns, decimal, encoding, escape, '
-         .. "format, header, max_bytes_per_batch, max_records_per_batch, multiline, null, padded, "
-         .. "pattern, record_begins, record_wait, separator, strict, time_format, types, unit, "
-         .. "year, zone",
+         .. "extra, format, header, max_bytes_per_batch, max_records_per_batch, multiline, null, "
+         .. "padded, pattern, record_begins, record_wait, separator, strict, time_format, types, "
+         .. "unit, year, zone",
          refusal('job:stdin{ fromat = "text" }'))
    end)
 end)
