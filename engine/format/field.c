@@ -157,3 +157,17 @@ const char *field_read(const struct field *field, struct slice text, struct mill
     }
     return reason;
 }
+
+void field_add_json(const struct field *field, struct slice text, const struct mill_cell *cell,
+                    struct buffer *into)
+{
+    struct number_format form;
+    if (cell->kind != MILL_NUMBER || cell->known == 0) {
+        cell_add_json(cell, into);
+    } else if (!mill_json_spelled(into, cell->num, text.data, text.size)) {
+        number_format_read(text, field->form.mark, &form);
+        if (!mill_json_spelled(into, cell->num, form.text, form.size)) {
+            cell_add_json(cell, into);
+        }
+    }
+}

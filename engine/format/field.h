@@ -56,5 +56,10 @@ int32_t field_find(const struct field *fields, uint32_t count, struct slice name
  */
 const char *field_read(const struct field *field, struct slice text, struct mill_cell *cell);
 
+/** Append what field_read made of a text as JSON. A number keeps its digits: 1.250,50 becomes
+ *  1250.50. */
+void field_add_json(const struct field *field, struct slice text, const struct mill_cell *cell,
+                    struct buffer *into);
+
 /** Whether a reason of field_read() names the option that decides what the text is. */
 bool field_names_option(const char *reason);

@@ -137,22 +137,6 @@ enum decoder_result named_decoder_read(struct decoder *decoder, struct slice row
     return DECODER_RECORD;
 }
 
-/* A number keeps its digits: 1.250,50 becomes 1250.50. */
-static void add_value(const struct named_decoder *d, uint32_t place, const struct mill_cell *cell,
-                      struct buffer *into)
-{
-    struct slice text = d->values[place].text;
-    struct number_format form;
-    if (cell->kind != MILL_NUMBER || cell->known == 0) {
-        cell_add_json(cell, into);
-    } else if (!mill_json_spelled(into, cell->num, text.data, text.size)) {
-        number_format_read(text, d->fields[place].form.mark, &form);
-        if (!mill_json_spelled(into, cell->num, form.text, form.size)) {
-            cell_add_json(cell, into);
-        }
-    }
-}
-
 void named_decoder_to_json(struct decoder *decoder, struct slice row, struct buffer *into)
 {
     struct named_decoder *d = of(decoder);
@@ -174,7 +158,7 @@ void named_decoder_to_json(struct decoder *decoder, struct slice row, struct buf
         }
         mill_json_string(into, name.data, name.size);
         (void)!buffer_append_byte(into, ':');
-        add_value(d, i, &cell, into);
+        field_add_json(&d->fields[i], d->values[i].text, &cell, into);
         is_first = false;
     }
     (void)!buffer_append_byte(into, '}');

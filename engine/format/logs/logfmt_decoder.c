@@ -3,7 +3,6 @@
 #include <stdio.h>
 
 #include "base/check.h"
-#include "data/cell.h"
 #include "format/logs/logfmt.h"
 
 #define SHOWN_BYTES 60 /* of a key or a value, in a reason */
@@ -124,7 +123,7 @@ static void to_json(struct decoder *d, struct slice rest, struct buffer *into)
             (void)!buffer_append_text(into, comma);
             mill_json_string(into, pair.key.data, pair.key.size);
             (void)!buffer_append_byte(into, ':');
-            cell_add_json(&cell, into);
+            field_add_json(&field, pair.value, &cell, into);
             comma = ",";
         }
     }
