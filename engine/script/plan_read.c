@@ -262,7 +262,7 @@ static void read_format(lua_State *L, struct arena *arena, struct graph_source *
     s->is_strict = get_boolean(L, "strict");
     s->layout = get_text(L, "layout", arena);
     s->record_begins = get_text(L, "record_begins", arena);
-    s->record_wait_ms = (int64_t)get_number(L, "record_wait");
+    s->record_wait_ms = graph_joins_lines(s) ? (int64_t)get_number(L, "record_wait") : 0;
     read_field_format(L, arena, &s->form);
     if (s->format == RECORDS_CSV || s->format == RECORDS_LOGFMT ||
         s->format == RECORDS_ACCESS_LOG) {

@@ -166,6 +166,12 @@ local function check_msgpack(what, given, is_file)
    end
 end
 
+--- Whether an option of values applies although no field has a type.
+local function is_for_times(given, name)
+   if given.format == "syslog" and (name == "zone" or name == "year") then return true end
+   return name == "time_format" and given.record_begins ~= nil
+end
+
 local function check_values(what, given)
    local format = given.format
    local has_types = format == "csv" or format == "logfmt" or given.extra ~= nil
@@ -174,9 +180,8 @@ local function check_values(what, given)
          .. "with extra", what)
    end
    for _, name in ipairs(VALUE_OPTIONS) do
-      local is_of_syslog = format == "syslog" and (name == "zone" or name == "year")
-      local is_used = is_of_syslog or name == "time_format" and given.record_begins
-      if given[name] ~= nil and not (has_types or format == "pattern" or is_used) then
+      local is_used = has_types or format == "pattern" or is_for_times(given, name)
+      if given[name] ~= nil and not is_used then
          options.fail('%s: %s is an option of format = "csv", "logfmt" and "pattern"%s', what, name,
             name ~= "decimal" and ", and of event_time and mill.time" or "")
       end

@@ -75,6 +75,7 @@ end
 
 --- Add the options to a source's description for C.
 function M.describe(given, source)
+   if not M.joins(given) then return end
    source.record_begins, source.record_wait = given.record_begins, given.record_wait or WAIT_MS
 end
 
