@@ -69,7 +69,7 @@ static bool has_lines_of_file(const struct host *h, const struct source_block *b
 {
     const struct graph_source *source = &h->graph->sources[block->source];
     return block->reader->text_at != NULL && source->format != RECORDS_MSGPACK &&
-           source->container == CONTAINER_NONE;
+           graph_container_of(source) == CONTAINER_NONE;
 }
 
 void host_context_begin(struct host *h, const struct source_block *block)
