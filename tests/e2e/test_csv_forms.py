@@ -76,6 +76,14 @@ def the_name_of_the_only_column_is_no_title(place):
     gives(run(place, source('columns = {"name"}') + ":count():to_stdout()", names), [2])
 
 
+@test
+def rows_of_totals_and_units_are_said(place):
+    count = source() + ":count():to_stdout()"
+    run(place, count, "a,b,n\r\nx,y,1\r\n合计,,1\r\n").says('looks like a total: "合计,,1"')
+    run(place, count, "a,b,n\n,-,(kg)\nx,y,1\n").says('looks like units: ",-,.kg."')
+    gives(run(place, count, "a,b,n\nx,-,1\nTotal,Paris,1\n"), [2])
+
+
 def long_field(size):
     return '"' + ("in,side" + "y" * 1016 + "\n") * (size // 1024) + '"'
 
@@ -169,6 +177,8 @@ def a_saved_job_loses_no_row_to_a_column_that_it_does_not_read(place):
 
 
 FORMS = {
+    'types = {ZIP = "string"}': "zip,数\n1,1.5\n2,3\n",
+    'decimal = "."': '店,数\n甲,"1,003"\n乙,-998.5\n',
     'encoding = "gbk"': "店,数\r\n甲,1.5\r\n乙,3\r\n".encode("gbk"),
     'separator = "::"': "店::数\n甲::1.5\n乙::3",
     'columns = {"店", "数"}': "甲,1.5\n乙,3\n",

@@ -241,8 +241,11 @@ static void put(struct text *t, const char *format, ...)
 static void put_name(struct text *t, struct slice name, const char *before)
 {
     bool is_long = name.size > SHOWN_BYTES_MAX;
-    put(t, "%s\"%.*s%s\"", before, is_long ? SHOWN_BYTES_MAX : (int)name.size, name.data,
-        is_long ? "..." : "");
+    size_t size = is_long ? SHOWN_BYTES_MAX : name.size;
+    while (is_long && size > SHOWN_BYTES_MAX - 3 && (name.data[size] & 0xc0) == 0x80) {
+        size--; /* to where a character begins */
+    }
+    put(t, "%s\"%.*s%s\"", before, (int)size, name.data, is_long ? "..." : "");
 }
 
 /* @param meant  the column that was probably meant, or -1 */

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "format/csv/csv_format.h"
+#include "format/csv/csv_rows.h"
 #include "format/csv/csv_values.h"
 #include "format/named_decoder.h"
 
@@ -282,6 +283,40 @@ static const char *place_of(struct slice text, uint64_t offset, uint64_t place)
     return text.data + (at < text.size ? at : text.size);
 }
 
+static void notice_row(struct csv_decoder *c, const char *kind, struct slice row)
+{
+    decoder_notice(
+        &c->base.base, strlen("a row looks like ") + strlen(kind),
+        "a row looks like %s: \"%.*s\"; it is a record like the others, so filter it out "
+        "if it is none",
+        kind, shown_size(row, LINE_SHOWN), row.data);
+}
+
+/* Only the first and the last row of a piece are looked at, so that records pay nothing. */
+static void judge_rows(struct csv_decoder *c)
+{
+    const char *end = c->text.data + c->text.size;
+    while (end > c->rows && (end[-1] == '\n' || end[-1] == '\r')) {
+        end--;
+    }
+    if (!c->base.base.is_file || c->form.is_w3c || end <= c->rows ||
+        c->base.base.notice[0] != '\0') {
+        return;
+    }
+    size_t size = (size_t)(end - c->rows);
+    const char *first_end = memchr(c->rows, '\n', size);
+    const char *before_last = memrchr(c->rows, '\n', size);
+    const char *at = before_last == NULL ? c->rows : before_last + 1;
+    struct slice first =
+        strip_line_end(c->rows, first_end == NULL ? size : (size_t)(first_end + 1 - c->rows));
+    struct slice last = {at, (size_t)(end - at)};
+    if (csv_row_is_total(last, &c->dialect)) {
+        notice_row(c, "a total", last);
+    } else if (c->head != NULL && csv_row_has_units(first, &c->dialect)) {
+        notice_row(c, "units", first);
+    }
+}
+
 static void begin(struct decoder *d, struct slice text, uint64_t offset)
 {
     struct csv_decoder *c = of(d);
@@ -295,6 +330,7 @@ static void begin(struct decoder *d, struct slice text, uint64_t offset)
     c->head = has_header ? text.data + (c->header_at - offset) : NULL;
     c->rows = c->form.is_w3c ? text.data : place_of(text, offset, c->form.rows_at);
     judge(c);
+    judge_rows(c);
 }
 
 static bool take_head(struct decoder *d, struct slice text)

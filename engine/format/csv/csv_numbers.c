@@ -12,6 +12,7 @@
 
 #define ROWS_MAX 200 /* that are looked at */
 
+/* The later one wins in a column. */
 enum content { HAS_NOTHING, HAS_NUMBERS, HAS_TEXTS };
 
 static bool is_digit(const char *at, const char *end)
@@ -19,8 +20,9 @@ static bool is_digit(const char *at, const char *end)
     return at < end && *at >= '0' && *at <= '9';
 }
 
-/* "007" and "+49 30" are texts, though they can be read as numbers. */
-static bool is_number(struct slice text)
+/* "007" and "+49 30" are texts, though they can be read as numbers. "1,200" says nothing: the
+ * reader finds out what it is, or names the option that decides. */
+static enum content content_of(struct slice text)
 {
     static const struct field number = {.type = FIELD_NUMBER};
     struct mill_cell cell;
@@ -28,7 +30,11 @@ static bool is_number(struct slice text)
     const char *end = at + text.size;
     at += at < end && *at == '-';
     bool has_zeros = is_digit(at, end) && *at == '0' && is_digit(at + 1, end);
-    return is_digit(at, end) && !has_zeros && field_read(&number, text, &cell) == NULL;
+    if (!is_digit(at, end) || has_zeros) {
+        return HAS_TEXTS;
+    }
+    const char *reason = field_read(&number, text, &cell);
+    return reason == NULL ? HAS_NUMBERS : field_names_option(reason) ? HAS_NOTHING : HAS_TEXTS;
 }
 
 struct table {
@@ -72,9 +78,9 @@ static void classify_rows(struct table *t)
         count = csv_format_row(&t->dialect, t->hints.is_multiline, t->text, &at, t->fields,
                                LIMIT_COLUMNS_MAX);
         for (uint32_t i = 0; count >= t->count && i < t->count; i++) {
-            if (t->fields[i].text.size > 0 && t->contents[i] != HAS_TEXTS) {
-                t->contents[i] = is_number(t->fields[i].text) ? HAS_NUMBERS : HAS_TEXTS;
-            }
+            struct slice text = t->fields[i].text;
+            enum content found = text.size == 0 ? HAS_NOTHING : content_of(text);
+            t->contents[i] = found > t->contents[i] ? (uint8_t)found : t->contents[i];
         }
     }
 }

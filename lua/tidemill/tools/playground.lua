@@ -12,6 +12,7 @@ local job = require "tidemill.api.job"
 local launch_module = require "tidemill.tools.launch"
 local literal = require "tidemill.tools.literal"
 local options = require "tidemill.api.options"
+local read_columns = require "tidemill.tools.read_columns"
 local records = require "tidemill.values.records"
 local sample = require "tidemill.tools.sample"
 local saving = require "tidemill.tools.saving"
@@ -48,6 +49,11 @@ do
       local file, options = files[path], {}
       for name, value in pairs(file.options) do options[name] = value end
       for name, value in pairs(given or {}) do options[name] = value end
+      if given and given.types then
+         options.types = {}
+         for name, kind in pairs(file.options.types or {}) do options.types[name] = kind end
+         for name, kind in pairs(given.types) do options.types[name] = kind end
+      end
       return returned:file_stream(file.folder, options)
    end
    local Stream = getmetatable(returned:queue_stream {})
@@ -120,11 +126,9 @@ local function add_functions(self, mill)
    end
    function mill.file(path, given)
       local file = look_at(path, given)
+      read_columns.drop_given(file.options.types, given)
       self.files[path] = file
-      local merged = {}
-      for name, value in pairs(file.options) do merged[name] = value end
-      for name, value in pairs(given or {}) do merged[name] = value end
-      return self.job:file_stream(file.folder, merged)
+      return self.job:file_stream(file.folder, saving.merge_options(file.options, given))
    end
 end
 

@@ -48,6 +48,18 @@ local function is_read(words, name)
    return words.is_all or words.names[name]
 end
 
+--- Remove the guesses for columns whose types are given, in whatever spelling.
+---@param types table? guessed
+---@param given table? options of mill.file
+function M.drop_given(types, given)
+   local named = type(given) == "table" and type(given.types) == "table" and given.types or {}
+   for name in pairs(named) do
+      for guessed in pairs(types or {}) do
+         if plain(guessed) == plain(tostring(name)) then types[guessed] = nil end
+      end
+   end
+end
+
 --- The files of a session, with types only for the columns that are read.
 ---@param files table by path: {folder =, options =}
 ---@param texts table list of pieces of Lua

@@ -109,7 +109,21 @@ local function write_stream(job, argument, opening)
    return ("%s:queue_stream { %s }"):format(job, is_list and inner or "{ " .. inner .. " }")
 end
 
---- mill.file("x.csv", {...}) as a file_stream. Given options come after what was found.
+local function merge(first, second)
+   local result = {}
+   for name, value in pairs(first or {}) do result[name] = value end
+   for name, value in pairs(second or {}) do result[name] = value end
+   return result
+end
+
+--- The options of a mill.file. Given ones come after what was found, and so do given types.
+function M.merge_options(found, given)
+   local options = merge(found, given)
+   if type(options.types) == "table" then options.types = merge(found.types, options.types) end
+   return options
+end
+
+--- mill.file("x.csv", {...}) as a file_stream.
 local function write_file(job, argument, files)
    local chunk = load("return " .. argument:gsub("^%((.*)%)$", "%1"), "=file", "t", {})
    local ok, path, given = pcall(chunk or error)
@@ -117,9 +131,7 @@ local function write_file(job, argument, files)
    if not file then
       error("save: a script needs the file's name as a string: mill.file(\"x.csv\")", 0)
    end
-   local options = {}
-   for name, value in pairs(file.options) do options[name] = value end
-   for name, value in pairs(given or {}) do options[name] = value end
+   local options = M.merge_options(file.options, given)
    return ("%s:file_stream(%s, %s)"):format(job, literal.write(file.folder), literal.write(options))
 end
 
