@@ -44,9 +44,10 @@ const struct mill_part *mill_matcher_parts(const struct mill_matcher *m);
 /* Find up to `most` matches, from left to right. @return how many, or an enum mill_regex_failure */
 int32_t mill_regex_search(struct mill_regex *r, struct mill_matcher *m, const char *s, size_t size,
                           uint32_t most);
-/* The same, and replace them. In `with`, $1, ${1} and ${name} are groups, and $$ is a $. */
-int32_t mill_regex_replace(struct mill_regex *r, struct mill_matcher *m, const char *s, size_t size,
-                           uint32_t most, const char *with, size_t with_size, struct buffer *into);
+/* Replace the matches of the last search, which was in `s`. In `with`, $1, ${1} and ${name} are
+ * groups, and $$ is a $. Without a match it only checks `with`. @return 0, or a failure */
+int32_t mill_regex_replace(const struct mill_regex *r, const struct mill_matcher *m, const char *s,
+                           const char *with, size_t with_size, struct buffer *into);
 
 /* --- base64, hex and URLs: codings.c. A decoder returns false for a text of another form --- */
 

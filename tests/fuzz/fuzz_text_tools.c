@@ -54,9 +54,11 @@ static void try_regex(const char *s, size_t size)
     struct mill_regex *r =
         mill_regex_create(pattern, sizeof pattern - 1, 0, 1000, &(int32_t){0}, &out);
     struct mill_matcher *m = mill_matcher_create();
-    check(mill_regex_replace(r, m, s, size, INT32_MAX, "${a}$2", 6, &out) > 0);
+    check(mill_regex_search(r, m, s, size, INT32_MAX) > 0);
+    check(mill_regex_replace(r, m, s, "${a}$2", 6, &out) == 0);
     check_same(&out, s, size);
-    mill_regex_replace(r, m, "a-", 2, INT32_MAX, s, size, &out);
+    mill_regex_search(r, m, "a-", 2, INT32_MAX);
+    mill_regex_replace(r, m, "a-", s, size, &out);
     mill_matcher_destroy(m);
     mill_regex_destroy(r);
 }

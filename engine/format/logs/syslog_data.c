@@ -22,7 +22,7 @@ static struct slice take_name(struct syslog_cursor *c)
 
 static bool take_parameter(struct syslog_cursor *c, struct parameter *p)
 {
-    p->name = take_name(c);
+    *p = (struct parameter){.name = take_name(c), .value = {"", 0}};
     if (p->name.size == 0 || !syslog_skip(c, "=\"")) {
         return false;
     }

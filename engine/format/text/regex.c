@@ -70,6 +70,7 @@ struct mill_matcher {
     pcre2_jit_stack *stack;
     struct buffer parts; /* of struct mill_part */
     struct buffer copy;  /* of a text that is not UTF-8 */
+    size_t text_size;    /* of the last search */
     int64_t left;        /* of the counted search, in steps times BYTES_PER_STEP */
     size_t position;     /* at its last step */
 };
@@ -249,6 +250,7 @@ static int32_t find_all(const struct mill_regex *r, const pcre2_code *code, stru
     uint32_t options = 0;
     m->left = ((int64_t)r->steps_max + STEPS_PER_BYTE * (int64_t)text.size) * BYTES_PER_STEP;
     m->position = 0;
+    m->text_size = text.size;
     buffer_trim(&m->parts, KEPT_BYTES);
     for (size_t at = 0; count < most; count++, at = offsets[1]) {
         int rc = pcre.match_8(code, (PCRE2_SPTR)text.data, text.size, at,
@@ -355,26 +357,24 @@ static bool add_replacement(const struct mill_regex *r, const char *s,
     return true;
 }
 
-int32_t mill_regex_replace(struct mill_regex *r, struct mill_matcher *m, const char *s, size_t size,
-                           uint32_t most, const char *with, size_t with_size, struct buffer *into)
+int32_t mill_regex_replace(const struct mill_regex *r, const struct mill_matcher *m, const char *s,
+                           const char *with, size_t with_size, struct buffer *into)
 {
     struct slice replacement = {with, with_size};
-    buffer_clear(into);
-    if (!add_replacement(r, s, NULL, replacement, into)) {
-        return MILL_REGEX_REPLACEMENT;
-    }
-    buffer_clear(into);
-    int32_t count = mill_regex_search(r, m, s, size, most);
-    if (count <= 0) {
-        return count;
-    }
     const struct mill_part *parts = mill_matcher_parts(m);
+    size_t count = m->parts.size / sizeof *parts / (r->groups + 1);
+    buffer_clear(into);
+    if (count == 0) {
+        return add_replacement(r, s, NULL, replacement, into) ? 0 : MILL_REGEX_REPLACEMENT;
+    }
     size_t at = 0;
-    for (int32_t i = 0; i < count && !into->failed; i++, parts += r->groups + 1) {
+    for (; count > 0 && !into->failed; count--, parts += r->groups + 1) {
         (void)!buffer_append(into, s + at, parts->from > at ? parts->from - at : 0);
-        add_replacement(r, s, parts, replacement, into);
+        if (!add_replacement(r, s, parts, replacement, into)) {
+            return MILL_REGEX_REPLACEMENT;
+        }
         at = parts->to;
     }
-    (void)!buffer_append(into, s + at, size - at);
-    return into->failed ? MILL_REGEX_TOO_LARGE : count;
+    (void)!buffer_append(into, s + at, m->text_size - at);
+    return into->failed ? MILL_REGEX_TOO_LARGE : 0;
 }

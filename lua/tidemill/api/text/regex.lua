@@ -139,9 +139,9 @@ function Regex:replace(s, with, n)
       return text
    end
    if type(with) ~= "string" then refuse("regex:replace", "the replacement", with) end
-   local count = C.mill_regex_replace(self.code, matcher, s, #s, n or ALL, with, #with,
-      calls.buffer)
-   if count < 0 then fail(self, count) end
+   local count = search(self, s, n or ALL)
+   local failure = C.mill_regex_replace(self.code, matcher, s, with, #with, calls.buffer)
+   if failure < 0 then fail(self, failure) end
    if count == 0 then return s end
    local text = calls.result("regex:replace")
    return text

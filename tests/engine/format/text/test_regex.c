@@ -19,7 +19,8 @@ static void a_steady_load_allocates_nothing(void **state)
     uint64_t allocations = 0;
     for (int i = 0; i < 3; i++) {
         allocations = memory_allocation_count();
-        assert_int_equal(mill_regex_replace(r, m, text, sizeof text - 1, 9, "[$1]", 4, &out), 2);
+        assert_int_equal(mill_regex_search(r, m, text, sizeof text - 1, 9), 2);
+        assert_int_equal(mill_regex_replace(r, m, text, "[$1]", 4, &out), 0);
     }
     assert_int_equal(memory_allocation_count(), allocations);
     assert_int_equal(out.size, 10);
