@@ -14,6 +14,7 @@ local TYPES = { "string", "number", "boolean", "time" }
 local COLUMNS_MAX = 1024 -- LIMIT_COLUMNS_MAX
 local ACCESS_LOG_FIELDS =
    " ip ident user time request method path protocol status bytes referer agent host port "
+local EXTRA_DEFAULT = { "rest" }
 local EXTRA_MAX = 50 -- with these, LIMIT_PATTERN_FIELDS_MAX
 
 local FORMAT = { type = "choice", default = "text" }
@@ -156,6 +157,14 @@ local function check_access_log(what, given)
    check_types(what, given.types or {}, names)
 end
 
+--- The names that the records of an access log can have, as a set. Most lines lack some.
+function M.access_log_names(given)
+   local names = {}
+   for name in ACCESS_LOG_FIELDS:gmatch("%S+") do names[name] = true end
+   for _, name in ipairs(given.extra or EXTRA_DEFAULT) do names[name] = true end
+   return names
+end
+
 local function check_msgpack(what, given, is_file)
    if given.are_messages then return end
    if not is_file then
@@ -256,7 +265,7 @@ function M.describe(given, source, names)
    if source.format == "csv" then source.csv = describe_csv(given, names) end
    if source.format == "logfmt" then source.csv = describe_csv { types = given.types } end
    if source.format == "access_log" then
-      source.csv = describe_csv { types = given.types, columns = given.extra or { "rest" } }
+      source.csv = describe_csv { types = given.types, columns = given.extra or EXTRA_DEFAULT }
    end
    return source
 end

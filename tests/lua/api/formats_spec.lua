@@ -151,3 +151,14 @@ it("the formats are those of the header", function()
    for name in header:gmatch("RECORDS_([%u_]+)") do names[#names + 1] = name:lower() end
    assert.same(names, { unpack(formats.schema({}).format) })
 end)
+
+it("extra names new fields of an access log", function()
+   for option, message in pairs {
+      ['extra = { "status" }'] = 'extra: there is a field "status" already',
+      ['extra = { took = "number" }'] = 'extra is a list of names: extra = {"request_time"}',
+      ['extra = { "a" }, types = { b = "number" }'] = 'types: there is no column "b"',
+   } do
+      assert.equal("stdin: " .. message,
+         refusal(('job:stdin { format = "access_log", %s }'):format(option)))
+   end
+end)

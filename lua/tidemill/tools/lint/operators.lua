@@ -2,6 +2,7 @@
 local bytecode = require "tidemill.compile.bytecode"
 local engine = require "tidemill.engine"
 local fields = require "tidemill.compile.fields"
+local formats = require "tidemill.api.formats"
 local launch = require "tidemill.tools.launch"
 local records = require "tidemill.values.records"
 
@@ -21,10 +22,11 @@ return job
 --- Read the names from the first record of a source. @return set of names, or nil
 local function read_names(node)
    local given = node.options
+   if given.format == "access_log" then return formats.access_log_names(given) end
    local wanted = {
       format = given.format, columns = given.columns, separator = given.separator,
       header = given.header, multiline = given.multiline, escape = given.escape,
-      files = given.pattern, pattern = given.layout, extra = given.extra,
+      files = given.pattern, pattern = given.layout,
    }
    local ok, reader = pcall(launch.prepare, { path = "lint", text = FIELDS,
       args = { folder = node.target, options = records.json.encode(wanted) } })

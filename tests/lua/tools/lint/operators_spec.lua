@@ -26,6 +26,12 @@ describe("T102", function()
       assert.equal("", findings "values:map(function(e) return e.x end):print()")
    end)
 
+   it("knows the fields of an access log, whatever its first line has", function()
+      local log = "job:file_stream('in', { format = 'access_log', extra = { 'took' } })"
+      assert.equal("", findings(log .. ":map(function(e) return e.user, e.took end):print()"))
+      assert.equal("T102:1", findings(log .. ":map(function(e) return e.rest end):print()"))
+   end)
+
    it("needs a file to know", function()
       engine.answers = { open = "no such folder" }
       assert.equal("", findings(FILE .. "s:map(function(e) return e.name end):print()"))
