@@ -1,5 +1,6 @@
 #include "format/field.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "data/cell.h"
@@ -32,6 +33,16 @@ int32_t field_find(const struct field *fields, uint32_t count, struct slice name
 
 /* --- numbers --- */
 
+void field_format_set_currency(struct field_format *form, const char *currency)
+{
+    char amount[NUMBER_TEXT_MAX];
+    struct number_format found;
+    snprintf(amount, sizeof amount, "%s1", currency == NULL ? "" : currency);
+    number_format_read((struct slice){amount, strlen(amount)}, NUMBER_MARK_USUAL, &found);
+    snprintf(form->currency, sizeof form->currency, "%.*s", (int)found.currency.size,
+             found.currency.data);
+}
+
 static bool is_currency_of(const struct field_format *form, struct slice currency)
 {
     return currency.size == 0 || slice_is(currency, form->currency) ||
@@ -48,7 +59,8 @@ static const char *read_other_number(const struct field_format *known, struct sl
         return "thousands or a fraction; choose with decimal = \".\" or \",\"";
     }
     if (!is_currency_of(known, form.currency)) {
-        return "an amount in a currency that the first ones do not have";
+        return *known->currency == '\0' ? "an amount in a currency; the option currency allows one"
+                                        : "an amount in a currency that the first ones do not have";
     }
     *cell = json_number_cell((struct slice){form.text, form.size});
     bool is_percentage = form.shape == NUMBER_NONE && text.data[text.size - 1] == '%';

@@ -42,6 +42,9 @@ struct field {
     bool is_hidden; /**< another one before it has its name: nobody sees it */
 };
 
+/** @param currency  in any spelling that number_format.h knows; NULL: none */
+void field_format_set_currency(struct field_format *form, const char *currency);
+
 /** @return false: there is no type of that name */
 bool field_type_of(struct slice name, enum field_type *type);
 

@@ -251,6 +251,7 @@ static void read_field_format(lua_State *L, struct arena *arena, struct field_fo
     lua_getfield(L, -2, "padded");
     form->is_padded = lua_toboolean(L, -1);
     lua_pop(L, 2);
+    field_format_set_currency(form, get_text(L, "currency", arena));
     form->mark = decimal == NULL   ? NUMBER_MARK_USUAL
                  : *decimal == ',' ? NUMBER_MARK_COMMA
                                    : NUMBER_MARK_POINT;

@@ -34,6 +34,7 @@ local SCHEMA = joining.schema {
    multiline = { type = "boolean" },
    pattern = { type = "string" },
    decimal = { type = "choice", ".", "," },
+   currency = { type = "string" },
    unit = times.OPTIONS.unit, time_format = times.OPTIONS.time_format, zone = times.OPTIONS.zone,
    year = times.OPTIONS.year, padded = { type = "boolean" },
 }
@@ -46,7 +47,7 @@ local OF = {
 }
 
 -- How values are written, in formats whose fields can have types.
-local VALUE_OPTIONS = { "decimal", "unit", "time_format", "zone", "year" }
+local VALUE_OPTIONS = { "decimal", "currency", "unit", "time_format", "zone", "year" }
 
 -- Limits of what a batch takes from a source: max_bytes_per_batch, up to the end of the line in
 -- which the last byte is, and max_records_per_batch.
@@ -192,8 +193,14 @@ local function check_values(what, given)
       local is_used = has_types or format == "pattern" or is_for_times(given, name)
       if given[name] ~= nil and not is_used then
          options.fail('%s: %s is an option of format = "csv", "logfmt" and "pattern"%s', what, name,
-            name ~= "decimal" and ", and of event_time and mill.time" or "")
+            name ~= "decimal" and name ~= "currency"
+               and ", and of event_time and mill.time" or "")
       end
+   end
+   local amount = given.currency and given.currency .. "7"
+   if amount and (tonumber(amount) or C.mill_text_number(amount, #amount) ~= 7) then
+      options.fail('%s: currency is one such as "$", "EUR" or "元", not %s', what,
+         options.show(given.currency))
    end
    times.form(what, given)
 end
