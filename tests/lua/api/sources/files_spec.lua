@@ -21,7 +21,8 @@ describe("text_file_stream", function()
       assert.equal('text_file_stream: the folder is a string, not ""',
          refusal("job:text_file_stream('')"))
       assert.equal('text_file_stream: unknown option "patern"; known are: '
-         .. 'encoding, max_bytes_per_batch, max_records_per_batch, new_files_only, order, pattern',
+         .. 'encoding, max_bytes_per_batch, max_records_per_batch, new_files_only, order, pattern, '
+         .. 'record_begins, record_wait',
          refusal('job:text_file_stream("in", { patern = "*" })'))
    end)
 end)

@@ -15,11 +15,14 @@ describe("stdin", function()
       assert.equal("stdin: the job already reads it, at job.lua:1; use that stream again",
          refusal("job:stdin() job:stdin()"))
       assert.equal('stdin: format = "xml" is not allowed; it must be one of "text", "json", "csv", '
-         .. '"pattern", "access_log", "msgpack", "logfmt", "syslog"',
+         .. '"pattern", "access_log", "msgpack", "logfmt", "syslog", "cri", "docker"',
          refusal('job:stdin{ format = "xml" }'))
+      assert.equal('stdin: currency is one such as "$", "EUR" or "元", not "-"',
+         refusal('job:stdin{ format = "pattern", pattern = "<n:number>", currency = "-" }'))
       assert.equal('stdin: strict is an option of format = "json"',
          refusal('job:stdin{ strict = true }'))
-      assert.equal('stdin: unknown option "fromat"; known are: columns, decimal, encoding, escape, '
+      assert.equal('stdin: unknown option "fromat"; known are: columns, currency, decimal, '
+         .. "encoding, escape, "
          .. "extra, format, header, max_bytes_per_batch, max_records_per_batch, multiline, null, "
          .. "padded, pattern, record_begins, record_wait, separator, strict, time_format, types, "
          .. "unit, year, zone",
