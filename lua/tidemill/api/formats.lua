@@ -182,6 +182,16 @@ local function is_for_times(given, name)
    return name == "time_format" and given.record_begins ~= nil
 end
 
+local OF_NUMBERS = { decimal = true, currency = true }
+
+local function check_currency(what, given)
+   local amount = given.currency and given.currency .. "7"
+   if amount and (tonumber(amount) or C.mill_text_number(amount, #amount) ~= 7) then
+      options.fail('%s: currency is one such as "$", "EUR" or "元", not %s', what,
+         options.show(given.currency))
+   end
+end
+
 local function check_values(what, given)
    local format = given.format
    local has_types = format == "csv" or format == "logfmt" or given.extra ~= nil
@@ -193,15 +203,10 @@ local function check_values(what, given)
       local is_used = has_types or format == "pattern" or is_for_times(given, name)
       if given[name] ~= nil and not is_used then
          options.fail('%s: %s is an option of format = "csv", "logfmt" and "pattern"%s', what, name,
-            name ~= "decimal" and name ~= "currency"
-               and ", and of event_time and mill.time" or "")
+            OF_NUMBERS[name] and "" or ", and of event_time and mill.time")
       end
    end
-   local amount = given.currency and given.currency .. "7"
-   if amount and (tonumber(amount) or C.mill_text_number(amount, #amount) ~= 7) then
-      options.fail('%s: currency is one such as "$", "EUR" or "元", not %s', what,
-         options.show(given.currency))
-   end
+   check_currency(what, given)
    times.form(what, given)
 end
 
