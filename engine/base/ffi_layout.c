@@ -35,5 +35,6 @@ _Static_assert(sizeof(struct mill_rank) == 40, "mill_rank");
 _Static_assert(sizeof(struct mill_place) == 64, "mill_place");
 _Static_assert(sizeof(struct mill_message) == 64, "mill_message");
 _Static_assert(sizeof(struct mill_sorted) == 24, "mill_sorted");
+_Static_assert(sizeof(struct mill_csv_options) == 32, "mill_csv_options");
 _Static_assert(sizeof(((struct mill_tee *)0)->origin) / sizeof(uint32_t) == LIMIT_CHUNK_RECORDS_MAX,
                "mill_tee.origin");

@@ -373,12 +373,20 @@ bool mill_pattern_check(const char *text, size_t size, char *message, size_t mes
 /* The same for the option record_begins (format/logs/record_start.h). */
 bool mill_record_start_check(const char *text, char *message, size_t message_size);
 
+/* Options of a source of CSV. A text is NULL where there is none. */
+struct mill_csv_options {
+    const char *separator;
+    const char *escape;
+    const char *null;
+    uint32_t column_count;
+    bool has_header;
+    bool is_multiline;
+};
 /* The columns of a CSV file that have nothing but numbers in its first rows.
- * @param text   its first lines; then the options of its source, NULL where there is none
+ * @param text   its first lines
  * @param names  in: the `columns`; out: slices of these, or of the text. @return how many */
-uint32_t mill_csv_numbers(const char *text, size_t size, const char *separator, const char *escape,
-                          const char *null, bool has_header, bool is_multiline,
-                          struct mill_slice *names, uint32_t column_count, uint32_t names_max);
+uint32_t mill_csv_numbers(const char *text, size_t size, const struct mill_csv_options *o,
+                          struct mill_slice *names, uint32_t names_max);
 
 /* The first bytes of a file's text as a source reads it: unpacked, and in UTF-8.
  * @param encoding  the option, or NULL. @return how many there are; 0 also if it cannot be read */

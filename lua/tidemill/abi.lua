@@ -33,6 +33,7 @@ local SIZES = {
    mill_place = 64,
    mill_message = 64,
    mill_sorted = 24,
+   mill_csv_options = 32,
 }
 
 if not pcall(ffi.typeof, "struct mill_cell") then

@@ -85,28 +85,27 @@ static void classify_rows(struct table *t)
     }
 }
 
-uint32_t mill_csv_numbers(const char *text, size_t size, const char *separator, const char *escape,
-                          const char *null, bool has_header, bool is_multiline,
-                          struct mill_slice *names, uint32_t column_count, uint32_t names_max)
+uint32_t mill_csv_numbers(const char *text, size_t size, const struct mill_csv_options *o,
+                          struct mill_slice *names, uint32_t names_max)
 {
     struct table *t = memory_zero(1, sizeof *t);
-    size_t separator_size = separator == NULL ? 0 : strnlen(separator, sizeof(csv_separator));
+    size_t separator_size = o->separator == NULL ? 0 : strnlen(o->separator, sizeof(csv_separator));
     t->text = (struct slice){text, size};
     t->hints = (struct csv_hints){
-        .separator = csv_separator_of((struct slice){separator, separator_size}),
-        .escape = *(escape == NULL ? "" : escape),
-        .is_multiline = is_multiline,
-        .has_header = has_header,
-        .column_count = column_count,
-        .names = {t->columns, column_count},
+        .separator = csv_separator_of((struct slice){o->separator, separator_size}),
+        .escape = *(o->escape == NULL ? "" : o->escape),
+        .is_multiline = o->is_multiline,
+        .has_header = o->has_header,
+        .column_count = o->column_count,
+        .names = {t->columns, o->column_count},
     };
-    for (uint32_t i = 0; i < column_count; i++) {
+    for (uint32_t i = 0; i < o->column_count; i++) {
         t->columns[i] = (struct slice){names[i].ptr, names[i].len};
     }
     (void)csv_format_find(t->text, &t->hints, &t->form);
     t->dialect = (struct csv_dialect){.separator = t->form.separator,
                                       .escape = t->hints.escape,
-                                      .null = {null, null == NULL ? 0 : strlen(null)},
+                                      .null = {o->null, o->null == NULL ? 0 : strlen(o->null)},
                                       .is_padded = t->form.is_padded};
     find_names(t);
     classify_rows(t);

@@ -28,9 +28,12 @@ local function guess_types(path, given)
       if i > COLUMNS_MAX or not text_or_nil(name) then return nil end
       names[i - 1].ptr, names[i - 1].len, count = name, #name, i
    end
-   count = C.mill_csv_numbers(head, #head, text_or_nil(given.separator), text_or_nil(given.escape),
-      text_or_nil(given.null), given.header == true, given.multiline == true, names, count,
-      COLUMNS_MAX)
+   local options = ffi.new("struct mill_csv_options", {
+      separator = text_or_nil(given.separator), escape = text_or_nil(given.escape),
+      null = text_or_nil(given.null), column_count = count, has_header = given.header == true,
+      is_multiline = given.multiline == true,
+   })
+   count = C.mill_csv_numbers(head, #head, options, names, COLUMNS_MAX)
    for i = 0, count - 1 do types[ffi.string(names[i].ptr, names[i].len)] = "number" end
    return next(types) and types or nil
 end

@@ -10,8 +10,7 @@ static void has_numbers(const char *text, const char *expected)
 {
     struct mill_slice names[4];
     char shown[128] = "";
-    uint32_t count =
-        mill_csv_numbers(text, strlen(text), NULL, NULL, NULL, false, false, names, 0, 4);
+    uint32_t count = mill_csv_numbers(text, strlen(text), &(struct mill_csv_options){0}, names, 4);
     for (uint32_t i = 0; i < count; i++) {
         size_t size = strlen(shown);
         snprintf(shown + size, sizeof shown - size, "%.*s ", (int)names[i].len, names[i].ptr);
