@@ -100,9 +100,27 @@ def an_access_log_keeps_what_the_server_adds(place):
         rows = read(place, f'format = "access_log", {options}', text)[1]
         return [[row.get(name) for name in ("took", "via", "codes", "rest")] for row in rows]
 
-    check_equal([row[3] for row in extras("")],
+    check_equal([row[3] for row in extras('extra = {"rest"}')],
                 [a.removeprefix('"-" "curl"').strip() or None for a in added], "rest")
     check_equal(extras("extra = {}"), [[None] * 4] * 5, "without any")
     check_equal(extras('extra = { "took", "via", "codes", "rest" }, types = { took = "number" }'),
                 [[0.125, "10.0.0.1, 10.0.0.2", "502, 200 : 200", "more"], [None] * 4,
                  [2.5, "a b", None, None], [7, None, None, None], [None] * 4], "by name")
+
+
+@test
+def whole_records_of_an_access_log_gain_no_field_unasked(place):
+    text = '::1 - - [10/Oct/2000:13:55:36 -0700] "GET / HTTP/1.1" 200 5 "-" "curl" 0.125\n' * 3
+    hint = 'extra = {"request_time"} names them'
+    result, rows = read(place, 'format = "access_log"', text)
+    check_equal(sorted(rows[0]), "agent bytes ip method path protocol request status time".split(),
+                "fields")
+    check_equal(result.err.count(hint), 1, "hints")
+    result, ignored = read(place, 'format = "access_log", extra = {}', None)
+    check_equal([ignored, hint in result.err], [rows, False], "with extra = {}")
+    result, kept = read(place, 'format = "access_log"', None,
+                        ":filter(function(e) return e.rest end)")
+    check_equal([kept, hint in result.err], [[{**rows[0], "rest": "0.125"}] * 3, False], "if read")
+    _, rests = read(place, 'format = "access_log"', None,
+                    ':map(function(e) return { e[("REST"):lower()] } end)')
+    check_equal(rests, [["0.125"]] * 3, "by a computed name")

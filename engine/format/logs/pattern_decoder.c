@@ -20,6 +20,7 @@ struct pattern_decoder {
     struct named_decoder base; /* first */
     struct pattern *pattern;   /* NULL: access logs */
     bool has_noted_padding;
+    bool must_note_rest; /* whole records lack it, and that was not said yet */
     struct slice texts[LIMIT_PATTERN_FIELDS_MAX];
     struct field fields[LIMIT_PATTERN_FIELDS_MAX]; /* of access logs, with the added ones */
 };
@@ -108,6 +109,18 @@ static void begin_access_log(struct decoder *d, struct slice text, uint64_t offs
     }
 }
 
+static void note_rest(struct pattern_decoder *d)
+{
+    static const char topic[] = "lines have more fields than the combined format";
+    if (d->must_note_rest && d->texts[ACCESS_LOG_FIELDS].size > 0) {
+        d->must_note_rest = false;
+        decoder_notice(&d->base.base, sizeof topic - 1,
+                       "%s, which are left out; extra = {\"request_time\"} names them, extra = "
+                       "{\"rest\"} keeps them as one text, and extra = {} ignores them",
+                       topic);
+    }
+}
+
 static const char *split_access_log(struct named_decoder *d, struct slice row,
                                     struct csv_field *values)
 {
@@ -124,6 +137,7 @@ static const char *split_access_log(struct named_decoder *d, struct slice row,
     access_log_split_extra((struct slice){row.data + stopped, row.size - stopped},
                            d->fields + ACCESS_LOG_FIELDS, d->field_count - ACCESS_LOG_FIELDS,
                            of(d)->texts + ACCESS_LOG_FIELDS);
+    note_rest(of(d));
     take_texts(d, values);
     return NULL;
 }
@@ -186,6 +200,12 @@ struct decoder *access_log_decoder_extend(struct decoder *d, const struct csv_op
             (struct field){.name = name,
                            .type = typed < 0 ? FIELD_STRING : extra->types[typed].type,
                            .form = extra->form};
+    }
+    if (extra->reads.count > 0) {
+        check(count == ACCESS_LOG_FIELDS);
+        p->fields[count++] =
+            (struct field){.name = extra->reads.items[0], .type = FIELD_STRING, .is_hidden = true};
+        p->must_note_rest = true;
     }
     named_decoder_set_fields(&p->base, p->fields, count);
     return d;

@@ -8,5 +8,6 @@
 
 /** Call it once, before the decoder reads.
  *  @param d      of access_log_decoder_create
- *  @param extra  borrowed; its columns, types and form count  @return d */
+ *  @param extra  borrowed; its columns, types and form count. In place of columns, `reads` may
+ *                have "rest": that can be read, but whole records lack it  @return d */
 struct decoder *access_log_decoder_extend(struct decoder *d, const struct csv_options *extra);

@@ -266,8 +266,19 @@ local function describe_csv(given, names)
    }
 end
 
+--- Without `extra`, whole records have `rest` only if the script is seen to read it: an output's
+--- table may have no column for it.
+local function describe_access_log(given, names)
+   local extra = given.extra
+   for _, name in ipairs((names or NO_NAMES).reads) do
+      if name == "rest" then extra = extra or EXTRA_DEFAULT end
+   end
+   return describe_csv({ types = given.types, columns = extra },
+      { reads = extra and {} or EXTRA_DEFAULT, spelled = {} })
+end
+
 --- Add the format to a source's description for C (script/plan_read.c).
----@param names table? for CSV: {reads = fields that are surely read, spelled = names in the script}
+---@param names table? {reads = fields that are surely read, spelled = names in the script}
 function M.describe(given, source, names)
    source.format, source.strict = given.format or "text", given.strict or false
    source.padded = given.padded
@@ -276,9 +287,7 @@ function M.describe(given, source, names)
    for _, name in ipairs(VALUE_OPTIONS) do source[name] = given[name] end
    if source.format == "csv" then source.csv = describe_csv(given, names) end
    if source.format == "logfmt" then source.csv = describe_csv { types = given.types } end
-   if source.format == "access_log" then
-      source.csv = describe_csv { types = given.types, columns = given.extra or EXTRA_DEFAULT }
-   end
+   if source.format == "access_log" then source.csv = describe_access_log(given, names) end
    return source
 end
 

@@ -153,7 +153,7 @@ end
 
 --- Names of fields, for the formats that have them beforehand.
 local function names_of(plan, node, spelled)
-   if node.options.format ~= "csv" then return nil end
+   if node.options.format ~= "csv" and node.options.format ~= "access_log" then return nil end
    return { reads = fields.read_of(plan.job, node), spelled = spelled }
 end
 
