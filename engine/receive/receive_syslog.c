@@ -83,6 +83,7 @@ static void begin_sender(struct stream_peer *p)
     struct sockaddr_storage from = {0};
     const char *token = of(p->set->x)->listen.token;
     sender->frames.first = *(token != NULL ? token : "<");
+    sender->frames.has_lines = token != NULL; /* then no message begins in another way */
     sender->frames.message.max = LIMIT_SYSLOG_BYTES_MAX;
     uv_tcp_getpeername(&p->uv.tcp, (struct sockaddr *)&from, &(int){sizeof from});
     uv_ip_name((struct sockaddr *)&from, sender->address, sizeof sender->address);

@@ -17,6 +17,7 @@ HEADERS = [
     ("%b %e %Y %T+08:00 sw1 ~~01SSH/4/FAIL(s):", "Etc/GMT-8", "sw1", "%%01SSH/4/FAIL(s)", False),
     ("%b %d %Y %T sw1 : ~ASA-6-302013: ", None, "sw1", "%ASA-6-302013", False),
     ("%b %d %Y %T: ~ASA-6-302013: ", None, None, "%ASA-6-302013", False),
+    ("%b %e %T 2001:db8::1 su: ", None, "2001:db8::1", "su", False),
     ("%b %d %T sw1: ~SYS-5-CONFIG_I: ", None, "sw1", "%SYS-5-CONFIG_I", False),
     ("4711: sw1: %b %e %T.250 UTC: ~LINK-3-UPDOWN: ", "UTC", "sw1", "%LINK-3-UPDOWN", True),
     ("83: 000079: *%b %e %T: ~SYS-5-CONFIG_I: ", None, None, "%SYS-5-CONFIG_I", False),

@@ -52,6 +52,31 @@ def syslog_reports_what_it_cannot_take_as_it_is(place):
 
 
 @test
+def syslog_takes_sizes_before_messages_without_a_priority(place):
+    inlet.write(place, f"listen({URL})")
+    running, texts = inlet.start(place), ["two\nlines", "404 not found", "last"]
+    with socket.create_connection(("127.0.0.1", running.port)) as client:
+        client.sendall("".join(f"{len(text)} {text}" for text in texts).encode())
+    inlet.finish(place, running, len(texts))
+    check_equal([row["message"] for row in inlet.rows(place)], texts, "messages")
+
+
+@test
+def syslog_takes_no_header_from_the_text_of_a_program(place):
+    inlet.write(place, f"listen({URL})")
+    running, begin = inlet.start(place), time.time() - 2
+    texts = [f"2024-05-13 10:00:00{rest} started" for rest in (",123 shop", " INFO", " - shop -")]
+    with socket.create_connection(("127.0.0.1", running.port)) as client:
+        client.sendall("".join(f"<14>{text}\0" for text in texts).encode()
+                       + b"<14>May 13 10:00:00 top: %CPU-use is high\n")
+    inlet.finish(place, running, len(texts) + 1)
+    *rows, top = inlet.rows(place)
+    check_equal([(row.get("host"), row["message"], row["time"] / 1000 >= begin) for row in rows],
+                [(None, text, True) for text in texts], "rows")
+    check_equal([top.get("host"), top.get("app")], [None, "top"], "before a percent sign")
+
+
+@test
 def syslog_refuses_a_token_that_looks_like_a_size(place):
     inlet.write(place, f"listen({URL}, {{token = mill.secret('T')}})")
     place.run("run", "--once", "job.lua", env={"T": "1234"}).exits(2).says("add a letter")

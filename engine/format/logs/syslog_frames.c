@@ -1,6 +1,7 @@
 #include "format/logs/syslog_frames.h"
 
 #include <ctype.h>
+#include <string.h>
 
 #define COUNT_MAX 100000000
 
@@ -22,9 +23,12 @@ static void take_count(struct syslog_frames *f, struct slice *rest)
 {
     unsigned char c = (unsigned char)*rest->data;
     bool is_after = f->state == SYSLOG_AFTER_COUNT;
-    if (is_after && (f->first == 0 || *rest->data == f->first)) {
+    if (is_after && (f->first == 0 || *rest->data == f->first || (f->has_sizes && !f->has_lines))) {
         buffer_clear(&f->message);
+        f->has_sizes = true;
         f->state = SYSLOG_COUNTED;
+    } else if (is_after && !f->has_lines) {
+        f->state = SYSLOG_DOUBTED;
     } else if (!is_after && isdigit(c) && f->count < COUNT_MAX) {
         f->count = 10 * f->count + (uint32_t)(c - '0');
         keep(f, rest, 1);
@@ -45,6 +49,33 @@ static bool take_counted(struct syslog_frames *f, struct slice *rest)
     return f->count == 0;
 }
 
+static void drop_count(struct buffer *message)
+{
+    const char *blank = memchr(message->data, ' ', message->size);
+    size_t size = blank == NULL ? message->size : (size_t)(blank + 1 - message->data);
+    message->size -= size;
+    memmove(message->data, message->data + size, message->size);
+}
+
+static bool take_doubted(struct syslog_frames *f, struct slice *rest)
+{
+    for (; rest->size > 0 && f->count > 0; f->count--) {
+        if (f->last == '\n' && *rest->data == f->first) {
+            f->count = 0;
+            f->has_lines = true;
+            return true;
+        }
+        f->last = *rest->data;
+        keep(f, rest, 1);
+    }
+    if (f->count == 0) {
+        drop_count(&f->message);
+        f->has_sizes = true;
+    }
+    return f->count == 0;
+}
+
+/* Some senders add a line end to a message that has a size. That is no line. */
 static bool take_delimited(struct syslog_frames *f, struct slice *rest)
 {
     size_t size = 0;
@@ -54,6 +85,7 @@ static bool take_delimited(struct syslog_frames *f, struct slice *rest)
     keep(f, rest, size);
     bool is_whole = rest->size > 0;
     drop(rest, is_whole);
+    f->has_lines = f->has_lines || (is_whole && f->message.size > 1);
     return is_whole;
 }
 
@@ -62,7 +94,9 @@ bool syslog_frames_take(struct syslog_frames *f, struct slice *rest)
     while (rest->size > 0 && (f->state == SYSLOG_BEGINS || f->state == SYSLOG_AFTER_COUNT)) {
         take_count(f, rest);
     }
-    bool is_whole = f->state == SYSLOG_COUNTED ? take_counted(f, rest) : take_delimited(f, rest);
+    bool is_whole = f->state == SYSLOG_COUNTED   ? take_counted(f, rest)
+                    : f->state == SYSLOG_DOUBTED ? take_doubted(f, rest)
+                                                 : take_delimited(f, rest);
     f->state = is_whole ? SYSLOG_BEGINS : f->state;
     return is_whole;
 }

@@ -1,7 +1,10 @@
 /*
  * Syslog messages in a TCP stream (RFC 6587). Each either begins with its size and a blank, or ends
- * with a line end. A zero byte ends it too, as Python's logging sends it. A number is a size only
- * if a message's first byte follows the blank: "2000 rows were left" is a line.
+ * with a line end. A zero byte ends it too, as Python's logging sends it.
+ *
+ * A number and a blank are a size if the usual first byte of a message follows. Otherwise, as in
+ * "2000 rows were left", the connection decides: it is a line if a line came before, and a size if
+ * only sizes did. In the first message it is a size, unless a line in it begins with that byte.
  *
  * The bytes may be anything, and may come in any pieces. Pure.
  */
@@ -9,12 +12,21 @@
 
 #include "base/bytes.h"
 
-/** All zero at first, but for message.max and `first`. The owner frees the buffer. */
+/** All zero at first, but for message.max, `first` and has_lines. The owner frees the buffer. */
 struct syslog_frames {
     struct buffer message; /**< if it is too long, its beginning, and `failed` is set */
-    enum { SYSLOG_BEGINS, SYSLOG_AFTER_COUNT, SYSLOG_COUNTED, SYSLOG_DELIMITED } state;
+    enum {
+        SYSLOG_BEGINS,
+        SYSLOG_AFTER_COUNT,
+        SYSLOG_DOUBTED, /**< the number may be a size; it is still in `message` */
+        SYSLOG_COUNTED,
+        SYSLOG_DELIMITED
+    } state;
     uint32_t count;
-    char first; /**< of each message that has a size: '<', or that of the token. 0: any */
+    char first; /**< of a usual message: '<', or that of the token. 0: any */
+    char last;  /**< byte that was taken while in doubt */
+    bool has_lines;
+    bool has_sizes;
 };
 
 /** Take bytes from the start of `rest`, up to the end of a message.

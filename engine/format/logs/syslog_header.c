@@ -105,8 +105,13 @@ static void take_named_priority(struct syslog_cursor *c, struct syslog_header *h
 /* Whether one of Cisco's names of messages follows: %LINK-3-UPDOWN */
 static bool is_at_mnemonic(struct syslog_cursor c)
 {
-    return syslog_skip(&c, "%") && c.at < c.end && isupper((uint8_t)*c.at) &&
-           syslog_take_until(&c, " -").size > 0 && syslog_is_at(c, "-");
+    bool fits = syslog_skip(&c, "%") && c.at < c.end && isupper((uint8_t)*c.at);
+    while (fits && syslog_take_until(&c, " -").size > 0 && syslog_skip(&c, "-")) {
+        if (c.end - c.at >= 2 && isdigit((uint8_t)*c.at) && c.at[1] == '-') {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* "host ", or Cisco's "host: " and "host : " */
@@ -129,13 +134,37 @@ static void take_host(struct syslog_cursor *c, struct syslog_header *h)
     }
 }
 
+/* Python's logging sends no header, and its text may begin "2024-05-13 10:00:00,123 INFO". A device
+ * that writes its time so has no comma in it, and its name follows. */
+static bool is_time_of_text(struct slice time, struct syslog_cursor after)
+{
+    static const char *const levels[] = {"TRACE",   "DEBUG", "INFO",  "NOTICE",  "WARN",
+                                         "WARNING", "ERROR", "FATAL", "CRITICAL"};
+    if (time.size <= 10 || time.data[4] != '-' || time.data[10] != ' ') {
+        return false;
+    }
+    skip_blanks(&after);
+    bool is_text = memchr(time.data, ',', time.size) != NULL ||
+                   (after.at < after.end && strchr("-[|", *after.at) != NULL);
+    struct slice word = syslog_take_until(&after, " :");
+    for (size_t i = 0; i < sizeof levels / sizeof *levels; i++) {
+        is_text = is_text || slice_is(word, levels[i]);
+    }
+    return is_text;
+}
+
 static bool take_old_header(struct syslog_cursor *c, struct syslog_header *h)
 {
     struct syslog_cursor q = *c;
     (void)(syslog_skip(&q, " ") || syslog_skip(&q, ":"));
-    if (!syslog_time_take(&q, false, &h->time)) {
+    struct syslog_time time;
+    if (!syslog_time_take(&q, false, &time)) {
         return false;
     }
+    if (h->priority != SYSLOG_NO_PRIORITY && is_time_of_text(time.text, q)) {
+        return true; /* it has no other header either */
+    }
+    h->time = time;
     bool lacks_host = syslog_skip(&q, ":");
     skip_blanks(&q);
     *c = q;

@@ -29,12 +29,18 @@ static bool is_at_end(struct syslog_cursor c)
     return c.at == c.end || *c.at == ' ' || *c.at == ':';
 }
 
+/* The address 2001:db8::1 of a host does not begin with a year. */
+static bool is_after_year(struct syslog_cursor c)
+{
+    return !syslog_skip(&c, ":") ? is_at_end(c) : c.at == c.end || *c.at == ' ' || *c.at == '%';
+}
+
 static bool take_year(struct syslog_cursor *c, const char *before, const char *after, int *year)
 {
     struct syslog_cursor q = *c;
     int number = 0;
     if (*year != 0 || !syslog_skip(&q, before) || !syslog_take_number(&q, 4, 4, &number) ||
-        number < 1970 || number > 2099 || !is_at_end(q) || !syslog_skip(&q, after)) {
+        number < 1970 || number > 2099 || !is_after_year(q) || !syslog_skip(&q, after)) {
         return false;
     }
     *c = q;
