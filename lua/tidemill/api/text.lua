@@ -13,6 +13,13 @@ local function copy(functions)
    return result
 end
 
+--- A regular expression or a network as text; nil for any other value.
+function M.describe(value)
+   local meta = getmetatable(value)
+   local is_tool = rawequal(meta, regex.metatable) or rawequal(meta, networks.metatable)
+   return is_tool and tostring(value) or nil
+end
+
 --- Add them to the `mill` of one run of a script.
 ---@param spec table see compile/script.lua
 function M.add(mill, spec)

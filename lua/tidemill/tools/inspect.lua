@@ -2,6 +2,7 @@
 --- Tables that contain themselves, texts that are not UTF-8, nulls and 64-bit integers are shown
 --- for what they are. Nothing of the value is called, so no value can do harm by being shown.
 local ffi = require "ffi"
+local text_tools = require "tidemill.api.text"
 local values = require "tidemill.values.values"
 local views = require "tidemill.values.views"
 
@@ -105,6 +106,8 @@ end
 
 local function show_table(t, depth, above)
    if t == values.null then return "null" end
+   local tool = text_tools.describe(t)
+   if tool then return M.clean(tool) end
    if above[t] then return "<the table itself>" end
    if next(t) == nil then return "{}" end
    if depth > DEPTH_MAX then return "{...}" end

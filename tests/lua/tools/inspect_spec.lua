@@ -20,6 +20,12 @@ it("simple values are as they would be written", function()
    shows("function", print)
 end)
 
+it("a regular expression and a network do not show their fields", function()
+   local text = require "tidemill.api.text"
+   shows([=[{mill.regex [[a+\x1B]]}]=], { text.regex "a+\27" })
+   shows("mill.network of 1", text.network "10.0.0.0/8")
+end)
+
 it("a text cannot act on the terminal", function()
    shows([["a\n\"\\\x1B[0m\x7F"]], 'a\n"\\\27[0m\127')
    shows([["Zürich \xFF\xC3 \xC2\x9B"]], "Zürich \255\195 \194\155")

@@ -28,15 +28,16 @@ function M.refuse(name, what, value)
 end
 
 --- Keeps what was made from a text, so that a script may ask for it again with each record.
+---@param is_large boolean? each may have much memory in C, which the collector does not see
 ---@return fun(key: string, ...): any  calls make(key, ...) for a new key
-function M.cached(make)
+function M.cached(make, is_large)
    local kept, count = {}, 0
    return function(key, ...)
       local made = kept[key]
       if made then return made end
       if count == KEPT_MAX then
          kept, count = {}, 0
-         collectgarbage() -- it does not see how much memory they have in C
+         if is_large then collectgarbage() end
       end
       made = make(key, ...)
       kept[key], count = made, count + 1

@@ -12,6 +12,7 @@ local SHOWN_BYTES = 60
 
 local Network = {}
 Network.__index = Network
+M.metatable = Network
 
 function Network:__tostring() return ("mill.network of %d"):format(self.count) end
 
@@ -40,7 +41,7 @@ local function make(list)
 end
 
 local of_text = calls.cached(function(text) return make { text } end)
-local of_list = calls.cached(function(_, list) return make(list) end)
+local of_list = calls.cached(function(_, list) return make(list) end, true)
 
 --- mill.network
 ---@param networks string|string[]

@@ -44,6 +44,7 @@ end
 
 local Regex = {}
 Regex.__index = Regex
+M.metatable = Regex
 
 function Regex:__tostring() return ("mill.regex [[%s]]"):format(self.pattern) end
 
@@ -205,7 +206,7 @@ local function make(_, pattern, flags, steps_max)
    }, Regex)
 end
 
-local make_usual, make_with_options = calls.cached(make), calls.cached(make)
+local make_usual, make_with_options = calls.cached(make, true), calls.cached(make, true)
 
 --- mill.regex
 function M.new(pattern, given)

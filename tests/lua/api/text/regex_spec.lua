@@ -117,3 +117,17 @@ it("those that loop over matches or characters give up no trace", function()
       assert.is_nil(report:find("cannot compile", 1, true), body .. report)
    end
 end)
+
+it("a network or a key for each record does not go through the whole heap", function()
+   local text, mill = require "tidemill.api.text", {}
+   text.add(mill, {})
+   collectgarbage("stop")
+   local weak = setmetatable({ {} }, { __mode = "v" })
+   for i = 1, 1100 do
+      mill.network(("10.%d.%d.0/24"):format(i / 256, i % 256))
+      mill.hmac("key " .. i)
+   end
+   local was_kept = weak[1] ~= nil
+   collectgarbage("restart")
+   assert.is_true(was_kept)
+end)
