@@ -161,6 +161,26 @@ static struct utf8_share count_utf8(struct slice bytes)
 
 /* --- a text that was converted --- */
 
+/* A word that comes again, as the names of a column do, is no further evidence. */
+static void drop_repeats(const struct sample *all, struct sample *once)
+{
+    const char *end = all->bytes + all->size;
+    *once = (struct sample){.is_lossy = all->is_lossy};
+    for (const char *at = all->bytes, *to = at; at < end; at = to) {
+        size_t high = 0;
+        for (; to < end && (uint8_t)*to >= '@'; to++) { /* a second byte may be a letter */
+            high += (uint8_t)*to >= 0x80;
+        }
+        to += to < end;
+        size_t size = (size_t)(to - at);
+        if (high > 0 && memmem(once->bytes, once->size, at, size) == NULL) {
+            memcpy(once->bytes + once->size, at, size);
+            once->size += size;
+            once->high += high;
+        }
+    }
+}
+
 /* Two bytes of other scripts are UTF-8 by chance, now and then. */
 static bool was_utf8(const struct sample *raw, const char *given)
 {
@@ -196,14 +216,17 @@ static bool is_misread(struct slice text, const char *given, char name[ENCODING_
     if (sample.size == 0 || !convert_back(&sample, given, &raw)) {
         return false;
     }
-    if (was_utf8(&raw, given)) {
+    struct sample once;
+    drop_repeats(&raw, &once);
+    const struct sample *evidence = raw.is_lossy ? &raw : &once;
+    if (was_utf8(evidence, given)) {
         snprintf(name, ENCODING_NAME_BYTES, "UTF-8");
         return strcasecmp(given, "utf-8") != 0 && strcasecmp(given, "utf8") != 0;
     }
     bool is_latin = encoding_is_latin(given);
     bool looks_latin = encoding_looks_latin(slice_of(&raw));
-    bool is_doubted =
-        is_latin ? encoding_looks_foreign(slice_of(&raw)) : looks_latin || raw.high >= SURE_BYTES;
+    bool is_doubted = is_latin ? encoding_looks_foreign(slice_of(&raw))
+                               : looks_latin || evidence->high >= SURE_BYTES;
     if (!is_doubted) {
         return false;
     }
