@@ -361,7 +361,7 @@ void stats_pack(struct stats *s, const struct driver *d, struct buffer *into)
 void stats_pack_figures(const struct stats *s, const struct driver *d, struct buffer *into)
 {
     const struct graph *g = d->job->graph;
-    mill_pack_map(into, 7);
+    mill_pack_map(into, 8);
     pack_name(into, "batch");
     pack_batch(s, into);
     pack_number(into, "batches", (double)s->epochs);
@@ -374,6 +374,13 @@ void stats_pack_figures(const struct stats *s, const struct driver *d, struct bu
     mill_pack_array(into, g->source_count);
     for (uint32_t i = 0; i < g->source_count; i++) {
         pack_source(d, i, into);
+    }
+    pack_name(into, "tables");
+    mill_pack_array(into, g->side_count);
+    for (uint32_t i = 0; i < g->side_count; i++) {
+        mill_pack_map(into, 2);
+        pack_text(into, "table", g->sides[i].label);
+        pack_number(into, "misencoded", (double)side_tables_misencoded(d->job->sides, i));
     }
     pack_name(into, "event_times");
     mill_pack_array(into, d->commit.times.count);

@@ -23,6 +23,7 @@ struct side_table {
     struct listed_file known; /* the file as it was read */
     struct listed_file seen;  /* the file as it was at the last poll */
     bool was_warned;          /* that it is missing */
+    uint64_t misencoded;      /* lines of the newest rows */
 };
 
 struct side_tables {
@@ -55,15 +56,15 @@ static void set_newest(struct side_tables *t, struct side_table *table, struct m
 
 /* --- reading --- */
 
-/* Keys in another encoding are never found. */
-static void warn_of_encoding(const struct graph_side *g, struct slice text)
+/* Keys in another encoding are never found. @return how many lines have such text */
+static uint64_t warn_of_encoding(const struct graph_side *g, struct slice text)
 {
     char advice[ENCODING_ADVICE_BYTES];
     enum encoding_fault fault = encoding_check(text, g->encoding);
     struct slice rest = text;
     struct slice first;
     if (fault == ENCODING_FITS || !encoding_next_line(fault, &rest, &first)) {
-        return;
+        return 0;
     }
     unsigned long long line = 1;
     for (const char *at = text.data; at < first.data; at++) {
@@ -71,11 +72,17 @@ static void warn_of_encoding(const struct graph_side *g, struct slice text)
     }
     encoding_advise(fault, text, g->encoding, advice);
     log_warn("%s: %s:%llu %s; %s", g->label, g->path, line, encoding_fault_text(fault), advice);
+    uint64_t count = 1;
+    while (encoding_next_line(fault, &rest, &first)) {
+        count++;
+    }
+    return count;
 }
 
-static int build(const struct graph_side *g, const struct buffer *text, struct mill_side **rows,
+static int build(struct side_table *table, const struct buffer *text, struct mill_side **rows,
                  struct error *e)
 {
+    const struct graph_side *g = table->graph;
     struct slice bytes = buffer_slice(text);
     struct side_options options = {.key = g->key,
                                    .bytes_max = LIMIT_SIDE_BYTES,
@@ -83,7 +90,7 @@ static int build(const struct graph_side *g, const struct buffer *text, struct m
     struct decoder *decoder = graph_decoder_create(&g->format);
     int rc = side_build(bytes, LIMIT_TEXT_PADDING, decoder, &options, rows, e);
     if (g->format.format != RECORDS_MSGPACK && rc == 0) {
-        warn_of_encoding(g, bytes);
+        table->misencoded = warn_of_encoding(g, bytes);
     } else if (g->format.format != RECORDS_MSGPACK && rc != MILL_ELIMIT) {
         encoding_explain(bytes, g->encoding, e);
     }
@@ -106,7 +113,7 @@ static int read_table(struct side_tables *t, struct side_table *table, struct er
     const struct file_reading reading = {.encoding = table->graph->encoding};
     int rc =
         whole_file_read(table->graph->path, &reading, LIMIT_SIDE_BYTES, &text, &table->known, e);
-    rc = rc == 0 ? build(table->graph, &text, &rows, e) : rc;
+    rc = rc == 0 ? build(table, &text, &rows, e) : rc;
     buffer_deinit(&text);
     if (rc == 0) {
         set_newest(t, table, rows);
@@ -170,6 +177,11 @@ void side_tables_close(struct side_tables *t)
     pthread_mutex_destroy(&t->lock);
     memory_free(t->list);
     memory_free(t);
+}
+
+uint64_t side_tables_misencoded(const struct side_tables *t, uint32_t index)
+{
+    return t == NULL ? 0 : t->list[index].misencoded;
 }
 
 /* --- polling --- */

@@ -68,6 +68,12 @@ static const struct metric of_source[] = {
     {0},
 };
 
+static const struct metric of_table[] = {
+    {"tidemill_table_misencoded_lines", "misencoded",
+     "Lines of a side table that are not UTF-8, or do not fit the option encoding.", AS_IS},
+    {0},
+};
+
 static const struct metric of_event_time[] = {
     {"tidemill_watermark_timestamp_seconds", "watermark", "Progress of event time.", TIME_MS},
     {"tidemill_watermark_by_records_timestamp_seconds", "by_records",
@@ -87,6 +93,7 @@ static const struct list {
 } lists[] = {
     {"stats.operators", "operator", of_operator},
     {"stats.sources", "source", of_source},
+    {"stats.tables", "table", of_table},
     {"stats.event_times", "event_time", of_event_time},
 };
 

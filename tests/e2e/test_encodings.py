@@ -67,6 +67,17 @@ def text_that_does_not_fit_its_encoding_is_said(place, name):
     count_city(place, "Oslo", given).says("not fit the option encoding.*" + advice)
 
 
+REPEATED = {"cp1251": ["Иван", "Москва", "Пётр", "Сочи"], "euc-kr": ["홍길동", "서울"],
+            "cp1255": ["שלום", "חיפה"], "gbk": ["一", "小", "女", "元"]}
+
+
+@test(each=REPEATED, sample=len(REPEATED))
+def few_names_in_many_rows_fit_their_encoding(place, encoding):
+    place.write("in/a.csv", table(REPEATED[encoding] * 100).encode(encoding))
+    result = count_city(place, REPEATED[encoding][0], encoding).says_not("warning")
+    check_equal(result.out, b"100\n", "the count")
+
+
 @test
 def signs_and_cut_characters_are_no_other_language(place):
     place.write("in/a.csv", table(["21°C", "£5", "9µs"] * 30).encode("cp1252"))
@@ -97,6 +108,28 @@ return job""")
     place.write("t.csv", table(CHINESE).encode("gbk"))
     advice = advice_of(run(given).says("t.csv:3 "))
     check_equal(run(advice).says_not("warning").out, b"true\n", "found")
+
+
+@test
+def a_side_table_counts_lines_in_a_wrong_encoding(place):
+    place.write("t.csv", table(CHINESE).encode("gbk"))
+    place.write("in/a", "Oslo\n")
+    place.write("job.lua", """local mill = require "tidemill"
+local job = mill.job("job")
+local cities = mill.table("t.csv", { key = "city" })
+job:file_stream("in"):map(function(c) return cities[c].n end):to_stdout()
+return job""")
+    running = place.start("run", "--http", "127.0.0.1:0", "job.lua")
+    running.wait_for_text(r"http://\S+\d")
+    wait_until(running.out, "a row")
+    tables = json.loads(place.run("stats", "--json", "job").exits(0).out)["tables"]
+    check_equal([t["misencoded"] for t in tables], [2], "in stats")
+    check(b"lines in a wrong encoding: 2" in place.run("stats", "job").out, "stats lacks them")
+    url = re.search(r"http://[\d.:]+", running.err())[0] + "/metrics"
+    metrics = urllib.request.build_opener(urllib.request.ProxyHandler({})).open(url).read()
+    check(re.search(rb"table_misencoded_lines\{.*\} 2\n", metrics), "{}", metrics)
+    running.signal(15)
+    running.wait().exits(0)
 
 
 @test

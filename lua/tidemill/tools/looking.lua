@@ -146,6 +146,11 @@ local function print_stats(answer)
       printing.line(("jumps of the machine's clock: %s"):format(count(answer.clock_jumps)))
    end
    print_sources(answer.sources)
+   for _, t in ipairs(answer.tables or {}) do
+      if t.misencoded > 0 then
+         printing.line(("%s: lines in a wrong encoding: %s"):format(t.table, count(t.misencoded)))
+      end
+   end
    for _, e in ipairs(answer.event_times) do print_event_time(e) end
    io.stdout:write("\n")
    printing.columns(operator_rows(answer.operators))
