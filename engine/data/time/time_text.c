@@ -357,6 +357,12 @@ static bool has_other_word(struct slice text, size_t at)
     return word.size > 4 || (word.size > 0 && strchr("ckmtz", c.at[-1] | 0x20) == NULL);
 }
 
+/* 2024-05-13,10:00 is two fields if commas separate them; May 13, 2024, 10:00 is one. */
+static bool has_next_column(struct slice text, size_t at)
+{
+    return at + 1 < text.size && text.data[at] == ',' && is_digit(text.data[at + 1]);
+}
+
 /* A date is not the whole time if something like a time of day follows it, such as 25:00:00. Then
  * the field takes both, and is no time. @return the size with it */
 static size_t add_wrong_clock(struct slice text, size_t size)
@@ -396,6 +402,9 @@ size_t time_text_extent(struct slice text, struct slice then, const struct mill_
             best = found;
             best_size = size;
             if (found.civil.has_clock && form->format == NULL && has_other_word(text, size)) {
+                break;
+            }
+            if (!found.civil.has_clock && form->format == NULL && has_next_column(text, size)) {
                 break;
             }
         } else if (is_complete && (form->format == NULL || best.is_by_format) &&

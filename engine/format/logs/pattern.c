@@ -13,6 +13,7 @@
 struct part {
     struct slice text; /* behind the field, or, of the first, at the line's start */
     int field;         /* its place among the names; FIELD_SKIPPED */
+    bool is_date;      /* the next field is its time of day */
 };
 
 #define FIELD_SKIPPED (-1)
@@ -108,6 +109,19 @@ static int take_field(struct compiler *c, int *number)
     return add_field(c, name, type, number);
 }
 
+/* <day:time> <clock> and <date:time> <time> have the form of <time:time> <level>: only their names
+ * tell them from it. */
+static bool is_clock_of(const struct field *date, const struct field *next)
+{
+    static const char *const names[] = {"clock", "hour", "hms", "tod", "time_of_day"};
+    bool is_one = (slice_is(date->name, "date") || slice_is(date->name, "day")) &&
+                  slice_is(next->name, "time");
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        is_one = is_one || slice_is(next->name, names[i]);
+    }
+    return is_one && next->type == FIELD_STRING;
+}
+
 static int take_part(struct compiler *c)
 {
     struct pattern *p = c->p;
@@ -121,6 +135,9 @@ static int take_part(struct compiler *c)
     struct part *part = &p->parts[p->part_count];
     int rc = take_field(c, &part->field);
     part->text = take_text(c);
+    if (part->field != FIELD_SKIPPED && part[-1].field != FIELD_SKIPPED) {
+        part[-1].is_date = is_clock_of(&p->fields[part[-1].field], &p->fields[part->field]);
+    }
     p->part_count++;
     return rc;
 }
@@ -241,7 +258,8 @@ static const char *find_padded(const char *at, const char *end, struct slice tex
 static size_t least_size(const struct pattern *p, const struct part *part, const char *at,
                          const char *end)
 {
-    if (part->field == FIELD_SKIPPED || p->fields[part->field].type != FIELD_TIME) {
+    if (part->field == FIELD_SKIPPED || p->fields[part->field].type != FIELD_TIME ||
+        (part->is_date && p->fields[part->field].form.time.format == NULL)) {
         return 0;
     }
     struct slice then = part->text;
