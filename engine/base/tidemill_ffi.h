@@ -357,6 +357,10 @@ const char *mill_time_form_set(struct mill_time_form *form, const char *unit, co
 /* NaN when the text is no time. Both give ms since 1970. */
 double mill_text_time(const char *s, size_t size, const struct mill_time_form *form);
 double mill_number_time(double number, const struct mill_time_form *form);
+/* Tell of a small number that was read as milliseconds, in the first hours of 1970.
+ * @param may_be_count  the script may mean it so: tell only if its file looks like a spreadsheet's
+ */
+void mill_time_doubt_early(double ms, bool may_be_count);
 /* Why a text is no time: "no time", or what it leaves open. */
 const char *mill_text_time_reason(const char *s, size_t size, const struct mill_time_form *form);
 /* A time as text, in the zone of a form. @return as time_write in data/time/time_write.h */

@@ -173,6 +173,53 @@ def a_guess_that_may_be_wrong_is_said_and_counted(place, name):
     running.wait().exits(0).says_not("guessed" if count == 0 else "failed")
 
 
+EARLY = {  # values; what reads them; the warning
+    "a serial number": ([45425], "map(function(e) return mill.time(e.at) end)", 'unit = "serial"'),
+    "a serial text": (["45425.5"], "map(function(e) return mill.time(e.at) end)", 'unit = "serial"'),
+    "a short date": ([240513], "map(function(e) return mill.time(e.at) end)", "%y%m%d"),
+    "with a unit": ([45425], 'map(function(e) return mill.time(e.at, {unit = "ms"}) end)', None),
+    "serial event times": ([45425, 45426.5], 'event_time("at")', '2 records.*unit = "serial"'),
+    "serial event texts": (["45425"], 'event_time("at")', 'unit = "serial"'),
+    "counts from zero": ([0, 45425, 240513], 'event_time("at")', None),
+    "round counts": ([30000, 60000], 'event_time("at")', None),
+}
+
+
+@test(each=EARLY, sample=len(EARLY))
+def a_number_that_gives_1970_is_said_unless_it_counts(place, name):
+    values, operator, words = EARLY[name]
+    place.write("in/a", "".join(json.dumps({"at": value}) + "\n" for value in values))
+    write(place, f'job:file_stream("in", {{format = "json"}}):{operator}:to_stdout()')
+    result = jobs.run_once(place)
+    check_equal(len(rows(result)), len(values), "rows")
+    if words:
+        result.says("the year 1970", words)
+    else:
+        result.says_not("guessed")
+
+
+@test
+def a_file_of_almost_a_year_is_said(place):
+    months = "Mar Sep Jan Feb".split()
+    place.write("in/a", "".join(f"{month} 15 00:00:01 box cron: ran\n" for month in months))
+    write(place, 'job:file_stream("in", {format = "syslog", year = 2023}):to_stdout()')
+    jobs.run_once(place).exits(0).says('1 record has a time that was guessed.*"Feb 15')
+
+
+@test(each=[0, 3600], sample=2)
+def one_text_in_two_fields_is_said_if_their_hours_differ(place, apart):
+    seconds = range(FALL - 10800, FALL + 10800, 900)
+    place.write("in/a", "".join(json.dumps({"begun": local(s - apart), "at": local(s)}) + "\n"
+                                for s in seconds))
+    write(place, 'job:file_stream("in", {format = "json"})'
+                 f":map(function(e) return mill.time(e.at, {{{ZONE}}}) / 1000 end):to_stdout()")
+    result = jobs.run_once(place)
+    if apart:
+        result.exits(0).says("4 records have a time that was guessed.*comes twice")
+    else:
+        check_equal((rows(result), result.err), (list(seconds), ""), "rows and messages")
+
+
 # --- windows ---
 
 def window_starts(zone, size, day):
@@ -236,3 +283,20 @@ def padding_is_said_once_with_its_option(place):
                  ":map(function(e) return e.n end):to_stdout()")
     result = jobs.run_once(place).says("leave <n> empty, or stay in it; with padded = true")
     check_equal((rows(result), result.err.count("\n")), (["", "8", ""], 1), "rows and messages")
+
+
+DAY_MS = 1715558400000
+OWN_CLOCKS = {  # a line; its fields
+    "<day:time> <clock> <rest>": ("2024-05-13 10:00:00 INFO up", [DAY_MS, "10:00:00", "INFO up"]),
+    "<date:time> <time> <rest>": ("2024-05-13 10:00:00 INFO up", [DAY_MS, "10:00:00", "INFO up"]),
+    "<at:time>,<shift>,<rest>": ("2024-05-13,10:00,up", [DAY_MS, "10:00", "up"]),
+    "<date:time> <level> <rest>": ("2024-05-13 00:00:01 INFO up", [DAY_MS + 1000, "INFO", "up"]),
+}
+
+
+@test(each=OWN_CLOCKS, sample=len(OWN_CLOCKS))
+def a_time_of_day_may_be_a_field_of_its_own(place, pattern):
+    line, fields = OWN_CLOCKS[pattern]
+    place.write("in/a", line + "\n")
+    write(place, f'job:file_stream("in", {{format = "pattern", pattern = "{pattern}"}}):to_stdout()')
+    check_equal([list(row.values()) for row in rows(jobs.run_once(place))], [fields], "fields")

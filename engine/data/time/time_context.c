@@ -9,6 +9,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "data/time/date_parts.h"
 
 #define DAY_S  ((int64_t)86400)
 #define YEAR_S (366 * DAY_S)
@@ -19,6 +20,8 @@
 #define WINDOW_BYTES 65536
 #define NEAR_BYTES   2048 /* before and after a number: the records that it is compared with */
 #define SHOWN_BYTES  60
+
+#define USUAL_COUNTS (1U << 31) /* in usual_ways: small numbers are no serial numbers */
 
 static _Thread_local struct time_context *current;
 
@@ -181,6 +184,11 @@ bool time_context_find_year(struct slice time, const struct mill_time_form *form
     t->lacks_year = false;
     if (form->year != 0) {
         t->year = form->year + (has_first && second < first_s - BEFORE_S);
+        if (has_first && t->year == form->year && second < first_s - AHEAD_S) {
+            time_context_doubt(TIME_DOUBT_YEAR, time,
+                               "has no year, and is read as days before the first time of its "
+                               "file; if it is almost a year after that, split the file");
+        }
         return civil_is_date(t->year, t->month, t->day);
     }
     time_t latest = (time_t)(written_ms(current) / 1000 + AHEAD_S);
@@ -270,12 +278,11 @@ static bool reach_piece(struct time_context *c, struct time_column *column,
     return is_read;
 }
 
-bool time_context_is_second(struct slice time, const struct mill_time_form *form,
-                            const struct civil *t, struct time_zone_span span)
+/* The records up to one whose time is `located`. @param column  its own; or NULL */
+static struct repeated_hour hour_at(struct time_context *c, struct time_column *column,
+                                    struct slice located, const struct mill_time_form *form,
+                                    const struct civil *t, struct time_zone_span span)
 {
-    struct time_context *c = current;
-    struct slice located = locate(c, time);
-    struct time_column *column = column_of(c, located);
     struct hour_search s = {column == NULL ? NULL : &column->place, form, t->year};
     struct repeated_hour hour = {.span = span};
     if (column != NULL && reach_piece(c, column, &s, span)) {
@@ -287,6 +294,34 @@ bool time_context_is_second(struct slice time, const struct mill_time_form *form
         add_records(&s, c->text, &column->hour_at, own, located.data, &column->hour);
         hour = column->hour;
         repeated_hour_add(&hour, civil_local_s(t));
+    }
+    return hour;
+}
+
+/* A script's copy of a text may be that of a later field of the record. @return empty: none has it
+ */
+static struct slice locate_again(const struct time_context *c, struct slice located)
+{
+    struct slice record = c->ops->record(c->owner);
+    const char *from = located.data + located.size;
+    const char *at =
+        memmem(from, (size_t)(record.data + record.size - from), located.data, located.size);
+    return (struct slice){at, at == NULL ? 0 : located.size};
+}
+
+bool time_context_is_second(struct slice time, const struct mill_time_form *form,
+                            const struct civil *t, struct time_zone_span span)
+{
+    struct time_context *c = current;
+    struct slice located = locate(c, time);
+    struct time_column *column = column_of(c, located);
+    struct repeated_hour hour = hour_at(c, column, located, form, t, span);
+    struct slice again =
+        column != NULL && located.data != time.data ? locate_again(c, located) : (struct slice){0};
+    if (again.size > 0) {
+        struct repeated_hour other = hour_at(c, column_of(c, again), again, form, t, span);
+        hour.is_sure = hour.is_sure && (!other.is_sure || repeated_hour_is_second(&other) ==
+                                                              repeated_hour_is_second(&hour));
     }
     if (!hour.is_sure) {
         time_context_doubt(TIME_DOUBT_HOUR, time,
@@ -372,4 +407,49 @@ void time_context_check_number(struct slice time, const struct mill_time_form *f
              words[way], floor(1970 + ms / (365.2425 * DAY_S * 1000)),
              is_date ? "" : ", far from the other records", options);
     time_context_doubt(TIME_DOUBT_NUMBER, time, what);
+}
+
+/* Counts of milliseconds begin near zero, or are round. */
+static bool has_serials(struct time_context *c, struct slice time)
+{
+    struct time_column *column = column_of(c, locate(c, time));
+    if (column == NULL || column->serial_block == c->block) {
+        return column != NULL && column->has_serials;
+    }
+    struct slice head = {NULL, 0};
+    struct slice rest;
+    struct time_text found;
+    column->serial_block = c->block;
+    column->has_serials = false;
+    (void)c->ops->read(c->owner, 0, HEAD_BYTES, &head);
+    for (size_t at = 0; time_place_next(&column->place, head, &at, head.size, &rest); at++) {
+        rest.size = date_digits(&(struct date_cursor){rest.data, rest.data + rest.size});
+        if (rest.size > 0 && time_text_read(rest, &(struct mill_time_form){0}, &found) == NULL) {
+            column->has_serials = found.is_number && time_text_is_serial(found.number);
+            break;
+        }
+    }
+    return column->has_serials;
+}
+
+void mill_time_doubt_early(double ms, bool may_be_count)
+{
+    struct time_context *c = current;
+    bool is_serial = time_text_is_serial(ms);
+    if (may_be_count &&
+        (c == NULL || (c->usual_ways & USUAL_COUNTS) != 0 || !is_serial || fmod(ms, 100) == 0)) {
+        return;
+    }
+    char digits[32];
+    struct slice time = {digits, (size_t)snprintf(digits, sizeof digits, "%.0f", floor(ms))};
+    if (may_be_count && !has_serials(c, time)) {
+        c->usual_ways |= USUAL_COUNTS;
+        return;
+    }
+    time_context_doubt(TIME_DOUBT_NUMBER, time,
+                       is_serial
+                           ? "is read as milliseconds, which gives the year 1970; choose with "
+                             "unit = \"serial\" for the days of a spreadsheet, or \"ms\""
+                           : "is read as milliseconds, which gives the year 1970; choose with "
+                             "time_format = \"%y%m%d\" or the like, or unit = \"ms\"");
 }

@@ -52,6 +52,9 @@ struct time_column {
     bool has_first;  /**< the file begins with a time without a year, and goes forward... */
     int64_t first_s; /**< ...from this second of the year */
 
+    uint64_t serial_block; /**< for which the next one was found; 0: none */
+    bool has_serials;      /**< the file begins with a spreadsheet's serial number */
+
     struct repeated_hour base; /**< after all records before... */
     uint64_t base_offset;      /**< ...this offset, at which a piece begins */
     struct repeated_hour hour; /**< the same, within that piece */

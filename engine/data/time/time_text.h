@@ -48,6 +48,12 @@ enum time_way {
 #define TIME_1980_S 315532800
 #define TIME_2100_S 4102444800
 
+/** Whether it is a day of the years 1980 to 2099, as spreadsheets count them. */
+static inline bool time_text_is_serial(double number)
+{
+    return number >= 29221 && number < 73050;
+}
+
 /** @param t  out, for TIME_WAY_DATE */
 enum time_way time_text_way(double number, struct civil *t);
 

@@ -11,10 +11,8 @@
 #include "data/time/time_text.h"
 #include "data/time/zone_names.h"
 
-/* 1970-01-01 as spreadsheets count days; and the years 1980 to 2099. */
+/* 1970-01-01 as spreadsheets count days. */
 #define SERIAL_1970 25569
-#define SERIAL_MIN  29221
-#define SERIAL_MAX  73050
 
 static struct time_zone zone_of(const struct mill_time_form *form)
 {
@@ -204,7 +202,7 @@ bool timestamp_is_serial(struct slice text)
 {
     struct time_text found;
     return time_text_read(text, &(struct mill_time_form){0}, &found) == NULL && found.is_number &&
-           found.number >= SERIAL_MIN && found.number < SERIAL_MAX;
+           time_text_is_serial(found.number);
 }
 
 /* --- options --- */

@@ -9,9 +9,9 @@ local integers = require "tidemill.values.integers"
 local options = require "tidemill.api.options"
 local times = require "tidemill.api.times"
 local ffi, C = abi.ffi, abi.C
-local of_number = times.of_number
+local of_number, doubt_early = times.of_number, times.doubt_early
 
-local type, error = type, error
+local type, error, byte = type, error, string.byte
 local sub, lower, upper, floor = string.sub, string.lower, string.upper, math.floor
 
 local M = {}
@@ -153,11 +153,15 @@ function M.time(s, given)
    local form = given == nil and no_form or form_of(given)
    if type(s) == "number" then
       local ms = of_number(s, form)
+      if ms == s then doubt_early(ms, form, false) end
       return ms
    end
    if type(s) ~= "string" then refuse("time", "the text", s) end
    local ms = C.mill_text_time(s, #s, form)
    if ms ~= ms then return nil end
+   if ms < 1e6 and ms == floor(C.mill_text_number(s, #s)) and byte(s) ~= 48 then
+      doubt_early(ms, form, false) -- with a 0 in front, C has told of it
+   end
    return ms
 end
 

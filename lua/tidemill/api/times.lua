@@ -41,6 +41,18 @@ function M.of_number(x, form)
    return ms
 end
 
+-- Days of a spreadsheet, from 1980 to 2099; and the most that six digits are.
+local SERIAL_MIN, SERIAL_MAX, SHORT_DATE_MAX = 29221, 73050, 999999
+
+--- Tell of a result that a serial number, or a date such as 240513, has put into 1970.
+---@param may_be_count boolean event times may count from any moment; dates do not
+function M.doubt_early(ms, form, may_be_count)
+   local limit = may_be_count and SERIAL_MAX or SHORT_DATE_MAX
+   if ms < limit and ms >= SERIAL_MIN and form.unit == 0 then
+      C.mill_time_doubt_early(ms, may_be_count)
+   end
+end
+
 local FORMAT_OPTIONS = { zone = M.OPTIONS.zone }
 local TEXT_BYTES = 1024
 local ZONES_MAX = 1000

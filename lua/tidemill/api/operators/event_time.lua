@@ -9,7 +9,7 @@ local text_field = require("tidemill.values.views").text_field
 
 local ffi, C = abi.ffi, abi.C
 local type, error, istype = type, error, ffi.istype
-local of_number = times.of_number
+local time_of_number, doubt_early = times.of_number, times.doubt_early
 local int64, uint64 = ffi.typeof("int64_t"), ffi.typeof("uint64_t")
 
 local TIME_MAX = 253370764799999 -- TIMESTAMP_MS_MAX
@@ -73,11 +73,18 @@ local function no_known_time(text, form)
       reason == "no time" and "not in a known format" or reason), 0)
 end
 
+local function of_number(x, form)
+   local ms = time_of_number(x, form)
+   doubt_early(ms, form, true)
+   return ms
+end
+
 --- The time that a value stands for: a number, a text or a 64-bit integer.
 local function to_time(v, form)
    if type(v) == "number" then return of_number(v, form) end
    if type(v) == "string" then
       local ms = C.mill_text_time(v, #v, form)
+      doubt_early(ms, form, true)
       if ms == ms then return ms end
       no_known_time(v, form)
    elseif type(v) == "cdata" and (istype(int64, v) or istype(uint64, v)) then
@@ -114,6 +121,7 @@ local function time_field(record, name, form)
    local text, size = text_field(record, name)
    if text then
       local ms = C.mill_text_time(text, size, form)
+      doubt_early(ms, form, true)
       if ms == ms then return ms end
       return to_time(ffi.string(text, size), form) -- raises the error
    end
