@@ -10,7 +10,8 @@
 #include "format/csv/csv_format.h"
 #include "format/field.h"
 
-#define ROWS_MAX 200 /* that are looked at */
+#define ROWS_MAX   200 /* that are looked at */
+#define DIGITS_MAX 19  /* with a sign: 64 bits hold each such number */
 
 /* The later one wins in a column. */
 enum content { HAS_NOTHING, HAS_NUMBERS, HAS_TEXTS };
@@ -20,8 +21,8 @@ static bool is_digit(const char *at, const char *end)
     return at < end && *at >= '0' && *at <= '9';
 }
 
-/* "007" and "+49 30" are texts, though they can be read as numbers. "1,200" says nothing: the
- * reader finds out what it is, or names the option that decides. */
+/* "007", "+49 30" and ids that a number would round are texts, though they can be read as numbers.
+ * "1,200" says nothing: the reader finds out what it is, or names the option that decides. */
 static enum content content_of(struct slice text)
 {
     static const struct field number = {.type = FIELD_NUMBER};
@@ -30,7 +31,11 @@ static enum content content_of(struct slice text)
     const char *end = at + text.size;
     at += at < end && *at == '-';
     bool has_zeros = is_digit(at, end) && *at == '0' && is_digit(at + 1, end);
-    if (!is_digit(at, end) || has_zeros) {
+    const char *after = at;
+    while (is_digit(after, end)) {
+        after++;
+    }
+    if (after == at || has_zeros || after - text.data > DIGITS_MAX) {
         return HAS_TEXTS;
     }
     const char *reason = field_read(&number, text, &cell);
