@@ -171,8 +171,23 @@ static uint32_t choose_head(const struct finder *f, uint32_t line, uint32_t sepa
     return line;
 }
 
+/* Whether a table begins at a line that has a row below it: all rows but a last one fit, and they
+ * have numbers that it lacks, or commas, which the values of one column would have in quotes. */
+static bool begins_table(const struct finder *f, uint32_t line, uint32_t separator)
+{
+    const struct csv_line *l = &f->lines.items[line];
+    uint32_t end = line + 1;
+    while (end < f->lines.count && csv_lines_fit_with(l, &f->lines.items[end], separator)) {
+        end++;
+    }
+    bool names_numbers =
+        count_numbers(f, l, separator) == 0 && count_numbers(f, l + 1, separator) > 0;
+    bool has_commas = f->lines.separators[separator] == ',' && end > line + 2;
+    return end + 1 >= f->lines.count && (names_numbers || has_commas);
+}
+
 /* The first two lines with several fields, after lines that have but one with that separator. More
- * than one of these must end with an empty line: else they are a table of one column. */
+ * than one of these are a table of one column, unless an empty line or a plain table follows. */
 static uint32_t find_after_titles(const struct finder *f, struct slice *title)
 {
     for (uint32_t s = 0; s < f->lines.separator_count; s++) {
@@ -180,7 +195,8 @@ static uint32_t find_after_titles(const struct finder *f, struct slice *title)
         while (i < f->lines.count && f->lines.items[i].fields[s] == 1) {
             i++;
         }
-        bool is_after = i == 1 || (i > 1 && i < f->lines.count && f->lines.items[i].has_gap);
+        bool is_after = i == 1 || (i > 1 && i + 1 < f->lines.count &&
+                                   (f->lines.items[i].has_gap || begins_table(f, i, s)));
         if (is_after && i + 1 < f->lines.count &&
             csv_lines_fit_with(&f->lines.items[i], &f->lines.items[i + 1], s)) {
             return choose_head(f, i, s, title);
