@@ -72,7 +72,8 @@ int error_ratio_check(const struct epoch_record *record, uint64_t errors, double
         e, MILL_EFAILED,
         "%" PRIu64 " of the last %" PRIu64
         " records failed, more than max_error_ratio = %g allows; the batch was committed. Check "
-        "%s, fix the script and start again, or continue with --option max_error_ratio=1",
+        "%s, fix the script and start again: with --fresh to read the input from its beginning, "
+        "without it to go on after this batch. Or continue with --option max_error_ratio=1",
         record->window_errors, record->window_records, max, dead_letters);
 }
 

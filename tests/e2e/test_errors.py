@@ -180,7 +180,7 @@ def too_many_errors_stop_the_job_after_the_commit(place):
     jobs.script(place, "lines:map(function(s) if tonumber(s) % 10 == 0 then error('ten') end"
                 " return s end):to_files('out', {format = 'text'})")
     end = jobs.run_once(place, "job.lua", "--option", "batch_bytes=20KiB").exits(1)
-    end.says("max_error_ratio", "dead_letters", "--option max_error_ratio=1")
+    end.says("max_error_ratio", "dead_letters", "--fresh", "--option max_error_ratio=1")
     rows, letters = len(jobs.lines_out(place)), len(jobs.letters_of(place))
     check(0 < rows < 18_000, "{} rows were committed", rows)
     check_equal(letters, (rows + letters + 9) // 10, "dead letters of what was committed")

@@ -136,6 +136,7 @@ static void too_many_errors_end_the_job_after_their_commit(void **state)
     const char *message = x->driver.fault.message;
     assert_non_null(strstr(message, "160 of the last 2150 records failed"));
     assert_non_null(strstr(message, "the batch was committed"));
+    assert_non_null(strstr(message, "--fresh"));
     assert_non_null(strstr(message, "--option max_error_ratio=1"));
     assert_int_equal(x->driver.last.number, 3);
 }
