@@ -9,6 +9,7 @@
 ---     options       with defaults: the format and the limits of a batch are taken from them
 ---     settings      what only its C half reads, by name; numbers, texts and booleans
 ---     detail        options that tell two sources of one target apart, as a text
+---     name_pattern  of files: the option `pattern`, if it is for their names
 ---     is_received   peers cannot send its input again: it goes through a receiver log
 ---     gives_values  it gives values, not lines or records of a format
 ---     messages      its records are messages, not lines: {key = the format of their keys, topic =

@@ -3,6 +3,7 @@
 local engine = require "tidemill.engine"
 local abi = require "tidemill.abi"
 local long_literals = require "tidemill.api.long_literals"
+local mistakes = require "tidemill.tools.mistakes"
 local options = require "tidemill.api.options"
 local script_text = require "tidemill.api.script_text"
 local upvalues = require "tidemill.api.upvalues"
@@ -122,6 +123,7 @@ function M.warnings(plan, spec)
    end
    for _, text in ipairs(plan.notes) do list[#list + 1] = text end
    for _, text in ipairs(long_literals.warnings(spec)) do list[#list + 1] = text end
+   for _, text in ipairs(mistakes.warnings(plan, spec)) do list[#list + 1] = text end
    for _, text in ipairs(upvalues.check(plan)) do list[#list + 1] = text end
    return list
 end

@@ -11,6 +11,7 @@ local M = {}
 local function plain(name)
    return name:gsub("\227\128\128", " "):match("^[%s#]*(.-)%s*$"):lower()
 end
+M.plain = plain
 
 --- The name of a field that a token can be, or nil.
 local function name_of(token, before)

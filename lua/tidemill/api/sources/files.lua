@@ -40,9 +40,10 @@ local function join_patterns(given)
    return table.concat(given, "//")
 end
 
-local function files(dir, checked)
+---@param name_pattern string? the option `pattern`, if it is for names and not for lines
+local function files(dir, checked, name_pattern)
    return {
-      source = "files", target = dir, options = checked,
+      source = "files", target = dir, options = checked, name_pattern = name_pattern,
       detail = (checked.pattern ~= "*" and "pattern=" .. checked.pattern or "")
          .. (checked.new_files_only and " new_files_only" or ""),
       settings = {
@@ -58,7 +59,7 @@ function M.text_file_stream(_, dir, given)
    local checked = options.check("text_file_stream", TEXT_FILE_OPTIONS, given)
    joining.check("text_file_stream", checked)
    encodings.check("text_file_stream", checked.encoding)
-   return files(dir, checked)
+   return files(dir, checked, checked.pattern)
 end
 
 --- Records of a format.
@@ -70,7 +71,8 @@ function M.file_stream(_, dir, given)
    if checked.encoding and checked.format == "msgpack" then
       options.fail("file_stream: encoding is an option of text formats, not of msgpack")
    end
-   return files(dir, formats.check("file_stream", checked, true))
+   local name_pattern = checked.format ~= "pattern" and checked.pattern or nil
+   return files(dir, formats.check("file_stream", checked, true), name_pattern)
 end
 
 return M

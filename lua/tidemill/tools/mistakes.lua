@@ -1,0 +1,142 @@
+--- Finds options and patterns that a script has in the wrong place or language. They are allowed,
+--- but have no effect, so the job would give wrong results or none without a word.
+local fields = require "tidemill.compile.fields"
+local graph = require "tidemill.compile.graph"
+local read_columns = require "tidemill.tools.read_columns"
+local tokens = require "tidemill.tools.tokens"
+
+local M = {}
+
+-- --- options of times ---
+
+local TIME_OPTIONS = { "zone", "time_format", "year", "unit" }
+
+--- The types that a source gives its fields, by their plain names.
+local function types_of(given)
+   local types = { time = given.format == "syslog" and "time" or nil }
+   for name, kind in pairs(given.types or {}) do types[read_columns.plain(name)] = kind end
+   for name, kind in (given.layout or ""):gmatch("<([^<>:]*):(%a+)>") do
+      types[read_columns.plain(name)] = kind
+   end
+   return types
+end
+
+local function has_times(types)
+   for _, kind in pairs(types) do
+      if kind == "time" then return true end
+   end
+   return false
+end
+
+local function written(name, value)
+   return (type(value) == "string" and "%s = %q" or "%s = %d"):format(name, value)
+end
+
+--- Whether event_time has an option that comes too late, since the source reads the time.
+local function is_too_late(event, source, name)
+   local value = event.options[name]
+   return value ~= nil and value ~= source.options[name] and value ~= "ms"
+      and event.field ~= nil and types_of(source.options)[read_columns.plain(event.field)] == "time"
+end
+
+--- Whether a source has an option that does not reach the field which event_time reads.
+local function is_too_early(event, source, name)
+   local given, types = source.options, types_of(source.options)
+   if given[name] == nil or event.options[name] ~= nil then return false end
+   if not has_times(types) then return name ~= "time_format" or not given.record_begins end
+   -- The option has a use. But the texts of one file are mostly from one zone.
+   return name == "zone" and event.field ~= nil and fields.source_of(event) == source
+      and types[read_columns.plain(event.field)] == nil
+end
+
+local function check_event(event, source, list)
+   for _, name in ipairs(TIME_OPTIONS) do
+      if is_too_late(event, source, name) then
+         list[#list + 1] = ("%s: %s has no effect, since %s has already read %q as a time; give "
+            .. "the option to the source"):format(graph.label(event),
+            written(name, event.options[name]), graph.label(source), event.field)
+      elseif is_too_early(event, source, name) then
+         list[#list + 1] = ("%s: %s is only for fields of the type time, so %s does not use it; "
+            .. "give the option to event_time, or the field that type"):format(graph.label(source),
+            written(name, source.options[name]), graph.label(event))
+      end
+   end
+end
+
+--- A source without event_time.
+local function check_source(source, list)
+   local given = source.options
+   for _, name in ipairs(has_times(types_of(given)) and {} or TIME_OPTIONS) do
+      if given[name] ~= nil and (name ~= "time_format" or not given.record_begins) then
+         list[#list + 1] = ("%s: %s has no effect, since no field has the type time; write %s, or "
+            .. "give the option to mill.time"):format(graph.label(source),
+            written(name, given[name]), given.layout and "<at:time>" or 'types = {at = "time"}')
+      end
+   end
+end
+
+local function check_times(plan, list)
+   local has_event = {}
+   for _, event in ipairs(plan.events) do
+      for _, i in ipairs(graph.sources_of(plan.source_of, event.node)) do
+         has_event[i] = true
+         check_event(event.node, plan.sources[i].node, list)
+      end
+   end
+   for i, source in ipairs(plan.sources) do
+      if not has_event[i] then check_source(source.node, list) end
+   end
+end
+
+-- --- patterns ---
+
+local CONTAINERS = { cri = true, docker = true }
+
+local function check_name_pattern(source, list)
+   if not (source.name_pattern or ""):find("<[^<>]+>") then return end
+   list[#list + 1] = ("%s: pattern = %q has fields, but here it is for the names of files; %s")
+      :format(graph.label(source), source.name_pattern, CONTAINERS[source.options.format]
+         and "leave it out, and take `message` apart with mill.regex"
+         or 'to take lines apart, give file_stream format = "pattern"')
+end
+
+local CLASSES = {
+   a = "[A-Za-z]", d = "\\d", l = "[a-z]", p = "[[:punct:]]", s = "\\s", S = "\\S", u = "[A-Z]",
+   w = "\\w", x = "[[:xdigit:]]",
+}
+
+--- The text that a call of regex at a token has as its first argument, if that is a literal.
+local function regex_at(list, i)
+   if list[i].text ~= "regex" then return nil end
+   local at = list[i + 1] and list[i + 1].text == "(" and i + 2 or i + 1
+   local chunk = list[at] and list[at].kind == "string" and loadstring("return " .. list[at].text)
+   return chunk and chunk()
+end
+
+--- "%d0" is a byte of a URL, and "\%d" is meant as it stands.
+local function check_regexes(file, list)
+   local all = file.text:find("regex", 1, true) and tokens.of(file.text) or {}
+   for i, token in ipairs(all) do
+      local class = (regex_at(all, i) or ""):gsub("\\.", " "):match("%%([adlpsSuwx])%f[^%w]")
+      if class then
+         local line = select(2, file.text:sub(1, token.from):gsub("\n", "")) + 1
+         list[#list + 1] = ("%s:%d: mill.regex takes no Lua pattern: %%%s matches these two "
+            .. "characters; write %s within [[...]], or \\%%%s if they are meant")
+            :format(file.path, line, class, CLASSES[class], class)
+      end
+   end
+end
+
+--- @return table list of texts
+function M.warnings(plan, spec)
+   local list, files = {}, {}
+   check_times(plan, list)
+   for _, source in ipairs(plan.sources) do check_name_pattern(source.node, list) end
+   for _, module in pairs(spec.modules or {}) do files[#files + 1] = module end
+   table.sort(files, function(a, b) return a.path < b.path end)
+   check_regexes(spec, list)
+   for _, file in ipairs(files) do check_regexes(file, list) end
+   return list
+end
+
+return M

@@ -1,0 +1,55 @@
+-- Goal: an option or a pattern without effect gets a warning, and one that works gets none.
+local half = require "half"
+local mistakes = require "tidemill.tools.mistakes"
+
+local function warnings(stream, text)
+   local plan = half.plan(stream .. ":to_stdout()")
+   return table.concat(mistakes.warnings(plan, { path = "job.lua", text = text or "" }), "\n")
+end
+
+local function says(found, part) assert.truthy(found:find(part, 1, true), found) end
+
+local function csv(options)
+   return ('job:file_stream("in", {format = "csv", %s})'):format(options)
+end
+
+local TYPED = 'types = {At = "time"}, '
+
+it("each option of times belongs where the text is read", function()
+   for _, option in ipairs { 'zone = "+02:00"', 'time_format = "%d/%m/%Y"', "year = 2020",
+      'unit = "s"' } do
+      local with, without = (':event_time("at", {%s})'):format(option), ':event_time("at")'
+      says(warnings(csv(option) .. without), option .. " is only for fields of the type time")
+      says(warnings(csv(option) .. ":event_time(function(e) return e.at end)"), "does not use it")
+      says(warnings(csv(TYPED) .. with), option .. " has no effect, since file_stream")
+      says(warnings('job:stdin {format = "pattern", pattern = "<at:time> <x>"}' .. with), "already")
+      says(warnings(csv(option)), "no field has the type time")
+      for _, right in ipairs { csv("") .. with, csv(TYPED .. option) .. without,
+         csv(TYPED .. option) .. with, csv(option) .. with, csv(TYPED .. option) } do
+         assert.equal("", warnings(right))
+      end
+   end
+end)
+
+it("the zone of one column does not reach another", function()
+   local source = csv(TYPED .. 'zone = "+02:00", year = 2020')
+   says(warnings(source .. ':event_time("paid")'), "zone")
+   assert.equal("", warnings(source .. ':event_time("paid", {zone = "UTC"})'))
+   assert.equal("", warnings('job:stdin {format = "syslog", year = 2020}:event_time("time")'))
+end)
+
+it("a pattern of names has no fields", function()
+   says(warnings('job:file_stream("in", {pattern = "<a> <b>"})'), 'format = "pattern"')
+   says(warnings('job:text_file_stream("in", {pattern = "<a> <b>"})'), 'format = "pattern"')
+   says(warnings('job:file_stream("in", {format = "cri", pattern = "<a>", files = "*.log"})'),
+      "mill.regex")
+   assert.equal("", warnings('job:file_stream("in", {format = "pattern", pattern = "<a> <b>"})'))
+   assert.equal("", warnings('job:file_stream("in", {pattern = "*.log"})'))
+end)
+
+it("a regular expression has no classes of Lua", function()
+   says(warnings("job:stdin()", '\nmill.regex("user=(%w+)")'), "job.lua:2: mill.regex takes no")
+   says(warnings("job:stdin()", "mill.regex [[a%d]]"), "write \\d")
+   assert.equal("", warnings("job:stdin()",
+      'mill.regex [[%d0%20\\%s\\d+%]] s:match("%d") -- mill.regex("%d")\nlocal regex'))
+end)
