@@ -241,13 +241,25 @@ static void add_name(struct slice bytes, size_t *at, struct buffer *into)
     mill_json_raw(into, "\"", quotes);
 }
 
+/* Whether it is a float such as 1.0. The engine packs whole numbers as integers, but for -0. Some
+ * libraries for JavaScript pack integers beyond 32 bits as floats, so those are not counted. */
+static bool is_whole_float(const struct mill_cell *cell, struct slice packed)
+{
+    uint8_t head = (uint8_t)packed.data[0];
+    return (head == 0xca || head == 0xcb) && fabs(cell->num) < 0x1p31 &&
+           cell->num == floor(cell->num) && !(cell->num == 0 && signbit(cell->num));
+}
+
 /* Add the value at *at, which moves to its end. As deep as msgpack_scan lets it be. */
 static void add_value(struct slice bytes, size_t *at, struct buffer *into)
 {
     struct msgpack_item item = msgpack_step(bytes, at);
     if (item.scalar.data != NULL) {
         struct mill_cell cell = cell_of_scalar(item.scalar);
-        if (cell.known == 0) {
+        if (is_whole_float(&cell, item.scalar)) {
+            cell_add_json(&cell, into);
+            json_add_text(into, ".0");
+        } else if (cell.known == 0) {
             cell_add_json(&cell, into);
         } else {
             struct slice text = msgpack_spelling(item.scalar, &cell.num);

@@ -137,6 +137,10 @@ static struct mill_cell read_value(struct msgpack_decoder *m, struct slice value
         bool is_list = msgpack_array_header(value.data, value.size, &count) > 0;
         return as_json(m, value, is_list ? MILL_LIST : MILL_RECORD, arena);
     }
+    uint8_t head = (uint8_t)value.data[0];
+    if (head == 0xca || head == 0xcb) {
+        cell.known = cell.num == floor(cell.num); /* its text is 1.0 */
+    }
     bool is_null = cell.kind == MILL_EMPTY || (cell.kind == MILL_NUMBER && !isfinite(cell.num));
     return is_null ? (struct mill_cell){.kind = MILL_EMPTY, .known = 1} : cell;
 }

@@ -87,6 +87,8 @@ static void read_float(struct reading *r, size_t size)
         json_add_text(r->out, "\"NaN\"");
     } else if (!mill_json_number(r->out, v)) {
         json_add_text(r->out, v > 0 ? "\"Infinity\"" : "\"-Infinity\"");
+    } else if (fabs(v) <= 0x1p53 && v == floor(v)) {
+        json_add_text(r->out, ".0");
     }
 }
 

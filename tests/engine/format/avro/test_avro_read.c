@@ -22,6 +22,8 @@ static void rare_encodings_are_read(void **state)
     (void)state;
     READS("{'type':'array','items':'int'}", "\3\4\2\4\2\6\0", "[1,2,3]");
     READS("'long'", "\xff\xff\xff\xff\xff\xff\xff\xff\xff\1", "-9223372036854775808");
+    READS("'float'", "\0\0\x80\x3f", "1.0");
+    READS("'double'", "\0\0\0\0\0\0\0\x80", "-0.0");
     READS("'float'", "\0\0\x80\xff", "'-Infinity'");
     READS("'float'", "\0\0\xc0\x7f", "'NaN'");
     READS("{'type':'long','logicalType':'timestamp-nanos'}", "\x13", "-0.00001");
