@@ -59,6 +59,8 @@ void mill_table_rank(struct mill_table *shared, uint32_t slot, const struct mill
 
 /* What it is above the nearest double. */
 double mill_number_rest(const struct mill_cell *number);
+/* Say once that tonumber has rounded the text of one. */
+void mill_integer_rounded(const char *text, double number);
 /* Add it to the largest or smallest of a slot, which may be empty, or of a column. */
 void mill_table_extreme(struct mill_table *shared, uint32_t slot, const struct mill_cell *number,
                         bool is_max);

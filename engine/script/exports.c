@@ -27,6 +27,14 @@ void mill_null_dropped(const char *name, size_t size)
                   (int)(size < LIMIT_COLUMN_NAME_BYTES ? size : LIMIT_COLUMN_NAME_BYTES), name);
 }
 
+void mill_integer_rounded(const char *text, double number)
+{
+    log_warn_once("tonumber",
+                  "tonumber rounds \"%s\" to %.0f; mill.number(text) keeps all digits, and "
+                  "tonumber(mill.number(text)) rounds without this warning",
+                  text, number);
+}
+
 static void set_state(struct mill_group *g, const struct mill_cell *cell)
 {
     g->after = *cell;

@@ -2,6 +2,7 @@
 import contextlib
 import json
 import sqlite3
+import struct
 
 import oracle
 import untouched
@@ -207,3 +208,30 @@ def untouched_fields_of_a_side_table_keep_their_text(place):
               "".join(json.dumps({"k": k}) + "\n" for k in "aba"), 'nulls = "keep"')
     check_equal(place.run(*ONCE).exits(0).out.decode().split(),
                 ['{"p":1.50,"q":2,"z":null}', '{"p":2.5,"q":3}', '{"p":1.50,"q":2,"z":null}'], "rows")
+
+
+@test(each=("on", "off"))
+def untouched_numbers_of_a_list_keep_their_text_when_they_move(place, jit):
+    a, b = "89860012345678901231", "89860012345678901232"  # one Lua number
+    write_job(place, """source:map(function(e)
+           local shorter, longer, sorted = e.ids, e.ids, e.ids
+           local copy = mill.copy(shorter)
+           table.remove(shorter, 1)
+           table.insert(longer, 1, 7)
+           table.insert(longer, 8)
+           table.sort(sorted)
+           return { shorter, longer, sorted, copy }
+        end):to_stdout()""", f'{{"ids":[{a},{b},2.50,1]}}\n' * 200)
+    row = f"[[{b},2.50,1],[7,{a},{b},2.50,1,8],[1,2.50,{a},{b}],[{a},{b},2.50,1]]"
+    check_equal(place.run(*ONCE, "--jit", jit).exits(0).out.decode().split(), [row] * 200, "rows")
+
+
+@test(each=["", f":map({WITH})", ":map(function(e) return mill.pick(e, 'a', 'b', 'c', 'd') end)"])
+def untouched_floats_of_msgpack_stay_floats(place, step):
+    def double(v):
+        return b"\xcb" + struct.pack(">d", v)
+    record = (b"\x84\xa1a" + double(1) + b"\xa1b\x92\xca" + struct.pack(">f", -3) + b"\x02" +
+              b"\xa1c" + double(1715594400123) + b"\xa1d" + double(0.5))
+    write_job(place, f"source{step}:to_stdout()", record, source='format = "msgpack"')
+    row = json.loads(place.run(*ONCE).exits(0).out, parse_float=str)
+    check_equal([row[name] for name in "abcd"], ["1.0", ["-3.0", 2], 1715594400123, "0.5"], "row")

@@ -4,6 +4,8 @@
 --- The libraries are copies, so a script that changes them changes only its own. This keeps honest
 --- scripts deterministic and apart from the engine. It does not protect against hostile scripts.
 local abi = require "tidemill.abi"
+local integers = require "tidemill.values.integers"
+local lists = require "tidemill.values.lists"
 local script_text = require "tidemill.api.script_text"
 local spelling = require "tidemill.values.spelling"
 local traversal = require "tidemill.values.traversal"
@@ -17,7 +19,7 @@ local REP_MAX = 16 * 2 ^ 20 -- LIMIT_RECORD_BYTES_MAX
 
 local SAFE = {
    "assert", "error", "pcall", "rawequal", "rawget", "rawset", "select",
-   "setmetatable", "tonumber", "tostring", "type", "unpack", "_VERSION",
+   "setmetatable", "tostring", "type", "unpack", "_VERSION",
 }
 
 local function copy(library, without)
@@ -190,6 +192,8 @@ function M.make(spec, mill)
    env.bit = copy(bit)
    env.coroutine = copy(coroutine)
    env.table = copy(table)
+   env.table.insert, env.table.remove, env.table.sort = lists.insert, lists.remove, lists.sort
+   env.tonumber = integers.tonumber
    env.string = make_string()
    env.utf8 = copy(utf8)
    env.math = make_math(spec.control)

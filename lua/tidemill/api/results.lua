@@ -39,7 +39,10 @@ function M.to_number(v)
       error(("needs numbers, not %s"):format(describe(v)), 0)
    end
    local n = values.exact_number(v)
-   if not n then error(("needs numbers, and no number is exactly %s"):format(tostring(v)), 0) end
+   if not n then
+      error(("needs numbers, and no number is exactly %s; reduce with a function that returns "
+         .. "a + b adds 64-bit integers"):format(tostring(v)), 0)
+   end
    return n
 end
 

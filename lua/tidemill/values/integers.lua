@@ -41,6 +41,26 @@ function M.split(v)
    return tonumber(v), (C.mill_number_rest(to_cell(v)))
 end
 
+local is_said = false
+
+local function check_rounding(text, n)
+   C.mill_text_integer(text, #text, cell)
+   if cell.kind == INT64 and cell.i64 ~= n or cell.kind == UINT64 and cell.u64 ~= n then
+      is_said = true
+      C.mill_integer_rounded(text, n)
+   end
+end
+
+--- tonumber for scripts. It says once that it has rounded a text which mill.number would not round.
+function M.tonumber(v, base)
+   if base ~= nil then return tonumber(v, base) end
+   local n = tonumber(v)
+   if n and (n >= 2 ^ 53 or n <= -2 ^ 53) and not is_said and type(v) == "string" then
+      check_rounding(v, n)
+   end
+   return n
+end
+
 --- An integer as a script writes it.
 function M.literal(v)
    return v .. (istype(uint64, v) and "ULL" or "LL")

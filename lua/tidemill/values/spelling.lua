@@ -38,6 +38,13 @@ local function texts_of(t)
 end
 M.texts_of = texts_of
 
+--- @return table? the texts of any value, if it is a list that has some
+function M.texts_of_list(v)
+   if not has_any or type(v) ~= "table" then return nil end
+   local texts, is_object = texts_of(v)
+   return not is_object and texts or nil
+end
+
 local DROPPED, KEPT, NOT_SAID = 0, 1, 2 -- enum mill_nulls
 local nulls = DROPPED
 

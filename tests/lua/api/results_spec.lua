@@ -7,7 +7,8 @@ it("a number is taken from a 64-bit integer that is exactly one", function()
    assert.equal(2 ^ 40, results.to_number(2LL ^ 40))
    assert.same({ 5, 0 }, { results.to_score(5ULL) })
    assert.same({ 2 ^ 64, -1 }, { results.to_score(18446744073709551615ULL) })
-   assert.equal("needs numbers, and no number is exactly 9007199254740993",
+   assert.equal("needs numbers, and no number is exactly 9007199254740993; reduce with a function "
+      .. "that returns a + b adds 64-bit integers",
       half.failure(results.to_number, 9007199254740993LL))
 end)
 
