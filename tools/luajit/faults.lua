@@ -212,7 +212,7 @@ fault("math.ceil(-0.9) without the JIT (674afcd4)", function()
    return f(-0.9), -math.huge
 end)
 
--- LuaJIT means the next three to be otherwise. Scripts rely on integers.patch, which changes them.
+-- LuaJIT means the next four to be otherwise. Scripts rely on integers.patch, which changes them.
 fault("whole numbers as text", function()
    return 2 ^ 53 .. " " .. tostring(2LL ^ 60), "9007199254740992 1152921504606846976"
 end)
@@ -228,6 +228,10 @@ end)
 
 fault("64-bit integers in comparisons", function()
    return 2LL ^ 60 < math.huge and -1LL < 1ULL, true
+end)
+
+fault("64-bit integers times a fraction", function()
+   return tonumber(2LL ^ 60 * 0.5), 2 ^ 59
 end)
 
 local number = tonumber((...))

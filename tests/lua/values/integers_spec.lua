@@ -85,6 +85,15 @@ describe("whole numbers", function()
       holds("math.min(1 / 0, a, b) == (x.rank < y.rank and a or b)")
    end)
 
+   it("are numbers in * and / with a fraction", function()
+      holds("a * 0.5 == tonumber(a) / 2 and 0.25 * a == tonumber(a) / 4")
+      holds("a / 0.5 == tonumber(a) * 2 and 0.5 / a == 0.5 / tonumber(a)")
+      holds('type(a) ~= "cdata" or type(b) ~= "number" or type(a * b) == '
+         .. '(b == math.floor(b) and "cdata" or "number")')
+      assert.equal("1715594400123 738529527931260002",
+         1715594400123456789LL / 1e6 .. " " .. 369264763965630001LL * 2)
+   end)
+
    it("are sorted", function()
       local list = {}
       for i = 1, #ALL do list[i] = ALL[i * 101 % #ALL + 1].value end
