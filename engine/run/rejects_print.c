@@ -91,7 +91,9 @@ static bool is_due(const struct rejects *l, const struct reason *whole, int64_t 
         return false;
     }
     if (l->job->options.capture) { /* the prompt shows what failed, but cannot see this */
-        return reason_is_of_encoding(whole) && !l->job->options.queues_only;
+        bool is_doubt = whole->kind == REASON_TIME || whole->kind == REASON_STRAY;
+        return (reason_is_of_encoding(whole) || (is_doubt && whole->printed == 0)) &&
+               !l->job->options.queues_only;
     }
     if (last_us == 0 && !l->job->options.once) {
         return true;

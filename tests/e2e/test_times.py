@@ -198,6 +198,19 @@ def a_number_that_gives_1970_is_said_unless_it_counts(place, name):
         result.says_not("guessed")
 
 
+AT_PROMPT = {
+    "a time that was guessed": 'mill.file("a.csv"):map(function(e) return mill.time(e.day) end)',
+    "record_begins must match": 'mill.file("a.csv", {format = "text", record_begins = "4<n>"})',
+}
+
+
+@test(each=AT_PROMPT, sample=2)
+def the_prompt_tells_of_doubts_once(place, words):
+    place.write("a.csv", "day,n\n45425,1\n")
+    result = place.run("repl", "-e", AT_PROMPT[words]).exits(0)
+    check_equal(result.err.count(words), 1, "warnings")
+
+
 @test
 def a_file_of_almost_a_year_is_said(place):
     months = "Mar Sep Jan Feb".split()
