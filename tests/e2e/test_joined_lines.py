@@ -25,7 +25,7 @@ def rows(place):
 
 def check_rows(place, records):
     came, wanted = sorted(rows(place)), sorted(records)
-    check(came == wanted, "%d records for %d; missing %r, unexpected %r", len(came), len(wanted),
+    check(came == wanted, "{} records for {}; missing {}, unexpected {}", len(came), len(wanted),
           sorted(set(wanted) - set(came))[:2], sorted(set(came) - set(wanted))[:2])
 
 
@@ -149,6 +149,23 @@ def a_record_that_waits_is_rotated_with_its_log(place, name):
         rotate(log)
     jobs.run_once(place).exits(0).says_not("warning")
     check_rows(place, records)
+
+
+@test
+def a_record_that_waits_in_a_converted_log_is_packed_with_it(place):
+    first, text = f"{A} 订单", f"{A} 订单\n{B}\n one\n".encode("gbk")
+    place.write("in/app.log", text)
+    place.write("job.lua", script(Plain, 'encoding = "gbk", record_wait = "1h"'))
+    running = place.start("run", *FAST, "job.lua")
+    wait_for_rows(place, 1)
+    os.rename(place / "in/app.log", place / "in/app.log.1")
+    subprocess.run(["gzip", place / "in/app.log.1"], check=True)
+    for count in (2, 3):  # the packed file is seen in one of these batches
+        place.append("in/app.log", f"{C}\n" * (4 - count))
+        wait_for_rows(place, count)
+    stop(running)
+    jobs.run_once(place).exits(0)
+    check_rows(place, [first, f"{B}\n one", C, C, C])
 
 
 @test(sample=0)

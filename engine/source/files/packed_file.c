@@ -36,6 +36,9 @@ bool packed_file_begin(struct file_watch *w, struct file_plan *p, struct known_f
         say_other(w, range->path, &file->format, known);
         return give_up(known);
     }
+    if (!known->is_live && !known->is_still) { /* it was planned as the log that it was made of */
+        return false;
+    }
     bool is_cut = known->is_live && !range->takes_unfinished;
     return !is_cut || input_file_end_at_line(file) || give_up(known);
 }
