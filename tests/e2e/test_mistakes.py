@@ -42,3 +42,10 @@ def several_titles_are_skipped(place):
     end = run(place, count, titles + "name,town\nAda,Oslo\nBo,Rome\n").says('title: "Orders"')
     check_equal(end.out, b"2\n", "rows of texts")
     check_equal(run(place, count, "tags\nred\na|b\nc|d\ne|f\n").out, b"4\n", "one column")
+
+
+@test
+def the_repeated_hour_in_a_container_names_its_time(place):
+    run(place, 'job:file_stream("in", {format = "cri"}):map(function(e) '
+        'return mill.time(e.message, {zone = "Europe/Berlin"}) end):to_stdout()',
+        "2024-10-27T01:30:00Z stdout F 2024-10-27 02:30:00\n").says("comes twice.*own `time`")

@@ -212,6 +212,8 @@ bool time_context_find_year(struct slice time, const struct mill_time_form *form
 
 /* --- the hour that comes twice --- */
 
+#define HOUR_ADVICE "write it with its offset, or in a container's log use the record's own `time`"
+
 struct hour_search {
     const struct time_place *place;
     const struct mill_time_form *form;
@@ -328,9 +330,9 @@ bool time_context_is_second(struct slice time, const struct mill_time_form *form
                            column == NULL
                                ? "comes twice as summer time ends, and is read as the first. Only "
                                  "a time that stands whole in a file follows the order of the "
-                                 "records; write it with its offset"
+                                 "records; " HOUR_ADVICE
                                : "comes twice as summer time ends, and the records before it do "
-                                 "not show for sure which is meant; write it with its offset");
+                                 "not show for sure which is meant; " HOUR_ADVICE);
     }
     return repeated_hour_is_second(&hour);
 }

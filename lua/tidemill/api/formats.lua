@@ -176,9 +176,11 @@ local function check_msgpack(what, given, is_file)
    end
 end
 
+local OF_SYSLOG = { zone = true, year = true }
+
 --- Whether an option of values applies although no field has a type.
 local function is_for_times(given, name)
-   if given.format == "syslog" and (name == "zone" or name == "year") then return true end
+   if given.format == "syslog" and OF_SYSLOG[name] then return true end
    return name == "time_format" and given.record_begins ~= nil
 end
 
@@ -192,6 +194,12 @@ local function check_currency(what, given)
    end
 end
 
+local function refuse_value(what, name)
+   options.fail('%s: %s is an option of format = "csv", "logfmt"%s and "pattern"%s', what,
+      name, OF_SYSLOG[name] and ', "syslog"' or "",
+      OF_NUMBERS[name] and "" or ", and of event_time and mill.time")
+end
+
 local function check_values(what, given)
    local format = given.format
    local has_types = format == "csv" or format == "logfmt" or given.extra ~= nil
@@ -201,10 +209,7 @@ local function check_values(what, given)
    end
    for _, name in ipairs(VALUE_OPTIONS) do
       local is_used = has_types or format == "pattern" or is_for_times(given, name)
-      if given[name] ~= nil and not is_used then
-         options.fail('%s: %s is an option of format = "csv", "logfmt" and "pattern"%s', what, name,
-            OF_NUMBERS[name] and "" or ", and of event_time and mill.time")
-      end
+      if given[name] ~= nil and not is_used then refuse_value(what, name) end
    end
    check_currency(what, given)
    times.form(what, given)

@@ -83,6 +83,10 @@ function M.format(ms, format, given)
       error(("mill.format_time: needs milliseconds and a format, not %s and %s")
          :format(options.show(ms), options.show(format)), 2)
    end
+   if not format:find("%", 1, true) then
+      error(('mill.format_time: the format %s has no %%; write it as for strftime: '
+         .. '"%%Y-%%m-%%d %%H:%%M:%%S"'):format(options.show(format)), 2)
+   end
    local form = given == nil and utc or type(given) == "table" and zones[given.zone]
       or add_zone(given)
    local size = C.mill_time_write(ms, format, form, text, TEXT_BYTES)

@@ -125,6 +125,8 @@ it("options of values are for formats whose fields have types", function()
       refusal 'job:stdin { format = "json", decimal = "," }')
    assert.equal('stdin: unit is an option of format = "csv", "logfmt" and "pattern", and of '
       .. "event_time and mill.time", refusal 'job:stdin { unit = "s" }')
+   assert.equal('stdin: zone is an option of format = "csv", "logfmt", "syslog" and "pattern", and '
+      .. "of event_time and mill.time", refusal 'job:stdin { format = "cri", zone = "UTC" }')
 end)
 
 it("a pattern is compiled when the script is loaded", function()
