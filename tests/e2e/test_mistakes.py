@@ -49,3 +49,13 @@ def the_repeated_hour_in_a_container_names_its_time(place):
     run(place, 'job:file_stream("in", {format = "cri"}):map(function(e) '
         'return mill.time(e.message, {zone = "Europe/Berlin"}) end):to_stdout()',
         "2024-10-27T01:30:00Z stdout F 2024-10-27 02:30:00\n").says("comes twice.*own `time`")
+
+
+@test
+def the_prompt_says_mistakes_once(place):
+    place.write("a.csv", "at,n\n2024-05-13 10:00,x\n2024-05-13 11:00,y\n")
+    place.run("repl", "-e", 'mill.file("a.csv", {zone = "+02:00"}):event_time("at")').says(
+        "warning: file_stream: zone .* give the option to event_time")
+    out = place.run("repl", "-e", 'mill.file("a.csv"):map(function(e) return e.n end)'
+                    ":reduce(mill.sum)").out.decode()
+    check_equal(out.count('2 records failed: needs numbers, not a string: "x"'), 1, out)

@@ -33,11 +33,20 @@ local function describe(v)
 end
 M.describe = describe
 
+local SHOWN_BYTES = 40
+
+--- The value comes after a colon, so that all strings have one reason (flow/reasons.h).
+local function no_number(v)
+   if type(v) ~= "string" then error(("needs numbers, not %s"):format(describe(v)), 0) end
+   local shown = #v <= SHOWN_BYTES and v
+      or v:sub(1, SHOWN_BYTES):gsub("[\192-\255][\128-\191]*$", "") .. "..."
+   error(('needs numbers, not a string: "%s"; use mill.number, or the option types of CSV')
+      :format((shown:gsub("%c", " "))), 0)
+end
+
 --- The number that a 64-bit integer is exactly. Raises an error for other values.
 function M.to_number(v)
-   if type(v) ~= "cdata" or views.is_view(v) then
-      error(("needs numbers, not %s"):format(describe(v)), 0)
-   end
+   if type(v) ~= "cdata" or views.is_view(v) then no_number(v) end
    local n = values.exact_number(v)
    if not n then
       error(("needs numbers, and no number is exactly %s; reduce with a function that returns "
@@ -48,7 +57,7 @@ end
 
 --- A value for min or max that is no number, if it is a 64-bit integer. Raises an error for others.
 function M.to_extreme(v)
-   if not integers.is_one(v) then error(("needs numbers, not %s"):format(describe(v)), 0) end
+   if not integers.is_one(v) then no_number(v) end
    return (integers.plain(v))
 end
 

@@ -11,6 +11,7 @@ local found_format = require "tidemill.tools.found_format"
 local job = require "tidemill.api.job"
 local launch_module = require "tidemill.tools.launch"
 local literal = require "tidemill.tools.literal"
+local mistakes = require "tidemill.tools.mistakes"
 local options = require "tidemill.api.options"
 local read_columns = require "tidemill.tools.read_columns"
 local records = require "tidemill.values.records"
@@ -177,6 +178,7 @@ function M.new(given, jit_off, allow)
    end
    local self = setmetatable({
       name = spec.path, spec = spec, begin = begin, returned = returned, entries = {}, files = {},
+      warned = {},
       named = {}, asked = {}, commands = {}, is_script = given ~= nil, jit_off = jit_off,
       line = count_line_ends(begin) + 3,
    }, Playground)
@@ -314,7 +316,9 @@ function Playground:run_sample(text)
       spec.fingerprint, spec.is_running = nil, nil
       launch, plan = launch_module.prepare(spec)
    end
-   return sample.take(launch, plan, self.jit_off)
+   local found = sample.take(launch, plan, self.jit_off)
+   found.warnings = mistakes.warnings(plan, spec)
+   return found
 end
 
 --- The first records of a source of another script.
@@ -341,6 +345,15 @@ local function sample_of(self, expression)
    return found
 end
 
+--- Say each warning once, and without its line: nobody sees the script of a session.
+local function warn(self, warnings)
+   for _, warning in ipairs(warnings) do
+      local text = warning:gsub("^%S+:%d+: ", ""):gsub(" at %S+:%d+", "")
+      if not self.warned[text] then engine.log("warn", text) end
+      self.warned[text] = true
+   end
+end
+
 --- The lines that show a value; nil if it is neither a stream nor a job.
 ---@param expression string the text that gave it
 ---@param width integer of the terminal
@@ -355,7 +368,9 @@ function Playground:show(value, expression, width)
    end
    if not self:is_stream(value) then return nil end
    self.last = { value = value, expression = expression }
-   return sample.lines(sample_of(self, expression), width, function(message)
+   local found = sample_of(self, expression)
+   warn(self, found.warnings)
+   return sample.lines(found, width, function(message)
       return evaluation.describe_error({ err = message }, "", self.name, function(number)
          return self:line_of(number, expression)
       end)

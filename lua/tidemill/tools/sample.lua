@@ -152,20 +152,25 @@ local REMEDIES = {
       "these records have no such value: take `or 0` after it, or filter them out before",
 }
 
+--- A reason without the value that it shows.
+local function kind_of(reason) return reason:match("^needs numbers, not a string") or reason end
+
 --- Say why records failed: how many for each reason, and the first of them.
 local function add_letters(lines, letters, describe)
    local reasons, counts = {}, {}
    for _, text in ipairs(letters) do
       local letter = records.json.decode(text)
-      local is_new = not counts[letter.reason] and #reasons < REASONS_MAX
+      local kind = kind_of(letter.reason)
+      local is_new = not counts[kind] and #reasons < REASONS_MAX
       reasons[#reasons + 1] = is_new and letter or nil
-      counts[letter.reason] = (counts[letter.reason] or 0) + 1
+      counts[kind] = (counts[kind] or 0) + 1
    end
    for _, letter in ipairs(reasons) do
-      local count = counts[letter.reason]
+      local kind = kind_of(letter.reason)
+      local count = counts[kind]
       lines[#lines + 1] = ("%d record%s failed: %s"):format(count, count == 1 and "" or "s",
          describe(letter.reason))
-      if REMEDIES[letter.reason] then lines[#lines + 1] = "   " .. REMEDIES[letter.reason] end
+      if REMEDIES[kind] then lines[#lines + 1] = "   " .. REMEDIES[kind] end
       if letter.record ~= nil then
          lines[#lines + 1] = "the first one: " .. inspect.show(letter.record)
       end

@@ -13,7 +13,10 @@ it("a number is taken from a 64-bit integer that is exactly one", function()
 end)
 
 it("other values are named", function()
-   assert.equal("needs numbers, not a string", half.failure(results.to_number, "x"))
+   assert.equal('needs numbers, not a string: "x"; use mill.number, or the option types of CSV',
+      half.failure(results.to_number, "x"))
+   assert.truthy(half.failure(results.to_extreme, ("元"):rep(99)):find(("元"):rep(13) .. '..."', 1,
+      true))
    assert.equal("needs numbers, not nothing", half.failure(results.to_number, nil))
    assert.equal("needs a number to sort by, not a table", half.failure(results.to_score, {}))
    assert.equal("needs a number to sort by, not NaN", half.failure(results.to_score, 0 / 0))
