@@ -115,8 +115,10 @@ end
 function M.load(spec)
    check_bytecode(spec)
    script_text.check(spec.text, spec.path)
-   spec.control = spec.control and abi.ffi.cast("struct mill_control *", spec.control)
-      or abi.ffi.new("struct mill_control")
+   if not spec.control then
+      spec.own_control = abi.ffi.new("struct mill_control") -- a pointer does not keep it alive
+   end
+   spec.control = abi.ffi.cast("struct mill_control *", spec.control or spec.own_control)
    spec.allowed = {}
    for name in pairs(spec.allow or {}) do spec.allowed[name] = true end
    spec.labels, spec.asked, spec.tables = {}, {}, {}

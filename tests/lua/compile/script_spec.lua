@@ -17,6 +17,17 @@ local function files(texts)
    end, asked
 end
 
+it("a second load keeps the control block of the first alive", function()
+   local _, spec = half.load(HEAD .. "return job")
+   local is_freed = false
+   abi.ffi.gc(spec.own_control or spec.control, function() is_freed = true end)
+   half.with_own_strings(script.load, spec)
+   collectgarbage()
+   collectgarbage()
+   assert.is_false(is_freed)
+   assert.is_not_nil(spec.control)
+end)
+
 describe("migrate_back of another script", function()
    local TEXT = HEAD .. "%s job:queue_stream({}):map_to_pair(print):map_with_state(print, {"
       .. "version = 2, migrate_back = function() return 'back' end}):print() return job"
