@@ -544,6 +544,8 @@ const struct mill_slice *mill_side_rows(const struct mill_side *t);
 uint32_t mill_side_count(const struct mill_side *t);
 /* A script reads a field of a row. @return false, with a warning: it is no column */
 bool mill_side_check_column(const struct mill_side *t, const char *name, size_t size);
+/* Warn that a script looks up a kind of key that the table does not have. */
+void mill_side_doubt_key(const struct mill_side *t, bool is_string);
 /* The key of a row. @return false: it is a number */
 bool mill_side_key(const struct mill_side *t, uint32_t number, struct mill_slice *key);
 

@@ -218,6 +218,18 @@ bool mill_side_check_column(const struct mill_side *t, const char *name, size_t 
     return topic == 0;
 }
 
+void mill_side_doubt_key(const struct mill_side *t, bool is_string)
+{
+    const char *text = is_string ? "its keys are numbers, so a string finds no row; look up "
+                                   "mill.number(key)"
+                                 : "its keys are strings, so a number finds no row; look up "
+                                   "tostring(key), or give the key's column the type \"number\" "
+                                   "with the option types";
+    if (t->name != NULL) {
+        warn(t, text, strlen(text));
+    }
+}
+
 void side_destroy(struct mill_side *t)
 {
     if (t != NULL) {

@@ -168,6 +168,19 @@ def a_side_table_says_which_column_it_lacks(place):
 
 
 @test
+def a_side_table_says_that_its_keys_are_of_the_other_kind(place):
+    def find(name, text, key):
+        place.write(name, text)
+        return run(place, f'local t = mill.table("{name}", {{key = "id"}}) '
+                          f"job:queue_stream{{{{{key}}}}}"
+                          ":map(function(k) return t[k] and 1 or 0 end):to_stdout()")
+    find("t.csv", "id,a\n7,x\n", "7").says("t.csv: its keys are strings.*tostring")
+    find("t.json", '{"id":7}\n', "'7'").says("t.json: its keys are numbers.*mill.number")
+    gives(find("t.json", '{"id":7}\n{"id":"x"}\n', "'7', 8"), [0, 0])
+    gives(find("t.csv", "id,a\n7,x\n", "'8'"), [0])
+
+
+@test
 def a_saved_job_loses_no_row_to_a_column_that_it_does_not_read(place):
     place.write("t.csv", "town,stars,n\n" + "Oslo,1,2\n" * 300 + "Oslo,many,2\n")
     typed = 'mill.file("t.csv"):map(function(e) return e.n end):reduce(mill.sum)\nsave "s.lua"'

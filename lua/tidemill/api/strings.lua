@@ -25,8 +25,7 @@ local TEXT_MAX = 112 * 2 ^ 20 -- the same as for JSON texts in records.lua
 local utf8 = ffi.gc(C.mill_buffer_create(TEXT_MAX), C.mill_buffer_destroy)
 
 local function refuse(name, what, value)
-   error(("mill.%s: %s is a string, not %s"):format(name, what,
-      value == nil and "nil" or type(value)), 3)
+   error(("mill.%s: %s is a string, not %s"):format(name, what, integers.kind_for_text(value)), 3)
 end
 
 --- Whether s begins with a text.

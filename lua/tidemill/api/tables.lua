@@ -48,6 +48,10 @@ local sides = cast(ffi.typeof("$ *", side_type), side_array)
 local numbers_of = {}
 local kept_of = {} -- luacheck: ignore 241
 
+-- By table: true if its keys are strings, false if numbers; nil if both, or once that was said.
+local has_strings = {}
+local KINDS_SAMPLE = 1000
+
 local view_of_row = views.of_side
 
 local function no_rows()
@@ -58,10 +62,29 @@ local function bad_key(key)
    error(("a mill.table has strings and numbers as keys, not %s"):format(type(key)), 3)
 end
 
+local function kind_of_keys(newest, count)
+   local key, is_string = slice_type(), nil
+   for number = 1, count, math.ceil(count / KINDS_SAMPLE + 0.5) do
+      local this = C.mill_side_key(newest, number, key)
+      if number > 1 and this ~= is_string then return nil end
+      is_string = this
+   end
+   return is_string
+end
+
+--- A key has no row. If none of its kind has one, that is a mistake.
+local function note_miss(index, newest, is_string)
+   if has_strings[index] == not is_string then
+      has_strings[index] = nil
+      C.mill_side_doubt_key(newest, is_string)
+   end
+end
+
 --- Take the rows of a table, at the start or after its file was replaced.
 local function renew(index, newest)
    local rows, count = C.mill_side_rows(newest), C.mill_side_count(newest)
    numbers_of[index], kept_of[index] = false, false
+   has_strings[index] = kind_of_keys(newest, count)
    local gathered = 0
    if count <= KNOWN_MAX then
       local numbers, key, bytes = {}, slice_type(), 0
@@ -94,8 +117,7 @@ function handle.__index(self, key)
    if type(key) == "string" then
       local numbers = numbers_of[index]
       if numbers then
-         number = numbers[key]
-         if not number then return nil end
+         number = numbers[key] or 0
       else
          number = C.mill_side_find(newest, key, #key)
          kept_of[index][band(number, KEPT_MAX - 1) + 1] = key
@@ -109,7 +131,10 @@ function handle.__index(self, key)
    else
       bad_key(key)
    end
-   if number == 0 then return nil end
+   if number == 0 then
+      note_miss(index, newest, type(key) == "string")
+      return nil
+   end
    local view = view_of_row(number, index)
    return view -- a tail call would end a trace that begins here
 end

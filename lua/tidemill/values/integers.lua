@@ -61,6 +61,11 @@ function M.tonumber(v, base)
    return n
 end
 
+--- What a value is, for the message of a function that needs a string.
+function M.kind_for_text(v)
+   return M.is_one(v) and "a 64-bit integer; tostring makes one" or type(v)
+end
+
 --- An integer as a script writes it.
 function M.literal(v)
    return v .. (istype(uint64, v) and "ULL" or "LL")

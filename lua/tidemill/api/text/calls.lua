@@ -1,6 +1,7 @@
 --- What the tools for text share in their calls of C. As in api/strings.lua, no function of this
 --- folder ends with a tail call, which would end a trace that begins in it.
 local abi = require "tidemill.abi"
+local integers = require "tidemill.values.integers"
 local options = require "tidemill.api.options"
 local ffi, C = abi.ffi, abi.C
 
@@ -24,7 +25,7 @@ end
 
 --- Raise the error for an argument that is not a string.
 function M.refuse(name, what, value)
-   options.fail("%s: %s is a string, not %s", name, what, type(value))
+   options.fail("%s: %s is a string, not %s", name, what, integers.kind_for_text(value))
 end
 
 --- Keeps what was made from a text, so that a script may ask for it again with each record.
