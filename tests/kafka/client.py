@@ -58,8 +58,11 @@ class Client:
 
     def send(self, topic, messages, settings=None):
         """@param messages: values, or dicts with value, key, partition, timestamp and headers"""
-        failures = []
+        failures, messages = [], list(messages)
+        # A new partition may refuse the first request, which the second then overtakes.
+        # Idempotence prevents that, but takes a while to start.
         producer = self.producer({
+            "enable.idempotence": len(messages) > 100,
             "max.in.flight": 1, "queue.buffering.max.messages": 10_000_000,
             "delivery.report.only.error": True,
             "on_delivery": lambda error, _: failures.append(error), **(settings or {})})

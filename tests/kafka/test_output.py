@@ -53,8 +53,7 @@ def to_kafka_partitions_many_keys_like_librdkafka(place, partitioner):
         f'format = "text", key = function(line) return line end, options = {{ {options} }}')
     job.once().exits(0)
     other = job.kafka.topic(5)
-    job.kafka.send(other, [{"key": line} for line in job.lines],
-                   {"partitioner": partitioner, "enable.idempotence": True})
+    job.kafka.send(other, [{"key": line} for line in job.lines], {"partitioner": partitioner})
 
     def places(topic):
         by_partition = sorted(job.messages(topic), key=lambda one: one.partition())
