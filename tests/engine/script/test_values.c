@@ -13,7 +13,9 @@
 /* Writes a value so that everything about it can be seen. */
 static const char describe[] =
     "local values = require 'tidemill.values.values'\n"
+    "local integers = require 'tidemill.values.integers'\n"
     "local function show(v)\n"
+    "   if integers.is_one(v) then return integers.literal(v) end\n"
     "   if v == values.null then return 'null' end\n"
     "   if type(v) == 'string' then return ('%q'):format(v) end\n"
     "   if type(v) == 'number' then return ('%.17g'):format(v) end\n"
@@ -227,7 +229,7 @@ static void keys_become_lua_values(void **state)
     key_is(x, &b, "true");
     buffer_clear(&b);
     mill_key_int64(&b, INT64_MIN);
-    key_is(x, &b, "-9.2233720368547758e+18");
+    key_is(x, &b, "-9223372036854775808LL");
     buffer_clear(&b);
     mill_key_int64(&b, 9007199254740993);
     key_is(x, &b, "9007199254740993LL");
