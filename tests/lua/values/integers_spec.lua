@@ -137,7 +137,11 @@ describe("whole numbers", function()
    it("leave nothing behind", function()
       collectgarbage()
       local before = collectgarbage("count")
-      for i = 1, 200000 do assert(next { [2LL ^ 60 + i] = true }) end
+      for i = 1, 200000 do
+         assert(next { [2LL ^ 60 + i] = true })
+         -- Else the heap of other specs decides how many there are at a time.
+         if i % 20000 == 0 then collectgarbage() end
+      end
       collectgarbage()
       assert.is_true(collectgarbage("count") < before + 2048)
    end)
