@@ -76,7 +76,7 @@ def reports_and_the_prompt_show_control_characters(place):
     place.write("data/b", "")
     t = Terminal(place, "repl").shows("mill> ").type('mill.file("data/\t').shows("owned")
     is_clean(t.raw.replace(b"\x07", b"").replace(b"\x08", b""), "the completion")
-    t.type("\x03error(1)\r").shows("error: ")
+    t.type("\x03error(1)\r").shows("error: ", "mill> ")
     check(b"\x1b[31merror: " in t.raw, "the prompt's own colours are lost")
     check_equal(t.type("\x04").ends(), 0, "the exit code")
 
