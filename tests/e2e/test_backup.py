@@ -35,6 +35,7 @@ def a_backup_is_made_whether_the_job_runs_or_not(place):
     place.write("job.lua", TOTALS)
     place.write("in/1", "1\n2\n")
     running = start(place)
+    wait_until(lambda: b"(2,1)" in running.out(), "the input is committed")
     backup(place, "at work").exits(0).says(r"at work is a backup of .tidemill/job, up to batch \d+")
     backup(place, "at work").exits(2).says("is not empty")
     place.run("stop", "job").exits(0)
