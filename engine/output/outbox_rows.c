@@ -5,7 +5,7 @@
 
 int outbox_rows_open(struct outbox_rows *r, const struct publication *p, struct error *e)
 {
-    *r = (struct outbox_rows){.disk = p->env->disk, .file = {.fd = -1}};
+    *r = (struct outbox_rows){.publication = p, .disk = p->env->disk, .file = {.fd = -1}};
     buffer_init(&r->window, HEADER_BYTES + LIMIT_RECORD_BYTES_MAX + READ_BYTES);
     if (p->path == NULL) {
         r->rest = p->manifest->rows;
@@ -53,6 +53,14 @@ static int read_more(struct outbox_rows *r, struct error *e)
     return size > 0;
 }
 
+/* @return 1, or what the disk says */
+static int open_next(struct outbox_rows *r, struct error *e)
+{
+    outbox_rows_close(r);
+    int rc = outbox_rows_open(r, r->publication->next, e);
+    return rc == 0 ? 1 : rc;
+}
+
 int outbox_rows_next(struct outbox_rows *r, struct slice *row, struct error *e)
 {
     while (r->rest.size < HEADER_BYTES ||
@@ -61,11 +69,15 @@ int outbox_rows_next(struct outbox_rows *r, struct slice *row, struct error *e)
         if (rc == 0 && r->rest.size > 0) {
             return error_set(e, MILL_ECORRUPT, "a row that waits to be published is damaged");
         }
+        if (rc == 0 && r->publication->next != NULL) {
+            rc = open_next(r, e);
+        }
         if (rc != 1) {
             return rc;
         }
     }
     *row = (struct slice){r->rest.data + HEADER_BYTES, bytes_get_u32(r->rest.data)};
     r->rest = (struct slice){row->data + row->size, r->rest.size - HEADER_BYTES - row->size};
+    r->count++;
     return 1;
 }

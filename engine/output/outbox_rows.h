@@ -1,5 +1,6 @@
 /*
- * Reads the rows of a manifest one by one, for outputs whose framing is ROWS_FRAMED.
+ * Reads the rows of a manifest one by one, and then those of publication.next, for outputs whose
+ * framing is ROWS_FRAMED.
  *
  * Owner: the function that publishes the manifest.
  */
@@ -8,6 +9,8 @@
 #include "output/output.h"
 
 struct outbox_rows {
+    const struct publication *publication; /**< of the row that was returned last */
+    uint64_t count;                        /**< rows of it that were returned, with that one */
     const struct disk *disk;
     struct disk_file file; /**< not open if the rows are inline, or in pieces */
     uint64_t offset;       /**< of the next read */

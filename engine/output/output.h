@@ -11,7 +11,7 @@
  * manifest has its own manifest_ops, found by a number that never changes.
  *
  * Owner: the coordinator. Preparing runs on a pool thread, one output at a time; publishing
- * runs on a third thread, concurrently with everything else.
+ * runs on other threads (output/publish.h), concurrently with everything else.
  */
 #pragma once
 
@@ -76,6 +76,9 @@ struct publication {
     const char *path;      /**< of the file with the rows; NULL: they are inline */
     struct output *output; /**< that prepared it; NULL: the script does not have it any more */
     bool is_old;           /**< an earlier process prepared it: its file may have changed since */
+    /** A later manifest with the same output, settings and format, which goes out with this one.
+     *  NULL: there is none, or the kind does not set remote_ops.takes_many. */
+    const struct publication *next;
 };
 
 /** What becomes of a manifest. */

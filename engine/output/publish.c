@@ -144,7 +144,7 @@ static int publish_one(const struct publisher *p, const struct publisher_item *i
         return 0;
     }
     OWNED char *path = manifest_find_file(p->env, m);
-    const struct publication publication = {p->env, m, path, find_output(p, m), item->is_old};
+    const struct publication publication = {p->env, m, path, find_output(p, m), item->is_old, NULL};
     /* Pieces are checked as they are read. Of an old file, nothing goes out unless all is good. */
     bool must_check = ops->find_file == NULL && (m->piece_count == 0 || item->is_old);
     int rc = must_check ? manifest_rows_check(p->env->disk, m, path, e) : 0;

@@ -14,7 +14,8 @@
  * there is none, to one that is made from the settings in their manifest (output/remotes.h).
  *
  * @thread output_ops.open runs on the coordinator and must not touch the target. The functions of
- * remote_ops run on the publishing thread, one at a time; disconnect also when the output closes
+ * remote_ops run on the output's own thread, one at a time, beside those of other outputs;
+ * disconnect also when the output closes
  */
 #pragma once
 
@@ -52,6 +53,9 @@ struct remote_ops {
     void (*disconnect)(struct remote *r);
     /** Marks expire: write the mark again after this long without rows. 0: they do not. */
     int64_t renew_ms;
+    /** `send` takes the manifests of publication.next too, in as few transactions as it can. After
+     *  a failure, the list may begin and end elsewhere. */
+    bool takes_many;
 };
 
 /** First member of such an output. Kinds read the first four fields. */

@@ -44,6 +44,27 @@ static void a_row_that_is_cut_off_is_damage(void **state)
     outbox_rows_close(&rows);
 }
 
+static void rows_of_later_manifests_follow(void **state)
+{
+    struct output_world *w = *state;
+    struct manifest m[] = {{.rows = {"\0\0\0\1a\0\0\0\1b", 10}}, {.epoch = 0}, {.epoch = 0}};
+    assert_int_equal(disk_replace(&w->disk, "data/rows", "\0\0\0\1c", 5, NULL), 0);
+    struct output_env env = {.disk = &w->disk};
+    struct publication third = {.env = &env, .manifest = &m[2], .path = "data/rows"};
+    struct publication empty = {.env = &env, .manifest = &m[1], .next = &third};
+    struct publication first = {.env = &env, .manifest = &m[0], .next = &empty};
+    struct outbox_rows rows;
+    struct slice row;
+    assert_int_equal(outbox_rows_open(&rows, &first, NULL), 0);
+    assert_int_equal(outbox_rows_next(&rows, &row, NULL), 1);
+    assert_int_equal(outbox_rows_next(&rows, &row, NULL), 1);
+    assert_true(slice_is(row, "b") && rows.publication == &first && rows.count == 2);
+    assert_int_equal(outbox_rows_next(&rows, &row, NULL), 1);
+    assert_true(slice_is(row, "c") && rows.publication == &third && rows.count == 1);
+    assert_int_equal(outbox_rows_next(&rows, &row, NULL), 0);
+    outbox_rows_close(&rows);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, output_world_begin, output_world_end)
 
 TEST_SUITE()
@@ -51,6 +72,7 @@ TEST_SUITE()
     const struct CMUnitTest tests[] = {
         TEST(rows_of_a_file_come_back_whole),
         TEST(a_row_that_is_cut_off_is_damage),
+        TEST(rows_of_later_manifests_follow),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

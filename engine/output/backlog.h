@@ -1,0 +1,31 @@
+/*
+ * The backlog of an output: the rows that are committed for it, but not published yet.
+ */
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#define BACKLOG_REASON_BYTES 512
+
+/** A copy of the figures, from publisher_backlog. */
+struct output_backlog {
+    const char *label;  /**< of the output; borrowed from the job */
+    const char *target; /**< of a remote output, likewise; else NULL */
+    uint16_t output;    /**< its number in the store */
+    bool is_removed;    /**< the script does not have it any more, or gives it another target */
+
+    uint64_t batches;
+    uint64_t rows;
+    uint64_t bytes;         /**< that they take in the data directory */
+    uint64_t bytes_max;     /**< the option `backlog`; 0: the output does not have it */
+    uint64_t oldest_epoch;  /**< 0: nothing waits */
+    int64_t oldest_time_ms; /**< its batch time */
+    bool is_full;           /**< ...so the job takes no input */
+    bool drops_oldest;      /**< the option `when_full` */
+    uint64_t dropped_rows;  /**< since the data directory has had the output */
+
+    bool is_down;                      /**< the last attempt has failed */
+    int64_t down_since_us;             /**< by clock_elapsed_us */
+    char reason[BACKLOG_REASON_BYTES]; /**< of the last failure; "" unless it is down */
+};
