@@ -15,6 +15,7 @@
 #include "command/command.h"
 #include "receive/exec_program.h"
 #include "run/launch.h"
+#include "run/log_queue.h"
 #include "run/log_writer.h"
 #include "run/standard_output.h"
 #include "run/terminal.h"
@@ -33,6 +34,8 @@ static void on_stuck(void *context, const struct watch *w)
     (void)w;
     log_error("a function is stuck inside a C function (a pattern that backtracks without end?) "
               "and cannot be stopped; exiting. What was committed is safe");
+    log_queue_hurry();
+    log_queue_end();
     _Exit(1);
 }
 
@@ -108,6 +111,7 @@ int main(int argc, char **argv)
     loading_guard_end(&guard);
     script_state_close(&s);
     watchdog_stop();
+    log_queue_end();
     if (code == standard_output_end_code()) {
         standard_output_end();
     }

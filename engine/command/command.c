@@ -10,6 +10,8 @@
 #include "inspect/state.h"
 #include "reload/auto_reload.h"
 #include "run/launch.h"
+#include "run/log_queue.h"
+#include "run/log_writer.h"
 #include "run/runner.h"
 #include "run/space_wait.h"
 #include "run/standard_output.h"
@@ -178,6 +180,7 @@ static int launch_run(lua_State *L)
     read_options(L, l, &options);
     struct command_run *run = begin(l, &options);
     run->is_tested = get_flag(L, "test");
+    log_write_without_waiting();
     status_open(&run->status, get_flag(L, "show_status"));
     options.on_tick = run->status.is_live ? on_tick : NULL;
     int rc = create_web(L, run, &options.job, &e);
@@ -190,6 +193,9 @@ static int launch_run(lua_State *L)
         error_clear(&e); /* an instance was waiting for its brokers */
     }
     bool was_stopped = run->runner.ending.stop_wanted;
+    if (was_stopped) {
+        log_queue_hurry();
+    }
     end(l);
     if (e.code == MILL_EPIPE && standard_output_ends_quietly()) {
         lua_pushinteger(L, standard_output_end_code());

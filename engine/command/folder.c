@@ -11,6 +11,8 @@
 #include "base/text.h"
 #include "command/child.h"
 #include "reload/watch.h"
+#include "run/log_queue.h"
+#include "run/log_writer.h"
 #include "run/loop.h"
 
 struct script {
@@ -263,6 +265,7 @@ static void on_signal(void *context)
         _exit(1); /* safe at any point, as the second signal to one job */
     }
     f->is_ending = true;
+    log_queue_hurry();
     stop_if_all_idle(f);
 }
 
@@ -283,6 +286,7 @@ int folder_run(const char *path, char *const *arguments, struct error *e)
     struct folder_runner f = {.path = path, .arguments = arguments, .disk = disk_real};
     struct loop_calls calls = {.context = &f, .signalled = on_signal};
     char *paths[] = {memory_text(path)};
+    log_write_without_waiting();
     loop_open(&f.loop, &calls);
     loop_hear_signals(&f.loop);
     f.watcher = watcher_create(&f.loop.uv, on_changed, &f);

@@ -40,9 +40,7 @@ static int log_as(lua_State *L)
     enum log_level level = check_level(L, 1);
     bool is_json = strcmp(luaL_checkstring(L, 2), "json") == 0;
     char *script = memory_text(lua_tostring(L, 3)); /* as long as the log */
-    log_to(is_json ? log_write_json : log_write_text, script, level);
-    log_take_fields(is_json ? log_write_json_fields : NULL);
-    log_take_prints(is_json || script != NULL);
+    log_write_as(level, is_json, script);
     return 0;
 }
 

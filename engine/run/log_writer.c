@@ -1,13 +1,16 @@
 #include "run/log_writer.h"
 
-#include <errno.h>
+#include <inttypes.h>
 #include <stdatomic.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/memory.h"
+#include "base/text.h"
 #include "data/json/json.h"
+#include "run/log_queue.h"
 #include "run/terminal.h"
 
 #define LINE_BYTES_MAX ((size_t)1 << 20)
@@ -16,22 +19,26 @@
 
 static atomic_bool writes_over;
 
+/* As log_write_as has set it, for the line about a loss. */
+static struct {
+    bool is_json;
+    const char *script;
+} form;
+
 static const char *const names[] = {"error", "warn", "info", "debug"};
 
-static void write_all(struct buffer *b)
+static void write_all(struct buffer *b, enum log_level level)
 {
     struct controls_state state = {.held_size = 0};
     OWNED_BUFFER room = {.max = SIZE_MAX / 2};
-    struct slice text = terminal_text(STDERR_FILENO, &state, buffer_slice(b), &room);
-    size_t at = 0;
-    while (at < text.size) {
-        ssize_t n = write(STDERR_FILENO, text.data + at, text.size - at);
-        if (n < 0 && errno != EINTR) {
-            break; /* nobody is left to tell */
-        }
-        at += n > 0 ? (size_t)n : 0;
-    }
+    log_queue_write(terminal_text(STDERR_FILENO, &state, buffer_slice(b), &room),
+                    level <= LOG_WARN);
     buffer_deinit(b);
+}
+
+static void clear_line(void)
+{
+    log_queue_write((struct slice){CLEAR_LINE, sizeof CLEAR_LINE - 1}, false);
 }
 
 void log_write_over(bool is_on)
@@ -42,7 +49,7 @@ void log_write_over(bool is_on)
 void log_make_way(void)
 {
     if (atomic_load(&writes_over) && isatty(STDOUT_FILENO) == 1) {
-        (void)!write(STDERR_FILENO, CLEAR_LINE, sizeof CLEAR_LINE - 1);
+        clear_line();
     }
 }
 
@@ -54,7 +61,7 @@ void log_write_text(void *context, enum log_level level, const char *line)
     struct buffer b;
     buffer_init(&b, LINE_BYTES_MAX);
     if (atomic_load(&writes_over)) {
-        (void)!write(STDERR_FILENO, CLEAR_LINE, sizeof CLEAR_LINE - 1);
+        clear_line();
     }
     (void)!buffer_printf(&b, "%s: %s", script == NULL ? "tidemill" : script, prefixes[level]);
     for (const char *end = strchr(line, '\n'); script != NULL && end != NULL;
@@ -62,7 +69,7 @@ void log_write_text(void *context, enum log_level level, const char *line)
         (void)!buffer_printf(&b, "%.*s\n%s: ", (int)(end - line), line, script);
     }
     (void)!buffer_printf(&b, "%s\n", line);
-    write_all(&b);
+    write_all(&b, level);
 }
 
 static void add_time(struct buffer *b, int64_t now_ms)
@@ -97,7 +104,7 @@ void log_write_json(void *context, enum log_level level, const char *line)
     struct buffer b;
     buffer_init(&b, 2 * LINE_BYTES_MAX);
     log_format_json(&b, clock_now_ms(&clock_machine), level, context, line);
-    write_all(&b);
+    write_all(&b, level);
 }
 
 void log_write_json_fields(void *context, enum log_level level, const char *line,
@@ -109,7 +116,34 @@ void log_write_json_fields(void *context, enum log_level level, const char *line
     log_format_json(&b, clock_now_ms(&clock_machine), level, context, line);
     b.size -= sizeof end - 1;
     (void)!buffer_printf(&b, ",%s%s", fields, end);
-    write_all(&b);
+    write_all(&b, level);
+}
+
+void log_write_as(enum log_level level_max, bool is_json, char *script)
+{
+    form.is_json = is_json;
+    form.script = script;
+    log_to(is_json ? log_write_json : log_write_text, script, level_max);
+    log_take_fields(is_json ? log_write_json_fields : NULL);
+    log_take_prints(is_json || script != NULL);
+}
+
+static void describe_loss(struct buffer *line, uint64_t count)
+{
+    OWNED char *text =
+        text_format("%" PRIu64 " %s lost, because standard error was not read", count,
+                    count == 1 ? "line of the log is" : "lines of the log are");
+    if (form.is_json) {
+        log_format_json(line, clock_now_ms(&clock_machine), LOG_WARN, form.script, text);
+    } else {
+        (void)!buffer_printf(line, "%s: warning: %s\n",
+                             form.script == NULL ? "tidemill" : form.script, text);
+    }
+}
+
+void log_write_without_waiting(void)
+{
+    log_queue_begin(describe_loss);
 }
 
 int log_level_of(const char *name)

@@ -17,9 +17,15 @@
 #include "base/buffer.h"
 #include "base/log.h"
 
-/* Sinks for log_to. Their context is NULL, or the name of a script that runs beside others: it
- * stands before each line instead of "tidemill", or in the field "script". */
+/** Make the log, and what scripts print, look like this. @param script  see below; it is kept */
+void log_write_as(enum log_level level_max, bool is_json, char *script);
+/** A job runs: a reader of the log that hangs does not hold it (run/log_queue.h). */
+void log_write_without_waiting(void);
+
+/* Sinks for log_to, also for tests. Their context is NULL, or the name of a script that runs beside
+ * others: it stands before each line instead of "tidemill", or in the field "script". */
 void log_write_text(void *context, enum log_level level, const char *line);
+/** Outside this file, only tests call it. */
 void log_write_json(void *context, enum log_level level, const char *line);
 
 /** Whether a status line may stand on the terminal: lines of text are written over it. */
@@ -27,7 +33,7 @@ void log_write_over(bool is_on);
 /** Rows are about to go to standard output: if that is the terminal, take the status line away. */
 void log_make_way(void);
 
-/** For log_take_fields: they stand behind the message. */
+/** For log_take_fields, also in tests: they stand behind the message. */
 void log_write_json_fields(void *context, enum log_level level, const char *line,
                            const char *fields);
 

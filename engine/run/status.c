@@ -10,6 +10,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/text.h"
+#include "run/log_queue.h"
 #include "run/log_writer.h"
 #include "source/source_report.h"
 
@@ -32,7 +33,7 @@ void status_open(struct status *s, bool is_wanted)
 
 static void write_line(const char *text, size_t size)
 {
-    (void)!write(STDERR_FILENO, text, size); /* a terminal that went away is no reason to end */
+    log_queue_write((struct slice){text, size}, false);
 }
 
 void status_close(struct status *s)
@@ -143,7 +144,7 @@ static void add_records(struct buffer *line, double per_second)
 /* What matters most comes first: a narrow terminal does not show the rest. */
 void status_show(struct status *s, const struct runner *r)
 {
-    if (!s->is_live) {
+    if (!s->is_live || log_queue_is_behind()) {
         return;
     }
     measure(s, r);

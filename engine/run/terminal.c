@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "base/check.h"
+#include "run/log_queue.h"
 
 struct stream {
     int fd;
@@ -26,6 +27,10 @@ struct slice terminal_text(int fd, struct controls_state *state, struct slice pi
 
 static bool write_all(int fd, struct slice text)
 {
+    if (fd == STDERR_FILENO) {
+        log_queue_write(text, false);
+        return true;
+    }
     for (size_t at = 0; at < text.size;) {
         ssize_t n = write(fd, text.data + at, text.size - at);
         if (n < 0 && errno != EINTR) {
@@ -47,10 +52,11 @@ static ssize_t write_stream(void *cookie, const char *bytes, size_t size)
 static FILE *replace(FILE *plain, int buffering)
 {
     int fd = fileno(plain);
-    if (isatty(fd) != 1) {
+    bool is_terminal = isatty(fd) == 1;
+    if (!is_terminal && fd != STDERR_FILENO) {
         return plain;
     }
-    streams[fd] = (struct stream){.fd = fd, .plain = plain};
+    streams[fd] = (struct stream){.fd = fd, .plain = is_terminal ? plain : NULL};
     FILE *file = fopencookie(&streams[fd], "w", (cookie_io_functions_t){.write = write_stream});
     check(file != NULL);
     (void)!setvbuf(file, NULL, buffering, 0);

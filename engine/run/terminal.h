@@ -15,8 +15,8 @@
 
 #include "base/controls.h"
 
-/** At the start of the program, before there is a Lua state: replace those of C's streams stdout
- *  and stderr that are terminals. */
+/** At the start of the program, before there is a Lua state: replace C's stream stdout if it is a
+ *  terminal, and stderr in any case: its text goes through run/log_queue.h. */
 void terminal_begin(void);
 
 /**

@@ -177,7 +177,7 @@ local function make_print(spec)
       for i = 1, select("#", ...) do parts[i] = tostring((select(i, ...))) end
       local label = spec.labels[spec.control.op]
       local text = (label and label .. ": " or "") .. table.concat(parts, "\t")
-      if not C.mill_print(text) then io.stderr:write(text, "\n") end
+      if not C.mill_print(text) then io.stderr:write(text .. "\n") end
    end
 end
 
