@@ -65,6 +65,7 @@ void remote_leave(struct remote *r)
 void remote_close(struct output *o)
 {
     struct remote *r = (struct remote *)o;
+    row_counts_report(&r->counts, o->graph);
     remote_leave(r);
     buffer_deinit(&r->settings);
     memory_free(r->name);

@@ -24,6 +24,7 @@
 #include "output/mark.h"
 #include "output/output.h"
 #include "output/remote_notes.h"
+#include "output/row_counts.h"
 
 struct remote;
 
@@ -79,6 +80,7 @@ struct remote {
     uint64_t preparing;         /**< the running epoch if it has rows; else 0 */
     struct remote_notes stored;
     struct remote_notes in_batch;
+    struct row_counts counts; /**< the kind adds to them */
 };
 
 /* --- for the tables of a kind: output_ops.open, close, prepare, is_idle; manifest_ops.publish.

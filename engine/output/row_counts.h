@@ -1,0 +1,39 @@
+/*
+ * What a remote target has done with the rows of an output, since the output was opened. All zero
+ * is a valid start.
+ *
+ * @thread the output's publishing thread counts; any thread reads
+ */
+#pragma once
+
+#include <pthread.h>
+#include <stdint.h>
+
+#include "flow/graph.h"
+
+#define ROW_REASON_BYTES 600
+
+struct row_totals {
+    uint64_t sent; /**< that the target has taken, or that a later row of their key has replaced */
+    uint64_t refused;
+    int64_t refused_at_us;         /**< the last of them, by clock_elapsed_us */
+    char reason[ROW_REASON_BYTES]; /**< why that one was refused */
+    char place[ROW_REASON_BYTES];  /**< where it is kept: "tidemill_refused", or a folder */
+};
+
+struct row_counts {
+    pthread_mutex_t lock; /**< over the totals */
+    struct row_totals totals;
+    uint64_t untold; /**< refused rows that no warning has counted yet */
+    int64_t quiet_until_us;
+};
+
+/** The target has confirmed rows. Warns of refused rows, if that is due. */
+void row_counts_add_sent(struct row_counts *c, const struct graph_output *g, uint64_t rows);
+/** Refused rows are safely kept. Warns of them, at most once a minute. */
+void row_counts_add_refused(struct row_counts *c, const struct graph_output *g, uint64_t rows,
+                            const char *reason, const char *place);
+/** The output closes: warn of the refused rows that are left. */
+void row_counts_report(struct row_counts *c, const struct graph_output *g);
+
+struct row_totals row_counts_read(struct row_counts *c);
