@@ -4,6 +4,7 @@
 #include <curl/curl.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <strings.h>
 
 #include "base/clock.h"
 #include "base/library.h"
@@ -42,7 +43,8 @@ static struct library library = {.file = "libcurl.so.4",
 struct http_client {
     struct http_server server;
     CURL *easy;
-    CURLM *multi; /**< keeps the connection, and lets us wait in steps */
+    CURLM *multi;   /**< keeps the connection, and lets us wait in steps */
+    char *location; /**< of the last response */
 };
 
 /* One request while it runs. */
@@ -64,7 +66,7 @@ int http_open(struct http_client **client, const struct http_server *server, str
         return rc;
     }
     struct http_client *c = memory_alloc(sizeof *c);
-    *c = (struct http_client){*server, curl.easy_init(), curl.multi_init()};
+    *c = (struct http_client){*server, curl.easy_init(), curl.multi_init(), NULL};
     if (c->easy == NULL || c->multi == NULL) {
         http_close(c);
         return error_set(e, MILL_EFAILED, "libcurl cannot make a client");
@@ -78,6 +80,7 @@ void http_close(struct http_client *c)
     if (c != NULL) {
         curl.easy_cleanup(c->easy);
         curl.multi_cleanup(c->multi);
+        memory_free(c->location);
         memory_free(c);
     }
 }
@@ -95,6 +98,14 @@ static void read_head(const struct transfer *t)
     t->response->status = (int)status;
     t->response->is_event_stream = type != NULL && strcasestr(type, "text/event-stream") == type;
     t->response->retry_after_ms = seconds > 0 && seconds < INT32_MAX ? seconds * 1000 : 0;
+}
+
+static void keep_location(struct http_client *c, struct http_response *response)
+{
+    char *location = NULL;
+    curl.easy_getinfo(c->easy, CURLINFO_REDIRECT_URL, &location);
+    memory_free(c->location);
+    response->location = c->location = location != NULL ? memory_text(location) : NULL;
 }
 
 static bool is_success(const struct http_response *response)
@@ -180,6 +191,9 @@ static int set_headers(struct transfer *t, const struct http_server *server, str
 {
     int rc = add_header(t, "Expect:", e); /* send large bodies without asking first */
     for (const char *const *h = server->headers; rc == 0 && h != NULL && *h != NULL; h++) {
+        if (t->request->is_foreign && strncasecmp(*h, "Accept:", strlen("Accept:")) != 0) {
+            continue;
+        }
         OWNED char *header = NULL;
         rc = secret_resolve(*h, &header, e);
         rc = rc != 0 ? rc : add_header(t, header, e);
@@ -203,10 +217,13 @@ static int set_text(CURL *easy, CURLoption option, const char *text, struct erro
     return rc;
 }
 
-static int set_url(CURL *easy, const char *base, const char *path, struct error *e)
+/* A location comes from a server, so it must not be able to name a secret. */
+static int set_url(CURL *easy, const char *base, const struct http_request *request,
+                   struct error *e)
 {
-    OWNED char *resolved = NULL;
-    int rc = secret_resolve(base, &resolved, e);
+    const char *path = request->path != NULL ? request->path : "";
+    OWNED char *resolved = request->location != NULL ? memory_text(request->location) : NULL;
+    int rc = resolved != NULL ? 0 : secret_resolve(base, &resolved, e);
     if (rc != 0) {
         return rc;
     }
@@ -247,8 +264,9 @@ static int prepare(struct transfer *t, const struct http_server *server, struct 
         curl.easy_setopt(t->easy, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)request->body.size);
         curl.easy_setopt(t->easy, CURLOPT_POSTFIELDS, request->body.data);
     }
-    int rc = set_url(t->easy, server->url, request->path != NULL ? request->path : "", e);
-    rc = rc != 0 ? rc : set_credentials(t->easy, server, e);
+    int rc = set_url(t->easy, server->url, request, e);
+    const struct http_server foreign = {.ca_file = server->ca_file};
+    rc = rc != 0 ? rc : set_credentials(t->easy, request->is_foreign ? &foreign : server, e);
     return rc != 0 ? rc : set_headers(t, server, e);
 }
 
@@ -283,6 +301,7 @@ int http_send(struct http_client *c, const struct http_request *request,
     if (rc == 0) {
         curl.multi_add_handle(c->multi, c->easy);
         rc = judge(&t, run(&t, c->multi), e);
+        keep_location(c, response);
         curl.multi_remove_handle(c->multi, c->easy);
     }
     curl.easy_reset(c->easy);

@@ -1,6 +1,7 @@
 /*
  * A client of one HTTP or HTTPS server, on libcurl. It keeps its connection between requests,
- * verifies certificates, and follows no redirects. It does not try again: the caller decides that.
+ * verifies certificates, and leaves redirects to http_redirect.h. It does not try again: the caller
+ * decides that.
  *
  * The texts of the server come from the script. They may refer to secrets (base/secret.h), which
  * each request resolves again. The texts of a request are sent as they are.
@@ -38,12 +39,17 @@ struct http_request {
      *  @return false to end the request, with MILL_ESTOPPED */
     bool (*on_body)(void *context, struct slice piece);
     void *context;
+    const char *location; /**< where a redirect has led: it stands for the server's URL */
+    /** It is on another origin, which gets no login, no certificate, and of the server's headers
+     *  only Accept. */
+    bool is_foreign;
 };
 
 struct http_response {
     int status;
     int64_t retry_after_ms; /**< 0: the server did not say */
     bool is_event_stream;   /**< by its Content-Type */
+    const char *location;   /**< of a redirect, as a whole URL; else NULL. Until the next request */
     struct buffer *body;    /**< the caller's, which http_send clears first; NULL: not wanted */
 };
 

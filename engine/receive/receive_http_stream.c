@@ -8,13 +8,16 @@
 #include "base/backoff.h"
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/secret.h"
 #include "base/text.h"
+#include "client/http_redirect.h"
 #include "client/http_settings.h"
 #include "receive/http_stream_wait.h"
 #include "receive/receive_thread.h"
 #include "receive/sse.h"
 
 #define NO_TROUBLE (-1)
+#define NO_CONTENT 204
 
 /* All of it is the thread's while that runs. */
 struct receive_http_stream {
@@ -89,7 +92,10 @@ static int read_response(struct receive_http_stream *s, struct error *e)
     sse_begin(&s->events);
     s->is_within_line = false;
     error_clear(e);
-    int rc = http_send(s->client, &request, &s->response, e);
+    s->response.status = 0;
+    OWNED char *url = NULL;
+    int rc = secret_resolve(settings_text(&s->thread.base.settings, "http.url"), &url, e);
+    rc = rc != 0 ? rc : http_redirect_follow(s->client, url, &request, &s->response, e);
     bool goes_on = rc != MILL_ESTOPPED && end_text(s) && receive_thread_wait_for_room(&s->thread);
     if (goes_on && rc == 0 && s->is_within_line) { /* a whole response needs no last line end */
         goes_on = receive_thread_take(&s->thread, (struct slice){"\n", 1});
@@ -101,6 +107,12 @@ static int read_response(struct receive_http_stream *s, struct error *e)
 static bool back_off(struct receive_http_stream *s, int64_t lasted_ms, const struct error *e)
 {
     int status = s->response.status;
+    if (status == NO_CONTENT) {
+        log_warn("%s: the server has ended the stream with status 204; the job asks again only "
+                 "after a restart",
+                 s->thread.base.name);
+        return false;
+    }
     int64_t ms = http_stream_wait_next(&s->waits, status, lasted_ms, backoff_random());
     bool is_news = status != s->trouble || ms == 0;
     ms = status / 100 == 2 && s->events.retry_ms > 0 ? s->events.retry_ms : ms;
