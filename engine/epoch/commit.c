@@ -280,6 +280,7 @@ static int add_epoch(struct commit *c, struct store_batch *batch, struct error *
         rc = times_commit_into(&c->times, batch);
         rc = rc == 0 ? job_values_into(c->job, batch, e) : rc;
         rc = rc == 0 ? commit_put_record(c, &c->record, batch, e) : rc;
+        batch_ids_commit_into(c->job->env.ids, c->job->data->last.number, batch);
         add_manifests(c, batch);
     }
     if (c->job->publisher_open) {

@@ -54,8 +54,8 @@ int database_judge_error(struct database *d, int rc, struct error *e)
     return e->code = MILL_EDOWN;
 }
 
-int database_judge_mark(const struct database *d, const struct mark *found, uint64_t epoch,
-                        struct error *e)
+int database_judge_mark(const struct database *d, const struct mark *found,
+                        const struct mark *wanted, struct error *e)
 {
     const struct remote *r = &d->remote;
     bool has_advanced = found->store_id == r->mark.store_id && found->epoch > r->mark.epoch;
@@ -65,7 +65,7 @@ int database_judge_mark(const struct database *d, const struct mark *found, uint
             "a job on a copy of this data directory writes to %s too; keep only that one running",
             r->base.graph->target);
     }
-    if (has_advanced && found->epoch == epoch) {
+    if (mark_equals(found, wanted)) {
         return 0;
     }
     /* The next connection judges it. */

@@ -30,10 +30,10 @@ int database_connected(struct database *d, int rc);
  *  Later the job waits for all of them: an administrator may be at work. @return the new code */
 int database_judge_error(struct database *d, int rc, struct error *e);
 
-/** The transaction for an epoch has found another mark than it expected.
- *  @return 0 if the target has the epoch: a commit whose answer was lost has arrived */
-int database_judge_mark(const struct database *d, const struct mark *found, uint64_t epoch,
-                        struct error *e);
+/** A transaction that was to write the mark `wanted` has found another mark than it expected.
+ *  @return 0 if the target has it: a commit whose answer was lost has arrived */
+int database_judge_mark(const struct database *d, const struct mark *found,
+                        const struct mark *wanted, struct error *e);
 
 /** Count a refused row, and append its entry for tidemill_refused as a JSON object. */
 void database_refuse(struct database *d, uint64_t epoch, struct slice row, const char *reason,

@@ -5,11 +5,16 @@
 #include "base/hash.h"
 #include "base/memory.h"
 
-enum { VERSION_PLAIN = 1, VERSION_PIECES = 2 /* it ends with piece_count */ };
+enum {
+    VERSION_PLAIN = 1,
+    VERSION_PIECES = 2, /* it ends with piece_count */
+    VERSION_ID = 3      /* it ends with piece_count and id */
+};
 
 int manifest_encode(const struct manifest *m, struct buffer *into)
 {
-    int rc = bytes_add_u8(into, m->piece_count == 0 ? VERSION_PLAIN : VERSION_PIECES);
+    uint8_t version = m->id != 0 ? VERSION_ID : m->piece_count > 0 ? VERSION_PIECES : VERSION_PLAIN;
+    int rc = bytes_add_u8(into, version);
     rc = rc == 0 ? bytes_add_u8(into, m->kind) : rc;
     rc = rc == 0 ? bytes_add_u16(into, m->output) : rc;
     const uint64_t numbers[] = {m->epoch,     (uint64_t)m->time_ms, m->is_keyed,
@@ -21,7 +26,8 @@ int manifest_encode(const struct manifest *m, struct buffer *into)
     for (size_t i = 0; i < sizeof strings / sizeof *strings && rc == 0; i++) {
         rc = bytes_add_string(into, strings[i].data, strings[i].size);
     }
-    return rc == 0 && m->piece_count > 0 ? bytes_add_u32(into, m->piece_count) : rc;
+    rc = rc == 0 && version >= VERSION_PIECES ? bytes_add_u32(into, m->piece_count) : rc;
+    return rc == 0 && version >= VERSION_ID ? bytes_add_u64(into, m->id) : rc;
 }
 
 int manifest_decode(struct slice bytes, struct manifest *m, struct error *e)
@@ -43,8 +49,9 @@ int manifest_decode(struct slice bytes, struct manifest *m, struct error *e)
     m->name = reader_string(&in);
     m->part = reader_string(&in);
     m->label = reader_string(&in);
-    m->piece_count = version == VERSION_PIECES ? reader_u32(&in) : 0;
-    bool known = version == VERSION_PLAIN || version == VERSION_PIECES;
+    m->piece_count = version >= VERSION_PIECES ? reader_u32(&in) : 0;
+    m->id = version >= VERSION_ID ? reader_u64(&in) : 0;
+    bool known = version >= VERSION_PLAIN && version <= VERSION_ID;
     bool good = known && !in.failed && reader_left(&in) == 0;
     return good ? 0
                 : error_set(e, MILL_ECORRUPT,

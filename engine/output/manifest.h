@@ -27,6 +27,7 @@ struct manifest {
     uint8_t kind;    /**< manifest_ops.number */
     uint16_t output; /**< its number in the store */
     uint64_t epoch;
+    uint64_t id; /**< of the epoch: output/batch_ids.h */
     int64_t time_ms;
     bool is_keyed; /**< rows are pairs */
     uint64_t row_count;

@@ -1,7 +1,8 @@
 /*
  * Marks: a remote target keeps a note of which store writes to it, and how far that store has come.
  * The note changes in the same transaction as the rows. So it answers the question that a crash or
- * a lost reply leaves open: did these rows arrive?
+ * a lost reply leaves open: did these rows arrive? And by the id of the epoch (output/batch_ids.h)
+ * it tells the rows of the store from those of a copy of it.
  *
  * This file decides what a mark means. Pure.
  */
@@ -10,16 +11,28 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/bytes.h"
 #include "base/error.h"
 #include "base/overrides.h"
 
 #define MARK_ALL_ROWS UINT64_MAX
 
+struct batch_ids;
+
 struct mark {
     uint64_t store_id; /**< 0: the target has no mark */
     uint64_t epoch;    /**< the newest with rows in the target; 0: none yet */
     uint64_t rows;     /**< how many rows of that epoch the target has, or MARK_ALL_ROWS */
+    uint64_t id;       /**< of that epoch; 0: it is from a release without ids */
 };
+
+/** All but the epoch, which a target keeps as a number: "STORE-ID:ROWS". STORE and ID are 16 hex
+ *  digits. "-ID" is missing if the id is 0, ":ROWS" if the target has all. @owns the caller */
+char *mark_to_text(const struct mark *m);
+/** The reverse; ROWS may also be "all". A text that no tidemill has written counts as no mark. */
+struct mark mark_from_text(struct slice text, uint64_t epoch);
+
+bool mark_equals(const struct mark *a, const struct mark *b);
 
 /** What a store knows of a target without asking it. */
 struct mark_bounds {
@@ -27,15 +40,18 @@ struct mark_bounds {
     uint64_t published; /**< the target has confirmed all rows up to this epoch */
     uint64_t sent;      /**< no row of a later epoch was sent; at least `published` */
     uint64_t prepared;  /**< the newest with rows at the start. A backup may not know it was sent */
+    uint64_t without_id; /**< the newest with rows that a release without ids has committed */
+    const struct batch_ids *ids;
 };
 
 enum mark_verdict {
     MARK_GOOD,
-    MARK_UNUSED,  /**< there is none, and we have sent nothing */
-    MARK_FOREIGN, /**< it names another store */
-    MARK_AHEAD,   /**< the target has rows that we never sent: the store is a copy */
-    MARK_MISSING, /**< there is none, although we have sent rows */
-    MARK_BEHIND   /**< the target has lost rows that it had confirmed */
+    MARK_UNUSED,   /**< there is none, and we have sent nothing */
+    MARK_FOREIGN,  /**< it names another store */
+    MARK_AHEAD,    /**< the target has rows that we never sent: the store is a copy */
+    MARK_DIVERGED, /**< it has the rows of a copy of the store, under a number of ours */
+    MARK_MISSING,  /**< there is none, although we have sent rows */
+    MARK_BEHIND    /**< the target has lost rows that it had confirmed */
 };
 
 enum mark_verdict mark_judge(const struct mark *found, const struct mark_bounds *ours);

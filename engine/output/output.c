@@ -46,6 +46,7 @@ struct manifest output_manifest(const struct output *o, const struct output_epoc
         .kind = ops->number,
         .output = o->number,
         .epoch = epoch->number,
+        .id = batch_ids_of(o->env->ids, epoch->number),
         .time_ms = epoch->time_ms,
         .is_keyed = o->graph->is_keyed,
         .label = {o->graph->label, strlen(o->graph->label)},

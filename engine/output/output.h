@@ -26,6 +26,7 @@
 #include "flow/graph.h"
 #include "flow/rows.h"
 #include "flow/share.h"
+#include "output/batch_ids.h"
 #include "output/manifest.h"
 #include "output/piece_file.h"
 #include "state/store.h"
@@ -56,6 +57,7 @@ struct output_env {
     uint64_t store_id;
     struct store *store;
     uint64_t epoch;                    /**< newest committed epoch, when opening */
+    const struct batch_ids *ids;       /**< NULL: epochs have none */
     const struct overrides *overrides; /**< about refusals; or NULL */
     const struct share *share;         /**< of a cluster; or NULL */
     struct output_sinks sinks;

@@ -24,12 +24,31 @@ static void take_override(struct remote *r, enum override_kind kind)
     }
 }
 
+/* The target's name does not say on which server it is. */
+static uint64_t hash_address(const struct settings *settings)
+{
+    static const char *const names[] = {"url", "brokers", "file"};
+    uint64_t hash = 0;
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        const char *text = settings_text(settings, names[i]);
+        hash = text == NULL ? hash : hash_bytes_seeded(text, strlen(text), hash);
+    }
+    return hash | 1;
+}
+
 static int read_notes(struct remote *r, struct error *e)
 {
     const struct output_env *env = r->base.env;
     int rc = remote_notes_open(env->store, r->base.graph->target, &r->stored, e);
     uint64_t published = published_epoch_read(env->disk, env->data_folder);
     r->in_batch = r->stored;
+    r->address = hash_address(&r->base.graph->settings);
+    r->without_id = r->stored.without_id;
+    /* Releases without ids noted no address, but began no epoch before the target had answered. */
+    r->was_known = r->stored.address == 0 ? r->without_id > 0 : r->stored.address == r->address;
+    for (enum override_kind kind = 0; kind < OVERRIDE_COUNT; kind++) {
+        r->was_known = r->was_known && !r->overrides[kind];
+    }
     r->published = r->stored.published;
     r->prepared = r->stored.prepared < env->epoch ? r->stored.prepared : env->epoch;
     r->sent = r->prepared < published ? r->prepared : published;
@@ -90,11 +109,35 @@ bool remote_is_idle(const struct output *o, int64_t clock_ms)
     return true;
 }
 
+bool remote_may_start_without(const struct remote *r)
+{
+    return r->was_known || r->was_reached;
+}
+
+void remote_commit_into(struct remote *r, struct store_batch *batch)
+{
+    struct remote_notes *now = &r->in_batch;
+    now->published = r->published;
+    now->prepared = r->preparing > 0 ? r->preparing : r->stored.prepared;
+    now->address = r->was_reached ? r->address : r->stored.address;
+    if (memcmp(now, &r->stored, sizeof *now) != 0) {
+        remote_notes_put(batch, r->base.graph->target, now);
+    }
+}
+
 /* --- the mark --- */
+
+struct mark remote_mark_after(const struct remote *r, const struct manifest *m, uint64_t rows)
+{
+    return (struct mark){r->base.env->store_id, m->epoch,
+                         rows < m->row_count ? rows : MARK_ALL_ROWS, m->id};
+}
 
 static struct mark_bounds bounds_of(const struct remote *r)
 {
-    return (struct mark_bounds){r->base.env->store_id, r->published, r->sent, r->prepared};
+    const struct output_env *env = r->base.env;
+    return (struct mark_bounds){env->store_id, r->published,  r->sent,
+                                r->prepared,   r->without_id, env->ids};
 }
 
 static enum mark_verdict verdict_of(const struct remote *r)
@@ -142,11 +185,20 @@ static void report_replacement(const struct remote *r, enum override_kind overri
     }
 }
 
+/* The mark of a target that has all rows up to an epoch, which need not have had any. */
+static struct mark mark_up_to(const struct remote *r, uint64_t epoch)
+{
+    const struct output_env *env = r->base.env;
+    uint64_t id = batch_ids_of(env->ids, epoch);
+    bool lacks_id = id == 0 && env->ids != NULL && epoch > r->without_id;
+    return (struct mark){env->store_id, lacks_id ? r->without_id : epoch, MARK_ALL_ROWS, id};
+}
+
 static int replace_mark(struct remote *r, struct error *e)
 {
     enum override_kind override = find_override(r);
     uint64_t epoch = override == OVERRIDE_ASSUME_PUBLISHED ? r->sent : r->published;
-    struct mark ours = {r->base.env->store_id, epoch, MARK_ALL_ROWS};
+    struct mark ours = mark_up_to(r, epoch);
     int rc = r->base.ops->remote->put_mark(r, &ours, e);
     if (rc != 0) {
         return rc;
@@ -252,17 +304,32 @@ int remote_renew(struct remote *r, struct error *e)
     return rc == MILL_EDOWN ? 0 : rc;
 }
 
+const struct manifest *remote_last_manifest(const struct remote *r, const struct publication *p)
+{
+    while (r->base.ops->remote->takes_many && p->next != NULL) {
+        p = p->next;
+    }
+    return p->manifest;
+}
+
+static uint64_t rows_in_target(const struct remote *r, const struct manifest *m)
+{
+    return mark_rows_of(&r->mark, m->epoch, m->row_count);
+}
+
 static int send_rest(struct remote *r, const struct publication *p, struct error *e)
 {
-    const struct manifest *m = p->manifest;
-    uint64_t skipped = mark_rows_of(&r->mark, m->epoch, m->row_count);
-    r->sent = m->epoch > r->sent ? m->epoch : r->sent;
-    if (skipped == m->row_count) {
-        return 0;
+    const struct manifest *last = remote_last_manifest(r, p);
+    r->sent = last->epoch > r->sent ? last->epoch : r->sent;
+    while (rows_in_target(r, p->manifest) == p->manifest->row_count) {
+        if (p->manifest == last) {
+            return 0;
+        }
+        p = p->next;
     }
-    int rc = r->base.ops->remote->send(r, p, skipped, e);
+    int rc = r->base.ops->remote->send(r, p, rows_in_target(r, p->manifest), e);
     if (rc == 0) {
-        r->mark = (struct mark){p->env->store_id, m->epoch, m->row_count};
+        r->mark = remote_mark_after(r, last, MARK_ALL_ROWS);
     }
     return rc;
 }
@@ -272,8 +339,9 @@ int remote_publish(const struct publication *p, struct error *e)
     struct remote *r = (struct remote *)p->output;
     int rc = ensure_connected(r, e);
     rc = rc == 0 ? send_rest(r, p, e) : rc;
-    if (rc == 0 && r->has_marks && p->manifest->epoch > r->published) {
-        r->published = p->manifest->epoch;
+    uint64_t epoch = remote_last_manifest(r, p)->epoch;
+    if (rc == 0 && r->has_marks && epoch > r->published) {
+        r->published = epoch;
     }
     return conclude(r, rc, true, e);
 }

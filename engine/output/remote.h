@@ -42,12 +42,12 @@ struct remote_ops {
      *  store that uses the target. @param found  all zero; stays so if there is no mark */
     int (*connect)(struct remote *r, struct mark *found, struct error *e);
     /** End what earlier connections have begun, and read the mark again. NULL: `send` checks the
-     *  mark in its transaction, and returns MILL_EDOWN unless store and epoch are remote.mark's. */
+     *  mark in its transaction, and returns MILL_EDOWN unless it equals remote.mark. */
     int (*fence)(struct remote *r, struct mark *found, struct error *e);
     /** Replace the mark, whatever it is. NULL: the target has no marks (at least once). */
     int (*put_mark)(struct remote *r, const struct mark *mark, struct error *e);
-    /** Send a manifest's rows after the first `skipped`, and with them the mark {the store's id,
-     *  the manifest's epoch, rows so far}. A kind that sends an epoch in one transaction can use
+    /** Send a manifest's rows after the first `skipped`, and with them the mark of
+     *  remote_mark_after. A kind that sends an epoch in one transaction can use
      *  MARK_ALL_ROWS in all its marks; then `skipped` is 0. */
     int (*send)(struct remote *r, const struct publication *p, uint64_t skipped, struct error *e);
     /** Called once after each connect, also after one that failed. */
@@ -70,7 +70,10 @@ struct remote {
     const atomic_bool *is_stopped;
     bool overrides[OVERRIDE_COUNT]; /**< given for this target; they count for the first contact */
     bool is_connected;
-    bool was_reached;
+    atomic_bool was_reached;    /**< since it was opened */
+    bool was_known;             /**< it was reached before, and no override is for it */
+    uint64_t address;           /**< as in struct remote_notes */
+    uint64_t without_id;        /**< as in struct mark_bounds */
     bool is_refused;            /**< the last failure was MILL_EREFUSED */
     int64_t down_since_us;      /**< 0: nobody was told that it is down */
     uint64_t sent;              /**< as in struct mark_bounds */
@@ -93,6 +96,12 @@ int remote_prepare(struct output *o, const struct output_epoch *epoch, struct ro
 bool remote_is_idle(const struct output *o, int64_t clock_ms);
 int remote_publish(const struct publication *p, struct error *e);
 
+/** The mark of a target that has so many of a manifest's rows, or MARK_ALL_ROWS. */
+struct mark remote_mark_after(const struct remote *r, const struct manifest *m, uint64_t rows);
+
+/** The last of the manifests that a call of `send` takes. */
+const struct manifest *remote_last_manifest(const struct remote *r, const struct publication *p);
+
 /** The job is ending: return from the function of remote_ops, with any error. */
 static inline bool remote_is_stopped(const struct remote *r)
 {
@@ -100,6 +109,13 @@ static inline bool remote_is_stopped(const struct remote *r)
 }
 
 /* --- for output/remotes.h --- */
+
+/** The target has accepted this store at its present address, in this run or an earlier one. So the
+ *  address is no mistake, and epochs may begin while the target is down: their ids keep them from
+ *  passing for published. An override needs an answer first. @thread any */
+bool remote_may_start_without(const struct remote *r);
+/** Add its notes to a batch, if they have changed. @thread the one that commits */
+void remote_commit_into(struct remote *r, struct store_batch *batch);
 
 /** Connect unless it is connected. @param will_wait  if the target is down, say so */
 int remote_connect(struct remote *r, bool will_wait, struct error *e);

@@ -6,10 +6,11 @@
 #include "base/overrides.h"
 #include "base/text.h"
 
-#define NOTES_BYTES      16
-#define ID_BYTES         sizeof(uint64_t)
-#define FORMER_FILE      "FORMER"
-#define FORMER_BYTES_MAX (512 * ID_BYTES) /* the mark of an even older store needs --adopt */
+#define NOTES_BYTES       32
+#define SHORT_NOTES_BYTES 16
+#define ID_BYTES          sizeof(uint64_t)
+#define FORMER_FILE       "FORMER"
+#define FORMER_BYTES_MAX  (512 * ID_BYTES) /* the mark of an even older store needs --adopt */
 
 void remote_notes_put(struct store_batch *batch, const char *target,
                       const struct remote_notes *notes)
@@ -18,8 +19,23 @@ void remote_notes_put(struct store_batch *batch, const char *target,
     char value[NOTES_BYTES];
     bytes_put_u64(value, notes->published);
     bytes_put_u64(value + 8, notes->prepared);
+    bytes_put_u64(value + 16, notes->without_id);
+    bytes_put_u64(value + 24, notes->address);
     store_batch_put(batch, STORE_META, (struct slice){key, strlen(key)},
                     (struct slice){value, sizeof value});
+}
+
+static struct remote_notes decode(const struct buffer *value)
+{
+    struct remote_notes n = {.published = bytes_get_u64(value->data),
+                             .prepared = bytes_get_u64(value->data + 8)};
+    if (value->size == SHORT_NOTES_BYTES) {
+        n.without_id = n.prepared > n.published ? n.prepared : n.published;
+    } else {
+        n.without_id = bytes_get_u64(value->data + 16);
+        n.address = bytes_get_u64(value->data + 24);
+    }
+    return n;
 }
 
 int remote_notes_open(struct store *store, const char *target, struct remote_notes *notes,
@@ -34,11 +50,12 @@ int remote_notes_open(struct store *store, const char *target, struct remote_not
         remote_notes_put(batch, target, notes);
         return store_write(store, batch, true, e);
     }
-    if (rc == MILL_ELIMIT || (rc == 0 && value.size != NOTES_BYTES)) {
+    bool has_size = value.size == NOTES_BYTES || value.size == SHORT_NOTES_BYTES;
+    if (rc == MILL_ELIMIT || (rc == 0 && !has_size)) {
         return error_set(e, MILL_ECORRUPT, "the stored details of %s are damaged", target);
     }
     if (rc == 0) {
-        *notes = (struct remote_notes){bytes_get_u64(value.data), bytes_get_u64(value.data + 8)};
+        *notes = decode(&value);
     }
     return rc;
 }

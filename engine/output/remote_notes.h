@@ -1,8 +1,7 @@
 /*
  * What a data directory remembers of remote targets:
  *
- *     META "o" target   u64, u64: the newest epoch that the target has confirmed, and the newest
- *                       that has rows for it
+ *     META "o" target   struct remote_notes, u64 each. Releases without ids wrote the first two
  *     FORMER            a file with the ids of stores that --fresh has removed, u64 each. Their
  *                       marks are still in the targets, and the new store may replace them
  *
@@ -16,8 +15,10 @@
 #include "state/store.h"
 
 struct remote_notes {
-    uint64_t published;
-    uint64_t prepared;
+    uint64_t published;  /**< the newest epoch that the target has confirmed */
+    uint64_t prepared;   /**< the newest that has rows for it */
+    uint64_t without_id; /**< as in struct mark_bounds */
+    uint64_t address;    /**< a hash of the address at which it last accepted the job; 0: none */
 };
 
 /** Read the notes. A target that is new is noted at once, with a sync. */

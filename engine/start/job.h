@@ -105,6 +105,7 @@ struct job {
     struct reasons unread; /**< files and sources that could not be read, since the last commit */
 
     struct output_env env;
+    struct batch_ids ids;
     struct output *outputs[GRAPH_OUTPUTS_MAX]; /**< as in the graph */
     uint32_t output_count;                     /**< that are open: all, or with `capture` none */
     struct publisher publisher;

@@ -1,7 +1,9 @@
 #include "start/outputs.h"
 
+#include <errno.h>
 #include <inttypes.h>
 #include <string.h>
+#include <sys/random.h>
 
 #include "base/log.h"
 #include "base/memory.h"
@@ -33,6 +35,17 @@ static int show_rows(void *context, const struct publication *p, struct error *e
     return job->options.show_rows(job->options.context, p, e);
 }
 
+static int open_ids(struct job *job, struct error *e)
+{
+    uint64_t key = 0;
+    if (getrandom(&key, sizeof key, 0) != (ssize_t)sizeof key) {
+        return error_set_system(e, errno, "cannot make ids for the batches");
+    }
+    int rc = batch_ids_open(&job->ids, job->data->store, job->data->last.number, key, e);
+    job->env.ids = rc == 0 ? &job->ids : NULL;
+    return rc;
+}
+
 int outputs_find_env(struct job *job, struct error *e)
 {
     struct data_folder *d = job->data;
@@ -49,7 +62,8 @@ int outputs_find_env(struct job *job, struct error *e)
         .sinks = {job, write_stdout, call_function,
                   job->options.show_rows == NULL ? NULL : show_rows},
     };
-    return publisher_check(&d->disk, d->path, d->store_id, d->last.number, e);
+    int rc = publisher_check(&d->disk, d->path, d->store_id, d->last.number, e);
+    return rc == 0 ? open_ids(job, e) : rc;
 }
 
 /* --- folders: no two outputs share one, nor does one write into the data directory's --- */

@@ -10,6 +10,7 @@
  *     "c" u16, shard u16            how far a changelog was applied (cluster/replica.h)
  *     "epoch"                       newest epoch record
  *     "clock"                       what the machine's clock has done (epoch/stored_clock.h)
+ *     "ids"                         what the ids of epochs are made of (output/batch_ids.h)
  *     "dashboard"                   the charts at the last stop (web/charts.h)
  *     "e" u64                       record of an epoch (history)
  *     "f" u16 u32                   files of a source (source/files/file_registry.h)

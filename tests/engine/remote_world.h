@@ -57,7 +57,8 @@ static inline int fake_send(struct remote *r, const struct publication *p, uint6
     int rc = 0;
     while (rc == 0 && row < p->manifest->row_count && (rc = fake_step(r, e)) == 0) {
         fake_target_of(r)->rows++;
-        rc = fake_put_mark(r, &(struct mark){WORLD_STORE_ID, p->manifest->epoch, ++row}, e);
+        struct mark next = remote_mark_after(r, p->manifest, ++row);
+        rc = fake_put_mark(r, &next, e);
     }
     return rc;
 }

@@ -54,17 +54,12 @@ static void disconnect(struct remote *r)
     row_sender_close(&k->sender);
 }
 
-static bool is_same(const struct mark *a, const struct mark *b)
-{
-    return a->store_id == b->store_id && a->epoch == b->epoch && a->rows == b->rows;
-}
-
 /* The mark has our store's id and has moved on, but we did not move it. */
 static bool is_from_twin(const struct kafka_output *k, const struct mark *found)
 {
     return found->store_id == k->remote.base.env->store_id &&
            found->store_id == k->confirmed.store_id && found->epoch > k->confirmed.epoch &&
-           !is_same(found, &k->in_doubt);
+           !mark_equals(found, &k->in_doubt);
 }
 
 static int fence(struct remote *r, struct mark *found, struct error *e)
@@ -105,14 +100,14 @@ static int put_mark(struct remote *r, const struct mark *mark, struct error *e)
 /* The rows of a manifest on their way. */
 struct sending {
     struct outbox_rows rows;
-    uint64_t row_count;
-    struct mark mark; /* counts the rows that were read */
+    const struct manifest *manifest;
+    uint64_t read; /* rows */
 };
 
 static int read_row(struct sending *s, struct slice *row, struct error *e)
 {
     int rc = outbox_rows_next(&s->rows, row, e);
-    s->mark.rows++;
+    s->read++;
     if (rc == 0) {
         return error_set(e, MILL_ECORRUPT, "some rows are missing");
     }
@@ -125,7 +120,7 @@ static int send_some(struct kafka_output *k, struct sending *s, struct error *e)
     const struct remote *r = &k->remote;
     uint64_t bytes_max = settings_count(&r->base.graph->settings, "transaction_max");
     int rc = r->has_marks ? kafka_producer_begin(k->producer, e) : 0;
-    for (uint64_t bytes = 0; rc == 0 && bytes < bytes_max && s->mark.rows < s->row_count;) {
+    for (uint64_t bytes = 0; rc == 0 && bytes < bytes_max && s->read < s->manifest->row_count;) {
         struct slice row = {0};
         rc = remote_is_stopped(r) ? MILL_ESTOPPED : read_row(s, &row, e);
         rc = rc == 0 ? row_sender_send(&k->sender, row, e) : rc;
@@ -134,19 +129,18 @@ static int send_some(struct kafka_output *k, struct sending *s, struct error *e)
     if (rc != 0) {
         return rc;
     }
-    return r->has_marks ? commit(k, &s->mark, e) : kafka_producer_flush(k->producer, e);
+    struct mark mark = remote_mark_after(r, s->manifest, s->read);
+    return r->has_marks ? commit(k, &mark, e) : kafka_producer_flush(k->producer, e);
 }
 
 static int send_rows(struct remote *r, const struct publication *p, uint64_t skipped,
                      struct error *e)
 {
-    struct sending s = {.row_count = p->manifest->row_count,
-                        .mark = {p->env->store_id, p->manifest->epoch, 0}};
+    struct sending s = {.manifest = p->manifest};
     int rc = outbox_rows_open(&s.rows, p, e);
-    while (rc == 0 && s.mark.rows < s.row_count) {
+    while (rc == 0 && s.read < p->manifest->row_count) {
         struct slice row;
-        rc = s.mark.rows < skipped ? read_row(&s, &row, e)
-                                   : send_some((struct kafka_output *)r, &s, e);
+        rc = s.read < skipped ? read_row(&s, &row, e) : send_some((struct kafka_output *)r, &s, e);
     }
     outbox_rows_close(&s.rows);
     return rc;

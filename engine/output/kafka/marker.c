@@ -1,27 +1,11 @@
 #include "output/kafka/marker.h"
 
-#include <inttypes.h>
-#include <stdlib.h>
-
 #include "base/text.h"
 #include "client/kafka_wait.h"
 
-#define ID_DIGITS 16
-
 struct mark marker_parse(int64_t offset, struct slice metadata)
 {
-    if (offset < 0 || metadata.size < ID_DIGITS + 2) {
-        return (struct mark){0};
-    }
-    OWNED char *text = memory_copy(metadata.data, metadata.size);
-    const char *rows = text + ID_DIGITS + 1;
-    bool is_all = strcmp(rows, "all") == 0;
-    if (strspn(text, "0123456789abcdef") != ID_DIGITS || text[ID_DIGITS] != ':' ||
-        (!is_all && rows[strspn(rows, "0123456789")] != '\0')) {
-        return (struct mark){0};
-    }
-    return (struct mark){strtoull(text, NULL, 16), (uint64_t)offset,
-                         is_all ? MARK_ALL_ROWS : strtoull(rows, NULL, 10)};
+    return offset < 0 ? (struct mark){0} : mark_from_text(metadata, (uint64_t)offset);
 }
 
 static int fetch(const struct marker *m, struct kafka_client *consumer, struct mark *found,
@@ -65,9 +49,7 @@ int marker_read(const struct marker *m, bool is_fenced, struct mark *found, stru
 enum kafka_outcome marker_commit(const struct marker *m, struct kafka_producer *producer,
                                  const struct mark *mark, struct error *e)
 {
-    OWNED char *text = mark->rows == MARK_ALL_ROWS
-                           ? text_format("%016" PRIx64 ":all", mark->store_id)
-                           : text_format("%016" PRIx64 ":%" PRIu64, mark->store_id, mark->rows);
+    OWNED char *text = mark_to_text(mark);
     rd_kafka_topic_partition_list_t *list = kafka.topic_partition_list_new(1);
     rd_kafka_topic_partition_t *only = kafka.topic_partition_list_add(list, m->topic, 0);
     only->offset = (int64_t)mark->epoch;

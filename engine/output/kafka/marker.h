@@ -3,7 +3,7 @@
  * has no members, because a transaction can commit offsets together with messages:
  *
  *     offset     the epoch
- *     metadata   "<store id>:<rows out>", such as "1a2b3c4d5e6f7081:250" or "1a2b3c4d5e6f7081:all"
+ *     metadata   the rest, as mark_to_text gives it
  *
  * @thread the publishing thread
  */

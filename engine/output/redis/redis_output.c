@@ -23,7 +23,7 @@
 struct redis_output {
     struct database database;
     struct redis *client;
-    char *mark_key; /* its value is "STORE EPOCH" */
+    char *mark_key; /* its value is the mark's text, a blank, and its epoch */
 };
 
 static int ask(struct redis_output *o, const char *const *words, const char **reply,
@@ -39,9 +39,8 @@ static int read_mark(struct redis_output *o, struct mark *found, struct error *e
     const char *text = NULL;
     int rc = ask(o, WORDS("GET", o->mark_key), &text, e);
     if (rc == 0 && text != NULL) {
-        char *rest = NULL;
-        uint64_t store_id = strtoull(text, &rest, 16);
-        *found = (struct mark){store_id, strtoull(rest, NULL, 10), MARK_ALL_ROWS};
+        size_t size = strcspn(text, " ");
+        *found = mark_from_text((struct slice){text, size}, strtoull(text + size, NULL, 10));
     }
     return rc;
 }
@@ -49,7 +48,8 @@ static int read_mark(struct redis_output *o, struct mark *found, struct error *e
 static int put_mark(struct remote *r, const struct mark *mark, struct error *e)
 {
     struct redis_output *o = (struct redis_output *)r;
-    OWNED char *text = text_format("%016" PRIx64 " %" PRIu64, mark->store_id, mark->epoch);
+    OWNED char *head = mark_to_text(mark);
+    OWNED char *text = text_format("%s %" PRIu64, head, mark->epoch);
     return ask(o, WORDS("SET", o->mark_key, text), NULL, e);
 }
 
@@ -174,7 +174,7 @@ static int commit(struct redis_output *o, struct error *e)
 static int transact(struct redis_output *o, const struct publication *p, struct error *e)
 {
     struct remote *r = &o->database.remote;
-    struct mark next = {r->mark.store_id, p->manifest->epoch, MARK_ALL_ROWS};
+    struct mark next = remote_mark_after(r, remote_last_manifest(r, p), MARK_ALL_ROWS);
     struct commands c;
     commands_init(&c, &r->base.graph->settings, p->manifest->is_keyed);
     int rc = check_types(o, &c, e);
@@ -193,9 +193,10 @@ static int send_epoch(struct remote *r, const struct publication *p, uint64_t sk
     struct mark found = {0};
     int rc = ask(o, WORDS("WATCH", o->mark_key), NULL, e);
     rc = rc == 0 ? read_mark(o, &found, e) : rc;
-    if (rc == 0 && (found.store_id != r->mark.store_id || found.epoch != r->mark.epoch)) {
+    if (rc == 0 && !mark_equals(&found, &r->mark)) {
+        struct mark wanted = remote_mark_after(r, remote_last_manifest(r, p), MARK_ALL_ROWS);
         rc = ask(o, WORDS("UNWATCH"), NULL, e);
-        return rc == 0 ? database_judge_mark(&o->database, &found, p->manifest->epoch, e) : rc;
+        return rc == 0 ? database_judge_mark(&o->database, &found, &wanted, e) : rc;
     }
     return rc == 0 ? transact(o, p, e) : rc;
 }

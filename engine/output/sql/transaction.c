@@ -18,8 +18,8 @@ static int read_mark(struct sql_output *o, struct mark *found, struct error *e)
     int rc = dialect_run(o, "SELECT store, epoch FROM tidemill_marks WHERE output = $1",
                          (const char *[]){o->database.remote.name, NULL}, &row, e);
     if (rc == 0 && row.count > 0) {
-        *found = (struct mark){strtoull(row.items[0], NULL, 16), strtoull(row.items[1], NULL, 10),
-                               MARK_ALL_ROWS};
+        struct slice text = {row.items[0], strlen(row.items[0])};
+        *found = mark_from_text(text, strtoull(row.items[1], NULL, 10));
     }
     return rc;
 }
@@ -38,14 +38,19 @@ static void disconnect(struct remote *r)
     o->dialect->disconnect(o);
 }
 
-/* Begin a transaction with a statement about a mark: $1 is the output, $2 the store, $3 the epoch,
- * and $4 is `more`, unless that is NULL. */
+/* Begin a transaction with a statement about marks: $1 is the output, $2 and $3 are the text and
+ * the epoch of `mark`, and $4 and $5 those of `next`, unless that is NULL.
+ *
+ * The column "store" has the whole text. A column for the id would need the right to alter a table
+ * that an earlier release has made. */
 static int begin_with(struct sql_output *o, const char *statement, const struct mark *mark,
-                      const char *more, struct texts *values, struct error *e)
+                      const struct mark *next, struct texts *values, struct error *e)
 {
-    OWNED char *store = text_format("%016" PRIx64, mark->store_id);
+    OWNED char *text = mark_to_text(mark);
     OWNED char *epoch = text_format("%" PRIu64, mark->epoch);
-    const char *parameters[] = {o->database.remote.name, store, epoch, more, NULL};
+    OWNED char *next_text = next == NULL ? NULL : mark_to_text(next);
+    OWNED char *next_epoch = next == NULL ? NULL : text_format("%" PRIu64, next->epoch);
+    const char *parameters[] = {o->database.remote.name, text, epoch, next_text, next_epoch, NULL};
     int rc = database_judge_error(&o->database, o->dialect->begin(o, e), e);
     return rc == 0 ? dialect_run(o, statement, parameters, values, e) : rc;
 }
@@ -61,22 +66,21 @@ static int put_mark(struct remote *r, const struct mark *mark, struct error *e)
 }
 
 /* @param written  gets the mark's columns, unless the mark is not the expected one */
-static int advance_mark(struct sql_output *o, uint64_t epoch, struct texts *written,
+static int advance_mark(struct sql_output *o, const struct mark *next, struct texts *written,
                         struct error *e)
 {
-    OWNED char *next = text_format("%" PRIu64, epoch);
     return begin_with(o,
-                      "UPDATE tidemill_marks SET epoch = $4 WHERE output = $1 AND epoch < $4 "
-                      "AND store = $2 AND epoch = $3 RETURNING columns",
+                      "UPDATE tidemill_marks SET store = $4, epoch = $5 "
+                      "WHERE output = $1 AND store = $2 AND epoch = $3 RETURNING columns",
                       &o->database.remote.mark, next, written, e);
 }
 
-static int back_out(struct sql_output *o, uint64_t epoch, struct error *e)
+static int back_out(struct sql_output *o, const struct mark *next, struct error *e)
 {
     struct mark found = {0};
     int rc = dialect_run(o, "ROLLBACK", NULL, NULL, e);
     rc = rc == 0 ? read_mark(o, &found, e) : rc;
-    return rc == 0 ? database_judge_mark(&o->database, &found, epoch, e) : rc;
+    return rc == 0 ? database_judge_mark(&o->database, &found, next, e) : rc;
 }
 
 /* --- rows --- */
@@ -233,9 +237,10 @@ static int send_epoch(struct remote *r, const struct publication *p, uint64_t sk
     (void)skipped;
     struct sql_output *o = (struct sql_output *)r;
     OWNED_TEXTS written = {0};
-    int rc = advance_mark(o, p->manifest->epoch, &written, e);
+    struct mark next = remote_mark_after(r, remote_last_manifest(r, p), MARK_ALL_ROWS);
+    int rc = advance_mark(o, &next, &written, e);
     if (rc == 0 && written.count == 0) {
-        return back_out(o, p->manifest->epoch, e);
+        return back_out(o, &next, e);
     }
     rc = rc == 0 ? write_rows(o, p, written.items[0], e) : rc;
     rc = rc == 0 ? dialect_run(o, "COMMIT", NULL, NULL, e) : rc;

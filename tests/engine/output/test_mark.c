@@ -11,8 +11,8 @@ static const struct {
     struct mark mark;
     enum mark_verdict verdict;
 } cases[] = {
-    {{0, 0, 0}, MARK_MISSING}, {{8, 4, 1}, MARK_FOREIGN}, {{7, 3, 1}, MARK_BEHIND},
-    {{7, 4, 1}, MARK_GOOD},    {{7, 6, 1}, MARK_GOOD},    {{7, 7, 1}, MARK_AHEAD},
+    {{0, 0, 0, 0}, MARK_MISSING}, {{8, 4, 1, 0}, MARK_FOREIGN}, {{7, 3, 1, 0}, MARK_BEHIND},
+    {{7, 4, 1, 0}, MARK_GOOD},    {{7, 6, 1, 0}, MARK_GOOD},    {{7, 7, 1, 0}, MARK_AHEAD},
 };
 
 static void a_mark_is_good_between_what_was_confirmed_and_what_was_sent(void **state)
@@ -47,10 +47,10 @@ static void the_options_that_a_refusal_names_settle_it(void **state)
 static void a_mark_says_where_to_go_on(void **state)
 {
     (void)state;
-    assert_int_equal(mark_rows_of(&(struct mark){7, 5, 3}, 4, 10), 10);
-    assert_int_equal(mark_rows_of(&(struct mark){7, 5, 3}, 5, 10), 3);
-    assert_int_equal(mark_rows_of(&(struct mark){7, 5, 3}, 6, 10), 0);
-    assert_int_equal(mark_rows_of(&(struct mark){7, 5, MARK_ALL_ROWS}, 5, 10), 10);
+    assert_int_equal(mark_rows_of(&(struct mark){7, 5, 3, 0}, 4, 10), 10);
+    assert_int_equal(mark_rows_of(&(struct mark){7, 5, 3, 0}, 5, 10), 3);
+    assert_int_equal(mark_rows_of(&(struct mark){7, 5, 3, 0}, 6, 10), 0);
+    assert_int_equal(mark_rows_of(&(struct mark){7, 5, MARK_ALL_ROWS, 0}, 5, 10), 10);
 }
 
 TEST_SUITE()

@@ -48,6 +48,9 @@ static void a_manifest_says_whose_it_is(void **state)
 {
     (void)state;
     struct output *o = idle_output();
+    struct batch_ids ids = {.runs = {{1, 42}}, .count = 1};
+    struct output_env env = {.ids = &ids};
+    o->env = &env;
     struct buffer bytes;
     struct manifest read;
     buffer_init(&bytes, 1000);
@@ -56,6 +59,7 @@ static void a_manifest_says_whose_it_is(void **state)
     assert_int_equal(output_add_manifest(o, &m, &bytes, NULL), 0);
     assert_int_equal(manifest_decode((struct slice){bytes.data, bytes.size}, &read, NULL), 0);
     assert_true(read.kind == 200 && read.output == 5 && read.epoch == 7 && read.time_ms == 70);
+    assert_true(read.id != 0 && read.id == batch_ids_of(&ids, 7));
     assert_true(read.is_keyed && slice_is(read.label, "to_nowhere at job.lua:9"));
     buffer_deinit(&bytes);
     output_close(o);

@@ -34,7 +34,7 @@ static int run(struct output_world *w, struct fake_target *t, enum override_kind
 
 static void another_store_is_not_disturbed_unless_its_target_is_adopted(void **state)
 {
-    struct fake_target t = {.mark = {99, 40, 1}};
+    struct fake_target t = {.mark = {99, 40, 1, 0}};
     assert_int_equal(run(*state, &t, OVERRIDE_COUNT, 1), MILL_EREFUSED);
     assert_int_equal(t.fences, 0);
     assert_int_equal(run(*state, &t, OVERRIDE_ADOPT, 1), 0);
@@ -47,7 +47,7 @@ static void an_override_counts_for_the_first_contact_only(void **state)
     struct fake_remote f;
     fake_open(&f, *state, &t, OVERRIDE_ADOPT);
     assert_int_equal(fake_publish(&f, *state, 1), 0);
-    t = (struct fake_target){.mark = {99, 0, 0}, .steps_to_loss = 1};
+    t = (struct fake_target){.mark = {99, 0, 0, 0}, .steps_to_loss = 1};
     assert_int_equal(fake_publish(&f, *state, 2), MILL_EDOWN);
     assert_int_equal(fake_publish(&f, *state, 2), MILL_EREFUSED);
     fake_close(&f);

@@ -14,10 +14,11 @@ static void notes_are_kept_by_target(void **state)
     assert_false(remote_notes_have(w->store, "db:b", &names));
 
     OWNED_BATCH *batch = store_batch_create();
-    remote_notes_put(batch, "db:b", &(struct remote_notes){3, 4});
+    remote_notes_put(batch, "db:b", &(struct remote_notes){3, 4, 2, 9});
     assert_int_equal(store_write(w->store, batch, true, NULL), 0);
     assert_int_equal(remote_notes_open(w->store, "db:b", &notes, NULL), 0);
-    assert_true(notes.published == 3 && notes.prepared == 4);
+    assert_true(notes.published == 3 && notes.prepared == 4 && notes.without_id == 2 &&
+                notes.address == 9);
 }
 
 static void the_newest_removed_stores_with_notes_are_remembered(void **state)
