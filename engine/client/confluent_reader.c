@@ -2,6 +2,8 @@
 
 #include "base/clock.h"
 #include "base/limits.h"
+#include "base/log.h"
+#include "base/text.h"
 #include "client/registry.h"
 #include "data/json/json.h"
 #include "data/json/json_check.h"
@@ -9,9 +11,15 @@
 
 /* A schema that is missing may be imported later, but not each message should ask for it. */
 #define ASK_AGAIN_US 1000000
+/* A node of a registry may not have a new schema yet, so its message waits. After a wait in vain,
+ * none does for a while: messages with wrong ids must not hold up the others. */
+#define LAG_US     3000000
+#define NO_WAIT_US 60000000
 
 struct known_schema {
     uint32_t id;
+    const struct part *part; /**< with the topic, it makes the subject */
+    char *topic;
     struct avro_schema schema;
     char *fault; /**< why it cannot be used; else NULL */
     int64_t asked_us;
@@ -31,6 +39,10 @@ struct confluent_reader {
     struct part key;
     struct part value;
     struct error fault;
+    bool names_branches;
+    const char *topic;      /**< of the message that is being read */
+    int64_t waits_until_us; /**< for a schema that is missing; 0: no message waits */
+    int64_t may_wait_at_us;
     struct known_schema *schemas;
     uint32_t schema_count;
     uint32_t schema_capacity;
@@ -42,41 +54,72 @@ static void forget(struct confluent_reader *r, uint32_t index)
 {
     avro_schema_deinit(&r->schemas[index].schema);
     memory_free(r->schemas[index].fault);
+    memory_free(r->schemas[index].topic);
     r->schema_count--;
     memmove(&r->schemas[index], &r->schemas[index + 1],
             (r->schema_count - index) * sizeof *r->schemas);
 }
 
-static const struct known_schema *recall(struct confluent_reader *r, uint32_t id)
+static const struct known_schema *recall(const struct confluent_reader *r, const struct part *part,
+                                         uint32_t id)
 {
     for (uint32_t i = r->schema_count; i-- > 0;) {
         const struct known_schema *known = &r->schemas[i];
-        if (known->id != id) {
-            continue;
-        }
-        if (known->fault == NULL || clock_elapsed_us() - known->asked_us < ASK_AGAIN_US) {
+        if (known->id == id && known->part == part && strcmp(known->topic, r->topic) == 0) {
             return known;
         }
-        forget(r, i);
     }
     return NULL;
 }
 
-static int learn(struct confluent_reader *r, uint32_t id, const struct known_schema **known,
-                 struct error *e)
+static bool is_current(const struct known_schema *known)
+{
+    return known != NULL &&
+           (known->fault == NULL || clock_elapsed_us() - known->asked_us < ASK_AGAIN_US);
+}
+
+static bool waits_for_schema(struct confluent_reader *r)
+{
+    int64_t now_us = clock_elapsed_us();
+    if (r->waits_until_us == 0 && now_us >= r->may_wait_at_us) {
+        r->waits_until_us = now_us + LAG_US;
+    } else if (r->waits_until_us != 0 && now_us >= r->waits_until_us) {
+        r->may_wait_at_us = now_us + NO_WAIT_US;
+    }
+    return now_us < r->waits_until_us;
+}
+
+/* @param known  in: what was known and is out of date, or NULL */
+static int learn(struct confluent_reader *r, const struct part *part, uint32_t id,
+                 const struct known_schema **known, struct error *e)
 {
     struct avro_schema schema = {0};
-    int rc = registry_fetch(&r->registry, id, &schema, e);
+    OWNED char *subject = text_format("%s-%s", r->topic, part->name);
+    int rc = registry_fetch(&r->registry, id, subject, &schema, e);
+    if (rc == MILL_ENOENT && r->registry.lacked_schema && *known == NULL && waits_for_schema(r)) {
+        rc = MILL_EDOWN;
+    }
     if (rc != 0 && rc != MILL_ENOENT) {
         avro_schema_deinit(&schema);
         return rc;
     }
-    if (r->schema_count == LIMIT_SCHEMAS_KEPT) {
-        forget(r, 0);
+    r->waits_until_us = *known == NULL ? 0 : r->waits_until_us;
+    if (rc == 0 && avro_schema_name_branches(&schema, r->names_branches)) {
+        log_warn_once("avro unions",
+                      "schema %u of %s has a union whose branches look alike in a script, such as "
+                      "string and bytes; job:kafka { unions = \"named\" } tells them apart",
+                      id, subject);
+    }
+    if (*known != NULL || r->schema_count == LIMIT_SCHEMAS_KEPT) {
+        forget(r, *known != NULL ? (uint32_t)(*known - r->schemas) : 0);
     }
     r->schemas = memory_room(r->schemas, r->schema_count, &r->schema_capacity, sizeof *r->schemas);
-    r->schemas[r->schema_count] = (struct known_schema){
-        id, schema, rc != 0 ? memory_text(e->message) : NULL, clock_elapsed_us()};
+    r->schemas[r->schema_count] = (struct known_schema){id,
+                                                        part,
+                                                        memory_text(r->topic),
+                                                        schema,
+                                                        rc != 0 ? memory_text(e->message) : NULL,
+                                                        clock_elapsed_us()};
     *known = &r->schemas[r->schema_count++];
     return 0;
 }
@@ -102,7 +145,9 @@ static const char *decode(struct confluent_reader *r, struct part *part,
     buffer_trim(json, LIMIT_CHUNK_BYTES);
     json_add_text(json, opening);
     size_t start = json->size;
-    const char *wrong = avro_read(type, without_header(*bytes), json);
+    /* Confluent's serializers write the schema "bytes" without Avro's length. */
+    const char *wrong = type->kind == AVRO_BYTES ? avro_read_raw(type, without_header(*bytes), json)
+                                                 : avro_read(type, without_header(*bytes), json);
     if (wrong == NULL && part == &r->value && json->data[start] != '{') {
         json_add_text(json, "}");
         start = 0;
@@ -121,8 +166,8 @@ static int read_avro(struct confluent_reader *r, struct part *part, struct slice
             part->name);
     }
     uint32_t id = bytes_get_u32(bytes->data + 1);
-    const struct known_schema *known = recall(r, id);
-    int rc = known != NULL ? 0 : learn(r, id, &known, e);
+    const struct known_schema *known = recall(r, part, id);
+    int rc = is_current(known) ? 0 : learn(r, part, id, &known, e);
     if (rc != 0) {
         return rc;
     }
@@ -160,8 +205,10 @@ static inline int read_part(struct confluent_reader *r, struct part *part, struc
     return part->is_json && has_header(*bytes) ? strip_header(part, bytes, &r->fault) : 0;
 }
 
-int confluent_read(struct confluent_reader *r, struct message *message, struct error *e)
+int confluent_read(struct confluent_reader *r, const char *topic, struct message *message,
+                   struct error *e)
 {
+    r->topic = topic;
     struct slice key = message->key;
     struct slice value = message->value;
     int rc = read_part(r, &r->key, &key);
@@ -199,6 +246,7 @@ int confluent_reader_open(struct confluent_reader **reader, const struct setting
     struct confluent_reader *r = *reader = memory_zero(1, sizeof *r);
     r->key = make_part("key", settings_text(s, "key_format"));
     r->value = make_part("value", settings_text(s, "value_format"));
+    r->names_branches = settings_flag(s, "names_branches");
     struct settings copy = settings_copy(s, &r->arena); /* a source may outlive its graph */
     return r->key.is_avro || r->value.is_avro ? registry_open(&r->registry, &copy, stop, e) : 0;
 }

@@ -3,6 +3,7 @@
 #include "base/limits.h"
 #include "base/text.h"
 #include "client/registry.h"
+#include "format/avro/avro_binary.h"
 #include "format/avro/avro_write.h"
 
 struct confluent_writer {
@@ -92,6 +93,17 @@ int confluent_writer_choose(struct confluent_writer *w, struct slice topic, stru
     return add_topic(w, topic, e);
 }
 
+/* Confluent's serializers write the schema "bytes" without Avro's length. */
+static void remove_length(struct buffer *message)
+{
+    char *data = message->data + CONFLUENT_HEADER_BYTES;
+    struct reader in;
+    reader_init(&in, data, message->size - CONFLUENT_HEADER_BYTES);
+    struct slice raw = avro_take_bytes(&in);
+    memmove(data, raw.data, raw.size);
+    message->size = CONFLUENT_HEADER_BYTES + raw.size;
+}
+
 int confluent_write(struct confluent_writer *w, struct slice *bytes, struct error *e)
 {
     if (bytes->data == NULL) {
@@ -108,6 +120,8 @@ int confluent_write(struct confluent_writer *w, struct slice *bytes, struct erro
                          "a %s from before the schema was changed does not fit it: %s; run the job "
                          "with the old schema first",
                          w->part, why.message);
+    } else if (w->schema.root->kind == AVRO_BYTES) {
+        remove_length(&w->message);
     }
     *bytes = buffer_slice(&w->message);
     return 0;

@@ -1,5 +1,7 @@
 #include "client/kafka.h"
 
+#include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/clock.h"
@@ -13,6 +15,7 @@
 #define OPTION_PREFIX    "kafka."
 #define SYSLOG_WARNING   4 /* the levels of the library's log */
 #define SYSLOG_DEBUG     7
+#define FRAMING_BYTES    512 /* the library wants this much room around what it fetches */
 #define REASON_BYTES_MAX 512
 #define WARNING_PAUSE_US (30 * 1000000LL)
 
@@ -26,6 +29,7 @@ struct kafka_client {
     rd_kafka_t *handle;
     char *label;
     void (*on_delivery)(void *context, const rd_kafka_message_t *message);
+    void (*on_throttle)(void *context, int ms);
     void *context;
     struct arena arena;
     struct settings settings; /**< a copy in the arena */
@@ -124,6 +128,13 @@ static void on_delivery(rd_kafka_t *handle, const rd_kafka_message_t *message, v
     c->on_delivery(c->context, message);
 }
 
+static void on_throttle(rd_kafka_t *handle, const char *broker, int32_t id, int ms, void *client)
+{
+    (void)handle, (void)broker, (void)id;
+    const struct kafka_client *c = client;
+    c->on_throttle(c->context, ms);
+}
+
 /* --- making a client --- */
 
 static int set_option(rd_kafka_conf_t *conf, const char *name, const char *value, struct error *e)
@@ -166,6 +177,22 @@ static int set_script_options(rd_kafka_conf_t *conf, const struct settings *s, s
     return rc;
 }
 
+/* librdkafka refuses a fetch.max.bytes that contradicts these options of the script. */
+static int fit_fetches(rd_kafka_conf_t *conf, const struct settings *s, struct error *e)
+{
+    char text[32] = "";
+    (void)kafka.conf_get(conf, "fetch.max.bytes", text, &(size_t){sizeof text});
+    uint64_t bytes = strtoull(text, NULL, 10);
+    uint64_t least = kafka_option_number(s, "kafka.message.max.bytes", 0);
+    uint64_t most =
+        kafka_option_number(s, "kafka.receive.message.max.bytes", UINT64_MAX) - FRAMING_BYTES;
+    if (bytes >= least && bytes <= most) {
+        return 0;
+    }
+    OWNED char *fitting = text_format("%" PRIu64, bytes < least ? least : most);
+    return set_option(conf, "fetch.max.bytes", fitting, e);
+}
+
 static int configure(rd_kafka_conf_t *conf, const struct kafka_client_spec *spec, struct error *e)
 {
     static const struct kafka_option common[] = {
@@ -180,11 +207,15 @@ static int configure(rd_kafka_conf_t *conf, const struct kafka_client_spec *spec
     if (spec->on_delivery != NULL) {
         kafka.conf_set_dr_msg_cb(conf, on_delivery);
     }
+    if (spec->on_throttle != NULL) {
+        kafka.conf_set_throttle_cb(conf, on_throttle);
+    }
     if (spec->configure != NULL) {
         spec->configure(spec->context, conf);
     }
     int rc = set_options(conf, common, e);
     rc = rc != 0 ? rc : set_options(conf, spec->defaults, e);
+    rc = rc != 0 || spec->type != RD_KAFKA_CONSUMER ? rc : fit_fetches(conf, spec->settings, e);
     rc = rc != 0 ? rc : set_script_options(conf, spec->settings, e);
     return rc != 0 ? rc : set_options(conf, spec->fixed, e);
 }
@@ -256,6 +287,7 @@ int kafka_client_open(struct kafka_client **client, const struct kafka_client_sp
     struct kafka_client *c = memory_zero(1, sizeof *c);
     c->label = memory_text(spec->label);
     c->on_delivery = spec->on_delivery;
+    c->on_throttle = spec->on_throttle;
     c->context = spec->context;
     arena_init(&c->arena);
     c->settings = settings_copy(spec->settings, &c->arena);
@@ -308,6 +340,13 @@ char *kafka_client_trouble(struct kafka_client *c)
 {
     LOCKED(&c->lock);
     return memory_text(c->trouble);
+}
+
+uint64_t kafka_option_number(const struct settings *s, const char *name, uint64_t otherwise)
+{
+    const char *text = settings_text(s, name);
+    uint64_t number = text == NULL ? 0 : strtoull(text, NULL, 10);
+    return number > 0 ? number : otherwise;
 }
 
 bool kafka_error_is_temporary(rd_kafka_resp_err_t code)

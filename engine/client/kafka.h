@@ -51,6 +51,7 @@
     X(p, conf_set_log_cb)                                                                          \
     X(p, conf_set_oauthbearer_token_refresh_cb)                                                    \
     X(p, conf_set_opaque)                                                                          \
+    X(p, conf_set_throttle_cb)                                                                     \
     X(p, consume_callback_queue)                                                                   \
     X(p, consume_queue)                                                                            \
     X(p, consume_start_queue)                                                                      \
@@ -88,6 +89,7 @@
     X(p, mem_free)                                                                                 \
     X(p, mem_malloc)                                                                               \
     X(p, memberid)                                                                                 \
+    X(p, message_broker_id)                                                                        \
     X(p, message_destroy)                                                                          \
     X(p, message_errstr)                                                                           \
     X(p, message_headers)                                                                          \
@@ -153,6 +155,8 @@ struct kafka_client_spec {
     const struct kafka_option *fixed;    /**< they override the script's options */
     /** A producer's message was delivered, or has failed. kafka.poll and kafka.flush call it. */
     void (*on_delivery)(void *context, const rd_kafka_message_t *message);
+    /** A broker enforces a quota, and will not listen for so long. Called like on_delivery. */
+    void (*on_throttle)(void *context, int ms);
     /** Set what is not an option, before the client is made. */
     void (*configure)(void *context, rd_kafka_conf_t *conf);
     void *context;
@@ -177,6 +181,9 @@ int kafka_client_check(struct kafka_client *c, struct error *e);
 
 /** Why a connection failed last; NULL: none has. @owns the caller */
 char *kafka_client_trouble(struct kafka_client *c);
+
+/** An option of the script, such as "kafka.batch.size". @return `otherwise` if it has no number */
+uint64_t kafka_option_number(const struct settings *s, const char *name, uint64_t otherwise);
 
 /** Whether a request that failed with this code may succeed later, without anybody's help. */
 bool kafka_error_is_temporary(rd_kafka_resp_err_t code);

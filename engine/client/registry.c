@@ -8,6 +8,7 @@
 #define TIMEOUT_MS       30000
 #define CHECK_MS         10000 /* a reload waits for it */
 #define FORBIDDEN        403
+#define NOT_FOUND        404
 #define SCHEMA_NOT_FOUND "40403" /* a status of 404 alone may mean that the URL is wrong */
 
 int registry_open(struct registry *r, const struct settings *s, const atomic_bool *stop,
@@ -36,12 +37,12 @@ void registry_close(struct registry *r)
     http_close(r->http);
 }
 
-static int ask(struct registry *r, const char *path, struct slice body, struct buffer *answer,
-               struct error *e)
+static int ask(struct registry *r, const char *path, struct slice body,
+               struct http_response *response, struct error *e)
 {
     const struct http_request request = {
         .path = path, .body = body, .timeout_ms = TIMEOUT_MS, .stop = r->stop};
-    return http_send(r->http, &request, &(struct http_response){.body = answer}, e);
+    return http_send(r->http, &request, response, e);
 }
 
 /* @owns the caller. @return NULL if the member is not a string */
@@ -92,16 +93,29 @@ struct fetching {
     struct registry *registry;
     struct avro_schema *schema;
     struct texts paths; /**< that were asked for: schemas may share a reference */
+    long status;        /**< of the last answer */
 };
 
 static int fetch(struct fetching *f, const char *path, struct error *e);
 
-static int fetch_reference(struct fetching *f, struct slice reference, struct error *e)
+/* A subject of a context is ":.CONTEXT:NAME". @return the bytes before the name */
+static int context_size(const char *subject)
 {
-    OWNED char *subject = text_member(reference, "subject");
-    if (subject == NULL) {
+    bool has_one = subject != NULL && text_starts_with(subject, ":.");
+    const char *end = has_one ? strchr(subject + 1, ':') : NULL;
+    return end == NULL ? 0 : (int)(end + 1 - subject);
+}
+
+/* @param parent  the subject of the schema that refers, whose context is the default; or NULL */
+static int fetch_reference(struct fetching *f, struct slice reference, const char *parent,
+                           struct error *e)
+{
+    OWNED char *name = text_member(reference, "subject");
+    if (name == NULL) {
         return refuse_answer(e);
     }
+    int inherited = context_size(name) > 0 ? 0 : context_size(parent);
+    OWNED char *subject = text_format("%.*s%s", inherited, inherited > 0 ? parent : "", name);
     OWNED char *escaped = http_escape(subject);
     OWNED char *path = text_format("/subjects/%s/versions/%d?deleted=true", escaped,
                                    number_member(reference, "version"));
@@ -118,13 +132,15 @@ static int fetch_reference(struct fetching *f, struct slice reference, struct er
     return fetch(f, path, e);
 }
 
-static int fetch_references(struct fetching *f, struct slice list, struct error *e)
+static int fetch_references(struct fetching *f, struct slice answer, struct error *e)
 {
+    OWNED char *subject = text_member(answer, "subject");
+    struct slice list = json_member_text(answer, "references");
     struct mill_cursor c;
     int rc = 0;
     bool is_list = mill_json_begin(&c, list.data, list.size);
     for (struct json_item item; rc == 0 && is_list && json_next_item(&c, &item);) {
-        rc = fetch_reference(f, item.value, e);
+        rc = fetch_reference(f, item.value, subject, e);
     }
     return rc;
 }
@@ -141,7 +157,7 @@ static int add_answer(struct fetching *f, struct slice answer, struct error *e)
                          strcmp(type, "JSON") == 0 ? "so write \"json\" instead of \"avro\""
                                                    : "which is not supported");
     }
-    int rc = fetch_references(f, json_member_text(answer, "references"), e);
+    int rc = fetch_references(f, answer, e);
     struct error why;
     if (rc == 0 && avro_schema_add(f->schema, (struct slice){text, strlen(text)}, &why) != 0) {
         return error_set(e, MILL_ENOENT, "%s", why.message);
@@ -152,20 +168,38 @@ static int add_answer(struct fetching *f, struct slice answer, struct error *e)
 static int fetch(struct fetching *f, const char *path, struct error *e)
 {
     OWNED_BUFFER answer = {.max = LIMIT_RESPONSE_BYTES};
-    int rc = ask(f->registry, path, (struct slice){NULL, 0}, &answer, e);
-    if (lacks_schema(&answer)) {
+    struct http_response response = {.body = &answer};
+    int rc = ask(f->registry, path, (struct slice){NULL, 0}, &response, e);
+    f->status = response.status;
+    f->registry->lacked_schema = lacks_schema(&answer);
+    if (f->registry->lacked_schema) {
         return error_set(e, MILL_ENOENT, "there is no such schema");
     }
     return rc != 0 ? rc : add_answer(f, buffer_slice(&answer), e);
 }
 
-int registry_fetch(struct registry *r, uint32_t id, struct avro_schema *schema, struct error *e)
+/* The schema may belong to another subject, or the user may have no rights on this one. */
+static int fetch_id(struct fetching *f, uint32_t id, const char *subject, struct error *e)
+{
+    OWNED char *escaped = http_escape(subject);
+    OWNED char *plain = text_format("/schemas/ids/%u", id);
+    OWNED char *with_subject = text_format("%s?subject=%s", plain, escaped);
+    int rc = fetch(f, with_subject, e);
+    if (f->paths.count == 0 && (f->status == NOT_FOUND || f->status == FORBIDDEN)) {
+        error_clear(e);
+        rc = fetch(f, plain, e);
+    }
+    return rc;
+}
+
+int registry_fetch(struct registry *r, uint32_t id, const char *subject, struct avro_schema *schema,
+                   struct error *e)
 {
     struct fetching f = {.registry = r, .schema = schema};
-    OWNED char *path = text_format("/schemas/ids/%u", id);
+    r->lacked_schema = false;
     /* A registry takes an id beyond Java's int for a wrong URL. */
-    int rc =
-        id <= INT32_MAX ? fetch(&f, path, e) : error_set(e, MILL_ENOENT, "there is no such schema");
+    int rc = id <= INT32_MAX ? fetch_id(&f, id, subject, e)
+                             : error_set(e, MILL_ENOENT, "there is no such schema");
     texts_clear(&f.paths);
     if (rc != 0) {
         error_prefix(e, "schema %u in the registry %s: ", id, r->url);
@@ -187,7 +221,7 @@ int registry_find_id(struct registry *r, const struct registry_entry *entry, uin
     OWNED char *path =
         text_format("/subjects/%s%s", subject, entry->may_register ? "/versions" : "");
     OWNED_BUFFER answer = {.max = LIMIT_RESPONSE_BYTES};
-    int rc = ask(r, path, buffer_slice(&body), &answer, e);
+    int rc = ask(r, path, buffer_slice(&body), &(struct http_response){.body = &answer}, e);
     int32_t number = number_member(buffer_slice(&answer), "id");
     rc = rc == 0 && number < 0 ? refuse_answer(e) : rc;
     if (rc != 0) {

@@ -20,6 +20,7 @@ struct registry {
     const char *url;
     const char *headers[3];
     const atomic_bool *stop;
+    bool lacked_schema; /**< the last registry_fetch failed because a schema is not there */
 };
 
 /** It does not connect. The settings and `stop` are borrowed until registry_close. */
@@ -32,8 +33,10 @@ void registry_close(struct registry *r);
 int registry_check(struct registry *r, struct error *e);
 
 /** Add the Avro schema with an id to `schema`, after those that it refers to.
+ *  @param subject  that probably has it. Ids are unique only in a context, which the subject tells
  *  @return also MILL_ENOENT: there is no such schema, or it is not one that we can read */
-int registry_fetch(struct registry *r, uint32_t id, struct avro_schema *schema, struct error *e);
+int registry_fetch(struct registry *r, uint32_t id, const char *subject, struct avro_schema *schema,
+                   struct error *e);
 
 struct registry_entry {
     const char *subject;

@@ -88,3 +88,13 @@ size_t number_text(double v, char *into)
     text[1] = text[0]; /* over the point */
     return static_cast<size_t>(put_plain(to, text + 1, count, exponent) - into);
 }
+
+double number_widen(float v)
+{
+    char text[NUMBER_TEXT_BYTES];
+    double wide = 0;
+    std::to_chars_result end =
+        std::to_chars(text, text + sizeof text, v, std::chars_format::scientific);
+    std::from_chars(text, end.ptr, wide);
+    return static_cast<float>(wide) == v ? wide : static_cast<double>(v);
+}

@@ -17,6 +17,9 @@ extern "C" {
  * @return bytes */
 size_t number_text(double v, char *into);
 
+/** The double with the fewest digits that rounds to this float: 0.1 for 0.1f. @param v  finite */
+double number_widen(float v);
+
 #ifdef __cplusplus
 }
 #endif

@@ -49,6 +49,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct avro_schema schema = {0};
     struct error e;
     if (avro_schema_add(&schema, text, &e) == 0) {
+        avro_schema_name_branches(&schema, false);
         try_value(schema.root, (struct slice){end + 1, size - text.size - 1});
     }
     avro_schema_deinit(&schema);

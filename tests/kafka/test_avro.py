@@ -1,4 +1,5 @@
 """Avro and Confluent's header, with a real broker and a mock registry."""
+import itertools
 import json
 import random
 import signal
@@ -94,7 +95,78 @@ def avro_is_read_with_the_schema_that_each_message_names(place):
             registry.add(ORDER) + b"\2", newer + b"\6tea\4", None, key] * 2])
         check_equal(job.rows("read { key = 'avro' }:to_stdout()"), [["k", value] for value in [
             {"n": 1}, {"item": {"name": "tea"}, "n": 2}, None, {"value": "k"}] * 2], "rows")
-        check_equal(len(registry.paths), 4, "requests")
+        check_equal(len(registry.paths), 5, "requests: one for each subject and id")
+
+
+@test
+def avro_unions_keep_their_branch_in_a_copy(place):
+    """Apache's library would choose the branches by itself, so the bytes are made here."""
+    events = [record("shop.Paid", id="long"), record("shop.Refunded", id="long")]
+    schema = record("Entry", event=events, size=["float", "double", "long"],
+                    note=["null", "string", "bytes"])
+    parts = [
+        [b"\0\2", b"\2\2"],
+        [b"\0" + encode("float", 0.3), b"\2" + encode("double", 0.3), b"\4" + encode("long", 7)],
+        [b"\0", b"\2" + encode("string", "YQ=="), b"\4" + encode("bytes", b"a")]]
+    for unions, notes in ("nil", 2), ("'named'", 3):
+        values = [*map(b"".join, itertools.product(parts[0], parts[1], parts[2][:notes]))]
+        with web.Registry() as registry:
+            job = Job(place, registry)
+            job.send([registry.add(schema) + value for value in values])
+            ran = job.start("local all = read { unions = %s } all:to_stdout() write(all, {})"
+                            % unions, "--once", "--fresh", schema=schema).wait().exits(0)
+            (ran.says if unions == "nil" else ran.says_not)('unions = "named"')
+            check_equal([m.value()[5:] for m in job.kafka.read(job.target)], values, "the copy")
+            last = json.loads(ran.out.splitlines()[-1])
+            check_equal(last["event"], {"id": 1, "@type": "shop.Refunded"}, "the event")
+    check_equal(last["note"], {"@type": "bytes", "value": "YQ=="}, "the note")
+
+
+@test
+def avro_bytes_alone_have_no_length(place):
+    with web.Registry() as registry:
+        job = Job(place, registry)
+        values = [b"", b"\2a", bytes(range(200))]
+        job.send([registry.add("bytes") + value for value in values])
+        rows = job.rows("""local all = read {} all:to_stdout()
+            write(all:map(function(e) return e.value end), { schema = "bytes" })""")
+        check_equal(rows, [{"value": as_json(value)} for value in values], "rows")
+        check_equal([m.value()[5:] for m in job.kafka.read(job.target)], values, "the copy")
+
+
+class Contexts(web.Registry):
+    """Each subject has a context of its own, in which its schema has the id 1."""
+    schemas = {}
+
+    def admit(self, path, *_):
+        schema = self.schemas.get(path.partition("?subject=")[2], ORDER)
+        return 200, {"schema": json.dumps(schema)}
+
+
+@test
+def avro_ids_mean_what_the_context_of_their_subject_says(place):
+    with Contexts() as registry:
+        job = Job(place, registry)
+        registry.schemas = {f"{job.source}-key": "long", f"{job.source}-value": record("A", a="int"),
+                            f"{job.target}-value": record("B", b="int")}
+        message = b"\0\0\0\0\1\2"
+        job.send([{"key": message, "value": message}])
+        job.kafka.send(job.target, [message])
+        rows = job.rows(f"read {{ key = 'avro', topics = {{ '{job.source}', target }} }}:to_stdout()")
+        check_equal(sorted(rows, key=str), [[1, {"a": 1}], [None, {"b": 1}]], "rows")
+
+
+class Lagging(web.Registry):
+    def answer(self, words, body):
+        return super().answer(words if len(self.paths) > 2 else ["subjects", "x"], body or "0")
+
+
+@test
+def avro_waits_for_a_schema_that_a_node_of_the_registry_lacks(place):
+    with Lagging() as registry:
+        job = Job(place, registry)
+        job.send_orders(1, 2)
+        check_equal(job.rows("read {}:to_stdout()"), [{"n": 1}, {"n": 2}], "rows")
 
 
 @test

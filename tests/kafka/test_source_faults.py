@@ -127,6 +127,33 @@ def a_running_job_notices_that_its_topic_was_created_again(place):
 
 
 @test
+def a_running_job_notices_that_its_last_message_changed_between_two_connections(place):
+    """It looks the same to the job when a new leader lacks messages, and gets others."""
+    kafka = broker.shared()
+    topic = kafka.topic()
+    kafka.send(topic, "abc")
+    with Proxy(kafka) as proxy:
+        job = Job(place, proxy, topic)
+        job.start()
+        job.wait_for_rows(list("abc"))
+        proxy.refuses = True
+        proxy.drop()
+        kafka.delete_topic(topic)
+        kafka.send(kafka.create_topic(topic), "abxyz")
+        proxy.refuses = False
+        job.running.wait().exits(3).says("has a different message")
+    check_equal(job.rows(), list("abc"), "rows")
+
+
+@test(each=['["message.max.bytes"] = 10000000', '["receive.message.max.bytes"] = 2000000'])
+def a_source_fits_its_fetches_to_the_sizes_that_the_script_sets(place, option):
+    kafka = broker.shared()
+    topic = kafka.topic()
+    kafka.send(topic, "abc")
+    Job(place, kafka, topic, f"options = {{ {option} }}").gives(list("abc"))
+
+
+@test
 def without_a_broker_a_job_answers_and_stops_and_once_gives_up(place):
     with socket.socket() as closed:
         closed.bind(("127.0.0.1", 0))

@@ -5,9 +5,13 @@
 #include "base/limits.h"
 #include "base/text.h"
 #include "data/json/json.h"
+#include "data/number_text.h"
 #include "data/time/civil.h"
 #include "format/avro/avro_binary.h"
 #include "format/avro/decimal.h"
+
+/* A float whose exact text is as short as this, such as 8191.984375, was probably meant so. */
+#define EXACT_FLOAT_BYTES 12
 
 /* A failure sticks, as in the reader and the buffer. */
 struct reading {
@@ -70,8 +74,15 @@ static void read_integer(struct reading *r, const struct avro_type *type)
     decimal_add_text(r->out, (struct slice){integer, sizeof integer}, type->scale);
 }
 
+static double shorten(float v)
+{
+    char text[NUMBER_TEXT_BYTES];
+    bool stays = !isfinite(v) || number_text((double)v, text) <= EXACT_FLOAT_BYTES;
+    return stays ? (double)v : number_widen(v);
+}
+
 /* Avro's floats are little-endian, like the machines that the engine runs on. */
-static void read_float(struct reading *r, size_t size)
+static void read_float(struct reading *r, size_t size, bool is_exact)
 {
     struct slice bytes = reader_bytes(&r->in, size);
     if (!is_good(r)) {
@@ -82,7 +93,7 @@ static void read_float(struct reading *r, size_t size)
         double wide;
     } as;
     memcpy(&as, bytes.data, size);
-    double v = size == sizeof(float) ? (double)as.narrow : as.wide;
+    double v = size == sizeof(double) ? as.wide : is_exact ? (double)as.narrow : shorten(as.narrow);
     if (isnan(v)) {
         json_add_text(r->out, "\"NaN\"");
     } else if (!mill_json_number(r->out, v)) {
@@ -92,11 +103,26 @@ static void read_float(struct reading *r, size_t size)
     }
 }
 
-static void read_bytes(struct reading *r, const struct avro_type *type)
+static void add_uuid(struct buffer *out, struct slice bytes)
 {
-    struct slice bytes =
-        type->kind == AVRO_FIXED ? reader_bytes(&r->in, type->size) : take_bytes(r);
-    if (type->meaning != AVRO_DECIMAL) {
+    static const char digits[] = "0123456789abcdef";
+    char text[2 * AVRO_UUID_BYTES + 4];
+    char *at = text;
+    for (size_t i = 0; i < bytes.size; i++) {
+        if (i == 4 || i == 6 || i == 8 || i == 10) {
+            *at++ = '-';
+        }
+        *at++ = digits[(uint8_t)bytes.data[i] >> 4];
+        *at++ = digits[bytes.data[i] & 15];
+    }
+    mill_json_string(out, text, (size_t)(at - text));
+}
+
+static void add_bytes(struct reading *r, const struct avro_type *type, struct slice bytes)
+{
+    if (type->meaning == AVRO_UUID) {
+        add_uuid(r->out, bytes);
+    } else if (type->meaning != AVRO_DECIMAL) {
         json_add_base64(r->out, bytes.data, bytes.size);
     } else if (require(r, bytes.size > 0 && bytes.size <= DECIMAL_BYTES_MAX,
                        "a decimal is empty or has too many digits")) {
@@ -116,6 +142,41 @@ static void read_string(struct reading *r)
     }
 }
 
+static void add_branch_name(struct reading *r, const struct avro_type *branch)
+{
+    json_add_text(r->out, "\"" AVRO_BRANCH "\":");
+    mill_json_string(r->out, branch->name, strlen(branch->name));
+}
+
+static void read_named_branch(struct reading *r, const struct avro_type *branch)
+{
+    if (branch->kind == AVRO_RECORD) {
+        read_value(r, branch);
+        if (is_good(r)) {
+            r->out->size--; /* the closing brace */
+            json_add_text(r->out, branch->count > 0 ? "," : "");
+        }
+    } else {
+        require(r, ++r->depth <= LIMIT_JSON_DEPTH_MAX, "it is nested too deeply");
+        json_add_text(r->out, "{\"value\":");
+        read_value(r, branch);
+        json_add_text(r->out, ",");
+        r->depth--;
+    }
+    add_branch_name(r, branch);
+    json_add_text(r->out, "}");
+}
+
+static bool has_double(const struct avro_type *type)
+{
+    for (uint32_t i = 0; i < type->count; i++) {
+        if (type->members[i].type->kind == AVRO_DOUBLE) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void read_union(struct reading *r, const struct avro_type *type)
 {
     uint64_t index = (uint64_t)take_long(r);
@@ -125,6 +186,11 @@ static void read_union(struct reading *r, const struct avro_type *type)
     const struct avro_member *member = &type->members[index];
     if (type->kind == AVRO_ENUM) {
         mill_json_string(r->out, member->name.data, member->name.size);
+    } else if (member->is_named) {
+        read_named_branch(r, member->type);
+    } else if (member->type->kind == AVRO_FLOAT) {
+        /* A writer would take the short form for the double. */
+        read_float(r, sizeof(float), has_double(type));
     } else {
         read_value(r, member->type);
     }
@@ -196,11 +262,12 @@ static void read_value(struct reading *r, const struct avro_type *type)
         break;
     case AVRO_FLOAT:
     case AVRO_DOUBLE:
-        read_float(r, type->kind == AVRO_FLOAT ? sizeof(float) : sizeof(double));
+        read_float(r, type->kind == AVRO_FLOAT ? sizeof(float) : sizeof(double), false);
         break;
     case AVRO_BYTES:
     case AVRO_FIXED:
-        read_bytes(r, type);
+        add_bytes(r, type,
+                  type->kind == AVRO_FIXED ? reader_bytes(&r->in, type->size) : take_bytes(r));
         break;
     case AVRO_STRING:
         read_string(r);
@@ -227,4 +294,11 @@ const char *avro_read(const struct avro_type *type, struct slice bytes, struct b
         return r.wrong;
     }
     return r.in.failed ? "it ends in the middle of a value" : "it is too large as JSON";
+}
+
+const char *avro_read_raw(const struct avro_type *type, struct slice bytes, struct buffer *json)
+{
+    struct reading r = {.out = json};
+    add_bytes(&r, type, bytes);
+    return json->failed ? "it is too large as JSON" : r.wrong;
 }

@@ -22,6 +22,11 @@ static const struct avro_type logical_types[] = {
     {AVRO_LONG, AVRO_TIMESTAMP, "local-timestamp-nanos", .scale = 6},
 };
 
+struct avro_union {
+    struct avro_type *type;
+    struct avro_union *next;
+};
+
 /* Passed by value, so that a namespace ends with the type that began it. */
 struct parser {
     struct avro_schema *schema;
@@ -182,6 +187,9 @@ static int parse_meaning(struct parser p, struct slice json, struct avro_type *t
     if (strcmp(name, "decimal") == 0 && (type->kind == AVRO_BYTES || type->kind == AVRO_FIXED)) {
         return parse_decimal(p, json, type);
     }
+    if (strcmp(name, "uuid") == 0 && type->kind == AVRO_FIXED && type->size == AVRO_UUID_BYTES) {
+        type->meaning = AVRO_UUID;
+    }
     for (size_t i = 0; i < sizeof logical_types / sizeof *logical_types; i++) {
         if (logical_types[i].kind == type->kind && strcmp(logical_types[i].name, name) == 0) {
             *type = logical_types[i];
@@ -217,6 +225,8 @@ static int parse_as(struct parser p, enum avro_kind kind, struct slice json,
     *type = (struct avro_type){.kind = kind, .name = kind_names[kind]};
     *made = type;
     if (kind == AVRO_UNION) {
+        struct avro_union noted = {type, p.schema->unions};
+        p.schema->unions = (void *)arena_copy(&p.schema->arena, &noted, sizeof noted);
         return parse_members(p, json, type, parse_branch);
     }
     if (kind == AVRO_ARRAY || kind == AVRO_MAP) {
@@ -237,6 +247,9 @@ static int parse(struct parser p, struct slice json, const struct avro_type **ty
     if (name == NULL) {
         error_set(p.e, MILL_EINVAL, "a type must be a name, a list, or an object with a \"type\"");
         return MILL_EINVAL;
+    }
+    if (shape == MILL_RECORD && strcmp(name, "error") == 0) { /* a protocol's word for a record */
+        return parse_as(p, AVRO_RECORD, json, type);
     }
     enum avro_kind last = shape == MILL_RECORD ? AVRO_MAP : AVRO_STRING;
     for (enum avro_kind kind = AVRO_NULL; kind <= last; kind++) {
@@ -261,4 +274,65 @@ int avro_schema_add(struct avro_schema *schema, struct slice json, struct error 
 void avro_schema_deinit(struct avro_schema *schema)
 {
     arena_deinit(&schema->arena);
+}
+
+/* --- branches that look alike as JSON --- */
+
+static bool has_field(const struct avro_type *record, struct slice name)
+{
+    for (uint32_t i = 0; i < record->count; i++) {
+        if (slice_equal(record->members[i].name, name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_like_record(const struct avro_type *record, const struct avro_type *other)
+{
+    bool is_alike = other->kind == AVRO_RECORD && other->count == record->count;
+    for (uint32_t i = 0; i < record->count && is_alike; i++) {
+        is_alike = has_field(other, record->members[i].name);
+    }
+    return is_alike || other->kind == AVRO_MAP;
+}
+
+static bool is_text(const struct avro_type *type)
+{
+    bool is_binary = type->kind == AVRO_BYTES || type->kind == AVRO_FIXED;
+    return type->kind == AVRO_STRING || type->kind == AVRO_ENUM ||
+           (is_binary && type->meaning != AVRO_DECIMAL);
+}
+
+/* @return as avro_schema_name_branches */
+static bool name_branches(struct avro_type *type, bool names_all)
+{
+    uint32_t values = 0;
+    uint32_t texts = 0;
+    uint32_t integers = 0;
+    for (uint32_t i = 0; i < type->count; i++) {
+        const struct avro_type *branch = type->members[i].type;
+        values += branch->kind != AVRO_NULL;
+        texts += is_text(branch);
+        integers += branch->kind == AVRO_INT || branch->kind == AVRO_LONG ||
+                    branch->meaning == AVRO_DECIMAL;
+    }
+    for (uint32_t i = 0; i < type->count; i++) {
+        struct avro_member *branch = &type->members[i];
+        branch->is_named = names_all && values > 1 && branch->type->kind != AVRO_NULL;
+        for (uint32_t k = 0; k < type->count && branch->type->kind == AVRO_RECORD; k++) {
+            branch->is_named =
+                branch->is_named || (k != i && is_like_record(branch->type, type->members[k].type));
+        }
+    }
+    return !names_all && (texts > 1 || integers > 1);
+}
+
+bool avro_schema_name_branches(struct avro_schema *schema, bool names_all)
+{
+    bool has_alike = false;
+    for (const struct avro_union *u = schema->unions; u != NULL; u = u->next) {
+        has_alike |= name_branches(u->type, names_all);
+    }
+    return has_alike;
 }

@@ -28,13 +28,18 @@ enum avro_kind {
 };
 
 /** What a logical type makes of the value. Unknown ones make nothing of it. */
-enum avro_meaning { AVRO_PLAIN, AVRO_DECIMAL, AVRO_DATE, AVRO_TIME, AVRO_TIMESTAMP };
+enum avro_meaning { AVRO_PLAIN, AVRO_DECIMAL, AVRO_DATE, AVRO_TIME, AVRO_TIMESTAMP, AVRO_UUID };
+
+#define AVRO_UUID_BYTES 16
+/** The member of a JSON object that names the branch of a union. No field can have this name. */
+#define AVRO_BRANCH "@type"
 
 /** A field of a record, a symbol of an enum, or a branch of a union. */
 struct avro_member {
     struct slice name; /**< a NUL follows it */
     const struct avro_type *type;
     struct slice fallback; /**< the JSON of a field's default; empty if it has none */
+    bool is_named;         /**< the JSON of this branch has the member AVRO_BRANCH */
 };
 
 struct avro_type {
@@ -55,9 +60,15 @@ struct avro_schema {
     struct arena arena; /**< owns the types */
     const struct avro_type *root;
     const struct avro_type *last_named;
+    struct avro_union *unions;
 };
 
 /** Parse a text and make its type the root. It may use the names of texts that were added before.
  *  @return 0, or MILL_EINVAL; then only avro_schema_deinit may follow */
 int avro_schema_add(struct avro_schema *schema, struct slice json, struct error *e);
 void avro_schema_deinit(struct avro_schema *schema);
+
+/** Decide which branches avro_read names: the records that their fields do not tell apart.
+ *  @param names_all  also all other branches but null, if a union has several of them
+ *  @return whether branches without a name remain whose JSON is alike, such as string and bytes */
+bool avro_schema_name_branches(struct avro_schema *schema, bool names_all);

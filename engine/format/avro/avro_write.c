@@ -1,5 +1,6 @@
 #include "format/avro/avro_write.h"
 
+#include <ctype.h>
 #include <math.h>
 
 #include "base/limits.h"
@@ -25,6 +26,13 @@ struct misfit {
     uint32_t depth;
 };
 
+/* What writing did to a value, from least to most. */
+enum change {
+    CHANGE_NONE,
+    CHANGE_FORM,   /**< 1.0 as an integer, 1 as a double, a date as text, a field was filled in */
+    CHANGE_ROUNDED /**< digits were lost */
+};
+
 struct writing {
     struct buffer *out;
     struct arena *scratch;
@@ -32,6 +40,8 @@ struct writing {
     bool is_default; /**< defaults know no logical types, and have bytes as characters */
     uint32_t depth;
     int64_t effort_left;
+    bool is_choosing; /**< between branches, so `change` counts */
+    enum change change;
     struct misfit misfit;
 };
 
@@ -45,6 +55,11 @@ static bool note_misfit(struct writing *w, const struct avro_type *type, struct 
         w->misfit = (struct misfit){type, w->field, json, is_extra, w->depth};
     }
     return false;
+}
+
+static void note_change(struct writing *w, bool is_changed, enum change change)
+{
+    w->change = is_changed && change > w->change ? change : w->change;
 }
 
 static bool add(struct writing *w, const void *bytes, size_t size)
@@ -99,20 +114,61 @@ static bool get_whole(struct slice json, int64_t *v)
     return cell.kind == MILL_INT64;
 }
 
+static bool is_spelled_whole(struct slice json)
+{
+    size_t at = json.size > 0 && *json.data == '-';
+    while (at < json.size && isdigit((uint8_t)json.data[at])) {
+        at++;
+    }
+    return at == json.size;
+}
+
+/* The digits of a time's fraction after those of the milliseconds. */
+static struct slice below_ms(struct slice text)
+{
+    for (size_t i = 3; i < text.size; i++) {
+        if ((text.data[i] == '.' || text.data[i] == ',') && text.data[i - 3] == ':') {
+            size_t end = i + 1;
+            while (end < text.size && isdigit((uint8_t)text.data[end])) {
+                end++;
+            }
+            return end > i + 4 ? (struct slice){text.data + i + 4, end - i - 4} : (struct slice){0};
+        }
+    }
+    return (struct slice){0};
+}
+
+static bool get_text_time(struct writing *w, const struct avro_type *type, struct slice text,
+                          int64_t *v)
+{
+    bool fits = timestamp_read(text, &(struct mill_time_form){0}, v) == NULL;
+    struct slice rest = below_ms(text);
+    for (size_t i = 0; i < type->scale && fits; i++) {
+        fits = !__builtin_mul_overflow(*v, 10, v) &&
+               !__builtin_add_overflow(*v, i < rest.size ? rest.data[i] - '0' : 0, v);
+    }
+    for (size_t i = type->scale; i < rest.size; i++) {
+        note_change(w, rest.data[i] != '0', CHANGE_ROUNDED);
+    }
+    note_change(w, true, CHANGE_FORM);
+    return fits;
+}
+
 /* From milliseconds, or from a date as text, to the type's unit. */
 static bool get_time(struct writing *w, const struct avro_type *type, struct slice json, int64_t *v)
 {
     struct slice text;
     bool fits = false;
     if (type->meaning != AVRO_TIME && get_string(w, json, &text)) {
-        fits = timestamp_read(text, &(struct mill_time_form){0}, v) == NULL &&
-               !__builtin_mul_overflow(*v, (int64_t)pow(10, type->scale), v);
+        fits = get_text_time(w, type, text, v);
     } else {
         uint8_t integer[sizeof *v] = {0};
         fits = decimal_read(json, type->scale, integer, sizeof integer) >= 0;
         *v = (int64_t)bytes_get_u64(integer);
+        note_change(w, fits && w->is_choosing && decimal_rounds(json, type->scale), CHANGE_ROUNDED);
     }
     if (type->meaning == AVRO_DATE) {
+        note_change(w, *v % CIVIL_DAY_MS != 0, CHANGE_ROUNDED);
         *v = *v / CIVIL_DAY_MS - (*v % CIVIL_DAY_MS < 0);
     }
     return fits;
@@ -123,6 +179,7 @@ static bool write_integer(struct writing *w, const struct avro_type *type, struc
     int64_t v = 0;
     bool is_plain = type->meaning == AVRO_PLAIN || w->is_default;
     bool fits = is_plain ? get_whole(json, &v) : get_time(w, type, json, &v);
+    note_change(w, w->is_choosing && is_plain && !is_spelled_whole(json), CHANGE_FORM);
     return fits && (type->kind == AVRO_LONG || v == (int32_t)v) && add_long(w, v);
 }
 
@@ -142,16 +199,29 @@ static bool get_double(struct slice json, double *v)
     return true;
 }
 
+static void note_float(struct writing *w, struct slice json, double written)
+{
+    struct mill_cell cell = json_plain_cell(json);
+    long double meant = cell.kind == MILL_NUMBER  ? (long double)cell.num
+                        : cell.kind == MILL_INT64 ? (long double)cell.i64
+                                                  : (long double)cell.u64;
+    note_change(w, *json.data == '"' || is_spelled_whole(json), CHANGE_FORM);
+    note_change(w, *json.data != '"' && meant != (long double)written, CHANGE_ROUNDED);
+}
+
 static bool write_float(struct writing *w, const struct avro_type *type, struct slice json)
 {
     double wide = 0;
     if (!get_double(json, &wide)) {
         return false;
     }
+    float narrow = (float)wide;
+    if (w->is_choosing) {
+        note_float(w, json, type->kind == AVRO_DOUBLE ? wide : (double)narrow);
+    }
     if (type->kind == AVRO_DOUBLE) {
         return add(w, &wide, sizeof wide);
     }
-    float narrow = (float)wide;
     return (!isinf(narrow) || isinf(wide)) && add(w, &narrow, sizeof narrow);
 }
 
@@ -161,10 +231,14 @@ static bool write_decimal(struct writing *w, const struct avro_type *type, struc
     size_t size = type->kind == AVRO_FIXED ? type->size : type->precision / 2 + 1;
     size = size < sizeof integer ? size : sizeof integer;
     struct slice text;
-    int digits = decimal_read(get_string(w, json, &text) ? text : json, type->scale, integer, size);
+    bool is_text = get_string(w, json, &text);
+    struct slice number = is_text ? text : json;
+    int digits = decimal_read(number, type->scale, integer, size);
     if (digits < 0 || (uint32_t)digits > type->precision) {
         return false;
     }
+    note_change(w, is_text, CHANGE_FORM);
+    note_change(w, w->is_choosing && decimal_rounds(number, type->scale), CHANGE_ROUNDED);
     const uint8_t *at = integer;
     while (type->kind == AVRO_BYTES && size > 1 && at[0] == (at[1] < 0x80 ? 0 : 0xff)) {
         at++; /* it only repeats the sign */
@@ -189,6 +263,22 @@ static size_t read_latin1(struct slice text, uint8_t *into)
     return size;
 }
 
+static bool read_uuid(struct slice text, uint8_t *into)
+{
+    static const char form[] = "xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx";
+    bool fits = text.size == sizeof form - 1;
+    for (size_t i = 0, count = 0; i < text.size && fits; i++) {
+        int c = tolower((uint8_t)text.data[i]);
+        fits = form[i] == '-' ? c == '-' : isxdigit(c) != 0;
+        if (form[i] != '-') {
+            int digit = (isdigit(c) ? c - '0' : c - 'a' + 10) & 15;
+            into[count / 2] = (uint8_t)(count % 2 == 0 ? digit << 4 : into[count / 2] | digit);
+            count++;
+        }
+    }
+    return fits;
+}
+
 static bool write_bytes(struct writing *w, const struct avro_type *type, struct slice json)
 {
     if (type->meaning == AVRO_DECIMAL && !w->is_default) {
@@ -199,6 +289,9 @@ static bool write_bytes(struct writing *w, const struct avro_type *type, struct 
         return false;
     }
     uint8_t *bytes = arena_alloc(w->scratch, text.size + 1);
+    if (type->meaning == AVRO_UUID && read_uuid(text, bytes)) {
+        return add(w, bytes, AVRO_UUID_BYTES);
+    }
     size_t size =
         w->is_default ? read_latin1(text, bytes) : json_read_base64(text.data, text.size, bytes);
     return size != SIZE_MAX && add_bytes(w, type, bytes, size);
@@ -230,18 +323,84 @@ static bool write_enum(struct writing *w, const struct avro_type *type, struct s
 
 /* --- values within values --- */
 
-static bool write_union(struct writing *w, const struct avro_type *type, struct slice json)
+static uint32_t count_kind(const struct avro_type *type, enum avro_kind kind)
 {
-    size_t start = w->out->size;
-    struct misfit before = w->misfit;
-    for (uint32_t i = 0; i < type->count && !w->out->failed; i++) {
-        w->out->size = start;
-        if (add_long(w, i) && write_value(w, type->members[i].type, json)) {
-            w->misfit = before;
-            return true;
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < type->count; i++) {
+        count += type->members[i].type->kind == kind;
+    }
+    return count;
+}
+
+/* A full name wins over one without its namespace. @return the index of a branch, or -1 */
+static int64_t find_branch(const struct avro_type *type, struct slice name)
+{
+    int64_t found = -1;
+    for (uint32_t i = 0; i < type->count; i++) {
+        const char *full = type->members[i].type->name;
+        const char *dot = strrchr(full, '.');
+        if (means(name, (struct slice){full, strlen(full)})) {
+            return i;
+        }
+        if (found < 0 && dot != NULL && means(name, (struct slice){dot + 1, strlen(dot + 1)})) {
+            found = i;
         }
     }
-    return false;
+    return found;
+}
+
+/* Each branch is written after the best one so far, and replaces it if it is better. */
+static bool write_best_branch(struct writing *w, const struct avro_type *type, struct slice json,
+                              bool takes_records)
+{
+    size_t start = w->out->size;
+    size_t end = start;
+    enum change outer = w->change;
+    enum change best = CHANGE_ROUNDED;
+    for (uint32_t i = 0; i < type->count && best != CHANGE_NONE && !w->out->failed; i++) {
+        const struct avro_type *branch = type->members[i].type;
+        w->change = CHANGE_NONE;
+        bool fits = (takes_records || branch->kind != AVRO_RECORD) && add_long(w, i) &&
+                    write_value(w, branch, json);
+        if (fits && (end == start || w->change < best)) {
+            memmove(w->out->data + start, w->out->data + end, w->out->size - end);
+            end = start + w->out->size - end;
+            best = w->change;
+        }
+        w->out->size = end;
+    }
+    w->change = best > outer ? best : outer;
+    return end > start && !w->out->failed && w->effort_left > 0;
+}
+
+static bool write_branch(struct writing *w, const struct avro_type *type, struct slice json)
+{
+    bool may_be_named = json.size > 0 && *json.data == '{' && !w->is_default;
+    struct slice name = may_be_named ? json_member_text(json, AVRO_BRANCH) : (struct slice){0};
+    int64_t index = name.size > 0 ? find_branch(type, name) : -1;
+    const struct avro_type *branch = index >= 0 ? type->members[index].type : NULL;
+    if (branch != NULL && branch->kind != AVRO_RECORD) {
+        struct slice value = json_member_text(json, "value");
+        if (value.size > 0 && json_count(json) == 2) {
+            return add_long(w, index) && write_value(w, branch, value);
+        }
+    } else if (branch != NULL) {
+        return add_long(w, index) && write_value(w, branch, json);
+    }
+    /* A record with another name must not pass for one of several. */
+    return write_best_branch(w, type, json, name.size == 0 || count_kind(type, AVRO_RECORD) == 1);
+}
+
+static bool write_union(struct writing *w, const struct avro_type *type, struct slice json)
+{
+    struct misfit before = w->misfit;
+    bool was_choosing = w->is_choosing;
+    bool is_choice = type->count - count_kind(type, AVRO_NULL) > 1;
+    w->is_choosing |= is_choice;
+    bool fits = is_choice ? write_branch(w, type, json) : write_best_branch(w, type, json, true);
+    w->is_choosing = was_choosing;
+    w->misfit = fits ? before : w->misfit;
+    return fits;
 }
 
 /* @param json  empty if the field is missing */
@@ -251,6 +410,7 @@ static bool write_field(struct writing *w, const struct avro_member *field, stru
     bool was_default = w->is_default;
     w->field = field->name.data;
     w->is_default |= json.size == 0;
+    note_change(w, json.size == 0, CHANGE_FORM);
     bool fits = write_value(w, field->type, json.size > 0 ? json : field->fallback);
     w->field = outer;
     w->is_default = was_default;
@@ -261,7 +421,8 @@ static bool has_only_fields_of(struct writing *w, const struct avro_type *type,
                                struct mill_cursor rest)
 {
     for (struct json_item item; json_next_item(&rest, &item);) {
-        if (find_member(type, item.name) < 0) {
+        if (find_member(type, item.name) < 0 &&
+            !means(item.name, (struct slice){AVRO_BRANCH, sizeof AVRO_BRANCH - 1})) {
             return note_misfit(w, type, item.name, true);
         }
     }
@@ -291,6 +452,7 @@ static bool write_fields(struct writing *w, const struct avro_type *type, struct
 static bool write_elements(struct writing *w, const struct avro_type *type, struct slice json)
 {
     uint32_t count = json_count(json);
+    note_change(w, count == 0 && type->kind == AVRO_MAP && *json.data == '[', CHANGE_FORM);
     bool fits = count == 0 || add_long(w, count);
     struct mill_cursor c;
     struct json_item item;
@@ -367,6 +529,8 @@ static void describe(const struct avro_type *type, struct buffer *text)
     json_add_text(text, type->name);
     if (type->meaning == AVRO_DECIMAL) {
         (void)!buffer_printf(text, "(%u, %u)", type->precision, type->scale);
+    } else if (type->meaning == AVRO_UUID) {
+        json_add_text(text, ", a UUID");
     } else if (type->kind == AVRO_BYTES || type->kind == AVRO_FIXED) {
         json_add_text(text, " in base64");
     }

@@ -145,3 +145,14 @@ int decimal_read(struct slice text, uint32_t scale, uint8_t *integer, size_t siz
     }
     return (integer[0] >= SIGN) == is_negative ? count : -1;
 }
+
+bool decimal_rounds(struct slice text, uint32_t scale)
+{
+    struct digits d = find_digits(text);
+    for (int64_t i = 0; d.at < d.end; i++) {
+        if (next_digit(&d) != 0 && i >= d.whole + scale) {
+            return true;
+        }
+    }
+    return false;
+}

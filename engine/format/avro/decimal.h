@@ -19,3 +19,5 @@ void decimal_add_text(struct buffer *b, struct slice integer, uint32_t scale);
  *  @param integer  out: `size` bytes, at least one
  *  @return the integer's decimal digits; -1 if the text is not a number, or if it does not fit */
 int decimal_read(struct slice text, uint32_t scale, uint8_t *integer, size_t size);
+/** Whether decimal_read, which has accepted this text, dropped digits other than 0. */
+bool decimal_rounds(struct slice text, uint32_t scale);

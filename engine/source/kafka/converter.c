@@ -41,12 +41,13 @@ static bool wait_to_retry(struct client_thread *t, uint32_t attempt)
     return !t->must_stop;
 }
 
-static int wait_for_registry(struct converter *c, struct message *message, struct error *e)
+static int wait_for_registry(struct converter *c, const char *topic, struct message *message,
+                             struct error *e)
 {
     log_warn("%s: %s; waiting for the registry", c->thread->label, e->message);
     int rc = MILL_EDOWN;
     for (uint32_t attempt = 0; rc == MILL_EDOWN; attempt++) {
-        rc = wait_to_retry(c->thread, attempt) ? confluent_read(c->reader, message, e)
+        rc = wait_to_retry(c->thread, attempt) ? confluent_read(c->reader, topic, message, e)
                                                : MILL_ESTOPPED;
     }
     if (rc == 0) {
@@ -55,14 +56,14 @@ static int wait_for_registry(struct converter *c, struct message *message, struc
     return rc;
 }
 
-bool converter_run(struct converter *c, struct message *message)
+bool converter_run(struct converter *c, const char *topic, struct message *message)
 {
     const struct message raw = *message;
     struct error e;
     int rc = c->has_ended        ? MILL_ESTOPPED
              : c->reader == NULL ? 0
-                                 : confluent_read(c->reader, message, &e);
-    rc = rc == MILL_EDOWN ? wait_for_registry(c, message, &e) : rc;
+                                 : confluent_read(c->reader, topic, message, &e);
+    rc = rc == MILL_EDOWN ? wait_for_registry(c, topic, message, &e) : rc;
     if (rc != 0 && rc != MILL_ESTOPPED) {
         error_prefix(&e, "%s: ", c->thread->label);
         client_thread_fail(c->thread, &e);

@@ -33,4 +33,4 @@ static inline bool converter_is_needed(const struct converter *c)
 }
 
 /** @return false: the thread is to end, and must not use this message */
-bool converter_run(struct converter *c, struct message *message);
+bool converter_run(struct converter *c, const char *topic, struct message *message);

@@ -8,6 +8,7 @@
 #include "base/lock.h"
 #include "base/log.h"
 #include "source/kafka/client_thread.h"
+#include "source/kafka/connections.h"
 #include "source/kafka/converter.h"
 
 #define WAIT_MS    100
@@ -23,6 +24,7 @@ struct lane {
     int32_t number;
     bool is_fetched;
     int64_t heard_us;
+    uint64_t connection; /* of its last message */
 };
 
 struct range_set {
@@ -36,6 +38,7 @@ struct fetcher {
     uint64_t queue_records_max; /* librdkafka stops fetching at either of these */
     uint64_t queue_bytes_max;
     bool wants_headers;
+    struct connections connections;
 
     /* Under the lock. */
     struct range_set assigned; /* items NULL: the thread has taken them */
@@ -197,6 +200,12 @@ static void on_message(rd_kafka_message_t *m, void *context)
     if (f->current != NULL && m->err != 0) {
         take_error(f, &f->current->partition_cursor, m);
     } else if (f->current != NULL) {
+        struct lane *l = f->current;
+        uint64_t connection = connections_find(&f->connections, m);
+        if (connection != l->connection) {
+            partition_cursor_suspect(&l->partition_cursor);
+            l->connection = connection;
+        }
         struct message message = {
             .offset = (uint64_t)m->offset,
             .time_ms = kafka.message_timestamp(m, NULL),
@@ -204,10 +213,11 @@ static void on_message(rd_kafka_message_t *m, void *context)
             .key = {m->key, m->key_len},
             .headers = f->wants_headers ? pack_headers(&f->headers, m) : (struct slice){NULL, 0},
         };
-        if (converter_is_needed(&f->converter) && !converter_run(&f->converter, &message)) {
-            f->current->partition_cursor.state = PARTITION_CURSOR_STOPPED;
+        if (converter_is_needed(&f->converter) &&
+            !converter_run(&f->converter, l->partition_cursor.range->topic, &message)) {
+            l->partition_cursor.state = PARTITION_CURSOR_STOPPED;
         }
-        partition_cursor_message(&f->current->partition_cursor, &message);
+        partition_cursor_message(&l->partition_cursor, &message);
     }
 }
 
@@ -415,8 +425,10 @@ static int open_client(struct fetcher *f, const struct source_options *o, struct
         {"isolation.level", "read_committed"},
         {NULL, NULL},
     };
-    struct kafka_client_spec spec = {RD_KAFKA_CONSUMER,    o->label,       &o->graph->settings,
-                                     .defaults = defaults, .fixed = fixed, .is_quiet = true};
+    struct kafka_client_spec spec = {
+        RD_KAFKA_CONSUMER,          o->label,        &o->graph->settings,
+        .defaults = defaults,       .fixed = fixed,  .configure = connections_watch,
+        .context = &f->connections, .is_quiet = true};
     return client_thread_open(&f->thread, &spec, e);
 }
 

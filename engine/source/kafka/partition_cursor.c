@@ -176,10 +176,11 @@ void partition_cursor_out_of_range(struct partition_cursor *t)
 static char *describe_loss(const struct partition_cursor *t, uint64_t first)
 {
     if (t->state == PARTITION_CURSOR_REPLACED) {
-        return text_format("offset %" PRIu64
-                           " has a different message from the one the job read there, so the topic "
-                           "was created again, or this is another cluster",
-                           t->at.mark_end - 1);
+        return text_format(
+            "offset %" PRIu64
+            " has a different message from the one the job read there, so the topic "
+            "was created again, or this is another cluster, or a broker has lost messages",
+            t->at.mark_end - 1);
     }
     if (first > t->at.next) {
         return text_format("offsets %" PRIu64 " to %" PRIu64 " were deleted before the job read "

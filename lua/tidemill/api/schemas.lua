@@ -45,6 +45,7 @@ function M.source_options(schema)
       table.insert(schema[name], "avro")
    end
    schema.registry = { type = "any" }
+   schema.unions = { type = "choice", "plain", "named" }
    return schema
 end
 
@@ -54,7 +55,10 @@ function M.set_up_source(what, settings, checked)
       add_registry(what, settings, checked.registry)
    elseif checked.registry then
       options.fail('%s: only format = "avro" and key = "avro" need a registry', what)
+   elseif checked.unions then
+      options.fail('%s: unions is an option of format = "avro" and key = "avro"', what)
    end
+   settings.names_branches = checked.unions == "named" or nil
    for option, setting in pairs { format = "value_format", key = "key_format" } do
       if checked[option] == "avro" or checked[option] == "json" then
          settings[setting], checked[option] = checked[option], "json"

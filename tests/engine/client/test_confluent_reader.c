@@ -18,13 +18,13 @@ static void a_message_waits_for_its_schema(void **state)
     assert_int_equal(confluent_reader_open(&r, &(struct settings){items, 3}, NULL, NULL), 0);
 
     struct message m = {.key = BYTES("\0\0\0\0\1true"), .value = BYTES("\0\0\0\0\2\6")};
-    assert_int_equal(confluent_read(r, &m, NULL), MILL_EDOWN);
+    assert_int_equal(confluent_read(r, "t", &m, NULL), MILL_EDOWN);
     assert_true(m.key.size == 9 && m.fault == NULL);
-    assert_int_equal(confluent_read(r, &m, NULL), 0);
+    assert_int_equal(confluent_read(r, "t", &m, NULL), 0);
     assert_true(slice_is(m.key, "true") && slice_is(m.value, "{\"value\":3}"));
 
     m = (struct message){.value = BYTES("\0\0\0\0\2\6\6")};
-    assert_int_equal(confluent_read(r, &m, NULL), 0);
+    assert_int_equal(confluent_read(r, "t", &m, NULL), 0);
     assert_non_null(strstr(m.fault, "the value does not fit schema 2"));
     assert_int_equal(m.value.size, 7);
 
@@ -33,7 +33,7 @@ static void a_message_waits_for_its_schema(void **state)
         char header[5] = "";
         bytes_put_u32(header + 1, UINT32_MAX - i);
         m = (struct message){.value = {header, sizeof header}};
-        assert_int_equal(confluent_read(r, &m, NULL), 0);
+        assert_int_equal(confluent_read(r, "t", &m, NULL), 0);
         assert_non_null(strstr(m.fault, "there is no such schema"));
     }
     confluent_reader_close(r);

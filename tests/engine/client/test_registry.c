@@ -17,7 +17,7 @@ static int fetch(uint32_t id, const char *first, const char *second)
     struct avro_schema schema = {0};
     struct error e;
     assert_int_equal(registry_open(&r, &(struct settings){&url, 1}, NULL, &e), 0);
-    int rc = registry_fetch(&r, id, &schema, &e);
+    int rc = registry_fetch(&r, id, "t-value", &schema, &e);
     avro_schema_deinit(&schema);
     registry_close(&r);
     fake_http_stop(&fake);
@@ -27,10 +27,12 @@ static int fetch(uint32_t id, const char *first, const char *second)
 static void answers_are_told_apart(void **state)
 {
     (void)state;
-    assert_int_equal(fetch(7, "404 No\n\n{\"error_code\":40403}", NULL), MILL_ENOENT);
+    const char *missing = "404 No\n\n{\"error_code\":40403}";
+    const char *wrong_url = "404 No\n\n{\"error_code\":404}";
+    assert_int_equal(fetch(7, missing, missing), MILL_ENOENT);
     assert_int_equal(fetch(7, "200 OK\n\n{\"schema\":\"{\"}", NULL), MILL_ENOENT);
     assert_int_equal(fetch(UINT32_MAX, NULL, NULL), MILL_ENOENT);
-    assert_int_equal(fetch(7, "404 No\n\n{\"error_code\":404}", NULL), MILL_EFAILED);
+    assert_int_equal(fetch(7, wrong_url, wrong_url), MILL_EFAILED);
     assert_int_equal(fetch(7, "200 OK\n\n<html>", NULL), MILL_EFAILED);
     assert_int_equal(fetch(7, "500 Oh\n\n", NULL), MILL_EDOWN);
 }
@@ -43,11 +45,24 @@ static void a_circle_of_references_ends(void **state)
     assert_non_null(strstr(fake.requests, "GET /subjects/a%2Fb/versions/2"));
 }
 
+static void a_schema_is_looked_up_in_the_context_of_its_subject(void **state)
+{
+    (void)state;
+    const char *plain = "200 OK\n\n{\"schema\":\"[]\"}";
+    assert_int_equal(fetch(7, "403 No\n\n", plain), 0);
+    assert_non_null(strstr(fake.requests, "GET /schemas/ids/7?subject=t-value "));
+    assert_non_null(strstr(fake.requests, "GET /schemas/ids/7 "));
+    assert_int_equal(
+        fetch(7, "200 OK\n\n{\"subject\":\":.eu:t\",\"schema\":\"[]\"," REFERENCES "}", plain), 0);
+    assert_non_null(strstr(fake.requests, "GET /subjects/%3A.eu%3Aa%2Fb/versions/2"));
+}
+
 TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(answers_are_told_apart),
         cmocka_unit_test(a_circle_of_references_ends),
+        cmocka_unit_test(a_schema_is_looked_up_in_the_context_of_its_subject),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -27,7 +27,27 @@ static void rare_encodings_are_read(void **state)
     READS("'float'", "\0\0\x80\xff", "'-Infinity'");
     READS("'float'", "\0\0\xc0\x7f", "'NaN'");
     READS("{'type':'long','logicalType':'timestamp-nanos'}", "\x13", "-0.00001");
+    READS(UUID, "\x12\x3e\x45\x67\xe8\x9b\x12\xd3\xa4\x56\x42\x66\x14\x17\x40\0",
+          "'123e4567-e89b-12d3-a456-426614174000'");
+    READS("{'type':'error','name':'E','fields':[{'name':'n','type':'int'}]}", "\2", "{'n':1}");
     READS(LINKED_LIST, "\2\0", "{'n':{'n':null}}");
+}
+
+static void a_float_has_no_more_digits_than_it_needs(void **state)
+{
+    (void)state;
+    READS("'float'", "\xcd\xcc\xcc\x3d", "0.1");
+    READS("['null','float']", "\2\xcd\xcc\xcc\x3d", "0.1");
+    READS("['float','double']", "\0\xcd\xcc\xcc\x3d", "0.10000000149011612");
+    READS("'float'", "\xe0\xff\xff\x45", "8191.984375");
+}
+
+static void a_record_has_its_name_only_if_its_fields_do_not_tell_it(void **state)
+{
+    (void)state;
+    READS("[" EVENT("x.A") "," EVENT("x.B") "]", "\2\2", "{'id':1,'@type':'x.B'}");
+    READS("[{'type':'map','values':'int'}," EVENT("A") "]", "\2\2", "{'id':1,'@type':'A'}");
+    READS("['null'," EVENT("A") "," LINKED_LIST "]", "\2\2", "{'id':1}");
 }
 
 static void damage_is_named(void **state)
@@ -55,6 +75,8 @@ TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(rare_encodings_are_read),
+        cmocka_unit_test(a_float_has_no_more_digits_than_it_needs),
+        cmocka_unit_test(a_record_has_its_name_only_if_its_fields_do_not_tell_it),
         cmocka_unit_test(damage_is_named),
         cmocka_unit_test(a_message_cannot_take_all_memory_or_stack),
     };

@@ -22,13 +22,13 @@ static void it_waits_for_the_registry_until_that_refuses(void **state)
 
     struct message raw = {.value = BYTES("\0\0\0\0\1\6")};
     struct message m = raw;
-    assert_true(converter_run(&c, &m));
+    assert_true(converter_run(&c, "t", &m));
     assert_true(slice_is(m.value, "{\"value\":3}"));
     assert_int_equal(position_after(&m).mark_hash, position_after(&raw).mark_hash);
 
-    assert_false(converter_run(&c, &(struct message){.value = BYTES("\0\0\0\0\2\6")}));
+    assert_false(converter_run(&c, "t", &(struct message){.value = BYTES("\0\0\0\0\2\6")}));
     assert_int_equal(client_thread_check(&thread, NULL), MILL_EFAILED);
-    assert_false(converter_run(&c, &raw)); /* it would leave a gap */
+    assert_false(converter_run(&c, "t", &raw)); /* it would leave a gap */
     converter_close(&c);
     fake_http_stop(&fake);
 }
