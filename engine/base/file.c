@@ -63,6 +63,11 @@ static bool is_unknown(int why)
     return why == EINVAL || why == ENOSYS || why == EOPNOTSUPP;
 }
 
+bool file_has_no_links(int why)
+{
+    return is_unknown(why) || why == EPERM || why == EMLINK;
+}
+
 int file_rename_new_by_stat(const char *from, const char *to)
 {
     struct stat s;
@@ -91,8 +96,7 @@ static int sync_folder_of(const char *path)
 int file_rename_new_by_link(const char *from, const char *to)
 {
     if (link(from, to) != 0) {
-        bool has_no_links = is_unknown(errno) || errno == EPERM || errno == EMLINK;
-        return has_no_links ? ENOSYS : errno;
+        return file_has_no_links(errno) ? ENOSYS : errno;
     }
     int why = sync_folder_of(to);
     return why != 0 ? why : unlink(from) == 0 ? 0 : errno;

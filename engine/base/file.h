@@ -4,6 +4,7 @@
  */
 #pragma once
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -19,6 +20,9 @@ int file_read(int fd, void *into, size_t size, uint64_t offset, size_t *got)
 /** Write all bytes at an offset. @return 0, or MILL_EIO and errno */
 int file_write(int fd, const void *bytes, size_t size, uint64_t offset)
     __attribute__((warn_unused_result));
+
+/** Whether an errno of link() or symlink() says that there can be no such link here. */
+bool file_has_no_links(int why);
 
 /**
  * Rename a file to a name that must be free. Linux does it in one step where the file system can.

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "base/disk.h"
+#include "base/file.h"
 #include "base/limits.h"
 #include "base/memory.h"
 #include "base/text.h"
@@ -93,7 +94,7 @@ static int link_file(const char *from, const char *to, struct error *e)
     if (link(from, to) == 0 || errno == ENOENT) {
         return 0;
     }
-    if (errno != EPERM && errno != EOPNOTSUPP && errno != EMLINK) {
+    if (!file_has_no_links(errno)) {
         return error_set_system(e, errno, "cannot link %s", to);
     }
     int rc = copy_file(from, to, e);

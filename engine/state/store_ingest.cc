@@ -1,8 +1,14 @@
 #include "state/store_ingest.h"
 
+#include <cerrno>
 #include <rocksdb/file_system.h>
 #include <rocksdb/options.h>
 #include <rocksdb/sst_file_writer.h>
+#include <unistd.h>
+
+extern "C" {
+#include "base/file.h"
+}
 
 /* As RocksDB's db/c.cc defines them. */
 struct rocksdb_options_t {
@@ -38,6 +44,18 @@ class rebalancer : public rocksdb::FileSystemWrapper
     {
         return is_ingesting ? rocksdb::IOStatus::OK()
                             : target()->DeleteFile(path, options, context);
+    }
+    /* RocksDB copies a file if links are "not supported", but does not know how most file systems
+     * without links say that. */
+    rocksdb::IOStatus LinkFile(const std::string &from, const std::string &to,
+                               const rocksdb::IOOptions &options,
+                               rocksdb::IODebugContext *context) override
+    {
+        if (link(from.c_str(), to.c_str()) == 0) {
+            return rocksdb::IOStatus::OK();
+        }
+        return file_has_no_links(errno) ? rocksdb::IOStatus::NotSupported("no hard links")
+                                        : target()->LinkFile(from, to, options, context);
     }
 };
 

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/file.h"
 #include "base/memory.h"
 #include "base/text.h"
 #include "base/tree.h"
@@ -97,44 +98,48 @@ struct linking {
     struct error *e;
 };
 
-/* @return the new name; where there are no links, the file's; NULL: it is gone */
-static char *name_again(const char *path, const char *second)
+/* Without links, the job has to copy the file itself: it may be renamed at any time. */
+static int copy_now(const char *path, const char *to, struct error *e)
 {
-    (void)unlink(second); /* a backup that was broken off has left it */
-    if (link(path, second) == 0) {
-        return memory_text(second);
+    int rc = tree_copy(path, to, e);
+    if (rc == MILL_ENOENT) {
+        error_clear(e);
     }
-    return errno == ENOENT ? NULL : memory_text(path);
+    return rc;
 }
 
-/* It may have been published since the store was written. */
-static char *find(const struct target *t, const struct waiting *w)
+/* Make `to` lead to the bytes that a file has. @return 0, MILL_ENOENT: it is gone; or why not */
+static int take(const char *path, const char *second, const char *to, struct error *e)
 {
-    OWNED char *again = text_format(SECOND_NAME "%s", w->name);
-    OWNED char *second = target_hidden_path(t, again);
-    OWNED char *path = target_hidden_path(t, w->name);
-    char *found = name_again(path, second);
-    if (found == NULL && w->to != NULL) {
-        found = name_again(w->to, second);
+    char absolute[PATH_MAX];
+    (void)unlink(second); /* a backup that was broken off has left it */
+    if (link(path, second) != 0) {
+        return errno == ENOENT ? MILL_ENOENT : copy_now(path, to, e);
     }
-    return found;
+    if (realpath(second, absolute) != NULL && symlink(absolute, to) == 0) {
+        return 0;
+    }
+    int rc = file_has_no_links(errno) ? copy_now(second, to, e)
+                                      : error_set_system(e, errno, "cannot link %s", to);
+    (void)unlink(second);
+    return rc;
 }
 
 static int link_one(void *context, const struct waiting *w)
 {
     const struct linking *l = context;
     struct target t;
-    char absolute[PATH_MAX];
-    int rc = 0;
     target_init(&t, l->env->disk, w->folder, l->env->store_id);
-    char *found = find(&t, w);
-    if (found != NULL && realpath(found, absolute) != NULL) {
-        OWNED char *to = text_path(l->folder, w->name);
-        rc = symlink(absolute, to) == 0 ? 0 : error_set_system(l->e, errno, "cannot link %s", to);
-    }
-    memory_free(found);
+    OWNED char *again = text_format(SECOND_NAME "%s", w->name);
+    OWNED char *second = target_hidden_path(&t, again);
+    OWNED char *path = target_hidden_path(&t, w->name);
+    OWNED char *to = text_path(l->folder, w->name);
     target_deinit(&t);
-    return rc;
+    int rc = take(path, second, to, l->e);
+    if (rc == MILL_ENOENT && w->to != NULL) { /* it was published since the store was written */
+        rc = take(w->to, second, to, l->e);
+    }
+    return rc == MILL_ENOENT ? 0 : rc;
 }
 
 int waiting_link(const struct output_env *env, const char *folder, struct error *e)

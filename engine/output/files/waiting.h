@@ -6,6 +6,7 @@
  *     out/.tidemill-1a2b3c4d/backup-epoch-5-0000000007   a second name, until the backup is made
  *     backup/waiting/epoch-5-0000000007                  a symbolic link to that, then a copy
  *
+ * Where either file system has no such links, the job makes the copy at once.
  * A start on the backup with --publish-again brings them back.
  */
 #pragma once
