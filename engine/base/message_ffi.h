@@ -1,6 +1,6 @@
 /*
- * What C and Lua share for the messages of a broker. It belongs to tidemill_ffi.h, comes after it,
- * and follows its rules.
+ * What C and Lua share for the messages of a broker, and the requests of a webhook. It belongs to
+ * tidemill_ffi.h, comes after it, and follows its rules.
  */
 
 /* What a message has besides its value: data/messages.h. Borrowed until the next chunk. */
@@ -15,6 +15,9 @@ struct mill_message {
 };
 /* Of the running record, which has a source. @return false: it is not a message */
 bool mill_message_get(const struct mill_control *c, struct mill_message *found);
+/* The same for its request (source/requests.h), which is empty if none was kept.
+ * @return false: it does not come from a webhook */
+bool mill_request_get(const struct mill_control *c, struct mill_slice *request);
 
 struct buffer;
 

@@ -58,7 +58,7 @@ bool acks_store(struct acks *r, struct slice lines, struct ack ack)
                       r->x->name);
         return false;
     }
-    if (r->x->is_held || !receiver_append(r->x, ack.client, lines)) {
+    if (r->x->is_held || !receiver_append(r->x, ack.client, lines, ack.request)) {
         r->refused_epoch = r->x->all->epoch;
         r->refused_ms = uv_now(r->x->all->options.loop);
         return false;

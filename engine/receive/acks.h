@@ -16,9 +16,10 @@
 
 struct ack {
     void *peer;
-    uint64_t tag;    /**< the receiver's own */
-    uint64_t client; /**< the number that mill.origin() shows */
-    uint64_t end;    /**< of its lines in the log; acks_store sets it */
+    uint64_t tag;         /**< the receiver's own */
+    uint64_t client;      /**< the number that mill.origin() shows */
+    struct slice request; /**< is stored with its lines; borrowed only by acks_store */
+    uint64_t end;         /**< of its lines in the log; acks_store sets it */
 };
 
 /** All zero: not started. */

@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/queue.h>
 #include <unistd.h>
 
@@ -29,7 +30,8 @@
     X(p, add_response_header) X(p, create_response_from_buffer_with_free_callback)                 \
     X(p, create_response_from_callback) X(p, destroy_response) X(p, get_daemon_info)               \
     X(p, get_timeout) X(p, lookup_connection_value) X(p, queue_response) X(p, resume_connection)   \
-    X(p, run) X(p, start_daemon) X(p, stop_daemon) X(p, suspend_connection)
+    X(p, run) X(p, start_daemon) X(p, stop_daemon) X(p, suspend_connection)                        \
+    X(p, get_connection_values)
 /* clang-format on */
 
 static struct {
@@ -49,6 +51,7 @@ struct http_call {
     const char *path;
     struct buffer body;
     bool is_crowded_out; /**< its body was dropped, because those of others fill the memory */
+    bool is_complete;    /**< the library has said so once */
     bool is_suspended;
 
     unsigned status;
@@ -70,6 +73,7 @@ struct http_listener {
     STAILQ_HEAD(, http_call) ready; /**< complete, and not served yet */
     size_t body_bytes;              /**< of all calls */
     bool has_work;                  /**< the library needs another round */
+    bool has_complete;              /**< the next round suspends a call */
     bool is_stopped;
 };
 
@@ -88,8 +92,13 @@ static void set_timer(struct http_listener *l)
 
 static void run(struct http_listener *l)
 {
-    l->has_work = false;
+    l->has_work = l->has_complete = false;
     mhd.run(l->daemon);
+    if (l->has_complete) { /* the timer would take a millisecond */
+        l->has_complete = false;
+        mhd.run(l->daemon);
+        l->has_work |= l->has_complete;
+    }
     while (!l->is_stopped && !STAILQ_EMPTY(&l->ready)) {
         struct http_call *call = STAILQ_FIRST(&l->ready);
         STAILQ_REMOVE_HEAD(&l->ready, in_ready);
@@ -234,6 +243,32 @@ const char *http_argument(const struct http_call *call, const char *name)
     return mhd.lookup_connection_value(call->connection, MHD_GET_ARGUMENT_KIND, name);
 }
 
+struct visitor {
+    http_visit_fn visit;
+    void *context;
+};
+
+static enum MHD_Result on_value(void *context, enum MHD_ValueKind kind, const char *name,
+                                const char *value)
+{
+    const struct visitor *v = context;
+    (void)kind;
+    v->visit(v->context, name, value != NULL ? value : "");
+    return MHD_YES;
+}
+
+void http_each_header(const struct http_call *call, http_visit_fn visit, void *context)
+{
+    mhd.get_connection_values(call->connection, MHD_HEADER_KIND, on_value,
+                              &(struct visitor){visit, context});
+}
+
+void http_each_argument(const struct http_call *call, http_visit_fn visit, void *context)
+{
+    mhd.get_connection_values(call->connection, MHD_GET_ARGUMENT_KIND, on_value,
+                              &(struct visitor){visit, context});
+}
+
 struct slice http_body(const struct http_call *call)
 {
     return (struct slice){call->body.size > 0 ? call->body.data : "", call->body.size};
@@ -300,6 +335,10 @@ static void on_body_end(struct http_call *call)
         refuse_crowded(call);
     } else if (call->listener->is_stopped) {
         refuse_stopped(call);
+    } else if (!call->is_complete) {
+        /* If it were suspended in this round, the library would read first after the resume, and
+         * drop a client that has closed its half of the connection, without the answer. */
+        call->is_complete = call->listener->has_complete = true;
     } else {
         suspend(call);
         STAILQ_INSERT_TAIL(&call->listener->ready, call, in_ready);
@@ -314,6 +353,17 @@ static enum MHD_Result hand_over_response(struct http_call *call)
     return result;
 }
 
+/* A client may name the whole URL, as it would to a proxy (RFC 9112, 3.2.2). */
+static const char *path_of(const char *target)
+{
+    if (strncasecmp(target, "http://", strlen("http://")) != 0 &&
+        strncasecmp(target, "https://", strlen("https://")) != 0) {
+        return target;
+    }
+    const char *path = strchr(strstr(target, "//") + 2, '/');
+    return path != NULL ? path : "/";
+}
+
 /* The library calls this for the headers, each piece of the body, its end, and after a resume. */
 /* NOLINTNEXTLINE(readability-function-size): the library chose the parameters */
 static enum MHD_Result on_request(void *context, struct MHD_Connection *connection,
@@ -325,7 +375,7 @@ static enum MHD_Result on_request(void *context, struct MHD_Connection *connecti
     if (call == NULL) {
         call = *slot = memory_alloc(sizeof *call);
         *call = (struct http_call){
-            .listener = context, .connection = connection, .method = method, .path = path};
+            .listener = context, .connection = connection, .method = method, .path = path_of(path)};
         on_headers(call);
     } else if (*piece_size > 0) {
         on_body_piece(call, piece, *piece_size);

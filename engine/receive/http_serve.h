@@ -21,6 +21,8 @@ struct http_listener;
 /** A request. It is valid until it is answered or the listener stops, even if the client leaves. */
 struct http_call;
 
+typedef void (*http_visit_fn)(void *context, const char *name, const char *value);
+
 struct http_listen_options {
     uv_loop_t *loop;
     const char *host;      /**< an IPv4 or IPv6 address, without brackets */
@@ -47,12 +49,15 @@ void http_listener_destroy(struct http_listener *l);
 uint32_t http_listener_port(const struct http_listener *l);
 
 const char *http_method(const struct http_call *call);
-/** Without the query. It still has its %XX, so that a %2F differs from a slash. */
+/** Without scheme, host and query. It still has its %XX, so that a %2F differs from a slash. */
 const char *http_path(const struct http_call *call);
 /** @return NULL if the request has no such header */
 const char *http_header(const struct http_call *call, const char *name);
 /** A value of the query, with its %XX, but a blank for each +. @return NULL if it is missing */
 const char *http_argument(const struct http_call *call, const char *name);
+/** Visit each header, or each value of the query as http_argument gives it, in their order. */
+void http_each_header(const struct http_call *call, http_visit_fn visit, void *context);
+void http_each_argument(const struct http_call *call, http_visit_fn visit, void *context);
 struct slice http_body(const struct http_call *call);
 
 /** Give the answer one more header, at most one. Both texts are borrowed until the answer. */

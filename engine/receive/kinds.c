@@ -26,6 +26,26 @@ static const struct receiver_ops *find(const char *kind)
     return NULL;
 }
 
+/* All but one, which may change while the receiver listens. @param items  room for all */
+static struct settings fixed_settings(const struct settings *all, struct setting *items)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < all->count; i++) {
+        if (strcmp(all->items[i].name, "wants_headers") != 0) {
+            items[count++] = all->items[i];
+        }
+    }
+    return (struct settings){items, count};
+}
+
+static bool has_settings(const struct receiver *x, const struct settings *wanted)
+{
+    OWNED struct setting *items = memory_zero(x->settings.count + wanted->count + 1, sizeof *items);
+    struct settings old = fixed_settings(&x->settings, items);
+    struct settings new = fixed_settings(wanted, items + old.count);
+    return settings_are_equal(&old, &new);
+}
+
 static struct receiver *create(struct receivers *all, const struct graph_source *g,
                                struct source *source)
 {
@@ -39,6 +59,7 @@ static struct receiver *create(struct receivers *all, const struct graph_source 
     arena_init(&x->texts);
     x->settings = settings_copy(&g->settings, &x->texts);
     x->name = arena_copy(&x->texts, graph_source_name(g), strlen(graph_source_name(g)) + 1);
+    x->wants_headers = settings_flag(&g->settings, "wants_headers");
     x->source = source;
     x->log = receiver_source_log(source);
     receiver_source_begin_input(source);
@@ -68,8 +89,7 @@ void receivers_open(struct receivers *r, const struct receivers_options *options
 static bool serves(const struct receiver *x, const struct graph_source *g,
                    const struct source *source)
 {
-    return x->source == source && x->ops == find(g->kind) &&
-           settings_are_equal(&x->settings, &g->settings);
+    return x->source == source && x->ops == find(g->kind) && has_settings(x, &g->settings);
 }
 
 static bool is_served(const struct receivers *r, const struct graph_source *g,
@@ -82,15 +102,17 @@ static bool is_served(const struct receivers *r, const struct graph_source *g,
     return found;
 }
 
-static bool is_needed(const struct receiver *x, const struct graph *graph,
-                      struct source *const *sources)
+/* @return NULL: no source needs it */
+static const struct graph_source *find_served(const struct receiver *x, const struct graph *graph,
+                                              struct source *const *sources)
 {
-    bool found = false;
-    for (uint32_t i = 0; i < graph->source_count && !found; i++) {
+    for (uint32_t i = 0; i < graph->source_count; i++) {
         const struct graph_source *g = &graph->sources[i];
-        found = g->is_received && serves(x, g, sources[i]);
+        if (g->is_received && serves(x, g, sources[i])) {
+            return g;
+        }
     }
-    return found;
+    return NULL;
 }
 
 /* A new source may need its peers, or its port. */
@@ -121,7 +143,9 @@ int receivers_follow(struct receivers *r, const struct graph *graph, struct sour
     for (uint32_t i = r->count; i > 0; i--) {
         struct receiver *x = r->list[i - 1];
         bool was_held = x->is_held;
-        x->is_held = !is_needed(x, graph, sources);
+        const struct graph_source *served = find_served(x, graph, sources);
+        x->is_held = served == NULL;
+        x->wants_headers = served != NULL && settings_flag(&served->settings, "wants_headers");
         x->is_forgotten = was_held && x->is_held;
         if (x->is_held && !(may_return && can_wait(r, x, graph, sources))) {
             receivers_drop(r, i - 1);

@@ -3,10 +3,15 @@
  * asks again whenever it ends (http_stream_wait.h). Trouble is logged when it changes, not at each
  * attempt.
  *
+ * Events go into the log together with a bookmark, from which the next start takes the last id:
+ *
+ *     u64 hash of the URL with its secrets resolved, then the id
+ *
  * With --once there is one request, which is read for one interval at most.
  */
 #include "base/backoff.h"
 #include "base/clock.h"
+#include "base/hash.h"
 #include "base/log.h"
 #include "base/secret.h"
 #include "base/text.h"
@@ -18,6 +23,7 @@
 
 #define NO_TROUBLE (-1)
 #define NO_CONTENT 204
+#define HASH_BYTES sizeof(uint64_t)
 
 /* All of it is the thread's while that runs. */
 struct receive_http_stream {
@@ -30,6 +36,9 @@ struct receive_http_stream {
     struct buffer lines; /* of events */
     bool is_sse;         /* whatever the response calls itself */
     bool is_within_line;
+    bool has_asked;     /* since the start */
+    bool has_stored_id; /* it is from before the start, and no server has taken it yet */
+    char bookmark[HASH_BYTES + SSE_ID_BYTES_MAX];
     struct http_stream_waits waits;
     int trouble; /* the status that was last reported; 0: there was no response */
 };
@@ -39,12 +48,50 @@ static struct receive_http_stream *of(struct receiver *x)
     return (struct receive_http_stream *)x;
 }
 
+/* @return empty: the log has it already, or needs none */
+static struct slice new_bookmark(struct receive_http_stream *s)
+{
+    struct slice stored = receiver_log_bookmark(s->thread.base.log);
+    size_t size = strlen(s->events.last_id);
+    memcpy(s->bookmark + HASH_BYTES, s->events.last_id, size);
+    struct slice bookmark = {s->bookmark, HASH_BYTES + size};
+    bool is_known = stored.size == 0 ? size == 0 : slice_equal(stored, bookmark);
+    return is_known ? (struct slice){NULL, 0} : bookmark;
+}
+
+/* So many bytes end events that fit into one record of the log, or else only one event. */
+static size_t step_of(const struct sse *events, struct slice bytes)
+{
+    size_t size = 1;
+    if (events->data.size + events->line.size + bytes.size <= LIMIT_RECORD_BYTES_MAX) {
+        return bytes.size;
+    }
+    while (size < bytes.size && bytes.data[size - 1] != '\n' && bytes.data[size - 1] != '\r') {
+        size++;
+    }
+    return size;
+}
+
+static bool take_events(struct receive_http_stream *s, struct slice bytes)
+{
+    bool goes_on = true;
+    while (goes_on && bytes.size > 0) {
+        size_t size = step_of(&s->events, bytes);
+        buffer_trim(&s->lines, LIMIT_RECEIVE_BYTES);
+        sse_take(&s->events, (struct slice){bytes.data, size}, &s->lines);
+        bytes = (struct slice){bytes.data + size, bytes.size - size};
+        struct slice bookmark = new_bookmark(s);
+        goes_on = (s->lines.size == 0 && bookmark.size == 0) ||
+                  (receive_thread_wait_for_room(&s->thread) &&
+                   receive_thread_put(&s->thread, buffer_slice(&s->lines), bookmark));
+    }
+    return goes_on;
+}
+
 static bool take_text(struct receive_http_stream *s, struct slice bytes)
 {
     if (s->is_sse || s->response.is_event_stream) {
-        buffer_trim(&s->lines, LIMIT_RECEIVE_BYTES);
-        sse_take(&s->events, bytes, &s->lines);
-        bytes = buffer_slice(&s->lines);
+        return take_events(s, bytes);
     }
     if (bytes.size == 0) {
         return true;
@@ -78,9 +125,44 @@ static bool end_text(struct receive_http_stream *s)
     return s->converted.size == 0 || take_text(s, buffer_slice(&s->converted));
 }
 
-/* @return as http_send */
-static int read_response(struct receive_http_stream *s, struct error *e)
+/* Take the last id from the log, if it is of this URL. */
+static void resume(struct receive_http_stream *s)
 {
+    struct slice stored = receiver_log_bookmark(s->thread.base.log);
+    if (stored.size <= HASH_BYTES || stored.size > sizeof s->bookmark ||
+        !settings_flag(&s->thread.base.settings, "resumes")) {
+        return;
+    }
+    if (memcmp(stored.data, s->bookmark, HASH_BYTES) != 0) {
+        log_warn("%s: the URL has changed, so the stream does not go on after its last event id",
+                 s->thread.base.name);
+        return;
+    }
+    memcpy(s->events.last_id, stored.data + HASH_BYTES, stored.size - HASH_BYTES);
+    s->events.last_id[stored.size - HASH_BYTES] = '\0';
+    s->has_stored_id = true;
+}
+
+/* A server may refuse an id that it has forgotten, and a restart would send it again. */
+static void advise(struct receive_http_stream *s, struct error *e)
+{
+    int status = s->response.status;
+    s->has_stored_id = s->has_stored_id && status / 100 != 2;
+    if (s->has_stored_id && (status == 400 || status == 404 || status == 409 || status == 410 ||
+                             status == 416 || status == 422)) {
+        error_prefix(e, "asked with the last event id of an earlier run, which resume = false "
+                        "leaves out: ");
+    }
+}
+
+static int ask(struct receive_http_stream *s, const char *url, struct error *e)
+{
+    uint64_t key = receiver_log_options_of(s->thread.base.log)->key;
+    bytes_put_u64(s->bookmark, hash_bytes_seeded(url, strlen(url), key));
+    if (!s->has_asked) {
+        resume(s);
+    }
+    s->has_asked = true;
     OWNED char *last_id = text_format("Last-Event-ID: %s", s->events.last_id);
     struct http_request request = {
         .headers = (const char *[]){*s->events.last_id != '\0' ? last_id : NULL, NULL},
@@ -90,12 +172,22 @@ static int read_response(struct receive_http_stream *s, struct error *e)
         .context = s,
     };
     sse_begin(&s->events);
+    int rc = http_redirect_follow(s->client, url, &request, &s->response, e);
+    if (rc != MILL_ESTOPPED) {
+        advise(s, e);
+    }
+    return rc;
+}
+
+/* @return as http_send */
+static int read_response(struct receive_http_stream *s, struct error *e)
+{
     s->is_within_line = false;
     error_clear(e);
     s->response.status = 0;
     OWNED char *url = NULL;
     int rc = secret_resolve(settings_text(&s->thread.base.settings, "http.url"), &url, e);
-    rc = rc != 0 ? rc : http_redirect_follow(s->client, url, &request, &s->response, e);
+    rc = rc != 0 ? rc : ask(s, url, e);
     bool goes_on = rc != MILL_ESTOPPED && end_text(s) && receive_thread_wait_for_room(&s->thread);
     if (goes_on && rc == 0 && s->is_within_line) { /* a whole response needs no last line end */
         goes_on = receive_thread_take(&s->thread, (struct slice){"\n", 1});

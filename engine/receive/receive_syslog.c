@@ -149,7 +149,8 @@ static bool read_datagram(struct receive_syslog *s)
 /* @return false: the log has no room */
 static bool store_datagrams(struct receive_syslog *s)
 {
-    bool is_stored = receiver_append(&s->listen.base, 0, buffer_slice(&s->udp_lines));
+    bool is_stored =
+        receiver_append(&s->listen.base, 0, buffer_slice(&s->udp_lines), (struct slice){NULL, 0});
     if (is_stored) {
         buffer_clear(&s->udp_lines);
     }

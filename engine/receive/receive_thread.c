@@ -94,6 +94,20 @@ bool receive_thread_take(struct receive_thread *t, struct slice bytes)
     return true;
 }
 
+bool receive_thread_put(struct receive_thread *t, struct slice lines, struct slice bookmark)
+{
+    static const struct error good = {0};
+    struct error e = {0};
+    t->connection = t->connection != NULL ? t->connection : line_receiver_begin(t->base.lines);
+    while (line_receiver_put(t->base.lines, t->connection, lines, bookmark, &e) != 0) {
+        if (!bear(t, &e)) {
+            return false;
+        }
+    }
+    report(t, &t->blocked, &good);
+    return true;
+}
+
 bool receive_thread_end_connection(struct receive_thread *t)
 {
     struct error e = {0};

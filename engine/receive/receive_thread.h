@@ -45,6 +45,8 @@ bool receive_thread_wait_for_room(struct receive_thread *t);
 bool receive_thread_sleep(struct receive_thread *t, int64_t ms);
 /** Write bytes of the current connection to the log. */
 bool receive_thread_take(struct receive_thread *t, struct slice bytes);
+/** The same for whole lines, as line_receiver_put takes them. */
+bool receive_thread_put(struct receive_thread *t, struct slice lines, struct slice bookmark);
 bool receive_thread_end_connection(struct receive_thread *t);
 /** Nothing more will come. @param fault  see struct receiver */
 void receive_thread_end_input(struct receive_thread *t, const struct error *fault);

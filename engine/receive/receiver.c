@@ -229,12 +229,14 @@ bool receiver_is_full(const struct receiver *x)
     return receiver_log_text_end(x->log) - receiver_source_handed(x->source) >= x->all->unread_max;
 }
 
-bool receiver_append(struct receiver *x, uint64_t connection, struct slice lines)
+bool receiver_append(struct receiver *x, uint64_t connection, struct slice lines,
+                     struct slice request)
 {
     if (lines.size == 0) {
         return true;
     }
-    struct received_record record = {.kind = RECEIVED_LINES, .connection = connection};
+    struct received_record record = {
+        .kind = RECEIVED_LINES, .connection = connection, .note = request};
     struct error e = {0};
     int rc = receiver_log_append(x->log, &record, lines.data, lines.size, &e);
     if (rc == 0 || rc == MILL_ELIMIT || rc == MILL_ENOSPC) {
@@ -274,7 +276,10 @@ void receiver_make_utf8(struct receiver *x, struct buffer *lines)
 void receiver_refused(struct receiver *x, const char *why)
 {
     x->refusals++;
-    warn_once(x, "input was refused", why);
+    receiver_source_count_refused(x->source);
+    if (why != NULL) {
+        warn_once(x, "input was refused", why);
+    }
 }
 
 void receiver_received(struct receiver *x)

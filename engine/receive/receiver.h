@@ -80,6 +80,7 @@ struct receiver {
     bool is_blocked;         /**< its log has no room */
     bool said_blocked;       /**< it was logged that there is no room; false once there is */
     bool has_advised;        /**< it was logged which encoding its input has */
+    bool wants_headers;      /**< the script can see the requests of a webhook */
     uint64_t refusals;       /**< calls of receiver_refused */
 };
 
@@ -149,13 +150,15 @@ void receiver_unblock(struct receiver *x);
 /** So much is unread that peers must wait. */
 bool receiver_is_full(const struct receiver *x);
 /** Append whole lines, up to RECEIVED_BYTES_MAX, as one record.
+ *  @param request  that brought them (source/requests.h); may be empty
  *  @return false: nothing was appended, and the reason was reported */
-bool receiver_append(struct receiver *x, uint64_t connection, struct slice lines);
+bool receiver_append(struct receiver *x, uint64_t connection, struct slice lines,
+                     struct slice request);
 /** Make lines of JSON valid UTF-8 (data/json/json.h). Counted, and logged once, if they were not.
  */
 void receiver_make_utf8(struct receiver *x, struct buffer *lines);
-/** Input was not taken. Each reason is logged once, and the count at the stop. @param why  constant
- */
+/** Input was not taken. Each reason is logged once, and the count at the stop. @param why constant;
+ * NULL: it was said before */
 void receiver_refused(struct receiver *x, const char *why);
 /** There may be new input. */
 void receiver_received(struct receiver *x);

@@ -363,7 +363,10 @@ static void note_recent(struct host *h, const struct source_piece *piece)
     size_t head_size = r == NULL || piece->offset > 0 ? 0 : r->decoder->head_size;
     head_size = head_size < text.size ? head_size : text.size;
     text = (struct slice){text.data + head_size, text.size - head_size};
-    if (!piece->is_stream || text.size <= RECENT_RECORDS_BYTES) {
+    uint64_t offset = piece->offset + head_size;
+    if (text.size > 0 && record_location_request(h, offset + text.size - 1).size > 0) {
+        recent_records_note_requests(h->options.recent, source, h->position.reader, text, offset);
+    } else if (!piece->is_stream || text.size <= RECENT_RECORDS_BYTES) {
         recent_records_note(h->options.recent, source, text);
     }
 }

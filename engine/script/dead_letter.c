@@ -121,6 +121,15 @@ static void add_source(struct buffer *b, const struct host *h)
     }
 }
 
+static void add_request(struct buffer *b, const struct host *h, uint64_t offset)
+{
+    struct slice request = record_location_request(h, offset);
+    if (request.size > 0) {
+        add_name(b, "request");
+        cell_scanned_to_json(request, b);
+    }
+}
+
 static void add_position(struct buffer *b, const struct host *h, uint32_t index)
 {
     if (h->position.input == INPUT_GROUPS) {
@@ -138,6 +147,7 @@ static void add_position(struct buffer *b, const struct host *h, uint32_t index)
         cell_add_json(&h->chunk.cells[index], b);
     } else {
         add_bytes(b, "record", p.record);
+        add_request(b, h, p.offset);
     }
 }
 
@@ -362,6 +372,7 @@ int dead_letter_of_record(struct host *h, uint32_t operator_id, uint64_t offset,
     add_source(b, h);
     add_number(b, "offset", offset);
     add_bytes(b, "record", record);
+    add_request(b, h, offset);
     return end_dead(h, b, e);
 }
 

@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "source/requests.h"
+
 void recent_records_init(struct recent_records *l)
 {
     pthread_mutex_init(&l->lock, NULL);
@@ -63,6 +65,15 @@ void recent_records_note_messages(struct recent_records *l, uint32_t source,
 {
     if (pthread_mutex_trylock(&l->lock) == 0) {
         messages_pack(m, &l->texts[source]);
+        pthread_mutex_unlock(&l->lock);
+    }
+}
+
+void recent_records_note_requests(struct recent_records *l, uint32_t source,
+                                  struct source_reader *reader, struct slice lines, uint64_t offset)
+{
+    if (lines.size > 0 && pthread_mutex_trylock(&l->lock) == 0) {
+        requests_pack(reader, lines, offset, &l->texts[source]);
         pthread_mutex_unlock(&l->lock);
     }
 }

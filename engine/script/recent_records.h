@@ -14,6 +14,7 @@
 #include "base/bytes.h"
 #include "base/limits.h"
 #include "data/messages.h"
+#include "source/reader.h"
 
 /** So much text is kept of each. */
 #define RECENT_RECORDS_BYTES ((size_t)32 * KIB)
@@ -35,6 +36,10 @@ void recent_records_note(struct recent_records *l, uint32_t source, struct slice
 /** The same for a source of messages. */
 void recent_records_note_messages(struct recent_records *l, uint32_t source,
                                   const struct messages *m);
+/** The same for lines of a webhook, with their requests. @param offset  of the lines */
+void recent_records_note_requests(struct recent_records *l, uint32_t source,
+                                  struct source_reader *reader, struct slice lines,
+                                  uint64_t offset);
 /** The header of the file that is read: it may be empty. */
 void recent_records_note_header(struct recent_records *l, uint32_t source, struct slice head);
 

@@ -142,6 +142,26 @@ bool mill_message_get(const struct mill_control *c, struct mill_message *found)
     return true;
 }
 
+struct slice record_location_request(const struct host *h, uint64_t offset)
+{
+    struct source_reader *reader = h->position.reader;
+    bool has_requests = reader != NULL && reader->ops->request != NULL;
+    return has_requests ? reader->ops->request(reader, offset) : (struct slice){NULL, 0};
+}
+
+bool mill_request_get(const struct mill_control *c, struct mill_slice *request)
+{
+    const struct host *h = c->host;
+    const struct graph_source *source = &h->graph->sources[h->position.source];
+    if (!source->is_received || !settings_flag(&source->settings, "has_requests")) {
+        return false;
+    }
+    uint32_t row = record_location_root(h, h->position.segment);
+    struct slice found = record_location_request(h, record_location_find(h, row).offset);
+    *request = (struct mill_slice){.ptr = found.data, .len = (uint32_t)found.size};
+    return true;
+}
+
 /* The key as JSON. @owns the caller */
 static char *key_text(struct slice key)
 {

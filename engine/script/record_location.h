@@ -30,6 +30,9 @@ struct record_location record_location_find(const struct host *h, uint32_t index
 /** @return the index, in the chunk at the source or stage, of the record at h->control */
 uint32_t record_location_root(const struct host *h, uint32_t segment);
 
+/** The request that brought the record at an offset (source/requests.h); empty: there is none. */
+struct slice record_location_request(const struct host *h, uint64_t offset);
+
 /** Keep the place of the record that ends the running task, in h->failure.at. */
 void record_location_keep(struct host *h, const struct record_location *place);
 

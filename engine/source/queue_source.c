@@ -14,6 +14,7 @@
 #include "data/msgpack.h"
 #include "source/joined_reader.h"
 #include "source/reader.h"
+#include "source/requests.h"
 #include "source/source.h"
 #include "source/source_report.h"
 
@@ -22,6 +23,7 @@
 struct queue_reader {
     struct source_reader base;
     const struct queue_batch *batch; /* NULL after it was given */
+    const struct request_list *requests;
     uint64_t offset;
     struct source_done done;
 };
@@ -30,6 +32,7 @@ static void begin(struct source_reader *base, const struct source_block *block)
 {
     struct queue_reader *r = (struct queue_reader *)base;
     r->batch = block->input;
+    r->requests = r->batch->requests;
     r->offset = block->start;
     r->done = (struct source_done){.next = block->end};
 }
@@ -65,12 +68,20 @@ static struct source_done done(struct source_reader *base)
     return ((const struct queue_reader *)base)->done;
 }
 
+/* The offset of a line is that in its batch, plus the number of the batch. */
+static struct slice request(struct source_reader *base, uint64_t offset)
+{
+    const struct queue_reader *r = (const struct queue_reader *)base;
+    return requests_find(r->requests, offset - r->offset);
+}
+
 const struct source_reader_ops queue_reader = {
     .size = sizeof(struct queue_reader),
     .counts_batches = true,
     .begin = begin,
     .next = next,
     .done = done,
+    .request = request,
 };
 
 /* --- the same for a batch of messages --- */
@@ -242,7 +253,10 @@ static int open_source(const struct source_options *o, struct source **result, s
         struct slice bytes = o->batches[i];
         bytes.data = arena_copy(&q->arena, bytes.data, bytes.size);
         bool is_text = !o->graph->gives_values;
+        const struct request_list *requests =
+            is_text && o->graph->is_received ? requests_unpack(&bytes, &q->arena) : NULL;
         q->batches[i] = (struct queue_batch){
+            .requests = requests,
             .bytes = bytes,
             .is_text = is_text,
             .is_stream = is_text && !o->graph->is_received && graph_is_stream(o->graph, bytes),

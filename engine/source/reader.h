@@ -20,6 +20,7 @@
 #define SOURCE_SAMPLE_BYTES ((size_t)32 * 1024)
 
 struct csv_dialect;
+struct request_list;
 
 struct source_piece {
     struct slice text;    /**< whole lines with their line ends, the last one of a file perhaps
@@ -82,6 +83,9 @@ struct source_reader_ops {
     int64_t (*written_ms)(struct source_reader *r);
     /** The same: the number of the connection that sent what is at an offset. NULL: nobody did */
     uint64_t (*client)(struct source_reader *r, uint64_t offset);
+    /** The same: the request that brought it (requests.h); empty: none was kept. Borrowed as the
+     *  piece is. NULL: there are none */
+    struct slice (*request)(struct source_reader *r, uint64_t offset);
     /** The same: the last line before the block that begins with `mark`. Empty: there is none. */
     int (*later_header)(struct source_reader *r, const char *mark, struct slice *line,
                         struct error *e);
@@ -102,8 +106,9 @@ extern const struct source_reader_ops receiver_reader;
 /** What queue_reader reads: the `input` of a batch's block. */
 struct queue_batch {
     struct slice bytes;
-    bool is_text;   /**< lines; else a msgpack array */
-    bool is_stream; /**< of text: line ends do not separate its records */
+    bool is_text;                        /**< lines; else a msgpack array */
+    bool is_stream;                      /**< of text: line ends do not separate its records */
+    const struct request_list *requests; /**< that brought its lines; may be NULL */
 };
 
 /** The reader of a kind in its owner's list; it is made if the list has none. */

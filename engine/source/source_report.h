@@ -31,6 +31,7 @@ struct source_count {
     uint64_t received_bytes; /**< of receiver logs */
     uint64_t files_done;
     uint64_t escaped;  /**< records whose bytes a receiver had to write as \xe9 */
+    uint64_t refused;  /**< times that a receiver did not take input */
     bool has_messages; /**< a source reads topics... */
     uint64_t lag;      /**< ...which have so many offsets left... */
     bool is_cut_off;   /**< ...or more, since the brokers do not answer */

@@ -31,7 +31,7 @@ def a_webhook_takes_objects_and_refuses_the_rest(place):
         check_equal(post(running, body), 200, body)
     check_equal([post(running, '{"n":0} {'), post(running, "", "/other"),
                  post(running, "", method="GET"), post(running, "", Origin="null"),
-                 post(running, "", Content_Encoding="gzip"),
+                 post(running, "", Content_Encoding="br"),
                  post(running, "", Content_Length=1 << 25)],
                 [400, 404, 405, 403, 415, 413], "statuses")
     inlet.finish(place, running, 5).says("does not consist of JSON objects", "refused 6 times")

@@ -314,6 +314,23 @@ int line_receiver_take(struct line_receiver *r, struct line_connection *c, const
     return rc;
 }
 
+int line_receiver_put(struct line_receiver *r, struct line_connection *c, struct slice lines,
+                      struct slice bookmark, struct error *e)
+{
+    check(c->state == COLLECTS && c->part.size == 0 && c->recoder == NULL);
+    struct received_record record = {.kind = RECEIVED_LINES,
+                                     .connection = c->number,
+                                     .note = bookmark,
+                                     .is_bookmark = bookmark.size > 0};
+    if (lines.size > LIMIT_RECORD_BYTES_MAX + 1) {
+        check(line_end(lines.data, lines.size) == lines.size);
+        record.kind = RECEIVED_TOO_LONG;
+        record.line_size = lines.size - 1;
+        lines.size = RECEIVED_TOO_LONG_BYTES;
+    }
+    return receiver_log_append(r->log, &record, lines.data, lines.size, e);
+}
+
 void line_receiver_cut(struct line_connection *c)
 {
     c->is_cut = true;

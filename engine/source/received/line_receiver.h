@@ -44,6 +44,12 @@ struct line_connection *line_receiver_begin(struct line_receiver *r);
  */
 int line_receiver_take(struct line_receiver *r, struct line_connection *c, const char *bytes,
                        size_t size, size_t *taken, struct error *e);
+/** Append whole lines and the bookmark after them as one record (receiver_log.h).
+ *  @param c      has no unfinished line, and no encoding
+ *  @param lines  may be none; more than a record holds only if they are one line
+ *  @return as line_receiver_take; nothing was taken after a failure */
+int line_receiver_put(struct line_receiver *r, struct line_connection *c, struct slice lines,
+                      struct slice bookmark, struct error *e);
 /** The connection is about to end as if it had been cut off: with ends_last_line, a last line
  * without a line end does not count. */
 void line_receiver_cut(struct line_connection *c);

@@ -5,10 +5,11 @@
 #include "base/check.h"
 #include "base/hash.h"
 
-enum { AT_SUM = 0, AT_SIZE = 8, AT_KIND = 12, AT_FLAGS = 13, AT_ZERO = 14 };
+enum { AT_SUM = 0, AT_SIZE = 8, AT_KIND = 12, AT_FLAGS = 13, AT_NOTE_SIZE = 14 };
 enum { AT_CONNECTION = 16, AT_TEXT = 24, AT_LINE_SIZE = 32 };
 
 #define FLAG_RESTARTS 1
+#define FLAG_BOOKMARK 2
 
 static uint64_t checksum(const char *head, const void *bytes, size_t size, uint64_t seed)
 {
@@ -19,15 +20,16 @@ static uint64_t checksum(const char *head, const void *bytes, size_t size, uint6
 void received_record_encode(const struct received_record *r, uint64_t seed, const void *bytes,
                             char head[RECEIVED_HEADER_BYTES])
 {
-    check(r->size <= RECEIVED_BYTES_MAX);
+    check(r->size <= RECEIVED_BYTES_MAX && r->note.size <= RECEIVED_NOTE_BYTES_MAX);
     bytes_put_u32(head + AT_SIZE, r->size);
     head[AT_KIND] = (char)r->kind;
-    head[AT_FLAGS] = r->restarts ? FLAG_RESTARTS : 0;
-    bytes_put_u16(head + AT_ZERO, 0);
+    head[AT_FLAGS] =
+        (char)((r->restarts ? FLAG_RESTARTS : 0) | (r->is_bookmark ? FLAG_BOOKMARK : 0));
+    bytes_put_u16(head + AT_NOTE_SIZE, (uint16_t)r->note.size);
     bytes_put_u64(head + AT_CONNECTION, r->connection);
     bytes_put_u64(head + AT_TEXT, r->text);
     bytes_put_u64(head + AT_LINE_SIZE, r->line_size);
-    bytes_put_u64(head + AT_SUM, checksum(head, bytes, r->size, seed));
+    bytes_put_u64(head + AT_SUM, checksum(head, bytes, r->size + r->note.size, seed));
 }
 
 bool received_record_decode(const char head[RECEIVED_HEADER_BYTES], struct received_record *r)
@@ -40,6 +42,8 @@ bool received_record_decode(const char head[RECEIVED_HEADER_BYTES], struct recei
         .text = bytes_get_u64(head + AT_TEXT),
         .line_size = bytes_get_u64(head + AT_LINE_SIZE),
         .size = bytes_get_u32(head + AT_SIZE),
+        .note = {NULL, bytes_get_u16(head + AT_NOTE_SIZE)},
+        .is_bookmark = (head[AT_FLAGS] & FLAG_BOOKMARK) != 0,
     };
     return kind >= RECEIVED_LINES && kind <= RECEIVED_PART && r->size <= RECEIVED_BYTES_MAX;
 }
@@ -56,7 +60,8 @@ bool received_record_is_whole(const char head[RECEIVED_HEADER_BYTES], const void
 #define KEPT_BYTES_MAX (4 * STEP_BYTES)
 
 #define WINDOW_BYTES_MAX                                                                           \
-    (RECEIVED_HEADER_BYTES + RECEIVED_BYTES_MAX + STEP_BYTES + LIMIT_TEXT_PADDING)
+    (RECEIVED_HEADER_BYTES + RECEIVED_BYTES_MAX + RECEIVED_NOTE_BYTES_MAX + STEP_BYTES +           \
+     LIMIT_TEXT_PADDING)
 
 void received_walk_init(struct received_walk *w)
 {
@@ -126,7 +131,7 @@ int received_walk_next(struct received_walk *w, struct received_record *record, 
     if (!received_record_decode(here(w), record)) {
         return MILL_ECORRUPT;
     }
-    size_t size = RECEIVED_HEADER_BYTES + (size_t)record->size;
+    size_t size = RECEIVED_HEADER_BYTES + (size_t)record->size + record->note.size;
     rc = fill(w, size, e);
     if (rc != 0) {
         return rc;
@@ -135,7 +140,8 @@ int received_walk_next(struct received_walk *w, struct received_record *record, 
         return MILL_ENOENT;
     }
     *bytes = (struct slice){here(w) + RECEIVED_HEADER_BYTES, record->size};
-    if (!received_record_is_whole(here(w), bytes->data, bytes->size,
+    record->note.data = bytes->data + bytes->size;
+    if (!received_record_is_whole(here(w), bytes->data, bytes->size + record->note.size,
                                   received_seed(w->key, w->at))) {
         return MILL_ECORRUPT;
     }

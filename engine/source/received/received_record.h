@@ -1,8 +1,11 @@
 /*
  * A record of a receiver log: bytes from one connection.
  *
- *     u64 checksum  u32 size  u8 kind  u8 flags  u16 0  u64 connection  u64 text  u64 line_size
- *     then `size` bytes
+ *     u64 checksum  u32 size  u8 kind  u8 flags  u16 note_size  u64 connection  u64 text
+ *     u64 line_size  then `size` bytes, and `note_size` more
+ *
+ * The note is no text. Being part of the record, it is kept by a crash if and only if the lines
+ * are. It is the request that brought them (source/requests.h), or a bookmark (receiver_log.h).
  *
  * The *text* of a log is the bytes of its lines, whole, broken and too long ones, one after the
  * other. Readers, epochs and messages use positions in the text as offsets. The checksum covers all
@@ -31,6 +34,7 @@ enum received_kind {
 
 #define RECEIVED_HEADER_BYTES   40
 #define RECEIVED_BYTES_MAX      ((size_t)LIMIT_RECORD_BYTES_MAX + 2) /* a line with its end */
+#define RECEIVED_NOTE_BYTES_MAX ((size_t)UINT16_MAX)
 #define RECEIVED_TOO_LONG_BYTES 4096 /* what is kept of a line that is too long */
 
 struct received_record {
@@ -41,6 +45,8 @@ struct received_record {
     uint64_t text;       /**< where its bytes stand in the text */
     uint64_t line_size;  /**< of RECEIVED_TOO_LONG: bytes of the line, without line end */
     uint32_t size;
+    struct slice note; /**< borrowed; may be empty. Decoding a header gives only its size */
+    bool is_bookmark;  /**< of the note */
 };
 
 /** Bytes of the text that are in a record. */
@@ -49,7 +55,7 @@ static inline uint64_t received_text_bytes(const struct received_record *r)
     return r->kind == RECEIVED_PART ? 0 : r->size;
 }
 
-/** @param seed  of the log and the place: received_seed() */
+/** @param seed  of the log and the place: received_seed()  @param bytes  followed by the note */
 void received_record_encode(const struct received_record *r, uint64_t seed, const void *bytes,
                             char head[RECEIVED_HEADER_BYTES]);
 /** Read the fields, as the walk and tests do. Only those are checked that a reader relies on.
@@ -88,7 +94,7 @@ void received_walk_begin(struct received_walk *w, struct disk_file *file, uint64
 
 /**
  * The next record. `at` moves after it; without a record it stays.
- * @param bytes  borrowed until the next call
+ * @param bytes  without the note; both are borrowed until the next call
  * @return 1; 0 at the limit, or where the file ends; MILL_ENOENT: the file or the limit comes
  *         within a record; MILL_ECORRUPT: this is no record; MILL_EIO
  */

@@ -12,7 +12,7 @@
 /* The index leads readers to a record at most so far before what they look for. */
 #define INDEX_STEP_BYTES ((uint64_t)64 * KIB)
 
-#define APPEND_BYTES_MAX (RECEIVED_HEADER_BYTES + RECEIVED_BYTES_MAX)
+#define APPEND_BYTES_MAX (RECEIVED_HEADER_BYTES + RECEIVED_BYTES_MAX + RECEIVED_NOTE_BYTES_MAX)
 
 /* Memory that is kept between records. A large one may have needed more. */
 #define KEPT_BYTES_MAX ((size_t)4 * LIMIT_RECEIVE_BYTES)
@@ -27,7 +27,8 @@ struct receiver_log {
     struct receiver_log_options options;
     char *folder; /* those of the options, owned */
     char *name;
-    struct buffer record; /* the writer's */
+    struct buffer record;   /* the writer's */
+    struct buffer bookmark; /* the writer changes it under `lock` */
 
     pthread_mutex_t syncing;  /* held during a sync or a release; taken before `lock` */
     struct error failed_sync; /* the next sync would succeed, though the bytes are lost */
@@ -116,6 +117,8 @@ int receiver_log_open(const struct receiver_log_options *o, struct receiver_log 
     if (rc == 0) {
         l->segments = scan.segments;
         scan.segments = (struct receiver_segments){0};
+        l->bookmark = scan.bookmark;
+        scan.bookmark = (struct buffer){0};
         l->end = scan.end;
         l->text = scan.text;
         l->synced = o->committed.end;
@@ -167,6 +170,7 @@ void receiver_log_close(struct receiver_log *l)
     pthread_mutex_destroy(&l->lock);
     pthread_mutex_destroy(&l->syncing);
     buffer_deinit(&l->record);
+    buffer_deinit(&l->bookmark);
     memory_free(l->index);
     memory_free(l->folder);
     memory_free(l->name);
@@ -234,11 +238,16 @@ static int prepare_segment(struct receiver_log *l, struct error *e)
 
 static int encode(struct receiver_log *l, const struct received_record *r, const void *bytes)
 {
-    char head[RECEIVED_HEADER_BYTES];
-    received_record_encode(r, received_seed(l->options.key, l->end), bytes, head);
+    static const char head[RECEIVED_HEADER_BYTES];
     buffer_trim(&l->record, KEPT_BYTES_MAX);
     int rc = buffer_append(&l->record, head, sizeof head);
-    return rc == 0 ? buffer_append(&l->record, bytes, r->size) : rc;
+    rc = rc == 0 ? buffer_append(&l->record, bytes, r->size) : rc;
+    rc = rc == 0 ? buffer_append(&l->record, r->note.data, r->note.size) : rc;
+    if (rc == 0) {
+        received_record_encode(r, received_seed(l->options.key, l->end),
+                               l->record.data + sizeof head, l->record.data);
+    }
+    return rc;
 }
 
 static void note_appended(struct receiver_log *l, const struct received_record *r)
@@ -249,6 +258,10 @@ static void note_appended(struct receiver_log *l, const struct received_record *
     l->end += l->record.size;
     l->text += received_text_bytes(r);
     g->end = l->end;
+    if (r->note.size > 0) {
+        buffer_clear(&l->bookmark);
+        (void)!buffer_append(&l->bookmark, r->note.data, r->is_bookmark ? r->note.size : 0);
+    }
     pthread_mutex_unlock(&l->lock);
 }
 
@@ -256,7 +269,7 @@ int receiver_log_append(struct receiver_log *l, struct received_record *r, const
                         size_t size, struct error *e)
 {
     check(size <= RECEIVED_BYTES_MAX);
-    if (!has_room(l, size)) {
+    if (!has_room(l, size + r->note.size)) {
         return error_set(e, MILL_ELIMIT, "%s: %s is full: the job cannot keep up", l->options.name,
                          l->options.folder);
     }
@@ -267,9 +280,14 @@ int receiver_log_append(struct receiver_log *l, struct received_record *r, const
     if (rc != 0) {
         return rc;
     }
-    rc = encode(l, r, bytes);
-    check(rc == 0);
     struct receiver_segment *g = writers_segment(l);
+    struct received_record written = *r;
+    if (l->end == g->start && r->note.size == 0 && l->bookmark.size > 0) {
+        written.note = buffer_slice(&l->bookmark);
+        written.is_bookmark = true;
+    }
+    rc = encode(l, &written, bytes);
+    check(rc == 0);
     rc =
         disk_write(l->options.disk, &g->file, l->record.data, l->record.size, l->end - g->start, e);
     if (rc != 0) { /* the next record will be written here */
@@ -278,6 +296,11 @@ int receiver_log_append(struct receiver_log *l, struct received_record *r, const
     }
     note_appended(l, r);
     return 0;
+}
+
+struct slice receiver_log_bookmark(const struct receiver_log *l)
+{
+    return buffer_slice(&l->bookmark);
 }
 
 /* --- syncing --- */
@@ -380,7 +403,7 @@ static bool is_first_done(struct receiver_log *l, uint64_t text, char **path)
     pthread_mutex_lock(&l->lock);
     bool is_done = l->segments.count > 1 && l->segments.items[1]->text <= text &&
                    l->segments.items[1]->start <= l->keep &&
-                   l->segments.items[1]->start <= l->synced;
+                   l->segments.items[1]->start + (l->bookmark.size > 0) <= l->synced;
     *path = is_done ? path_of(l, l->segments.items[0]) : NULL;
     pthread_mutex_unlock(&l->lock);
     return is_done;

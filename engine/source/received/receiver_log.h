@@ -16,6 +16,9 @@
  *   - unfinished lines become broken lines (dead letters), because their connections are gone.
  * A segment is deleted after a commit has read all of it, unless an unfinished line begins in it.
  *
+ * A record may have a *bookmark*: where its peer can go on after it. The log never loses the last
+ * one: the first record of each segment repeats it, and is synced before earlier segments go.
+ *
  * @thread receiver_log_append: one thread at a time, the writer. The others: any.
  */
 #pragma once
@@ -54,6 +57,9 @@ void receiver_log_close(struct receiver_log *l);
  */
 int receiver_log_append(struct receiver_log *l, struct received_record *r, const void *bytes,
                         size_t size, struct error *e);
+/** The last bookmark, also of an earlier run; empty: there is none. Borrowed until the next append.
+ *  @thread the writer */
+struct slice receiver_log_bookmark(const struct receiver_log *l);
 /** Sync what was appended. @return 0, MILL_ESYNC (then all later calls fail too) */
 int receiver_log_sync(struct receiver_log *l, struct error *e);
 /** Everything before this is synced, so a commit may name it. */

@@ -3,7 +3,7 @@
  * and those that are too long are pieces of their own.
  *
  * Pieces are cut at multiples of LIMIT_CHUNK_BYTES of the text, so they do not depend on how the
- * text arrived. No line is in two records.
+ * text arrived; only many requests with headers end one earlier. No line is in two records.
  */
 #include <inttypes.h>
 #include <string.h>
@@ -19,10 +19,15 @@
 #define PIECE_BYTES_MAX (LIMIT_CHUNK_BYTES + RECEIVED_BYTES_MAX + LIMIT_TEXT_PADDING)
 #define KEPT_BYTES_MAX  ((size_t)2 * LIMIT_CHUNK_BYTES)
 
+/* A piece also ends when the requests of its lines have so many bytes. */
+#define REQUESTS_BYTES ((size_t)4 * LIMIT_CHUNK_BYTES)
+
 /* Lines from this offset on came from one connection. */
 struct sender {
     uint64_t from;
     uint64_t connection;
+    uint32_t request_at; /* in `requests` */
+    uint32_t request_size;
 };
 
 struct receiver_reader {
@@ -45,6 +50,7 @@ struct receiver_reader {
     struct sender *senders; /* of the piece, by offset */
     uint32_t sender_count;
     uint32_t sender_capacity;
+    struct buffer requests; /* of the senders */
     struct source_done done;
 };
 
@@ -57,6 +63,7 @@ static void init(struct source_reader *base)
 {
     received_walk_init(&of(base)->walk);
     buffer_init(&of(base)->joined, PIECE_BYTES_MAX);
+    buffer_init(&of(base)->requests, REQUESTS_BYTES + 3 * RECEIVED_NOTE_BYTES_MAX);
 }
 
 static void close_segment(struct receiver_reader *r)
@@ -73,6 +80,7 @@ static void deinit(struct source_reader *base)
     close_segment(r);
     received_walk_deinit(&r->walk);
     buffer_deinit(&r->joined);
+    buffer_deinit(&r->requests);
     memory_free(r->senders);
 }
 
@@ -89,6 +97,7 @@ static void begin(struct source_reader *base, const struct source_block *block)
     r->must_begin = true;
     r->has_special = false;
     r->sender_count = 0;
+    buffer_clear(&r->requests);
     r->left = (struct slice){NULL, 0};
     r->done = (struct source_done){0};
     buffer_trim(&r->joined, KEPT_BYTES_MAX);
@@ -221,7 +230,28 @@ static const char *explain(struct receiver_reader *r)
 static void note_sender(struct receiver_reader *r)
 {
     r->senders = memory_room(r->senders, r->sender_count, &r->sender_capacity, sizeof *r->senders);
-    r->senders[r->sender_count++] = (struct sender){r->left_at, r->record.connection};
+    size_t size = r->record.is_bookmark ? 0 : r->record.note.size;
+    r->senders[r->sender_count++] = (struct sender){r->left_at, r->record.connection,
+                                                    (uint32_t)r->requests.size, (uint32_t)size};
+    int rc = buffer_append(&r->requests, r->record.note.data, size);
+    check(rc == 0);
+}
+
+/* A piece begins with the lines of the last sender. A record of several lines may have begun with
+ * those of the one before. */
+static void forget_senders(struct receiver_reader *r)
+{
+    if (r->sender_count <= 2) {
+        return;
+    }
+    memmove(r->senders, r->senders + r->sender_count - 2, 2 * sizeof *r->senders);
+    r->sender_count = 2;
+    uint32_t dropped = r->senders[0].request_at;
+    if (dropped > 0) {
+        buffer_drop(&r->requests, dropped);
+    }
+    r->senders[0].request_at = 0;
+    r->senders[1].request_at -= dropped;
 }
 
 /* Take the next record: its lines go into `left`; anything else becomes the next piece. */
@@ -255,7 +285,8 @@ static int join_lines(struct receiver_reader *r, struct slice first, uint64_t at
 {
     buffer_clear(&r->joined);
     int rc = buffer_append(&r->joined, first.data, first.size);
-    while (rc == 0 && at + r->joined.size < to && !r->has_special) {
+    while (rc == 0 && at + r->joined.size < to && !r->has_special &&
+           r->requests.size < REQUESTS_BYTES) {
         rc = load(r, e);
         if (rc != 0 || r->has_special) {
             break;
@@ -271,8 +302,7 @@ static int join_lines(struct receiver_reader *r, struct slice first, uint64_t at
 static int give_lines(struct receiver_reader *r, struct source_piece *piece, struct error *e)
 {
     struct source_piece lines = {.offset = r->left_at, .padding = LIMIT_TEXT_PADDING};
-    r->senders[0] = r->senders[r->sender_count - 1]; /* the piece begins with its lines */
-    r->sender_count = 1;
+    forget_senders(r);
     uint64_t to = (lines.offset / LIMIT_CHUNK_BYTES + 1) * LIMIT_CHUNK_BYTES;
     to = to < r->block.end ? to : r->block.end;
     lines.text = take(r, to);
@@ -311,14 +341,30 @@ static int next(struct source_reader *base, struct source_piece *piece, struct e
     return rc;
 }
 
+/* The last one that begins at or before the offset, or else the first. NULL: there is none */
+static const struct sender *find_sender(const struct receiver_reader *r, uint64_t offset)
+{
+    uint32_t low = 0;
+    for (uint32_t high = r->sender_count; high - low > 1;) {
+        uint32_t middle = low + (high - low) / 2;
+        *(r->senders[middle].from <= offset ? &low : &high) = middle;
+    }
+    return r->sender_count == 0 ? NULL : &r->senders[low];
+}
+
 static uint64_t client(struct source_reader *base, uint64_t offset)
 {
-    const struct receiver_reader *r = of(base);
-    uint32_t i = r->sender_count;
-    while (i > 1 && r->senders[i - 1].from > offset) {
-        i--;
+    const struct sender *sender = find_sender(of(base), offset);
+    return sender == NULL ? 0 : sender->connection;
+}
+
+static struct slice request(struct source_reader *base, uint64_t offset)
+{
+    const struct sender *sender = find_sender(of(base), offset);
+    if (sender == NULL || sender->from > offset || sender->request_size == 0) {
+        return (struct slice){NULL, 0};
     }
-    return i == 0 ? 0 : r->senders[i - 1].connection;
+    return (struct slice){of(base)->requests.data + sender->request_at, sender->request_size};
 }
 
 const struct source_reader_ops receiver_reader = {
@@ -329,4 +375,5 @@ const struct source_reader_ops receiver_reader = {
     .next = next,
     .done = done,
     .client = client,
+    .request = request,
 };

@@ -292,6 +292,11 @@ static int scan_segment(struct receiver_scan *s, const struct receiver_log_optio
             s->seen(s->context, s->end, s->text, s->end == g->start);
         }
         note_part(s, &record, bytes);
+        if (record.note.size > 0) {
+            buffer_clear(&s->bookmark);
+            (void)!buffer_append(&s->bookmark, record.note.data,
+                                 record.is_bookmark ? record.note.size : 0);
+        }
         s->text += received_text_bytes(&record);
         s->end = w->at;
         rc = received_walk_next(w, &record, &bytes, e);
@@ -348,6 +353,7 @@ static int scan_all(struct receiver_scan *s, const struct receiver_log_options *
 int receiver_scan_run(struct receiver_scan *s, const struct receiver_log_options *o,
                       struct error *e)
 {
+    buffer_init(&s->bookmark, RECEIVED_NOTE_BYTES_MAX);
     int rc = receiver_segments_find(o->disk, o->folder, &s->segments, e);
     rc = rc == 0 ? drop_headless(s, o, e) : rc;
     rc = rc == 0 ? drop_stale(s, o, e) : rc;
@@ -369,5 +375,6 @@ void receiver_scan_deinit(struct receiver_scan *s)
         buffer_deinit(&s->parts[i].bytes);
     }
     memory_free(s->parts);
+    buffer_deinit(&s->bookmark);
     receiver_segments_deinit(&s->segments);
 }

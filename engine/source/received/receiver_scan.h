@@ -81,6 +81,7 @@ struct receiver_scan {
     uint64_t text; /**< and of its text */
     struct receiver_part *parts;
     uint32_t part_count;
+    struct buffer bookmark; /**< the last one; empty: there is none */
     /** Called with each record; or NULL. @param is_first  of its segment */
     void (*seen)(void *context, uint64_t at, uint64_t text, bool is_first);
     void *context;
@@ -92,5 +93,5 @@ struct receiver_scan {
  */
 int receiver_scan_run(struct receiver_scan *s, const struct receiver_log_options *o,
                       struct error *e);
-/** Free the parts, and the segments unless the caller took them. */
+/** Free the parts, and the segments and the bookmark unless the caller took them. */
 void receiver_scan_deinit(struct receiver_scan *s);

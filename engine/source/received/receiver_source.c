@@ -29,6 +29,7 @@ struct receiver_source {
     bool has_ended;   /* nothing more will be received */
     bool is_blocked;  /* there is no room for more before a commit */
     uint64_t escaped; /* records, since it was opened */
+    uint64_t refused; /* requests, messages and clients, since then */
 
     struct receiver_committed committed;
     struct receiver_committed next; /* what the running epoch will commit */
@@ -364,6 +365,11 @@ void receiver_source_count_escaped(struct source *s, uint64_t records)
     of(s)->escaped += records;
 }
 
+void receiver_source_count_refused(struct source *s)
+{
+    of(s)->refused++;
+}
+
 uint64_t receiver_source_handed(const struct source *s)
 {
     return of_const(s)->at;
@@ -390,6 +396,7 @@ static void count(const struct source *base, struct source_count *count)
     uint64_t left = receiver_log_text_end(s->log) - s->committed.text;
     count->received_bytes += left;
     count->escaped += s->escaped;
+    count->refused += s->refused;
     source_count_unread(count, &(struct source_unread){0, s->committed.text, .bytes = left});
 }
 

@@ -41,5 +41,8 @@ void receiver_source_block_input(struct source *s, bool is_blocked);
 /** So many records were not UTF-8, and went into the log with escapes. */
 void receiver_source_count_escaped(struct source *s, uint64_t records);
 
+/** Input was not taken. */
+void receiver_source_count_refused(struct source *s);
+
 /** The text was handed out up to here. */
 uint64_t receiver_source_handed(const struct source *s);

@@ -14,6 +14,7 @@
 ---     gives_values  it gives values, not lines or records of a format
 ---     messages      its records are messages, not lines: {key = the format of their keys, topic =
 ---                   that of a test's messages}
+---     has_requests  its lines come with the headers and the query of a request
 ---     keyed         it gives pairs of a message's key and value
 ---     batches       the script's own input
 ---     no_input      if a test of the job cannot give it input: why

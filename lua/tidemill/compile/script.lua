@@ -159,15 +159,16 @@ local function check_sources(made, allowed)
    end
 end
 
---- Headers are slow to unpack, and only mill.origin() shows them. So sources of messages leave them
---- out if no code of the script can have that name.
+--- Headers are slow to unpack, and only mill.origin() shows them. So sources of messages and
+--- webhooks leave them out if no code of the script can have that name.
 local function ask_for_headers(made, spec)
    local may_read = spec.text:find("origin", 1, true) ~= nil or spec.allowed.require == true
    for _, module in pairs(spec.modules) do
       may_read = may_read or module.text:find("origin", 1, true) ~= nil
    end
    for _, source in ipairs(made.sources) do
-      if source.node.messages then source.node.settings.wants_headers = may_read end
+      local node = source.node
+      if node.messages or node.has_requests then node.settings.wants_headers = may_read end
    end
 end
 

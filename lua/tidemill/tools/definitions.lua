@@ -10,7 +10,7 @@ local M = {}
 local STREAM = "tidemill.Stream"
 local ORIGIN = "{ source: string, offset: integer, file?: string, line?: integer, "
    .. "client?: integer, batch?: integer, topic?: string, partition?: integer, key?: string, "
-   .. "timestamp?: integer, headers?: table<string, string> }"
+   .. "timestamp?: integer, headers?: table<string, string>, query?: table<string, string> }"
 
 -- Types of parameters by their names, and arguments with which a call comes to check its options.
 local FUNCTION = "function|tidemill.Native"
@@ -18,7 +18,8 @@ local TYPES = {
    f = { FUNCTION, print }, field_or_f = { "string|function", "x" }, n = { "integer", 1 },
    name = { "string", "x" }, dir = { "string", "x" }, folder = { "string", "x" },
    path = { "string", "x" }, prefix = { "string", "x" }, suffix = { "string", "x" },
-   url = { "string", "unix://x" }, host = { "string", "x" }, port = { "integer|string", 1 },
+   url = { "string", "http://127.0.0.1:1" }, host = { "string", "x" },
+   port = { "integer|string", 1 },
    size = { "string", "1m" }, slide = { "string", "1m" }, gap = { "string", "1m" },
    duration = { "string", "1m" }, batches = { "any[][]", {} }, stream = { STREAM },
    functions = { "table<string, function>", { init = print, add = print, merge = print } },

@@ -29,6 +29,8 @@ M.find_state, M.difference = steps_module.find_state, rows_module.difference
 local function pack_batch(b, source, batch, before)
    if source.node.messages then
       messages.pack(b, batch, source.node.messages.topic, before)
+   elseif source.node.has_requests and plans.is_lines(source) then
+      messages.pack_requests(b, batch)
    elseif plans.is_text(source) then
       for _, record in ipairs(batch) do
          local line = plans.is_lines(source) and record .. "\n" or record

@@ -1,5 +1,6 @@
 --- What a message has beside its value: its key, headers, timestamp and place. The engine keeps
---- these (engine/data/messages.h), and Lua asks for those of the running record.
+--- these (engine/data/messages.h), and Lua asks for those of the running record. The same
+--- goes for the request that brought a webhook's record (engine/source/requests.h).
 local abi = require "tidemill.abi"
 local marks = require "tidemill.values.marks"
 local records = require "tidemill.values.records"
@@ -41,9 +42,27 @@ function M.borrow_key(control)
    return nil, found.has_value
 end
 
---- If the running record is a message, add its fields to what mill.origin() returns.
+local request = ffi.new("struct mill_slice")
+
+--- The names of HTTP's headers are kept in lower case, but documents spell them otherwise.
+local ANY_CASE = {
+   __index = function(headers, name)
+      return type(name) == "string" and rawget(headers, name:lower()) or nil
+   end,
+}
+
+local function add_request(control, origin)
+   if not C.mill_request_get(control, request) then return origin end
+   local parts = request.len > 0 and records.msgpack.decode(str(request.ptr, request.len)) or {}
+   local headers = parts.headers or {}
+   origin.headers = setmetatable(headers, next(headers) and ANY_CASE or values.OBJECT)
+   origin.query = parts.query or setmetatable({}, values.OBJECT)
+   return origin
+end
+
+--- Add the fields of the running record's message or request to what mill.origin() returns.
 function M.add_origin(control, origin)
-   if not C.mill_message_get(control, found) then return origin end
+   if not C.mill_message_get(control, found) then return add_request(control, origin) end
    origin.topic, origin.partition = str(found.topic.ptr, found.topic.len), found.partition
    origin.timestamp = found.time_ms >= 0 and found.time_ms or nil
    origin.key = key_text()
@@ -71,6 +90,21 @@ function M.pack(b, list, topic, offset)
       pack_text(b, message.value)
       pack_text(b, message.key)
       pack_text(b, next(message.headers or {}) and records.msgpack.encode(message.headers))
+   end
+end
+
+--- Write a test's batch for a webhook.
+---@param list table lines, or {value=, headers=, query=}
+function M.pack_requests(b, list)
+   local mark = "\xc1requests" -- REQUESTS_PACKED
+   C.mill_json_raw(b, mark, #mark)
+   for _, record in ipairs(list) do
+      local is_line = type(record) == "string"
+      pack_text(b, is_line and "" or records.msgpack.encode {
+         headers = setmetatable(record.headers, values.OBJECT),
+         query = setmetatable(record.query, values.OBJECT),
+      })
+      pack_text(b, (is_line and record or record.value) .. "\n")
    end
 end
 

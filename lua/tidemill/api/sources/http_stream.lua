@@ -13,6 +13,7 @@ local OPTIONS = http.schema(formats.schema {
       "cri", "docker",
    },
    event = { type = "string" },
+   resume = { type = "boolean", default = true },
    timeout = { type = "duration", default = "90s" },
 })
 
@@ -23,6 +24,7 @@ return function(_, given)
    local settings = http.settings("http_stream", checked,
       { Accept = is_sse and "text/event-stream" or "*/*" })
    settings.is_sse, settings.event, settings.timeout_ms = is_sse, checked.event, checked.timeout
+   settings.resumes = checked.resume
    checked.headers = nil -- only the settings may hold secrets
    return {
       source = "http_stream", target = checked.url, detail = checked.event, is_received = true,

@@ -52,6 +52,28 @@ end
 
 local JSON_FIRST = { type = "choice", default = "json", unpack(formats.schema({}).format) }
 
+local SIGNATURE = {
+   header = { type = "string", default = "X-Hub-Signature-256" }, secret = { type = "secret" },
+}
+
+--- Move the option `signature` to the settings. No message shows what may be its secret.
+local function take_signature(checked, settings)
+   local given = checked.signature
+   checked.signature = nil
+   if given == nil then return end
+   local secret = type(given) == "table" and options.check_value(SIGNATURE.secret, given.secret)
+   if not secret or secret == "" or secret:find("%z") then
+      options.fail('listen: write signature = { header = "%s", secret = mill.secret("NAME") }',
+         SIGNATURE.header.default)
+   end
+   local header = options.check("listen: signature", SIGNATURE, given).header
+   if not header:find("^[%w_.-]+$") then
+      options.fail('listen: the header of a signature is a name, such as "%s"',
+         SIGNATURE.header.default)
+   end
+   settings.signature_header, settings.signature_secret = header, secret
+end
+
 --- The protocols of listen, by the scheme of the URL.
 local PROTOCOLS = {
    tcp = {
@@ -59,9 +81,15 @@ local PROTOCOLS = {
       token_rule = "each client must send as its first line",
    },
    http = {
-      source = "webhook", options = formats.schema(listening(128, { format = JSON_FIRST })),
+      source = "webhook",
+      options = formats.schema(listening(128, {
+         format = JSON_FIRST, signature = { type = "any" },
+      })),
       token_rule = "each request must have", has_route = true,
-      complete = function(checked, settings) settings.is_json = checked.format == "json" end,
+      complete = function(checked, settings)
+         settings.is_json, settings.has_requests = checked.format == "json", true
+         take_signature(checked, settings)
+      end,
    },
    syslog = {
       source = "syslog", options = listening(1024, { zone = times.OPTIONS.zone }),
@@ -117,7 +145,7 @@ local function make_listener(what, protocol, target, checked, settings)
    local token, host = checked.token, settings.host
    if token and (token == "" or #token > 256 or token:find("[%z\r\n]")) then
       options.fail("%s: token is 1 to 256 bytes without a line end", what)
-   elseif host and not is_loopback(host) and not token then
+   elseif host and not is_loopback(host) and not token and checked.signature == nil then
       options.fail('%s: %s can be reached from other machines; set token = "...", which %s, or '
          .. "listen on 127.0.0.1", what, host, protocol.token_rule)
    end
@@ -125,6 +153,7 @@ local function make_listener(what, protocol, target, checked, settings)
    if protocol.complete then protocol.complete(checked, settings) end
    return {
       source = protocol.source, target = target, is_received = true,
+      has_requests = settings.has_requests,
       options = formats.check(what, checked, false), settings = settings,
    }
 end

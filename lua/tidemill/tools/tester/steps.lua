@@ -74,12 +74,13 @@ end
 
 local MESSAGE = {
    key = { type = "any" }, value = { type = "any" }, headers = { type = "table" },
-   timestamp = { type = "integer" }, topic = { type = "string" },
+   timestamp = { type = "integer" }, topic = { type = "string" }, query = { type = "table" },
    partition = { type = "integer", max = 2 ^ 31 - 1 },
 }
 local Message = {}
 
---- A record for t:input with all that a message of Kafka has. Without a value, it is a tombstone.
+--- A record for t:input with all that a message of Kafka has, or a request to a webhook. Without a
+--- value, a message is a tombstone.
 function Test:message(fields) -- luacheck: ignore self
    return setmetatable(options.check("t:message", MESSAGE, fields), Message)
 end
@@ -96,6 +97,7 @@ local function message_of(node, record)
    else
       options.fail('t:input: the source gives pairs; write t:input({ "key", "value" })')
    end
+   if message.query then options.fail("t:input: a message of Kafka has no query") end
    if message.key ~= nil and node.messages.key == "json" then
       message.key = records.json.encode(message.key)
    elseif message.key ~= nil and type(message.key) ~= "string" then
@@ -105,15 +107,39 @@ local function message_of(node, record)
    return message
 end
 
+local function texts_of(what, given, spell)
+   local texts = {}
+   for name, value in pairs(given or {}) do
+      if type(name) ~= "string" or type(value) ~= "string" then
+         options.fail("t:input: the names and values of %s are strings", what)
+      end
+      texts[spell(name)] = value
+   end
+   return texts
+end
+
+--- A line of a webhook, or {value =, headers =, query =}.
+local function request_of(node, record)
+   if getmetatable(record) ~= Message then return line_of(node, record) end
+   if record.value == nil or record.key or record.timestamp or record.topic or record.partition then
+      options.fail("t:input: a webhook takes t:message { value =, headers =, query = }")
+   end
+   return {
+      value = line_of(node, record.value), query = texts_of("a query", record.query, tostring),
+      headers = texts_of("headers", record.headers, string.lower),
+   }
+end
+
 --- Add records to the next batch of a source; input() is for jobs with one source.
 function Test:input_to(name, ...)
    local source = find_source(self.plan, name)
    local is_text = plans.is_text(self.plan.sources[source])
    local node = self.plan.sources[source].node
+   local convert = node.messages and message_of or node.has_requests and request_of or line_of
    for i = 1, select("#", ...) do
       local record = (select(i, ...))
       if record == nil then options.fail("t:input: record %d is nil", i) end
-      if is_text then record = (node.messages and message_of or line_of)(node, record) end
+      if is_text then record = convert(node, record) end
       table.insert(self.waiting[source], record)
    end
    self.unread_line = here()

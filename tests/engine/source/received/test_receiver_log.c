@@ -55,6 +55,46 @@ static void segments_follow_each_other(void **state)
     memory_free(text);
 }
 
+static void append_bookmark(struct received *x, const char *lines, const char *bookmark)
+{
+    struct received_record r = {
+        .kind = RECEIVED_LINES, .note = {bookmark, strlen(bookmark)}, .is_bookmark = true};
+    assert_int_equal(receiver_log_append(x->log, &r, lines, strlen(lines), &x->error), 0);
+}
+
+static void a_bookmark_is_torn_off_with_its_lines(void **state)
+{
+    struct received *x = *state;
+    append_bookmark(x, "a\n", "first");
+    append_bookmark(x, "b\n", "second");
+    received_harm(x, 0, 0, receiver_log_end(x->log) - 1, 1);
+    assert_int_equal(received_reopen(x, 0, 0), 0);
+    assert_true(slice_is(receiver_log_bookmark(x->log), "first"));
+    received_expect(x, 0, "a\n");
+}
+
+static void a_bookmark_outlives_its_segment(void **state)
+{
+    struct received *x = *state;
+    append_bookmark(x, "", "here");
+    uint64_t end = 0;
+    uint64_t text = 0;
+    while (received_files(x) == 1) {
+        received_sync(x);
+        end = receiver_log_end(x->log);
+        text = receiver_log_text_end(x->log);
+        received_lines(x, "0123456789\n");
+    }
+    assert_int_equal(receiver_log_release(x->log, text, &x->error), 0);
+    assert_int_equal(received_files(x), 2); /* a power cut could still take the new one */
+    received_sync(x);
+    assert_int_equal(receiver_log_release(x->log, text, &x->error), 0);
+    assert_int_equal(received_files(x), 1);
+    assert_int_equal(received_reopen(x, text, end), 0);
+    assert_true(slice_is(receiver_log_bookmark(x->log), "here"));
+    received_expect(x, text, "0123456789\n");
+}
+
 static void a_segment_goes_when_its_end_was_read(void **state)
 {
     struct received *x = *state;
@@ -287,6 +327,8 @@ TEST_SUITE()
     const struct CMUnitTest tests[] = {
         CASE(what_is_appended_is_read),
         CASE(segments_follow_each_other),
+        CASE(a_bookmark_is_torn_off_with_its_lines),
+        CASE(a_bookmark_outlives_its_segment),
         CASE(a_segment_goes_when_its_end_was_read),
         CASE(a_full_log_takes_more_when_a_segment_went),
         CASE(a_full_log_with_a_line_that_has_begun_is_opened),

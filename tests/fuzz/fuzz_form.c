@@ -1,0 +1,60 @@
+/* Goal: any bytes are safe as a form, a signature, a location or a batch of requests, and a form in
+ * UTF-8 gives JSON. The first line of the input is the Content-Type. */
+#include "base/check.h"
+#include "client/http_redirect.h"
+#include "data/json/json.h"
+#include "data/json/json_lines.h"
+#include "fuzz/fuzz.h"
+#include "receive/form.h"
+#include "receive/signature.h"
+#include "source/requests.h"
+
+static void read_form(const char *type, struct slice body)
+{
+    OWNED_BUFFER json = {.max = 64 * body.size + 64};
+    OWNED_BUFFER lines = {.max = json.max};
+    struct form form;
+    size_t at = 0;
+    form_init(&form);
+    if (form_is_body(type, body) && form_read(&form, type, body) == NULL) {
+        form_to_json(&form, NULL, &json);
+        bool is_payload = form.count == 1 && slice_is(form.fields[0].name, "payload");
+        (void)json_make_utf8(&json, 0);
+        check(is_payload || json_lines_split(&lines, buffer_slice(&json), &at) == NULL);
+    }
+    form_deinit(&form);
+}
+
+static void read_batch(struct slice batch)
+{
+    struct arena arena;
+    size_t size = batch.size;
+    arena_init(&arena);
+    const struct request_list *list = requests_unpack(&batch, &arena);
+    check(batch.size <= size && requests_find(list, batch.size).size == 0);
+    check(requests_find(list, 0).size <= size);
+    arena_deinit(&arena);
+}
+
+static void read_signature(const char *text, struct slice body)
+{
+    struct mill_hmac *key = NULL;
+    check(signature_open(&key, "secret", NULL) == 0 && !signature_matches(key, text, body));
+    mill_hmac_destroy(key);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    const char *text = (const char *)data;
+    const char *newline = size == 0 ? NULL : memchr(text, '\n', size);
+    size_t head = newline == NULL ? 0 : (size_t)(newline - text);
+    OWNED char *type = memory_copy(size == 0 ? "" : text, head);
+    struct slice body = {size == 0 ? "" : text + head + (newline != NULL),
+                         size - head - (newline != NULL)};
+    read_form(type, body);
+    read_batch(body);
+    read_signature(type, body);
+    check(http_redirect_judge("https://a.test/", type) != HTTP_REDIRECT_SAME_ORIGIN ||
+          strcasestr(type, "a.test") != NULL);
+    return 0;
+}
