@@ -2,10 +2,12 @@
 
 #include <libpq-fe.h>
 #include <poll.h>
+#include <stdlib.h>
 
 #include "base/library.h"
 #include "base/secret.h"
 #include "base/url.h"
+#include "client/postgres_hosts.h"
 
 /* clang-format off */
 #define PQ_FUNCTIONS(X, p)                                                                         \
@@ -15,7 +17,7 @@
     X(p, getvalue) X(p, isBusy) X(p, nfields) X(p, ntuples) X(p, pipelineSync) X(p, putCopyData)   \
     X(p, putCopyEnd) X(p, resultErrorField) X(p, resultStatus) X(p, sendQuery)                     \
     X(p, sendQueryParams) X(p, setErrorVerbosity) X(p, setNoticeProcessor) X(p, setSingleRowMode)  \
-    X(p, setnonblocking) X(p, socket) X(p, status)
+    X(p, setnonblocking) X(p, socket) X(p, status) X(p, conninfo) X(p, host) X(p, port)
 /* clang-format on */
 
 static struct {
@@ -29,6 +31,7 @@ struct postgres {
     PGconn *connection;
     struct timeout timeout;
     bool is_broken;       /* something could not be sent */
+    bool is_silent;       /* the login has timed out */
     uint32_t open_groups; /* of the pipeline */
 };
 
@@ -99,8 +102,39 @@ static void ignore_notice(void *context, const char *message)
     (void)message;
 }
 
+/* As libpq has it, from the URL, a service file or the environment. @owns the caller */
+static char *option_of(const struct postgres *p, const char *name)
+{
+    PQconninfoOption *options = pq.conninfo(p->connection);
+    const PQconninfoOption *o = options;
+    while (o != NULL && o->keyword != NULL && strcmp(o->keyword, name) != 0) {
+        o++;
+    }
+    char *value = memory_text(o == NULL || o->keyword == NULL || o->val == NULL ? "" : o->val);
+    pq.conninfoFree(options);
+    return value;
+}
+
+/* libpq leaves connect_timeout to a program that does not let it block. */
+static int wait_for_login(struct postgres *p, short events, struct error *e)
+{
+    OWNED char *option = option_of(p, "connect_timeout");
+    long seconds = strtol(option, NULL, 10);
+    seconds = seconds == 1 ? 2 : seconds; /* as libpq does */
+    bool is_shorter = seconds > 0 && seconds < p->timeout.timeout_ms / 1000;
+    struct timeout timeout = {is_shorter ? seconds * 1000 : p->timeout.timeout_ms,
+                              p->timeout.is_stopped};
+    int rc = timeout_wait(&timeout, pq.socket(p->connection), events, e);
+    p->is_silent = rc == MILL_EDOWN;
+    return p->is_silent && is_shorter
+               ? error_set(e, rc, "the database has not answered for %ld s (connect_timeout)",
+                           seconds)
+               : rc;
+}
+
 static int log_in(struct postgres *p, struct error *e)
 {
+    p->is_silent = false;
     pq.setNoticeProcessor(p->connection, ignore_notice, NULL);
     pq.setErrorVerbosity(p->connection, PQERRORS_VERBOSE);
     PostgresPollingStatusType step = PGRES_POLLING_WRITING;
@@ -108,8 +142,7 @@ static int log_in(struct postgres *p, struct error *e)
         if (step == PGRES_POLLING_FAILED || pq.status(p->connection) == CONNECTION_BAD) {
             return fail_login(p, e);
         }
-        int rc = timeout_wait(&p->timeout, pq.socket(p->connection),
-                              step == PGRES_POLLING_READING ? POLLIN : POLLOUT, e);
+        int rc = wait_for_login(p, step == PGRES_POLLING_READING ? POLLIN : POLLOUT, e);
         if (rc != 0) {
             return rc;
         }
@@ -148,6 +181,50 @@ static int check_url(const char *url, struct error *e)
                                "the option password");
 }
 
+static void start(struct postgres *p, const char *url, const char *password,
+                  const struct postgres_hosts *hosts)
+{
+    /* The URL overrides the entries before it. */
+    const char *entries[][2] = {{"fallback_application_name", "tidemill"},
+                                {"tcp_user_timeout", "20000"},
+                                {"dbname", url},
+                                {"password", password},
+                                {"client_encoding", "UTF8"},
+                                {"host", hosts->names},
+                                {"hostaddr", hosts->addresses},
+                                {"port", hosts->ports},
+                                {NULL, NULL}};
+    const char *keys[sizeof entries / sizeof *entries];
+    const char *values[sizeof entries / sizeof *entries];
+    for (size_t i = 0; i < sizeof entries / sizeof *entries; i++) {
+        keys[i] = entries[i][0];
+        values[i] = entries[i][1];
+    }
+    p->connection = pq.connectStartParams(keys, values, 1);
+}
+
+/* libpq goes on to the next host if one refuses, but cannot be told to leave one that is silent. */
+static int try_hosts(struct postgres *p, const char *url, const char *password, struct error *e)
+{
+    struct postgres_hosts hosts = {0};
+    start(p, url, password, &hosts);
+    int rc = log_in(p, e);
+    if (p->is_silent) {
+        hosts = (struct postgres_hosts){.names = option_of(p, "host"),
+                                        .addresses = option_of(p, "hostaddr"),
+                                        .ports = option_of(p, "port")};
+    }
+    while (p->is_silent &&
+           postgres_hosts_pass(&hosts, pq.host(p->connection), pq.port(p->connection))) {
+        pq.finish(p->connection);
+        error_clear(e);
+        start(p, url, password, &hosts);
+        rc = log_in(p, e);
+    }
+    postgres_hosts_deinit(&hosts);
+    return rc;
+}
+
 int postgres_open(struct postgres **result, const struct settings *settings,
                   const atomic_bool *is_stopped, struct error *e)
 {
@@ -159,19 +236,7 @@ int postgres_open(struct postgres **result, const struct settings *settings,
     rc = rc == 0 ? secret_resolve(settings_text(settings, "url"), &url, e) : rc;
     rc = rc == 0 ? secret_resolve(settings_text(settings, "password"), &password, e) : rc;
     rc = rc == 0 ? check_url(url, e) : rc;
-    if (rc != 0) {
-        return rc;
-    }
-    /* The URL overrides the entries before it. */
-    const char *keys[] = {"fallback_application_name",
-                          "tcp_user_timeout",
-                          "dbname",
-                          "password",
-                          "client_encoding",
-                          NULL};
-    const char *values[] = {"tidemill", "20000", url, password, "UTF8", NULL};
-    p->connection = pq.connectStartParams(keys, values, 1);
-    return log_in(p, e);
+    return rc == 0 ? try_hosts(p, url, password, e) : rc;
 }
 
 void postgres_close(struct postgres *p)

@@ -15,7 +15,8 @@
     X(p, bind_text) X(p, busy_handler) X(p, close) X(p, column_bytes) X(p, column_count)           \
     X(p, column_double) X(p, column_int64) X(p, column_name) X(p, column_text) X(p, column_type)   \
     X(p, errcode) X(p, errmsg) X(p, file_control) X(p, finalize) X(p, get_autocommit)              \
-    X(p, open_v2) X(p, prepare_v2) X(p, progress_handler) X(p, reset) X(p, sleep) X(p, step)
+    X(p, libversion_number) X(p, open_v2) X(p, prepare_v2) X(p, progress_handler) X(p, reset)      \
+    X(p, sleep) X(p, step)
 /* clang-format on */
 
 static struct {
@@ -25,6 +26,7 @@ static const char *const names[] = {SQLITE_FUNCTIONS(LIBRARY_NAME, sqlite3_) NUL
 static struct library library = {
     .file = "libsqlite3.so.0", .package = "libsqlite3-0", .names = names, .functions = &lite};
 
+#define VERSION_MIN     3038000 /* has the operator ->> */
 #define LOCK_PAUSE_MS   10
 #define STEPS_PER_CHECK 100000 /* of SQLite's virtual machine */
 
@@ -81,11 +83,22 @@ static int open_file(struct sqlite **result, const struct settings *settings,
     return 0;
 }
 
+int sqlite_check_version(int number, struct error *e)
+{
+    return number >= VERSION_MIN
+               ? 0
+               : error_set(e, MILL_EINVAL,
+                           "this machine has SQLite %d.%d, and writing needs 3.38 or later; "
+                           "install a newer libsqlite3.so.0",
+                           number / 1000000, number / 1000 % 1000);
+}
+
 int sqlite_open(struct sqlite **result, const struct settings *settings,
                 const atomic_bool *is_stopped, struct error *e)
 {
     struct texts pages = {0};
     int rc = open_file(result, settings, is_stopped, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE, e);
+    rc = rc == 0 ? sqlite_check_version(lite.libversion_number(), e) : rc;
     rc = rc == 0 ? sqlite_run(*result, "PRAGMA synchronous = EXTRA", NULL, 0, NULL, e) : rc;
     rc = rc == 0 ? sqlite_run(*result, "PRAGMA page_count", NULL, 0, &pages, e) : rc;
     if (pages.count == 1 && strcmp(pages.items[0], "0") == 0) { /* readers need not wait for us */

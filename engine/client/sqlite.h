@@ -17,6 +17,8 @@ struct sqlite3_stmt; /* the library's */
  *  @param result  out, also after a failure. @owns the caller, until sqlite_close */
 int sqlite_open(struct sqlite **result, const struct settings *settings,
                 const atomic_bool *is_stopped, struct error *e);
+/** Whether outputs can use that sqlite3_libversion_number(). Open to tests. */
+int sqlite_check_version(int number, struct error *e);
 /** Does nothing for NULL. An open transaction is rolled back. */
 void sqlite_close(struct sqlite *s);
 
@@ -24,7 +26,7 @@ void sqlite_close(struct sqlite *s);
 int sqlite_run(struct sqlite *s, const char *statement, const char *const *parameters,
                uint32_t count, struct texts *values, struct error *e);
 
-/* --- a statement that runs many times. Its parameters must first occur in their order. --- */
+/* --- a statement that runs many times. Its parameters are ?1, ?2 and so on. --- */
 
 /** @param result  out. @owns the caller, until sqlite_forget, which also takes NULL */
 int sqlite_prepare(struct sqlite *s, const char *statement, struct sqlite3_stmt **result,

@@ -137,7 +137,7 @@ def values_take_the_types_of_their_columns(place, way):
 def numbers_beyond_53_bits_fit_integers_and_times(place):
     target, job = writing(place, Postgres, "n bigint, at timestamptz")
     job.write({"n": 1e17, "at": 1715594400123456789}).once().exits(0)
-    target.holds((10**17, 1715594400123), columns="n, extract(epoch FROM at) * 1000")
+    target.holds((10**17, 1715594400123456), columns="n, extract(epoch FROM at) * 1000000")
 
 
 @test

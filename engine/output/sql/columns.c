@@ -33,6 +33,38 @@ static enum column_type type_of(const char *word)
     return type;
 }
 
+static unsigned traits_of(const char *words)
+{
+    static const char *const names[] = {"generated", "identity", "fixed",       "hidden_default",
+                                        "required",  "date",     "time_of_day", "interval",
+                                        "no_copy",   "rules",    "strict"};
+    unsigned traits = 0;
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        traits |= strstr(words, names[i]) == NULL ? 0 : 1U << i;
+    }
+    return traits;
+}
+
+static int64_t nanoseconds_of(const char *unit)
+{
+    static const struct {
+        const char *word;
+        int64_t ns;
+    } units[] = {{"days", 86400000000000}, {"s", 1000000000}, {"ms", 1000000}, {"us", 1000}};
+    for (size_t i = 0; i < sizeof units / sizeof *units; i++) {
+        if (strcmp(units[i].word, unit) == 0) {
+            return units[i].ns;
+        }
+    }
+    return 1;
+}
+
+static bool says_keep(const struct settings *settings, const char *name)
+{
+    const char *text = settings_text(settings, name);
+    return text != NULL && strcmp(text, "keep") == 0;
+}
+
 static struct slice slice_of(const char *text)
 {
     return (struct slice){text, strlen(text)};
@@ -43,6 +75,8 @@ void columns_init(struct columns *c, const struct settings *settings)
     *c = (struct columns){.settings = settings};
     c->items = memory_alloc(LIMIT_TABLE_COLUMNS_MAX * sizeof *c->items);
     c->is_closed = settings_text(settings, "columns") != NULL;
+    c->keeps_missing = says_keep(settings, "missing");
+    c->keeps_nulls = c->keeps_missing || says_keep(settings, "nulls");
     arena_init(&c->arena);
 }
 
@@ -85,6 +119,7 @@ static struct column *add(struct columns *c, struct slice name)
     struct column *column = &c->items[c->count++];
     *column = (struct column){.name = {keep(c, name), name.size}, .fallback = ""};
     column->type = column_is_of_window(column) ? COLUMN_TIME : COLUMN_UNKNOWN;
+    column->element = COLUMN_UNKNOWN;
     const char *zone = column_is_of_window(column) ? settings_text(c->settings, "zone") : NULL;
     if (zone != NULL) {
         (void)time_zone_load(zone, &column->zone); /* the windows have loaded it */
@@ -109,6 +144,15 @@ struct column *columns_provide(struct columns *c, struct slice name)
     return column == NULL && is_name(name) ? add(c, name) : column;
 }
 
+bool columns_need_update_first(const struct columns *c)
+{
+    bool is_needed = c->keeps_missing;
+    for (const struct column *column = c->items; column < c->items + c->count; column++) {
+        is_needed = is_needed || (!column->is_written && (column->traits & TRAIT_REQUIRED) != 0);
+    }
+    return is_needed && c->key_count > 0;
+}
+
 bool column_is_of_window(const struct column *column)
 {
     return slice_is(column->name, columns_of_window[0]) ||
@@ -122,6 +166,7 @@ struct slice columns_value_name(const struct columns *c, bool is_keyed)
     uint32_t count = 0;
     for (const struct column *column = c->items; column < c->items + c->count; column++) {
         bool is_taken = column->is_key || column_is_of_window(column) ||
+                        (column->traits & TRAIT_GENERATED) != 0 ||
                         (is_keyed && slice_is(column->name, "key"));
         if (!is_taken && (column->is_declared || !c->is_closed)) {
             only = column->name;
@@ -143,6 +188,10 @@ void columns_learn(struct columns *c, char *const *about)
         column->sql_type = keep(c, slice_of(about[1]));
         column->type = type_of(about[2]);
         column->fallback = keep(c, slice_of(about[3]));
+        column->traits = traits_of(about[4]);
+        column->element = type_of(about[5]);
+        column->is_json = column->is_json || column->type == COLUMN_JSON;
+        c->traits |= column->traits;
     }
     c->has_table = true;
 }
@@ -165,6 +214,12 @@ static int declare_key(struct columns *c, const char *name, struct error *e)
     return 0;
 }
 
+/* A generated column can be in the key, which finds rows. */
+static void mark_written(struct column *column)
+{
+    column->is_written = column->is_key || (column->traits & TRAIT_GENERATED) == 0;
+}
+
 static int declare_column(struct columns *c, char *line, struct error *e)
 {
     enum column_type type = type_of(strsep(&line, " "));
@@ -172,13 +227,35 @@ static int declare_column(struct columns *c, char *line, struct error *e)
     if (column == NULL) {
         return error_set(e, MILL_EINVAL, "columns: the table cannot have a column \"%s\"", line);
     }
-    column->is_declared = column->is_written = true;
+    column->is_declared = true;
+    column->is_json = column->is_json || type == COLUMN_JSON;
+    mark_written(column);
     column->type = column->sql_type == NULL ? type : column->type;
     if (column->type != type && (types[column->type].takes & 1U << type) == 0) {
         return error_set(e, MILL_EINVAL,
                          "columns: %s is \"%s\" in the script, but %s in the table; change one of "
                          "them",
                          line, types[type].word, column->sql_type);
+    }
+    return 0;
+}
+
+static int declare_unit(struct columns *c, char *line, struct error *e)
+{
+    int64_t unit_ns = nanoseconds_of(strsep(&line, " "));
+    struct column *column = columns_provide(c, slice_of(line));
+    if (column == NULL ||
+        (c->has_table && column->sql_type == NULL && !settings_flag(c->settings, "create"))) {
+        return error_set(e, MILL_EINVAL, "units: the table has no column \"%s\"", line);
+    }
+    column->unit_ns = unit_ns;
+    column->type = column->sql_type == NULL && !column->is_declared ? COLUMN_TIME : column->type;
+    enum column_type type = column->type == COLUMN_LIST ? column->element : column->type;
+    if (type != COLUMN_TIME && type != COLUMN_STRING && type != COLUMN_UNKNOWN) {
+        return error_set(e, MILL_EINVAL,
+                         "units: the column \"%s\" has the type \"%s\", which holds no times; "
+                         "remove its unit, or change its type",
+                         line, types[type].word);
     }
     return 0;
 }
@@ -192,10 +269,13 @@ int columns_declare(struct columns *c, const char *written, struct error *e)
     for (char *rest = lines_of(c, "columns"); rc == 0 && rest != NULL;) {
         rc = declare_column(c, strsep(&rest, "\n"), e);
     }
+    for (char *rest = lines_of(c, "units"); rc == 0 && rest != NULL;) {
+        rc = declare_unit(c, strsep(&rest, "\n"), e);
+    }
     for (char *rest = keep(c, slice_of(written)); !c->is_closed && rest != NULL;) {
         struct column *column = columns_find(c, slice_of(strsep(&rest, "\n")));
         if (column != NULL) {
-            column->is_written = true;
+            mark_written(column);
         }
     }
     return rc;

@@ -25,12 +25,15 @@ struct dialect {
     /** Returns a row for columns_learn for each column of the table $1, named as in the settings.
      */
     const char *describe;
+    /** What an INSERT needs before its values, to write into identity columns. */
+    const char *overriding;
     /** Gives the elements of the JSON array $1, in a column "value". */
     const char *elements;
     /** Returns a row if the database's encoding lacks some characters. NULL: it never does. */
     const char *is_narrow;
     const char *types[COLUMN_LIST];
-    bool keeps_digits; /**< as in struct row_batch */
+    const char *strict_types[COLUMN_LIST]; /**< for a table with TRAIT_STRICT */
+    bool keeps_digits;                     /**< as in struct row_batch */
 };
 
 /** First member of an output to an SQL database. */

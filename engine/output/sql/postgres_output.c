@@ -1,26 +1,22 @@
 /*
- * to_postgres: rows go in by COPY; with a key, into a temporary table, and from there by INSERT ...
- * ON CONFLICT. One refused row fails a whole COPY, so that is undone and tried in smaller pieces.
+ * to_postgres: postgres_rows.h has the statements. One refused row fails a whole statement, so that
+ * is undone and tried in smaller pieces.
  * A small piece that fails goes through a pipeline, with a savepoint for each row.
  *
  * No transaction relies on what another has left in the session, so a pooler can be in between.
  */
-#include <inttypes.h>
-
 #include "client/postgres.h"
-#include "data/json/json.h"
-#include "output/sql/postgres_text.h"
-#include "output/sql/statement.h"
+#include "output/sql/column_notes.h"
+#include "output/sql/postgres_catalog.h"
+#include "output/sql/postgres_rows.h"
 #include "output/sql/transaction.h"
 
 #define LARGE_PIECE_ROWS 131072
 #define SMALL_PIECE_ROWS 512
-#define COPY_BYTES       (64 * KIB) /* the server works on these while we write the next */
 
 struct postgres_output {
     struct sql_output sql;
     struct postgres *client;
-    bool has_staged; /* this transaction has put rows into a temporary table */
 };
 
 static int connect_to(struct sql_output *o, struct error *e)
@@ -55,7 +51,6 @@ static int begin(struct sql_output *o, struct error *e)
         /* We forget rows once the server has confirmed them. */
         "SELECT set_config('synchronous_commit', 'local', true)"
         " WHERE current_setting('synchronous_commit') = 'off'";
-    ((struct postgres_output *)o)->has_staged = false;
     return run(o, statements, NULL, 0, NULL, e);
 }
 
@@ -74,119 +69,22 @@ static int run_plain(const struct piece *p, const char *statements, struct error
 
 /* --- all rows at once --- */
 
-static int copy(const struct piece *p, const char *statements, bool is_staged, struct error *e)
-{
-    OWNED_BUFFER text = {.max = 2 * ROW_TEXT_BYTES_MAX};
-    OWNED_BUFFER scratch = {.max = ROW_TEXT_BYTES_MAX};
-    int rc = run_plain(p, statements, e);
-    for (const struct row_batch_row *row = p->first; rc == 0 && row < p->end; row++) {
-        if (row->refusal == NULL) {
-            postgres_text_add_row(p->row_batch->columns, row, &scratch, &text);
-            json_add_text(&text, !is_staged ? "\n" : row->deletes ? "\tt\n" : "\tf\n");
-        }
-        if (text.size >= COPY_BYTES || row + 1 == p->end) {
-            rc = postgres_copy(p->output->client, buffer_slice(&text), e);
-            buffer_clear(&text);
-        }
-    }
-    return rc == 0 ? postgres_copy_end(p->output->client, e) : rc;
-}
-
-static bool has_deletes(const struct piece *p)
-{
-    const struct row_batch_row *row = p->first;
-    while (row < p->end && !row->deletes) {
-        row++;
-    }
-    return row < p->end;
-}
-
-/* The server may find keys equal that we do not, such as "1" and "01". Then the order counts. */
-static int delete_staged(const struct piece *p, const char *stage, struct error *e)
-{
-    OWNED char *pattern = text_format(
-        "DELETE FROM %%t t USING %s s WHERE s.tidemill_deletes AND <k AND |t.%%n = s.%%n>;"
-        "SELECT 1 FROM %s GROUP BY <k, |%%n> HAVING count(*) != 1 LIMIT 1",
-        stage, stage);
-    OWNED char *statements = statement_build(p->row_batch->columns, pattern);
-    OWNED_TEXTS repeated = {0};
-    int rc = postgres_run(p->output->client, statements, NULL, 0, &repeated, e);
-    return rc == 0 && repeated.count > 0 ? MILL_EREJECTED : rc;
-}
-
-/* In the order of their keys, rows find their pages of the index in the cache. */
-static int insert_staged(const struct piece *p, const char *stage, struct error *e)
-{
-    OWNED char *pattern = text_format(
-        "INSERT INTO %%t (<w, |%%n>) SELECT <w, |%%(%%n%%)> FROM %s WHERE NOT tidemill_deletes "
-        "ORDER BY <k, |%%n>",
-        stage);
-    OWNED char *statement = statement_upsert(p->row_batch->columns, pattern);
-    return run_plain(p, statement, e);
-}
-
-/* The temporary table is named after its columns, and is kept. A new one or a TRUNCATE for each
- * epoch would bloat the server's catalog. */
-static int copy_through_stage(const struct piece *p, struct error *e)
-{
-    OWNED char *columns = statement_build(p->row_batch->columns, "<w, |%n %y>");
-    OWNED char *stage =
-        text_format("pg_temp.tidemill_%016" PRIx64, hash_bytes(columns, strlen(columns)));
-    OWNED char *emptying = text_format("TRUNCATE %s; ", stage);
-    OWNED char *statements =
-        text_format("SAVEPOINT piece; CREATE TEMP TABLE IF NOT EXISTS %s (%s, tidemill_deletes "
-                    "boolean) ON COMMIT DELETE ROWS; %sCOPY %s FROM STDIN",
-                    stage, columns, p->output->has_staged ? emptying : "", stage);
-    p->output->has_staged = true;
-    int rc = copy(p, statements, true, e);
-    rc = rc == 0 && has_deletes(p) ? delete_staged(p, stage, e) : rc;
-    return rc == 0 ? insert_staged(p, stage, e) : rc;
-}
-
 /* Leaves the savepoint "piece" open. */
 static int write_at_once(const struct piece *p, struct error *e)
 {
-    const struct columns *c = p->row_batch->columns;
-    for (const struct column *column = c->items; column < c->items + c->count; column++) {
-        if (column->is_key || (column->is_written && *column->fallback != '\0')) {
-            return copy_through_stage(p, e);
-        }
-    }
-    OWNED char *statements = statement_build(c, "SAVEPOINT piece; COPY %t (<w, |%n>) FROM STDIN");
-    return copy(p, statements, false, e);
+    int rc = run_plain(p, "SAVEPOINT piece", e);
+    return rc == 0 ? postgres_rows_write(p->output->client, p->row_batch, p->first, p->end, e) : rc;
 }
 
 /* --- row by row --- */
 
-static void list_parameters(struct row_batch *row_batch, struct row_batch_row *row,
-                            struct texts *parameters)
-{
-    OWNED_BUFFER scratch = {.max = ROW_TEXT_BYTES_MAX};
-    for (uint32_t i = 0; i < row_batch->columns->count; i++) {
-        const struct column *column = &row_batch->columns->items[i];
-        if (!row_batch_row_uses(row, column)) {
-            continue;
-        }
-        if (row_batch_cell(row, i)->kind == MILL_EMPTY) {
-            texts_add(parameters, NULL);
-            continue;
-        }
-        struct slice text = postgres_text_of(column, row_batch_cell(row, i), &scratch);
-        texts_add(parameters, memory_copy(text.data, text.size));
-        if (!text_is_utf8(text.data, text.size)) { /* a NUL would cut the parameter short */
-            OWNED char *why =
-                text_format("the value for \"%s\" is not UTF-8 text", column->name.data);
-            row_batch_refuse(row_batch, row, why, true);
-        }
-    }
-}
-
 /* A row that succeeds moves the savepoint forward, so the next ROLLBACK undoes only failures. */
-static void queue_row(const struct piece *p, struct row_batch_row *row, const char *statement)
+static void queue_row(const struct piece *p, struct row_batch_row *row)
 {
     struct postgres *client = p->output->client;
     OWNED_TEXTS parameters = {0};
-    list_parameters(p->row_batch, row, &parameters);
+    OWNED char *statement =
+        row->refusal == NULL ? postgres_rows_statement(p->row_batch, row, &parameters) : NULL;
     if (row->refusal == NULL) {
         postgres_queue(client, "ROLLBACK TO piece", NULL, 0);
         postgres_queue(client, statement, (const char *const *)parameters.items, parameters.count);
@@ -198,12 +96,8 @@ static void queue_row(const struct piece *p, struct row_batch_row *row, const ch
 
 static int write_one_by_one(const struct piece *p, struct error *e)
 {
-    const struct columns *c = p->row_batch->columns;
-    OWNED char *insert =
-        statement_upsert(c, "INSERT INTO %t (<w, |%n>) VALUES (<w, |%($%i::%y%)>)");
-    OWNED char *removal = statement_build(c, "DELETE FROM %t WHERE <k AND |%n = $%i::%y>");
     for (struct row_batch_row *row = p->first; row < p->end; row++) {
-        queue_row(p, row, row->deletes ? removal : insert);
+        queue_row(p, row);
     }
     for (struct row_batch_row *row = p->first; row < p->end; row++) {
         int rc = row->refusal == NULL ? postgres_collect(p->output->client, e) : 0;
@@ -221,7 +115,7 @@ static int write_one_by_one(const struct piece *p, struct error *e)
 
 static int write_in_pieces(const struct piece *whole, ptrdiff_t rows, struct error *e);
 
-/* MILL_EIO may concern only COPY: it does not work with a view or with row security. */
+/* MILL_EIO may concern only COPY: a foreign table need not support it. */
 static int write_piece(const struct piece *p, struct error *e)
 {
     int rc = write_at_once(p, e);
@@ -252,7 +146,9 @@ static int write_row_batch(struct sql_output *o, struct row_batch *row_batch, st
 {
     struct piece all = {(struct postgres_output *)o, row_batch, row_batch->rows,
                         row_batch->rows + row_batch->count};
-    return write_in_pieces(&all, LARGE_PIECE_ROWS, e);
+    int rc = write_in_pieces(&all, LARGE_PIECE_ROWS, e);
+    column_notes_report(row_batch->columns, o->database.remote.base.graph->label);
+    return rc;
 }
 
 /* --- the kind --- */
@@ -263,17 +159,8 @@ static const struct dialect dialect = {
     .run = run,
     .write = write_row_batch,
     .begin = begin,
-    .describe = "SELECT attname, format_type(atttypid, -1), CASE"
-                " WHEN typoutput::text IN ('int2out', 'int4out', 'int8out') THEN 'integer'"
-                " WHEN typoutput::text IN ('json_out', 'jsonb_out') THEN 'json'"
-                " WHEN typoutput::text = 'byteaout' THEN 'bytes'"
-                " ELSE CASE typcategory WHEN 'S' THEN 'string' WHEN 'N' THEN 'number'"
-                " WHEN 'B' THEN 'boolean' WHEN 'D' THEN 'time' WHEN 'A' THEN 'list' END END,"
-                " '(' || pg_get_expr(adbin, adrelid) || ')::' || format_type(atttypid, -1)"
-                " FROM pg_attribute JOIN pg_type t ON t.oid = atttypid"
-                " LEFT JOIN pg_attrdef ON adrelid = attrelid AND adnum = attnum"
-                " WHERE attrelid = to_regclass(replace(quote_ident($1), chr(10), '\".\"'))"
-                " AND attnum > 0 ORDER BY attnum",
+    .describe = postgres_catalog_columns,
+    .overriding = "OVERRIDING SYSTEM VALUE",
     .elements = "json_array_elements($1)",
     .is_narrow = "SELECT 1 WHERE getdatabaseencoding() NOT IN ('UTF8', 'SQL_ASCII')",
     .keeps_digits = true,

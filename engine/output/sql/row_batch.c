@@ -5,6 +5,7 @@
 #include "data/json/json_read.h"
 #include "data/json/json_spelling.h"
 #include "data/msgpack.h"
+#include "output/sql/number_times.h"
 
 void row_batch_init(struct row_batch *s, struct columns *columns, bool is_keyed)
 {
@@ -86,9 +87,25 @@ static uint64_t hash_as_text(struct row_batch *s, const struct mill_cell *value)
 static void note_second_value(struct row_batch *s, const struct column *column,
                               const struct mill_cell *value)
 {
+    const struct mill_cell *first = &s->cells[column - s->columns->items];
+    bool has_its_text = first->kind == MILL_STRING && value->kind == MILL_NUMBER &&
+                        value->known != 0 && column->is_key; /* see restore_text */
+    bool is_converted = column->unit_ns != 0 && value->kind == MILL_STRING;
     if (s->contested == NULL && value->kind != MILL_EMPTY && value->kind != MILL_BAD &&
-        hash_as_text(s, value) != hash_as_text(s, &s->cells[column - s->columns->items])) {
+        !has_its_text && !is_converted && hash_as_text(s, value) != hash_as_text(s, first)) {
         s->contested = column;
+    }
+}
+
+static void check_time(struct row_batch *s, struct column *column, struct mill_cell *cell)
+{
+    int64_t us = 0;
+    number_time_from_text(column, cell);
+    const char *problem = number_time_applies(column, cell) && column->type != COLUMN_LIST
+                              ? number_time_read(column, cell, &us)
+                              : NULL;
+    if (problem != NULL) {
+        refuse(s, text_format("the value for \"%s\" %s", column->name.data, problem));
     }
 }
 
@@ -100,6 +117,10 @@ static void put(struct row_batch *s, struct column *column, const struct mill_ce
         note_second_value(s, column, value);
         return;
     }
+    if ((column->traits & TRAIT_GENERATED) != 0 && !column->is_key) {
+        column->notes |= column->is_declared || !s->columns->is_closed ? NOTE_GENERATED : 0;
+        return;
+    }
     if (s->columns->is_closed && !column->is_written) {
         return;
     }
@@ -108,7 +129,11 @@ static void put(struct row_batch *s, struct column *column, const struct mill_ce
         return;
     }
     *cell = *value;
+    cell->known = value->kind == MILL_EMPTY || value->known != 0;
     column->is_written = true;
+    if (column->type == COLUMN_TIME || column->unit_ns != 0) {
+        check_time(s, column, cell);
+    }
     if (column->sql_type == NULL && !column->is_declared && column->type != COLUMN_TIME &&
         value->kind != MILL_EMPTY) {
         bool is_mixed = column->type != COLUMN_UNKNOWN && column->type != type_of(value);
@@ -116,10 +141,26 @@ static void put(struct row_batch *s, struct column *column, const struct mill_ce
     }
 }
 
+static void put_key_field(struct row_batch *s, struct slice name, const struct mill_cell *value)
+{
+    struct column *column = columns_find(s->columns, name);
+    if (column != NULL && column->is_key) {
+        put(s, column, value);
+        return;
+    }
+    bool is_shown = name.size <= LIMIT_COLUMN_NAME_BYTES && text_is_utf8(name.data, name.size);
+    refuse(s, text_format("the row's key has a field \"%.*s\" that the option key lacks",
+                          is_shown ? (int)name.size : 3, is_shown ? name.data : "..."));
+}
+
 /* @param is_needed  false: leave the value out if it has no column */
 static void put_named(struct row_batch *s, struct slice name, const struct mill_cell *value,
                       bool is_needed)
 {
+    if (s->is_in_key) {
+        put_key_field(s, name, value);
+        return;
+    }
     bool may_add = is_needed && value->kind != MILL_EMPTY && !s->columns->is_closed;
     struct column *column =
         may_add ? columns_provide(s->columns, name) : columns_find(s->columns, name);
@@ -147,7 +188,8 @@ static void put_whole(struct row_batch *s, struct slice name, const struct mill_
 }
 
 /* Give a column the text of a number that was just put there. 1.0 and 1 are one key, so a key takes
- * only digits that would be lost. That of a pair takes none: a delete has no record to get them. */
+ * only digits that would be lost. That of a pair takes them only from its own fields: a delete has
+ * no record to get them. */
 static void restore_text(struct row_batch *s, struct slice name, double number, struct slice text)
 {
     const struct column *column = text.size == 0 ? NULL : columns_find(s->columns, name);
@@ -159,7 +201,7 @@ static void restore_text(struct row_batch *s, struct slice name, double number, 
         s->rounded = json_spelling_is_long(text) ? column : s->rounded;
         return;
     }
-    if (column->is_key && (s->is_keyed || !json_spelling_is_long(text))) {
+    if (column->is_key && ((s->is_keyed && !s->is_in_key) || !json_spelling_is_long(text))) {
         return;
     }
     if (column->type == COLUMN_NUMBER || column->type == COLUMN_STRING) {
@@ -204,12 +246,21 @@ static bool put_table(struct row_batch *s, struct slice table)
     return head.is_map || head.count == 0;
 }
 
+/* @return false: the value has no fields */
+static bool put_fields(struct row_batch *s, const struct mill_cell *value)
+{
+    if (value->kind == MILL_RECORD) {
+        put_record(s, row_parts_bytes(value));
+        return true;
+    }
+    return value->kind == MILL_PACKED && put_table(s, row_parts_bytes(value));
+}
+
 static void put_value(struct row_batch *s, const struct mill_cell *value)
 {
-    bool may_split = !s->keeps_values_whole;
-    if (may_split && value->kind == MILL_RECORD) {
-        put_record(s, row_parts_bytes(value));
-    } else if (!(may_split && value->kind == MILL_PACKED && put_table(s, row_parts_bytes(value)))) {
+    if (value->kind == MILL_EMPTY && s->columns->keeps_nulls && s->columns->key_count == 0) {
+        put_named(s, s->value_name, value, false);
+    } else if (s->keeps_values_whole || !put_fields(s, value)) {
         put_whole(s, s->value_name, value, "value");
     }
 }
@@ -228,10 +279,40 @@ static void put_key_parts(struct row_batch *s, struct slice list)
     }
 }
 
+static bool is_object(const struct mill_cell *value)
+{
+    size_t at = 0;
+    return value->kind == MILL_RECORD ||
+           (value->kind == MILL_PACKED && msgpack_step(row_parts_bytes(value), &at).is_map);
+}
+
+static bool has_only_field(struct row_batch *s, const struct mill_cell *object,
+                           const struct column *column)
+{
+    struct slice json =
+        object->kind == MILL_RECORD ? row_parts_bytes(object) : row_parts_text(object, &s->key);
+    struct mill_cursor c;
+    mill_json_begin(&c, json.data, json.size);
+    return mill_json_next(&c, &s->scratch) &&
+           columns_find(s->columns, (struct slice){c.key.ptr, c.key.len}) == column &&
+           !mill_json_next(&c, &s->scratch);
+}
+
+/* A single column can also be meant for whole objects. */
+static bool goes_by_field(struct row_batch *s, const struct mill_cell *key)
+{
+    return is_object(key) && (s->key_part_count > 1 || (!s->key_parts[0]->is_json &&
+                                                        has_only_field(s, key, s->key_parts[0])));
+}
+
 static void put_key(struct row_batch *s, const struct mill_cell *key)
 {
     if (s->key_part_count == 0) {
         put_whole(s, (struct slice){"key", 3}, key, "key");
+    } else if (goes_by_field(s, key)) {
+        s->is_in_key = true;
+        put_fields(s, key);
+        s->is_in_key = false;
     } else if (s->key_part_count > 1 && key->kind == MILL_PACKED) {
         put_key_parts(s, row_parts_bytes(key));
     } else {
@@ -271,16 +352,37 @@ static void replace_earlier_row(struct row_batch *s)
     uint32_t number = keyset_add(&s->keys, hash, 0, s->key.data, s->key.size);
     check(number != 0);
     s->row_of_key = memory_room(s->row_of_key, known, &s->key_capacity, sizeof *s->row_of_key);
-    if (number <= known) {
+    s->rows[s->count].key = number;
+    if (number <= known && !s->columns->keeps_missing) {
         s->rows[s->row_of_key[number - 1]].is_replaced = true;
     }
     s->row_of_key[number - 1] = s->count;
+}
+
+static void take_notes(const struct columns *c, const struct row_batch_row *row)
+{
+    for (uint32_t i = 0; i < c->count; i++) {
+        struct column *column = &c->items[i];
+        const struct mill_cell *cell = row_batch_cell(row, i);
+        bool is_replaced = c->key_count > 0 && column->is_written && !column->is_key;
+        if (cell->kind != MILL_EMPTY) {
+            column->notes |= is_replaced && (column->traits & TRAIT_FIXED) != 0 ? NOTE_FIXED : 0;
+        } else if (cell->known != 0) {
+            bool has_default = *column->fallback != '\0' || (column->traits & TRAIT_HIDDEN_DEFAULT);
+            column->notes |= has_default && (column->traits & TRAIT_IDENTITY) == 0 ? NOTE_NULL : 0;
+        } else {
+            column->notes |= is_replaced && !(column->traits & TRAIT_IDENTITY) ? NOTE_MISSING : 0;
+        }
+    }
 }
 
 void row_batch_finish(struct row_batch *s)
 {
     uint32_t count = 0;
     for (uint32_t i = 0; i < s->count; i++) {
+        if (!s->rows[i].deletes && s->rows[i].refusal == NULL) {
+            take_notes(s->columns, &s->rows[i]);
+        }
         if (!s->rows[i].is_replaced) {
             s->rows[count++] = s->rows[i];
         }
@@ -293,11 +395,18 @@ void row_batch_finish(struct row_batch *s)
 static void move_cells(struct row_batch *s, struct row_batch_row *row)
 {
     row->width = s->columns->count;
-    while (row->width > 0 && s->cells[row->width - 1].kind == MILL_EMPTY) {
+    while (row->width > 0 && s->cells[row->width - 1].kind == MILL_EMPTY &&
+           s->cells[row->width - 1].known == 0) {
         row->width--;
     }
-    if (row->width == 0) {
+    uint32_t first = 0;
+    while (first < row->width && !row_batch_gives(s->columns, &s->cells[first])) {
+        first++;
+    }
+    if (first == row->width) {
         refuse(s, memory_text("the row has no value for any column"));
+    }
+    if (row->width == 0) {
         return;
     }
     size_t size = row->width * sizeof *s->cells;
@@ -323,4 +432,17 @@ void row_batch_add(struct row_batch *s, struct slice bytes)
         replace_earlier_row(s);
     }
     s->count++;
+}
+
+void row_batch_find_sent(const struct columns *c, const struct row_batch_row *row,
+                         bool has_fallbacks, bool *sent)
+{
+    for (uint32_t i = 0; i < c->count; i++) {
+        const struct column *column = &c->items[i];
+        bool may_be_null = !c->keeps_missing && (column->traits & TRAIT_HIDDEN_DEFAULT) == 0 &&
+                           (*column->fallback == '\0' || (has_fallbacks && !c->keeps_nulls));
+        sent[i] = row->deletes ? column->is_key
+                               : column->is_written &&
+                                     (may_be_null || row_batch_gives(c, row_batch_cell(row, i)));
+    }
 }

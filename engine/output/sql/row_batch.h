@@ -7,6 +7,7 @@
  *     ["bob", null]          ─►      bob  │   │         deletes
  *     ["ann", {"city": "Rome"}]      ann  │   │ Rome
  *
+ * With the setting `missing`, all rows of a key stay, since each changes only some columns.
  * A field without a column adds one to the struct columns, but not yet to the database. Pure.
  */
 #pragma once
@@ -20,6 +21,7 @@ struct row_batch_row {
     const struct mill_cell *cells;
     const char *refusal; /**< why it cannot go into the table; or NULL */
     uint32_t width;      /**< of `cells`; later columns are empty */
+    uint32_t key;        /**< equal keys have the same number in a row batch */
     bool deletes;
     bool is_replaced;
 };
@@ -36,6 +38,7 @@ struct row_batch {
     uint32_t capacity;
     bool is_keyed;
     bool keeps_values_whole;
+    bool is_in_key; /**< the fields that are being added are those of a pair's key */
     struct slice value_name;
     struct column *key_parts[LIMIT_KEY_COLUMNS_MAX]; /**< get the key of a pair */
     uint32_t key_part_count;
@@ -63,6 +66,7 @@ void row_batch_finish(struct row_batch *s);
 void row_batch_refuse(struct row_batch *s, struct row_batch_row *row, const char *reason,
                       bool is_misfit);
 
+/** A null is MILL_EMPTY like a missing field, but has `known` set. */
 static inline const struct mill_cell *row_batch_cell(const struct row_batch_row *row,
                                                      uint32_t column)
 {
@@ -70,8 +74,14 @@ static inline const struct mill_cell *row_batch_cell(const struct row_batch_row 
     return column < row->width ? &row->cells[column] : &empty;
 }
 
-/** Whether the statement for a row has a parameter for a column. */
-static inline bool row_batch_row_uses(const struct row_batch_row *row, const struct column *column)
+/** Whether a row says what a column gets. A null does only if the script keeps nulls. */
+static inline bool row_batch_gives(const struct columns *c, const struct mill_cell *cell)
 {
-    return row->deletes ? column->is_key : column->is_written;
+    return cell->kind != MILL_EMPTY || (cell->known != 0 && c->keeps_nulls);
 }
+
+/** Find the columns for which the statement of a row has a value.
+ *  @param has_fallbacks  the statement can put a column's `fallback` in the place of NULL
+ *  @param sent           out: one for each column */
+void row_batch_find_sent(const struct columns *c, const struct row_batch_row *row,
+                         bool has_fallbacks, bool *sent);

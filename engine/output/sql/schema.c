@@ -3,8 +3,6 @@
 #include "base/log.h"
 #include "output/sql/statement.h"
 
-#define TEXTS_PER_COLUMN 4
-
 #define MARKS                                                                                      \
     "CREATE TABLE tidemill_marks (output text PRIMARY KEY, store text NOT NULL, "                  \
     "epoch bigint NOT NULL, columns text NOT NULL DEFAULT '')"
@@ -26,7 +24,7 @@ static int learn_columns(struct sql_output *o, struct columns *c, struct error *
 {
     OWNED_TEXTS about = {0};
     int rc = describe(o, settings_text(c->settings, "table"), &about, e);
-    for (uint32_t i = 0; rc == 0 && i < about.count; i += TEXTS_PER_COLUMN) {
+    for (uint32_t i = 0; rc == 0 && i < about.count; i += COLUMN_TEXTS) {
         columns_learn(c, &about.items[i]);
     }
     return rc;
@@ -88,7 +86,8 @@ static int ask_for(const struct columns *c, const struct texts *changes, struct 
 int schema_provide(struct sql_output *o, struct columns *c, struct error *e)
 {
     OWNED_TEXTS changes = {0};
-    list_changes(c, o->dialect->types, &changes);
+    bool is_strict = (c->traits & TRAIT_STRICT) != 0;
+    list_changes(c, is_strict ? o->dialect->strict_types : o->dialect->types, &changes);
     if (changes.count == 0) {
         return 0;
     }
@@ -126,11 +125,23 @@ static int provide_ours(struct sql_output *o, const char *table, const char *sta
 /* To plan an INSERT, the database checks our rights, and looks for the key's index. */
 static int try_insert(struct sql_output *o, const struct columns *c, struct error *e)
 {
-    OWNED char *statement = statement_upsert(
-        c, c->key_count == 0 ? "EXPLAIN INSERT INTO %t DEFAULT VALUES"
-                             : "EXPLAIN INSERT INTO %t (<w, |%n>) VALUES (<w, |NULL>)");
+    bool has_any = false; /* a key of generated columns leaves nothing to insert */
+    for (uint32_t i = 0; i < c->count; i++) {
+        has_any =
+            has_any || (c->items[i].is_written && (c->items[i].traits & TRAIT_GENERATED) == 0);
+    }
+    if (c->key_count > 0 && !has_any) {
+        return 0;
+    }
+    OWNED char *pattern = text_format("EXPLAIN INSERT INTO %%t (<i, |%%n>) %s VALUES (<i, |NULL>)",
+                                      o->dialect->overriding);
+    OWNED char *statement =
+        statement_upsert(c, &(struct statement_rows){0},
+                         c->key_count == 0 ? "EXPLAIN INSERT INTO %t DEFAULT VALUES" : pattern);
     int rc = dialect_run(o, statement, NULL, NULL, e);
-    if (rc != 0 && strstr(e->message, "ON CONFLICT") != NULL) {
+    if (rc != 0 && strstr(e->message, "UPDATE rules") != NULL) {
+        error_prefix(e, "key does not work with rules; use triggers, or append the rows: ");
+    } else if (rc != 0 && strstr(e->message, "ON CONFLICT") != NULL) {
         OWNED char *index = statement_build(c, "%t (<k, |%n>)");
         error_prefix(e, "key needs a primary key or a unique index on %s: ", index);
     }

@@ -6,8 +6,32 @@
 struct builder {
     struct buffer text; /* the limits of columns bound it */
     const struct columns *columns;
+    const struct statement_rows *rows;
     const char *const *types; /* for new columns */
 };
+
+static const struct statement_rows whole_rows = {.value = ""};
+
+static bool is_chosen(const struct builder *b, const struct column *column, char choice)
+{
+    const bool *sent = b->rows->sent;
+    bool is_sent = sent == NULL ? column->is_written : sent[column - b->columns->items];
+    switch (choice) {
+    case 'w':
+        return column->is_written;
+    case 'k':
+        return column->is_key;
+    case 's':
+        return is_sent;
+    case 'i':
+        return is_sent && (column->traits & TRAIT_GENERATED) == 0;
+    default: {
+        bool is_kept = b->columns->keeps_missing || (column->traits & TRAIT_IDENTITY) != 0;
+        return column->is_written && !column->is_key && (column->traits & TRAIT_FIXED) == 0 &&
+               (is_sent || !is_kept);
+    }
+    }
+}
 
 static void add(struct builder *b, const char *text)
 {
@@ -28,6 +52,7 @@ static void add_of_column(struct builder *b, char what, const struct column *col
                           uint32_t number)
 {
     check(column != NULL);
+    bool has_fallback = *column->fallback != '\0' && !column->is_key && !b->columns->keeps_nulls;
     if (what == 'n') {
         add_name(b, column->name.data);
     } else if (what == 'i') {
@@ -36,9 +61,9 @@ static void add_of_column(struct builder *b, char what, const struct column *col
         add(b, column->sql_type);
     } else if (what == 'y') {
         add(b, b->types[column->type == COLUMN_UNKNOWN ? COLUMN_STRING : column->type]);
-    } else if (*column->fallback != '\0' && what == '(') {
+    } else if (has_fallback && what == '(') {
         add(b, "coalesce(");
-    } else if (*column->fallback != '\0') {
+    } else if (has_fallback) {
         check(buffer_printf(&b->text, ", %s)", column->fallback) == 0);
     }
 }
@@ -52,6 +77,10 @@ static const char *add_item(struct builder *b, const char *at, const struct colu
             add(b, (char[]){*at, '\0'});
         } else if (*++at == 't') {
             add_name(b, settings_text(b->columns->settings, "table"));
+        } else if (*at == 'v' && column != NULL && is_chosen(b, column, 's')) {
+            add_item(b, b->rows->value, column, number);
+        } else if (*at == 'v' && column != NULL) {
+            add(b, *column->fallback == '\0' ? "NULL" : column->fallback);
         } else {
             add_of_column(b, *at, column, number);
         }
@@ -59,26 +88,25 @@ static const char *add_item(struct builder *b, const char *at, const struct colu
     return at;
 }
 
-static bool is_chosen(const struct column *column, char override)
-{
-    return column->is_written && (override == 'w' || column->is_key == (override == 'k'));
-}
-
 static void add_list(struct builder *b, const char *list)
 {
     uint32_t number = 0;
+    const char *separator = "";
     for (uint32_t i = 0; i < b->columns->count; i++) {
-        if (is_chosen(&b->columns->items[i], list[1])) {
-            add_item(b, number == 0 ? "" : list + 2, NULL, 0);
-            add_item(b, strchr(list, '|') + 1, &b->columns->items[i], ++number);
+        const struct column *column = &b->columns->items[i];
+        number += is_chosen(b, column, 's');
+        if (is_chosen(b, column, list[1])) {
+            add_item(b, separator, NULL, 0);
+            add_item(b, strchr(list, '|') + 1, column, number);
+            separator = list + 2;
         }
     }
 }
 
-static char *build(const struct columns *c, const char *pattern, const struct column *column,
-                   const char *const *types)
+static char *build(const struct columns *c, const struct statement_rows *rows, const char *pattern,
+                   const struct column *column, const char *const *types)
 {
-    struct builder b = {.text.max = INT32_MAX, .columns = c, .types = types};
+    struct builder b = {.text.max = INT32_MAX, .columns = c, .rows = rows, .types = types};
     for (const char *at = pattern; *(at = add_item(&b, at, column, 0)) != '\0';) {
         add_list(&b, at);
         at = strchr(at, '>') + 1;
@@ -89,16 +117,27 @@ static char *build(const struct columns *c, const char *pattern, const struct co
 
 char *statement_build(const struct columns *c, const char *pattern)
 {
-    return build(c, pattern, NULL, NULL);
+    return build(c, &whole_rows, pattern, NULL, NULL);
 }
 
-char *statement_upsert(const struct columns *c, const char *pattern)
+char *statement_for(const struct columns *c, const struct statement_rows *rows, const char *pattern)
 {
-    OWNED char *others = statement_build(c, "<o|%i>");
-    OWNED char *whole =
-        text_format("%s ON CONFLICT (<k, |%%n>) DO %s", pattern,
-                    *others == '\0' ? "NOTHING" : "UPDATE SET <o, |%n = excluded.%n>");
-    return statement_build(c, c->key_count == 0 ? pattern : whole);
+    return build(c, rows, pattern, NULL, NULL);
+}
+
+bool statement_has_updates(const struct columns *c, const struct statement_rows *rows)
+{
+    OWNED char *updated = statement_for(c, rows, "<u|u>");
+    return *updated != '\0';
+}
+
+char *statement_upsert(const struct columns *c, const struct statement_rows *rows,
+                       const char *pattern)
+{
+    OWNED char *whole = text_format(
+        "%s ON CONFLICT (<k, |%%n>) DO %s", pattern,
+        statement_has_updates(c, rows) ? "UPDATE SET <u, |%n = excluded.%n>" : "NOTHING");
+    return statement_for(c, rows, c->key_count == 0 ? pattern : whole);
 }
 
 char *statement_create(const struct columns *c, const char *const *types)
@@ -106,11 +145,11 @@ char *statement_create(const struct columns *c, const char *const *types)
     const char *pattern = c->key_count == 0
                               ? "CREATE TABLE %t (<w, |%n %y>)"
                               : "CREATE TABLE %t (<w, |%n %y>, PRIMARY KEY (<k, |%n>))";
-    return build(c, pattern, NULL, types);
+    return build(c, &whole_rows, pattern, NULL, types);
 }
 
 char *statement_add_column(const struct columns *c, const struct column *column,
                            const char *const *types)
 {
-    return build(c, "ALTER TABLE %t ADD COLUMN %n %y", column, types);
+    return build(c, &whole_rows, "ALTER TABLE %t ADD COLUMN %n %y", column, types);
 }

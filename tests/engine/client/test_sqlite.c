@@ -34,12 +34,22 @@ static void an_endless_query_ends_at_the_limit(void **state)
         MILL_ELIMIT);
 }
 
+static void a_library_that_is_too_old_is_named(void **state)
+{
+    (void)state;
+    struct error e;
+    assert_int_equal(sqlite_check_version(3038000, &e), 0);
+    assert_int_equal(sqlite_check_version(3037002, &e), MILL_EINVAL);
+    assert_non_null(strstr(e.message, "has SQLite 3.37,"));
+}
+
 TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         DATABASE_TEST(a_lock_is_worth_waiting_for),
         DATABASE_TEST(a_row_that_ends_the_transaction_is_not_just_refused),
         DATABASE_TEST(an_endless_query_ends_at_the_limit),
+        cmocka_unit_test(a_library_that_is_too_old_is_named),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -7,8 +7,11 @@ local M = {}
 
 local NAME_BYTES_MAX, KEY_COLUMNS_MAX = 63, 32 -- LIMIT_COLUMN_NAME_BYTES, LIMIT_KEY_COLUMNS_MAX
 local TYPE = { type = "choice", "string", "integer", "number", "boolean", "time", "json", "bytes" }
+local UNIT = { type = "choice", "days", "s", "ms", "us", "ns" }
+local KEEP = { type = "choice", "default", "keep" }
 
 local function schema(own)
+   own.units, own.nulls, own.missing = { type = "table" }, KEEP, KEEP
    own.table, own.value, own.id = { type = "string" }, { type = "string" }, { type = "string" }
    own.key, own.columns = { type = "any" }, { type = "table" }
    own.create, own.timeout = { type = "boolean" }, databases.TIMEOUT
@@ -42,19 +45,48 @@ local function key_lines(what, key, columns)
    return table.concat(names, "\n")
 end
 
-local function column_lines(what, columns)
+local COLUMNS = { name = "columns", word = "type", choice = TYPE,
+   example = '{ word = "string", n = "integer" }' }
+local UNITS = { name = "units", word = "unit", choice = UNIT,
+   example = '{ joined = "days", seen = "us" }' }
+
+--- An option that has a word for each of some columns, as lines "WORD NAME".
+local function column_lines(what, option, columns)
    if #columns > 0 or next(columns) == nil then
-      options.fail('%s: columns has names with types: { word = "string", n = "integer" }', what)
+      options.fail("%s: %s has names with %ss: %s", what, option.name, option.word, option.example)
    end
    local lines = {}
-   for name in pairs(columns) do lines[#lines + 1] = check_name(what, "columns", name) end
+   for name in pairs(columns) do lines[#lines + 1] = check_name(what, option.name, name) end
    table.sort(lines)
    for i, name in ipairs(lines) do
-      local word, allowed = options.check_value(TYPE, columns[name])
-      if not word then options.fail("%s: columns: the type of %s is %s", what, name, allowed) end
+      local word, allowed = options.check_value(option.choice, columns[name])
+      if not word then
+         options.fail("%s: %s: the %s of %s is %s", what, option.name, option.word, name, allowed)
+      end
       lines[i] = word .. " " .. name
    end
    return table.concat(lines, "\n")
+end
+
+local function unit_lines(what, units, columns)
+   local lines = column_lines(what, UNITS, units)
+   for name in lines:gmatch("%S+ ([^\n]+)") do
+      if name == "window_start" or name == "window_end" then
+         options.fail("%s: units: %s needs no unit; remove it", what, name)
+      elseif columns and not columns[name] then
+         options.fail("%s: columns must have %q of units too", what, name)
+      end
+   end
+   return lines
+end
+
+local function check_missing(what, checked)
+   if checked.missing == "keep" and checked.key == nil then
+      options.fail('%s: missing = "keep" needs a key, to find the row whose columns it keeps', what)
+   elseif checked.missing == "keep" and checked.nulls == "default" then
+      options.fail('%s: with missing = "keep", a null is always NULL; remove nulls', what)
+   end
+   return checked.missing
 end
 
 --- The time zone that the script has given the windows of a stream's records, if any.
@@ -77,7 +109,9 @@ end
 
 --- Add the settings that engine/output/sql/columns.h describes.
 local function describe(what, checked, settings)
-   settings.columns = checked.columns and column_lines(what, checked.columns)
+   settings.columns = checked.columns and column_lines(what, COLUMNS, checked.columns)
+   settings.units = checked.units and unit_lines(what, checked.units, checked.columns)
+   settings.nulls, settings.missing = checked.nulls, check_missing(what, checked)
    settings.key = checked.key ~= nil and key_lines(what, checked.key, checked.columns) or nil
    settings.value = checked.value and check_name(what, "value", checked.value)
    settings.create = checked.create

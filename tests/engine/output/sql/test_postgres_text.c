@@ -15,7 +15,9 @@ static void values_are_converted_and_escaped(void **state)
     OWNED_BUFFER scratch = {.max = 200};
     OWNED_BUFFER line = {.max = 200};
     row_batch_add(&s, row_of("{'a':'\\t','b':'A','c':'x','l':[1,null],'window_end':-1}"));
-    postgres_text_add_row(&c, s.rows, &scratch, &line);
+    bool sent[6];
+    row_batch_find_sent(&c, s.rows, false, sent);
+    postgres_text_add_row(&c, s.rows, sent, &scratch, &line);
     assert_slice(buffer_slice(&line),
                  "\\t\t\\\\x41\t\"x\"\t{\"1\",NULL}\t\\N\t1969-12-31 23:59:59.999+00");
     row_batch_deinit(&s);

@@ -9,7 +9,7 @@ static void names_are_quoted(void **state)
     struct columns c;
     columns_init(&c, SETTINGS(TEXT("table", "s\nt\""), TEXT("key", "%t>")));
     assert_int_equal(columns_declare(&c, "", NULL), 0);
-    OWNED char *text = statement_upsert(&c, "%t");
+    OWNED char *text = statement_upsert(&c, &(struct statement_rows){0}, "%t");
     assert_string_equal(text, "\"s\".\"t\"\"\" ON CONFLICT (\"%t>\") DO NOTHING");
     columns_deinit(&c);
 }

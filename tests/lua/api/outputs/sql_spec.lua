@@ -20,6 +20,12 @@ it("wrong options are refused", function()
       ['columns = { "a" }'] = "names with types",
       ['columns = { a = "text" }'] = 'the type of a is one of "string"',
       ['key = "k", columns = { a = "json" }'] = 'must have the key "k"',
+      ['units = { a = "h" }'] = 'the unit of a is one of "days"',
+      ['units = { "s" }'] = "names with units",
+      ['units = { window_end = "s" }'] = "needs no unit",
+      ['units = { b = "s" }, columns = { a = "time" }'] = 'must have "b" of units',
+      ['missing = "keep"'] = "needs a key",
+      ['key = "k", missing = "keep", nulls = "default"'] = "always NULL",
    } do
       assert.matches(wanted, half.plan_refusal(call(text)))
    end

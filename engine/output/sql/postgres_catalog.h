@@ -1,0 +1,7 @@
+/*
+ * What PostgreSQL's catalog says about the columns of a table, a view or a foreign table.
+ */
+#pragma once
+
+/** For dialect.describe. A column's type is the base type, if it has a domain. */
+extern const char postgres_catalog_columns[];
