@@ -7,13 +7,15 @@
 
 enum {
     VERSION_PLAIN = 1,
-    VERSION_PIECES = 2, /* it ends with piece_count */
-    VERSION_ID = 3      /* it ends with piece_count and id */
+    VERSION_PIECES = 2,   /* it ends with piece_count */
+    VERSION_ID = 3,       /* it ends with piece_count and id */
+    VERSION_FIRST_ROW = 4 /* and then first_row */
 };
 
 int manifest_encode(const struct manifest *m, struct buffer *into)
 {
     uint8_t version = m->id != 0 ? VERSION_ID : m->piece_count > 0 ? VERSION_PIECES : VERSION_PLAIN;
+    version = m->first_row > 0 ? VERSION_FIRST_ROW : version;
     int rc = bytes_add_u8(into, version);
     rc = rc == 0 ? bytes_add_u8(into, m->kind) : rc;
     rc = rc == 0 ? bytes_add_u16(into, m->output) : rc;
@@ -27,7 +29,8 @@ int manifest_encode(const struct manifest *m, struct buffer *into)
         rc = bytes_add_string(into, strings[i].data, strings[i].size);
     }
     rc = rc == 0 && version >= VERSION_PIECES ? bytes_add_u32(into, m->piece_count) : rc;
-    return rc == 0 && version >= VERSION_ID ? bytes_add_u64(into, m->id) : rc;
+    rc = rc == 0 && version >= VERSION_ID ? bytes_add_u64(into, m->id) : rc;
+    return rc == 0 && version >= VERSION_FIRST_ROW ? bytes_add_u64(into, m->first_row) : rc;
 }
 
 int manifest_decode(struct slice bytes, struct manifest *m, struct error *e)
@@ -51,7 +54,8 @@ int manifest_decode(struct slice bytes, struct manifest *m, struct error *e)
     m->label = reader_string(&in);
     m->piece_count = version >= VERSION_PIECES ? reader_u32(&in) : 0;
     m->id = version >= VERSION_ID ? reader_u64(&in) : 0;
-    bool known = version >= VERSION_PLAIN && version <= VERSION_ID;
+    m->first_row = version >= VERSION_FIRST_ROW ? reader_u64(&in) : 0;
+    bool known = version >= VERSION_PLAIN && version <= VERSION_FIRST_ROW;
     bool good = known && !in.failed && reader_left(&in) == 0;
     return good ? 0
                 : error_set(e, MILL_ECORRUPT,

@@ -29,7 +29,8 @@ struct manifest {
     uint64_t epoch;
     uint64_t id; /**< of the epoch: output/batch_ids.h */
     int64_t time_ms;
-    bool is_keyed; /**< rows are pairs */
+    bool is_keyed;      /**< rows are pairs */
+    uint64_t first_row; /**< its number among all rows of the output, from 1; 0: not counted */
     uint64_t row_count;
     uint64_t byte_count;  /**< of the rows, in the file or inline */
     uint64_t checksum;    /**< XXH3 of them, or of the index of their pieces */

@@ -151,6 +151,10 @@ struct output {
     const char *folder;   /**< that it writes to; NULL: none */
     const char *names;    /**< of what it makes there, e.g. "words-TIME"; NULL: all is its own */
     bool has_hidden_rows; /**< committed rows that no reader sees before an epoch that is_last */
+    uint64_t next_row;    /**< manifest.first_row of its next manifest, if the kind counts rows */
+    /** A kind without takes_many sets it while it publishes, to see publication.next at its next
+     *  attempts. They still publish only the first manifest. */
+    bool looks_ahead;
 };
 
 void output_close(struct output *o);

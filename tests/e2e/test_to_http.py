@@ -50,8 +50,8 @@ def to_http_sends_refused_rows_as_the_corrected_script_says(place):
         place.run(*ONCE).exits(1).says(
             r"batch \d+ cannot be published: .*status 400: invalid_payload.*\nTo give .*--skip-epoch")
         write_job(place, server, "format = 'single', skip_refused = true")
-        place.run(*ONCE).exits(0).says("rows 3 to 3: .*skipped")
-    check_equal(bodies(server), [[1, 2, 3, 4, 5], 1, 2, 3, 4, 5], "bodies")
+        place.run(*ONCE).exits(0).says("refused.*invalid_payload")
+    check_equal(bodies(server), [[1, 2, 3, 4, 5], 1, 2, 3, 4, 3, 5], "bodies")
 
 
 @test

@@ -8,7 +8,7 @@
 #include "data/json/json_read.h"
 
 #define NS_PER_MS 1000000
-/* The last row may pass the limit, and escapes may make it six times as long. */
+/* A row is added before the limit is checked, and escapes may make it six times as long. */
 #define BYTES_MAX (LIMIT_POST_BYTES_MAX + 8 * LIMIT_RECORD_BYTES_MAX)
 
 struct row {
@@ -67,8 +67,9 @@ static void choose_stream(struct body *b, struct slice labels)
     mill_json_raw(&b->last_labels, labels.data, labels.size);
 }
 
-/* Loki drops an entry if it has one with the same labels, time and line. With the row's number as
- * nanoseconds it drops a row that is sent again, but keeps equal rows, and their order. */
+/* Loki drops an entry if it has one with the same labels, time and line. With the row's number in
+ * the output as nanoseconds it drops a row that is sent again, but keeps equal rows, and their
+ * order. */
 static void add_entry(struct body *b, const struct row *row)
 {
     choose_stream(b, row->labels);
@@ -78,7 +79,7 @@ static void add_entry(struct body *b, const struct row *row)
     } else {
         mill_json_int64(&b->bytes, b->time_ms);
     }
-    (void)!buffer_printf(&b->bytes, "%06" PRIu64 "\",", row->number % NS_PER_MS);
+    (void)!buffer_printf(&b->bytes, "%06" PRIu64 "\",", (b->rows_before + row->number) % NS_PER_MS);
     if (*row->value.data == '"') {
         put(b, row->value);
     } else {
@@ -125,10 +126,9 @@ const struct body_format *body_format_of(const char *name)
     return &formats[i];
 }
 
-void body_begin(struct body *b, uint64_t first_row)
+void body_begin(struct body *b)
 {
     b->bytes.max = b->last_labels.max = b->scratch.max = BYTES_MAX;
-    b->first_row = first_row;
     b->row_count = 0;
     buffer_clear(&b->bytes);
     put_text(b, b->format->head);
@@ -144,16 +144,37 @@ static bool take_line(struct slice *rest, struct slice *line)
     return end != NULL;
 }
 
-bool body_add(struct body *b, struct slice row)
+struct slice body_id_of(struct slice row)
 {
-    struct row r = {.value = row, .number = b->first_row + b->row_count};
+    struct slice id = {"", 0};
+    take_line(&row, &id);
+    return id;
+}
+
+bool body_add(struct body *b, struct slice row, uint64_t number)
+{
+    struct row r = {.value = row, .number = number};
     if (!take_line(&r.value, &r.id) || !take_line(&r.value, &r.labels) ||
         !take_line(&r.value, &r.time) || r.value.size == 0) {
         return false;
     }
+    b->first_row = b->row_count == 0 ? number : b->first_row;
+    b->last_start = b->bytes.size;
     b->format->add(b, &r);
     b->row_count++;
     return true;
+}
+
+void body_remove_last(struct body *b)
+{
+    check(b->row_count > 1);
+    b->bytes.size = b->last_start;
+    b->row_count--;
+}
+
+size_t body_size(const struct body *b)
+{
+    return b->bytes.size + strlen(b->format->tail);
 }
 
 struct slice body_end(struct body *b)

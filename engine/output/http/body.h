@@ -19,16 +19,18 @@
 
 struct body_format;
 
-/** The caller sets the first four fields, and calls body_begin. */
+/** The caller sets the first five fields, and calls body_begin. */
 struct body {
     const struct body_format *format;
     const char *epoch_id; /**< no other epoch of any output has it */
     const char *labels;   /**< of rows that have none */
     int64_t time_ms;      /**< likewise */
+    uint64_t rows_before; /**< that the output has had in earlier epochs */
 
     struct buffer bytes;
     uint64_t first_row; /**< its number in the epoch */
     uint64_t row_count;
+    size_t last_start; /**< of the last row in `bytes` */
     struct buffer last_labels;
     struct buffer scratch;
 };
@@ -37,9 +39,16 @@ struct body {
 const struct body_format *body_format_of(const char *name);
 
 /** Begin another body in the same memory. */
-void body_begin(struct body *b, uint64_t first_row);
-/** @return false: the row is damaged */
-bool body_add(struct body *b, struct slice row);
+void body_begin(struct body *b);
+/** @param number  of the row in its epoch. @return false: the row is damaged */
+bool body_add(struct body *b, struct slice row, uint64_t number);
+/** Take back the last body_add, which was not the first. No row can be added after that. */
+void body_remove_last(struct body *b);
+/** The size that body_end would return. */
+size_t body_size(const struct body *b);
 /** Call it after at least one row. @return borrowed until body_begin */
 struct slice body_end(struct body *b);
 void body_deinit(struct body *b);
+
+/** The first line of a row. */
+struct slice body_id_of(struct slice row);

@@ -5,69 +5,110 @@
 
 #define EXCERPT_BYTES 400
 
-/* A later one outweighs those before it. */
-enum outcome { STORED, WRONG, BUSY, DENIED, OUTCOME_COUNT };
-static const int codes[OUTCOME_COUNT] = {0, MILL_EREJECTED, MILL_EDOWN, MILL_EFAILED};
+/* Status 400 stands for a wrong document and for a closed index alike. Only the type tells. */
+static const struct {
+    const char *type;
+    enum bulk_outcome outcome;
+} types[] = {
+    {"document_parsing_exception", BULK_WRONG},
+    {"mapper_parsing_exception", BULK_WRONG},
+    {"strict_dynamic_mapping_exception", BULK_WRONG},
+    {"cluster_block_exception", BULK_BUSY}, /* read-only, such as when a disk is nearly full */
+    {"index_closed_exception", BULK_BUSY},
+    {"index_not_found_exception", BULK_DENIED},
+    {"invalid_index_name_exception", BULK_DENIED},
+    {"validation_exception", BULK_DENIED}, /* the cluster has no room for another shard */
+};
 
-/* @param item  such as {"create":{"status":201}} */
-static enum outcome outcome_of(struct slice item, struct buffer *scratch)
+static struct slice object_in(struct slice object, const char *name, struct buffer *scratch)
 {
-    struct mill_cell created = json_member(item, "create", scratch);
-    bool is_create = created.kind == MILL_RECORD;
-    struct mill_cell result = is_create ? created : json_member(item, "index", scratch);
-    if (result.kind != MILL_RECORD) {
-        return DENIED;
-    }
-    struct mill_cell cell = json_member((struct slice){result.ptr, result.len}, "status", scratch);
+    struct mill_cell cell = json_member(object, name, scratch);
+    return cell.kind == MILL_RECORD ? (struct slice){cell.ptr, cell.len} : (struct slice){"", 0};
+}
+
+/* @param item  such as {"create":{"status":400,"error":{"type":"..."}}} */
+static enum bulk_outcome outcome_of(struct slice item, struct buffer *scratch)
+{
+    struct slice created = object_in(item, "create", scratch);
+    struct slice result = created.size > 0 ? created : object_in(item, "index", scratch);
+    struct mill_cell cell = json_member(result, "status", scratch);
     int status = cell.kind == MILL_NUMBER && cell.num > 0 && cell.num < 600 ? (int)cell.num : 0;
-    if (status / 100 == 2 || (status == 409 && is_create)) {
-        return STORED;
+    if (status / 100 == 2 || (status == 409 && created.size > 0)) {
+        return BULK_STORED;
     }
     if (status == 409 || status == 429 || status >= 500) {
-        return BUSY;
+        return BULK_BUSY;
     }
-    return status == 400 ? WRONG : DENIED;
-}
-
-static int judge_items(struct mill_cell items, struct buffer *scratch, struct error *e)
-{
-    unsigned counts[OUTCOME_COUNT] = {0};
-    enum outcome worst = STORED;
-    struct slice example = {"", 0};
-    struct mill_cursor c;
-    mill_json_begin(&c, items.ptr, items.len);
-    while (mill_json_next(&c, scratch)) {
-        bool is_object = c.value.kind == MILL_RECORD;
-        struct slice item = {is_object ? c.value.ptr : "", is_object ? c.value.len : 0};
-        enum outcome outcome = outcome_of(item, scratch);
-        counts[outcome]++;
-        if (outcome > worst) {
-            worst = outcome;
-            example = item;
+    struct mill_cell type = json_member(object_in(result, "error", scratch), "type", scratch);
+    for (size_t i = 0; type.kind == MILL_STRING && i < sizeof types / sizeof *types; i++) {
+        if (slice_is((struct slice){type.ptr, type.len}, types[i].type)) {
+            return types[i].outcome;
         }
     }
-    if (worst == STORED) {
-        return 0;
-    }
-    return error_set(
-        e, codes[worst], "the server did not store %u of the documents: %.*s", counts[worst],
-        example.size < EXCERPT_BYTES ? (int)example.size : EXCERPT_BYTES, example.data);
+    return status == 400 ? BULK_FAILED : BULK_DENIED;
 }
 
-int bulk_answer_judge(struct slice answer, struct error *e)
+static int read_items(struct mill_cell list, struct bulk_item *items, size_t count,
+                      struct buffer *scratch, struct error *e)
+{
+    size_t found = 0;
+    struct mill_cursor c;
+    mill_json_begin(&c, list.ptr, list.len);
+    for (; mill_json_next(&c, scratch); found++) {
+        bool is_object = c.value.kind == MILL_RECORD;
+        struct slice text = {is_object ? c.value.ptr : "", is_object ? c.value.len : 0};
+        if (found < count) {
+            items[found] = (struct bulk_item){outcome_of(text, scratch), text};
+        }
+    }
+    return found == count
+               ? 0
+               : error_set(e, MILL_EFAILED,
+                           "the answer has %zu items for %zu documents; if the url has a "
+                           "filter_path, remove it",
+                           found, count);
+}
+
+int bulk_answer_read(struct slice answer, struct bulk_item *items, size_t count, struct error *e)
 {
     OWNED_BUFFER scratch = {.max = 2 * answer.size};
     size_t at = 0;
     if (answer.size > 0 && json_check(answer, &at) == NULL) {
         struct mill_cell errors = json_member(answer, "errors", &scratch);
         if (errors.kind == MILL_BOOLEAN && errors.len == 0) {
+            for (size_t i = 0; i < count; i++) {
+                items[i] = (struct bulk_item){BULK_STORED, {"", 0}};
+            }
             return 0;
         }
-        struct mill_cell items = json_member(answer, "items", &scratch);
-        if (items.kind == MILL_LIST) {
-            return judge_items(items, &scratch, e);
+        struct mill_cell list = json_member(answer, "items", &scratch);
+        if (list.kind == MILL_LIST) {
+            return read_items(list, items, count, &scratch, e);
         }
     }
     return error_set(e, MILL_EFAILED,
                      "the answer is not that of a bulk request; the url must end in /INDEX/_bulk");
+}
+
+int bulk_answer_judge(const struct bulk_item *items, size_t count, struct error *e)
+{
+    static const int codes[] = {[BULK_WRONG] = MILL_EREJECTED,
+                                [BULK_FAILED] = MILL_EREJECTED,
+                                [BULK_BUSY] = MILL_EDOWN,
+                                [BULK_DENIED] = MILL_EFAILED};
+    struct bulk_item worst = {BULK_STORED, {"", 0}};
+    size_t like_it = 0;
+    for (size_t i = 0; i < count; i++) {
+        if (items[i].outcome > worst.outcome) {
+            worst = items[i];
+            like_it = 0;
+        }
+        like_it += items[i].outcome == worst.outcome;
+    }
+    if (worst.outcome == BULK_STORED) {
+        return 0;
+    }
+    int shown = worst.text.size < EXCERPT_BYTES ? (int)worst.text.size : EXCERPT_BYTES;
+    return error_set(e, codes[worst.outcome], "the server did not store %zu of the documents: %.*s",
+                     like_it, shown, worst.text.data);
 }

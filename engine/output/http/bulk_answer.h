@@ -1,14 +1,33 @@
 /*
  * The answer of Elasticsearch to a bulk request. Its status is 200 even if no document was stored;
- * the body has a status for each. Pure.
+ * the body has an item for each document, in their order. Pure.
  */
 #pragma once
 
 #include "base/bytes.h"
 #include "base/error.h"
 
-/** @return 0               all documents are stored, by this request or an earlier one
- *          MILL_EDOWN      the server could not take some of them now
- *          MILL_EREJECTED  some documents are wrong; all others are stored
- *          MILL_EFAILED    the index or the rights are wrong, or this is no such answer */
-int bulk_answer_judge(struct slice answer, struct error *e);
+/** A later one outweighs those before it. */
+enum bulk_outcome {
+    BULK_STORED, /**< by this request or an earlier one */
+    BULK_WRONG,  /**< the document is at fault */
+    BULK_FAILED, /**< the document or the index may be at fault */
+    BULK_BUSY,   /**< the index cannot take it now */
+    BULK_DENIED  /**< the index or the rights are wrong */
+};
+
+struct bulk_item {
+    enum bulk_outcome outcome;
+    struct slice text; /**< borrowed from the answer; empty if all are stored */
+};
+
+/** @param items  out: one for each of the `count` documents of the request
+ *  @return 0; MILL_EFAILED: this is no answer to that request */
+int bulk_answer_read(struct slice answer, struct bulk_item *items, size_t count, struct error *e);
+
+/** Sum up the items.
+ *  @return 0               all are stored
+ *          MILL_EREJECTED  the worst is BULK_WRONG or BULK_FAILED
+ *          MILL_EDOWN      it is BULK_BUSY
+ *          MILL_EFAILED    it is BULK_DENIED */
+int bulk_answer_judge(const struct bulk_item *items, size_t count, struct error *e);
