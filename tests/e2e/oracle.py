@@ -115,12 +115,12 @@ def received_records(data_folder, source=1):
     for path in sorted((data_folder / "received" / str(source)).glob("*.log")):
         data, at = path.read_bytes(), 0
         while at + RECORD_HEAD.size <= len(data):
-            _, size, kind, _, _, connection, _, _ = RECORD_HEAD.unpack_from(data, at)
+            _, size, kind, _, note_size, connection, _, _ = RECORD_HEAD.unpack_from(data, at)
             at += RECORD_HEAD.size
-            if not LINES <= kind <= PART or at + size > len(data):
+            if not LINES <= kind <= PART or at + size + note_size > len(data):
                 break
             found.append((kind, connection, data[at:at + size]))
-            at += size
+            at += size + note_size
     return found
 
 

@@ -176,4 +176,29 @@ class Protocols(Received):
         return running
 
 
-add_tests(Logs, Files, Packed, Made, Received, Protocols)
+class Notes(Received):
+    """The server is the job's proxy, so that the URL of the stream is the same in each step."""
+    name = "notes"
+    receivers = ("webhook", "stream")
+
+    def send(self, what, batch):
+        steps = [f"{n} {which}" for n in range(events.PORTIONS) for which in ("first", "second")]
+
+        def answer(request):
+            ids = range(int(request.headers.get("Last-Event-ID", -1)) + 1, steps.index(what) + 1)
+            request.answer(200, "".join(f'id: {n}\ndata: {{"message":"stream {steps[n]}"}}\n\n'
+                                        for n in ids), Content_Type="text/event-stream")
+            request.rfile.read()
+        server = self.stack.enter_context(web_server.serve(answer))
+        proxy = {"http_proxy": f"http://127.0.0.1:{server.server_port}", "no_proxy": "localhost",
+                 "NO_PROXY": "localhost"}
+        running = self.start("--option", f"batch={batch}", env=proxy)
+        self.stack.callback(running.kill)  # the server waits for its client
+        direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+        direct.open(urllib.request.Request(
+            f"http://127.0.0.1:{self.port_of(running, 'http')}/hooks?from=here", b"{}",
+            {"X-Message": f"webhook {what}"})).close()
+        return running
+
+
+add_tests(Logs, Files, Packed, Made, Received, Protocols, Notes)

@@ -85,11 +85,16 @@ function Test:message(fields) -- luacheck: ignore self
    return setmetatable(options.check("t:message", MESSAGE, fields), Message)
 end
 
+local function copy_message(record, into)
+   if record.query then options.fail("t:input: a message of Kafka has no query") end
+   for name, value in pairs(record) do into[name] = value end
+end
+
 --- A message with the bytes of its key and value. A source of pairs takes {key, value}.
 local function message_of(node, record)
    local message = {}
    if getmetatable(record) == Message then
-      for name, value in pairs(record) do message[name] = value end
+      copy_message(record, message)
    elseif not node.keyed then
       message.value = record
    elseif type(record) == "table" and (record[1] ~= nil or record[2] ~= nil) then
@@ -97,7 +102,6 @@ local function message_of(node, record)
    else
       options.fail('t:input: the source gives pairs; write t:input({ "key", "value" })')
    end
-   if message.query then options.fail("t:input: a message of Kafka has no query") end
    if message.key ~= nil and node.messages.key == "json" then
       message.key = records.json.encode(message.key)
    elseif message.key ~= nil and type(message.key) ~= "string" then

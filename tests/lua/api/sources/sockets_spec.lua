@@ -83,6 +83,21 @@ describe("webhooks, syslog and Flume", function()
       assert.equal("flume://[::1]:1", node_of('job:flume { host = "::1", port = 1 }').target)
    end)
 
+   it("take a signature in place of a token, and keep its secret out of the options", function()
+      local node = node_of('job:listen("http://0.0.0.0:1", { signature = { secret = "s" } })')
+      assert.same({ "X-Hub-Signature-256", "s" },
+         { node.settings.signature_header, node.settings.signature_secret })
+      assert.is_nil(node.options.signature)
+      for _, wrong in ipairs {
+         '"sesame"', '{ "sesame" }', '{ secret = "" }', '{ secret = "sesame", header = "a b" }',
+         '{ secret = "sesame", key = "sesame" }',
+      } do
+         local why = refusal(('job:listen("http://[::1]:1", { signature = %s })'):format(wrong))
+         assert.matches("signature", why)
+         assert.is_nil(why:find("sesame"))
+      end
+   end)
+
    it("refuse wrong options", function()
       for text, wanted in pairs {
          ['listen("http://0.0.0.0:1/a")'] = "set token",
