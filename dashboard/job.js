@@ -40,7 +40,8 @@ function inputCard({ stats }) {
     : `${format.number(s.lag)} messages`);
   const reached = (e) => (e.watermark ? `at ${format.time(e.watermark)}` : "no watermark yet");
   return card("wide", "Input", "", table(["operator", "progress", "slowest partition"], [
-    ...stats.sources.map((s) => [s.source, `${unread(s)} to read`, s.unread[0]?.partition]),
+    ...stats.sources.map((s) => [s.source, s.up ? `${unread(s)} to read` : "cannot be reached",
+      s.unread[0]?.partition]),
     ...stats.event_times.map((e) => [e.event_time, reached(e), e.slowest[0]?.partition]),
   ]));
 }
@@ -74,7 +75,22 @@ function errorCard(error) {
         error.kept_in && h("p.faint", {}, `Kept in ${error.kept_in}`))));
 }
 
-function errorsView({ errors }) {
-  return errors.length > 0 ? errors.map(errorCard)
-        : card("wide", "Errors", "", empty("No failed or late records since the script started."));
+function troublesCard({ troubles }) {
+  const row = (t) => [h(`span.pill.${t.hinders ? "c3" : "c2"}`, {}, t.kind.replaceAll("_", " ")),
+    t.operator, t.age === undefined ? "" : format.time(Date.now() - t.age), h("pre", {}, t.reason)];
+  return troubles.length > 0
+    && card("wide", "Troubles", "", table(["kind", "of", "since", "what"], troubles.map(row)));
+}
+
+/** Dead letters on disk count only as far as the errors of this script do not tell of them. */
+function countErrors({ errors, stats }) {
+  const sum = (list) => list.reduce((all, { count }) => all + count, 0);
+  const told = sum(errors.filter(({ kind }) => kind === "dead_letter"));
+  const more = (t) => (t.kind === "dead_letters_kept" ? Math.max(t.count - told, 0) : t.count || 1);
+  return stats.troubles.reduce((all, trouble) => all + more(trouble), sum(errors));
+}
+
+function errorsView({ errors, stats }) {
+  return [troublesCard(stats), errors.length > 0 ? errors.map(errorCard)
+    : card("wide", "Errors", "", empty("No failed or late records since the script started."))];
 }

@@ -6,8 +6,7 @@ const TABS = [
   { id: "charts", title: "Charts", view: chartsView },
   { id: "job", title: "Job", view: jobView },
   { id: "graph", title: "Graph", view: graphView },
-  { id: "errors", title: "Errors", view: errorsView,
-    count: ({ errors }) => errors.reduce((sum, { count }) => sum + count, 0) },
+  { id: "errors", title: "Errors", view: errorsView, count: countErrors },
   { id: "state", title: "State", view: stateView, load: loadState },
   { id: "script", title: "Script", view: scriptView, load: loadScript },
 ];
@@ -36,7 +35,8 @@ function switchTheme() {
 function statusOf(report) {
   if (server.trouble) return server.trouble.status === 401 ? ["c2", "locked"] : ["c3", "offline"];
   if (!server.isLive || !report) return ["c2", "connecting"];
-  return report.job.hindrance ? ["c2", "waiting"] : ["c0", "live"];
+  if (report.job.hindrance) return ["c2", "waiting"];
+  return report.job.unready ? ["c3", "not ready"] : ["c0", "live"];
 }
 
 function headView(report) {
@@ -72,8 +72,8 @@ function tokenView() {
 function notice(report) {
   if (server.trouble?.status) return server.trouble.message;
   if (server.trouble) return "The job has ended or cannot be reached. This page keeps trying.";
-  return page.error?.message
-    ?? (report?.job.hindrance && `The job takes no input: ${report.job.hindrance}.`);
+  const verdict = report?.job.hindrance ? "takes no input" : "is not ready";
+  return page.error?.message ?? (report?.job.unready && `The job ${verdict}: ${report.job.unready}.`);
 }
 
 function draw() {

@@ -55,6 +55,7 @@ struct transfer {
     struct curl_slist *headers;
     int64_t heard_us; /**< when the last bytes came */
     bool is_stopped;
+    bool has_told_head;
     char reason[CURL_ERROR_SIZE];
 };
 
@@ -270,6 +271,19 @@ static int prepare(struct transfer *t, const struct http_server *server, struct 
     return rc != 0 ? rc : set_headers(t, server, e);
 }
 
+static void tell_head(struct transfer *t)
+{
+    long status = 0;
+    if (t->request->on_head == NULL || t->has_told_head) {
+        return;
+    }
+    curl.easy_getinfo(t->easy, CURLINFO_RESPONSE_CODE, &status);
+    t->has_told_head = status / 100 == 2;
+    if (t->has_told_head) {
+        t->request->on_head(t->request->context);
+    }
+}
+
 static CURLcode run(struct transfer *t, CURLM *multi)
 {
     const struct http_request *request = t->request;
@@ -282,6 +296,7 @@ static CURLcode run(struct transfer *t, CURLM *multi)
         if (request->idle_ms > 0 && (clock_elapsed_us() - t->heard_us) / 1000 > request->idle_ms) {
             return CURLE_OPERATION_TIMEDOUT;
         }
+        tell_head(t);
         curl.multi_poll(multi, NULL, 0, STOP_CHECK_MS, NULL);
     }
     const CURLMsg *done = curl.multi_info_read(multi, &count);

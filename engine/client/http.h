@@ -38,6 +38,8 @@ struct http_request {
     /** Takes the body of a successful response piece by piece, instead of the response's buffer.
      *  @return false to end the request, with MILL_ESTOPPED */
     bool (*on_body)(void *context, struct slice piece);
+    /** Hears of a successful response whose end is still to come, even without a body; or NULL. */
+    void (*on_head)(void *context);
     void *context;
     const char *location; /**< where a redirect has led: it stands for the server's URL */
     /** It is on another origin, which gets no login, no certificate, and of the server's headers

@@ -4,9 +4,9 @@
 #include "epoch/rejects_text.h"
 
 void rejects_pack_within(const struct job *job, const struct reasons *reasons, uint64_t bytes_max,
-                         struct buffer *into)
+                         uint32_t more, struct buffer *into)
 {
-    mill_pack_array(into, reasons->count);
+    mill_pack_array(into, reasons->count + more);
     for (uint32_t i = 0; i < reasons->count; i++) {
         const struct reason *reason = &reasons->items[i];
         uint64_t line = rejects_line(job, reason, bytes_max);
@@ -25,5 +25,5 @@ void rejects_pack_within(const struct job *job, const struct reasons *reasons, u
 
 void rejects_pack(const struct job *job, const struct reasons *reasons, struct buffer *into)
 {
-    rejects_pack_within(job, reasons, LIMIT_LINE_COUNT_BYTES, into);
+    rejects_pack_within(job, reasons, LIMIT_LINE_COUNT_BYTES, 0, into);
 }

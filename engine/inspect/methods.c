@@ -14,6 +14,7 @@
 #include "inspect/steps.h"
 #include "reload/reload.h"
 #include "run/status.h"
+#include "run/troubles.h"
 
 #define ANSWER_BYTES ((size_t)16)
 
@@ -46,19 +47,44 @@ static int history(void *context, struct slice request, struct buffer *answer, s
 
 static int stats(void *context, struct slice request, struct buffer *answer, struct error *e)
 {
-    const struct runner *r = context;
+    struct runner *r = context;
     (void)request;
     (void)e;
-    stats_pack(&r->now->stats, &r->now->driver, answer);
+    OWNED_TROUBLES troubles;
+    troubles_find(&troubles, r);
+    stats_pack(&r->now->stats, &r->now->driver, TROUBLES_STATS_FIELDS, answer);
+    troubles_pack_stats(&troubles, answer);
     return 0;
+}
+
+/* The dead letters on disk are no news if the reasons count as many. */
+static bool is_told_by(const struct reasons *reasons, const struct trouble *one)
+{
+    uint64_t count = 0;
+    for (uint32_t i = 0; i < reasons->count; i++) {
+        count += reasons->items[i].kind == REASON_DEAD_LETTER ? reasons->items[i].count : 0;
+    }
+    return one->kind == TROUBLE_DEAD_LETTERS && one->count <= count;
 }
 
 static int errors(void *context, struct slice request, struct buffer *answer, struct error *e)
 {
-    const struct runner *r = context;
+    struct runner *r = context;
+    const struct reasons *reasons = &r->now->driver.commit.rejects.run;
     (void)request;
     (void)e;
-    rejects_pack(&r->now->job, &r->now->driver.commit.rejects.run, answer);
+    OWNED_TROUBLES troubles;
+    troubles_find(&troubles, r);
+    uint32_t more = 0;
+    for (uint32_t i = 0; i < troubles.count; i++) {
+        more += !is_told_by(reasons, &troubles.items[i]);
+    }
+    rejects_pack_within(&r->now->job, reasons, LIMIT_LINE_COUNT_BYTES, more, answer);
+    for (uint32_t i = 0; i < troubles.count; i++) {
+        if (!is_told_by(reasons, &troubles.items[i])) {
+            trouble_pack(&troubles.items[i], answer);
+        }
+    }
     return 0;
 }
 
@@ -133,7 +159,11 @@ static int why(void *context, struct slice request, struct buffer *into, struct 
     const struct epoch_report *last = &r->now->stats.last;
     const char *held_by = status_held_by(r);
     uint64_t waiting = r->now->job.publisher_open ? publisher_waiting(&r->now->job.publisher) : 0;
-    mill_pack_map(into, 6);
+    OWNED_TROUBLES troubles;
+    troubles_find(&troubles, r);
+    mill_pack_map(into, 7);
+    pack_name(into, "troubles");
+    troubles_pack(&troubles, into);
     pack_text(into, "paused", held_by == NULL ? "" : held_by);
     pack_number(into, "interval", (double)job->graph->options.batch_ms);
     pack_number(into, "scheduling_delay", (double)last->scheduling_us / 1e3);

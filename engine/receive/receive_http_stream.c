@@ -100,6 +100,12 @@ static bool take_text(struct receive_http_stream *s, struct slice bytes)
     return receive_thread_wait_for_room(&s->thread) && receive_thread_take(&s->thread, bytes);
 }
 
+static void on_head(void *context)
+{
+    struct receive_http_stream *s = context;
+    outage_end(&s->thread.base.source->outage);
+}
+
 static bool on_body(void *context, struct slice bytes)
 {
     struct receive_http_stream *s = context;
@@ -169,9 +175,11 @@ static int ask(struct receive_http_stream *s, const char *url, struct error *e)
         .idle_ms = (int64_t)settings_count(&s->thread.base.settings, "timeout_ms"),
         .stop = &s->thread.stop_wanted,
         .on_body = on_body,
+        .on_head = on_head,
         .context = s,
     };
     sse_begin(&s->events);
+    outage_expect(&s->thread.base.source->outage);
     int rc = http_redirect_follow(s->client, url, &request, &s->response, e);
     if (rc != MILL_ESTOPPED) {
         advise(s, e);
@@ -195,10 +203,27 @@ static int read_response(struct receive_http_stream *s, struct error *e)
     return goes_on && receive_thread_end_connection(&s->thread) ? rc : MILL_ESTOPPED;
 }
 
+/* A stream that has ended was reached, unless its server wants no more requests. */
+static void note_outage(struct receive_http_stream *s, const struct error *e)
+{
+    struct receiver *x = &s->thread.base;
+    if (s->response.status == NO_CONTENT) {
+        outage_note(&x->source->outage,
+                    "%s: the server has ended the stream with status 204; the job asks again only "
+                    "after a restart",
+                    x->name);
+    } else if (s->response.status / 100 == 2) {
+        outage_end(&x->source->outage);
+    } else {
+        outage_note(&x->source->outage, "%s: %s", x->name, e->message);
+    }
+}
+
 /* @return false: stop */
 static bool back_off(struct receive_http_stream *s, int64_t lasted_ms, const struct error *e)
 {
     int status = s->response.status;
+    note_outage(s, e);
     if (status == NO_CONTENT) {
         log_warn("%s: the server has ended the stream with status 204; the job asks again only "
                  "after a restart",
@@ -254,6 +279,7 @@ static int start(struct receiver *base, struct error *e)
     s->response.body = &s->refusal;
     s->is_sse = settings_flag(&base->settings, "is_sse");
     s->trouble = NO_TROUBLE;
+    outage_end(&base->source->outage); /* that of a receiver with other settings */
     int rc = http_settings_open(&s->client, &base->settings, &base->texts, e);
     bool is_once = base->all->options.once_ms > 0;
     return rc != 0 ? rc : receive_thread_start(base, is_once ? read_once : read_forever, e);

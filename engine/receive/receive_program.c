@@ -168,11 +168,25 @@ static void on_start(uv_timer_t *timer)
     if (run(x, &e) != 0) {
         x->end = CANNOT_START;
         say_end(x, e.message);
+        outage_note(&x->base.source->outage, "%s", e.message);
         wait_to_start(x);
+    } else {
+        outage_end_soon(&x->base.source->outage);
     }
 }
 
 /* --- its end --- */
+
+static void note_end(struct receive_program *x)
+{
+    char how[96];
+    describe_end(x->end, how, sizeof how);
+    if (x->end == 0) {
+        outage_end(&x->base.source->outage);
+    } else {
+        outage_note(&x->base.source->outage, "%s %s", x->label, how);
+    }
+}
 
 /* It ran, and all that it printed was read. */
 static void disconnected(struct stream_set *set, bool has_sent)
@@ -200,6 +214,7 @@ static void disconnected(struct stream_set *set, bool has_sent)
         x->attempt = 0;
         x->has_said = false;
     }
+    note_end(x);
     wait_to_start(x);
 }
 
@@ -346,6 +361,7 @@ static void read_command(const char *at, struct texts *command)
 static int start(struct receiver *base, struct error *e)
 {
     struct receive_program *x = of(base);
+    outage_end(&base->source->outage); /* that of a receiver with other settings */
     stream_set_init(&x->set, base);
     x->set.may_end = may_end;
     x->set.disconnected = disconnected;

@@ -69,6 +69,14 @@ static void wait(struct receive_socket *s, const char *why)
     uv_timer_start(&s->timer, on_timer, wait_ms, 0);
 }
 
+static void fail(struct receive_socket *s, const char *why)
+{
+    if (s->is_open) {
+        outage_note(&s->base.source->outage, "%s: %s", s->base.name, why);
+    }
+    wait(s, why);
+}
+
 static void try_address(struct receive_socket *s, int last_error);
 
 static void on_connected(uv_connect_t *request, int status)
@@ -86,6 +94,7 @@ static void on_connected(uv_connect_t *request, int status)
         return;
     }
     forget_addresses(s);
+    outage_end_soon(&s->base.source->outage);
     if (s->said_down) {
         s->said_down = false;
         log_info("%s: connected", s->base.name);
@@ -99,7 +108,7 @@ static void try_address(struct receive_socket *s, int last_error)
     if (s->address == NULL) {
         char why[160];
         snprintf(why, sizeof why, "cannot connect: %s", uv_strerror(last_error));
-        wait(s, why);
+        fail(s, why);
         return;
     }
     s->peer = stream_peer_create(&s->set);
@@ -125,7 +134,7 @@ static void on_resolved(uv_getaddrinfo_t *request, int status, struct addrinfo *
     } else if (status != 0) {
         char why[160];
         snprintf(why, sizeof why, "cannot find the host: %s", uv_strerror(status));
-        wait(s, why);
+        fail(s, why);
     } else {
         try_address(s, UV_EADDRNOTAVAIL);
     }
@@ -139,6 +148,7 @@ static void resolve(struct receive_socket *s)
     snprintf(port, sizeof port, "%" PRIu64, settings_count(settings, "port"));
     s->resolve.data = s;
     s->is_resolving = true;
+    outage_expect(&s->base.source->outage);
     int rc = uv_getaddrinfo(s->timer.loop, &s->resolve, on_resolved,
                             settings_text(settings, "host"), port, &hints);
     if (rc != 0) {
@@ -154,8 +164,11 @@ static void disconnected(struct stream_set *set, bool has_sent)
         receiver_source_end_input(s->base.source);
         return;
     }
-    s->attempt = has_sent ? 0 : s->attempt;
-    wait(s, "the connection has ended");
+    if (has_sent) {
+        s->attempt = 0;
+        outage_end(&s->base.source->outage);
+    }
+    (has_sent ? wait : fail)(s, "the connection has ended");
 }
 
 static int start(struct receiver *base, struct error *e)
@@ -168,6 +181,7 @@ static int start(struct receiver *base, struct error *e)
     s->timer.data = s;
     s->attempt = 0;
     s->is_open = true;
+    outage_end(&base->source->outage); /* that of a receiver with other settings */
     resolve(s);
     return 0;
 }

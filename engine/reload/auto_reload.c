@@ -114,6 +114,7 @@ static void on_saved(void *context)
     if (a->is_running) {
         a->is_outdated = true;
     } else if (runs_as_saved(a->runner->now->job.options.source)) {
+        a->runner->notes.reload_refused_us = 0; /* what was refused is taken back */
         watch_running(a, now_ms);
     } else {
         begin(a);

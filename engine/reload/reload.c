@@ -6,6 +6,7 @@
 #include <lua.h>
 
 #include "base/check.h"
+#include "base/clock.h"
 #include "base/log.h"
 #include "base/memory.h"
 #include "cluster/script_check.h"
@@ -74,6 +75,9 @@ static void finish(struct reload *x, const struct error *e)
 {
     struct runner *r = x->runner;
     bool has_taken_over = e == NULL && !x->is_check;
+    if (has_taken_over) {
+        r->notes.reload_refused_us = 0;
+    }
     x->watcher.ended(x->watcher.context, has_taken_over ? r->now->driver.last.number : 0, e);
     r->reloads = x->next;
     x->next = NULL;
@@ -89,6 +93,12 @@ static void finish_refused(struct reload *x, const struct error *why)
     bool goes_on = !x->is_check && !x->is_accepted && !x->given.is_foreign &&
                    ending->end == RUNNER_RUNS && !ending->stop_wanted;
     bool has_lines = strchr(why->message, '\n') != NULL; /* then it has no full stop */
+    if (!x->is_check && !x->is_accepted) {
+        struct trouble_notes *notes = &x->runner->notes;
+        notes->refused_reloads++;
+        notes->reload_refused_us = clock_elapsed_us();
+        notes->reload_refusal = *why;
+    }
     struct error e;
     error_set(&e, why->code, "%s%s%s", why->message, goes_on && !has_lines ? "." : "",
               goes_on ? "\nThe previous script keeps running" : "");

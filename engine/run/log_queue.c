@@ -249,6 +249,11 @@ bool log_queue_is_behind(void)
     return queue.size > 0;
 }
 
+uint64_t log_queue_lost(void)
+{
+    return queue.lost;
+}
+
 void log_queue_hurry(void)
 {
     queue.is_hurried = true;

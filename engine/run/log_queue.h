@@ -29,6 +29,8 @@ void log_queue_begin(log_loss_fn describe_loss);
 void log_queue_write(struct slice text, bool is_urgent);
 /** Whether text waits for the reader. */
 bool log_queue_is_behind(void);
+/** Lines that were lost since the program started. */
+uint64_t log_queue_lost(void);
 
 /** Somebody waits for the end of the program: log_queue_end waits less. */
 void log_queue_hurry(void);

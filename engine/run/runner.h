@@ -30,6 +30,7 @@
 #include "run/publishing.h"
 #include "run/script_run.h"
 #include "run/trials.h"
+#include "run/trouble_notes.h"
 #include "start/data_folder.h"
 
 struct runner;
@@ -61,6 +62,7 @@ struct runner {
     struct receivers receivers;
     struct publishing publishing;
     struct ending ending;
+    struct trouble_notes notes;
     struct control_server *control; /**< NULL: no other program can ask the job */
     struct control_call *backup;    /**< waits for a copy of the data directory; or NULL */
     uint32_t cluster_status_count;  /**< that are being taken (inspect/cluster.h) */

@@ -8,6 +8,7 @@
 #include "data/pack.h"
 #include "epoch/times_text.h"
 #include "flow/accounting.h"
+#include "flow/operator_ids.h"
 #include "source/source_report.h"
 #include "stage/stage.h"
 #include "state/state_size.h"
@@ -30,6 +31,7 @@ void stats_deinit(struct stats *s)
     memory_free(s->operators);
     memory_free(s->heads);
     memory_free(s->loops);
+    texts_clear(&s->ids);
     *s = (struct stats){.epochs = 0};
 }
 
@@ -80,6 +82,14 @@ void stats_add(struct stats *s, const struct driver *d, const struct epoch_repor
 }
 
 /* --- what a client gets --- */
+
+const char *stats_id(struct stats *s, const struct job *job, uint32_t operator_id)
+{
+    if (s->ids.count == 0) {
+        operator_ids_make(job->graph, &job->identities, &s->ids);
+    }
+    return s->ids.items[operator_id];
+}
 
 static void pack_batch(const struct stats *s, struct buffer *b)
 {
@@ -139,7 +149,7 @@ static void pack_code(const struct stats *s, uint32_t id, struct buffer *b)
     pack_text(b, "why_not_compiled", code == NULL || code->why == NULL ? "" : code->why);
 }
 
-static void pack_operator(const struct stats *s, const struct job *job, const struct accounting *c,
+static void pack_operator(struct stats *s, const struct job *job, const struct accounting *c,
                           uint32_t id, struct buffer *b)
 {
     const struct graph *g = job->graph;
@@ -151,8 +161,9 @@ static void pack_operator(const struct stats *s, const struct job *job, const st
     bool holds = ops != NULL && ops->count_held != NULL;
     struct stage_held held =
         holds ? ops->count_held(job->data->store, state->number) : (struct stage_held){0};
-    mill_pack_map(b, 10u + (state != NULL) + corrects + 2u * holds);
+    mill_pack_map(b, 11u + (state != NULL) + corrects + 2u * holds);
     pack_text(b, "operator", o->label);
+    pack_text(b, "id", stats_id(s, job, id));
     pack_text(b, "name", o->name == NULL ? "" : o->name);
     pack_number(b, "in", (double)c->in[id]);
     pack_number(b, "out", (double)c->out[id]);
@@ -173,7 +184,7 @@ static void pack_operator(const struct stats *s, const struct job *job, const st
     }
 }
 
-static void pack_operators(const struct stats *s, const struct job *job, struct buffer *into)
+static void pack_operators(struct stats *s, const struct job *job, struct buffer *into)
 {
     const struct graph *g = job->graph;
     struct accounting c = {.counters = s->operators, .heads = s->heads};
@@ -271,18 +282,22 @@ static uint64_t count_doubted(const struct driver *d, uint32_t source, enum reas
     return count;
 }
 
-static void pack_source(const struct driver *d, uint32_t index, struct buffer *b)
+static void pack_source(struct stats *s, const struct driver *d, uint32_t index, struct buffer *b)
 {
     const struct graph *g = d->job->graph;
     struct source *source = d->job->sources[index];
     struct source_unread unread[PARTITIONS_MAX];
     struct source_count left = {.unread = unread, .unread_max = PARTITIONS_MAX};
     source_count(source, &left);
-    mill_pack_map(b, left.has_messages ? 11 : 9);
+    struct outage down;
+    mill_pack_map(b, left.has_messages ? 14 : 12);
     pack_text(b, "source", g->operators[g->sources[index].operator_id].label);
+    pack_text(b, "id", stats_id(s, d->job, g->sources[index].operator_id));
+    pack_number(b, "up", !left.is_cut_off && !source_find_outage(source, &down));
     pack_number(b, "files", (double)left.files);
     pack_number(b, "bytes", (double)left.bytes);
     pack_number(b, "received_bytes", (double)left.received_bytes);
+    pack_number(b, "refused", (double)left.refused);
     pack_number(b, "files_done", (double)left.files_done);
     pack_number(b, "misencoded",
                 (double)(left.escaped + count_doubted(d, index, REASON_BYTES) +
@@ -331,14 +346,15 @@ static void pack_partition(const struct job *job, const struct watermark_partiti
 }
 
 /* Without a watermark the time is 0. */
-static void pack_event(const struct job *job, uint32_t index, const struct watermark *w,
-                       struct buffer *b)
+static void pack_event(struct stats *s, const struct job *job, uint32_t index,
+                       const struct watermark *w, struct buffer *b)
 {
     const struct graph *g = job->graph;
     const struct watermark_partition *slowest[PARTITIONS_MAX];
     uint32_t count = watermark_slowest(w, PARTITIONS_MAX, slowest);
-    mill_pack_map(b, 4 + STATS_BASIS_FIELDS);
+    mill_pack_map(b, 5 + STATS_BASIS_FIELDS);
     pack_text(b, "event_time", g->operators[g->events[index].operator_id].label);
+    pack_text(b, "id", stats_id(s, job, g->events[index].operator_id));
     pack_number(b, "watermark", w->now_ms == WATERMARK_NONE ? 0 : (double)w->now_ms);
     pack_number(b, "partitions", (double)w->count);
     pack_name(b, "slowest");
@@ -349,19 +365,36 @@ static void pack_event(const struct job *job, uint32_t index, const struct water
     stats_pack_basis(job, w, b);
 }
 
-void stats_pack(struct stats *s, const struct driver *d, struct buffer *into)
+/* Its path is its id. A query has none, so the second one is "the query#2". */
+static void pack_table(const struct job *job, uint32_t index, struct buffer *b)
+{
+    const struct graph_side *sides = job->graph->sides;
+    uint32_t number = 1;
+    for (uint32_t i = 0; i < index; i++) {
+        number += strcmp(sides[i].path, sides[index].path) == 0;
+    }
+    OWNED char *numbered = text_format("%s#%u", sides[index].path, number);
+    struct outage down;
+    mill_pack_map(b, 4);
+    pack_text(b, "table", sides[index].label);
+    pack_text(b, "id", number == 1 ? sides[index].path : numbered);
+    pack_number(b, "up", !side_tables_find_outage(job->sides, index, &down));
+    pack_number(b, "misencoded", (double)side_tables_misencoded(job->sides, index));
+}
+
+void stats_pack(struct stats *s, const struct driver *d, uint32_t more, struct buffer *into)
 {
     s->wants_code = true;
     if (d->pool.out == 0 && !driver_is_in_background(d) && s->epochs > 0) {
         check_code(s, d);
     }
-    stats_pack_figures(s, d, into);
+    stats_pack_figures(s, d, more, into);
 }
 
-void stats_pack_figures(const struct stats *s, const struct driver *d, struct buffer *into)
+void stats_pack_figures(struct stats *s, const struct driver *d, uint32_t more, struct buffer *into)
 {
     const struct graph *g = d->job->graph;
-    mill_pack_map(into, 8);
+    mill_pack_map(into, 8 + more);
     pack_name(into, "batch");
     pack_batch(s, into);
     pack_number(into, "batches", (double)s->epochs);
@@ -373,18 +406,16 @@ void stats_pack_figures(const struct stats *s, const struct driver *d, struct bu
     pack_name(into, "sources");
     mill_pack_array(into, g->source_count);
     for (uint32_t i = 0; i < g->source_count; i++) {
-        pack_source(d, i, into);
+        pack_source(s, d, i, into);
     }
     pack_name(into, "tables");
     mill_pack_array(into, g->side_count);
     for (uint32_t i = 0; i < g->side_count; i++) {
-        mill_pack_map(into, 2);
-        pack_text(into, "table", g->sides[i].label);
-        pack_number(into, "misencoded", (double)side_tables_misencoded(d->job->sides, i));
+        pack_table(d->job, i, into);
     }
     pack_name(into, "event_times");
     mill_pack_array(into, d->commit.times.count);
     for (uint32_t i = 0; i < d->commit.times.count; i++) {
-        pack_event(d->job, i, &d->commit.times.marks[i], into);
+        pack_event(s, d->job, i, &d->commit.times.marks[i], into);
     }
 }

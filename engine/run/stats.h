@@ -9,6 +9,7 @@
  */
 #pragma once
 
+#include "base/text.h"
 #include "epoch/driver.h"
 #include "script/host_code.h"
 
@@ -17,6 +18,7 @@ struct stats {
     struct mill_counter *heads;     /**< the same by stage */
     struct host_loop *loops;        /**< the same by segment */
     struct host_code *code;         /**< by operator; NULL: nobody has looked yet */
+    struct texts ids;               /**< by operator; none: nobody has asked yet */
     uint32_t code_count;            /**< of operators */
     bool wants_code;                /**< look at it after this epoch: a client has asked */
     struct epoch_report last;       /**< the newest committed epoch */
@@ -27,11 +29,16 @@ void stats_deinit(struct stats *s);
 /** An epoch was committed, and the next one has not begun. */
 void stats_add(struct stats *s, const struct driver *d, const struct epoch_report *report);
 
+/** An operator's id for metrics (flow/operator_ids.h). It lives as long as the stats. */
+const char *stats_id(struct stats *s, const struct job *job, uint32_t operator_id);
+
 /** Append a map: the batch, lists of operators, sources and event times
- *  (docs/reference/inspecting.md shows what people see). */
-void stats_pack(struct stats *s, const struct driver *d, struct buffer *into);
+ *  (docs/reference/inspecting.md shows what people see).
+ *  @param more  fields that the caller appends to it */
+void stats_pack(struct stats *s, const struct driver *d, uint32_t more, struct buffer *into);
 /** The same for a caller that asks often: it does not look again at what LuaJIT compiled. */
-void stats_pack_figures(const struct stats *s, const struct driver *d, struct buffer *into);
+void stats_pack_figures(struct stats *s, const struct driver *d, uint32_t more,
+                        struct buffer *into);
 
 #define STATS_BASIS_FIELDS 7
 /** Append fields to a map: what has moved a watermark, and what it holds back or assumes. */

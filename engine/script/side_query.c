@@ -13,6 +13,7 @@ struct side_query {
     const struct graph_side *graph;
     pthread_t thread;
     bool is_running;
+    struct outage outage;
     bool has_failed; /* the last refresh */
     atomic_bool is_stopped;
     atomic_bool is_done; /* until then, the thread owns the fields below */
@@ -104,6 +105,16 @@ static void report(struct side_query *q)
         log_warn("%s: the query works again", q->graph->label);
     }
     q->has_failed = q->error.code != 0;
+    if (q->has_failed) {
+        outage_note(&q->outage, "%s", q->error.message);
+    } else {
+        outage_end(&q->outage);
+    }
+}
+
+bool side_query_find_outage(const struct side_query *q, struct outage *found)
+{
+    return outage_read(&q->outage, found);
 }
 
 static void begin_if_due(struct side_query *q)

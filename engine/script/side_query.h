@@ -11,6 +11,7 @@
 
 #include "flow/graph.h"
 #include "format/side.h"
+#include "source/outage.h"
 
 struct side_query; /* opaque */
 
@@ -21,6 +22,9 @@ int side_query_open(struct side_query **result, const struct graph_side *graph,
                     struct mill_side **rows, struct error *e);
 /** Interrupts a refresh. Does nothing for NULL. */
 void side_query_close(struct side_query *q);
+
+/** As outage_read: the last refresh has failed. */
+bool side_query_find_outage(const struct side_query *q, struct outage *found);
 
 /** Begin a refresh if one is due, or warn if one has failed.
  *  @return the rows of one that has ended, if they have changed; else NULL. @owns the caller */

@@ -23,7 +23,9 @@ struct side_table {
     struct listed_file known; /* the file as it was read */
     struct listed_file seen;  /* the file as it was at the last poll */
     bool was_warned;          /* that it is missing */
-    uint64_t misencoded;      /* lines of the newest rows */
+    struct outage missing;
+    struct outage wrong; /* the known file */
+    uint64_t misencoded; /* lines of the newest rows */
 };
 
 struct side_tables {
@@ -184,6 +186,17 @@ uint64_t side_tables_misencoded(const struct side_tables *t, uint32_t index)
     return t == NULL ? 0 : t->list[index].misencoded;
 }
 
+bool side_tables_find_outage(const struct side_tables *t, uint32_t index, struct outage *found)
+{
+    if (t == NULL) {
+        return false;
+    }
+    const struct side_table *table = &t->list[index];
+    return table->query != NULL
+               ? side_query_find_outage(table->query, found)
+               : outage_read(&table->missing, found) || outage_read(&table->wrong, found);
+}
+
 /* --- polling --- */
 
 static void warn_once(struct side_table *table)
@@ -192,6 +205,7 @@ static void warn_once(struct side_table *table)
         log_warn("%s: %s is missing; its rows stay as they are", table->graph->label,
                  table->graph->path);
         table->was_warned = true;
+        outage_note(&table->missing, "%s is missing", table->graph->path);
     }
 }
 
@@ -204,6 +218,7 @@ static void poll_table(struct side_tables *t, struct side_table *table)
         return;
     }
     table->was_warned = false;
+    outage_end(&table->missing);
     bool is_known = whole_file_is_same(&now, &table->known);
     bool stood_still = whole_file_is_same(&now, &table->seen);
     table->seen = now;
@@ -213,8 +228,10 @@ static void poll_table(struct side_tables *t, struct side_table *table)
     if (read_table(t, table, &e) != 0) {
         table->known = table->seen = now; /* warn once for each change */
         log_warn("%s: %s; the rows stay as they were", table->graph->label, e.message);
+        outage_note(&table->wrong, "%s", e.message);
         return;
     }
+    outage_end(&table->wrong);
     log_info("%s: read %s again: %u keys", table->graph->label, table->graph->path,
              mill_side_count(table->newest->rows));
 }

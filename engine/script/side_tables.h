@@ -17,6 +17,7 @@
 #include "base/error.h"
 #include "flow/graph.h"
 #include "format/side.h"
+#include "source/outage.h"
 
 struct side_tables; /* opaque */
 
@@ -32,6 +33,10 @@ void side_tables_poll(struct side_tables *t);
 /** How many lines of a table's file, as it was last read, are in a wrong encoding.
  *  @param t  may be NULL  @thread coordinator */
 uint64_t side_tables_misencoded(const struct side_tables *t, uint32_t index);
+
+/** As outage_read: a table keeps old rows, because its file or its query fails.
+ *  @param t  may be NULL  @thread coordinator */
+bool side_tables_find_outage(const struct side_tables *t, uint32_t index, struct outage *found);
 
 /** The rows that one Lua state uses. */
 struct side_reader {

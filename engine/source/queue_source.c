@@ -240,7 +240,7 @@ static int open_source(const struct source_options *o, struct source **result, s
 {
     const char *name = graph_source_name(o->graph);
     struct queue_source *q = memory_zero(1, sizeof *q);
-    q->base = (struct source){&queue_source, o->index, o->store_id};
+    q->base = (struct source){.ops = &queue_source, .index = o->index, .store_id = o->store_id};
     arena_init(&q->arena);
     q->name = arena_copy(&q->arena, name, strlen(name) + 1);
     q->graph = o->graph;

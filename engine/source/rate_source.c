@@ -304,7 +304,7 @@ static int open_source(const struct source_options *o, struct source **result, s
                          o->label);
     }
     struct rate_source *s = memory_zero(1, sizeof *s);
-    s->base = (struct source){&rate_source, o->index, o->store_id};
+    s->base = (struct source){.ops = &rate_source, .index = o->index, .store_id = o->store_id};
     s->rate.rows_per_second = settings_count(&o->graph->settings, "rows_per_second");
     check(s->rate.rows_per_second > 0);
     s->rows = rows > 0 ? rows : UINT64_MAX;

@@ -32,7 +32,22 @@ bool source_confirm(struct source *s, int64_t age_ms_max)
 
 int source_poll(struct source *s, int64_t now_ms, struct error *e)
 {
-    return epoch_ops(s)->poll == NULL ? 0 : epoch_ops(s)->poll(s, now_ms, e);
+    if (epoch_ops(s)->poll == NULL) {
+        return 0;
+    }
+    int rc = epoch_ops(s)->poll(s, now_ms, e);
+    if (rc != 0) {
+        outage_note(&s->outage, "%s", e == NULL ? "it cannot be read" : e->message);
+    } else if (s->ops != &receiver_source) { /* only its receiver knows */
+        outage_end(&s->outage);
+    }
+    return rc;
+}
+
+bool source_find_outage(const struct source *s, struct outage *found)
+{
+    return outage_read(&s->outage, found) ||
+           (s->ops->find_outage != NULL && s->ops->find_outage(s, found));
 }
 
 bool source_is_waiting(const struct source *s)

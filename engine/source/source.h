@@ -27,6 +27,7 @@
 #include "flow/reasons.h"
 #include "flow/share.h"
 #include "flow/watermark.h"
+#include "source/outage.h"
 #include "state/store.h"
 
 /** Where a block's records stand in the order of all records: source, then sequence. */
@@ -147,7 +148,8 @@ struct source_ops {
     void (*close)(struct source *s);
 
     /* What only some kinds do. Each may be NULL. */
-    const struct source_epoch_ops *epoch;        /**< below */
+    bool (*find_outage)(const struct source *s, struct outage *found); /**< of its own threads */
+    const struct source_epoch_ops *epoch;                              /**< below */
     const struct source_report_ops *report;      /**< source/source_report.h */
     const struct source_override_ops *overrides; /**< source/source_overrides.h */
     const struct source_reload_ops *reload;      /**< source/source_reload.h */
@@ -173,8 +175,9 @@ struct source_epoch_ops {
 /** First member of every source. */
 struct source {
     const struct source_ops *ops;
-    uint32_t index;    /**< in the job, from 0 */
-    uint16_t store_id; /**< its number in the store's keys */
+    uint32_t index;       /**< in the job, from 0 */
+    uint16_t store_id;    /**< its number in the store's keys */
+    struct outage outage; /**< noted by source_poll, or by its receiver */
 };
 
 extern const struct source_ops file_source;
@@ -204,6 +207,9 @@ bool source_confirm(struct source *s, int64_t age_ms_max);
 /** Look for new input. @param now_ms the machine's time. @return 0; MILL_ENOENT and the like when
  * the source cannot be reached (the message says what is wanted) */
 int source_poll(struct source *s, int64_t now_ms, struct error *e);
+
+/** @return whether its input cannot be reached now. Only then `found` is set */
+bool source_find_outage(const struct source *s, struct outage *found);
 
 /** True when next_block has nothing now, but more of the plan may come: with --once, the epoch
  * waits for it. */

@@ -6,6 +6,7 @@
 #include "data/cell.h"
 #include "data/json/json.h"
 #include "data/msgpack.h"
+#include "run/troubles.h"
 
 /* A name that ends in _total is a counter. Others are gauges. */
 struct metric {
@@ -16,7 +17,7 @@ struct metric {
 };
 
 static const struct metric of_job[] = {
-    {"tidemill_ready", "job.ready", "1 while the job takes input.", AS_IS},
+    {"tidemill_ready", "job.ready", "1 while the job can do its work.", AS_IS},
     {"tidemill_epoch", "job.epoch", "Number of the last committed batch.", AS_IS},
     {"tidemill_unpublished_epochs", "job.unpublished", "Batches that wait for an output.", AS_IS},
     {"tidemill_batch_interval_seconds", "job.interval", "The job's option batch.", MS},
@@ -31,6 +32,13 @@ static const struct metric of_job[] = {
     {"tidemill_last_batch_timestamp_seconds", "stats.batch.time", "Time of the last batch.",
      TIME_MS},
     {"tidemill_clock_jumps_total", "stats.clock_jumps", "Jumps of the machine's clock.", AS_IS},
+    {"tidemill_kept_dead_letters", "stats.dead_letters.records",
+     "Dead letters that wait on disk; estimated if many.", AS_IS},
+    {"tidemill_kept_dead_letter_bytes", "stats.dead_letters.bytes", "Their size.", AS_IS},
+    {"tidemill_refused_reloads_total", "stats.refused_reloads", "Reloads that were refused.",
+     AS_IS},
+    {"tidemill_lost_log_lines_total", "stats.lost_log_lines",
+     "Lines that standard error did not take.", AS_IS},
     {"tidemill_uptime_seconds", "process.uptime", "Time since the job started.", MS},
     {"process_cpu_seconds_total", "process.cpu_s", "User and system CPU time.", AS_IS},
     {"process_resident_memory_bytes", "process.resident", "Resident memory.", AS_IS},
@@ -55,10 +63,13 @@ static const struct metric of_operator[] = {
 };
 
 static const struct metric of_source[] = {
+    {"tidemill_source_up", "up", "1 while the source reaches its input.", AS_IS},
     {"tidemill_source_file_lag_bytes", "bytes", "Bytes of files that are left to read.", AS_IS},
     {"tidemill_source_received_lag_bytes", "received_bytes",
      "Received bytes that are left to read.", AS_IS},
     {"tidemill_source_lag_messages", "lag", "Messages of topics that are left to read.", AS_IS},
+    {"tidemill_source_refused_total", "refused", "Times that a listener did not take input.",
+     AS_IS},
     {"tidemill_source_misencoded_records_total", "misencoded",
      "Records that are not UTF-8, or do not fit the option encoding.", AS_IS},
     {"tidemill_source_stray_records_total", "stray",
@@ -69,6 +80,7 @@ static const struct metric of_source[] = {
 };
 
 static const struct metric of_table[] = {
+    {"tidemill_table_up", "up", "1 unless a side table keeps old rows after a failure.", AS_IS},
     {"tidemill_table_misencoded_lines", "misencoded",
      "Lines of a side table that are not UTF-8, or do not fit the option encoding.", AS_IS},
     {0},
@@ -151,8 +163,29 @@ static void write_items(struct buffer *b, const struct metric *m, const char *la
         if (find_value(m, item, &value)) {
             (void)!buffer_printf(b, "%s{", m->name);
             write_label(b, label, cell_find(item, label));
+            if (cell_find(item, "id").size > 0) {
+                (void)!buffer_append_byte(b, ',');
+                write_label(b, "id", cell_find(item, "id"));
+            }
             (void)!buffer_printf(b, ",number=\"%u\"} %.15g\n", number, value);
         }
+    }
+}
+
+/* Each kind is there, so that a rule for it needs no `absent`. */
+static void write_troubles(struct buffer *b, struct slice items)
+{
+    write_head(b, "tidemill_troubles", "gauge", "Troubles that the job has now, by kind.");
+    for (enum trouble_kind kind = 0; kind < TROUBLE_KINDS; kind++) {
+        uint32_t count = 0;
+        uint32_t found = 0;
+        size_t at = msgpack_array_header(items.data, items.size, &count);
+        for (uint32_t i = 0; i < count; i++) {
+            struct mill_cell name = cell_of_msgpack(cell_find(msgpack_next(items, &at), "kind"));
+            found += slice_is((struct slice){name.ptr, name.len}, trouble_kind_name(kind));
+        }
+        (void)!buffer_printf(b, "tidemill_troubles{kind=\"%s\"} %u\n", trouble_kind_name(kind),
+                             found);
     }
 }
 
@@ -188,6 +221,7 @@ void metrics_write(struct slice report, const struct time_series *time_series, s
 {
     size_t begin = into->size;
     write_job(into, report);
+    write_troubles(into, follow(report, "stats.troubles"));
     write_histogram(into, time_series);
     for (size_t i = 0; i < sizeof lists / sizeof *lists; i++) {
         struct slice items = follow(report, lists[i].path);

@@ -4,6 +4,7 @@
 #include <sys/resource.h>
 
 #include "base/clock.h"
+#include "base/memory.h"
 #include "data/pack.h"
 #include "epoch/rejects_pack.h"
 #include "run/status.h"
@@ -31,6 +32,17 @@ const char *report_hindrance(const struct runner *r)
         return status_held_by(r);
     }
     return count_unread(&r->now->job).is_cut_off ? "a source's brokers do not answer" : NULL;
+}
+
+char *report_unready(const struct troubles *troubles)
+{
+    const char *hindrance = report_hindrance(troubles->runner);
+    const struct trouble *one = troubles_find_hindering(troubles);
+    if (one == NULL) {
+        return memory_text(hindrance);
+    }
+    return text_format("%s%s%s: %s", hindrance == NULL ? "" : hindrance,
+                       hindrance == NULL ? "" : "; ", one->label, one->reason);
 }
 
 static double lowest_watermark(const struct times *times)
@@ -72,16 +84,19 @@ static void pack_process(const struct runner *r, struct buffer *b)
     pack_number(b, "uptime", (double)(clock_elapsed_us() - r->begun_us) / 1e3);
 }
 
-static void pack_job(struct runner *r, struct buffer *b)
+static void pack_job(const struct troubles *troubles, struct buffer *b)
 {
+    struct runner *r = troubles->runner;
+    OWNED char *unready = report_unready(troubles);
     struct job *job = &r->now->job;
     const char *hindrance = report_hindrance(r);
     uint64_t epoch = r->now->driver.last.number;
-    mill_pack_map(b, 7);
+    mill_pack_map(b, 8);
     pack_text(b, "name", job->graph->name);
     pack_text(b, "version", TIDEMILL_VERSION);
     pack_text(b, "hindrance", hindrance == NULL ? "" : hindrance);
-    pack_number(b, "ready", hindrance == NULL);
+    pack_text(b, "unready", unready == NULL ? "" : unready);
+    pack_number(b, "ready", unready == NULL);
     pack_number(b, "epoch", (double)epoch);
     pack_number(b, "interval", (double)job->graph->options.batch_ms);
     pack_number(b, "unpublished",
@@ -160,18 +175,21 @@ static void pack_charts(const struct graph *g, struct buffer *b)
 
 void report_pack(struct runner *r, const struct time_series *time_series, struct buffer *into)
 {
-    const struct script_run *now = r->now;
+    struct script_run *now = r->now;
+    OWNED_TROUBLES troubles;
+    troubles_find(&troubles, r);
     mill_pack_map(into, 8);
     pack_name(into, "job");
-    pack_job(r, into);
+    pack_job(&troubles, into);
     pack_name(into, "process");
     pack_process(r, into);
     pack_name(into, "sums");
     pack_sums(&time_series->sums, into);
     pack_name(into, "stats");
-    stats_pack_figures(&now->stats, &now->driver, into);
+    stats_pack_figures(&now->stats, &now->driver, TROUBLES_STATS_FIELDS, into);
+    troubles_pack_stats(&troubles, into);
     pack_name(into, "errors");
-    rejects_pack_within(&now->job, &now->driver.commit.rejects.run, LINE_SEARCH_BYTES, into);
+    rejects_pack_within(&now->job, &now->driver.commit.rejects.run, LINE_SEARCH_BYTES, 0, into);
     pack_name(into, "graph");
     pack_graph(now->job.graph, into);
     pack_name(into, "charts");

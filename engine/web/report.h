@@ -6,7 +6,7 @@
  */
 #pragma once
 
-#include "run/runner.h"
+#include "run/troubles.h"
 #include "web/time_series.h"
 
 void report_pack(struct runner *r, const struct time_series *time_series, struct buffer *into);
@@ -14,5 +14,8 @@ void report_pack(struct runner *r, const struct time_series *time_series, struct
 /** Look at the job's watermarks and sources, and add a sample to the time series. */
 void report_sample(const struct runner *r, struct time_series *time_series);
 
-/** Why the job takes no input now. @return NULL if it does */
+/** Why the job cannot do its work: what /ready says. @return NULL if it can. @owns the caller */
+char *report_unready(const struct troubles *troubles);
+
+/** Why the job takes no input now; outside this file for tests. @return NULL if it does */
 const char *report_hindrance(const struct runner *r);

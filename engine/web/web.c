@@ -77,7 +77,9 @@ static void health(struct web *w, struct http_call *call)
 
 static void ready(struct web *w, struct http_call *call)
 {
-    const char *hindrance = report_hindrance(w->runner);
+    OWNED_TROUBLES troubles;
+    troubles_find(&troubles, w->runner);
+    OWNED char *hindrance = report_unready(&troubles);
     if (hindrance == NULL) {
         http_answer_line(call, 200, "ready");
     } else {

@@ -408,7 +408,7 @@ static int open_source(const struct source_options *o, struct source **result, s
 {
     const struct settings *settings = &o->graph->settings;
     struct file_source *s = memory_zero(1, sizeof *s);
-    s->base = (struct source){&file_source, o->index, o->store_id};
+    s->base = (struct source){.ops = &file_source, .index = o->index, .store_id = o->store_id};
     file_watch_init(&s->watch, o->graph->target, settings_text(settings, "pattern"));
     s->watch.once = o->once;
     s->watch.new_files_only = settings_flag(settings, "new_files_only");

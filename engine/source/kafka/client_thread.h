@@ -18,6 +18,7 @@ struct client_thread {
     const char *label; /**< borrowed */
     pthread_t thread;
     bool is_started;
+    struct outage outage; /**< what the thread waits for */
 
     pthread_mutex_t lock;   /**< for the fields below */
     pthread_cond_t changed; /**< the coordinator has something for the thread */

@@ -47,9 +47,11 @@ static int wait_for_registry(struct converter *c, const char *topic, struct mess
     log_warn("%s: %s; waiting for the registry", c->thread->label, e->message);
     int rc = MILL_EDOWN;
     for (uint32_t attempt = 0; rc == MILL_EDOWN; attempt++) {
+        outage_note(&c->thread->outage, "%s", e->message);
         rc = wait_to_retry(c->thread, attempt) ? confluent_read(c->reader, topic, message, e)
                                                : MILL_ESTOPPED;
     }
+    outage_end(&c->thread->outage);
     if (rc == 0) {
         log_info("%s: the registry answers again", c->thread->label);
     }

@@ -67,6 +67,7 @@ static int judge_failure(struct discovery *s, int64_t begun_us, struct error *e)
         e->code = MILL_EFAILED;
         return e->code;
     }
+    outage_note(&s->thread.outage, "%s", e->message);
     if (failing_us >= QUIET_US && !s->has_warned) {
         log_warn("%s: %s; the job waits for them", s->thread.label, e->message);
         s->has_warned = true;
@@ -74,11 +75,24 @@ static int judge_failure(struct discovery *s, int64_t begun_us, struct error *e)
     return 0;
 }
 
+static void judge_leaders(struct discovery *s, const struct partition_list *found)
+{
+    for (uint32_t i = 0; i < found->count; i++) {
+        const struct partition_list_entry *p = &found->entries[i];
+        if (!p->has_leader) {
+            outage_note(&s->thread.outage, "%s-%d has no leader among the brokers", p->topic,
+                        (int)p->number);
+            return;
+        }
+    }
+    outage_end(&s->thread.outage);
+}
+
 /* A job that runs on waits for its topics. With --once, a missing one is likely a mistake. */
-static int judge_topics(const struct discovery *s, const struct partition_list *found,
-                        struct error *e)
+static int judge_topics(struct discovery *s, const struct partition_list *found, struct error *e)
 {
     if (found->missing == NULL && found->count > 0) {
+        judge_leaders(s, found);
         return 0;
     }
     const struct settings *settings = s->request.settings;
@@ -89,6 +103,7 @@ static int judge_topics(const struct discovery *s, const struct partition_list *
     if (s->timeout_us > 0) {
         return e->code;
     }
+    outage_note(&s->thread.outage, "%s", e->message);
     log_warn_once(e->message, "%s: %s; the job waits for it", s->thread.label, e->message);
     return 0;
 }
@@ -290,6 +305,11 @@ void discovery_report(struct discovery *s, const struct positions *all)
 void discovery_set_wakeup(struct discovery *s, struct source_wakeup wakeup)
 {
     client_thread_set_wakeup(&s->thread, wakeup);
+}
+
+bool discovery_find_outage(const struct discovery *s, struct outage *found)
+{
+    return outage_read(&s->thread.outage, found);
 }
 
 static int compile_pattern(struct discovery *s, const char *pattern, struct error *e)

@@ -26,6 +26,8 @@ int discovery_probe(const struct source_options *o, bool is_new, struct error *e
 /** Waits a moment for the group to take the last offsets. @param s  may be NULL */
 void discovery_close(struct discovery *s);
 void discovery_set_wakeup(struct discovery *s, struct source_wakeup wakeup);
+/** As outage_read: the brokers do not answer, or lack a topic or the leader of a partition. */
+bool discovery_find_outage(const struct discovery *s, struct outage *found);
 
 /** @param partition list  out: the next one, or NULL. @owns the caller
  *  @return 0; MILL_EINVAL or MILL_EFAILED: the source cannot go on */

@@ -391,6 +391,11 @@ int fetcher_check(struct fetcher *f, struct error *e)
     return client_thread_check(&f->thread, e);
 }
 
+bool fetcher_find_outage(const struct fetcher *f, struct outage *found)
+{
+    return outage_read(&f->thread.outage, found);
+}
+
 void fetcher_set_wakeup(struct fetcher *f, struct source_wakeup wakeup)
 {
     client_thread_set_wakeup(&f->thread, wakeup);

@@ -27,6 +27,8 @@ void fetcher_assign(struct fetcher *f, const struct kafka_range *ranges, uint32_
 
 /** @return 0; MILL_EREFUSED: messages are lost; MILL_EFAILED: the brokers refuse to give them */
 int fetcher_check(struct fetcher *f, struct error *e);
+/** As outage_read: it waits for the schema registry. */
+bool fetcher_find_outage(const struct fetcher *f, struct outage *found);
 /** @return the next message batch, or NULL. @owns the caller, until fetcher_give_back */
 struct message_batch *fetcher_take(struct fetcher *f);
 /** An empty message batch. @owns the caller, until fetcher_give_back */

@@ -380,6 +380,12 @@ static void count(const struct source *base, struct source_count *count)
     }
 }
 
+static bool find_outage(const struct source *base, struct outage *found)
+{
+    return discovery_find_outage(seen(base)->discovery, found) ||
+           fetcher_find_outage(seen(base)->block_queue.fetcher, found);
+}
+
 static bool add_location(const struct source *base, const struct reason_location *at,
                          struct buffer *b)
 {
@@ -474,7 +480,7 @@ static int start_threads(struct kafka_source *s, const struct source_options *o,
 static int open_source(const struct source_options *o, struct source **result, struct error *e)
 {
     struct kafka_source *s = memory_zero(1, sizeof *s);
-    s->base = (struct source){&kafka_source, o->index, o->store_id};
+    s->base = (struct source){.ops = &kafka_source, .index = o->index, .store_id = o->store_id};
     s->graph = o->graph;
     s->block_queue = (struct block_queue){.positions = &s->positions, .once = o->once};
     s->reports = !o->capture && o->share == NULL;
@@ -530,6 +536,7 @@ const struct source_ops kafka_source = {
     .each_partition = each_partition,
     .close = close_source,
     .epoch = &epoch_ops,
+    .find_outage = find_outage,
     .report = &report_ops,
     .overrides = &override_ops,
     .reload = &reload_ops,

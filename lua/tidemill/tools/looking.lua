@@ -112,7 +112,8 @@ end
 local function print_unread(s)
    local left = s.bytes + s.received_bytes
    printing.line(("%s: %s"):format(s.source,
-      left == 0 and "all is read" or size(left) .. " are not read yet"))
+      left == 0 and (s.up == 0 and "all that it could reach is read" or "all is read") or
+         size(left) .. " are not read yet"))
    for _, p in ipairs(s.unread) do
       if p.partition ~= "" then
          printing.line(("   %s: read up to byte %s, %s left"):format(p.partition,
@@ -131,6 +132,9 @@ local function print_sources(sources)
       if (s.guessed_times or 0) > 0 then
          printing.line(("%s: times that were guessed: %s"):format(s.source, count(s.guessed_times)))
       end
+      if (s.refused or 0) > 0 then
+         printing.line(("%s: times that input was refused: %s"):format(s.source, count(s.refused)))
+      end
       if (s.stray or 0) > 0 then
          printing.line(("%s: records without a beginning: %s"):format(s.source, count(s.stray)))
       end
@@ -145,6 +149,7 @@ local function print_stats(answer)
    if (answer.clock_jumps or 0) > 0 then
       printing.line(("jumps of the machine's clock: %s"):format(count(answer.clock_jumps)))
    end
+   for _, t in ipairs(answer.troubles or {}) do printing.trouble(t) end
    print_sources(answer.sources)
    for _, t in ipairs(answer.tables or {}) do
       if t.misencoded > 0 then
@@ -163,16 +168,20 @@ local function print_stats(answer)
    end
 end
 
+local function print_failure(e)
+   printing.line(printing.failure(e))
+   local line = e.line and ":" .. count(e.line) or ""
+   local place = e.partition and e.partition .. line or e.key and "key " .. e.key
+   if place then printing.line("   the first: " .. place) end
+   if e.kept_in then printing.line("   kept in " .. e.kept_in) end
+end
+
 local function print_errors(answer)
    if #answer == 0 then
       printing.line("no record has failed or been late since the script started")
    end
    for _, e in ipairs(answer) do
-      printing.line(printing.failure(e))
-      local line = e.line and ":" .. count(e.line) or ""
-      local place = e.partition and e.partition .. line or e.key and "key " .. e.key
-      if place then printing.line("   the first: " .. place) end
-      if e.kept_in then printing.line("   kept in " .. e.kept_in) end
+      if e.hinders == nil then print_failure(e) else printing.trouble(e) end
    end
 end
 

@@ -70,6 +70,13 @@ function M.failure(e)
    return ("%s: %s %s: %s"):format(e.operator, M.count(e.count), WHAT[e.kind] or e.kind, e.reason)
 end
 
+--- Print a trouble of a job: an entry of `troubles`, or one of `errors` that has `hinders`.
+function M.trouble(t)
+   local form = t.kind == "reload_refused" and " (%s ago)" or " (for %s)"
+   local age = t.age and form:format(M.duration(t.age)) or ""
+   M.line(("%s%s: %s"):format(t.operator, age, (t.reason:gsub("\n", "\n   "))))
+end
+
 --- A time in ms since 1970.
 function M.time(ms) return os.date("%Y-%m-%d %H:%M:%S", ms / 1000) end
 

@@ -89,9 +89,19 @@ local function print_slowest(stats)
    end
 end
 
+--- Whether a trouble leaves input unread or rows unsent, however fast the batches are.
+local function is_held_up(troubles)
+   for _, t in ipairs(troubles) do
+      if t.hinders or t.kind == "output_down" or t.kind == "output_behind" then return true end
+   end
+   return false
+end
+
 --- @param stats table what `stats` answers
 local function print_why(answer, stats)
    if answer.paused ~= "" then printing.line("the job takes no input: " .. answer.paused) end
+   local troubles = answer.troubles or {}
+   for _, t in ipairs(troubles) do printing.trouble(t) end
    if answer.unpublished > 0 then
       printing.line(count(answer.unpublished) .. " results wait to be published")
    end
@@ -101,7 +111,8 @@ local function print_why(answer, stats)
             duration(answer.scheduling_delay)))
       print_slowest(stats)
    elseif answer.paused == "" then
-      printing.line(("the job keeps up: batches take %s of %s"):format(
+      printing.line(("%sbatches take %s of %s"):format(
+         is_held_up(troubles) and "" or "the job keeps up: ",
          duration(answer.processing_delay), duration(answer.interval)))
    end
    for _, e in ipairs(answer.event_times) do why_event_time(e) end

@@ -114,7 +114,7 @@ static void a_source_may_leave_calls_out(void **state)
 {
     (void)state;
     static const struct source_ops few_ops = {.close = close_recorder};
-    struct recorder r = {.base = {&few_ops, 0, 0}, .result = MILL_EFAILED};
+    struct recorder r = {.base = {.ops = &few_ops}, .result = MILL_EFAILED};
     assert_int_equal(source_poll(&r.base, 17, NULL), 0);
     assert_int_equal(source_prepare(&r.base, NULL), 0);
     assert_false(source_is_waiting(&r.base));
@@ -141,8 +141,8 @@ static void sources_have_ended_when_each_has(void **state)
     (void)state;
     static const struct source_epoch_ops ending = {.has_ended = has_ended};
     static const struct source_ops ending_ops = {.epoch = &ending};
-    struct recorder a = {.base = {&ending_ops, 0, 0}, .result = 1};
-    struct recorder b = {.base = {&ending_ops, 1, 0}, .result = 0};
+    struct recorder a = {.base = {.ops = &ending_ops}, .result = 1};
+    struct recorder b = {.base = {.ops = &ending_ops, .index = 1}, .result = 0};
     struct source *list[] = {&a.base, &b.base};
     assert_true(sources_have_ended(list, 1));
     assert_false(sources_have_ended(list, 2));
@@ -151,7 +151,7 @@ static void sources_have_ended_when_each_has(void **state)
 static void every_call_reaches_the_source(void **state)
 {
     (void)state;
-    struct recorder r = {.base = {&recorder_ops, 0, 0}, .result = MILL_EFAILED};
+    struct recorder r = {.base = {.ops = &recorder_ops}, .result = MILL_EFAILED};
     struct source *s = &r.base;
     struct error e = {0};
     struct source_block block = {0};

@@ -1,0 +1,17 @@
+/*
+ * What a runner remembers only for its list of troubles (run/troubles.h). It outlives a reload.
+ * All zero at first.
+ *
+ * @thread the coordinator
+ */
+#pragma once
+
+#include "base/error.h"
+#include "run/kept_files.h"
+
+struct trouble_notes {
+    struct kept_files dead_letters;
+    uint64_t refused_reloads;
+    int64_t reload_refused_us; /**< when the last reload was refused; 0: it was not */
+    struct error reload_refusal;
+};

@@ -1,0 +1,192 @@
+"""What is wrong with a running job shows in stats, errors, why, /metrics and /ready, and goes away
+there when it is put right."""
+import http.client
+import json
+import re
+import socket
+
+import control
+from harness import check, check_equal, test, wait_until
+
+
+class Watched:
+    """A job with --http, and all the ways to ask it."""
+
+    def __init__(self, place, body, *arguments, options="", **more):
+        self.place, self.options = place, options
+        (place / "in").mkdir(exist_ok=True)
+        self.write(body)
+        self.running = place.start("run", "--data", "data", "--http", 0, *arguments, "job.lua",
+                                   **more)
+        said = r"is at http://127.0.0.1:(\d+)/"
+        self.running.wait_for_text(said)
+        self.port = int(re.search(said, self.running.err())[1])
+        control.wait_for_job(place / "data")
+        wait_until(lambda: self.json("stats")["batches"] > 0, "the first batch")
+
+    def write(self, body):
+        self.place.write("job.new", f"""local mill = require "tidemill"
+local job = mill.job("j", {{ batch = "100ms", workers = 1, {self.options} }})
+{body}
+return job
+""").rename(self.place / "job.lua")
+
+    def command(self, *words):
+        return self.place.run(*words, "--data", "data")
+
+    def text(self, command):
+        return self.command(command).exits(0).out.decode()
+
+    def json(self, command):
+        return json.loads(self.command(command, "--json").exits(0).out)
+
+    def get(self, path):
+        connection = http.client.HTTPConnection("127.0.0.1", self.port)
+        connection.request("GET", path, headers={"Connection": "close"})
+        with connection.getresponse() as response:
+            return response.status, response.read().decode()
+
+    def metric(self, name, label=""):
+        """-> the values of the series that have this among their labels"""
+        found = re.findall(rf"^tidemill_{name}(\{{.*\}})? (\S+)$", self.get("/metrics")[1], re.M)
+        return [float(value) for labels, value in found if label in labels]
+
+    def shows(self, kind, pattern, is_ready=True):
+        """Wait until each view tells of a trouble."""
+        for command in ("stats", "errors", "why"):
+            wait_until(lambda: re.search(pattern, self.text(command)), f"{command} says {pattern}")
+        wait_until(lambda: self.metric("troubles", f'"{kind}"') == [1], f"a metric has {kind}")
+        if is_ready:
+            wait_until(lambda: self.get("/ready")[0] == 200, "it is ready")
+            return
+
+        def is_refused():
+            status, text = self.get("/ready")
+            return status == 503 and re.search(pattern, text)
+        wait_until(is_refused, f"/ready says {pattern}")
+        wait_until(lambda: "keeps up" not in self.text("why"), "why does not say that it keeps up")
+        wait_until(lambda: self.metric("ready") == [0], "a metric says that it is not ready")
+
+    def is_rid_of(self, kind):
+        wait_until(lambda: self.metric("troubles", f'"{kind}"') == [0], f"{kind} has gone")
+        wait_until(lambda: self.get("/ready")[0] == 200, "it is ready")
+        wait_until(lambda: kind not in [t["kind"] for t in self.json("errors")], "errors agrees")
+
+
+COPY = 'job:text_file_stream("in"):to_files("out")'
+
+
+@test
+def a_folder_that_has_gone_is_a_trouble(place):
+    job = Watched(place, COPY)
+    check_equal((job.json("stats")["troubles"], job.get("/ready")[0]), ([], 200), "at first")
+    (place / "in").rename(place / "away")
+    job.shows("source_down", "text_file_stream at job.lua:3.*folder in does not exist", False)
+    check_equal(job.metric("source_up", 'id="text_file_stream:in"'), [0], "the source's metric")
+    (place / "away").rename(place / "in")
+    job.is_rid_of("source_down")
+
+
+SERVERS = {
+    "socket": 'job:socket_text_stream("127.0.0.1", {port})',
+    "http": 'job:http_stream {{ url = "http://127.0.0.1:{port}/" }}',
+}
+
+
+@test(each=SERVERS, sample=0)
+def a_server_that_a_source_cannot_reach_is_a_trouble(place, kind):
+    with socket.socket() as server:
+        server.bind(("127.0.0.1", 0))
+        source = SERVERS[kind].format(port=server.getsockname()[1])
+        job = Watched(place, source + ':to_files("out")')
+        job.shows("source_down", "(?i)at job.lua:3.*connect", False)
+        server.listen()
+        with server.accept()[0] as peer:
+            if kind == "http":  # a stream that is quiet
+                peer.sendall(b"HTTP/1.1 200 OK\r\nContent-Type: text/event-stream\r\n\r\n")
+            job.is_rid_of("source_down")
+
+
+@test(sample=0)
+def a_program_that_keeps_failing_is_a_trouble(place):
+    job = Watched(place, 'job:program { "sh", "-c", "test -e good || exit 7; exec sleep 600" }'
+                  ':to_files("out")', "--allow", "os")
+    job.shows("source_down", "at job.lua:3.*exit code 7", False)
+    place.write("good", "")
+    job.is_rid_of("source_down")
+    job.running.signal(15).wait().exits(0)
+
+
+@test(sample=0)
+def a_side_table_that_keeps_old_rows_is_a_trouble(place):
+    place.write("names.csv", "id,name\n1,ann\n")
+    job = Watched(place, 'local names = mill.table("names.csv", { key = "id" })\n' + COPY)
+    (place / "names.csv").unlink()
+    job.shows("table_stale", "job.lua:3.*names.csv is missing")
+    check_equal(job.metric("table_up", 'id="names.csv"'), [0], "the table's metric")
+    place.write("names.csv", "id,name\n1,bob\n")
+    job.is_rid_of("table_stale")
+
+
+@test(sample=0)
+def a_refused_reload_is_a_trouble_until_one_succeeds(place):
+    job = Watched(place, COPY)
+    job.write('error("no such rate")')
+    job.command("reload", "--check").exits(1, 2)
+    check_equal(job.metric("refused_reloads_total"), [0], "after a check")
+    job.command("reload").exits(1, 2)
+    job.shows("reload_refused", "reload.*refused.*no such rate")
+    job.write(COPY + " -- fixed")
+    job.command("reload").exits(0)
+    job.is_rid_of("reload_refused")
+    check_equal(job.metric("refused_reloads_total"), [1], "refused reloads")
+
+
+@test(sample=0)
+def a_refused_save_is_a_trouble_until_it_is_taken_back(place):
+    job = Watched(place, COPY, "--watch")
+    job.write('error("no such rate")')
+    job.shows("reload_refused", "reload.*refused.*no such rate")
+    job.write(COPY)
+    job.is_rid_of("reload_refused")
+
+
+@test(sample=0)
+def dead_letters_of_an_earlier_run_are_a_trouble_until_they_are_moved(place):
+    script = 'job:text_file_stream("in"):map(function(l) return l + 1 end):to_files("out")'
+    place.write("in/1", "1\nx\n2\ny\nz\n")
+    job = Watched(place, script)
+    wait_until(lambda: job.metric("kept_dead_letters") == [3], "they are kept")
+    check_equal([e["count"] for e in job.json("errors")], [3], "errors counts them once")
+    job.running.kill()
+    job = Watched(place, script)
+    job.shows("dead_letters_kept", "dead letters: 3 wait in data/dead_letters")
+    files = list(place.folder.glob("data/dead_letters/part-*"))
+    check_equal(job.metric("kept_dead_letter_bytes"), [sum(f.stat().st_size for f in files)], "size")
+    for path in files:
+        path.unlink()
+    job.is_rid_of("dead_letters_kept")
+
+
+@test(sample=0)
+def the_ids_of_metrics_survive_edits(place):
+    script = """local lines = job:text_file_stream("in")
+{}lines:map(string.upper):map(string.{}):filter(string.len):named("some")
+   :key_by(string.len):running():count():to_files("out")"""
+    job = Watched(place, script.format("", "lower"))
+
+    def series():
+        return {found[1]: found[0] for found in re.findall(
+            r'^tidemill_operator_records_in_total\{operator="(.*)",id="(.*)",number="\d+"\}',
+            job.get("/metrics")[1], re.M)}
+    before = series()
+    for wanted in ("text_file_stream:in", "text_file_stream:in/map#2", "some", "some/key_by",
+                   "to_files:out"):
+        check(wanted in before, "no {} among {}", wanted, before)
+    job.write('\njob:queue_stream({ { "a" } }):map(string.len):to_files("other")\n'
+              + script.format("\n", "reverse"))
+    job.command("reload").exits(0)
+    after = series()
+    for name, label in before.items():
+        check_equal(after.get(name), re.sub(r"\d+$", lambda m: str(int(m[0]) + 2 + (m[0] != "3")),
+                                            label), f"the operator of {name}")
