@@ -130,28 +130,34 @@ static void write_clock(int64_t us, struct buffer *into)
                         has_us ? fraction : fraction / 1000) == 0);
 }
 
+static void write_interval(const struct column *column, int64_t us, struct buffer *into)
+{
+    if (column->unit_ns == DAY_US * US_NS && us % DAY_US == 0) { /* a day may have 23 hours */
+        check(buffer_printf(into, "%" PRId64 " days", us / DAY_US) == 0);
+        return;
+    }
+    check(buffer_append_text(into, us < 0 ? "-" : "") == 0);
+    write_clock(us < 0 ? -us : us, into);
+}
+
 void number_time_write(const struct column *column, int64_t us, struct buffer *into)
 {
     int64_t days = floor_divide(us, DAY_US);
     int64_t rest_us = us - days * DAY_US;
     if ((column->traits & TRAIT_INTERVAL) != 0) {
-        if (column->unit_ns == DAY_US * US_NS && rest_us == 0) { /* a day may have 23 hours */
-            check(buffer_printf(into, "%" PRId64 " days", days) == 0);
-        } else {
-            check(buffer_append_text(into, us < 0 ? "-" : "") == 0);
-            write_clock(us < 0 ? -us : us, into);
-        }
-    } else if ((column->traits & TRAIT_TIME_OF_DAY) != 0) {
+        write_interval(column, us, into);
+        return;
+    }
+    if ((column->traits & TRAIT_TIME_OF_DAY) != 0) {
         write_clock(us == DAY_US ? us : rest_us, into);
-    } else {
-        time_t seconds = (time_t)(days * 86400);
-        struct tm t;
-        gmtime_r(&seconds, &t);
-        check(buffer_printf(into, "%04d-%02d-%02d", t.tm_year + 1900, t.tm_mon + 1, t.tm_mday) ==
-              0);
-        if ((column->traits & TRAIT_DATE) == 0) {
-            check(buffer_append_byte(into, ' ') == 0);
-            write_clock(rest_us, into);
-        }
+        return;
+    }
+    time_t seconds = (time_t)(days * 86400);
+    struct tm t;
+    gmtime_r(&seconds, &t);
+    check(buffer_printf(into, "%04d-%02d-%02d", t.tm_year + 1900, t.tm_mon + 1, t.tm_mday) == 0);
+    if ((column->traits & TRAIT_DATE) == 0) {
+        check(buffer_append_byte(into, ' ') == 0);
+        write_clock(rest_us, into);
     }
 }

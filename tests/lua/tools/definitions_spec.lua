@@ -75,3 +75,11 @@ it("tells the parameters, their types and the options", function()
       assert.truthy(text:find(wanted, 1, true), wanted)
    end
 end)
+
+it("explains the options of outputs to SQL databases", function()
+   for _, method in ipairs { "to_postgres", "to_sqlite" } do
+      local class = text:match("@class tidemill.Stream." .. method .. ".options\n(.-)\n\n")
+      assert.matches("@field missing%? any [^\n]*changes only the columns", class)
+      assert.matches("@field units%? any [^\n]*unit of numbers", class)
+   end
+end)
