@@ -1,5 +1,6 @@
 #include "client/kafka_producer.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 
 #include "base/clock.h"
@@ -12,9 +13,11 @@
 #define OFFSETS_MS     5000 /* this call cannot be resumed after a time-out */
 #define LINGER_MS      30000
 #define PUSH_MS        1
-#define SLOW_MS        200  /* without a reply */
-#define UNREACHABLE_MS 1500 /* connections fail: say so early */
-#define NEW_TOPIC_MS   3000 /* until all brokers know a topic that was just created */
+#define SLOW_MS        200   /* without a reply */
+#define UNREACHABLE_MS 1500  /* connections fail: say so early */
+#define PATIENT_MS     30000 /* for an answer that a quota holds back */
+#define QUOTA_MS       2000  /* a longer pause is too long for a spec with fails_at_quota */
+#define NEW_TOPIC_MS   3000  /* until all brokers know a topic that was just created */
 
 /* The protocol's numbers of requests. */
 #define API_PRODUCE               0
@@ -41,6 +44,9 @@ struct kafka_producer {
     atomic_bool has_lost_reply;  /* set by the library's threads */
     atomic_int batches_out;      /* that await a reply; after failures it may be too low */
     bool has_own_partitioner;    /* the script has chosen one */
+    bool fails_at_quota;
+    int64_t muted_until_us; /* a broker does not listen, for a quota; 0: none ever did so */
+    struct kafka_refusal refusal;
     struct arena arena;
     rd_kafka_topic_t *produce_batch_topic;
     struct produce_batch produce_batch;
@@ -61,11 +67,38 @@ static void note_failure(struct kafka_producer *p, rd_kafka_resp_err_t code,
     }
 }
 
+static void note_refusal(struct kafka_refusal *r, const rd_kafka_message_t *m)
+{
+    uint64_t number = (uintptr_t)m->_private;
+    bool is_about_messages = m->err == RD_KAFKA_RESP_ERR_MSG_SIZE_TOO_LARGE ||
+                             m->err == RD_KAFKA_RESP_ERR_RECORD_LIST_TOO_LARGE ||
+                             m->err == RD_KAFKA_RESP_ERR_INVALID_RECORD ||
+                             m->err == RD_KAFKA_RESP_ERR_INVALID_TIMESTAMP ||
+                             m->err == RD_KAFKA_RESP_ERR_POLICY_VIOLATION;
+    if (r->code == 0 && is_about_messages) {
+        *r = (struct kafka_refusal){m->err, m->rkt, m->partition, .first = number};
+    }
+    if (m->err == r->code && m->rkt == r->topic && m->partition == r->partition) {
+        r->count++;
+        r->bytes += m->key_len + m->len;
+        r->first = number < r->first ? number : r->first;
+        r->last = number > r->last ? number : r->last;
+    }
+}
+
+static void on_throttle(void *context, int ms)
+{
+    struct kafka_producer *p = context;
+    int64_t until_us = clock_elapsed_us() + (int64_t)ms * 1000;
+    p->muted_until_us = ms > 0 && until_us > p->muted_until_us ? until_us : p->muted_until_us;
+}
+
 static void on_delivery(void *context, const rd_kafka_message_t *message)
 {
     struct kafka_producer *p = context;
     if (message->err != 0) {
         note_failure(p, message->err, message->rkt);
+        note_refusal(&p->refusal, message);
     } else if (p->on_delivered != NULL) {
         p->on_delivered(p->context, message);
     }
@@ -137,7 +170,8 @@ static int open_client(struct kafka_producer *p, const struct kafka_producer_spe
     /* Only full batches are to go out by themselves: see advance(). */
     OWNED char *linger_ms = within_transaction_ms(spec->settings, LINGER_MS);
     /* Nothing else ends the wait for an answer to the offsets. */
-    OWNED char *request_ms = within_transaction_ms(spec->settings, (long)kafka_silence_ms());
+    OWNED char *request_ms = within_transaction_ms(
+        spec->settings, spec->is_patient ? PATIENT_MS : (long)kafka_silence_ms());
     const struct kafka_option defaults[] = {
         {"partitioner", "murmur2_random"}, /* the Java client's */
         {"linger.ms", linger_ms},
@@ -147,7 +181,10 @@ static int open_client(struct kafka_producer *p, const struct kafka_producer_spe
         {"sticky.partitioning.linger.ms", "10"},
         {NULL, NULL},
     };
+    OWNED char *set_bytes = text_format(
+        "%" PRIu64, spec->set_bytes > 0 ? spec->set_bytes : kafka_set_bytes(spec->settings));
     const struct kafka_option fixed[] = {
+        {"batch.size", set_bytes},
         {"enable.idempotence", "true"},
         {"delivery.report.only.error", spec->on_delivered == NULL ? "true" : "false"},
         {spec->transactional_id == NULL ? NULL : "transactional.id", spec->transactional_id},
@@ -160,11 +197,17 @@ static int open_client(struct kafka_producer *p, const struct kafka_producer_spe
         .defaults = spec->defaults != NULL ? spec->defaults : defaults,
         .fixed = fixed,
         .on_delivery = on_delivery,
+        .on_throttle = on_throttle,
         .configure = watch_replies,
         .context = p,
         .is_quiet = true,
     };
     return kafka_client_open(&p->client, &client, e);
+}
+
+uint64_t kafka_set_bytes(const struct settings *s)
+{
+    return kafka_option_number(s, "kafka.batch.size", KAFKA_MESSAGE_BYTES);
 }
 
 int kafka_producer_open(struct kafka_producer **producer, const struct kafka_producer_spec *spec,
@@ -182,6 +225,7 @@ int kafka_producer_open(struct kafka_producer **producer, const struct kafka_pro
     p->is_stopped = spec->is_stopped;
     p->on_delivered = spec->on_delivered;
     p->context = spec->context;
+    p->fails_at_quota = spec->fails_at_quota;
     *producer = p;
     return 0;
 }
@@ -205,6 +249,21 @@ void kafka_producer_close(struct kafka_producer *p)
     memory_free(p->topics);
     memory_free(p->failed_action);
     memory_free(p);
+}
+
+struct kafka_client *kafka_producer_client(const struct kafka_producer *p)
+{
+    return p->client;
+}
+
+struct kafka_refusal kafka_producer_refusal(const struct kafka_producer *p)
+{
+    return p->refusal;
+}
+
+bool kafka_producer_was_throttled(const struct kafka_producer *p)
+{
+    return p->muted_until_us != 0;
 }
 
 /* --- topics --- */
@@ -285,12 +344,31 @@ int kafka_producer_topic(struct kafka_producer *p, struct slice name, rd_kafka_t
 
 /* --- messages --- */
 
+static bool is_held_too_long(const struct kafka_producer *p)
+{
+    return p->fails_at_quota && p->muted_until_us - clock_elapsed_us() > QUOTA_MS * INT64_C(1000);
+}
+
+/* A broker that enforces a quota is not silent. */
+static bool waits_again(struct kafka_producer *p, const struct kafka_wait *w,
+                        rd_kafka_resp_err_t code)
+{
+    struct kafka_wait excused = *w;
+    excused.since_us = p->muted_until_us > w->since_us ? p->muted_until_us : w->since_us;
+    return p->failure == 0 && !is_held_too_long(p) && kafka_wait_again(&excused, code);
+}
+
 /* The report of a message that failed says more than the code of a call. */
 static int end_sending(struct kafka_producer *p, struct kafka_wait *w, rd_kafka_resp_err_t code,
                        struct error *e)
 {
     if (code != 0 || p->failure != 0) {
-        kafka.poll(p->handle, KAFKA_STEP_MS);
+        kafka.poll(p->handle, p->refusal.code != 0 ? 0 : KAFKA_STEP_MS);
+    }
+    if (code != 0 && p->failure == 0 && is_held_too_long(p)) {
+        return error_set(
+            e, MILL_EDOWN,
+            "a quota of the brokers holds a transaction up; the next ones are smaller");
     }
     code = code == RD_KAFKA_RESP_ERR__QUEUE_FULL ? RD_KAFKA_RESP_ERR__TIMED_OUT : code;
     w->action = p->failure != 0 ? p->failed_action : w->action;
@@ -325,7 +403,12 @@ static bool make_room(struct kafka_producer *p, const struct kafka_wait *w,
         return false;
     }
     advance(p, w);
-    return kafka_wait_again(w, RD_KAFKA_RESP_ERR__TIMED_OUT);
+    return waits_again(p, w, RD_KAFKA_RESP_ERR__TIMED_OUT);
+}
+
+static void *opaque_of(const struct kafka_message *m)
+{
+    return (void *)(uintptr_t)m->number; /* NOLINT(performance-no-int-to-ptr): nobody follows it */
 }
 
 static rd_kafka_resp_err_t enqueue(struct kafka_producer *p, const struct kafka_message *m)
@@ -334,6 +417,7 @@ static rd_kafka_resp_err_t enqueue(struct kafka_producer *p, const struct kafka_
                           m->partition, RD_KAFKA_VTYPE_MSGFLAGS, RD_KAFKA_MSG_F_COPY,
                           RD_KAFKA_VTYPE_KEY, m->key.data, m->key.size, RD_KAFKA_VTYPE_VALUE,
                           m->value.data, m->value.size, RD_KAFKA_VTYPE_HEADERS, m->headers,
+                          RD_KAFKA_VTYPE_TIMESTAMP, m->time_ms, RD_KAFKA_VTYPE_OPAQUE, opaque_of(m),
                           RD_KAFKA_VTYPE_END);
 }
 
@@ -381,13 +465,15 @@ static int send_produce_batch(struct kafka_producer *p, struct error *e)
 
 int kafka_producer_send(struct kafka_producer *p, const struct kafka_message *m, struct error *e)
 {
-    bool fits_produce_batch = m->headers == NULL && m->partition == RD_KAFKA_PARTITION_UA &&
+    bool fits_produce_batch = m->headers == NULL && m->time_ms == 0 &&
+                              m->partition == RD_KAFKA_PARTITION_UA &&
                               m->key.size + m->value.size <= PRODUCE_BATCH_MESSAGE_BYTES;
     bool has_room = p->produce_batch_topic == m->topic && produce_batch_has_room(&p->produce_batch);
     int rc = fits_produce_batch && has_room ? 0 : send_produce_batch(p, e);
     if (rc == 0 && fits_produce_batch) {
         p->produce_batch_topic = m->topic;
         produce_batch_add(&p->produce_batch, m->key, m->value);
+        p->produce_batch.messages[p->produce_batch.count - 1]._private = opaque_of(m);
         return 0;
     }
     rc = rc == 0 ? send_alone(p, m, e) : rc;
@@ -408,7 +494,7 @@ int kafka_producer_flush(struct kafka_producer *p, struct error *e)
     do {
         w.since_us = advance(p, &w) ? clock_elapsed_us() : w.since_us;
         code = kafka.outq_len(p->handle) == 0 ? 0 : RD_KAFKA_RESP_ERR__TIMED_OUT;
-    } while (p->failure == 0 && kafka_wait_again(&w, code));
+    } while (waits_again(p, &w, code));
     return end_sending(p, &w, code, e);
 }
 
@@ -446,6 +532,11 @@ static int add_offsets(struct kafka_producer *p, const rd_kafka_topic_partition_
                        const rd_kafka_consumer_group_metadata_t *group, struct error *e)
 {
     struct kafka_wait w = kafka_wait_begin(p->client, p->is_stopped, "complete a transaction");
+    /* The offsets may go over a connection that a quota has muted. */
+    while (p->muted_until_us != 0 && clock_elapsed_us() < p->muted_until_us &&
+           !atomic_load(p->is_stopped)) {
+        kafka.poll(p->handle, KAFKA_STEP_MS);
+    }
     rd_kafka_error_t *error =
         kafka.send_offsets_to_transaction(p->handle, offsets, group, OFFSETS_MS);
     return kafka_wait_end(&w, take_code(error), e);

@@ -17,6 +17,8 @@
 #include "base/bytes.h"
 #include "client/kafka.h"
 
+#define KAFKA_MESSAGE_BYTES 1000000 /**< librdkafka's message.max.bytes and batch.size */
+
 /** `is_stopped` and `context` are borrowed until kafka_producer_close. */
 struct kafka_producer_spec {
     const char *label;
@@ -27,6 +29,10 @@ struct kafka_producer_spec {
     /** Hears of each message that the brokers have taken, within the calls below; or NULL. */
     void (*on_delivered)(void *context, const rd_kafka_message_t *message);
     void *context;
+    uint64_t set_bytes; /**< of a message set, in place of the option batch.size; or 0 */
+    /** Fail if a quota holds a transaction up for long, so that the caller can make it smaller. */
+    bool fails_at_quota;
+    bool is_patient; /**< wait longer for answers, since a quota delays them */
 };
 
 struct kafka_message {
@@ -35,6 +41,20 @@ struct kafka_message {
     struct slice key;            /**< data NULL: none */
     struct slice value;          /**< data NULL: a tombstone */
     rd_kafka_headers_t *headers; /**< or NULL */
+    int64_t time_ms;             /**< 0: now */
+    uint64_t number;             /**< the caller's, for struct kafka_refusal */
+};
+
+/** Messages that a broker has refused for what they are. It refuses a whole message set, even if
+ * only one of them is at fault. */
+struct kafka_refusal {
+    rd_kafka_resp_err_t code; /**< 0: there was none */
+    const rd_kafka_topic_t *topic;
+    int32_t partition;
+    uint64_t count;
+    uint64_t bytes; /**< of their keys and values */
+    uint64_t first; /**< their lowest number */
+    uint64_t last;  /**< their highest */
 };
 
 enum kafka_outcome {
@@ -44,6 +64,9 @@ enum kafka_outcome {
 };
 
 struct kafka_producer;
+
+/** How large message sets get by the script's options. */
+uint64_t kafka_set_bytes(const struct settings *s);
 
 /** Does not wait for a broker, and disturbs no other producer. @return as kafka_client_open */
 int kafka_producer_open(struct kafka_producer **producer, const struct kafka_producer_spec *spec,
@@ -55,6 +78,13 @@ void kafka_producer_close(struct kafka_producer *p);
  *  @return also MILL_EREJECTED: it does not exist */
 int kafka_producer_topic(struct kafka_producer *p, struct slice name, rd_kafka_topic_t **topic,
                          struct error *e);
+
+/** For requests of other kinds. */
+struct kafka_client *kafka_producer_client(const struct kafka_producer *p);
+/** After a failure: the first refusal. */
+struct kafka_refusal kafka_producer_refusal(const struct kafka_producer *p);
+/** Whether a broker has slowed this producer down for a quota. */
+bool kafka_producer_was_throttled(const struct kafka_producer *p);
 
 /** Shut out all earlier producers with this transactional id, and end their transaction. */
 int kafka_producer_fence(struct kafka_producer *p, struct error *e);

@@ -21,7 +21,9 @@ static const struct {
     {RD_KAFKA_RESP_ERR_MSG_SIZE_TOO_LARGE, MILL_EREJECTED, too_large},
     {RD_KAFKA_RESP_ERR_RECORD_LIST_TOO_LARGE, MILL_EREJECTED, too_large},
     {RD_KAFKA_RESP_ERR_INVALID_RECORD, MILL_EREJECTED, "; a compacted topic needs keys"},
-    {RD_KAFKA_RESP_ERR_INVALID_TIMESTAMP, MILL_EREJECTED, "; check this machine's clock"},
+    {RD_KAFKA_RESP_ERR_INVALID_TIMESTAMP, MILL_EREJECTED,
+     "; check the option timestamp, this machine's clock, and the topic's message.timestamp.* "
+     "limits"},
     {RD_KAFKA_RESP_ERR_POLICY_VIOLATION, MILL_EREJECTED, ""},
     {RD_KAFKA_RESP_ERR_TOPIC_EXCEPTION, MILL_EREJECTED, ""},
     {RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED, MILL_EREJECTED,

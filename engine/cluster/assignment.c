@@ -51,8 +51,8 @@ int assignment_begin(struct assignment *a, uint64_t seed, struct error *e)
         FOR_EACH_SHARD (shard, a->shards) {
             struct replica *r = &log->replicas[shard];
             if (rc == 0 && r->lineage == 0) {
-                struct kafka_message first = {
-                    a->topics[i], (int32_t)shard, replica_found(r, seed + i, &key), {"", 0}, NULL};
+                struct kafka_message first = {a->topics[i], (int32_t)shard,
+                                              replica_found(r, seed + i, &key), .value = {"", 0}};
                 rc = kafka_producer_send(a->producer, &first, e);
             }
         }

@@ -54,7 +54,7 @@ static int send_rows(struct commit *c, struct kafka_producer *producer)
         if (o->ops->send != NULL) {
             struct rows_reader rows;
             commit_open_rows(c, i, &rows);
-            rc = o->ops->send(o, &rows, producer, &c->error);
+            rc = o->ops->send(o, c->record.number, &rows, producer, &c->error);
             rows_reader_close(&rows);
         }
     }

@@ -61,6 +61,7 @@ struct output_env {
     const struct overrides *overrides; /**< about refusals; or NULL */
     const struct share *share;         /**< of a cluster; or NULL */
     struct output_sinks sinks;
+    bool is_once; /**< the job ends with its input */
 };
 
 struct output_epoch {
@@ -123,8 +124,8 @@ struct output_ops {
     int (*prepare)(struct output *o, const struct output_epoch *epoch, struct rows_reader *rows,
                    struct buffer *manifest, struct error *e);
     /** In a cluster, in place of `prepare`: add the rows to the epoch's transaction. */
-    int (*send)(struct output *o, struct rows_reader *rows, struct kafka_producer *producer,
-                struct error *e);
+    int (*send)(struct output *o, uint64_t epoch, struct rows_reader *rows,
+                struct kafka_producer *producer, struct error *e);
     int (*commit_into)(struct output *o, struct store_batch *batch);
     void (*committed)(struct output *o);
     /** Whether an epoch without rows gives it nothing to do. NULL: each epoch does. */

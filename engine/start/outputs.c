@@ -59,6 +59,7 @@ int outputs_find_env(struct job *job, struct error *e)
         .epoch = d->last.number,
         .overrides = job->options.overrides,
         .share = job->options.share,
+        .is_once = job->options.once,
         .sinks = {job, write_stdout, call_function,
                   job->options.show_rows == NULL ? NULL : show_rows},
     };

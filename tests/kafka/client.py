@@ -46,6 +46,19 @@ class Client:
         """Make a topic that no other test has. @return its name"""
         return self.create_topic(f"t{uuid.uuid4().hex[:12]}", partitions, config)
 
+    def configure(self, topic, config):
+        client = self.admin()
+
+        def resource(**more):
+            return admin.ConfigResource("topic", topic, **more)
+
+        def is_in_force():
+            now, = (one.result() for one in client.describe_configs([resource()]).values())
+            return all(now[name].value == value for name, value in config.items())
+        for one in client.alter_configs([resource(set_config=config)]).values():
+            one.result()
+        wait_until(is_in_force, f"{topic} has changed")
+
     def grow_topic(self, name, partitions):
         client = self.admin()
         client.create_partitions([admin.NewPartitions(name, partitions)])[name].result()

@@ -6,12 +6,14 @@
         proxy.freezes_at = PRODUCE    ...from the next such request on
         proxy.drop(); proxy.reset()   all connections end, with FIN or with RST
         proxy.refuses = True          new connections end at once
+        proxy.hides_configs = True    DescribeConfigs fails, as for a user without that right
         trap = proxy.trap(END_TXN, ...)
 
 The proxy puts its own port into the broker's replies, so it works with any broker without TLS.
 """
 import collections
 import contextlib
+import re
 import socket
 import struct
 import threading
@@ -22,6 +24,7 @@ from harness import WAIT_S, check
 HOST = "127.0.0.1"
 PRODUCE, METADATA, FIND_COORDINATOR = 0, 3, 10
 ADD_OFFSETS_TO_TXN, END_TXN, TXN_OFFSET_COMMIT = 25, 26, 28
+INIT_PRODUCER_ID, DESCRIBE_CONFIGS = 22, 32
 
 
 def in_background(function, *arguments):
@@ -86,6 +89,8 @@ class Link:
         if kind == self.proxy.freezes_at:
             self.proxy.freezes_at = None
             self.proxy.freeze()
+        if kind == DESCRIBE_CONFIGS and self.proxy.hides_configs:
+            frame = re.sub(rb"t([0-9a-f]{12})", rb"x\1", frame)  # a topic that does not exist
         self.proxy.flows.wait()
         time.sleep(self.proxy.delay_s)
         trap = self.proxy.traps.pop(kind, None)
@@ -130,6 +135,7 @@ class Proxy:
         self.links, self.traps, self.flows = [], {}, threading.Event()
         self.requests = collections.Counter()  # that the broker has got, by kind
         self.delay_s, self.refuses, self.freezes_at = 0, False, None
+        self.hides_configs = False
 
     def __enter__(self):
         self.thaw()

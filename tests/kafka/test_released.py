@@ -68,11 +68,14 @@ class ToKafka(Topic, Waiting):
             self.open()
             if saved.exists():
                 values, mark = json.loads(saved.read_text())
-                self.kafka.send(self.topic, values)
+                self.kafka.send(self.topic, map(self.message, values))
                 self.set_mark(*mark)
         super().step(number)
         values = [message.value().decode() for message in read_settled(self.kafka, self.topic)]
         saved.write_text(json.dumps([values, self.mark()]))
+
+    def message(self, value):
+        return value
 
     def ask(self, key, version, head, tail=b""):
         """A request about partition 0, by hand: the tests' client has no metadata of offsets.
@@ -102,4 +105,15 @@ class ToKafka(Topic, Waiting):
                 for message in read_settled(self.kafka, self.topic)]
 
 
-add_tests(FromKafka, ToKafka)
+class ToKafkaTimes(ToKafka):
+    name = "to_kafka_times"
+
+    def message(self, value):
+        return {"value": value, "timestamp": 1700000000000 + json.loads(value)["id"]}
+
+    def rows(self, _=None):
+        return [message.timestamp()[1] - 1700000000000
+                for message in read_settled(self.kafka, self.topic)]
+
+
+add_tests(FromKafka, ToKafka, ToKafkaTimes)

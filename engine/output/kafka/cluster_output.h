@@ -1,6 +1,7 @@
 /*
  * to_kafka in a cluster. Its rows are part of the epoch's own transaction, so it has no outbox, no
- * mark and no producer.
+ * mark and no producer. Rows that the rules of their topic refuse are kept in this instance's data
+ * directory, before the transaction ends.
  */
 #pragma once
 

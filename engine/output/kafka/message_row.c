@@ -6,6 +6,7 @@ enum tag {
     TAG_LIST_OF_3 = 0x93,
     TAG_SHORT_STRING = 0xa0,
     TAG_NIL = 0xc0,
+    TAG_UINT_64 = 0xcf,
     TAG_STRING_8 = 0xd9,
     TAG_STRING_32 = 0xdb
 };
@@ -35,6 +36,19 @@ static inline bool take_text(struct slice *rest, struct slice *text)
     return true;
 }
 
+static inline bool take_time(struct slice *rest, int64_t *ms)
+{
+    const size_t size = 1 + sizeof *ms;
+    bool has_time = rest->size > 0 && (uint8_t)rest->data[0] == TAG_UINT_64;
+    *ms = 0;
+    if (!has_time || rest->size < size) {
+        return !has_time;
+    }
+    *ms = (int64_t)bytes_get_u64(rest->data + 1);
+    *rest = (struct slice){rest->data + size, rest->size - size};
+    return true;
+}
+
 bool message_row_read(struct slice bytes, struct message_row *row)
 {
     uint32_t count = 0;
@@ -43,7 +57,7 @@ bool message_row_read(struct slice bytes, struct message_row *row)
     struct slice *rest = &row->headers;
     *rest = (struct slice){bytes.data + head, bytes.size - head};
     return head > 0 && take_text(rest, &row->topic) && take_text(rest, &row->key) &&
-           take_text(rest, &row->value);
+           take_text(rest, &row->value) && take_time(rest, &row->time_ms);
 }
 
 bool message_row_header(struct message_row *row, struct slice *name, struct slice *value)

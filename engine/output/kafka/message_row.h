@@ -4,6 +4,8 @@
  *
  *     [topic, key, value, a header's name, its value, ...]
  *
+ * If the script gives a timestamp, it follows the value, as an integer of 8 bytes.
+ *
  * Pure. Slices borrow from the row, and a nil has the data NULL.
  */
 #pragma once
@@ -14,6 +16,7 @@ struct message_row {
     struct slice topic; /**< nil: the output's own */
     struct slice key;
     struct slice value;
+    int64_t time_ms;      /**< 0: it has none */
     struct slice headers; /**< those that message_row_header has not returned yet */
 };
 

@@ -9,6 +9,7 @@ local OPTIONS = schemas.output_options(kafka.schema {
    topic = { type = "any" },
    key = { type = "any" },
    headers = { type = "any" },
+   timestamp = { type = "function" },
    format = { type = "choice", default = "json", "json", "text" },
    exactly_once = { type = "boolean", default = true },
    transaction_max = { type = "size", default = "64MiB" },
@@ -72,6 +73,7 @@ return function(given)
    local form = {
       topic = not settings.topic and checked.topic or nil, key = check_key(checked.key),
       headers = check_headers(checked.headers), is_json = checked.format ~= "text",
+      timestamp = checked.timestamp,
       checkers = schemas.set_up_output("to_kafka", settings, checked),
       bytes_max = tonumber(settings["kafka.message.max.bytes"]) or MESSAGE_BYTES_DEFAULT,
    }

@@ -1,5 +1,7 @@
 /* Goal: rows reach the topic that they were made for, also when the script has dropped the output.
  * Method: an output's world on a mock cluster, which keeps no marks: tests/kafka tests those. */
+#include <stdlib.h>
+
 #include "kafka_world.h"
 #include "output_world.h"
 
@@ -8,6 +10,7 @@
 static struct output_world *open_world(struct kafka_world *k)
 {
     void *state = NULL;
+    setenv("TIDEMILL_TEST_KAFKA_CONFIG_MS", "1", 1); /* the mock never tells a configuration */
     output_world_begin(&state);
     struct output_world *w = state;
     world_describe(w, "to_kafka", "message", "kafka:t");
@@ -47,7 +50,10 @@ static void rows_that_are_refused_keep_waiting(void **state)
 {
     struct output_world *w = open_world(*state);
     world_epoch(w, ROW);
-    kafka_world_fail(*state, PRODUCE, RD_KAFKA_RESP_ERR_INVALID_RECORD);
+    w->env.is_once = true;
+    for (int i = 0; i < 2; i++) { /* a row gets a second try */
+        kafka_world_fail(*state, PRODUCE, RD_KAFKA_RESP_ERR_INVALID_RECORD);
+    }
     assert_int_equal(world_publish(w), MILL_EREJECTED);
     assert_int_equal(world_publish(w), 0);
     assert_int_equal(count_messages(*state), 1);

@@ -48,10 +48,21 @@ static void a_row_that_is_cut_off_is_damaged(void **state)
     }
 }
 
+static void a_timestamp_stands_before_the_headers(void **state)
+{
+    (void)state;
+    static const char bytes[] = "\x96\xc0\xc0\xa1v\xcf\0\0\1\0\0\0\0\2\xa1h\xc0";
+    struct message_row row;
+    assert_true(message_row_read((struct slice){bytes, sizeof bytes - 1}, &row));
+    assert_true(row.time_ms == (INT64_C(1) << 40) + 2 && row.headers.size == 3);
+    assert_false(message_row_read((struct slice){bytes, 10}, &row));
+}
+
 TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(empty_strings_and_nils_stay_apart),
+        cmocka_unit_test(a_timestamp_stands_before_the_headers),
         cmocka_unit_test(a_row_that_is_cut_off_is_damaged),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

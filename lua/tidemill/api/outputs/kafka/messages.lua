@@ -7,7 +7,7 @@ local spelling = require "tidemill.values.spelling"
 local values = require "tidemill.values.values"
 local views = require "tidemill.values.views"
 
-local C, null = abi.C, values.null
+local ffi, C, null = abi.ffi, abi.C, values.null
 local type, rawequal = type, rawequal
 
 local M = {}
@@ -15,6 +15,7 @@ local M = {}
 -- What a batch adds to one message at most, and what a header takes more there than in a row.
 local MESSAGE_OVERHEAD, HEADER_OVERHEAD = 100, 2
 local CHECKED_TOPICS_MAX = 1000
+local TIME_MS_MAX = 253402300800000 -- the year 10000
 
 local function is_nothing(v) return rawequal(v, nil) or rawequal(v, null) end
 
@@ -88,6 +89,30 @@ local function header_chooser(form, tools, names)
    end
 end
 
+--- librdkafka takes 0 for "now". @return a whole number and 1, or nil and 0
+local function check_time(ms)
+   if is_nothing(ms) then return nil, 0 end
+   if type(ms) ~= "number" or not (ms >= 1 and ms < TIME_MS_MAX) then
+      error(("timestamp must return milliseconds after 1970, as mill.time does, not %s"):format(
+         type(ms) == "string" and ("%q"):format(ms:sub(1, 40)) or tostring(ms)), 0)
+   end
+   return math.floor(ms), 1
+end
+
+local function time_chooser(form, tools)
+   local choose = caller(form.timestamp, tools)
+   if not choose then return function() return nil, 0 end end
+   return function(v, k, first, last) return check_time(choose(v, k, first, last)) end
+end
+
+local packed_time = ffi.new("uint8_t[9]", 0xcf, 0) -- msgpack's integer of 8 bytes
+
+local function add_time(b, ms)
+   if not ms then return end
+   for i = 8, 1, -1 do packed_time[i], ms = ms % 256, math.floor(ms / 256) end
+   C.mill_json_raw(b, packed_time, 9)
+end
+
 local function refuse_size(size, form)
    error(("the message takes %d bytes, but message.max.bytes is %d; raise it in `options`, and "
       .. "max.message.bytes of the topic"):format(size, form.bytes_max), 0)
@@ -95,7 +120,8 @@ end
 
 --- Whether a message is just the key and the value, with their bytes unchanged.
 function M.is_verbatim(form)
-   local has_more = form.topic or form.headers or form.is_json or next(form.checkers or {})
+   local has_more = form.topic or form.headers or form.timestamp or form.is_json
+      or next(form.checkers or {})
    return not has_more and (form.key or "text") == "text"
 end
 
@@ -113,14 +139,14 @@ local function verbatim_writer(form)
    end
 end
 
----@param form table {topic=, key=, headers=, is_json=, checkers=, bytes_max=}, from the options
+---@param form table {topic=, key=, headers=, timestamp=, is_json=, checkers=, bytes_max=}
 ---@param tools table see compile/row_writers.lua
 ---@return function write(buffer, value, key, window's start, window's end)
 function M.writer(form, tools)
    if tools.has_slices then return verbatim_writer(form) end
    local names = {}
    local topic_of, key_of = topic_chooser(form, tools), caller(form.key, tools)
-   local headers_of = header_chooser(form, tools, names)
+   local headers_of, time_of = header_chooser(form, tools, names), time_chooser(form, tools)
    local add_text, checkers = text_adder(tools, false), form.checkers or {}
    local add_key = checked_adder(tools, checkers.key) or text_adder(tools, form.key == "json")
    local add_value = checked_adder(tools, checkers.value) or text_adder(tools, form.is_json)
@@ -131,11 +157,13 @@ function M.writer(form, tools)
    return function(b, v, k, first, last)
       local topic = topic_of and topic_of(v, k, first, last)
       local headers, count = headers_of(v, k, first, last)
+      local ms, time_count = time_of(v, k, first, last)
       if key_of then k = spelling.plain((key_of(v, k, first, last))) end
-      C.mill_pack_array(b, 3 + 2 * count + (first and 4 or 0))
+      C.mill_pack_array(b, 3 + 2 * count + (first and 4 or 0) + time_count)
       add_text(b, topic)
       local start = C.mill_buffer_size(b)
       local overhead = MESSAGE_OVERHEAD + (add_key(b, k) or 0) + (add_value(b, v) or 0)
+      add_time(b, ms)
       if first then
          add_header(b, "window_start_ms", first)
          add_header(b, "window_end_ms", last)

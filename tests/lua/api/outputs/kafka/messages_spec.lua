@@ -25,6 +25,15 @@ it("headers are sorted", function()
       row({ headers = { c = "z", a = "x", b = "y" } }, "v"))
 end)
 
+it("a timestamp follows the value", function()
+   local function at(ms) return { timestamp = function() return ms end } end
+   assert.equal("\x94\xc0\xc0\xa1v\xcf\0\0\1\0\0\0\0\2", row(at(2 ^ 40 + 2.5), "v"))
+   assert.equal("\x93\xc0\xc0\xa1v", row(at(nil), "v"))
+   for _, wrong in ipairs { 0, 0 / 0, 1714557600000000, "2024-05-01" } do
+      assert.matches("timestamp must return milliseconds", half.failure(row, at(wrong), "v"))
+   end
+end)
+
 it("what a broker would refuse is an error", function()
    assert.matches("message.max.bytes is 200", half.failure(row, {}, ("v"):rep(150)))
    assert.matches("the name of a topic", half.failure(row, { topic = tostring }, "a b"))
