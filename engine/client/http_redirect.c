@@ -1,6 +1,5 @@
 #include "client/http_redirect.h"
 
-#include <ctype.h>
 #include <strings.h>
 
 #include "base/memory.h"
@@ -33,7 +32,7 @@ static char *origin_of(const struct url *url)
     char *origin = text_format("%s://%.*s:%.*s", is_https ? "https" : "http", (int)url->host.size,
                                url->host.data, (int)port.size, port.data);
     for (char *at = origin; *at != '\0'; at++) {
-        *at = isgraph((unsigned char)*at) ? (char)tolower((unsigned char)*at) : *at;
+        *at = (char)(*at >= 'A' && *at <= 'Z' ? *at - 'A' + 'a' : *at);
     }
     return origin;
 }
@@ -122,7 +121,7 @@ int http_redirect_follow(struct http_client *c, const char *url, const struct ht
         error_clear(e);
         rc = http_send(c, &next, response, e);
     }
-    if (rc != 0 && rc != MILL_ESTOPPED && next.is_foreign) {
+    if (rc != 0 && rc != MILL_ESTOPPED && location != NULL && next.is_foreign) {
         OWNED char *origin = show_origin(location);
         error_prefix(e, "redirected to %.*s, which gets no credentials unless url names it: ",
                      ORIGIN_SHOWN_BYTES, origin);

@@ -1,6 +1,5 @@
 #include "receive/webhook_request.h"
 
-#include <ctype.h>
 #include <strings.h>
 
 #include "base/ffi.h"
@@ -62,7 +61,7 @@ static void add_header(void *context, const char *name, const char *value)
     }
     OWNED char *lower = memory_text(name);
     for (char *at = lower; *at != '\0'; at++) {
-        *at = (char)tolower((unsigned char)*at);
+        *at = (char)(*at >= 'A' && *at <= 'Z' ? *at - 'A' + 'a' : *at);
     }
     form_add(&c->form, slice_of(lower), slice_of(value));
 }

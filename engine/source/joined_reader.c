@@ -344,18 +344,11 @@ static uint64_t client(struct source_reader *base, uint64_t offset)
     return of(base)->lines->ops->client(of(base)->lines, offset);
 }
 
-static struct slice request(struct source_reader *base, uint64_t offset)
-{
-    struct joined_reader *r = of(base);
-    return r->lines->ops->request(r->lines, offset + (is_queue(r) ? r->block.start : 0));
-}
-
 #define JOINED_READER                                                                              \
     .size = sizeof(struct joined_reader), .init = init, .deinit = deinit, .begin = begin,          \
     .next = next, .done = done
 
 const struct source_reader_ops joined_file_reader = {JOINED_READER, .line = line,
                                                      .text_at = text_at, .written_ms = written_ms};
-const struct source_reader_ops joined_queue_reader = {JOINED_READER, .request = request};
-const struct source_reader_ops joined_receiver_reader = {JOINED_READER, .client = client,
-                                                         .request = request};
+const struct source_reader_ops joined_queue_reader = {JOINED_READER};
+const struct source_reader_ops joined_receiver_reader = {JOINED_READER, .client = client};

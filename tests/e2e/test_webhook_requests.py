@@ -95,8 +95,28 @@ def headers_are_kept_once_a_script_asks_and_a_reload_is_tried_with_them(place):
                            f"return mill.origin().headers['x-event']{how} or 'none' end)")
         place.run("reload", "job").exits(0)
         send(n)  # to the same port
+    inlet.write(place, f"listen({URL}):map(function() return #mill.origin().headers.other end)")
+    place.run("reload", "job").exits(1, 2, 3).says("tried on the latest records")
     inlet.finish(place, running, 3)
     check_equal(inlet.rows(place), [{"n": 1}, "event2", "EVENT3"], "rows")
+
+
+@test(sample=0)
+def a_test_gives_each_line_its_request_in_each_batch(place):
+    place.write("job.lua", f"""local mill = require "tidemill"
+        local job = mill.job("job")
+        job:listen({URL}, {{format = "text"}})
+           :map(function(s) return s .. (mill.origin().headers.a or "-") end):to_stdout()
+        job:test("requests", function(t)
+           for _ = 1, 4 do
+              t:input(t:message {{value = "1", headers = {{A = "x"}}}}, "2",
+                      t:message {{value = "3", headers = {{a = "y"}}}})
+              t:advance()
+              t:expect {{"1x", "2-", "3y"}}
+           end
+        end)
+        return job""")
+    place.run("test", "job.lua").exits(0)
 
 
 @test(sample=0)

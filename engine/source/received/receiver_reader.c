@@ -63,7 +63,7 @@ static void init(struct source_reader *base)
 {
     received_walk_init(&of(base)->walk);
     buffer_init(&of(base)->joined, PIECE_BYTES_MAX);
-    buffer_init(&of(base)->requests, REQUESTS_BYTES + 3 * RECEIVED_NOTE_BYTES_MAX);
+    buffer_init(&of(base)->requests, REQUESTS_BYTES + 2 * RECEIVED_NOTE_BYTES_MAX);
 }
 
 static void close_segment(struct receiver_reader *r)
@@ -237,21 +237,15 @@ static void note_sender(struct receiver_reader *r)
     check(rc == 0);
 }
 
-/* A piece begins with the lines of the last sender. A record of several lines may have begun with
- * those of the one before. */
+/* A piece begins with the lines of the last sender. */
 static void forget_senders(struct receiver_reader *r)
 {
-    if (r->sender_count <= 2) {
-        return;
+    r->senders[0] = r->senders[r->sender_count - 1];
+    r->sender_count = 1;
+    if (r->senders[0].request_at > 0) {
+        buffer_drop(&r->requests, r->senders[0].request_at);
+        r->senders[0].request_at = 0;
     }
-    memmove(r->senders, r->senders + r->sender_count - 2, 2 * sizeof *r->senders);
-    r->sender_count = 2;
-    uint32_t dropped = r->senders[0].request_at;
-    if (dropped > 0) {
-        buffer_drop(&r->requests, dropped);
-    }
-    r->senders[0].request_at = 0;
-    r->senders[1].request_at -= dropped;
 }
 
 /* Take the next record: its lines go into `left`; anything else becomes the next piece. */
@@ -361,7 +355,7 @@ static uint64_t client(struct source_reader *base, uint64_t offset)
 static struct slice request(struct source_reader *base, uint64_t offset)
 {
     const struct sender *sender = find_sender(of(base), offset);
-    if (sender == NULL || sender->from > offset || sender->request_size == 0) {
+    if (sender == NULL || sender->request_size == 0) {
         return (struct slice){NULL, 0};
     }
     return (struct slice){of(base)->requests.data + sender->request_at, sender->request_size};
