@@ -8,6 +8,7 @@ local public_names = require("tidemill.tools.completion").public_names
 local M = {}
 
 local STREAM = "tidemill.Stream"
+local KAFKA_SECTIONS = { kafka = "Reading", to_kafka = "Writing" }
 local ORIGIN = "{ source: string, offset: integer, file?: string, line?: integer, "
    .. "client?: integer, batch?: integer, topic?: string, partition?: integer, key?: string, "
    .. "timestamp?: integer, headers?: table<string, string>, query?: table<string, string> }"
@@ -68,7 +69,9 @@ local function find_option(topics, name, method, page, other_page)
             and (e.code == name or e.code:find("^" .. name .. " =") ~= nil)
       end)
    end
-   local entry = find(page, method) or find(page) or find(other_page)
+   local section = KAFKA_SECTIONS[method]
+   local entry = section and (find("kafka.md", section) or find("kafka.md", "Avro"))
+      or find(page, method) or find(page) or find(other_page)
    return entry and entry.text or ""
 end
 

@@ -83,3 +83,11 @@ it("explains the options of outputs to SQL databases", function()
       assert.matches("@field units%? any [^\n]*unit of numbers", class)
    end
 end)
+
+it("explains the options of Kafka's source and output apart", function()
+   local source = text:match("@class tidemill.Job.kafka.options\n(.-)\n\n")
+   local output = text:match("@class tidemill.Stream.to_kafka.options\n(.-)\n\n")
+   assert.matches("@field key%? any [^\n]*the stream has pairs", source)
+   assert.matches("@field key%? any [^\n]*how the key of a pair is written", output)
+   assert.matches("@field timestamp%? any [^\n]*milliseconds", output)
+end)
