@@ -55,7 +55,8 @@
 #define LIMIT_REASONS_OF_OPERATOR 8           /* why records fail; others are counted together */
 #define LIMIT_REASON_BYTES        400         /* shown of one */
 #define LIMIT_LINE_COUNT_BYTES    (64 * MIB)  /* read of a file to tell the line of an offset */
-#define LIMIT_UNPUBLISHED_EPOCHS  16          /* per output; then the sources pause */
+#define LIMIT_UNPUBLISHED_EPOCHS  16          /* of an output without a backlog; then no input */
+#define LIMIT_BACKLOG_BYTES       (1 * GIB)   /* of an output; then no input; option backlog */
 #define LIMIT_MIGRATION_PER_MS    4    /* states of a worker that get a new form: migration.h */
 #define LIMIT_EPOCHS_KEPT         1000 /* records of past epochs in the store */
 #define LIMIT_LOAD_MS             5000 /* a script, in each Lua state; then an error */

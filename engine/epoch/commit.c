@@ -314,7 +314,7 @@ static bool is_unstored(struct commit *c, const struct epoch *epoch,
 {
     /* The backlog of a slow reader is limited by epoch numbers, which unstored epochs lack. */
     bool is_shown = may_be_unstored(c, epoch) && store_batch_bytes(changes) == 0 &&
-                    publisher_waiting(&c->job->publisher) == 0;
+                    !publisher_has_local_rows(&c->job->publisher);
     for (uint32_t i = 0; i < c->job->output_count && is_shown; i++) {
         is_shown = c->manifests[i].size == 0 || is_shown_only(&c->manifests[i]);
     }

@@ -59,12 +59,16 @@ struct remote_ops {
     bool takes_many;
 };
 
-/** First member of such an output. Kinds read the first four fields. */
+/** First member of such an output. Kinds use the first five fields. */
 struct remote {
     struct output base;
     char *name;       /**< of its mark: "JOB/TARGET" */
     struct mark mark; /**< that the target has, while it is connected */
     bool has_marks;   /**< a kind's open may clear it */
+    /** `send` sets and clears it: it cannot tell wrong rows from a wrong target without later rows.
+     *  Meanwhile publication.next has all it can, even without takes_many; but without that, a
+     *  success publishes only the first manifest. */
+    bool wants_later_rows;
 
     struct buffer settings; /**< encoded, for manifests */
     const atomic_bool *is_stopped;
@@ -108,7 +112,7 @@ static inline bool remote_is_stopped(const struct remote *r)
     return atomic_load(r->is_stopped);
 }
 
-/* --- for output/remotes.h --- */
+/* --- for the publisher --- */
 
 /** The target has accepted this store at its present address, in this run or an earlier one. So the
  *  address is no mistake, and epochs may begin while the target is down: their ids keep them from

@@ -1,6 +1,5 @@
 #include "output/remotes.h"
 
-#include "base/clock.h"
 #include "base/log.h"
 #include "output/remote.h"
 
@@ -88,8 +87,8 @@ int remotes_provide(struct remotes *all, const struct output_env *env, const str
         return error_set(e, MILL_ECORRUPT,
                          "a description of waiting rows in the data directory is damaged");
     }
-    log_warn("the script no longer writes to %s, but rows still wait for it. They are sent there "
-             "first, unless you give them up with --drop-output or --skip-epoch",
+    log_warn("the script no longer writes to %s, but rows still wait for it. They are sent there, "
+             "unless you give them up with --drop-output or --skip-epoch",
              g->target);
     struct output *o = NULL;
     int rc = output_open(env, g, m->output, &o, e);
@@ -99,68 +98,12 @@ int remotes_provide(struct remotes *all, const struct output_env *env, const str
     return rc;
 }
 
-/* --- work without rows --- */
-
-bool remotes_are_connected(const struct remotes *all)
-{
-    return all->connected_count == all->script_count;
-}
-
-int remotes_connect(struct remotes *all, bool will_wait, struct error *e)
-{
-    int rc = 0;
-    while (rc == 0 && !remotes_are_connected(all)) {
-        rc = remote_connect(all->items[all->connected_count], will_wait, e);
-        all->connected_count += rc == 0 ? 1 : 0;
-    }
-    return rc;
-}
-
-bool remotes_are_refused(const struct remotes *all)
-{
-    bool is_refused = false;
-    for (uint32_t i = 0; i < all->count; i++) {
-        is_refused = is_refused || all->items[i]->is_refused;
-    }
-    return is_refused;
-}
-
-int64_t remotes_due_us(const struct remotes *all)
-{
-    int64_t due_us = INT64_MAX;
-    for (uint32_t i = 0; i < all->script_count; i++) {
-        int64_t renew_us = all->items[i]->renew_us;
-        due_us = renew_us < due_us ? renew_us : due_us;
-    }
-    return due_us;
-}
-
-int remotes_maintain(struct remotes *all, struct error *e)
-{
-    int rc = 0;
-    for (uint32_t i = 0; i < all->count && rc == 0; i++) {
-        struct remote *r = all->items[i];
-        if (i >= all->script_count) {
-            remote_leave(r);
-        } else if (r->renew_us <= clock_elapsed_us()) {
-            rc = remote_renew(r, e);
-        }
-    }
-    return rc;
-}
-
 /* --- notes --- */
 
 void remotes_commit_into(struct remotes *all, struct store_batch *batch)
 {
     for (uint32_t i = 0; i < all->count; i++) {
-        struct remote *r = all->items[i];
-        struct remote_notes *now = &r->in_batch;
-        now->published = r->published;
-        now->prepared = r->preparing > 0 ? r->preparing : r->stored.prepared;
-        if (now->published != r->stored.published || now->prepared != r->stored.prepared) {
-            remote_notes_put(batch, r->base.graph->target, now);
-        }
+        remote_commit_into(all->items[i], batch);
     }
 }
 

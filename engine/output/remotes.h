@@ -19,7 +19,6 @@ struct remotes {
     uint32_t count;
     uint32_t capacity;
     uint32_t script_count;
-    _Atomic uint32_t connected_count; /**< of the script's */
     const atomic_bool *is_stopped;
     struct arena arena; /**< the graphs of the substitutes */
 };
@@ -34,20 +33,6 @@ int remotes_provide(struct remotes *all, const struct output_env *env, const str
                     struct error *e);
 /** The output that publishes a manifest; NULL: it is not for a remote target. @thread any */
 struct output *remotes_find(const struct remotes *all, const struct manifest *m);
-
-/** Each target of the script has accepted the job. No epoch begins before that: so a mistake in an
- *  address leaves no rows behind, and a mark is judged against the store as it was. @thread any */
-bool remotes_are_connected(const struct remotes *all);
-/** Connect to those that are left. @return as remote_connect. @thread publishing */
-int remotes_connect(struct remotes *all, bool will_wait, struct error *e);
-/** A target's mark does not let this store go on. Nothing is being published. */
-bool remotes_are_refused(const struct remotes *all);
-
-/** When a mark must be renewed next, by clock_elapsed_us; INT64_MAX: never. @thread any */
-int64_t remotes_due_us(const struct remotes *all);
-/** No rows wait: renew the marks that are due, and disconnect the substitutes. @thread publishing
- */
-int remotes_maintain(struct remotes *all, struct error *e);
 
 /** Add the notes that have changed to a batch. @thread the one that commits */
 void remotes_commit_into(struct remotes *all, struct store_batch *batch);

@@ -12,12 +12,8 @@ void ending_init(struct ending *x)
 
 static void finish(struct ending *x, enum runner_end end)
 {
-    struct job *job = &(*x->now)->job;
-    if (job->publisher.remotes.count > 0 && publisher_waiting(&job->publisher) == 0) {
-        publisher_stop(&job->publisher); /* it may be connecting, which nobody needs now */
-    }
     x->end = end;
-    x->publishing->is_over = true;
+    publishing_end(x->publishing);
     uv_stop(x->loop);
 }
 
@@ -69,8 +65,10 @@ void ending_begin(struct ending *x, enum runner_end end)
         return;
     }
     x->next = end;
-    publishing_start(x->publishing);
-    if (x->stop_wanted) {
+    publishing_drain(x->publishing);
+    if (publishing_is_hopeless(x->publishing)) {
+        end_with_fault(x, RUNNER_STOPPED);
+    } else if (x->stop_wanted) {
         ending_limit_publishing(x);
     }
 }
@@ -101,6 +99,10 @@ int ending_finish(struct ending *x, struct error *e)
     events_ended(&s->events, &s->driver.last, reasons[x->end], has_failed ? &x->error : NULL);
     int rc = !has_failed || ending_has_fault(x) ? save_marks(x, e) : 0;
     if (has_failed) {
+        struct error ignored; /* that one output has failed makes no other repeat its rows */
+        if (x->publishing->has_failed && s->job.publisher.done_count > 0) {
+            (void)save_marks(x, &ignored);
+        }
         *e = x->error;
         return e->code;
     }

@@ -1,6 +1,7 @@
 /*
  * How a job ends: it has finished, was stopped, or has failed. What was committed goes out first;
- * after a signal that may take five seconds, and the next start publishes the rest.
+ * after a signal that may take five seconds, and the next start publishes the rest. A target that
+ * has been down for longer gets only one more attempt.
  *
  * Owner: the coordinator.
  */

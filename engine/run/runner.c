@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "control/backup.h"
+#include "run/publishing_failure.h"
 #include "run/rejects_print.h"
 #include "start/data_open.h"
 
@@ -22,7 +23,9 @@ static void fail_job(void *context, const struct error *e)
     }
     driver_drop(&r->now->driver);
     if (r->ending.end == RUNNER_RUNS) {
-        ending_fail(&r->ending, e);
+        struct error cause = *e;
+        publishing_failure_check_folder(&r->data, &cause);
+        ending_fail(&r->ending, &cause);
     }
 }
 
@@ -42,16 +45,11 @@ static void fail(void *context, const struct error *e)
 
 /* --- epochs, one after the other --- */
 
-static bool is_behind(struct runner *r)
-{
-    return publishing_behind(&r->publishing, r->now->driver.last.number) >=
-           LIMIT_UNPUBLISHED_EPOCHS;
-}
-
 static bool must_wait(struct runner *r)
 {
     bool is_paused = r->is_paused && !agreement_is_draining(r->agreement);
-    bool is_held = is_behind(r) || (is_paused && !r->ending.stop_wanted);
+    bool is_held = publishing_holds_input(&r->publishing, r->now->driver.last.number) ||
+                   (is_paused && !r->ending.stop_wanted);
     return r->lacks_assignment || publishing_is_connecting(&r->publishing) ||
            (is_held && !handover_is_on_probation(&r->handover));
 }
@@ -61,11 +59,6 @@ static void wait_to_begin(struct runner *r)
     r->waits_to_begin = true;
     driver_hold_sources(&r->now->driver);
     publishing_start(&r->publishing);
-    if (is_behind(r) && !r->said_behind) {
-        r->said_behind = true;
-        log_warn("%" PRIu64 " batches are not published yet; no input is taken until one is",
-                 publishing_behind(&r->publishing, r->now->driver.last.number));
-    }
     if (r->ending.stop_wanted) {
         ending_limit_publishing(&r->ending);
     }
@@ -90,16 +83,20 @@ static void finish(struct runner *r, enum runner_end end)
 static bool handover(struct runner *r)
 {
     struct error e;
-    if (r->publishing.is_running) {
-        atomic_store(&r->publishing.must_pause, true);
-        r->waits_to_begin = true;
-        driver_hold_sources(&r->now->driver);
-        return false;
+    enum publishing_yield yield = publishing_yield(&r->publishing);
+    r->waits_to_begin = yield == PUBLISHING_SOON;
+    if (yield != PUBLISHING_IDLE) {
+        if (r->waits_to_begin) {
+            driver_hold_sources(&r->now->driver);
+        }
+        publishing_start(&r->publishing);
+        return !r->waits_to_begin;
     }
     if (handover_begin(&r->handover, &e) != 0) {
         fail(r, &e);
         return false;
     }
+    publishing_resume(&r->publishing); /* if it was refused */
     return true;
 }
 
@@ -132,6 +129,7 @@ static void begin_next_epoch(struct runner *r)
     if (!poll_cluster(r)) {
         return;
     }
+    publishing_say_behind(&r->publishing, r->now->driver.last.number);
     if (must_wait(r)) {
         wait_to_begin(r);
         return;
@@ -155,17 +153,6 @@ static void go_on(struct runner *r)
     if (r->waits_to_begin && (takes_over || !must_wait(r))) {
         ending_put_off(&r->ending); /* a signal's, for the last epoch that is made now */
         begin_next_epoch(r);
-    }
-}
-
-static void on_published(void *context)
-{
-    struct runner *r = context;
-    r->said_behind = r->said_behind && publisher_waiting(&r->now->job.publisher) > 0;
-    if (r->ending.next != RUNNER_RUNS) {
-        ending_begin(&r->ending, r->ending.next);
-    } else {
-        go_on(r);
     }
 }
 
@@ -249,6 +236,9 @@ static void on_idle(void *context, enum driver_end why)
 static void go_back(struct runner *r)
 {
     struct error e;
+    if (publishing_yield(&r->publishing) != PUBLISHING_IDLE) { /* it still connects */
+        return;
+    }
     int rc = handover_go_back(&r->handover, &e);
     if (rc < 0) {
         fail(r, &e);
@@ -261,6 +251,26 @@ static void go_back(struct runner *r)
 }
 
 /* --- what the loop hears --- */
+
+static void on_published(void *context)
+{
+    struct runner *r = context;
+    if (handover_has_failed(&r->handover)) {
+        go_back(r);
+    } else if (r->ending.next != RUNNER_RUNS) {
+        ending_begin(&r->ending, r->ending.next);
+    } else {
+        go_on(r);
+    }
+}
+
+static bool may_write(void *context)
+{
+    const struct runner *r = context;
+    const struct driver *d = &r->now->driver;
+    return r->data.store != NULL && !driver_is_in_background(d) &&
+           d->commit.result != COMMIT_UNKNOWN && !d->commit.delta.has_failed;
+}
 
 static void work(void *context)
 {
@@ -347,6 +357,7 @@ void runner_stop(struct runner *r)
     }
     r->ending.stop_wanted = r->receivers.is_stopping = true;
     trials_stop(&r->trials);
+    publishing_hurry(&r->publishing);
     if (r->cluster != NULL) { /* its last transaction may find the brokers down */
         ending_limit_publishing(&r->ending);
     }
@@ -396,6 +407,8 @@ static void open_loop(struct runner *r)
                                         .context = r,
                                         .published = on_published,
                                         .failed = fail,
+                                        .may_write = may_write,
+                                        .is_awaited = &r->waits_to_begin,
                                         .loop = &r->loop.uv};
     publishing_init(&r->publishing);
     r->ending = (struct ending){.now = &r->now, .publishing = &r->publishing, .loop = &r->loop.uv};
@@ -475,12 +488,12 @@ static void on_tick(uv_timer_t *timer)
  * to the store but the caller. */
 static void end_background_work(struct runner *r)
 {
-    if (r->publishing.is_running) {
+    if (r->publishing.running_count > 0) {
         watchdog_hurry(&r->now->job.functions.watch);
         ending_limit_publishing(&r->ending);
     }
     cluster_stop(r->cluster);
-    while (driver_is_in_background(&r->now->driver) || r->publishing.is_running) {
+    while (driver_is_in_background(&r->now->driver) || r->publishing.running_count > 0) {
         uv_run(&r->loop.uv, UV_RUN_ONCE);
     }
     if (r->now->driver.pool.workers != NULL) {
@@ -534,10 +547,11 @@ void runner_close(struct runner *r)
     error_set(&ended, MILL_ESTOPPED, "the job has ended");
     if (r->ending.end == RUNNER_RUNS) {
         r->ending.end = RUNNER_STOPPED;
-        r->publishing.is_over = true;
+        publishing_end(&r->publishing);
     }
     trials_stop(&r->trials);
     end_background_work(r);
+    publishing_close(&r->publishing);
     receivers_stop(&r->receivers); /* before their sources go, with any script */
     handover_close(&r->handover, &ended);
     agreement_close(r->agreement);

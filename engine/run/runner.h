@@ -74,7 +74,6 @@ struct runner {
     int64_t gave_back_us;  /**< when free memory went back to the system */
     bool waits_to_begin;   /**< no epoch runs: too many are unpublished, or it is paused */
     bool lacks_assignment; /**< ...or its cluster is not ready */
-    bool said_behind;      /**< that was logged; until all is published */
     bool is_paused;        /**< somebody wants no new epochs */
     bool is_stepping;      /**< runner_step: stop after each epoch */
 };

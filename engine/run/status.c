@@ -100,6 +100,9 @@ const char *status_held_by(const struct runner *r)
     if (r->waits_to_begin && r->lacks_assignment) {
         return "it waits for its cluster";
     }
+    if (r->waits_to_begin && publishing_is_full(&r->publishing)) {
+        return "an output's backlog is full";
+    }
     if (r->waits_to_begin) {
         return publishing_is_connecting(&r->publishing) ? "an output's target has not answered yet"
                                                         : "outputs are behind";

@@ -26,8 +26,8 @@ const char *report_hindrance(const struct runner *r)
     if (r->ending.stop_wanted || r->ending.end != RUNNER_RUNS || r->ending.next != RUNNER_RUNS) {
         return "the job is stopping";
     }
-    bool only_reloads =
-        r->handover.next != NULL && r->waits_to_begin && !r->is_paused && !r->said_behind;
+    bool only_reloads = r->handover.next != NULL && r->waits_to_begin && !r->is_paused &&
+                        !publishing_holds_input(&r->publishing, r->now->driver.last.number);
     if (status_held_by(r) != NULL && !only_reloads) {
         return status_held_by(r);
     }

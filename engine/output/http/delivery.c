@@ -270,7 +270,7 @@ static int get_unstuck(struct attempt *a, struct error *e)
     if (rc != 0) {
         return rc < 0 ? rc : 0;
     }
-    a->remote->base.looks_ahead = true;
+    a->remote->wants_later_rows = true;
     d->stuck_since_us = d->stuck_since_us == 0 ? clock_elapsed_us() : d->stuck_since_us;
     if (clock_elapsed_us() - d->stuck_since_us < STUCK_US) {
         return error_set(e, MILL_EDOWN, "the server refuses each row that was tried: %s",
@@ -339,7 +339,7 @@ static int send_all(struct attempt *a, struct error *e)
             break;
         case HALVING_DONE:
             error_clear(e);
-            a->remote->base.looks_ahead = false;
+            a->remote->wants_later_rows = false;
             return 0;
         }
     }

@@ -94,6 +94,10 @@ local function check_to_kafka(node, cluster)
 end
 
 local function check_output(node, cluster)
+   if node.settings and node.settings.backlog_bytes then
+      refuse(node, "rows that wait would be lost with their instance; remove backlog and "
+         .. "when_full, or write to a topic, and let a job without cluster read it")
+   end
    if node.kind == "to_kafka" then
       check_to_kafka(node, cluster)
    elseif not AT_LEAST_ONCE[node.kind] then

@@ -115,7 +115,7 @@ static void what_a_once_run_has_left_is_counted(void **state)
     assert_true(rest.bytes == 0 && rest.files == 0 && rest.received_bytes == 0);
 }
 
-/* A sink that fails is behind: at 16 unpublished epochs nothing new begins. */
+/* With --once, a function that fails is behind: at 16 unpublished epochs nothing new begins. */
 static void unpublished_epochs_hold_the_job_back(void **state)
 {
     struct run *x = *state;
@@ -149,6 +149,7 @@ static void what_waits_at_the_start_holds_the_job_back(void **state)
         if (i == 0) {
             assert_int_equal(run_once(x), MILL_EFAILED);
             assert_int_equal(x->epochs, LIMIT_UNPUBLISHED_EPOCHS);
+            assert_int_equal(strlen(x->out), 2 * LIMIT_UNPUBLISHED_EPOCHS);
         }
     }
     assert_int_equal(run_open(x), 0);
@@ -156,7 +157,7 @@ static void what_waits_at_the_start_holds_the_job_back(void **state)
     assert_int_equal(runner_run(&x->runner, &x->error), 0);
     run_close(x);
     assert_int_equal(x->epochs, 4);
-    assert_int_equal(strlen(x->out), 2 * (LIMIT_UNPUBLISHED_EPOCHS + 4));
+    assert_int_equal(strlen(x->out), 2 * 4);
 }
 
 static int updates;
