@@ -79,7 +79,7 @@ static void a_batch_that_is_no_list_is_damage(void **state)
     struct job_world *j = *state;
     job_make(j, "values:to_stdout()");
     job_begin(j);
-    struct queue_batch batch = {{"\x05", 1}, false, false};
+    struct queue_batch batch = {{"\x05", 1}, false, false, NULL};
     struct source_block block = {.end = 1, .reader = &queue_reader, .input = &batch};
     assert_int_equal(job_block(j, 0, &block), MILL_ECORRUPT);
     batch.bytes = (struct slice){"\x92\x01", 2};
@@ -177,7 +177,7 @@ static uint64_t steady_allocations(struct job_world *j, const char *script, cons
         lua_gc(j->hosts[0]->lua.L, LUA_GCSTOP, 0);
         before = memory_allocation_count();
         before_kib = lua_kib(j);
-        struct queue_batch batch = {{text, strlen(text)}, true, false};
+        struct queue_batch batch = {{text, strlen(text)}, true, false, NULL};
         struct source_block block = {.end = 1, .reader = &queue_reader, .input = &batch};
         assert_int_equal(job_block(j, 0, &block), 0);
         *kib = lua_kib(j) - before_kib;
