@@ -267,7 +267,8 @@ static int note_failure(struct remote *r, bool will_wait, struct error *e)
     e->code = e->code == MILL_EFAILED ? MILL_EIO : e->code; /* no function of the script failed */
     if (e->code == MILL_EDOWN && will_wait && r->down_since_us == 0) {
         r->down_since_us = clock_elapsed_us();
-        log_warn("%s; the job waits, and keeps trying", e->message);
+        log_warn("%s; the job waits for it and keeps trying%s", e->message,
+                 remote_may_start_without(r) ? ", while its other outputs go on" : "");
     }
     return e->code;
 }
