@@ -184,6 +184,8 @@ def only_a_body_with_its_signature_counts(place):
         check_equal(post(running, body, X_Sig=text), 200, text)
     check_equal(post(running, packed, Content_Encoding="gzip", X_Sig=sign(packed).hex()), 200,
                 "the status of a packed body")
+    stats = json.loads(place.run("stats", "job", "--json").exits(0).out)
+    check_equal([source["refused"] for source in stats["sources"]], [8], "refusals")
     result = inlet.finish(place, running, 4).says("refused 8 times", "in the header X-Sig")
     result.says_not(secret)
     check_equal([(row["n"], "x-sig" in row["headers"]) for row in inlet.rows(place)],
