@@ -238,6 +238,7 @@ static int fill(struct sending *s, struct error *e)
 static int blame_topic(const struct sending *s, const struct error *reason, struct error *e)
 {
     struct remote *r = &s->output->remote;
+    r->wants_later_rows = true;
     if (r->base.env->is_once) {
         return error_set(e, MILL_EREJECTED, "all rows are refused: %s", reason->message);
     }
@@ -333,6 +334,7 @@ static int send_rows(struct remote *r, const struct publication *p, uint64_t ski
 {
     struct sending s = {(struct kafka_output *)r, p, .has_success = skipped > 0, .kept.remote = r};
     int rc = 0;
+    r->wants_later_rows = false;
     for (find_start(&s); rc == 0 && s.done < s.count; find_start(&s)) {
         if (s.output->sender.wanted_set_bytes == 0) {
             rc = send_rest(&s, e);
