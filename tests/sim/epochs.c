@@ -337,6 +337,7 @@ static int build(struct sim *s, struct store_batch *batch, struct error *e)
         rc = output_commit_into(sim_process_output(s, i), batch);
     }
     rc = rc == 0 ? add_record(p, batch) : rc;
+    batch_ids_commit_into(&p->ids, p->last_number, batch);
     add_manifests(s, batch);
     publisher_commit_into(&p->publisher, batch);
     return rc;

@@ -141,9 +141,10 @@ static int open_outputs(struct sim *s, struct error *e)
         .store_id = s->store_id,
         .store = &s->store,
         .epoch = p->last_number,
+        .ids = &p->ids,
         .sinks = {s, write_stdout, call_batch, NULL},
     };
-    int rc = 0;
+    int rc = batch_ids_open(&p->ids, &s->store, p->last_number, chance_next(&s->chance), e);
     for (uint32_t i = 0; i < all_outputs(s) && rc == 0; i++) {
         const struct sim_output *o = &s->job.outputs[i];
         rc = output_open(&p->env, &o->graph, o->number, &p->outputs[i], e);

@@ -142,6 +142,7 @@ struct process {
     int64_t last_time_ms;
     int64_t last_clock_ms;
     struct delta delta;
+    struct batch_ids ids;
     struct output_env env;
     struct output *outputs[SIM_OUTPUTS_MAX + 1]; /* NULL: not open */
     struct publisher publisher;

@@ -12,6 +12,7 @@
 #include "base/failpoint.h"
 #include "base/memory.h"
 #include "base/text.h"
+#include "output/files/folder_mark.h"
 #include "output/files/old_parts.h"
 #include "output/files/part.h"
 #include "output/files/roll.h"
@@ -28,6 +29,7 @@ struct file_output {
     XXH3_state_t *roll_sum; /* over what is committed of the open file; NULL without roll */
     XXH3_state_t *next_sum;
     struct old_parts old_parts;
+    uint64_t preparing; /* the running epoch if it has a manifest; else 0 */
 };
 
 static struct file_output *of(struct output *o)
@@ -122,6 +124,10 @@ static int open_files(struct output *o, struct error *e)
     struct file_output *f = of(o);
     read_settings(f);
     int rc = open_target(f, e);
+    if (rc == 0 && !settings_flag(&o->graph->settings, "in_data_folder")) { /* a copy has its own */
+        rc = folder_mark_lock(&f->target, o->env, e);
+        rc = rc == 0 ? folder_mark_check(&f->target, e) : rc;
+    }
     rc = rc == 0 && rolls(f) ? open_roll(f, e) : rc;
     old_parts_open(&f->old_parts);
     return rc == 0 ? 0 : error_prefix(e, "%s: ", o->graph->label);
@@ -138,7 +144,7 @@ static void close_files(struct output *o)
 static int clean_up(struct output *o, bool (*keeps)(void *context, const char *name), void *context,
                     struct error *e)
 {
-    return target_clean_up(&of(o)->target, keeps, context, e);
+    return folder_mark_clean_up(&of(o)->target, keeps, context, e);
 }
 
 static bool keeps(const struct output *o, const char *name)
@@ -296,6 +302,7 @@ static int prepare(struct output *o, const struct output_epoch *epoch, struct ro
     }
     int rc = rolls(f) ? prepare_roll(f, epoch, rows, manifest, e)
                       : prepare_part(f, epoch, rows, manifest, e);
+    f->preparing = rc == 0 && manifest->size > 0 ? epoch->number : 0;
     rc = target_explain(&f->target, rc, e);
     return rc == 0 ? 0 : error_prefix(e, "%s: ", o->graph->label);
 }
@@ -332,6 +339,10 @@ static int commit_into(struct output *o, struct store_batch *batch)
 static void committed(struct output *o)
 {
     struct file_output *f = of(o);
+    if (f->preparing > 0) {
+        folder_mark_committed(&f->target, f->preparing);
+        f->preparing = 0;
+    }
     f->roll = f->next;
     o->has_hidden_rows = f->roll.is_open;
     if (f->roll_sum != NULL) {

@@ -9,6 +9,7 @@
 
 #include "base/memory.h"
 #include "base/text.h"
+#include "output/files/folder_mark.h"
 #include "output/files/part.h"
 #include "output/files/waiting.h"
 
@@ -18,6 +19,7 @@ struct folder_output {
     const char *prefix;   /* of their names */
     char *suffix;         /* "" or ".txt" */
     char *names;          /* "words-TIME.txt" */
+    uint64_t preparing;   /* the running epoch if it has rows; else 0 */
 };
 
 static struct folder_output *of(struct output *o)
@@ -40,6 +42,8 @@ static int open_folder(struct output *o, struct error *e)
     o->folder = f->target.folder;
     o->names = f->names;
     int rc = target_open(&f->target, o->env->store, o->env->epoch, f->prefix, e);
+    rc = rc == 0 ? folder_mark_lock(&f->target, o->env, e) : rc;
+    rc = rc == 0 ? folder_mark_check(&f->target, e) : rc;
     return rc == 0 ? 0 : error_prefix(e, "%s: ", o->graph->label);
 }
 
@@ -54,7 +58,7 @@ static void close_folder(struct output *o)
 static int clean_up(struct output *o, bool (*keeps)(void *context, const char *name), void *context,
                     struct error *e)
 {
-    return target_clean_up(&of(o)->target, keeps, context, e);
+    return folder_mark_clean_up(&of(o)->target, keeps, context, e);
 }
 
 static bool keeps(const struct output *o, const char *name)
@@ -119,8 +123,18 @@ static int prepare(struct output *o, const struct output_epoch *epoch, struct ro
     m.name = (struct slice){name, strlen(name)};
     int rc = rows->row_count > 0 ? prepare_rows(f, &m, rows, manifest, e)
                                  : output_add_manifest(o, &m, manifest, e);
+    f->preparing = rc == 0 && rows->row_count > 0 ? epoch->number : 0;
     rc = target_explain(&f->target, rc, e);
     return rc == 0 ? 0 : error_prefix(e, "%s: ", o->graph->label);
+}
+
+static void committed(struct output *o)
+{
+    struct folder_output *f = of(o);
+    if (f->preparing > 0) {
+        folder_mark_committed(&f->target, f->preparing);
+        f->preparing = 0;
+    }
 }
 
 /* It is never idle: a batch without rows has a folder too. */
@@ -132,6 +146,7 @@ const struct output_ops output_save_as_text_files = {
     .open = open_folder,
     .close = close_folder,
     .prepare = prepare,
+    .committed = committed,
     .keeps = keeps,
     .clean_up = clean_up,
 };

@@ -8,6 +8,7 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "flow/reject_outputs.h"
+#include "output/files/folder_mark.h"
 #include "output/manifest.h"
 
 const char *part_extension(const char *format)
@@ -49,7 +50,8 @@ int part_write(const struct target *t, const struct part *part, struct rows_read
                struct rows_sum *sum, struct error *e)
 {
     OWNED char *path = target_hidden_path(t, part->name);
-    int rc = write_rows(t, part, path, rows, sum, e);
+    int rc = folder_mark_check(t, e);
+    rc = rc == 0 ? write_rows(t, part, path, rows, sum, e) : rc;
     rc = rc == 0 ? disk_sync_folder(t->disk, t->hidden, e) : rc;
     rc = rc == 0 ? see_file(t, path, part->offset + sum->byte_count, e) : rc;
     return rc == 0 ? FAILPOINT_RESULT(file_output_after_sync, e) : rc;
@@ -70,11 +72,16 @@ int part_write_epoch(const struct target *t, struct manifest *m, char name[PART_
 
 /* --- publishing --- */
 
+static bool is_in_data_folder(const struct manifest *m)
+{
+    return m->output == REJECT_OUTPUTS_DEAD_NUMBER || m->output == REJECT_OUTPUTS_LATE_NUMBER;
+}
+
 /* The engine's own outputs are in the data folder, which may have moved since. */
 static char *find_folder(const struct output_env *env, const struct manifest *m)
 {
     char *folder = memory_copy(m->folder.data, m->folder.size);
-    if (m->output != REJECT_OUTPUTS_DEAD_NUMBER && m->output != REJECT_OUTPUTS_LATE_NUMBER) {
+    if (!is_in_data_folder(m)) {
         return folder;
     }
     const char *slash = strrchr(folder, '/');
@@ -87,6 +94,16 @@ void part_target(const struct output_env *env, const struct manifest *m, struct 
 {
     OWNED char *folder = find_folder(env, m);
     target_init(t, env->disk, folder, env->store_id);
+    t->ids = is_in_data_folder(m) ? NULL : env->ids;
+}
+
+char *part_published_path(const struct manifest *m)
+{
+    const char *slash = m->part.size > 0 ? "/" : "";
+    OWNED char *folder = memory_copy(m->folder.data, m->folder.size);
+    OWNED char *name = text_format("%.*s%s%.*s", (int)m->name.size, m->name.data, slash,
+                                   (int)m->part.size, m->part.data);
+    return text_path(folder, name);
 }
 
 char *part_find_file(const struct output_env *env, const struct manifest *m)
@@ -139,10 +156,12 @@ int part_publish(const struct publication *p, const struct target *t, const char
     /* After the check: the folder may go away before either. */
     rc = rc == 0 ? target_check(t, e) : rc;
     if (rc != 0 || !entry.exists) {
-        return rc; /* a part that is gone from a folder of ours has its name */
+        /* A part that is gone from a folder of ours has its name, unless a copy removed it. */
+        return rc == 0 ? folder_mark_missing(t, p->manifest, to, e) : rc;
     }
     /* Before any of it goes out: a second check later would be too late. */
     rc = p->is_old ? manifest_rows_check(t->disk, p->manifest, p->path, e) : 0;
+    rc = rc == 0 ? folder_mark_publish(t, p->manifest, e) : rc;
     rc = rc == 0 ? FAILPOINT_RESULT(file_output_before_rename, e) : rc;
     rc = rc == 0 ? disk_rename_new(t->disk, p->path, to, e) : rc;
     rc = rc == 1 ? settle_taken(p, to, e) : rc;

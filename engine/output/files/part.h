@@ -43,6 +43,9 @@ char *part_find_file(const struct output_env *env, const struct manifest *m);
  *  @param t  out: for target_deinit */
 void part_target(const struct output_env *env, const struct manifest *m, struct target *t);
 
+/** "out/part-..." or "out/words-TIME/part-...". @owns the caller */
+char *part_published_path(const struct manifest *m);
+
 /** Give a manifest's part its name. Where it has that already, nothing changes.
  *  @param to  path @return 0, MILL_EREFUSED, MILL_ECORRUPT, what the disk says */
 int part_publish(const struct publication *p, const struct target *t, const char *to,

@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/text.h"
+#include "output/files/folder_mark.h"
 #include "output/files/part.h"
 #include "output/files/roll.h"
 #include "output/files/target.h"
@@ -15,7 +16,10 @@
 /* Rows that wait to be published in the folder, but are not there. */
 struct missing {
     struct target target;
-    struct give_up give_up; /* of open files; its batch is written */
+    struct give_up give_up;  /* of open files; its batch is written */
+    struct folder_mark mark; /* as it was found */
+    bool is_lost;            /* STORE is missing, or not ours */
+    bool is_of_copy;         /* the mark is not ours */
     uint64_t files;
     uint64_t rows;
     uint64_t first_epoch;
@@ -56,8 +60,24 @@ static int check_open_file(void *context, const struct open_file *f)
     return give_up_removed(&m->give_up, f->output, m->e);
 }
 
-/* For give_up_manifests, which is to give up nothing: a part that is missing next to a good STORE
- * counts as published. */
+/* A file that has left the hidden folder counts as published, unless a copy may have removed it.
+ * A copy that is only newer has published it, as far as anybody can tell. */
+static bool is_gone(const struct missing *m, const struct manifest *manifest)
+{
+    if (m->is_lost) {
+        return true;
+    }
+    bool is_swept = m->mark.is_swept && manifest->epoch > m->mark.epoch;
+    if (!is_swept && !m->is_of_copy) {
+        return false;
+    }
+    OWNED char *to = part_published_path(manifest);
+    int rc = manifest_rows_check(m->target.disk, manifest, to, NULL);
+    bool has_diverged = m->mark.epoch <= m->give_up.env->epoch;
+    return rc == MILL_ENOENT ? has_diverged : rc != 0;
+}
+
+/* For give_up_manifests, which is to give up nothing. */
 static bool note_missing(void *context, const struct manifest *manifest)
 {
     struct missing *m = context;
@@ -67,7 +87,8 @@ static bool note_missing(void *context, const struct manifest *manifest)
     }
     OWNED char *path = part_find_file(m->give_up.env, manifest);
     struct disk_entry entry;
-    if (disk_stat(m->target.disk, path, &entry, NULL) == 0 && !entry.exists) {
+    if (disk_stat(m->target.disk, path, &entry, NULL) == 0 && !entry.exists &&
+        is_gone(m, manifest)) {
         add_missing(m, manifest->row_count, manifest->epoch);
     }
     return false;
@@ -83,13 +104,13 @@ static int refuse(const struct missing *m)
                      folder, m->rows, m->first_epoch, m->last_epoch, folder);
 }
 
-static int claim_again(struct missing *m, bool is_lost)
+static int claim_again(struct missing *m)
 {
-    if (is_lost) {
+    if (m->is_lost) {
         target_note_into(&m->target, m->give_up.batch);
     }
     int rc = give_up_commit(&m->give_up, m->e);
-    rc = rc == 0 && is_lost ? target_claim(&m->target, m->give_up.env->store, m->e) : rc;
+    rc = rc == 0 && m->is_lost ? target_claim(&m->target, m->give_up.env->store, m->e) : rc;
     if (rc != 0) {
         return rc;
     }
@@ -114,20 +135,39 @@ static int go_back(struct missing *m, uint64_t *count)
     return rc == 0 ? waiting_bring_back(env, &m->target, m->e) : rc;
 }
 
+/* The target keeps no `ids`: open files are checked without the mark, which may be a copy's. */
+static int look_at_folder(struct missing *m)
+{
+    const struct output_env *env = m->give_up.env;
+    int rc = folder_mark_lock(&m->target, env, m->e);
+    m->target.ids = NULL;
+    if (rc != 0) {
+        return rc;
+    }
+    rc = target_check(&m->target, m->e);
+    m->is_lost = rc == MILL_EREFUSED;
+    rc = rc == 0 && env->ids != NULL ? folder_mark_read(&m->target, &m->mark, m->e) : rc;
+    m->is_of_copy = !batch_ids_have(env->ids, m->mark.epoch, m->mark.id);
+    return m->is_lost ? 0 : rc;
+}
+
 int resync_folder(const struct output_env *env, const char *folder, bool again, struct error *e)
 {
     struct missing m = {.e = e};
     target_init(&m.target, env->disk, folder, env->store_id);
     uint64_t removed = 0;
     give_up_begin(&m.give_up, env);
-    int rc = target_check(&m.target, e);
-    bool is_lost = rc == MILL_EREFUSED;
-    rc = is_lost ? 0 : rc;
+    int rc = look_at_folder(&m);
     rc = rc == 0 && again ? go_back(&m, &removed) : rc;
     rc = rc == 0 ? open_file_each(env->store, check_open_file, &m, e) : rc;
-    rc = rc == 0 && is_lost ? give_up_manifests(&m.give_up, note_missing, &m, e) : rc;
-    if (rc == 0 && (is_lost || m.files > 0)) {
-        rc = again && m.files > 0 ? refuse(&m) : claim_again(&m, is_lost);
+    rc = rc == 0 ? give_up_manifests(&m.give_up, note_missing, &m, e) : rc;
+    if (rc == 0 && (m.is_lost || m.files > 0)) {
+        rc = again && m.files > 0 ? refuse(&m) : claim_again(&m);
+    }
+    if (rc >= 0 && (m.is_of_copy || (m.mark.is_swept && m.files > 0))) {
+        m.target.ids = env->ids;
+        rc = folder_mark_take_over(&m.target, e);
+        rc = rc == 0 ? 1 : rc;
     }
     give_up_end(&m.give_up);
     target_deinit(&m.target);

@@ -1,7 +1,8 @@
 /*
  * A folder that a store has written to has changed: its file STORE is missing (the folder was
  * emptied, or something else is mounted there), or an output's open file is. Or the store is a
- * backup, and the folder has results that are newer. A person says how to go on:
+ * backup, and the folder has results that are newer. Or the folder's mark says that a copy of the
+ * store has written there. A person says how to go on:
  *
  *     --assume-published FOLDER   what is missing counts as published
  *     --publish-again FOLDER      go on only if all rows that wait are there: missing ones

@@ -7,6 +7,7 @@
 #include "base/failpoint.h"
 #include "base/memory.h"
 #include "base/text.h"
+#include "output/files/folder_mark.h"
 #include "output/files/part.h"
 #include "state/keys.h"
 
@@ -70,9 +71,10 @@ static int sum_up(const struct disk *disk, struct disk_file *file, uint64_t leng
     return rc;
 }
 
-static int cut(const struct roll *r, const struct disk *disk, const char *path, XXH3_state_t *sum,
+static int cut(const struct roll *r, const struct target *t, const char *path, XXH3_state_t *sum,
                struct error *e)
 {
+    const struct disk *disk = t->disk;
     struct disk_entry entry;
     struct disk_file file;
     int rc = disk_stat(disk, path, &entry, e);
@@ -90,6 +92,7 @@ static int cut(const struct roll *r, const struct disk *disk, const char *path, 
         rc = error_set(e, MILL_ECORRUPT,
                        "%s is damaged: it holds rows that differ from the committed ones", path);
     }
+    rc = rc == 0 && entry.size > r->length ? folder_mark_sweep(t, e) : rc;
     rc = rc == 0 ? disk_truncate(disk, &file, r->length, e) : rc;
     /* An epoch without rows may publish it as it is. */
     rc = rc == 0 ? disk_sync(disk, &file, e) : rc;
@@ -104,7 +107,11 @@ int roll_cut(const struct roll *r, const struct target *t, uint16_t output, XXH3
     char name[PART_NAME_MAX];
     roll_file_name(output, r->first_epoch, name);
     OWNED char *path = target_hidden_path(t, name);
-    int rc = cut(r, t->disk, path, sum, e);
+    int rc = folder_mark_check(t, e);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = cut(r, t, path, sum, e);
     if (rc == MILL_EREFUSED || rc == MILL_ECORRUPT) {
         OWNED char *folder = text_shell_word(t->folder);
         error_prefix(e, "restore it, or continue without it with --assume-published %s: ", folder);
@@ -216,8 +223,10 @@ static int finish(void *context, const struct open_file *file)
     target_part_name(&t, env->epoch, 0, suffix_text, name);
     struct manifest m = manifest_of(file, open_name);
     m.epoch = env->epoch;
+    m.id = batch_ids_of(env->ids, env->epoch);
     m.name = (struct slice){name, strlen(name)};
-    int rc = cut_file(&t, file->output, &file->roll, f->e);
+    int rc = folder_mark_lock(&t, env, f->e);
+    rc = rc == 0 ? cut_file(&t, file->output, &file->roll, f->e) : rc;
     rc = rc == 0 ? add_closing(f, &m) : rc;
     target_deinit(&t);
     return rc;

@@ -8,11 +8,10 @@
 #include "base/failpoint.h"
 #include "base/memory.h"
 #include "base/text.h"
+#include "output/files/folder_lock.h"
 
-#define HIDDEN_PREFIX  ".tidemill-"
-#define STORE_FILE     "STORE"
-#define STORE_ID_BYTES 16 /* hex digits */
-#define TIME_DIGITS    13
+#define HIDDEN_PREFIX ".tidemill-"
+#define TIME_DIGITS   13
 
 /* The first 8 hex digits of a store's id. */
 static void name_store(uint64_t store_id, char store8[STORE8_BYTES + 1])
@@ -30,6 +29,7 @@ void target_init(struct target *t, const struct disk *disk, const char *folder, 
 
 void target_deinit(struct target *t)
 {
+    folder_lock_release(t->lock);
     memory_free(t->folder);
     memory_free(t->hidden);
     *t = (struct target){0};
@@ -62,12 +62,19 @@ bool target_parse_part(const char *name, char store8[STORE8_BYTES + 1], uint64_t
     return end > number && *end == '-';
 }
 
+/* A copy of the store may have claimed the folder before. Then its mark stays. */
 static int write_store_file(struct target *t, struct error *e)
 {
     char id[STORE_ID_BYTES + 2];
     snprintf(id, sizeof id, "%016" PRIx64 "\n", t->store_id);
     OWNED char *path = target_hidden_path(t, STORE_FILE);
-    return disk_replace(t->disk, path, id, strlen(id), e);
+    OWNED_BUFFER old = {.max = STORE_BYTES_MAX};
+    int rc = disk_read(t->disk, path, &old, e);
+    if (rc == 0 && old.size >= strlen(id) && memcmp(old.data, id, strlen(id)) == 0) {
+        return disk_replace(t->disk, path, old.data, old.size, e);
+    }
+    bool is_free = rc == 0 || rc == MILL_ENOENT || rc == MILL_ELIMIT;
+    return is_free ? disk_replace(t->disk, path, id, strlen(id), e) : rc;
 }
 
 /* Read the id in STORE. @return 0, MILL_ENOENT: no such file, MILL_EREFUSED: it holds no id */
@@ -75,7 +82,7 @@ static int read_store_file(const struct disk *disk, const char *hidden, uint64_t
                            struct error *e)
 {
     OWNED char *path = text_path(hidden, STORE_FILE);
-    OWNED_BUFFER text = {.max = 4096};
+    OWNED_BUFFER text = {.max = STORE_BYTES_MAX};
     int rc = disk_read(disk, path, &text, e);
     char *end = NULL;
     if (rc == 0 && buffer_append_byte(&text, 0) == 0) {

@@ -3,7 +3,7 @@
  *
  *     dir/part-1a2b3c4d-0000000007-0000.json      published
  *     dir/.tidemill-1a2b3c4d/STORE                the store's whole id: it proves that this is the
- *                                                 folder that the store wrote to
+ *                                                 folder that the store wrote to; and the mark
  *     dir/.tidemill-1a2b3c4d/<temporary files>    prepared, not yet published
  *
  * 1a2b3c4d are the first 8 hex digits of the store's id. If STORE is missing although the store has
@@ -20,7 +20,13 @@
 #include "output/files/adoption.h"
 #include "state/store.h"
 
-#define PART_NAME_MAX 128
+#define PART_NAME_MAX   128
+#define STORE_FILE      "STORE"
+#define STORE_ID_BYTES  16 /* hex digits */
+#define STORE_BYTES_MAX 4096
+
+struct batch_ids;
+struct folder_lock;
 
 struct target {
     const struct disk *disk;
@@ -28,7 +34,9 @@ struct target {
     char *hidden; /**< folder/.tidemill-<store8> */
     uint64_t store_id;
     char store8[STORE8_BYTES + 1];
-    struct adoption *adoption; /**< other stores whose parts may be there; NULL: none */
+    struct adoption *adoption;   /**< other stores whose parts may be there; NULL: none */
+    const struct batch_ids *ids; /**< NULL: it has no mark (output/files/folder_mark.h) */
+    struct folder_lock *lock;    /**< NULL: none */
 };
 
 void target_init(struct target *t, const struct disk *disk, const char *folder, uint64_t store_id);
