@@ -12,6 +12,7 @@
 
 #include "base/check.h"
 #include "base/hash.h"
+#include "base/log.h"
 #include "base/memory.h"
 #include "sim.h"
 
@@ -135,6 +136,7 @@ static bool run_seed(uint64_t seed, bool is_traced, uint64_t *fingerprint)
         return false; /* what it had is not given back: it may be in any state */
     }
     run_lives(s);
+    sim_copies(s);
     *fingerprint = s->fingerprint;
     destroy(s);
     return true;
@@ -172,6 +174,13 @@ static bool try_seed(uint64_t seed)
     return passed;
 }
 
+static void drop_line(void *context, enum log_level level, const char *line)
+{
+    (void)context;
+    (void)level;
+    (void)line;
+}
+
 int main(int argc, char **argv)
 {
     bool is_traced = argc > 1 && strcmp(argv[1], "-v") == 0;
@@ -180,6 +189,7 @@ int main(int argc, char **argv)
         return 2;
     }
     setvbuf(stdout, NULL, _IOLBF, 0);
+    log_to(drop_line, NULL, LOG_ERROR); /* servers are down all the time */
     signal(SIGABRT, on_abort);
     signal(SIGSEGV, on_abort);
     uint64_t seed = strtoull(argv[1 + is_traced], NULL, 10);

@@ -8,7 +8,7 @@
 #include "output/files/target.h"
 #include "sim.h"
 
-static struct store *copy_store(struct store *from)
+struct store *sim_copy_store(struct store *from)
 {
     struct store *copy = store_create_memory();
     struct store_batch *batch = store_batch_create();
@@ -87,7 +87,7 @@ void sim_misuse(struct sim *s)
     /* Between the lives nobody knows yet whether a pending epoch is there. */
     if (s->pending_number == 0 && sim_maybe(s, 25)) {
         sim_misuse_end(s);
-        s->old_store = copy_store(s->memory);
+        s->old_store = sim_copy_store(s->memory);
         s->old_epoch = s->epoch_count;
     }
 }

@@ -19,6 +19,8 @@
  *     epochs.c   one epoch
  *     misuse.c   starts that must be refused: an old copy of the store, a folder that is gone
  *     verdict.c  what must hold after each start, and the five checks at the end
+ *     copies.c   after that job: two jobs on copies of a data directory, for each kind with a mark
+ *     servers.c  their servers
  *     main.c     seeds
  */
 #pragma once
@@ -259,6 +261,11 @@ bool sim_epoch_run(struct sim *s, bool is_last);
 /** Between two lives: now and then somebody copies the store, or starts with what is not there. */
 void sim_misuse(struct sim *s);
 void sim_misuse_end(struct sim *s);
+/** @owns the caller */
+struct store *sim_copy_store(struct store *from);
+
+/* copies.c */
+void sim_copies(struct sim *s);
 
 /* verdict.c */
 void sim_verdict_start(struct sim *s);

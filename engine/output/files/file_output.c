@@ -125,8 +125,7 @@ static int open_files(struct output *o, struct error *e)
     read_settings(f);
     int rc = open_target(f, e);
     if (rc == 0 && !settings_flag(&o->graph->settings, "in_data_folder")) { /* a copy has its own */
-        rc = folder_mark_lock(&f->target, o->env, e);
-        rc = rc == 0 ? folder_mark_check(&f->target, e) : rc;
+        rc = part_join_target(&f->target, o->env, e);
     }
     rc = rc == 0 && rolls(f) ? open_roll(f, e) : rc;
     old_parts_open(&f->old_parts);

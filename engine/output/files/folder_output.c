@@ -42,8 +42,7 @@ static int open_folder(struct output *o, struct error *e)
     o->folder = f->target.folder;
     o->names = f->names;
     int rc = target_open(&f->target, o->env->store, o->env->epoch, f->prefix, e);
-    rc = rc == 0 ? folder_mark_lock(&f->target, o->env, e) : rc;
-    rc = rc == 0 ? folder_mark_check(&f->target, e) : rc;
+    rc = rc == 0 ? part_join_target(&f->target, o->env, e) : rc;
     return rc == 0 ? 0 : error_prefix(e, "%s: ", o->graph->label);
 }
 

@@ -10,6 +10,7 @@
 #include "flow/reject_outputs.h"
 #include "output/files/folder_mark.h"
 #include "output/manifest.h"
+#include "state/keys.h"
 
 const char *part_extension(const char *format)
 {
@@ -117,6 +118,44 @@ char *part_find_file(const struct output_env *env, const struct manifest *m)
     char *path = target_hidden_path(&t, name);
     target_deinit(&t);
     return path;
+}
+
+static int check_waiting(const struct target *t, const struct output_env *env,
+                         const struct manifest *m, struct error *e)
+{
+    OWNED char *folder = memory_copy(m->folder.data, m->folder.size);
+    if ((m->kind != MANIFEST_PART && m->kind != MANIFEST_FOLDER) || m->file.size == 0 ||
+        !text_same_path(folder, t->folder)) {
+        return 0;
+    }
+    OWNED char *path = part_find_file(env, m);
+    OWNED char *to = part_published_path(m);
+    struct disk_entry entry;
+    int rc = disk_stat(t->disk, path, &entry, e);
+    return rc == 0 && !entry.exists ? folder_mark_missing(t, m, to, e) : rc;
+}
+
+/* This cannot wait until the files are published: the next commit moves the mark past them. */
+int part_join_target(struct target *t, const struct output_env *env, struct error *e)
+{
+    struct folder_mark mark = {0};
+    int rc = folder_mark_lock(t, env, e);
+    rc = rc == 0 ? folder_mark_check(t, e) : rc;
+    rc = rc == 0 && t->ids != NULL ? folder_mark_read(t, &mark, e) : rc;
+    if (rc != 0 || !mark.is_swept) {
+        return rc;
+    }
+    struct store_key from = store_key_outbox(mark.epoch + 1, 0);
+    OWNED_ITERATOR *i =
+        store_iterate(env->store, STORE_OUTBOX, store_key_slice(&from), (struct slice){"", 0});
+    struct slice key;
+    struct slice value;
+    struct manifest m;
+    while (rc == 0 && (rc = store_next(i, &key, &value, e)) == 1) {
+        rc = manifest_decode(value, &m, e);
+        rc = rc == 0 ? check_waiting(t, env, &m, e) : rc;
+    }
+    return rc;
 }
 
 /* Remove one of a file's two names, once the other is safe. */

@@ -43,6 +43,11 @@ char *part_find_file(const struct output_env *env, const struct manifest *m);
  *  @param t  out: for target_deinit */
 void part_target(const struct output_env *env, const struct manifest *m, struct target *t);
 
+/** Join a target that was opened: lock it, and refuse it if a copy of the store has written there,
+ *  or has removed files that wait (output/files/folder_mark.h).
+ *  @return 0, MILL_EREFUSED, what the disk and the store say */
+int part_join_target(struct target *t, const struct output_env *env, struct error *e);
+
 /** "out/part-..." or "out/words-TIME/part-...". @owns the caller */
 char *part_published_path(const struct manifest *m);
 
