@@ -1,7 +1,9 @@
 """Who may write to a database: marks, passwords, reloads, and commands that must not connect."""
 import shutil
+import signal
 
-from harness import check, check_equal, test
+import control
+from harness import DEBUG, check, check_equal, test
 from targets import ALL, SERVERS, Job, Sqlite, logging
 
 
@@ -63,3 +65,64 @@ def explain_and_lint_do_not_touch_the_database(place):
     place.run("explain", "job.lua").exits(0)
     place.run("lint", "job.lua").exits(0, 1)
     check(not target.path.exists(), "the file was created")
+
+
+# --- copies of a data directory
+
+def copy(place):
+    shutil.copytree(place / "data", place / "copy", ignore=shutil.ignore_patterns("control.sock"))
+
+
+def leave_waiting(job, data):
+    """Commit what is new, and send nothing."""
+    failpoint = {"TIDEMILL_FAILPOINT": "commit_after_write:kill@1"}
+    running = job.start("--once", data=data, program=DEBUG, env=failpoint)
+    running.wait(may_die=True).exits(-signal.SIGKILL)
+
+
+@test(each=ALL)
+def a_batch_of_a_copy_does_not_pass_for_the_one_with_its_number(place, kind):
+    target, job = logging(place, kind)
+    job.add().once().exits(0)
+    copy(place)
+    job.add()
+    leave_waiting(job, "copy")
+    job.add().once().exits(0)
+    job.once(data="copy").exits(3).says("rows of batch 2 from a copy of this data directory",
+                                        f"--publish-again {kind.name}:log")
+    job.once("--assume-published", f"{kind.name}:log", data="copy").exits(3)
+    job.check_log(target)
+    job.once("--publish-again", f"{kind.name}:log", data="copy").exits(0)
+    check_equal(sorted(target.log()), sorted([*range(9), *range(3, 9)]), "the rows")
+    job.once().exits(3).says("copy")
+
+
+@test(each=ALL)
+def of_copies_that_run_at_the_same_time_the_slower_is_refused(place, kind):
+    target, job = logging(place, kind)
+    job.add().once().exits(0)
+    copy(place)
+    slower = job.start(data="copy")
+    control.wait_for_job(place / "copy")
+    place.run("pause", "--data", "copy").exits(0)
+    job.add().once().exits(0)
+    job.add()
+    place.run("resume", "--data", "copy")
+    slower.wait().exits(3).says("copy")
+    job.once().exits(0)
+    job.check_log(target)
+
+
+@test(each=ALL)
+def rows_that_wait_in_both_copies_arrive_once_and_a_moved_directory_goes_on(place, kind):
+    target, job = logging(place, kind)
+    job.add().once().exits(0)
+    job.add()
+    leave_waiting(job, "data")
+    copy(place)
+    job.once().exits(0)
+    job.once(data="copy").exits(0)
+    (place / "copy").rename(place / "moved")
+    job.add().once(data="moved").exits(0)
+    job.once().exits(3).says("it is an old copy")
+    job.check_log(target)

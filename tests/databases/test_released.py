@@ -8,11 +8,11 @@ import sys
 
 import servers
 import targets
-from harness import REPOSITORY
+from harness import RELEASE, REPOSITORY, check_equal, test
 
 sys.path.append(str(REPOSITORY / "tests/released"))
 
-from released import Job, Waiting, add_tests  # noqa: E402
+from released import ARCHIVES, Job, Waiting, add_tests  # noqa: E402
 
 
 class Database(Waiting):
@@ -74,3 +74,28 @@ class Redis(Database):
 
 
 add_tests(Postgres, Redis)
+
+
+class Guest(Postgres):
+    """The job's role does not own the tables, so it may not alter them."""
+
+    def once(self, *more):
+        return super().once(*more, env={"PGPASSWORD": "word"})
+
+    def load(self, text):
+        super().load(text)
+        target = self.target
+        target.add_user("word")
+        target.sql(f"REVOKE CREATE ON SCHEMA {target.schema} FROM {target.login};"
+                   f"GRANT SELECT, INSERT, UPDATE ON ALL TABLES IN SCHEMA {target.schema} "
+                   f"TO {target.login}")
+        self.options = (*Job.options, "--set", f"url={self.url()}")
+
+
+@test
+def a_released_mark_gets_an_id_without_the_right_to_alter_its_table(place):
+    job = Guest(place, RELEASE, can_kill=False)
+    job.resume(ARCHIVES / "0.2.0/postgres.tar.gz")
+    job.finish(1)
+    check_equal(job.target.sql("SELECT store ~ '^[0-9a-f]{16}-[0-9a-f]{16}$' FROM tidemill_marks"),
+                [(True,)], "whether the mark has an id")

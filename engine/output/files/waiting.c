@@ -43,21 +43,6 @@ static char *copy(struct slice s)
     return memory_copy(s.data, s.size);
 }
 
-/* "out/part-..." or "out/words-TIME/part-..." */
-static char *published_path(const struct manifest *m)
-{
-    OWNED char *folder = copy(m->folder);
-    OWNED char *name = copy(m->name);
-    char *path = text_path(folder, name);
-    if (m->part.size > 0) {
-        OWNED char *part = copy(m->part);
-        char *inner = text_path(path, part);
-        memory_free(path);
-        path = inner;
-    }
-    return path;
-}
-
 static int scan_manifest(const struct scan *l, struct slice bytes)
 {
     struct manifest m;
@@ -66,7 +51,7 @@ static int scan_manifest(const struct scan *l, struct slice bytes)
     if (rc != 0 || !is_in_folder || m.file.size == 0 || m.output > LIMIT_NUMBERS_MAX) {
         return rc; /* the engine's own are in the data folder */
     }
-    return call(l, &(struct waiting){copy(m.folder), copy(m.file), published_path(&m)});
+    return call(l, &(struct waiting){copy(m.folder), copy(m.file), part_published_path(&m)});
 }
 
 static int scan_open_file(void *context, const struct open_file *f)
