@@ -33,6 +33,7 @@ struct postgres {
     bool is_broken;       /* something could not be sent */
     bool is_silent;       /* the login has timed out */
     uint32_t open_groups; /* of the pipeline */
+    uint64_t failed_line;
 };
 
 /* --- errors --- */
@@ -59,6 +60,49 @@ int postgres_code_of(const char *state)
     return MILL_EDOWN;
 }
 
+int postgres_code_of_rows(const char *state)
+{
+    static const char *const passing[] = {
+        "08",    /* the connection */
+        "25",    /* read-only, or the transaction took too long */
+        "26",    /* a pooler has lost a statement */
+        "28",    /* a login, such as to a foreign server */
+        "40",    /* a deadlock, or a failure to serialize */
+        "53",    /* the disk or the memory is full */
+        "55006", /* an object is in use */
+        "55P03", /* a lock is held */
+        "57",    /* a shutdown */
+        "58",    /* an error of the system */
+        "72",    /* the snapshot is too old */
+        "F0",    /* the configuration */
+        "HV00N", /* a foreign server cannot be reached */
+        "XX001", /* damaged data */
+        "XX002", /* a damaged index */
+    };
+    if (text_starts_with(state, "57014")) {
+        return MILL_ELIMIT;
+    }
+    for (size_t i = 0; i < sizeof passing / sizeof *passing; i++) {
+        if (text_starts_with(state, passing[i])) {
+            return MILL_EDOWN;
+        }
+    }
+    return postgres_code_of(state) == MILL_EREJECTED ? MILL_EREJECTED : MILL_EIO;
+}
+
+/* The context has a line such as "COPY t, line 17, column n", in the server's language. */
+static uint64_t read_failed_line(const char *context)
+{
+    const char *at = context == NULL ? NULL : strstr(context, "COPY ");
+    at = at == NULL ? NULL : strchr(at, ',');
+    return at == NULL ? 0 : strtoull(at + strcspn(at, "0123456789"), NULL, 10);
+}
+
+uint64_t postgres_failed_line(const struct postgres *p)
+{
+    return p->failed_line;
+}
+
 /* libpq writes a line for each address that it has tried, and others with general advice. */
 static int fail_connection(const struct postgres *p, int code, struct error *e)
 {
@@ -72,10 +116,11 @@ static int fail_connection(const struct postgres *p, int code, struct error *e)
     return error_set(e, code, "%s", last);
 }
 
-static int fail_statement(const struct postgres *p, const PGresult *result, struct error *e)
+static int fail_statement(struct postgres *p, const PGresult *result, struct error *e)
 {
     const char *state = pq.resultErrorField(result, PG_DIAG_SQLSTATE);
     const char *message = pq.resultErrorField(result, PG_DIAG_MESSAGE_PRIMARY);
+    p->failed_line = read_failed_line(pq.resultErrorField(result, PG_DIAG_CONTEXT));
     if (state == NULL || message == NULL) {
         return fail_connection(p, MILL_EDOWN, e);
     }

@@ -33,6 +33,8 @@ int postgres_run(struct postgres *p, const char *statement, const char *const *p
 
 int postgres_copy(struct postgres *p, struct slice bytes, struct error *e);
 int postgres_copy_end(struct postgres *p, struct error *e);
+/** The line of a COPY that the last error has named, from 1 on; 0: none. */
+uint64_t postgres_failed_line(const struct postgres *p);
 
 /* --- A pipeline sends groups of statements without waiting for their results. After an error, the
  * server skips the rest of that group. Collect each group before the next postgres_run. --- */
@@ -48,5 +50,9 @@ int postgres_collect(struct postgres *p, struct error *e);
 int postgres_read_query(const struct settings *settings, const atomic_bool *is_stopped,
                         struct buffer *lines, struct error *e);
 
+/** The code for an SQLSTATE of a statement that writes rows. There a trigger or a type can raise
+ *  anything, so only errors that are known to pass are MILL_EDOWN. MILL_ELIMIT: it was cancelled.
+ */
+int postgres_code_of_rows(const char *state);
 /** The code for an SQLSTATE, which may be NULL. Open to tests. */
 int postgres_code_of(const char *state);

@@ -37,6 +37,9 @@ struct redis {
     size_t unsent_bytes;
     uint32_t awaited; /* replies */
     redisReply *last;
+    redis_error_fn on_error;
+    void *error_context;
+    uint64_t replies; /* since redis_catch_errors */
 };
 
 static int fail(const struct redis *r, int code, const char *cause, struct error *e)
@@ -69,7 +72,21 @@ static int take_reply(struct redis *r, redisReply *reply, struct error *e)
             return fail(r, MILL_EREJECTED, reply->element[i]->str, e);
         }
     }
-    return reply->type == REDIS_REPLY_ERROR ? fail(r, code_of(reply->str), reply->str, e) : 0;
+    uint64_t number = r->replies++;
+    int rc = reply->type == REDIS_REPLY_ERROR ? fail(r, code_of(reply->str), reply->str, e) : 0;
+    return rc != 0 && r->on_error != NULL ? r->on_error(r->error_context, number, e) : rc;
+}
+
+void redis_catch_errors(struct redis *r, redis_error_fn fn, void *context)
+{
+    r->on_error = fn;
+    r->error_context = context;
+    r->replies = 0;
+}
+
+bool redis_is_full(const struct error *e)
+{
+    return strstr(e->message, ": OOM ") != NULL; /* also behind the text of EXECABORT */
 }
 
 static int check_outcome(const struct redis *r, int outcome, struct error *e)
@@ -94,7 +111,7 @@ static int read_reply(struct redis *r, struct error *e)
 }
 
 /* Redis buffers its replies, so we can write everything before we read. */
-static int exchange(struct redis *r, struct error *e)
+int redis_flush(struct redis *r, struct error *e)
 {
     int rc = 0;
     for (int is_sent = 0; rc == 0 && !is_sent;) {
@@ -122,7 +139,7 @@ int redis_send(struct redis *r, const struct slice *words, uint32_t count, struc
     }
     r->awaited++;
     int rc = check_outcome(r, hiredis.AppendCommandArgv(r->context, (int)count, texts, sizes), e);
-    return rc == 0 && r->unsent_bytes >= PIPELINE_BYTES ? exchange(r, e) : rc;
+    return rc == 0 && r->unsent_bytes >= PIPELINE_BYTES ? redis_flush(r, e) : rc;
 }
 
 int redis_ask(struct redis *r, const char *const *words, const char **reply, struct error *e)
@@ -134,9 +151,11 @@ int redis_ask(struct redis *r, const char *const *words, const char **reply, str
         slices[count] = (struct slice){words[count], strlen(words[count])};
     }
     int rc = redis_send(r, slices, count, e);
-    rc = rc == 0 ? exchange(r, e) : rc;
+    rc = rc == 0 ? redis_flush(r, e) : rc;
     if (rc == 0 && reply != NULL) {
-        *reply = r->last->str != NULL || r->last->type == REDIS_REPLY_NIL ? r->last->str : "";
+        size_t size = r->last->elements;
+        const char *text = size > 0 ? r->last->element[size - 1]->str : r->last->str;
+        *reply = text != NULL || r->last->type == REDIS_REPLY_NIL ? text : "";
     }
     return rc;
 }

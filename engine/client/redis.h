@@ -28,8 +28,18 @@ void redis_close(struct redis *r);
 /** If the command fails, a later call returns the error. */
 int redis_send(struct redis *r, const struct slice *words, uint32_t count, struct error *e);
 
+/** Gets an error reply. @param number  of its command since redis_catch_errors, from 0
+ *  @return 0 to go on, or the error's code */
+typedef int (*redis_error_fn)(void *context, uint64_t number, struct error *e);
+/** From now on error replies go to a function; NULL ends that. No reply may be awaited. */
+void redis_catch_errors(struct redis *r, redis_error_fn fn, void *context);
+/** Wait for all replies. */
+int redis_flush(struct redis *r, struct error *e);
+/** Whether an error says that Redis has reached its maxmemory. */
+bool redis_is_full(const struct error *e);
+
 /** Send a command, and wait for all replies.
  *  @param words  end with NULL
- *  @param reply  out, unless NULL: the text of this command's reply; "" if it is a number or a
- * list, NULL if it is nil. Borrowed until the next call */
+ *  @param reply  out, unless NULL: the text of this command's reply, or of a list's last element;
+ *                "" for a number, NULL for nil. Borrowed until the next call */
 int redis_ask(struct redis *r, const char *const *words, const char **reply, struct error *e);

@@ -16,7 +16,7 @@
     X(p, column_double) X(p, column_int64) X(p, column_name) X(p, column_text) X(p, column_type)   \
     X(p, errcode) X(p, errmsg) X(p, file_control) X(p, finalize) X(p, get_autocommit)              \
     X(p, libversion_number) X(p, open_v2) X(p, prepare_v2) X(p, progress_handler) X(p, reset)      \
-    X(p, sleep) X(p, step)
+    X(p, sleep) X(p, step) X(p, db_config)
 /* clang-format on */
 
 static struct {
@@ -35,6 +35,7 @@ struct sqlite {
     const char *file;
     struct timeout timeout;
     int64_t since_us; /* when the last statement began */
+    bool is_troubled;
 };
 
 static int fail(const struct sqlite *s, struct error *e)
@@ -116,6 +117,11 @@ void sqlite_close(struct sqlite *s)
     memory_free(s);
 }
 
+void sqlite_enable_triggers(struct sqlite *s, bool are_on)
+{
+    lite.db_config(s->database, SQLITE_DBCONFIG_ENABLE_TRIGGER, (int)are_on, NULL);
+}
+
 /* --- statements --- */
 
 int sqlite_prepare(struct sqlite *s, const char *statement, sqlite3_stmt **result, struct error *e)
@@ -193,13 +199,20 @@ int sqlite_execute(struct sqlite *s, sqlite3_stmt *statement, struct error *e)
     int outcome = lite.step(statement);
     int rc = 0;
     bool is_about_row = outcome == SQLITE_CONSTRAINT || outcome == SQLITE_MISMATCH;
-    if (is_about_row && !lite.get_autocommit(s->database)) { /* a trigger can roll back */
-        rc = error_set(e, MILL_EREJECTED, "%s", lite.errmsg(s->database));
+    bool may_be_row = is_about_row || outcome == SQLITE_ERROR || outcome == SQLITE_TOOBIG;
+    if (may_be_row && !lite.get_autocommit(s->database)) { /* a trigger can roll back */
+        rc = error_set(e, is_about_row ? MILL_EREJECTED : MILL_EIO, "%s", lite.errmsg(s->database));
     } else if (outcome != SQLITE_DONE) {
         rc = fail(s, e);
+        s->is_troubled = true;
     }
     lite.reset(statement);
     return rc;
+}
+
+bool sqlite_is_troubled(const struct sqlite *s)
+{
+    return s->is_troubled;
 }
 
 /* --- a query as JSON --- */

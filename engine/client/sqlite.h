@@ -22,6 +22,9 @@ int sqlite_check_version(int number, struct error *e);
 /** Does nothing for NULL. An open transaction is rolled back. */
 void sqlite_close(struct sqlite *s);
 
+/** For this connection. Temporary triggers fire in any case. */
+void sqlite_enable_triggers(struct sqlite *s, bool are_on);
+
 /** Run one statement, as postgres_run does. */
 int sqlite_run(struct sqlite *s, const char *statement, const char *const *parameters,
                uint32_t count, struct texts *values, struct error *e);
@@ -37,6 +40,9 @@ void sqlite_bind(struct sqlite3_stmt *statement, int number, const struct mill_c
                  bool is_blob);
 /** Only in a transaction. After MILL_EREJECTED, that is still open. */
 int sqlite_execute(struct sqlite *s, struct sqlite3_stmt *statement, struct error *e);
+/** An sqlite_execute has failed in a way that cannot be its row's fault, such as a damaged file, or
+ *  has ended the transaction. */
+bool sqlite_is_troubled(const struct sqlite *s);
 
 /** As postgres_read_query. */
 int sqlite_read_query(const struct settings *settings, const atomic_bool *is_stopped,

@@ -3,35 +3,29 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "base/clock.h"
 #include "base/log.h"
+#include "base/memory.h"
 #include "data/json/json.h"
 #include "output/row_parts.h"
 
-#define WARNING_PAUSE_US (60 * INT64_C(1000000))
-
-static void report_refused(struct database *d)
+/* The mark also shows a commit whose answer was lost. */
+static void count_if_committed(struct database *d, const struct mark *found)
 {
-    if (d->untold > 0) {
-        log_warn("%s: %s has refused %" PRIu64 " %s in tidemill_refused: %s",
-                 d->remote.base.graph->label, d->remote.base.graph->target, d->untold,
-                 d->untold == 1 ? "row, which is" : "rows, which are", d->reason);
-        d->untold = 0;
-        d->quiet_until_us = clock_elapsed_us() + WARNING_PAUSE_US;
+    const struct database_rows *rows = &d->committing;
+    struct remote *r = &d->remote;
+    if (rows->sent + rows->refused > 0 && mark_equals(found, &rows->mark)) {
+        row_counts_add_refused(&r->counts, r->base.graph, rows->refused, rows->reason,
+                               "tidemill_refused");
+        row_counts_add_sent(&r->counts, r->base.graph, rows->sent);
+        d->committing = (struct database_rows){0};
     }
 }
 
-void database_close(struct output *o)
-{
-    report_refused((struct database *)o);
-    remote_close(o);
-}
-
-int database_connected(struct database *d, int rc)
+int database_connected(struct database *d, const struct mark *found, int rc)
 {
     d->has_answered = d->has_answered || rc == 0;
     d->has_committed = false;
-    d->refused = 0;
+    count_if_committed(d, found);
     return rc;
 }
 
@@ -54,8 +48,8 @@ int database_judge_error(struct database *d, int rc, struct error *e)
     return e->code = MILL_EDOWN;
 }
 
-int database_judge_mark(const struct database *d, const struct mark *found,
-                        const struct mark *wanted, struct error *e)
+int database_judge_mark(struct database *d, const struct mark *found, const struct mark *wanted,
+                        struct error *e)
 {
     const struct remote *r = &d->remote;
     bool has_advanced = found->store_id == r->mark.store_id && found->epoch > r->mark.epoch;
@@ -65,6 +59,7 @@ int database_judge_mark(const struct database *d, const struct mark *found,
             "a job on a copy of this data directory writes to %s too; keep only that one running",
             r->base.graph->target);
     }
+    count_if_committed(d, found);
     if (mark_equals(found, wanted)) {
         return 0;
     }
@@ -79,12 +74,9 @@ static void add_string(struct buffer *entry, const char *before, struct slice te
     row_parts_add_json(&value, entry);
 }
 
-void database_refuse(struct database *d, uint64_t epoch, struct slice row, const char *reason,
-                     struct buffer *entry)
+void database_describe_refused(const struct database *d, uint64_t epoch, struct slice row,
+                               const char *reason, struct buffer *entry)
 {
-    if (d->refused++ == 0) {
-        snprintf(d->reason, sizeof d->reason, "%s", reason);
-    }
     /* The row goes as a string, since a database may refuse its JSON too. */
     OWNED_BUFFER json = {.max = ROW_TEXT_BYTES_MAX};
     struct mill_cell value = cell_of_scalar(row);
@@ -97,13 +89,35 @@ void database_refuse(struct database *d, uint64_t epoch, struct slice row, const
     json_add_text(entry, "}");
 }
 
+void database_note_refused(struct database *d, const char *reason)
+{
+    if (d->open.refused++ == 0) {
+        snprintf(d->open.reason, sizeof d->open.reason, "%s", reason);
+    }
+}
+
+int database_blame_target(struct database *d, uint64_t epoch, struct error *e)
+{
+    OWNED char *reason = memory_text(e->message);
+    d->remote.wants_later_rows = true;
+    error_set(e, MILL_EIO,
+              "%s; no row is taken, so the rows wait. Fix %s, or give them up with --skip-epoch "
+              "%" PRIu64 ". If it takes a later row, those that fail go to tidemill_refused",
+              reason, d->remote.base.graph->target, epoch);
+    return database_judge_error(d, MILL_EIO, e);
+}
+
+void database_committing(struct database *d, const struct mark *mark, uint64_t rows)
+{
+    d->committing = d->open;
+    d->committing.mark = *mark;
+    d->committing.sent = rows - d->open.refused;
+}
+
 void database_committed(struct database *d)
 {
     d->has_committed = true;
     d->last_error = 0;
-    d->untold += d->refused;
-    d->refused = 0;
-    if (clock_elapsed_us() >= d->quiet_until_us) {
-        report_refused(d);
-    }
+    d->remote.wants_later_rows = false;
+    count_if_committed(d, &d->committing.mark);
 }

@@ -28,14 +28,6 @@ void halving_begin(struct halving *h, uint64_t count)
                           .run = h->run};
 }
 
-void halving_resume(struct halving *h, uint64_t count)
-{
-    check(count >= h->done && count >= h->witness);
-    h->count = count;
-    h->probes = 0;
-    h->is_at_fault = false;
-}
-
 /* --- what to do next --- */
 
 /* How far behind the failing row the next probe is: 1, 2, 4 and so on, the last row, and then rows
@@ -55,6 +47,11 @@ static uint64_t probe_distance(const struct halving *h)
         return least(UINT64_C(1) << number, later);
     }
     return number - doublings <= h->probes_max ? (h->rotation + number - doublings) % later + 1 : 0;
+}
+
+uint64_t halving_suspects(const struct halving *h)
+{
+    return h->search_end > h->done ? h->search_end - h->done : 0;
 }
 
 static uint64_t rows_to_try(const struct halving *h)
@@ -97,6 +94,12 @@ static void advance(struct halving *h, uint64_t count)
         h->done++;
         h->witness = 0;
     }
+}
+
+static void note_gap(struct halving *h)
+{
+    h->gap = h->gap == 0 ? h->run : (h->gap + h->run) / 2;
+    h->run = 0;
 }
 
 static void note_success(struct halving *h)
@@ -147,7 +150,11 @@ void halving_note(struct halving *h, struct halving_step tried, enum halving_out
         if (outcome == HALVING_TAKEN) {
             note_success(h);
         }
+        bool was_searching = halving_suspects(h) > 0;
         advance(h, tried.count);
+        if (was_searching && halving_suspects(h) == 0) {
+            note_gap(h); /* the rows fail only together, and the next ones may do so too */
+        }
     }
 }
 
@@ -161,6 +168,5 @@ void halving_kept(struct halving *h)
     check(h->is_at_fault);
     h->is_at_fault = false;
     advance(h, 1);
-    h->gap = h->gap == 0 ? h->run : (h->gap + h->run) / 2;
-    h->run = 0;
+    note_gap(h);
 }

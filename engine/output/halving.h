@@ -12,7 +12,8 @@
  *         STUCK, DONE:  return
  *     }
  *
- * A passing error (a deadlock, a 503) is no outcome: leave the loop, and later call halving_resume.
+ * A passing error (a deadlock, a 503) is no outcome: leave the loop, and later go on or begin
+ * again.
  */
 #pragma once
 
@@ -63,12 +64,13 @@ struct halving {
     bool is_at_fault;
 };
 
-/** Begin with other rows. It remembers how frequent faults are, and sizes its tries by that. */
+/** It remembers how frequent faults are, and sizes its tries by that. With the same rows again, it
+ *  probes others. */
 void halving_begin(struct halving *h, uint64_t count);
-/** Go on with the same rows after a pause. @param count  more rows may have come behind them */
-void halving_resume(struct halving *h, uint64_t count);
 
 struct halving_step halving_next(const struct halving *h);
+/** How many rows from `done` on are known to include one that fails. */
+uint64_t halving_suspects(const struct halving *h);
 void halving_note(struct halving *h, struct halving_step tried, enum halving_outcome outcome);
 /** After halving_note of a failure: the target has named this row. A wrong hint costs only time. */
 void halving_hint(struct halving *h, uint64_t row);

@@ -1,7 +1,8 @@
 """What to_redis makes of rows."""
 import json
 
-from harness import check_equal, test
+from harness import check, check_equal, test
+from relay import Relay
 from targets import Job, Redis
 
 
@@ -51,3 +52,58 @@ def a_score_may_have_more_than_53_bits(place):
     target = Redis(place)
     Job(place, "keyed():" + target.to('type = "zset"')).pairs(("a", 2**60)).once().exits(0)
     check_equal(target.client.zscore("t", "a"), 2**60, "the score")
+
+
+@test
+def rows_expire_after_their_ttl_but_the_mark_does_not(place):
+    target = Redis(place)
+    job = Job(place, "\n".join("keyed():" + target.to(f'type = "{name}", ttl = "2h"', name + ":")
+                               for name in ("hash", "list", "string")))
+    job.pairs(("a", 1), ("b", None)).once().exits(0)
+    for key in "hash:", "list:", "string:a":
+        check(3600 < target.client.ttl(key) <= 7200, "{} does not expire in two hours", key)
+    check_equal([target.client.ttl(key) for key in target.client.keys("tidemill_marks:*")], [-1] * 3,
+                "when the marks expire")
+
+
+@test
+def a_redis_that_can_evict_rows_gets_a_warning(place):
+    with Redis.server_kind() as server:
+        target, job = Redis(place, server), Job(place, "")
+        for policy, limit, options, warns in (
+                ("allkeys-lru", "1gb", "", True), ("allkeys-lru", 0, "", False),
+                ("volatile-ttl", "1gb", "", False), ("volatile-ttl", "1gb", 'ttl = "1h"', True)):
+            target.client.config_set("maxmemory-policy", policy)
+            target.client.config_set("maxmemory", limit)
+            said = job.script(f"records:{target.to_log(options)}").once().exits(0).err
+            check_equal(f"evicts keys when it is full ({policy})" in said, warns, "the warning")
+
+
+@test
+def a_batch_whose_queue_exceeds_maxmemory_goes_in_parts_also_through_a_kill(place):
+    with Redis.server_kind() as server:
+        target = Redis(place, server)
+        target.client.config_set("maxmemory", "5mb")
+        relay, job = Relay(target), Job(place, f"records:{target.to_log()}").add()
+        running = job.start()
+        job.wait_for_log(running, target)
+        commit = relay.catch(lambda: job.add(40000))
+        commit.deliver()
+        check(3 < target.client.llen("log") < job.count, "the first part is not a part")
+        running.kill()
+        commit.end()
+        job.once().exits(0).says_not("keeps trying")
+        job.check_log(target)
+
+
+@test(each=(("proto-max-bulk-len", "1mb"), ("maxmemory", "3mb")))
+def a_row_that_is_too_large_for_redis_stays_in_the_data_directory(place, setting):
+    with Redis.server_kind() as server:
+        target = Redis(place, server)
+        target.client.config_set(*setting)
+        large = {"n": -1, "text": "x" * 3_200_000}
+        job = Job(place, f"records:{target.to_log()}").write({"n": 0}, large, {"n": 1})
+        job.once().exits(0).says("refused 1 row, which is in .*refused: the row is too large")
+        check_equal(target.log(), [0, 1], "the rows")
+        kept = [json.loads(path.read_text()) for path in (place / "data/refused").iterdir()]
+        check([json.loads(entry["data"]) for entry in kept] == [large], "the row is not kept")

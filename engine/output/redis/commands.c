@@ -1,13 +1,16 @@
 #include "output/redis/commands.h"
 
+#include <inttypes.h>
 #include <math.h>
+#include <stdio.h>
 
 #include "base/hash.h"
 #include "data/json/json.h"
 #include "output/row_parts.h"
 
-/* Placeholders in commands: the setting `key`, and the key and the value of a row. */
+/* Placeholders in commands: the settings `key` and `ttl`, and the key and the value of a row. */
 static const char the_key[] = "key";
+static const char the_ttl[] = "ttl";
 static const char the_name[] = "name";
 static const char the_value[] = "value";
 
@@ -25,6 +28,8 @@ static const struct redis_type {
     {"zset", {"ZADD", the_key, the_value, the_name}, {"ZREM", the_key, the_name}, false, true},
 };
 
+static const char *const put_expiring[] = {"SET", the_name, the_value, "PX", the_ttl, NULL};
+
 static const struct redis_type *find_type(const char *name)
 {
     size_t i = 0;
@@ -33,6 +38,29 @@ static const struct redis_type *find_type(const char *name)
         check(i < sizeof types / sizeof *types);
     }
     return &types[i];
+}
+
+static void fill(const struct commands *c, struct redis_command *command, const char *const *words,
+                 struct slice name, struct slice value)
+{
+    command->removes = words == c->type->remove;
+    for (command->count = 0; *words != NULL; words++) {
+        command->words[command->count++] = *words == the_key     ? c->key
+                                           : *words == the_name  ? name
+                                           : *words == the_value ? value
+                                           : *words == the_ttl
+                                               ? c->ttl
+                                               : (struct slice){*words, strlen(*words)};
+    }
+}
+
+static void read_ttl(struct commands *c, uint64_t ttl_ms)
+{
+    int size = ttl_ms == 0 ? 0 : snprintf(c->ttl_digits, sizeof c->ttl_digits, "%" PRIu64, ttl_ms);
+    c->ttl = (struct slice){c->ttl_digits, (size_t)size};
+    if (ttl_ms > 0 && !c->type->has_own_keys) {
+        fill(c, &c->expiry, (const char *[]){"PEXPIRE", the_key, the_ttl, NULL}, c->key, c->key);
+    }
 }
 
 void commands_init(struct commands *c, const struct settings *settings, bool is_keyed)
@@ -44,11 +72,13 @@ void commands_init(struct commands *c, const struct settings *settings, bool is_
                           : is_keyed   ? "hash"
                                        : "list"),
         .key = {key, strlen(key)},
+        .word_max = SIZE_MAX,
         .is_keyed = is_keyed,
         .name.max = ROW_TEXT_BYTES_MAX,
         .scratch.max = ROW_TEXT_BYTES_MAX,
     };
     c->needed_type = c->type->has_own_keys ? NULL : c->type->name;
+    read_ttl(c, settings_count_or_zero(settings, "ttl"));
     keyset_init(&c->names, INT32_MAX, LIMIT_DATABASE_PART_BYTES + ROW_TEXT_BYTES_MAX);
     arena_init(&c->arena);
 }
@@ -75,25 +105,29 @@ bool commands_are_full(const struct commands *c)
     return bytes >= LIMIT_DATABASE_PART_BYTES;
 }
 
-/* Replace a command, or add one at the end. */
-static void put(struct commands *c, uint32_t index, const char *const *words, struct slice name,
-                const struct mill_cell *value)
+#define TOO_LARGE "the row is too large for this Redis (proto-max-bulk-len, or maxmemory)"
+
+/* @return a copy; without data if it is too large */
+static struct slice text_of(struct commands *c, const struct mill_cell *value)
 {
     struct slice text = row_parts_text(value, &c->scratch);
-    text.data = text.size == 0 ? "" : arena_copy(&c->arena, text.data, text.size);
-    c->items = memory_room(c->items, c->count, &c->capacity, sizeof *c->items);
-    c->count += index == c->count;
-    struct redis_command *command = &c->items[index];
-    for (command->count = 0; *words != NULL; words++) {
-        command->words[command->count++] = *words == the_key    ? c->key
-                                           : *words == the_name ? name
-                                           : *words == the_value
-                                               ? text
-                                               : (struct slice){*words, strlen(*words)};
-    }
+    text.data = text.size > c->word_max ? NULL
+                : text.size == 0        ? ""
+                                        : arena_copy(&c->arena, text.data, text.size);
+    return text;
 }
 
-/* @return its number in `names` */
+/* Replace a command, or add one at the end. */
+static void put(struct commands *c, uint32_t index, const char *const *words, struct slice name,
+                struct slice value)
+{
+    c->items = memory_room(c->items, c->count, &c->capacity, sizeof *c->items);
+    c->count += index == c->count;
+    c->last = index;
+    fill(c, &c->items[index], words, name, value);
+}
+
+/* @return its number in `names`; 0: it is too large */
 static uint32_t add_name(struct commands *c, const struct row_parts *parts)
 {
     struct slice key = row_parts_text(&parts->key, &c->scratch);
@@ -106,6 +140,9 @@ static uint32_t add_name(struct commands *c, const struct row_parts *parts)
     }
     size_t size = 0;
     const char *name = mill_buffer_text(&c->name, &size);
+    if (size > c->word_max) {
+        return 0;
+    }
     uint32_t number = keyset_add(&c->names, hash_tagged(0, name, size), 0, name, size);
     check(number != 0);
     return number;
@@ -119,10 +156,18 @@ static const char *add_pair(struct commands *c, const struct row_parts *parts)
     if (c->type->has_scores && !removes && !is_score) {
         return "the value is not a number, so it cannot be a score";
     }
-    uint32_t number = add_name(c, parts);
+    struct slice value = text_of(c, &parts->value);
+    uint32_t number = value.data == NULL ? 0 : add_name(c, parts);
+    if (number == 0) {
+        return TOO_LARGE;
+    }
     const struct keyset_key *tagged = &c->names.keys[number];
-    put(c, number - 1, removes ? c->type->remove : c->type->put,
-        (struct slice){tagged->bytes + 1, tagged->size - 1}, &parts->value);
+    bool expires = c->type->has_own_keys && c->ttl.size > 0;
+    put(c, number - 1,
+        removes   ? c->type->remove
+        : expires ? put_expiring
+                  : c->type->put,
+        (struct slice){tagged->bytes + 1, tagged->size - 1}, value);
     return NULL;
 }
 
@@ -130,7 +175,11 @@ const char *commands_add(struct commands *c, struct slice row)
 {
     if (c->type->remove[0] == NULL) {
         struct mill_cell whole = cell_of_scalar(row);
-        put(c, c->count, c->type->put, (struct slice){0}, &whole);
+        struct slice value = text_of(c, &whole);
+        if (value.data == NULL) {
+            return TOO_LARGE;
+        }
+        put(c, c->count, c->type->put, (struct slice){0}, value);
         return NULL;
     }
     struct row_parts parts = row_parts_read(row, c->is_keyed);

@@ -6,7 +6,7 @@
 
 #include "base/text.h"
 #include "output/database.h"
-#include "output/sql/row_batch.h"
+#include "output/sql/row_search.h"
 
 struct sql_output;
 
@@ -19,7 +19,7 @@ struct dialect {
                uint32_t count, struct texts *values, struct error *e);
     /** Begin a transaction. */
     int (*begin)(struct sql_output *o, struct error *e);
-    /** Write the rows that have no refusal. Those that the table does not take get one. */
+    /** Write the rows that have no refusal. Calls row_search_write, and returns as it does. */
     int (*write)(struct sql_output *o, struct row_batch *row_batch, struct error *e);
 
     /** Returns a row for columns_learn for each column of the table $1, named as in the settings.
@@ -40,6 +40,9 @@ struct dialect {
 struct sql_output {
     struct database database;
     const struct dialect *dialect;
+    struct row_search search;
+    uint64_t tried_epoch;   /**< while the table takes no row: the newest epoch that was tried */
+    uint64_t retried_epoch; /**< ...and the older one that the last attempt has tried again */
 };
 
 #define OWNED_TEXTS __attribute__((cleanup(texts_clear))) struct texts

@@ -1,18 +1,15 @@
 /*
- * to_postgres: postgres_rows.h has the statements. One refused row fails a whole statement, so that
- * is undone and tried in smaller pieces.
- * A small piece that fails goes through a pipeline, with a savepoint for each row.
+ * to_postgres: postgres_rows.h has the statements. One refused row fails a whole statement, so each
+ * runs behind a savepoint, and row_search.h chooses the rows for it.
  *
  * No transaction relies on what another has left in the session, so a pooler can be in between.
  */
 #include "client/postgres.h"
-#include "output/sql/column_notes.h"
 #include "output/sql/postgres_catalog.h"
 #include "output/sql/postgres_rows.h"
 #include "output/sql/transaction.h"
 
-#define LARGE_PIECE_ROWS 131072
-#define SMALL_PIECE_ROWS 512
+#define PIECE_ROWS 131072
 
 struct postgres_output {
     struct sql_output sql;
@@ -54,101 +51,124 @@ static int begin(struct sql_output *o, struct error *e)
     return run(o, statements, NULL, 0, NULL, e);
 }
 
-/* Some rows of a row batch. */
-struct piece {
-    struct postgres_output *output;
+/* --- rows --- */
+
+/* A trigger may have deferred the constraints again. */
+#define CHECK_NOW "SET CONSTRAINTS ALL IMMEDIATE"
+
+/* The savepoint "piece" follows the last rows that were taken. */
+struct pieces {
+    struct postgres *client;
     struct row_batch *row_batch;
-    struct row_batch_row *first;
-    struct row_batch_row *end;
+    bool has_savepoint;
+    bool must_undo; /* something behind it may have failed, or is a probe */
 };
 
-static int run_plain(const struct piece *p, const char *statements, struct error *e)
+static int run_plain(const struct pieces *p, const char *statements, struct error *e)
 {
-    return postgres_run(p->output->client, statements, NULL, 0, NULL, e);
+    return postgres_run(p->client, statements, NULL, 0, NULL, e);
 }
 
-/* --- all rows at once --- */
-
-/* Leaves the savepoint "piece" open. */
-static int write_at_once(const struct piece *p, struct error *e)
+/* For our own statements, whose errors must not be blamed on a row. */
+static int run_ours(const struct pieces *p, const char *statements, struct error *e)
 {
-    int rc = run_plain(p, "SAVEPOINT piece", e);
-    return rc == 0 ? postgres_rows_write(p->output->client, p->row_batch, p->first, p->end, e) : rc;
+    int rc = run_plain(p, statements, e);
+    return rc == 0 || rc == MILL_ESTOPPED ? rc : (e->code = MILL_EDOWN);
 }
 
-/* --- row by row --- */
+static int provide_savepoint(struct pieces *p, struct error *e)
+{
+    int rc = p->has_savepoint ? 0 : run_ours(p, "SAVEPOINT piece", e);
+    p->has_savepoint = true;
+    return rc;
+}
+
+/* @return the code as struct row_writer has it */
+static int judge(int rc, struct error *e)
+{
+    const char *state = rc == MILL_EDOWN ? strrchr(e->message, '(') : NULL;
+    if (state == NULL || !text_starts_with(state, "(SQLSTATE ")) {
+        return rc;
+    }
+    return e->code = postgres_code_of_rows(state + strlen("(SQLSTATE "));
+}
 
 /* A row that succeeds moves the savepoint forward, so the next ROLLBACK undoes only failures. */
-static void queue_row(const struct piece *p, struct row_batch_row *row)
+static int queue_as(struct pieces *p, struct row_batch_row *row, bool is_probe, struct error *e)
 {
-    struct postgres *client = p->output->client;
     OWNED_TEXTS parameters = {0};
     OWNED char *statement =
         row->refusal == NULL ? postgres_rows_statement(p->row_batch, row, &parameters) : NULL;
-    if (row->refusal == NULL) {
-        postgres_queue(client, "ROLLBACK TO piece", NULL, 0);
-        postgres_queue(client, statement, (const char *const *)parameters.items, parameters.count);
-        postgres_queue(client, "RELEASE piece", NULL, 0);
-        postgres_queue(client, "SAVEPOINT piece", NULL, 0);
-        postgres_end_group(client);
+    int rc = provide_savepoint(p, e);
+    if (rc != 0 || row->refusal != NULL) {
+        return rc;
     }
-}
-
-static int write_one_by_one(const struct piece *p, struct error *e)
-{
-    for (struct row_batch_row *row = p->first; row < p->end; row++) {
-        queue_row(p, row);
+    p->must_undo = true;
+    postgres_queue(p->client, "ROLLBACK TO piece", NULL, 0);
+    postgres_queue(p->client, statement, (const char *const *)parameters.items, parameters.count);
+    postgres_queue(p->client, CHECK_NOW, NULL, 0);
+    if (!is_probe) {
+        postgres_queue(p->client, "RELEASE piece", NULL, 0);
+        postgres_queue(p->client, "SAVEPOINT piece", NULL, 0);
     }
-    for (struct row_batch_row *row = p->first; row < p->end; row++) {
-        int rc = row->refusal == NULL ? postgres_collect(p->output->client, e) : 0;
-        if (rc == MILL_EREJECTED) {
-            row_batch_refuse(p->row_batch, row, e->message,
-                             strstr(e->message, "(SQLSTATE 22") != NULL);
-        } else if (rc != 0) {
-            return rc;
-        }
-    }
+    postgres_end_group(p->client);
     return 0;
 }
 
-/* --- pieces --- */
-
-static int write_in_pieces(const struct piece *whole, ptrdiff_t rows, struct error *e);
-
-/* MILL_EIO may concern only COPY: a foreign table need not support it. */
-static int write_piece(const struct piece *p, struct error *e)
+static int queue_row(void *context, struct row_batch_row *row, struct error *e)
 {
-    int rc = write_at_once(p, e);
-    if (rc != MILL_EREJECTED && rc != MILL_EIO) {
-        return rc == 0 ? run_plain(p, "RELEASE piece", e) : rc;
+    return queue_as(context, row, false, e);
+}
+
+static int collect_row(void *context, const struct row_batch_row *row, struct error *e)
+{
+    const struct pieces *p = context;
+    return row->refusal == NULL ? judge(postgres_collect(p->client, e), e) : 0;
+}
+
+/* Rows with a refusal are not lines of the COPY. */
+static uint32_t find_line(const struct row_batch_row *first, uint32_t count, uint64_t line)
+{
+    for (uint32_t i = 0; i < count && line > 0; i++) {
+        if (first[i].refusal == NULL && --line == 0) {
+            return i;
+        }
     }
-    bool is_small = p->end - p->first <= SMALL_PIECE_ROWS;
-    rc = is_small ? write_one_by_one(p, e) : 0;
-    rc = rc == 0 ? run_plain(p, "ROLLBACK TO piece; RELEASE piece", e) : rc;
+    return UINT32_MAX;
+}
+
+/* A single row does not go by COPY, which a foreign table need not support. */
+static int write_piece(void *context, struct row_batch_row *first, uint32_t count, bool is_probe,
+                       uint32_t *named, struct error *e)
+{
+    struct pieces *p = context;
+    if (count == 1) {
+        int rc = queue_as(p, first, is_probe, e);
+        return rc == 0 ? collect_row(p, first, e) : rc;
+    }
+    int rc = p->must_undo ? run_ours(p, "ROLLBACK TO piece", e) : provide_savepoint(p, e);
     if (rc != 0) {
         return rc;
     }
-    error_clear(e);
-    return is_small ? 0 : write_in_pieces(p, SMALL_PIECE_ROWS, e);
-}
-
-static int write_in_pieces(const struct piece *whole, ptrdiff_t rows, struct error *e)
-{
-    int rc = 0;
-    for (struct piece p = *whole; rc == 0 && p.first < whole->end; p.first = p.end) {
-        p.end = whole->end - p.first > rows ? p.first + rows : whole->end;
-        rc = write_piece(&p, e);
-    }
-    return rc;
+    bool is_last = first + count == p->row_batch->rows + p->row_batch->count;
+    rc = postgres_rows_write(p->client, p->row_batch, first, first + count, e);
+    rc = rc == 0 ? run_plain(p,
+                             is_last ? CHECK_NOW "; RELEASE piece"
+                                     : CHECK_NOW "; RELEASE piece; SAVEPOINT piece",
+                             e)
+                 : rc;
+    p->must_undo = rc != 0;
+    p->has_savepoint = rc != 0 || !is_last;
+    *named = rc == 0 ? UINT32_MAX : find_line(first, count, postgres_failed_line(p->client));
+    return judge(rc, e);
 }
 
 static int write_row_batch(struct sql_output *o, struct row_batch *row_batch, struct error *e)
 {
-    struct piece all = {(struct postgres_output *)o, row_batch, row_batch->rows,
-                        row_batch->rows + row_batch->count};
-    int rc = write_in_pieces(&all, LARGE_PIECE_ROWS, e);
-    column_notes_report(row_batch->columns, o->database.remote.base.graph->label);
-    return rc;
+    struct pieces p = {.client = ((struct postgres_output *)o)->client, .row_batch = row_batch};
+    struct row_writer writer = {&p, PIECE_ROWS, write_piece, queue_row, collect_row};
+    int rc = row_search_write(&o->search, &writer, row_batch, e);
+    return rc == 0 && p.has_savepoint ? run_ours(&p, "ROLLBACK TO piece; RELEASE piece", e) : rc;
 }
 
 /* --- the kind --- */
@@ -192,7 +212,7 @@ const struct output_ops output_to_postgres = {
     .manifests = {&manifests},
     .remote = &transaction_ops,
     .open = open_output,
-    .close = database_close,
+    .close = remote_close,
     .prepare = remote_prepare,
     .is_idle = remote_is_idle,
 };

@@ -2,13 +2,14 @@
  * to_sqlite: one prepared statement runs for each row. If it fails, SQLite undoes only that row.
  */
 #include "client/sqlite.h"
-#include "output/sql/column_notes.h"
 #include "output/sql/sqlite_rows.h"
+#include "output/sql/sqlite_triggers.h"
 #include "output/sql/transaction.h"
 
 struct sqlite_output {
     struct sql_output sql;
     struct sqlite *client;
+    bool has_copies; /* of triggers */
 };
 
 static struct sqlite *client_of(struct sql_output *o)
@@ -26,6 +27,7 @@ static int connect_to(struct sql_output *o, struct error *e)
 static void disconnect(struct sql_output *o)
 {
     sqlite_close(client_of(o));
+    ((struct sqlite_output *)o)->has_copies = false;
 }
 
 static int run(struct sql_output *o, const char *statement, const char *const *parameters,
@@ -36,33 +38,43 @@ static int run(struct sql_output *o, const char *statement, const char *const *p
 
 static int begin(struct sql_output *o, struct error *e)
 {
-    return run(o, "BEGIN IMMEDIATE", NULL, 0, NULL, e);
+    struct sqlite_output *s = (struct sqlite_output *)o;
+    int rc = run(o, "BEGIN IMMEDIATE", NULL, 0, NULL, e);
+    return rc == 0 ? sqlite_triggers_prepare(s->client, &s->has_copies, e) : rc;
 }
 
 /* --- rows --- */
 
-static int write_rows(struct sqlite_rows *rows, struct row_batch *row_batch, struct error *e)
+static int run_plain(const struct sqlite_rows *rows, const char *statement, struct error *e)
 {
-    for (struct row_batch_row *row = row_batch->rows; row < row_batch->rows + row_batch->count;
-         row++) {
-        int rc = sqlite_rows_write(rows, row, e);
-        if (rc == MILL_EREJECTED) {
-            row_batch_refuse(row_batch, row, e->message, false);
-            error_clear(e);
-        } else if (rc != 0) {
-            return rc;
-        }
+    return sqlite_run(rows->client, statement, NULL, 0, NULL, e) == 0 ? 0 : (e->code = MILL_EDOWN);
+}
+
+/* NOLINTNEXTLINE(readability-non-const-parameter): that of struct row_writer */
+static int write_row(void *context, struct row_batch_row *row, uint32_t count, bool is_probe,
+                     uint32_t *named, struct error *e)
+{
+    (void)count;
+    (void)named;
+    struct sqlite_rows *rows = context;
+    int rc = is_probe ? run_plain(rows, "SAVEPOINT probe", e) : 0;
+    rc = rc == 0 ? sqlite_triggers_judge(sqlite_rows_write(rows, row, e), e) : rc;
+    rc = rc == MILL_EIO && sqlite_is_troubled(rows->client) ? (e->code = MILL_EDOWN) : rc;
+    if (!is_probe || (rc != 0 && rc != MILL_EREJECTED && rc != MILL_EIO)) {
+        return rc;
     }
-    return 0;
+    int undone = run_plain(rows, "ROLLBACK TO probe", e);
+    undone = undone == 0 ? run_plain(rows, "RELEASE probe", e) : undone;
+    return undone == 0 ? rc : undone;
 }
 
 static int write_row_batch(struct sql_output *o, struct row_batch *row_batch, struct error *e)
 {
     struct sqlite_rows rows;
     int rc = sqlite_rows_open(&rows, client_of(o), row_batch, e);
-    rc = rc == 0 ? write_rows(&rows, row_batch, e) : rc;
+    struct row_writer writer = {.context = &rows, .rows_max = 1, .write = write_row};
+    rc = rc == 0 ? row_search_write(&o->search, &writer, row_batch, e) : rc;
     sqlite_rows_close(&rows);
-    column_notes_report(row_batch->columns, o->database.remote.base.graph->label);
     return rc;
 }
 
@@ -130,7 +142,7 @@ const struct output_ops output_to_sqlite = {
     .manifests = {&manifests},
     .remote = &transaction_ops,
     .open = open_output,
-    .close = database_close,
+    .close = remote_close,
     .prepare = remote_prepare,
     .is_idle = remote_is_idle,
 };

@@ -1,14 +1,17 @@
 #include "output/sql/transaction.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "base/log.h"
 #include "data/json/json.h"
 #include "output/outbox_rows.h"
+#include "output/sql/column_notes.h"
 #include "output/sql/schema.h"
 
 #define REFUSALS_BYTES MIB /* for one statement */
+#define TRIAL_EPOCHS   32  /* new ones that an attempt tries, behind one whose rows all fail */
 
 /* --- the connection, and the mark --- */
 
@@ -29,7 +32,7 @@ static int connect_to(struct remote *r, struct mark *found, struct error *e)
     struct sql_output *o = (struct sql_output *)r;
     int rc = database_judge_error(&o->database, o->dialect->connect(o, e), e);
     rc = rc == 0 ? schema_check(o, e) : rc;
-    return database_connected(&o->database, rc == 0 ? read_mark(o, found, e) : rc);
+    return database_connected(&o->database, found, rc == 0 ? read_mark(o, found, e) : rc);
 }
 
 static void disconnect(struct remote *r)
@@ -87,7 +90,11 @@ static int back_out(struct sql_output *o, const struct mark *next, struct error 
 
 struct transaction {
     struct sql_output *output;
-    const struct publication *publication;
+    uint64_t epoch; /* of the row batch */
+    uint64_t rows;
+    uint64_t stuck_epoch;  /* the table took no row of it, so the rest is a trial; 0: none */
+    enum row_proof needed; /* ...for this */
+    char reason[ROW_REASON_BYTES];
     struct columns columns;
     struct row_batch row_batch;
     bool is_first; /* the output has never written a row */
@@ -140,8 +147,9 @@ static int keep_refused(struct transaction *t, struct error *e)
         const struct row_batch_row *row = &t->row_batch.rows[i];
         if (row->refusal != NULL) {
             json_add_text(&list, list.size == 0 ? "[" : ",");
-            database_refuse(&t->output->database, t->publication->manifest->epoch, row->bytes,
-                            row->refusal, &list);
+            database_describe_refused(&t->output->database, t->epoch, row->bytes, row->refusal,
+                                      &list);
+            database_note_refused(&t->output->database, row->refusal);
             rc = list.size >= REFUSALS_BYTES ? insert_refusals(t->output, &list, e) : 0;
         }
     }
@@ -188,42 +196,94 @@ static int write_row_batch(struct transaction *t, struct error *e)
     int rc = has_rows ? schema_provide(o, &t->columns, e) : 0;
     if (rc == 0 && has_rows) {
         rc = database_judge_error(&o->database, o->dialect->write(o, &t->row_batch, e), e);
+        column_notes_report(&t->columns, o->database.remote.base.graph->label);
     }
-    rc = rc == 0 ? check_types(t, e) : rc;
-    rc = rc == 0 ? keep_refused(t, e) : rc;
+    if (rc == 0 && o->search.needed != PROOF_NONE && t->stuck_epoch == 0) {
+        t->stuck_epoch = t->epoch;
+        t->needed = o->search.needed;
+        o->search.is_stuck = true;
+        snprintf(t->reason, sizeof t->reason, "%.*s", ROW_REASON_BYTES - 1, e->message);
+    }
+    if (rc == 0 && t->stuck_epoch == 0) {
+        rc = check_types(t, e);
+        rc = rc == 0 ? keep_refused(t, e) : rc;
+    }
     row_batch_clear(&t->row_batch);
     return rc;
 }
 
-static int write_row_batches(struct transaction *t, struct error *e)
+static bool has_found_proof(const struct transaction *t)
+{
+    return t->stuck_epoch != 0 && t->output->search.proof >= t->needed;
+}
+
+/* A row batch has rows of one epoch, so what the table gets does not depend on the backlog. */
+static int write_epoch(struct transaction *t, struct publication one, struct error *e)
 {
     struct outbox_rows rows;
     struct slice row;
-    row_batch_init(&t->row_batch, &t->columns, t->publication->manifest->is_keyed);
-    t->row_batch.keeps_digits = t->output->dialect->keeps_digits;
-    int rc = outbox_rows_open(&rows, t->publication, e);
-    while (rc == 0 && (rc = outbox_rows_next(&rows, &row, e)) == 1) {
+    one.next = NULL;
+    t->epoch = one.manifest->epoch;
+    t->rows += one.manifest->row_count;
+    int rc = outbox_rows_open(&rows, &one, e);
+    while (rc == 0 && !has_found_proof(t) && (rc = outbox_rows_next(&rows, &row, e)) == 1) {
         row_batch_add(&t->row_batch, row);
         rc = row_batch_is_full(&t->row_batch) ? write_row_batch(t, e) : 0;
     }
     rc = rc == 0 && t->row_batch.count > 0 ? write_row_batch(t, e) : rc;
     outbox_rows_close(&rows);
+    return rc;
+}
+
+/* Try the epochs that no attempt has tried yet, and one of the others in turn. */
+static int try_later_epochs(struct transaction *t, const struct publication *p, struct error *e)
+{
+    struct sql_output *o = t->output;
+    uint64_t tried = o->tried_epoch;
+    uint64_t in_turn = o->retried_epoch;
+    uint32_t left = TRIAL_EPOCHS;
+    int rc = 0;
+    o->retried_epoch = 0;
+    for (; rc == 0 && p != NULL && left > 0 && !has_found_proof(t); p = p->next) {
+        uint64_t epoch = p->manifest->epoch;
+        if (epoch > tried) {
+            o->tried_epoch = epoch;
+            left--;
+        } else if (epoch > in_turn && o->retried_epoch == 0) {
+            o->retried_epoch = epoch;
+        } else {
+            continue;
+        }
+        rc = write_epoch(t, *p, e);
+    }
+    return rc;
+}
+
+static int write_epochs(struct transaction *t, const struct publication *p, struct error *e)
+{
+    int rc = 0;
+    row_batch_init(&t->row_batch, &t->columns, p->manifest->is_keyed);
+    t->row_batch.keeps_digits = t->output->dialect->keeps_digits;
+    for (; rc == 0 && p != NULL && t->stuck_epoch == 0; p = p->next) {
+        rc = write_epoch(t, *p, e);
+    }
+    rc = rc == 0 && t->stuck_epoch != 0 ? try_later_epochs(t, p, e) : rc;
     row_batch_deinit(&t->row_batch);
     return rc;
 }
 
 /* The mark remembers the written columns. Otherwise it would depend on the other rows of an epoch
  * whether a row without a field clears the column. */
-static int write_rows(struct sql_output *o, const struct publication *p, const char *written,
+static int write_rows(struct transaction *t, const struct publication *p, const char *written,
                       struct error *e)
 {
+    struct sql_output *o = t->output;
     const struct remote *r = &o->database.remote;
-    struct transaction t = {.output = o, .publication = p, .is_first = r->mark.epoch == 0};
-    columns_init(&t.columns, &r->base.graph->settings);
-    int rc = schema_read(o, &t.columns, written, e);
-    rc = rc == 0 ? write_row_batches(&t, e) : rc;
-    OWNED char *now = columns_written(&t.columns);
-    columns_deinit(&t.columns);
+    columns_init(&t->columns, &r->base.graph->settings);
+    int rc = schema_read(o, &t->columns, written, e);
+    rc = rc == 0 ? write_epochs(t, p, e) : rc;
+    OWNED char *now = columns_written(&t->columns);
+    columns_deinit(&t->columns);
     if (rc == 0 && strcmp(now, written) != 0) {
         rc = dialect_run(o, "UPDATE tidemill_marks SET columns = $2 WHERE output = $1",
                          (const char *[]){r->name, now, NULL}, NULL, e);
@@ -231,21 +291,59 @@ static int write_rows(struct sql_output *o, const struct publication *p, const c
     return rc;
 }
 
-static int send_epoch(struct remote *r, const struct publication *p, uint64_t skipped,
-                      struct error *e)
+static int commit(struct transaction *t, const struct mark *next, struct error *e)
 {
-    (void)skipped;
-    struct sql_output *o = (struct sql_output *)r;
-    OWNED_TEXTS written = {0};
+    struct sql_output *o = t->output;
+    if (o->search.proof < o->search.assumed) {
+        return error_set(e, MILL_EDOWN, "the table has stopped taking rows");
+    }
+    database_committing(&o->database, next, t->rows);
+    int rc = dialect_run(o, "COMMIT", NULL, NULL, e);
+    if (rc == 0) {
+        database_committed(&o->database);
+        o->search.is_stuck = false;
+        o->tried_epoch = 0;
+    }
+    return rc;
+}
+
+/* @param assumed  as in struct row_search  @return also 1: begin again, with the proof it found */
+static int transact(struct sql_output *o, const struct publication *p, enum row_proof assumed,
+                    struct error *e)
+{
+    struct remote *r = &o->database.remote;
+    struct transaction t = {.output = o, .is_first = r->mark.epoch == 0};
     struct mark next = remote_mark_after(r, remote_last_manifest(r, p), MARK_ALL_ROWS);
+    OWNED_TEXTS written = {0};
+    o->database.open = (struct database_rows){0};
+    o->search.proof = o->search.needed = PROOF_NONE;
+    o->search.assumed = assumed;
     int rc = advance_mark(o, &next, &written, e);
     if (rc == 0 && written.count == 0) {
         return back_out(o, &next, e);
     }
-    rc = rc == 0 ? write_rows(o, p, written.items[0], e) : rc;
-    rc = rc == 0 ? dialect_run(o, "COMMIT", NULL, NULL, e) : rc;
-    if (rc == 0) {
-        database_committed(&o->database);
+    rc = rc == 0 ? write_rows(&t, p, written.items[0], e) : rc;
+    if (rc != 0 || t.stuck_epoch == 0) {
+        return rc == 0 ? commit(&t, &next, e) : rc;
+    }
+    if (has_found_proof(&t)) {
+        error_clear(e);
+        rc = dialect_run(o, "ROLLBACK", NULL, NULL, e);
+        return rc == 0 ? 1 : rc;
+    }
+    error_set(e, MILL_EIO, "%s", t.reason);
+    return database_blame_target(&o->database, t.stuck_epoch, e);
+}
+
+/* It begins again only with a stronger proof, so at most twice. */
+static int send_epochs(struct remote *r, const struct publication *p, uint64_t skipped,
+                       struct error *e)
+{
+    (void)skipped;
+    struct sql_output *o = (struct sql_output *)r;
+    int rc = transact(o, p, PROOF_NONE, e);
+    while (rc == 1) {
+        rc = transact(o, p, o->search.proof, e);
     }
     return rc;
 }
@@ -253,6 +351,7 @@ static int send_epoch(struct remote *r, const struct publication *p, uint64_t sk
 const struct remote_ops transaction_ops = {
     .connect = connect_to,
     .put_mark = put_mark,
-    .send = send_epoch,
+    .send = send_epochs,
     .disconnect = disconnect,
+    .takes_many = true,
 };

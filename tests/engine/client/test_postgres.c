@@ -11,6 +11,12 @@ static void only_errors_about_a_row_reject_it(void **state)
     assert_int_equal(postgres_code_of("42501"), MILL_EIO);
     assert_int_equal(postgres_code_of("53100"), MILL_EDOWN);
     assert_int_equal(postgres_code_of(NULL), MILL_EDOWN);
+    assert_int_equal(postgres_code_of_rows("23505"), MILL_EREJECTED);
+    assert_int_equal(postgres_code_of_rows("P0001"), MILL_EIO);
+    assert_int_equal(postgres_code_of_rows("XX000"), MILL_EIO);
+    assert_int_equal(postgres_code_of_rows("55P03"), MILL_EDOWN);
+    assert_int_equal(postgres_code_of_rows("57P01"), MILL_EDOWN);
+    assert_int_equal(postgres_code_of_rows("57014"), MILL_ELIMIT);
 }
 
 static void a_password_that_breaks_the_url_is_not_quoted(void **state)

@@ -29,7 +29,7 @@ static void errors_end_a_job_only_at_its_start(void **state)
     struct database b = {0};
     struct error e = {0};
     assert_int_equal(database_judge_error(&b, MILL_EIO, &e), MILL_EIO);
-    database_connected(&b, 0);
+    database_connected(&b, &(struct mark){0}, 0);
     assert_int_equal(database_judge_error(&b, MILL_EIO, &e), MILL_EDOWN);
 }
 

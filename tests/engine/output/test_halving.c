@@ -88,7 +88,7 @@ static void a_broken_target_gets_few_tries_and_later_all_rows(void **state)
     assert_int_equal(run(&t, &h), HALVING_STUCK);
     assert_in_range(t.tries, 10, 40);
     t.is_broken = false;
-    halving_resume(&h, ROWS_MAX);
+    halving_begin(&h, ROWS_MAX);
     assert_int_equal(run(&t, &h), HALVING_DONE);
     assert_sorted_out(&t, ROWS_MAX);
 }
@@ -105,7 +105,7 @@ static void bad_rows_wait_until_a_good_one_comes_wherever_it_is(void **state)
         halving_begin(&h, 1);
         assert_int_equal(run(&t, &h), HALVING_STUCK);
         for (int round = 0; round < 14 && h.done == 0; round++) {
-            halving_resume(&h, 100);
+            halving_begin(&h, 100);
             run(&t, &h);
         }
         assert_true(h.done > good);
@@ -130,6 +130,20 @@ static void one_bad_row_in_a_thousand_costs_little(void **state)
     }
 }
 
+static void rows_that_fail_only_together_are_soon_sent_singly(void **state)
+{
+    (void)state;
+    struct halving h = {.rows_max = 1000, .probes_max = 8};
+    uint64_t rows_tried = 0;
+    halving_begin(&h, 1000);
+    for (struct halving_step s; (s = halving_next(&h)).action == HALVING_SEND;) {
+        rows_tried += s.count;
+        halving_note(&h, s, s.count == 1 ? HALVING_TAKEN : HALVING_FAILED);
+    }
+    assert_int_equal(h.done, 1000);
+    assert_in_range(rows_tried, 1000, 6000);
+}
+
 static void an_error_about_a_row_needs_no_proof_and_an_ignored_row_is_none(void **state)
 {
     (void)state;
@@ -150,6 +164,7 @@ TEST_SUITE()
         cmocka_unit_test(a_broken_target_gets_few_tries_and_later_all_rows),
         cmocka_unit_test(bad_rows_wait_until_a_good_one_comes_wherever_it_is),
         cmocka_unit_test(one_bad_row_in_a_thousand_costs_little),
+        cmocka_unit_test(rows_that_fail_only_together_are_soon_sent_singly),
         cmocka_unit_test(an_error_about_a_row_needs_no_proof_and_an_ignored_row_is_none),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

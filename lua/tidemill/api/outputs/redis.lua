@@ -8,6 +8,7 @@ local OPTIONS = {
    timeout = databases.TIMEOUT,
    key = { type = "string" },
    type = { type = "choice", "hash", "list", "stream", "string", "zset" },
+   ttl = { type = "duration", min = 1 },
    id = { type = "string" },
 }
 
@@ -25,7 +26,7 @@ return function(given)
    local checked = options.check("to_redis", OPTIONS, given)
    local settings = databases.connection("to_redis", "redis", checked)
    settings.key = databases.check_text("to_redis", "a key", checked.key, "the name in Redis")
-   settings.type = checked.type
+   settings.type, settings.ttl = checked.type, checked.ttl
    if could_be_ours(checked.key, checked.type == "string") then
       options.fail("to_redis: key = %q could overwrite tidemill's own keys", checked.key)
    end

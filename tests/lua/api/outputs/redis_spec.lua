@@ -6,6 +6,7 @@ it("wrong options are refused", function()
       [""] = "needs a key",
       ['key = "k", type = "hash"'] = "needs pairs",
       ['key = "tide", type = "string"'] = "own keys",
+      ['key = "k", ttl = 0'] = "ttl = 0 is not allowed",
       ['key = "tidemill_refused"'] = "own keys",
       ['key = "k", url = "rediss://127.0.0.1"'] = "TLS is not supported",
    } do
