@@ -33,6 +33,7 @@ class Workload:
     own_variants: list[str] = []  # those that --against runs with two builds of tidemill
     measures: list[Measure] = []
     needs_java = False  # then --quick runs it only if it is named
+    is_only_named = False  # likewise
 
     def __init__(self, build, sizes):
         self.build, self.sizes = build, sizes
