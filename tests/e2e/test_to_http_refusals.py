@@ -127,6 +127,18 @@ def to_http_skips_nothing_while_the_server_refuses_all(place):
 
 
 @test(sample=0)
+def to_http_passes_batches_of_bad_rows_when_a_later_row_is_taken(place):
+    lines, hook = write_lines(place, range(20)), Hook(lambda row: int(row) < 6)
+    with serve(hook) as server:
+        write_job(place, server, "skip_refused = true", per_batch=2, job="batch = '50ms'")
+        running = place.start("run", "job.lua")
+        wait_until(lambda: len(hook.rows) >= 14, "the good rows", 90)
+        running.signal(signal.SIGTERM).wait().exits(0)
+    check_equal(sorted(hook.rows, key=int), lines[6:], "rows")
+    check_equal(len(kept(place)), 6, "kept")
+
+
+@test(sample=0)
 def to_http_does_not_wait_for_good_with_a_lone_bad_row(place):
     write_lines(place, ["bad"])
     with serve(Hook(lambda row: True)) as server:
