@@ -9,6 +9,7 @@
  *     dead_letters/   records that could not be processed, exactly once
  *     late/           records that came too late for their windows, exactly once
  *     given_up/       rows that a person gave up (output/give_up.h)
+ *     refused/        rows that a server refused, if it has no place for them (output/kept_rows.h)
  *     spill/          what does not fit into memory; emptied at every start
  *     FRESH           only while --fresh is at work
  *     FORMER          stores that --fresh has removed, for remote targets (output/remote_notes.h)

@@ -103,7 +103,7 @@ def to_http_repeats_halves_and_shrunk_requests_with_their_keys(place):
     hook = Hook(lambda row: int(row) % 190 == 77, bytes_max=3000)
     with serve(hook) as server:
         write_job(place, server, "skip_refused = true", per_batch=400)
-        for more in (9, 31, 47, 60):
+        for more in (9, 21, 33, 40):
             hook.silent_at = len(server.requests) + more
             running = place.start(*ONCE)
             wait_until(lambda: len(hook.statuses) == hook.silent_at, "a request without an answer")
