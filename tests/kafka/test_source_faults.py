@@ -218,3 +218,21 @@ def a_job_rests_while_its_broker_is_away(place):
             job.wait_for_rows(numbers(count + 1))
         kafka.signal(signal.SIGSTOP)
         job.stop()
+
+
+@test
+def why_names_brokers_that_do_not_answer_and_a_topic_that_is_missing(place):
+    kafka = broker.shared()
+    topic = kafka.topic(1)
+    with socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))
+        address = f"127.0.0.1:{closed.getsockname()[1]}"
+        for brokers, name, text in [(address, topic, f"the brokers at {address} have not"),
+                                    (kafka.address, topic + "-x", f'no topic "{topic}-x"')]:
+            job = Job(place, kafka, name)
+            job.write(address=brokers)
+            job.start("--fresh")
+            for command in ("stats", "errors", "why"):
+                job.wait_until(lambda: text.encode() in job.ask(command).out, f"{command} says it")
+            check(b"keeps up" not in job.ask("why").out, "why says that it keeps up")
+            job.stop()
