@@ -46,6 +46,16 @@ function inputCard({ stats }) {
   ]));
 }
 
+function outputsCard({ stats }) {
+  const row = (o) => [o.output, h(`span.pill.${o.up ? "c0" : "c3"}`, {}, o.up ? "up" : "down"),
+    o.sent, o.refused, o.dropped, o.rows,
+    format.bytes(o.bytes) + (o.bytes_max ? ` of ${format.bytes(o.bytes_max)}` : ""),
+    o.batches > 0 ? format.duration(o.age) : ""];
+  return card("wide", "Outputs", "", table(
+    ["operator", "target", "sent", "refused", "dropped", "backlog", "size", "oldest"],
+    stats.outputs.map(row)));
+}
+
 function jobView(report) {
   const { time, records, errors, late, processing, scheduling, ...lag } = report.samples;
   const hasTopics = report.stats.sources.map((source) => source.lag !== undefined);
@@ -58,7 +68,7 @@ function jobView(report) {
       && samplesCard("Lag", "", time, { unread: lag.lag_bytes }, format.bytes),
     hasTopics.includes(true) && samplesCard("Lag of topics", "", time,
       { messages: lag.lag_messages }, format.number, format.compact),
-    inputCard(report))];
+    inputCard(report), outputsCard(report))];
 }
 
 function firstPlace({ key, partition, line, offset }) {
@@ -82,12 +92,16 @@ function troublesCard({ troubles }) {
     && card("wide", "Troubles", "", table(["kind", "of", "since", "what"], troubles.map(row)));
 }
 
-/** Dead letters on disk count only as far as the errors of this script do not tell of them. */
+/** The records and rows that were left out, each once, and one for each other trouble. */
 function countErrors({ errors, stats }) {
-  const sum = (list) => list.reduce((all, { count }) => all + count, 0);
-  const told = sum(errors.filter(({ kind }) => kind === "dead_letter"));
-  const more = (t) => (t.kind === "dead_letters_kept" ? Math.max(t.count - told, 0) : t.count || 1);
-  return stats.troubles.reduce((all, trouble) => all + more(trouble), sum(errors));
+  const all = [...errors, ...stats.troubles];
+  const sum = (list) => list.reduce((total, { count }) => total + count, 0);
+  const worth = (one) => {
+    if (!one.kind.endsWith("_kept")) return one.kind.startsWith("rows_") ? one.count : 1;
+    const told = sum(all.filter((other) => other !== one && other.kept_in === one.kept_in));
+    return Math.max(one.count - told, 0);
+  };
+  return stats.troubles.reduce((total, one) => total + worth(one), sum(errors));
 }
 
 function errorsView({ errors, stats }) {

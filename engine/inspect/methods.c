@@ -12,9 +12,9 @@
 #include "inspect/cluster.h"
 #include "inspect/state.h"
 #include "inspect/steps.h"
+#include "inspect/troubles.h"
 #include "reload/reload.h"
 #include "run/status.h"
-#include "run/troubles.h"
 
 #define ANSWER_BYTES ((size_t)16)
 
@@ -57,14 +57,21 @@ static int stats(void *context, struct slice request, struct buffer *answer, str
     return 0;
 }
 
-/* The dead letters on disk are no news if the reasons count as many. */
-static bool is_told_by(const struct reasons *reasons, const struct trouble *one)
+/* What is kept on disk is no news if the other entries count as many. */
+static bool is_told(const struct troubles *all, const struct trouble *one)
 {
+    const struct reasons *reasons = &all->runner->now->driver.commit.rejects.run;
     uint64_t count = 0;
-    for (uint32_t i = 0; i < reasons->count; i++) {
+    for (uint32_t i = 0; i < reasons->count && one->kind == TROUBLE_DEAD_LETTERS; i++) {
         count += reasons->items[i].kind == REASON_DEAD_LETTER ? reasons->items[i].count : 0;
     }
-    return one->kind == TROUBLE_DEAD_LETTERS && one->count <= count;
+    for (uint32_t i = 0; i < all->count && one->kind == TROUBLE_REFUSED_KEPT; i++) {
+        const struct trouble *other = &all->items[i];
+        bool is_there =
+            other->kind == TROUBLE_ROWS_REFUSED && text_same_path(other->kept_in, one->kept_in);
+        count += is_there ? other->count : 0;
+    }
+    return count > 0 && one->count <= count;
 }
 
 static int errors(void *context, struct slice request, struct buffer *answer, struct error *e)
@@ -77,11 +84,11 @@ static int errors(void *context, struct slice request, struct buffer *answer, st
     troubles_find(&troubles, r);
     uint32_t more = 0;
     for (uint32_t i = 0; i < troubles.count; i++) {
-        more += !is_told_by(reasons, &troubles.items[i]);
+        more += !is_told(&troubles, &troubles.items[i]);
     }
     rejects_pack_within(&r->now->job, reasons, LIMIT_LINE_COUNT_BYTES, more, answer);
     for (uint32_t i = 0; i < troubles.count; i++) {
-        if (!is_told_by(reasons, &troubles.items[i])) {
+        if (!is_told(&troubles, &troubles.items[i])) {
             trouble_pack(&troubles.items[i], answer);
         }
     }

@@ -7,6 +7,8 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "control/backup.h"
+#include "run/log_queue.h"
+#include "run/output_figures.h"
 #include "run/publishing_failure.h"
 #include "run/rejects_print.h"
 #include "start/data_open.h"
@@ -19,6 +21,8 @@ static void fail_job(void *context, const struct error *e)
         log_error("%s; exiting at once, because the state on disk is unknown. Start again to "
                   "continue from the last committed batch",
                   e->message);
+        log_queue_hurry();
+        log_queue_end();
         _exit(1);
     }
     driver_drop(&r->now->driver);
@@ -123,6 +127,7 @@ static void begin_next_epoch(struct runner *r)
     struct error e;
     r->waits_to_begin = false;
     rejects_print_due(&r->now->driver.commit.rejects, r->begun_us);
+    output_figures_warn(r->now);
     if (r->handover.next != NULL && !r->ending.stop_wanted && !handover(r)) {
         return;
     }
@@ -255,6 +260,7 @@ static void go_back(struct runner *r)
 static void on_published(void *context)
 {
     struct runner *r = context;
+    output_figures_warn(r->now);
     if (handover_has_failed(&r->handover)) {
         go_back(r);
     } else if (r->ending.next != RUNNER_RUNS) {

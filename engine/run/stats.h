@@ -11,6 +11,7 @@
 
 #include "base/text.h"
 #include "epoch/driver.h"
+#include "flow/refusal_ratio.h"
 #include "script/host_code.h"
 
 struct stats {
@@ -22,7 +23,8 @@ struct stats {
     uint32_t code_count;            /**< of operators */
     bool wants_code;                /**< look at it after this epoch: a client has asked */
     struct epoch_report last;       /**< the newest committed epoch */
-    uint64_t epochs;                /**< since the script began */
+    struct refusal_ratio refusals[LIMIT_OUTPUTS_MAX]; /**< by output */
+    uint64_t epochs;                                  /**< since the script began */
 };
 
 void stats_deinit(struct stats *s);

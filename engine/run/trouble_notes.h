@@ -1,5 +1,5 @@
 /*
- * What a runner remembers only for its list of troubles (run/troubles.h). It outlives a reload.
+ * What a runner remembers only for its list of troubles (inspect/troubles.h). It outlives a reload.
  * All zero at first.
  *
  * @thread the coordinator
@@ -7,10 +7,11 @@
 #pragma once
 
 #include "base/error.h"
-#include "run/kept_files.h"
+#include "start/kept_files.h"
 
 struct trouble_notes {
     struct kept_files dead_letters;
+    struct kept_files refused_rows;
     uint64_t refused_reloads;
     int64_t reload_refused_us; /**< when the last reload was refused; 0: it was not */
     struct error reload_refusal;

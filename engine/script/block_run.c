@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "data/cell.h"
+#include "data/doubts.h"
 #include "data/msgpack.h"
 #include "format/json/json_cut.h"
 #include "script/dead_letter.h"
@@ -230,7 +231,7 @@ static void print_notice(const struct host *h, struct decoder *d)
     const char *label = h->graph->operators[source->operator_id].label;
     if (d->notice[0] != '\0') {
         snprintf(topic, sizeof topic, "%s: %.*s", label, (int)d->notice_topic, d->notice);
-        log_warn_once(topic, "%s: %s: %s", label, h->position.partition_name, d->notice);
+        doubts_note(topic, "%s: %s: %s", label, h->position.partition_name, d->notice);
         d->notice[0] = '\0';
     }
 }

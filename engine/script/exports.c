@@ -10,6 +10,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "data/cell.h"
+#include "data/doubts.h"
 #include "data/time/time_zone.h"
 #include "source/files/text_stream.h"
 
@@ -20,19 +21,19 @@ bool mill_print(const char *text)
 
 void mill_null_dropped(const char *name, size_t size)
 {
-    log_warn_once("nulls",
-                  "the field \"%.*s\" is null, and copies of records and the sides of a join leave "
-                  "such fields out; nulls = \"keep\" in mill.job keeps them, nulls = \"drop\" ends "
-                  "this warning",
-                  (int)(size < LIMIT_COLUMN_NAME_BYTES ? size : LIMIT_COLUMN_NAME_BYTES), name);
+    doubts_note("nulls",
+                "the field \"%.*s\" is null, and copies of records and the sides of a join leave "
+                "such fields out; nulls = \"keep\" in mill.job keeps them, nulls = \"drop\" ends "
+                "this warning",
+                (int)(size < LIMIT_COLUMN_NAME_BYTES ? size : LIMIT_COLUMN_NAME_BYTES), name);
 }
 
 void mill_integer_rounded(const char *text, double number)
 {
-    log_warn_once("tonumber",
-                  "tonumber rounds \"%s\" to %.0f; mill.number(text) keeps all digits, and "
-                  "tonumber(mill.number(text)) rounds without this warning",
-                  text, number);
+    doubts_note("tonumber",
+                "tonumber rounds \"%s\" to %.0f; mill.number(text) keeps all digits, and "
+                "tonumber(mill.number(text)) rounds without this warning",
+                text, number);
 }
 
 static void set_state(struct mill_group *g, const struct mill_cell *cell)

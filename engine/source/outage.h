@@ -1,6 +1,6 @@
 /*
  * An outage: since when, and why, something that a job reads cannot be reached. Whoever tries to
- * reach it takes the notes, and run/troubles.h reads them. All zero is no outage.
+ * reach it takes the notes, and inspect/troubles.h reads them. All zero is no outage.
  *
  * @thread any
  */

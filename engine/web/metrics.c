@@ -6,7 +6,7 @@
 #include "data/cell.h"
 #include "data/json/json.h"
 #include "data/msgpack.h"
-#include "run/troubles.h"
+#include "inspect/troubles.h"
 
 /* A name that ends in _total is a counter. Others are gauges. */
 struct metric {
@@ -35,6 +35,8 @@ static const struct metric of_job[] = {
     {"tidemill_kept_dead_letters", "stats.dead_letters.records",
      "Dead letters that wait on disk; estimated if many.", AS_IS},
     {"tidemill_kept_dead_letter_bytes", "stats.dead_letters.bytes", "Their size.", AS_IS},
+    {"tidemill_kept_refused_rows", "stats.refused_rows.records",
+     "Refused rows that wait on disk; estimated if many.", AS_IS},
     {"tidemill_refused_reloads_total", "stats.refused_reloads", "Reloads that were refused.",
      AS_IS},
     {"tidemill_lost_log_lines_total", "stats.lost_log_lines",
@@ -79,6 +81,20 @@ static const struct metric of_source[] = {
     {0},
 };
 
+static const struct metric of_output[] = {
+    {"tidemill_output_up", "up", "0 while the last attempt to publish has failed.", AS_IS},
+    {"tidemill_output_backlog_rows", "rows", "Rows that are committed, but not published.", AS_IS},
+    {"tidemill_output_backlog_batches", "batches", "Their batches.", AS_IS},
+    {"tidemill_output_backlog_bytes", "bytes", "Their size in the data directory.", AS_IS},
+    {"tidemill_output_backlog_limit_bytes", "bytes_max", "The output's option backlog.", AS_IS},
+    {"tidemill_output_backlog_age_seconds", "age", "How long the oldest of them has waited.", MS},
+    {"tidemill_output_sent_rows_total", "sent", "Rows that the target has taken.", AS_IS},
+    {"tidemill_output_refused_rows_total", "refused", "Rows that the target has refused.", AS_IS},
+    {"tidemill_output_dropped_rows_total", "dropped", "Rows that a full backlog has dropped.",
+     AS_IS},
+    {0},
+};
+
 static const struct metric of_table[] = {
     {"tidemill_table_up", "up", "1 unless a side table keeps old rows after a failure.", AS_IS},
     {"tidemill_table_misencoded_lines", "misencoded",
@@ -105,6 +121,7 @@ static const struct list {
 } lists[] = {
     {"stats.operators", "operator", of_operator},
     {"stats.sources", "source", of_source},
+    {"stats.outputs", "output", of_output},
     {"stats.tables", "table", of_table},
     {"stats.event_times", "event_time", of_event_time},
 };

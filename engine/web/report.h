@@ -6,7 +6,7 @@
  */
 #pragma once
 
-#include "run/troubles.h"
+#include "inspect/troubles.h"
 #include "web/time_series.h"
 
 void report_pack(struct runner *r, const struct time_series *time_series, struct buffer *into);

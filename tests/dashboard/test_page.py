@@ -33,6 +33,7 @@ def use_keys(browser):
     browser.reads(f"{card('Watermark')} .title", "2020-01-01 12:02:00")
     browser.reads(f"{card('Lag')} li", ["unread 0 B"])
     browser.reads(f"{card('Delays')} li span", ["processing", "scheduling"])
+    browser.reads(f"{card('Outputs')} .pill", ["up"] * 4)
 
 
 def read_graph_and_errors(place, browser):
@@ -44,6 +45,7 @@ def read_graph_and_errors(place, browser):
     browser.click("nav a", "Errors")
     browser.reads(".failure pre", "no price for <b>free</b>")
     browser.reads(".failure", "in/sales.json:7")
+    browser.reads(f"{card('Troubles')} pre", ["1 waits in data/dead_letters"])
 
 
 def unlock(browser, token):

@@ -7,6 +7,7 @@ import socket
 
 import control
 from harness import check, check_equal, test, wait_until
+from web_server import serve
 
 
 class Watched:
@@ -52,10 +53,12 @@ return job
         return [float(value) for labels, value in found if label in labels]
 
     def shows(self, kind, pattern, is_ready=True):
-        """Wait until each view tells of a trouble."""
+        """Wait until each view tells of a trouble. @param is_ready: None if it may be either"""
         for command in ("stats", "errors", "why"):
             wait_until(lambda: re.search(pattern, self.text(command)), f"{command} says {pattern}")
         wait_until(lambda: self.metric("troubles", f'"{kind}"') == [1], f"a metric has {kind}")
+        if is_ready is None:
+            return
         if is_ready:
             wait_until(lambda: self.get("/ready")[0] == 200, "it is ready")
             return
@@ -190,3 +193,77 @@ def the_ids_of_metrics_survive_edits(place):
     for name, label in before.items():
         check_equal(after.get(name), re.sub(r"\d+$", lambda m: str(int(m[0]) + 2 + (m[0] != "3")),
                                             label), f"the operator of {name}")
+
+
+def post_to(server, options=""):
+    return f'job:text_file_stream("in"):map(tonumber):to_http{{ url = "{server.url}", {options} }}'
+
+
+def add_numbers(place, first, end):
+    place.append("in/1", "".join(f"{n}\n" for n in range(first, end)))
+
+
+@test(sample=0)
+def an_output_that_is_down_is_a_trouble_with_its_backlog(place):
+    status = [503]
+    with serve(lambda request: request.answer(status[0])) as server:
+        job = Watched(place, post_to(server))
+        add_numbers(place, 0, 30)
+        job.shows("output_down", r"to_http at job.lua:3 \(for .*\): 30 rows wait, the oldest.*503")
+        check("keeps up" not in job.text("why"), "why says that it keeps up")
+        check(re.search(r"to_http at job.lua:3 +- +- +- +30 ", job.text("stats")), "no table")
+        check_equal([job.metric(f"output_{name}") for name in ("up", "backlog_rows")], [[0], [30]],
+                    "metrics")
+        wait_until(lambda: job.metric("output_backlog_age_seconds")[0] > 0.3, "the backlog ages")
+        status[0] = 200
+        job.is_rid_of("output_down")
+        wait_until(lambda: [job.metric(f"output_{name}") for name in (
+            "sent_rows_total", "backlog_bytes", "backlog_age_seconds")] == [[30], [0], [0]], "it goes")
+
+
+@test(each=["pause", "drop_oldest"], sample=0)
+def a_full_backlog_is_a_trouble(place, when_full):
+    status = [503]
+    with serve(lambda request: request.answer(status[0])) as server:
+        job = Watched(place, post_to(server, f'backlog = "1MiB", when_full = "{when_full}"'))
+        count = 0
+        while job.metric("output_dropped_rows_total") == [0] and job.get("/ready")[0] == 200:
+            add_numbers(place, 10**14 + count, 10**14 + count + 30000)
+            count += 30000
+            wait_until(lambda: job.metric("records_total") == [count] or job.get("/ready")[0] != 200,
+                       "they are read")
+        if when_full == "pause":
+            job.shows("output_down", "to_http at job.lua:3.*the backlog is full.*503", False)
+        else:
+            job.shows("rows_dropped", r"to_http at job.lua:3: \d+ rows were dropped")
+        status[0] = 200
+        job.is_rid_of("output_down")
+        wait_until(lambda: job.metric("output_sent_rows_total")[0]
+                   + job.metric("output_dropped_rows_total")[0] == count, "each row is counted")
+
+
+@test(each=[(25, True), (6, False)], sample=0)
+def refused_rows_are_a_trouble(place, case):
+    good, is_ready = case
+
+    def answer(request):
+        request.answer(400 if any(n >= 100 for n in json.loads(request.body)) else 200, "too high")
+    with serve(answer) as server:
+        job = Watched(place, post_to(server, "skip_refused = true, max_rows_per_request = 3"))
+        numbers = [n for k in range(6) for n in (100 + k, 200 + k, k)] + list(range(6, good))
+        place.write("new", "".join(f"{n}\n" for n in numbers)).rename(place / "in/1")
+        job.shows("rows_refused", "to_http at job.lua:3: 12 rows were refused.*too high", None)
+        job.shows("output_refusing", f"12 of the {12 + good} rows of the last minute", is_ready)
+        job.running.wait_for_text("rows of the last minute were refused, more than max_error_ratio")
+        check_equal(job.metric("output_refused_rows_total", 'id="to_http:'), [12], "the metric")
+        check_equal(sum(e["count"] for e in job.json("errors")), 12, "errors counts them once")
+        job.running.signal(15).wait().exits(0)
+        job = Watched(place, post_to(server, "skip_refused = true, max_rows_per_request = 3"))
+        job.shows("refused_rows_kept", "refused rows: 12 wait in data/refused")
+
+
+@test(sample=0)
+def a_warning_about_values_is_a_trouble(place):
+    place.write("in/1.csv", "item,price\ntea,4\nsalt,1\nTotal,5\n")
+    job = Watched(place, 'job:file_stream("in", { format = "csv" }):to_files("out")')
+    job.shows("values_doubted", "values: .*1.csv: a row looks like a total")

@@ -141,6 +141,23 @@ local function print_sources(sources)
    end
 end
 
+--- The outputs that have a backlog or a server; others show only as a trouble.
+local function print_outputs(outputs)
+   local rows = { { "OUTPUT", "SENT", "REFUSED", "DROPPED", "BACKLOG", "SIZE", "OLDEST" } }
+   for _, o in ipairs(outputs) do
+      if o.bytes_max or o.sent then
+         local waits = o.batches > 0
+         rows[#rows + 1] = { o.output, unless_zero(o.sent or 0), unless_zero(o.refused or 0),
+            unless_zero(o.dropped), unless_zero(o.rows), waits and size(o.bytes) or "-",
+            waits and duration(o.age) or "-" }
+      end
+   end
+   if #rows > 1 then
+      io.stdout:write("\n")
+      printing.columns(rows)
+   end
+end
+
 local function print_stats(answer)
    local batch = answer.batch
    printing.line(("batch %s of %s: %s records, %s rows; began %s late, took %s"):format(
@@ -162,6 +179,7 @@ local function print_stats(answer)
    print_order(answer.operators)
    print_corrections(answer.operators)
    print_reasons(answer.operators)
+   print_outputs(answer.outputs or {})
    if #answer.loops > 0 then
       io.stdout:write("\n")
       printing.columns(loop_rows(answer.loops))

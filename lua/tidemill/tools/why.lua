@@ -92,7 +92,7 @@ end
 --- Whether a trouble leaves input unread or rows unsent, however fast the batches are.
 local function is_held_up(troubles)
    for _, t in ipairs(troubles) do
-      if t.hinders or t.kind == "output_down" or t.kind == "output_behind" then return true end
+      if t.hinders or t.kind:find("^output_") then return true end
    end
    return false
 end

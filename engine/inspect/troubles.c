@@ -1,22 +1,26 @@
-#include "run/troubles.h"
+#include "inspect/troubles.h"
 
 #include <inttypes.h>
 #include <string.h>
 
 #include "base/clock.h"
 #include "base/memory.h"
+#include "data/doubts.h"
 #include "data/pack.h"
+#include "output/kept_rows.h"
 #include "run/log_queue.h"
+#include "run/output_figures.h"
 
-static const struct {
-    const char *name;
-    bool hinders; /* the job cannot do its work */
-} kinds[TROUBLE_KINDS] = {
-    [TROUBLE_SOURCE_DOWN] = {"source_down", true},
-    [TROUBLE_TABLE_STALE] = {"table_stale", false},
-    [TROUBLE_RELOAD_REFUSED] = {"reload_refused", false},
-    [TROUBLE_DEAD_LETTERS] = {"dead_letters_kept", false},
-    [TROUBLE_LOG_LOST] = {"log_lost", false},
+/* An output is behind when its oldest rows have waited for so long, and two intervals. */
+#define BEHIND_MS 10000
+
+static const char *const kind_names[TROUBLE_KINDS] = {
+    [TROUBLE_SOURCE_DOWN] = "source_down",        [TROUBLE_OUTPUT_DOWN] = "output_down",
+    [TROUBLE_OUTPUT_BEHIND] = "output_behind",    [TROUBLE_OUTPUT_REFUSING] = "output_refusing",
+    [TROUBLE_ROWS_REFUSED] = "rows_refused",      [TROUBLE_ROWS_DROPPED] = "rows_dropped",
+    [TROUBLE_TABLE_STALE] = "table_stale",        [TROUBLE_RELOAD_REFUSED] = "reload_refused",
+    [TROUBLE_DEAD_LETTERS] = "dead_letters_kept", [TROUBLE_REFUSED_KEPT] = "refused_rows_kept",
+    [TROUBLE_VALUES_DOUBTED] = "values_doubted",  [TROUBLE_LOG_LOST] = "log_lost",
 };
 
 /* --- finding them --- */
@@ -37,13 +41,84 @@ static void find_sources(struct troubles *t, const struct job *job)
     for (uint32_t i = 0; i < g->source_count; i++) {
         if (source_find_outage(job->sources[i], &down)) {
             const char *label = g->operators[g->sources[i].operator_id].label;
-            add(t, TROUBLE_SOURCE_DOWN, label, memory_text(down.reason))->since_us = down.since_us;
+            struct trouble *one = add(t, TROUBLE_SOURCE_DOWN, label, memory_text(down.reason));
+            one->since_us = down.since_us;
+            one->hinders = true;
         }
     }
     for (uint32_t i = 0; i < g->side_count; i++) {
         if (side_tables_find_outage(job->sides, i, &down)) {
             char *reason = text_format("%s; the rows stay as they were", down.reason);
             add(t, TROUBLE_TABLE_STALE, g->sides[i].label, reason)->since_us = down.since_us;
+        }
+    }
+}
+
+static char *describe_rows(uint64_t count, const char *of_one, const char *of_many)
+{
+    return text_format("%" PRIu64 " %s %s", count, count == 1 ? "row" : "rows",
+                       count == 1 ? of_one : of_many);
+}
+
+/* The messages of outputs begin with their label. */
+static const char *after_label(const char *reason, const char *label)
+{
+    size_t size = strlen(label);
+    return text_starts_with(reason, label) && text_starts_with(reason + size, ": ")
+               ? reason + size + 2
+               : reason;
+}
+
+static void add_backlog(struct troubles *t, const struct output_figures *f, int64_t batch_ms)
+{
+    const struct output_backlog *b = &f->backlog;
+    if (!b->is_down && !b->is_full && f->age_ms <= BEHIND_MS + 2 * batch_ms) {
+        return;
+    }
+    OWNED char *rows = describe_rows(b->rows, "waits", "wait");
+    OWNED char *age = b->batches == 0
+                          ? memory_text("")
+                          : text_format(", the oldest for %" PRId64 " s", f->age_ms / 1000);
+    char *reason =
+        text_format("%s%s%s%s%s", rows, age, b->is_full ? ", and the backlog is full" : "",
+                    b->is_down ? ": " : "", b->is_down ? after_label(b->reason, b->label) : "");
+    struct trouble *one =
+        add(t, b->is_down ? TROUBLE_OUTPUT_DOWN : TROUBLE_OUTPUT_BEHIND, b->label, reason);
+    one->count = b->rows;
+    one->since_us = b->down_since_us;
+    one->hinders = b->is_full;
+}
+
+static void add_refusals(struct troubles *t, const struct output_figures *f)
+{
+    const char *label = f->backlog.label;
+    if (f->is_refusing) {
+        char *ratio = output_figures_describe_ratio(t->runner->now, f);
+        add(t, TROUBLE_OUTPUT_REFUSING, label, ratio)->hinders =
+            f->recent.refused >= f->recent.sent;
+    }
+    if (f->totals.refused > 0) {
+        OWNED char *rows =
+            describe_rows(f->totals.refused, "was refused, and is", "were refused, and are");
+        struct trouble *one = add(
+            t, TROUBLE_ROWS_REFUSED, label,
+            text_format("%s kept in %s; the last: %s", rows, f->totals.place, f->totals.reason));
+        one->count = f->totals.refused;
+        one->kept_in = memory_text(f->totals.place);
+    }
+}
+
+static void find_outputs(struct troubles *t, struct script_run *s)
+{
+    for (uint32_t i = 0; i < output_figures_count(s); i++) {
+        struct output_figures f;
+        output_figures_get(s, i, &f);
+        add_backlog(t, &f, s->job.graph->options.batch_ms);
+        add_refusals(t, &f);
+        if (f.backlog.dropped_rows > 0) {
+            OWNED char *rows = describe_rows(f.backlog.dropped_rows, "was", "were");
+            char *reason = text_format("%s dropped, because the backlog was full", rows);
+            add(t, TROUBLE_ROWS_DROPPED, f.backlog.label, reason)->count = f.backlog.dropped_rows;
         }
     }
 }
@@ -76,7 +151,20 @@ static void find_kept(struct troubles *t, const struct data_folder *data,
     if (data->dead_letters != NULL) {
         kept_files_count(&notes->dead_letters, &data->disk, data->dead_letters);
         add_kept(t, TROUBLE_DEAD_LETTERS, "dead letters", &notes->dead_letters, data->dead_letters);
+        OWNED char *refused = text_path(data->path, KEPT_ROWS_FOLDER);
+        kept_files_count(&notes->refused_rows, &data->disk, refused);
+        add_kept(t, TROUBLE_REFUSED_KEPT, "refused rows", &notes->refused_rows, refused);
     }
+}
+
+static void find_doubts(struct troubles *t)
+{
+    struct texts doubts = {0};
+    doubts_list(&doubts);
+    for (uint32_t i = 0; i < doubts.count; i++) {
+        (void)add(t, TROUBLE_VALUES_DOUBTED, "values", memory_text(doubts.items[i]));
+    }
+    texts_clear(&doubts);
 }
 
 static void find_log(struct troubles *t)
@@ -94,8 +182,10 @@ void troubles_find(struct troubles *t, struct runner *r)
 {
     *t = (struct troubles){.runner = r};
     find_sources(t, &r->now->job);
+    find_outputs(t, r->now);
     find_reload(t, &r->notes);
     find_kept(t, &r->data, &r->notes);
+    find_doubts(t);
     find_log(t);
 }
 
@@ -112,7 +202,7 @@ void troubles_deinit(struct troubles *t)
 const struct trouble *troubles_find_hindering(const struct troubles *t)
 {
     for (uint32_t i = 0; i < t->count; i++) {
-        if (kinds[t->items[i].kind].hinders) {
+        if (t->items[i].hinders) {
             return &t->items[i];
         }
     }
@@ -123,18 +213,18 @@ const struct trouble *troubles_find_hindering(const struct troubles *t)
 
 const char *trouble_kind_name(enum trouble_kind kind)
 {
-    return kinds[kind].name;
+    return kind_names[kind];
 }
 
 void trouble_pack(const struct trouble *one, struct buffer *into)
 {
     mill_pack_map(into, 5u + (one->since_us != 0) + (one->kept_in != NULL));
-    pack_text(into, "kind", kinds[one->kind].name);
+    pack_text(into, "kind", kind_names[one->kind]);
     pack_text(into, "operator", one->label);
     pack_number(into, "count", (double)one->count);
     pack_text(into, "reason", one->reason);
     pack_name(into, "hinders");
-    mill_pack_boolean(into, kinds[one->kind].hinders);
+    mill_pack_boolean(into, one->hinders);
     if (one->since_us != 0) {
         int64_t age_ms = (clock_elapsed_us() - one->since_us) / 1000;
         pack_number(into, "age", (double)age_ms);
@@ -167,6 +257,9 @@ void troubles_pack_stats(const struct troubles *t, struct buffer *into)
     const struct trouble_notes *notes = &t->runner->notes;
     pack_name(into, "troubles");
     troubles_pack(t, into);
+    pack_name(into, "outputs");
+    output_figures_pack(t->runner->now, into);
+    pack_kept("refused_rows", &notes->refused_rows, into);
     pack_kept("dead_letters", &notes->dead_letters, into);
     pack_number(into, "refused_reloads", (double)notes->refused_reloads);
     pack_number(into, "lost_log_lines", (double)log_queue_lost());

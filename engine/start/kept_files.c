@@ -1,4 +1,4 @@
-#include "run/kept_files.h"
+#include "start/kept_files.h"
 
 #include <string.h>
 

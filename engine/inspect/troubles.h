@@ -3,7 +3,7 @@
  * do. `tidemill stats`, `errors` and `why`, /ready, /metrics and the dashboard are all made from
  * this one list, so they agree. It is made when somebody asks.
  *
- * A new kind is a name in the table of troubles.c, a function there that finds it, and a line in
+ * A new kind is a name in the list of troubles.c, a function there that finds it, and a line in
  * docs/reference/inspecting.md.
  *
  * @thread the coordinator
@@ -15,9 +15,16 @@
 
 enum trouble_kind {
     TROUBLE_SOURCE_DOWN,
+    TROUBLE_OUTPUT_DOWN,
+    TROUBLE_OUTPUT_BEHIND,
+    TROUBLE_OUTPUT_REFUSING,
+    TROUBLE_ROWS_REFUSED,
+    TROUBLE_ROWS_DROPPED,
     TROUBLE_TABLE_STALE,
     TROUBLE_RELOAD_REFUSED,
     TROUBLE_DEAD_LETTERS,
+    TROUBLE_REFUSED_KEPT,
+    TROUBLE_VALUES_DOUBTED,
     TROUBLE_LOG_LOST,
     TROUBLE_KINDS
 };
@@ -28,6 +35,7 @@ struct trouble {
     char *reason;      /**< what is wrong, as it reads after "LABEL: " */
     uint64_t count;    /**< of records, rows or lines; 0: it is about none */
     int64_t since_us;  /**< by clock_elapsed_us; 0: not known */
+    bool hinders;      /**< the job cannot do its work */
     char *kept_in;     /**< where the records are; or NULL */
 };
 
@@ -52,6 +60,6 @@ void trouble_pack(const struct trouble *one, struct buffer *into);
 /** Append them as a list. */
 void troubles_pack(const struct troubles *t, struct buffer *into);
 
-#define TROUBLES_STATS_FIELDS 4
+#define TROUBLES_STATS_FIELDS 6
 /** Append fields to the map of stats_pack: the list, and the figures that it was made from. */
 void troubles_pack_stats(const struct troubles *t, struct buffer *into);
