@@ -15,6 +15,7 @@
     X(to_kafka)                                                                                    \
     X(to_postgres)                                                                                 \
     X(to_redis)                                                                                    \
+    X(to_remote_files)                                                                             \
     X(to_sqlite)                                                                                   \
     X(to_stdout)
 
@@ -31,7 +32,8 @@ const struct output_ops *output_ops_of(const struct graph_output *graph)
         kind++;
     }
     check(*kind != NULL);
-    return *kind;
+    bool is_remote = *kind == &output_to_files && settings_flag(&graph->settings, "remote");
+    return is_remote ? &output_to_remote_files : *kind;
 }
 
 /* NULL when this version does not have it. */

@@ -41,6 +41,10 @@ class Rolling(Job):
             self.kill_at("commit_after_write:kill@2")
 
 
+class RemoteFolder(Waiting):
+    name = "remote_folder"
+
+
 class Sqlite(Waiting):
     name = "sqlite"
 
@@ -83,4 +87,4 @@ class Dashboard(Job):
         return [row[-1]["id"] for row in chart["rows"]]
 
 
-add_tests(Outputs, Rolling, Sqlite, Http, Dashboard)
+add_tests(Outputs, Rolling, RemoteFolder, Sqlite, Http, Dashboard)

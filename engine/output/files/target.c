@@ -105,7 +105,8 @@ int target_check(const struct target *t, struct error *e)
         return error_set(e, MILL_EREFUSED,
                          "%s: this job has written here, but %s/" STORE_FILE
                          " is %s; not mounted? Restore the folder, or choose: --assume-published "
-                         "%s or --publish-again %s",
+                         "%s or --publish-again %s. With remote = true, to_files waits for a "
+                         "folder that is away",
                          t->folder, t->hidden, what, t->folder, t->folder);
     }
     return rc;
@@ -154,7 +155,7 @@ static int refuse_foreign(void *context, const char *name)
     struct scan *scan = context;
     char store8[STORE8_BYTES + 1];
     uint64_t epoch = 0;
-    if (text_starts_with(name, HIDDEN_PREFIX) &&
+    if (text_starts_with(name, HIDDEN_PREFIX) && strcmp(name, REMOTE_HIDDEN_FOLDER) != 0 &&
         strcmp(name + strlen(HIDDEN_PREFIX), scan->t->store8) != 0 &&
         !is_adopted(scan->t, name + strlen(HIDDEN_PREFIX))) {
         return error_set(scan->e, MILL_EREFUSED,

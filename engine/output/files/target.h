@@ -20,10 +20,11 @@
 #include "output/files/adoption.h"
 #include "state/store.h"
 
-#define PART_NAME_MAX   128
-#define STORE_FILE      "STORE"
-#define STORE_ID_BYTES  16 /* hex digits */
-#define STORE_BYTES_MAX 4096
+#define PART_NAME_MAX        128
+#define REMOTE_HIDDEN_FOLDER ".tidemill-mark" /* of output/files/remote_folder.c */
+#define STORE_FILE           "STORE"
+#define STORE_ID_BYTES       16 /* hex digits */
+#define STORE_BYTES_MAX      4096
 
 struct batch_ids;
 struct folder_lock;

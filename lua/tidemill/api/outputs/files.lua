@@ -21,17 +21,25 @@ end
 local OPTIONS = {
    format = { type = "choice", default = "json", "json", "text" },
    roll = { type = "roll" },
+   remote = { type = "boolean", default = false },
 }
 
 --- A file in the folder for each batch with rows. With `roll`, a file holds the rows of many
---- batches, until it is that old or that large.
+--- batches, until it is that old or that large. With `remote`, rows wait in the data directory.
 function M.to_files(dir, given)
    check_folder("to_files", dir)
    local checked = options.check("to_files", OPTIONS, given)
+   if checked.roll and checked.remote then
+      options.fail("to_files: roll and remote exclude each other, because a file that rolls stays "
+         .. "open in its folder; for fewer files, make the job's batch longer")
+   end
    local roll = checked.roll or {}
    return {
       target = dir, format = checked.format, owns = clean_path(dir),
-      settings = { roll_ms = roll.duration or 0, roll_bytes = roll.size or 0, bytes_max = 0 },
+      settings = {
+         roll_ms = roll.duration or 0, roll_bytes = roll.size or 0, bytes_max = 0,
+         remote = checked.remote or nil,
+      },
    }
 end
 

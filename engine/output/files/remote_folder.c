@@ -1,0 +1,307 @@
+/*
+ * to_files with `remote`: a folder that can be away, slow or full, as one on another machine can.
+ * It is a remote target (output/remote.h), so its rows wait in the data folder, and no commit
+ * touches it.
+ *
+ *     out/.tidemill-mark/MARK                   "EPOCH MARK"
+ *     out/.tidemill-mark/EPOCH MARK.json        rows that are being sent
+ *     out/part-1a2b3c4d-0000000007-0000.json
+ *
+ * A transaction writes the rows to the hidden file, replaces MARK, and renames the file. Replacing
+ * MARK is its commit: whoever connects next finishes the file that MARK names, and removes others.
+ * So a part that a reader has taken away is never written again.
+ */
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/failpoint.h"
+#include "base/memory.h"
+#include "base/text.h"
+#include "output/files/folder_lock.h"
+#include "output/files/part.h"
+#include "output/remote.h"
+
+#define MARK_FILE      "MARK"
+#define MARK_BYTES_MAX 256
+
+struct remote_folder {
+    struct remote base;
+    const struct disk *disk;
+    const char *folder;
+    char *hidden;
+};
+
+static struct remote_folder *of(void *output)
+{
+    return output;
+}
+
+/* Whatever fails in the folder may pass. That includes a sync, since its file is written anew. */
+static int as_down(int rc, struct error *e)
+{
+    return rc == 0 ? 0 : (e->code = MILL_EDOWN);
+}
+
+static int take_lock(const struct remote_folder *f, struct folder_lock **lock, struct error *e)
+{
+    return folder_lock_take(f->hidden, lock)
+               ? 0
+               : error_set(e, MILL_EDOWN, "another job is writing to %s", f->folder);
+}
+
+/* --- the mark --- */
+
+/* @owns the caller */
+static char *name_mark(const struct mark *mark)
+{
+    OWNED char *text = mark_to_text(mark);
+    return text_format("%" PRIu64 " %s", mark->epoch, text);
+}
+
+/* @return 0, MILL_ENOENT: there is none, or what the disk says */
+static int read_mark(const struct remote_folder *f, struct mark *found, struct error *e)
+{
+    OWNED char *path = text_path(f->hidden, MARK_FILE);
+    OWNED_BUFFER bytes = {.max = MARK_BYTES_MAX};
+    int rc = disk_read(f->disk, path, &bytes, e);
+    if (rc == 0 && bytes.size > 0) {
+        OWNED char *text = memory_copy(bytes.data, bytes.size);
+        char *rest = NULL;
+        uint64_t epoch = strtoull(text, &rest, 10);
+        rest += strspn(rest, " ");
+        *found = mark_from_text((struct slice){rest, strlen(rest)}, epoch);
+    }
+    return rc;
+}
+
+static int write_mark(const struct remote_folder *f, const struct mark *mark, struct error *e)
+{
+    OWNED char *path = text_path(f->hidden, MARK_FILE);
+    OWNED char *text = name_mark(mark);
+    return disk_replace(f->disk, path, text, strlen(text), e);
+}
+
+/* --- hidden files --- */
+
+/* A crash can leave one file under both names. @return 0: so it is; 1: it is another file */
+static int drop_if_same(const struct disk *disk, const char *hidden, const char *part,
+                        struct error *e)
+{
+    struct disk_entry a;
+    struct disk_entry b;
+    int rc = disk_stat(disk, hidden, &a, e);
+    rc = rc == 0 ? disk_stat(disk, part, &b, e) : rc;
+    if (rc == 0 && b.exists && a.device == b.device && a.inode == b.inode) {
+        return disk_remove(disk, hidden, e);
+    }
+    return rc == 0 ? 1 : rc;
+}
+
+/* After --publish-again the batch's name may be taken. Then the last number of the name counts. */
+static int give_name(const struct remote_folder *f, const struct mark *mark, const char *path,
+                     struct error *e)
+{
+    struct target t;
+    target_init(&t, f->disk, f->folder, mark->store_id);
+    int rc = 1;
+    for (uint32_t number = 0; rc == 1; number++) {
+        char name[PART_NAME_MAX];
+        target_part_name(&t, mark->epoch, number, strrchr(path, '.') + 1, name);
+        OWNED char *part = text_path(f->folder, name);
+        rc = disk_rename_new(f->disk, path, part, e);
+        rc = rc == 1 ? drop_if_same(f->disk, path, part, e) : rc;
+    }
+    target_deinit(&t);
+    rc = rc == 0 ? FAILPOINT_RESULT(file_output_after_rename, e) : rc;
+    rc = rc == 0 ? disk_sync_folder(f->disk, f->folder, e) : rc;
+    return rc == 0 ? disk_sync_folder(f->disk, f->hidden, e) : rc;
+}
+
+struct recovery {
+    const struct remote_folder *f;
+    const struct mark *mark;
+    const char *committed; /* how the name of the mark's file begins */
+    struct error *e;
+};
+
+static int recover_file(void *context, const char *name)
+{
+    const struct recovery *r = context;
+    if (strcmp(name, MARK_FILE) == 0) {
+        return 0;
+    }
+    OWNED char *path = text_path(r->f->hidden, name);
+    return text_starts_with(name, r->committed) ? give_name(r->f, r->mark, path, r->e)
+                                                : disk_remove(r->f->disk, path, r->e);
+}
+
+/* Read the mark, and end the transaction that a crash or a failure has left. Needs the lock. */
+static int recover(const struct remote_folder *f, struct mark *found, struct error *e)
+{
+    int rc = read_mark(f, found, e);
+    if (rc != 0) {
+        return rc;
+    }
+    OWNED char *name = name_mark(found);
+    OWNED char *committed = text_format("%s.", name);
+    struct recovery r = {f, found, committed, e};
+    return disk_list(f->disk, f->hidden, recover_file, &r, e);
+}
+
+/* --- rows --- */
+
+struct copy {
+    const struct disk *disk;
+    struct disk_file file;
+    uint64_t size;
+    uint64_t row_count;
+};
+
+static int copy_bytes(void *context, struct slice bytes, struct error *e)
+{
+    struct copy *c = context;
+    int rc = FAILPOINT_RESULT(file_output_write, e);
+    rc = rc == 0 ? disk_write(c->disk, &c->file, bytes.data, bytes.size, c->size, e) : rc;
+    c->size += bytes.size;
+    return as_down(rc, e);
+}
+
+static int copy_rows(struct copy *c, const struct publication *p, const char *path, struct error *e)
+{
+    int rc = as_down(disk_open(c->disk, path, DISK_CREATE, &c->file, e), e);
+    for (; p != NULL && rc == 0; p = p->next) {
+        rc = manifest_rows_each(c->disk, p->manifest, p->path, copy_bytes, c, e);
+        c->row_count += p->manifest->row_count;
+    }
+    rc = rc == 0 ? as_down(disk_sync(c->disk, &c->file, e), e) : rc;
+    disk_close(c->disk, &c->file);
+    return rc;
+}
+
+static int commit_rows(const struct remote_folder *f, const struct mark *mark, const char *path,
+                       struct error *e)
+{
+    int rc = disk_sync_folder(f->disk, f->hidden, e);
+    rc = rc == 0 ? FAILPOINT_RESULT(file_output_after_sync, e) : rc;
+    rc = rc == 0 ? write_mark(f, mark, e) : rc;
+    rc = rc == 0 ? FAILPOINT_RESULT(file_output_before_rename, e) : rc;
+    return as_down(rc == 0 ? give_name(f, mark, path, e) : rc, e);
+}
+
+/* An empty mount point must not get rows: they would be hidden when the folder comes back. */
+static int say_away(const struct remote_folder *f, struct error *e)
+{
+    OWNED char *folder = text_shell_word(f->folder);
+    return error_set(e, MILL_EDOWN,
+                     "%s/" MARK_FILE " is missing; not mounted? If the folder was emptied, start "
+                     "the job with --publish-again %s",
+                     f->hidden, folder);
+}
+
+static int check_mark(const struct remote_folder *f, struct error *e)
+{
+    struct mark found = {0};
+    int rc = recover(f, &found, e);
+    if (rc == 0 && !mark_equals(&found, &f->base.mark)) {
+        return error_set(e, MILL_EDOWN, "the mark in %s has changed", f->folder);
+    }
+    return rc == MILL_ENOENT ? say_away(f, e) : as_down(rc, e);
+}
+
+/* --- struct remote_ops --- */
+
+static int connect_folder(struct remote *r, struct mark *found, struct error *e)
+{
+    struct folder_lock *lock = NULL;
+    int rc = take_lock(of(r), &lock, e);
+    rc = rc == 0 ? recover(of(r), found, e) : rc;
+    folder_lock_release(lock);
+    if (rc == MILL_ENOENT) {
+        return remote_may_start_without(r) ? say_away(of(r), e) : 0;
+    }
+    return as_down(rc, e);
+}
+
+static int put_mark(struct remote *r, const struct mark *mark, struct error *e)
+{
+    const struct remote_folder *f = of(r);
+    struct folder_lock *lock = NULL;
+    struct mark replaced = {0};
+    int rc = disk_make_folder_safe(f->disk, f->hidden, e);
+    rc = rc == 0 ? take_lock(f, &lock, e) : rc;
+    rc = rc == 0 ? recover(f, &replaced, e) : rc;
+    rc = rc == 0 || rc == MILL_ENOENT ? write_mark(f, mark, e) : rc;
+    folder_lock_release(lock);
+    return as_down(rc, e);
+}
+
+static int send_rows(struct remote *r, const struct publication *p, uint64_t skipped,
+                     struct error *e)
+{
+    (void)skipped;
+    const struct remote_folder *f = of(r);
+    struct mark mark = remote_mark_after(r, remote_last_manifest(r, p), MARK_ALL_ROWS);
+    OWNED char *name = name_mark(&mark);
+    OWNED char *format = memory_copy(p->manifest->part.data, p->manifest->part.size);
+    OWNED char *path = text_format("%s/%s.%s", f->hidden, name, part_extension(format));
+    struct copy copy = {.disk = f->disk, .file = {.fd = -1}};
+    struct folder_lock *lock = NULL;
+    int rc = take_lock(f, &lock, e);
+    rc = rc == 0 ? check_mark(f, e) : rc;
+    rc = rc == 0 ? copy_rows(&copy, p, path, e) : rc;
+    rc = rc == 0 ? commit_rows(f, &mark, path, e) : rc;
+    folder_lock_release(lock);
+    if (rc == 0) {
+        row_counts_add_sent(&r->counts, r->base.graph, copy.row_count);
+    }
+    return rc;
+}
+
+static void disconnect(struct remote *r)
+{
+    (void)r; /* nothing stays open, so the folder can be unmounted */
+}
+
+static const struct remote_ops folder_ops = {
+    .connect = connect_folder,
+    .put_mark = put_mark,
+    .send = send_rows,
+    .disconnect = disconnect,
+    .takes_many = true,
+};
+
+/* --- struct output_ops --- */
+
+static int open_output(struct output *o, struct error *e)
+{
+    struct remote_folder *f = of(o);
+    f->disk = o->env->disk;
+    f->folder = o->graph->target;
+    f->hidden = text_path(f->folder, REMOTE_HIDDEN_FOLDER);
+    return remote_open(o, e);
+}
+
+static void close_output(struct output *o)
+{
+    remote_close(o);
+    memory_free(of(o)->hidden);
+}
+
+static const struct manifest_ops manifests = {
+    .number = 16,
+    .framing = ROWS_LINES,
+    .publish = remote_publish,
+};
+
+const struct output_ops output_to_remote_files = {
+    .name = "to_remote_files",
+    .size = sizeof(struct remote_folder),
+    .framing = ROWS_LINES,
+    .manifests = {&manifests},
+    .remote = &folder_ops,
+    .open = open_output,
+    .close = close_output,
+    .prepare = remote_prepare,
+    .is_idle = remote_is_idle,
+};
