@@ -3,7 +3,7 @@ import shutil
 import signal
 
 import control
-from harness import DEBUG, check, check_equal, test
+from harness import DEBUG, check, check_equal, test, wait_until
 from targets import ALL, SERVERS, Job, Sqlite, logging
 
 
@@ -126,3 +126,24 @@ def rows_that_wait_in_both_copies_arrive_once_and_a_moved_directory_goes_on(plac
     job.add().once(data="moved").exits(0)
     job.once().exits(3).says("it is an old copy")
     job.check_log(target)
+
+
+@test(each=SERVERS)
+def a_mark_is_judged_after_batches_that_were_committed_while_its_server_was_down(place, kind):
+    with kind.server_kind() as server:
+        target = kind(place, server)
+        job = Job(place, f"records:{target.to_log()}\nrecords:to_stdout()")
+        job.add().once().exits(0)
+        copy(place)
+        job.add().once().exits(0)
+        server.kill()
+        for data in ("copy", "data", "copy"):
+            running = job.start(data=data)
+            for _ in range(2):
+                last = b'"n": %d}' % (job.add().count - 1)
+                wait_until(lambda: last in running.out(), "the batch is committed")
+            running.kill()
+        server.start()
+        job.once(data="copy").exits(3).says("rows of batch 2 from a copy of this data directory")
+        job.once().exits(0)
+        job.check_log(target)

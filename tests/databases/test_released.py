@@ -8,11 +8,11 @@ import sys
 
 import servers
 import targets
-from harness import RELEASE, REPOSITORY, check_equal, test
+from harness import DEBUG, RELEASE, REPOSITORY, check_equal, test
 
 sys.path.append(str(REPOSITORY / "tests/released"))
 
-from released import ARCHIVES, Job, Waiting, add_tests  # noqa: E402
+from released import ARCHIVES, LAST, Job, Waiting, add_tests  # noqa: E402
 
 
 class Database(Waiting):
@@ -99,3 +99,14 @@ def a_released_mark_gets_an_id_without_the_right_to_alter_its_table(place):
     job.finish(1)
     check_equal(job.target.sql("SELECT store ~ '^[0-9a-f]{16}-[0-9a-f]{16}$' FROM tidemill_marks"),
                 [(True,)], "whether the mark has an id")
+
+
+@test(each=[Postgres, Redis])
+def a_released_mark_is_judged_after_batches_without_its_server(place, kind):
+    job = kind(place, DEBUG)
+    job.resume(ARCHIVES / f"0.2.0/{kind.name}.tar.gz")
+    job.feed(LAST - 1)
+    with servers.reserve_port() as closed:
+        url = f"{kind.name}://{servers.HOST}:{closed.getsockname()[1]}/0"
+        job.kill_at("commit_after_write:kill@1", "--set", f"url={url}")
+    job.finish(LAST)

@@ -1,7 +1,8 @@
 /*
  * A data directory is copied at a moment of chance, and jobs run on both copies, in turn or at the
  * same time, with one output that has a mark. They are killed, the power goes, and the server is
- * down or loses requests. No row may be lost without a refusal, and none may arrive twice.
+ * down or loses requests. No row may be lost without a refusal, or a count of dropped rows, and
+ * none may arrive twice.
  *
  * Folders have no lock here, as on a file system without locks.
  */
@@ -43,6 +44,7 @@ struct copy {
     bool has_row[COPIES_ROWS_MAX]; /* it has committed it */
     bool has_own_rows;             /* since the copy was made */
     uint32_t refusals;
+    uint64_t dropped_rows; /* as its backlog has counted them at last */
     struct batch_ids ids;
     struct output_env env;
     struct output *output; /* NULL: it does not run */
@@ -52,7 +54,7 @@ struct copy {
 struct trial {
     struct sim *sim;
     const struct kind *kind;
-    struct setting settings[3];
+    struct setting settings[5];
     struct graph_output graph;
     struct fake_disk *fake;
     struct disk disk;
@@ -68,6 +70,11 @@ struct trial {
 
 static void end(struct copy *c)
 {
+    if (c->publisher.env != NULL && c->publisher.lane_count > 0) {
+        struct output_backlog backlog;
+        publisher_backlog(&c->publisher, 0, &backlog);
+        c->dropped_rows = backlog.dropped_rows;
+    }
     if (c->output != NULL) {
         output_close(c->output);
         c->output = NULL;
@@ -286,6 +293,9 @@ static bool finish(struct trial *t, struct copy *c)
             sim_fail(t->sim, "%s: %s neither publishes nor is refused", t->kind->name, c->folder);
         }
         publish(t, c);
+        if (c->output != NULL && t->kind->is_server) { /* a backlog may wait for its notes */
+            run_epoch(t, c, 0, 0, true);
+        }
     }
     bool is_through = c->output != NULL;
     end(c);
@@ -313,10 +323,14 @@ static int count_rows(void *context, const char *name)
     return rc;
 }
 
+/* Rows that both copies had may have been dropped by either. */
 static void check_rows(struct trial *t, const struct copy *c)
 {
+    uint64_t dropped = t->copies[0].dropped_rows + t->copies[1].dropped_rows;
     for (uint32_t row = 0; row < t->row_count; row++) {
-        if (c->has_row[row] && t->server.arrivals[row] != 1) {
+        if (c->has_row[row] && t->server.arrivals[row] == 0 && dropped > 0) {
+            dropped--;
+        } else if (c->has_row[row] && t->server.arrivals[row] != 1) {
             sim_fail(t->sim,
                      "%s: %s is not refused, but its row %" PRIu32 " arrived %" PRIu32 " times",
                      t->kind->name, c->folder, row, t->server.arrivals[row]);
@@ -346,7 +360,8 @@ static void judge(struct trial *t)
             check_rows(t, &t->copies[i]);
         }
     }
-    if (t->copies[0].has_own_rows && t->copies[1].has_own_rows && !is_refused) {
+    bool has_dropped = t->copies[0].dropped_rows + t->copies[1].dropped_rows > 0;
+    if (t->copies[0].has_own_rows && t->copies[1].has_own_rows && !is_refused && !has_dropped) {
         sim_fail(t->sim, "%s: the copies have diverged, and neither is refused", t->kind->name);
     }
     if (t->kind->is_server && !is_through[0] && !is_through[1]) {
@@ -357,16 +372,19 @@ static void judge(struct trial *t)
 static void run_trial(struct sim *s, const struct kind *kind)
 {
     OWNED struct trial *t = memory_zero(1, sizeof *t);
+    bool drops = kind->is_server && sim_maybe(s, 30);
     t->sim = s;
     t->kind = kind;
     t->settings[0] = (struct setting){.name = "roll_ms"};
     t->settings[1] = (struct setting){.name = "roll_bytes", .number = kind->roll_bytes};
     t->settings[2] = (struct setting){.name = "bytes_max"};
+    t->settings[3] = (struct setting){.name = "backlog_bytes", .number = drops ? 400 : MIB};
+    t->settings[4] = (struct setting){"drops_oldest", SETTING_FLAG, drops, NULL};
     t->graph = (struct graph_output){.kind = kind->name,
                                      .label = kind->name,
                                      .format = "text",
                                      .target = kind->target,
-                                     .settings = {t->settings, 3}};
+                                     .settings = {t->settings, 5}};
     t->fake = fake_disk_create(chance_next(&s->chance));
     t->disk = fake_disk_of(t->fake);
     t->server = (struct server){.sim = s, .manner = kind->manner, .losses = sim_below(s, 20)};
