@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/memory.h"
+#include "base/url.h"
 
 static uint32_t operator_of(const struct graph *g, const struct identity *i)
 {
@@ -12,17 +13,33 @@ static uint32_t operator_of(const struct graph *g, const struct identity *i)
                                            : g->outputs[i->index].operator_id;
 }
 
-/* @return NULL: it has neither an identity nor a name */
-static const char *find_own(const struct graph *g, const struct identity_set *identities,
-                            uint32_t number)
+/* Metrics are stored elsewhere, and arguments, a login, a path or a query may hold a password. */
+static char *without_secrets(const struct identity *i)
+{
+    struct url url;
+    if (i->is_named || i->category != IDENTITY_SOURCE) {
+        return memory_text(i->identity);
+    }
+    if (strcmp(i->kind, "program") == 0) {
+        return text_format("%s:%.*s", i->kind, (int)strcspn(i->target, " "), i->target);
+    }
+    if (strcmp(i->kind, "http_stream") == 0 &&
+        url_split((struct slice){i->target, strlen(i->target)}, URL_LOGIN_ESCAPED, &url)) {
+        return text_format("%s:%.*s", i->kind, (int)url.host.size, url.host.data);
+    }
+    return memory_text(i->identity);
+}
+
+/* @return NULL: it has neither an identity nor a name. @owns the caller */
+static char *find_own(const struct graph *g, const struct identity_set *identities, uint32_t number)
 {
     for (uint32_t k = 0; k < identities->count; k++) {
         const struct identity *i = &identities->items[k];
         if (i->is_present && operator_of(g, i) == number) {
-            return i->identity;
+            return without_secrets(i);
         }
     }
-    return g->operators[number].name;
+    return memory_text(g->operators[number].name);
 }
 
 static char *make_unique(const struct texts *bases, const char *base)
@@ -44,7 +61,7 @@ void operator_ids_make(const struct graph *g, const struct identity_set *identit
     texts_add(ids, memory_text(""));
     for (uint32_t number = 1; number <= g->operator_count; number++) {
         const struct graph_operator *o = &g->operators[number];
-        const char *own = find_own(g, identities, number);
+        OWNED char *own = find_own(g, identities, number);
         uint32_t anchor = o->input_count == 0 ? 0 : anchors[o->inputs[0]];
         char *base = o->role == ROLE_UNUSED ? memory_text("")
                      : own != NULL          ? memory_text(own)

@@ -14,9 +14,10 @@ static void count_if_committed(struct database *d, const struct mark *found)
     const struct database_rows *rows = &d->committing;
     struct remote *r = &d->remote;
     if (rows->sent + rows->refused > 0 && mark_equals(found, &rows->mark)) {
+        /* First, so that no reader of the counts sees too large a share of refused rows. */
+        row_counts_add_sent(&r->counts, r->base.graph, rows->sent);
         row_counts_add_refused(&r->counts, r->base.graph, rows->refused, rows->reason,
                                "tidemill_refused");
-        row_counts_add_sent(&r->counts, r->base.graph, rows->sent);
         d->committing = (struct database_rows){0};
     }
 }

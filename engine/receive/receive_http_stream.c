@@ -208,14 +208,12 @@ static void note_outage(struct receive_http_stream *s, const struct error *e)
 {
     struct receiver *x = &s->thread.base;
     if (s->response.status == NO_CONTENT) {
-        outage_note(&x->source->outage,
-                    "%s: the server has ended the stream with status 204; the job asks again only "
-                    "after a restart",
-                    x->name);
+        outage_note(&x->source->outage, "the server has ended the stream with status 204; the job "
+                                        "asks again only after a restart");
     } else if (s->response.status / 100 == 2) {
         outage_end(&x->source->outage);
     } else {
-        outage_note(&x->source->outage, "%s: %s", x->name, e->message);
+        outage_note(&x->source->outage, "%s", e->message);
     }
 }
 

@@ -184,7 +184,7 @@ static void note_end(struct receive_program *x)
     if (x->end == 0) {
         outage_end(&x->base.source->outage);
     } else {
-        outage_note(&x->base.source->outage, "%s %s", x->label, how);
+        outage_note(&x->base.source->outage, "the program %s", how);
     }
 }
 

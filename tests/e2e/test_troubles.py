@@ -1,80 +1,12 @@
 """What is wrong with a running job shows in stats, errors, why, /metrics and /ready, and goes away
 there when it is put right."""
-import http.client
 import json
 import re
 import socket
 
-import control
 from harness import check, check_equal, test, wait_until
+from watched import Watched
 from web_server import serve
-
-
-class Watched:
-    """A job with --http, and all the ways to ask it."""
-
-    def __init__(self, place, body, *arguments, options="", **more):
-        self.place, self.options = place, options
-        (place / "in").mkdir(exist_ok=True)
-        self.write(body)
-        self.running = place.start("run", "--data", "data", "--http", 0, *arguments, "job.lua",
-                                   **more)
-        said = r"is at http://127.0.0.1:(\d+)/"
-        self.running.wait_for_text(said)
-        self.port = int(re.search(said, self.running.err())[1])
-        control.wait_for_job(place / "data")
-        wait_until(lambda: self.json("stats")["batches"] > 0, "the first batch")
-
-    def write(self, body):
-        self.place.write("job.new", f"""local mill = require "tidemill"
-local job = mill.job("j", {{ batch = "100ms", workers = 1, {self.options} }})
-{body}
-return job
-""").rename(self.place / "job.lua")
-
-    def command(self, *words):
-        return self.place.run(*words, "--data", "data")
-
-    def text(self, command):
-        return self.command(command).exits(0).out.decode()
-
-    def json(self, command):
-        return json.loads(self.command(command, "--json").exits(0).out)
-
-    def get(self, path):
-        connection = http.client.HTTPConnection("127.0.0.1", self.port)
-        connection.request("GET", path, headers={"Connection": "close"})
-        with connection.getresponse() as response:
-            return response.status, response.read().decode()
-
-    def metric(self, name, label=""):
-        """-> the values of the series that have this among their labels"""
-        found = re.findall(rf"^tidemill_{name}(\{{.*\}})? (\S+)$", self.get("/metrics")[1], re.M)
-        return [float(value) for labels, value in found if label in labels]
-
-    def shows(self, kind, pattern, is_ready=True):
-        """Wait until each view tells of a trouble. @param is_ready: None if it may be either"""
-        for command in ("stats", "errors", "why"):
-            wait_until(lambda: re.search(pattern, self.text(command)), f"{command} says {pattern}")
-        wait_until(lambda: self.metric("troubles", f'"{kind}"') == [1], f"a metric has {kind}")
-        if is_ready is None:
-            return
-        if is_ready:
-            wait_until(lambda: self.get("/ready")[0] == 200, "it is ready")
-            return
-
-        def is_refused():
-            status, text = self.get("/ready")
-            return status == 503 and re.search(pattern, text)
-        wait_until(is_refused, f"/ready says {pattern}")
-        wait_until(lambda: "keeps up" not in self.text("why"), "why does not say that it keeps up")
-        wait_until(lambda: self.metric("ready") == [0], "a metric says that it is not ready")
-
-    def is_rid_of(self, kind):
-        wait_until(lambda: self.metric("troubles", f'"{kind}"') == [0], f"{kind} has gone")
-        wait_until(lambda: self.get("/ready")[0] == 200, "it is ready")
-        wait_until(lambda: kind not in [t["kind"] for t in self.json("errors")], "errors agrees")
-
 
 COPY = 'job:text_file_stream("in"):to_files("out")'
 
@@ -92,7 +24,7 @@ def a_folder_that_has_gone_is_a_trouble(place):
 
 SERVERS = {
     "socket": 'job:socket_text_stream("127.0.0.1", {port})',
-    "http": 'job:http_stream {{ url = "http://127.0.0.1:{port}/" }}',
+    "http": 'job:http_stream {{ url = "http://127.0.0.1:{port}/?key=sesame" }}',
 }
 
 
@@ -103,6 +35,7 @@ def a_server_that_a_source_cannot_reach_is_a_trouble(place, kind):
         source = SERVERS[kind].format(port=server.getsockname()[1])
         job = Watched(place, source + ':to_files("out")')
         job.shows("source_down", "(?i)at job.lua:3.*connect", False)
+        check("sesame" not in job.get("/metrics")[1] + job.get("/ready")[1], "a key shows")
         server.listen()
         with server.accept()[0] as peer:
             if kind == "http":  # a stream that is quiet
@@ -115,6 +48,7 @@ def a_program_that_keeps_failing_is_a_trouble(place):
     job = Watched(place, 'job:program { "sh", "-c", "test -e good || exit 7; exec sleep 600" }'
                   ':to_files("out")', "--allow", "os")
     job.shows("source_down", "at job.lua:3.*exit code 7", False)
+    check_equal(job.metric("source_up", 'id="program:sh"'), [0], "the source's metric")
     place.write("good", "")
     job.is_rid_of("source_down")
     job.running.signal(15).wait().exits(0)

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "base/log.h"
+#include "data/doubts.h"
 #include "data/json/json.h"
 #include "output/outbox_rows.h"
 #include "output/sql/column_notes.h"
@@ -180,10 +181,10 @@ static void report_losses(const struct transaction *t)
     }
     if (t->row_batch.rounded != NULL) {
         OWNED char *topic = text_format("digits in %s", label);
-        log_warn_once(topic,
-                      "%s: the column \"%s\" keeps about 16 digits of a number, and one has more; "
-                      "a column of text keeps them all: give it the type \"string\" in `columns`",
-                      label, t->row_batch.rounded->name.data);
+        doubts_note(topic,
+                    "%s: the column \"%s\" keeps about 16 digits of a number, and one has more; "
+                    "a column of text keeps them all: give it the type \"string\" in `columns`",
+                    label, t->row_batch.rounded->name.data);
     }
 }
 
