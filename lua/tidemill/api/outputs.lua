@@ -14,7 +14,6 @@
 ---     needs_pairs  the option that does not work with records, for the message
 ---     follow     is called with the node whose rows the output gets
 ---     takes_slices  that function can take the bytes of a source instead of strings
-local backlog = require "tidemill.api.outputs.backlog"
 local files = require "tidemill.api.outputs.files"
 local options = require "tidemill.api.options"
 local sql = require "tidemill.api.outputs.sql"
@@ -42,7 +41,7 @@ local METHODS = {
 function M.install(Stream, add)
    for name, describe in pairs(METHODS) do
       Stream[name] = function(self, ...)
-         local node = backlog.describe(name, describe, ...)
+         local node = describe(...)
          if node.needs_pairs and not self.node.keyed then
             options.fail("%s: %s needs pairs; make them with map_to_pair", name, node.needs_pairs)
          end

@@ -71,7 +71,7 @@ local function find_option(topics, name, method, page, other_page)
    end
    local section = KAFKA_SECTIONS[method]
    local entry = section and (find("kafka.md", section) or find("kafka.md", "Avro"))
-      or find(page, method) or find(page) or find(other_page)
+      or find(page, method) or find(page) or find(other_page) or find("backlogs.md")
    return entry and entry.text or ""
 end
 

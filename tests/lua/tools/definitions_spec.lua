@@ -84,6 +84,14 @@ it("explains the options of outputs to SQL databases", function()
    end
 end)
 
+it("explains the options of a backlog", function()
+   for _, method in ipairs { "for_each_batch", "to_http", "to_kafka", "to_redis", "to_sqlite" } do
+      local class = text:match("@class tidemill.Stream." .. method .. ".options\n(.-)\n\n")
+      assert.matches("@field backlog%? any [^\n]*how much may wait", class)
+      assert.matches("@field when_full%? any [^\n]*drop_oldest", class)
+   end
+end)
+
 it("explains the options of Kafka's source and output apart", function()
    local source = text:match("@class tidemill.Job.kafka.options\n(.-)\n\n")
    local output = text:match("@class tidemill.Stream.to_kafka.options\n(.-)\n\n")

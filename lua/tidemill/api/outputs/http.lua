@@ -1,9 +1,10 @@
 --- to_http: rows are posted to a web server (engine/output/http).
+local backlog = require "tidemill.api.outputs.backlog"
 local http = require "tidemill.api.http"
 local options = require "tidemill.api.options"
 local rows = require "tidemill.api.outputs.http.rows"
 
-local OPTIONS = http.schema {
+local OPTIONS = backlog.schema(http.schema {
    format = {
       type = "choice", default = "json", "json", "single", "ndjson", "text", "loki", "elastic",
    },
@@ -15,7 +16,7 @@ local OPTIONS = http.schema {
    key = { type = "function" },
    labels = { type = "any" },
    time = { type = "function" },
-}
+})
 
 local FORMAT_OF = { key = "elastic", labels = "loki", time = "loki" }
 local CONTENT_TYPES = {
@@ -62,7 +63,8 @@ return function(given)
    -- Without the URL: it may be a secret, and rows that wait must follow a corrected one.
    local target = checked.id and "http:" .. checked.id or "http"
    return {
-      target = target, format = "json", settings = make_settings(checked),
+      target = target, format = "json",
+      settings = backlog.settings(make_settings(checked), checked),
       owns = target, if_shared = 'are called %s; give one of them an id, such as id = "alerts"',
       make_writer = function(tools) return rows.writer(checked, tools) end,
    }

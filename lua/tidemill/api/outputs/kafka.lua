@@ -1,11 +1,12 @@
 --- to_kafka: each row becomes a message (engine/output/kafka).
+local backlog = require "tidemill.api.outputs.backlog"
 local kafka = require "tidemill.api.kafka"
 local messages = require "tidemill.api.outputs.kafka.messages"
 local options = require "tidemill.api.options"
 local schemas = require "tidemill.api.schemas"
 local secrets = require "tidemill.api.secrets"
 
-local OPTIONS = schemas.output_options(kafka.schema {
+local OPTIONS = schemas.output_options(kafka.schema(backlog.schema {
    topic = { type = "any" },
    key = { type = "any" },
    headers = { type = "any" },
@@ -15,7 +16,7 @@ local OPTIONS = schemas.output_options(kafka.schema {
    transaction_max = { type = "size", default = "64MiB" },
    id = { type = "string" },
    mark_topic = { type = "string" },
-})
+}))
 
 local MESSAGE_BYTES_DEFAULT = 1000000 -- librdkafka's message.max.bytes
 local ALWAYS_THERE = "__consumer_offsets" -- the one topic that every cluster has
@@ -69,7 +70,7 @@ end
 return function(given)
    schemas.refuse_missing("to_kafka", given)
    local checked = options.check("to_kafka", OPTIONS, given)
-   local settings = make_settings(checked)
+   local settings = backlog.settings(make_settings(checked), checked)
    local form = {
       topic = not settings.topic and checked.topic or nil, key = check_key(checked.key),
       headers = check_headers(checked.headers), is_json = checked.format ~= "text",

@@ -1,8 +1,9 @@
 --- to_redis: rows become fields of a hash, items of a list, and the like (engine/output/redis).
+local backlog = require "tidemill.api.outputs.backlog"
 local databases = require "tidemill.api.databases"
 local options = require "tidemill.api.options"
 
-local OPTIONS = {
+local OPTIONS = backlog.schema {
    url = { type = "secret" },
    password = databases.PASSWORD,
    timeout = databases.TIMEOUT,
@@ -24,7 +25,7 @@ end
 
 return function(given)
    local checked = options.check("to_redis", OPTIONS, given)
-   local settings = databases.connection("to_redis", "redis", checked)
+   local settings = backlog.settings(databases.connection("to_redis", "redis", checked), checked)
    settings.key = databases.check_text("to_redis", "a key", checked.key, "the name in Redis")
    settings.type, settings.ttl = checked.type, checked.ttl
    if could_be_ours(checked.key, checked.type == "string") then

@@ -1,4 +1,5 @@
 --- to_postgres and to_sqlite: rows go into a table (engine/output/sql).
+local backlog = require "tidemill.api.outputs.backlog"
 local corrections = require "tidemill.api.corrections"
 local databases = require "tidemill.api.databases"
 local options = require "tidemill.api.options"
@@ -15,7 +16,7 @@ local function schema(own)
    own.table, own.value, own.id = { type = "string" }, { type = "string" }, { type = "string" }
    own.key, own.columns = { type = "any" }, { type = "table" }
    own.create, own.timeout = { type = "boolean" }, databases.TIMEOUT
-   return own
+   return backlog.schema(own)
 end
 
 local POSTGRES = schema { url = { type = "secret" }, password = databases.PASSWORD }
@@ -112,6 +113,7 @@ local function describe(what, checked, settings)
    settings.columns = checked.columns and column_lines(what, COLUMNS, checked.columns)
    settings.units = checked.units and unit_lines(what, checked.units, checked.columns)
    settings.nulls, settings.missing = checked.nulls, check_missing(what, checked)
+   backlog.settings(settings, checked)
    settings.key = checked.key ~= nil and key_lines(what, checked.key, checked.columns) or nil
    settings.value = checked.value and check_name(what, "value", checked.value)
    settings.create = checked.create

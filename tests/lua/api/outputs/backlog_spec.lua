@@ -1,38 +1,41 @@
 local backlog = require "tidemill.api.outputs.backlog"
+local options = require "tidemill.api.options"
 
-local function method(...)
-   return { settings = {}, arguments = { ... } }
+local function settings_of(given)
+   return backlog.settings({}, options.check("to_http", backlog.schema {}, given))
 end
 
 describe("the options of a backlog", function()
    it("add no settings unless they are given", function()
-      assert.same({}, backlog.describe("to_http", method, { url = "u" }).settings)
-      assert.same({}, backlog.describe("for_each_batch", method, print).settings)
+      assert.same({}, settings_of {})
    end)
 
-   it("become settings, and the method gets the others", function()
-      local given = { url = "u", backlog = "2KiB" }
-      local node = backlog.describe("to_http", method, given)
-      assert.same({ backlog_bytes = 2048, drops_oldest = false }, node.settings)
-      assert.same({ { url = "u" } }, node.arguments)
-      assert.equal("2KiB", given.backlog)
-   end)
-
-   it("follow the function of for_each_batch", function()
-      local node = backlog.describe("for_each_batch", method, print, { when_full = "drop_oldest" })
-      assert.same({ backlog_bytes = 2 ^ 30, drops_oldest = true }, node.settings)
-      assert.same({ print, {} }, node.arguments)
+   it("become settings", function()
+      assert.same({ backlog_bytes = 2048, drops_oldest = false }, settings_of { backlog = "2KiB" })
+      assert.same({ backlog_bytes = 2 ^ 30, drops_oldest = true },
+         settings_of { when_full = "drop_oldest" })
    end)
 
    it("are checked", function()
-      assert.error_matches(function() backlog.describe("to_kafka", method, { backlog = 5 }) end,
-         "to_kafka: backlog = 5 is not allowed; it must be a size")
-      assert.error_matches(function() backlog.describe("to_redis", method, { when_full = "x" }) end,
+      assert.error_matches(function() settings_of { backlog = 5 } end,
+         "to_http: backlog = 5 is not allowed; it must be a size")
+      assert.error_matches(function() settings_of { when_full = "x" } end,
          'one of "pause", "drop_oldest"')
    end)
 
-   it("are left to an output that has no backlog, which refuses them", function()
-      local node = backlog.describe("to_stdout", method, { backlog = "1MiB" })
-      assert.same({ { backlog = "1MiB" } }, node.arguments)
+   it("reach the engine from each output that can be down", function()
+      local redis, sql = require "tidemill.api.outputs.redis", require "tidemill.api.outputs.sql"
+      local batch = require "tidemill.api.outputs.batch"
+      for method, given in pairs {
+         [require "tidemill.api.outputs.http"] = { url = "http://127.0.0.1:1" },
+         [require "tidemill.api.outputs.kafka"] = { brokers = "127.0.0.1:1", topic = "t" },
+         [redis] = { url = "redis://127.0.0.1:1", key = "k" },
+         [sql.to_postgres] = { url = "postgres://127.0.0.1:1/d", table = "t" },
+         [sql.to_sqlite] = { file = "f", table = "t" },
+         [function(own) return batch(print, own) end] = {},
+      } do
+         given.backlog = "1KiB"
+         assert.equal(1024, method(given).settings.backlog_bytes)
+      end
    end)
 end)
