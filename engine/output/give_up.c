@@ -13,6 +13,18 @@
 #define FLUSH_BYTES ((size_t)256 * 1024)
 #define TEXT_BYTES  ((size_t)1 << 30)
 
+struct give_up_output {
+    uint16_t number;
+    uint64_t manifests;
+    /* The file for all after the first few. */
+    char *path;
+    char *label;
+    uint64_t size;
+    uint64_t rows;
+    uint64_t first_epoch;
+    uint64_t last_epoch;
+};
+
 void give_up_begin(struct give_up *g, const struct output_env *env)
 {
     *g = (struct give_up){.env = env, .batch = store_batch_create()};
@@ -21,6 +33,11 @@ void give_up_begin(struct give_up *g, const struct output_env *env)
 
 void give_up_end(struct give_up *g)
 {
+    for (uint32_t i = 0; i < g->output_count; i++) {
+        memory_free(g->outputs[i].path);
+        memory_free(g->outputs[i].label);
+    }
+    memory_free(g->outputs);
     texts_clear(&g->rest);
     texts_clear(&g->said);
     memory_free(g->folder);
@@ -88,6 +105,19 @@ static int keep_as_json(void *context, struct slice bytes, struct error *e)
     return rc;
 }
 
+/* Write them at k->offset. They are not synced. */
+static int write_rows(struct keeping *k, const struct manifest *m, const char *path,
+                      manifest_rows_fn fn, struct error *e)
+{
+    buffer_init(&k->framed, TEXT_BYTES);
+    buffer_init(&k->text, TEXT_BYTES);
+    int rc = manifest_rows_each(k->disk, m, path, fn, k, e);
+    rc = rc == 0 ? flush(k, e) : rc;
+    buffer_deinit(&k->framed);
+    buffer_deinit(&k->text);
+    return rc;
+}
+
 static int keep(struct give_up *g, const struct manifest *m, const char *path, const char *name,
                 manifest_rows_fn fn, struct error *e)
 {
@@ -95,18 +125,60 @@ static int keep(struct give_up *g, const struct manifest *m, const char *path, c
     OWNED char *to = text_path(g->folder, name);
     int rc = disk_open(k.disk, to, DISK_CREATE, &k.file, e);
     if (rc == 0) {
-        buffer_init(&k.framed, TEXT_BYTES);
-        buffer_init(&k.text, TEXT_BYTES);
-        rc = manifest_rows_each(k.disk, m, path, fn, &k, e);
-        rc = rc == 0 ? flush(&k, e) : rc;
+        rc = write_rows(&k, m, path, fn, e);
         rc = rc == 0 ? disk_sync(k.disk, &k.file, e) : rc;
         disk_close(k.disk, &k.file);
-        buffer_deinit(&k.framed);
-        buffer_deinit(&k.text);
     }
     if (rc == 0) {
         say(g, m, "are kept in", to);
     }
+    return rc;
+}
+
+static struct give_up_output *find_output(struct give_up *g, uint16_t number)
+{
+    for (uint32_t i = 0; i < g->output_count; i++) {
+        if (g->outputs[i].number == number) {
+            return &g->outputs[i];
+        }
+    }
+    g->outputs = memory_room(g->outputs, g->output_count, &g->output_capacity, sizeof *g->outputs);
+    g->outputs[g->output_count] = (struct give_up_output){.number = number};
+    return &g->outputs[g->output_count++];
+}
+
+static int keep_together(struct give_up *g, struct give_up_output *o, const struct manifest *m,
+                         const char *path, const char *name, struct error *e)
+{
+    bool is_new = o->path == NULL;
+    if (is_new) {
+        o->path = text_path(g->folder, name);
+        o->label = memory_copy(m->label.data, m->label.size);
+        o->first_epoch = m->epoch;
+    }
+    struct keeping k = {.disk = g->env->disk, .offset = o->size};
+    int rc = disk_open(k.disk, o->path, is_new ? DISK_CREATE : DISK_UPDATE, &k.file, e);
+    if (rc == 0) {
+        rc = write_rows(&k, m, path, keep_as_json, e);
+        disk_close(k.disk, &k.file);
+    }
+    o->size = k.offset;
+    o->rows += m->row_count;
+    o->last_epoch = m->epoch;
+    return rc;
+}
+
+static int finish_together(struct give_up *g, const struct give_up_output *o, struct error *e)
+{
+    struct disk_file file;
+    int rc = disk_open(g->env->disk, o->path, DISK_UPDATE, &file, e);
+    if (rc == 0) {
+        rc = disk_sync(g->env->disk, &file, e);
+        disk_close(g->env->disk, &file);
+    }
+    texts_add(&g->said, text_format("%" PRIu64 " rows of %s, batches %" PRIu64 " to %" PRIu64
+                                    ", are given up; they are kept in %s",
+                                    o->rows, o->label, o->first_epoch, o->last_epoch, o->path));
     return rc;
 }
 
@@ -134,6 +206,10 @@ static int keep_rows(struct give_up *g, const struct manifest *m, const char *pa
     bool as_json = manifest_ops_of(m)->framing == ROWS_FRAMED && damage == 0;
     struct manifest kept = *m;
     kept.piece_count = damage == 0 ? m->piece_count : 0; /* a damaged file is copied as it is */
+    struct give_up_output *o = as_json ? find_output(g, m->output) : NULL;
+    if (as_json && ++o->manifests > LIMIT_UNPUBLISHED_EPOCHS) {
+        return keep_together(g, o, m, path, name, e);
+    }
     int rc = disk_make_folder_safe(g->env->disk, g->folder, e);
     return rc == 0 ? keep(g, &kept, path, name, as_json ? keep_as_json : keep_as_it_is, e) : rc;
 }
@@ -198,6 +274,9 @@ int give_up_commit(struct give_up *g, struct error *e)
     }
     struct disk_entry entry;
     int rc = disk_stat(g->env->disk, g->folder, &entry, e);
+    for (uint32_t i = 0; rc == 0 && i < g->output_count; i++) {
+        rc = g->outputs[i].path == NULL ? 0 : finish_together(g, &g->outputs[i], e);
+    }
     rc = rc == 0 && entry.exists ? disk_sync_folder(g->env->disk, g->folder, e) : rc;
     rc = rc == 0 ? FAILPOINT_RESULT(give_up_before_write, e) : rc;
     rc = rc == 0 ? store_write(g->env->store, g->batch, true, e) : rc;

@@ -7,6 +7,8 @@
  *     given_up/<epoch>-<output>-<name>  a part of a folder
  *     given_up/<epoch>-<output>.rows    rows for a function that are damaged, as they are
  *
+ * A backlog may have a million batches. So from its 17th on, an output's JSON goes into one file.
+ *
  * A kill before the batch has given up nothing; the next start saves the rows again.
  *
  *     give_up_begin ─► give_up_manifests, give_up_removed ─► give_up_commit ─► give_up_end
@@ -25,14 +27,19 @@
 #include "output/output.h"
 #include "state/store.h"
 
+struct give_up_output;
+
 struct give_up {
     const struct output_env *env;
     char *folder; /**< where the rows are kept */
     struct store_batch *batch;
-    struct texts rest;  /**< files that nobody needs after the batch */
-    struct texts said;  /**< lines for a person, once the batch is written */
-    uint64_t rows;      /**< that are given up */
-    uint64_t manifests; /**< likewise; 0: nothing to do */
+    struct texts rest;              /**< files that nobody needs after the batch */
+    struct texts said;              /**< lines for a person, once the batch is written */
+    uint64_t rows;                  /**< that are given up */
+    uint64_t manifests;             /**< likewise; 0: nothing to do */
+    struct give_up_output *outputs; /**< whose rows were kept as JSON */
+    uint32_t output_count;
+    uint32_t output_capacity;
 };
 
 /** @param env  borrowed; as the outputs have it */
