@@ -80,7 +80,7 @@ struct publication {
     struct output *output; /**< that prepared it; NULL: the script does not have it any more */
     bool is_old;           /**< an earlier process prepared it: its file may have changed since */
     /** A later manifest with the same output, settings and format, which goes out with this one.
-     *  NULL: there is none, or the kind does not set remote_ops.takes_many. */
+     *  NULL: there is none, or the kind does not ask for it (output/remote.h). */
     const struct publication *next;
 };
 
@@ -153,9 +153,6 @@ struct output {
     const char *names;    /**< of what it makes there, e.g. "words-TIME"; NULL: all is its own */
     bool has_hidden_rows; /**< committed rows that no reader sees before an epoch that is_last */
     uint64_t next_row;    /**< manifest.first_row of its next manifest, if the kind counts rows */
-    /** A kind without takes_many sets it while it publishes, to see publication.next at its next
-     *  attempts. They still publish only the first manifest. */
-    bool looks_ahead;
 };
 
 void output_close(struct output *o);

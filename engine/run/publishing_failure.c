@@ -72,6 +72,13 @@ static int64_t judge_function(const struct job *job, const struct lane *l, const
     return l->is_patient ? DOWN_WAIT_MS_MAX : -1;
 }
 
+/* Whatever a web server, which keeps no mark, has answered; or a target has refused every row. */
+static bool may_be_repaired(const struct lane *l, const struct error *e)
+{
+    bool is_web = l->remote != NULL && l->remote->base.ops->remote->put_mark == NULL;
+    return (is_web && l->has_connected) || (e->code == MILL_EREJECTED && l->wants_later_rows);
+}
+
 int64_t publishing_failure_judge(const struct job *job, const struct lane *l, bool is_patient,
                                  struct error *e)
 {
@@ -86,6 +93,7 @@ int64_t publishing_failure_judge(const struct job *job, const struct lane *l, bo
         log_warn("%s; waiting for space", e->message);
         return BACKOFF_DISK_FULL_MS;
     }
+    is_patient = is_patient || (!job->options.once && may_be_repaired(l, e));
     bool is_function = e->code == MILL_EFAILED && l->remote == NULL;
     bool is_judged = is_function && (!is_patient || l->is_patient || l->failures < ATTEMPTS_MAX);
     int64_t wait_ms = is_judged ? judge_function(job, l, e) : -1;

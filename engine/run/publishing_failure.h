@@ -6,7 +6,8 @@
  * outbox; but a function with the option `backlog` is waited for like a target.
  *
  * Once another script has taken over, the job does not fail: the rows wait for the next script, and
- * are tried again once a minute.
+ * are tried again once a minute. Without --once, so are rows that a web server refuses, and those
+ * of a target that refuses all.
  *
  * @thread the coordinator, while the lane's thread is idle
  */
