@@ -50,12 +50,12 @@ def a_job_tells_why_it_is_paused(place):
     place.write("job.lua", """local job = require("tidemill").job("job", {batch = "20ms", allow = {"io"}})
 job:rate_stream({rows_per_second = 1000}):for_each_batch(function()
    while not io.open("go") do end
-end)
+end, {backlog = "1KiB"})
 return job
 """)
     running = place.start("run", "job.lua")
     control.wait_for_job(jobs.data_of(place))
-    wait_until(lambda: status(jobs.data_of(place)).get("paused") == "outputs are behind",
+    wait_until(lambda: status(jobs.data_of(place)).get("paused") == "an output's backlog is full",
                "it is paused")
     place.write("go", "")
     place.run("stop", "job").exits(0)

@@ -202,24 +202,46 @@ static void clear_up(struct sim *s)
 
 /* --- publishing --- */
 
+struct oldest {
+    bool is_function;
+    struct manifest head; /* without its texts */
+};
+
 static int copy_head(void *context, const struct manifest *m)
 {
-    struct manifest *head = context;
-    *head = (struct manifest){.kind = m->kind, .output = m->output, .epoch = m->epoch};
-    return 1;
+    struct oldest *o = context;
+    o->head = (struct manifest){.kind = m->kind, .output = m->output, .epoch = m->epoch};
+    return manifest_ops_of(m)->needs_output == o->is_function;
 }
 
-/* @return as publisher_step */
+/* Chance decides which thread goes on, so functions fall behind the other outputs, or go ahead. */
+static uint32_t choose_thread(struct sim *s)
+{
+    struct publisher *publisher = &s->process.publisher;
+    uint32_t first = sim_maybe(s, 50) ? PUBLISHER_LOCAL_THREAD : PUBLISHER_FUNCTION_THREAD;
+    uint32_t other = PUBLISHER_LOCAL_THREAD + PUBLISHER_FUNCTION_THREAD - first;
+    return publisher_has_work(publisher, first, true) ? first : other;
+}
+
+/* @return as publisher_work */
 static int publish_one(struct sim *s, struct error *e)
 {
     struct publisher *publisher = &s->process.publisher;
-    struct manifest head = {0};
-    (void)publisher_each(publisher, copy_head, &head);
+    int rc = 0;
+    for (uint32_t i = 0; i < publisher->lane_count && rc == 0; i++) {
+        publisher_wake(publisher, publisher->lanes[i]);
+        rc = publisher_fill(publisher, publisher->lanes[i], e);
+    }
+    uint32_t thread = choose_thread(s);
+    struct oldest oldest = {.is_function = thread == PUBLISHER_FUNCTION_THREAD};
+    (void)publisher_each(publisher, copy_head, &oldest);
+    struct manifest head = oldest.head;
+    struct lane *lane = NULL;
     buffer_clear(&s->given);
-    int rc = publisher_step(publisher, e);
+    rc = rc == 0 ? publisher_work(publisher, thread, true, &lane, e) : rc;
     if (rc == 1) {
         sim_note(s, "output %u has published epoch %" PRIu64, head.output, head.epoch);
-        s->process.batch_failures = 0;
+        s->process.batch_failures = oldest.is_function ? 0 : s->process.batch_failures;
         bool is_seen = manifest_ops_of(&head)->publish != NULL && head.epoch > s->published_epoch;
         s->published_epoch = is_seen ? head.epoch : s->published_epoch;
         if (manifest_ops_of(&head)->find_file == NULL) {
