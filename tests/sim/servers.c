@@ -73,7 +73,7 @@ static int read_mark(struct server *server, struct mark *found, struct error *e)
 
 static int connect_to(struct remote *r, struct mark *found, struct error *e)
 {
-    return database_connected((struct database *)r, read_mark(server_of(r), found, e));
+    return database_connected((struct database *)r, found, read_mark(server_of(r), found, e));
 }
 
 static int fence(struct remote *r, struct mark *found, struct error *e)
@@ -113,7 +113,7 @@ static void add_rows(struct server *server, const struct publication *p, uint64_
     int rc = outbox_rows_open(&rows, &only, &e);
     for (uint64_t i = 0; rc == 0 && i < to && (rc = outbox_rows_next(&rows, &row, &e)) == 1; i++) {
         OWNED char *text = memory_copy(row.data, row.size);
-        t->has_row[strtoul(text, NULL, 10)] = i >= from;
+        t->has_row[strtoul(text, NULL, 10)] |= i >= from;
         rc = 0;
     }
     outbox_rows_close(&rows);
@@ -122,24 +122,34 @@ static void add_rows(struct server *server, const struct publication *p, uint64_
     }
 }
 
-static int send_at_once(struct remote *r, const struct publication *p, uint64_t skipped,
-                        struct error *e)
+/* Redis ends a transaction early when its memory is short. */
+static int send_compared(struct remote *r, const struct publication *p, uint64_t skipped,
+                         struct error *e)
 {
     struct server *server = server_of(r);
-    struct server_transaction t = {0};
     struct mark wanted = remote_mark_after(r, remote_last_manifest(r, p), MARK_ALL_ROWS);
-    struct mark found;
-    int rc = begin(r, e);
-    rc = rc == 0 ? read_mark(server, &found, e) : rc;
-    if (rc != 0 || !mark_equals(&found, &r->mark)) {
-        return rc == 0 ? database_judge_mark((struct database *)r, &found, &wanted, e) : rc;
-    }
-    for (; p != NULL; p = p->next, skipped = 0) {
-        add_rows(server, p, skipped, p->manifest->row_count, &t);
-    }
-    rc = commit(server, &t, &wanted, e);
-    if (rc == 0) {
-        database_committed((struct database *)r);
+    int rc = 0;
+    while (rc == 0 && p != NULL) {
+        struct server_transaction t = {0};
+        struct mark mark;
+        rc = begin(r, e);
+        rc = rc == 0 ? read_mark(server, &mark, e) : rc;
+        if (rc != 0 || !mark_equals(&mark, &r->mark)) {
+            return rc == 0 ? database_judge_mark((struct database *)r, &mark, &wanted, e) : rc;
+        }
+        do {
+            add_rows(server, p, skipped, skipped + 1, &t);
+            mark = remote_mark_after(r, p->manifest, ++skipped);
+            if (skipped == p->manifest->row_count) {
+                p = p->next;
+                skipped = 0;
+            }
+        } while (p != NULL && (server->manner == SERVER_SQL || sim_maybe(server->sim, 70)));
+        rc = commit(server, &t, &mark, e);
+        if (rc == 0) {
+            r->mark = mark;
+            database_committed((struct database *)r);
+        }
     }
     return rc;
 }
@@ -171,7 +181,7 @@ int server_open_output(struct server *server, const struct output_env *env,
 {
     static const struct remote_ops database = {.connect = connect_to,
                                                .put_mark = put_mark,
-                                               .send = send_at_once,
+                                               .send = send_compared,
                                                .disconnect = disconnect,
                                                .takes_many = true};
     static const struct remote_ops brokers = {.connect = connect_to,
