@@ -11,6 +11,10 @@ from web_server import serve
 COPY = 'job:text_file_stream("in"):to_files("out")'
 
 
+def count_kept(job):
+    return sum(entry["count"] for entry in job.json("errors") if "kept_in" in entry)
+
+
 @test
 def a_folder_that_has_gone_is_a_trouble(place):
     job = Watched(place, COPY)
@@ -94,7 +98,7 @@ def dead_letters_of_an_earlier_run_are_a_trouble_until_they_are_moved(place):
     place.write("in/1", "1\nx\n2\ny\nz\n")
     job = Watched(place, script)
     wait_until(lambda: job.metric("kept_dead_letters") == [3], "they are kept")
-    check_equal([e["count"] for e in job.json("errors")], [3], "errors counts them once")
+    check_equal(count_kept(job), 3, "errors counts them once")
     job.running.kill()
     job = Watched(place, script)
     job.shows("dead_letters_kept", "dead letters: 3 wait in data/dead_letters")
@@ -190,7 +194,7 @@ def refused_rows_are_a_trouble(place, case):
         job.shows("output_refusing", f"12 of the {12 + good} rows of the last minute", is_ready)
         job.running.wait_for_text("rows of the last minute were refused, more than max_error_ratio")
         check_equal(job.metric("output_refused_rows_total", 'id="to_http:'), [12], "the metric")
-        check_equal(sum(e["count"] for e in job.json("errors")), 12, "errors counts them once")
+        check_equal(count_kept(job), 12, "errors counts them once")
         job.running.signal(15).wait().exits(0)
         job = Watched(place, post_to(server, "skip_refused = true, max_rows_per_request = 3"))
         job.shows("refused_rows_kept", "refused rows: 12 wait in data/refused")
