@@ -9,9 +9,10 @@ import time
 
 import broker
 from client import Client
-from harness import DEBUG, SLOW, check, check_equal, processor_s, test
+from harness import DEBUG, SLOW, check, check_equal, processor_s, test, wait_until
 from proxy import Proxy
 from reading import Job, into, numbers
+from watched import Watched
 
 OFFSET_COMMIT = 8
 
@@ -236,3 +237,15 @@ def why_names_brokers_that_do_not_answer_and_a_topic_that_is_missing(place):
                 job.wait_until(lambda: text.encode() in job.ask(command).out, f"{command} says it")
             check(b"keeps up" not in job.ask("why").out, "why says that it keeps up")
             job.stop()
+
+
+@test
+def an_instance_of_a_cluster_counts_the_rows_that_it_sends(place):
+    kafka = broker.shared()
+    topic, results = kafka.topic(2), kafka.topic(1)
+    kafka.send(topic, numbers(20))
+    job = Watched(place, f'job:kafka {{ brokers = "{kafka.address}", topics = "{topic}" }}'
+                  f':to_kafka {{ brokers = "{kafka.address}", topic = "{results}" }}',
+                  options=f'cluster = {{ brokers = "{kafka.address}", id = "{topic}" }}')
+    wait_until(lambda: job.metric("output_sent_rows_total") == [20], "the rows are counted")
+    job.is_rid_of("source_down")
