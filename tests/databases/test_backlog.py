@@ -1,0 +1,73 @@
+"""A database that is down holds up nothing, and gets its backlog in large transactions."""
+import re
+import signal
+
+import control
+import oracle
+from harness import check, check_equal, test, wait_until
+from targets import SERVERS, Job, Postgres
+
+ONE_BY_ONE = 'local rows = job:file_stream("in", {format = "json", max_records_per_batch = 1})\n'
+FAST = "--option", "batch=5ms"
+
+
+def job_for(place, target, options=""):
+    job = Job(place, "")
+    script = (place / "job.lua").read_text().split("local records")[0]
+    place.write("job.lua", f'{script}{ONE_BY_ONE}rows:to_files("out")\n'
+                           f"rows:{target.to_log(options)}\nreturn job\n")
+    return job
+
+
+def wait_for_files(job, running):
+    def has_all():
+        check(running.is_running(), "the job has ended:\n{}", running.err())
+        return len(oracle.part_rows(job.place / "out")) == job.count
+    wait_until(has_all, "the files have all rows")
+
+
+@test(each=SERVERS)
+def a_job_starts_and_reloads_while_its_database_is_down(place, kind):
+    with kind.server_kind() as server:
+        target = kind(place, server)
+        job = job_for(place, target)
+        job.add().once().exits(0)
+        if kind is Postgres:
+            target.sql("ALTER TABLE log ADD sent_in bigint DEFAULT txid_current()")
+        server.kill()
+        for _ in range(2):
+            running = job.add(25).start(*FAST)
+            wait_for_files(job, running)
+            control.wait_for_job(place / "data")
+            place.append("job.lua", "-- changed\n")
+            place.run("reload", "--data", "data").exits(0)
+            job.add(25)
+            wait_for_files(job, running)
+            running.kill()
+        running = job.start("--once")
+        running.wait_for_text("100 rows wait for it")
+        running.signal(signal.SIGINT).wait().exits(1).says("100 rows are not published yet")
+        server.start()
+        job.once().exits(0)
+        job.check_log(target)
+        if kind is Postgres:
+            (count,), = target.sql("SELECT count(DISTINCT sent_in) FROM log WHERE n >= 3")
+            check(count < 20, "100 batches took {} transactions", count)
+
+
+@test(each=SERVERS)
+def rows_that_are_not_dropped_arrive_once(place, kind):
+    with kind.server_kind() as server:
+        target = kind(place, server)
+        job = job_for(place, target, 'backlog = "8KiB", when_full = "drop_oldest"')
+        job.add().once().exits(0)
+        server.kill()
+        running = job.add(50).start(*FAST)
+        wait_for_files(job, running)
+        running.kill()
+        running = job.add(50).start("--once")
+        running.wait_for_text("all input is done")
+        server.start()
+        end = running.wait().exits(0)
+        dropped = int(re.findall(r"\((\d+) in all\)", end.err)[-1])
+        check_equal(target.log(), [0, 1, 2, *range(3 + dropped, job.count)], "the rows")
