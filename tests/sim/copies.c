@@ -23,7 +23,7 @@
 static const struct kind {
     const char *name;
     const char *target;
-    bool is_server;
+    bool is_remote;
     enum server_manner manner;
     uint32_t roll_bytes;
 } kinds[] = {
@@ -31,6 +31,7 @@ static const struct kind {
     {"to_sqlite", "sqlite:t", true, SERVER_SQL, 0},
     {"to_redis", "redis:t", true, SERVER_REDIS, 0},
     {"to_kafka", "kafka:t", true, SERVER_KAFKA, 0},
+    {.name = "to_remote_files", .target = "out", .is_remote = true},
     {.name = "to_files", .target = "out"},
     {.name = "to_files", .target = "out", .roll_bytes = 24},
     {.name = "save_as_text_files", .target = "out/saved"},
@@ -66,6 +67,11 @@ struct trial {
     int64_t time_ms;
 };
 
+static bool has_folder(const struct trial *t)
+{
+    return text_starts_with(t->kind->target, "out");
+}
+
 /* --- a job --- */
 
 static void end(struct copy *c)
@@ -94,7 +100,7 @@ static bool survives(struct trial *t, struct copy *c, int rc, const struct error
     }
     sim_note(t->sim, "%s ends: %s", c->folder, e->message);
     bool is_about_file = rc == MILL_ECORRUPT || (rc == MILL_ENOENT && !t->is_in_turn);
-    bool is_refusal = rc == MILL_EREFUSED || (is_about_file && !t->kind->is_server);
+    bool is_refusal = rc == MILL_EREFUSED || (is_about_file && !t->kind->is_remote);
     if (!is_refusal || t->is_moved || t->copies[1].store == NULL) {
         sim_fail(t->sim, "%s: %s ends: %s", t->kind->name, c->folder, e->message);
     }
@@ -119,8 +125,8 @@ static void start(struct trial *t, struct copy *c)
     };
     int rc = batch_ids_open(&c->ids, c->store, c->epoch, chance_next(&t->sim->chance), &e);
     if (rc == 0) {
-        rc = t->kind->is_server ? server_open_output(&t->server, &c->env, &t->graph, &c->output, &e)
-                                : output_open(&c->env, &t->graph, 1, &c->output, &e);
+        rc = !has_folder(t) ? server_open_output(&t->server, &c->env, &t->graph, &c->output, &e)
+                            : output_open(&c->env, &t->graph, 1, &c->output, &e);
     }
     rc = rc == 0 ? publisher_open(&c->publisher, &c->env, &c->output, 1, &e) : rc;
     rc = rc == 0 ? publisher_clean_up(&c->publisher, &e) : rc;
@@ -131,7 +137,7 @@ static bool may_begin_epoch(struct trial *t, struct copy *c)
 {
     struct remote *r = (struct remote *)c->output;
     struct error e = {0};
-    return !t->kind->is_server || remote_may_start_without(r) ||
+    return !t->kind->is_remote || remote_may_start_without(r) ||
            (survives(t, c, remote_connect(r, true, &e), &e) && remote_may_start_without(r));
 }
 
@@ -293,7 +299,7 @@ static bool finish(struct trial *t, struct copy *c)
             sim_fail(t->sim, "%s: %s neither publishes nor is refused", t->kind->name, c->folder);
         }
         publish(t, c);
-        if (c->output != NULL && t->kind->is_server) { /* a backlog may wait for its notes */
+        if (c->output != NULL && t->kind->is_remote) { /* a backlog may wait for its notes */
             run_epoch(t, c, 0, 0, true);
         }
     }
@@ -350,13 +356,13 @@ static void judge(struct trial *t)
         is_through[i % 2] = (!t->is_moved || i == 1) && finish(t, &t->copies[i % 2]);
     }
     server_settle(&t->server);
-    if (!t->kind->is_server) {
+    if (has_folder(t)) {
         check(disk_list(&t->disk, "out", count_rows, &(struct listing){t, "out"}, NULL) == 0);
     }
     /* In a folder without a lock, the refusal may hit the job whose rows are safe. */
     bool is_refused = t->copies[0].refusals + t->copies[1].refusals > 0;
     for (uint32_t i = 0; i < 2; i++) {
-        if (is_through[i] && (t->kind->is_server || t->is_in_turn || !is_refused)) {
+        if (is_through[i] && (t->kind->is_remote || t->is_in_turn || !is_refused)) {
             check_rows(t, &t->copies[i]);
         }
     }
@@ -364,7 +370,7 @@ static void judge(struct trial *t)
     if (t->copies[0].has_own_rows && t->copies[1].has_own_rows && !is_refused && !has_dropped) {
         sim_fail(t->sim, "%s: the copies have diverged, and neither is refused", t->kind->name);
     }
-    if (t->kind->is_server && !is_through[0] && !is_through[1]) {
+    if (t->kind->is_remote && !is_through[0] && !is_through[1]) {
         sim_fail(t->sim, "%s: both copies are refused", t->kind->name);
     }
 }
@@ -372,7 +378,7 @@ static void judge(struct trial *t)
 static void run_trial(struct sim *s, const struct kind *kind)
 {
     OWNED struct trial *t = memory_zero(1, sizeof *t);
-    bool drops = kind->is_server && sim_maybe(s, 30);
+    bool drops = kind->is_remote && sim_maybe(s, 30);
     t->sim = s;
     t->kind = kind;
     t->settings[0] = (struct setting){.name = "roll_ms"};
