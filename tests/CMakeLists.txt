@@ -38,6 +38,8 @@ foreach(source ${UNIT_TESTS})
    endif()
    target_sources(${target} PRIVATE ${source})
 endforeach()
+# engine/source/files/rotating_log.h changes files between two calls of the engine.
+target_link_options(units_source PRIVATE -Wl,--wrap=file_read,--wrap=statx,--wrap=readdir)
 
 # Fuzzed functions: by default with a main that runs the corpus; with libFuzzer for tools/fuzz.
 option(TIDEMILL_FUZZ "link the fuzzed functions with libFuzzer (clang)" OFF)

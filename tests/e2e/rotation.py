@@ -68,7 +68,7 @@ def create(log, late=0):
 def copytruncate(log, late=0):
     shift(log)
     old = log.folder / f"{log.name}.1"
-    with open(log.path, "rb") as source, open(old, "xb") as target:
+    with open(log.path, "rb") as source, open(old, "xb", buffering=0) as target:
         shutil.copyfileobj(source, target)
         os.fsync(target.fileno())
     os.truncate(log.path, 0)

@@ -73,9 +73,8 @@ static bool compare(const struct copies *c, struct known_file *copy, const struc
     bool is_packed = file.is_packed || log->is_packed;
     uint64_t bytes_max = c->w->once || is_packed ? UINT64_MAX : COMPARED_MAX;
     enum file_prefix prefix = file_prefix_compare(&file, log, &copy->compared, bytes_max);
-    struct listed_file now;
-    bool is_cut = file_fstat(log->fd, &now) != 0 || now.size < log->size;
-    copy->must_compare = prefix == PREFIX_SO_FAR;
+    bool is_cut = input_file_was_cut(log);
+    copy->must_compare = is_cut || prefix == PREFIX_SO_FAR;
     copy->is_dirty = true;
     return is_cut || prefix == PREFIX_WHOLE || prefix == PREFIX_SO_FAR;
 }
@@ -94,12 +93,15 @@ static bool is_equal(const struct copies *c, struct known_file *copy, const stru
         .size = f->size,
         .is_packed = (f->flags & FILE_PACKED) != 0,
         .reading = c->w->reading,
+        .head_size = f->head.size <= f->size ? f->head.size : 0,
+        .head_hash = f->head.hash,
     };
     memory_free(path);
     if (log.fd < 0) {
         return true; /* the next listing will find out */
     }
-    copy->compared = copy->copy_of == f->serial + 1 && !is_packed ? copy->compared : 0;
+    bool goes_on = copy->copy_of == f->serial + 1 && !is_packed && copy->compared <= f->size;
+    copy->compared = goes_on ? copy->compared : 0;
     bool is_alike = compare(c, copy, &log, sample);
     close(log.fd);
     return is_alike;
@@ -119,7 +121,25 @@ static bool is_long_enough(const struct copies *c, const struct known_file *copy
     return sample != NULL && (sample->content.head_size >= COPY_BYTES_MIN || may_grow);
 }
 
-/* @return NULL: it is a file of its own */
+/* A log that was truncated since the listing has a content that nobody knows yet. The file may be a
+ * copy of that: the next listing will find out. */
+static void wait_if_rewritten(struct copies *c, struct known_file *copy, struct known_file *log)
+{
+    struct input_file *file = NULL;
+    if (log == copy || known_file_is_lost(log) ||
+        file_watch_open(c->w, log, log->name, &file, NULL) != INPUT_REWRITTEN) {
+        input_file_close(file);
+        return;
+    }
+    log->is_another = copy->is_blocked = true;
+    if (c->w->once) {
+        OWNED char *path = file_watch_path(c->w, copy);
+        log_info("%s may be a copy of %s, which has just changed: it is left to the next run", path,
+                 log->name);
+    }
+}
+
+/* @return NULL: it is a file of its own, or it waits */
 static struct known_file *find_original(struct copies *c, struct known_file *copy)
 {
     struct file_relative found[FILE_RELATIVES_MAX];
@@ -137,6 +157,9 @@ static struct known_file *find_original(struct copies *c, struct known_file *cop
             is_equal(c, copy, f, sample)) {
             return f;
         }
+    }
+    for (uint32_t i = 0; sample != NULL && !copy->is_blocked && i < count; i++) {
+        wait_if_rewritten(c, copy, &c->w->registry.files[found[i].file]);
     }
     return NULL;
 }

@@ -222,19 +222,41 @@ static bool is_of_log(const struct file_index *x, const struct known_file *f, co
                          : strcmp(f->name, log) == 0;
 }
 
-/* @return when the newest of the known files of a log was changed before this listing; -1: none */
-static int64_t newest_of_log(const struct file_index *x, const char *log)
+static bool is_unread(const struct known_file *f)
+{
+    return f->offset == 0 && f->packed_size == 0 && f->copy_of == 0 && (f->flags & FILE_NEVER) == 0;
+}
+
+/* When the known files of a log were changed before this listing. */
+struct log_times {
+    int64_t read;   /* the newest of those that were read; -1: none */
+    int64_t unread; /* the newest of the others */
+    bool is_missed; /* an unread one of the wanted time is missing */
+};
+
+static struct log_times times_of_log(const struct file_index *x, const char *log, int64_t wanted)
 {
     uint64_t keys[] = {key_of_name(log, strlen(log)), key_of_log(log)};
-    int64_t newest = -1;
+    struct log_times times = {.read = -1, .unread = -1};
     for (size_t k = 0; k < sizeof keys / sizeof *keys; k++) {
         for (uint32_t e = x->slots[(uint32_t)keys[k] & x->mask]; e != 0; e = x->next[e - 1]) {
             const struct known_file *f = &x->files[(e - 1) / KEY_COUNT];
+            int64_t *newest = is_unread(f) ? &times.unread : &times.read;
             int64_t time = time_before(f);
-            newest = time > newest && is_of_log(x, f, log) ? time : newest;
+            bool is_missed = is_unread(f) && !f->is_listed && time == wanted;
+            if ((time > *newest || is_missed) && is_of_log(x, f, log)) {
+                *newest = time > *newest ? time : *newest;
+                times.is_missed |= is_missed;
+            }
         }
     }
-    return newest;
+    return times;
+}
+
+static bool is_known_log(const struct file_index *x, const char *log)
+{
+    struct log_times times = times_of_log(x, log, -1);
+    return times.read >= 0 || times.unread >= 0;
 }
 
 static bool is_missed(const struct known_file *f, unsigned has)
@@ -249,12 +271,18 @@ bool file_index_may_be(const struct file_index *x, const char *name, uint64_t in
     struct file_relative found[FILE_RELATIVES_MAX];
     struct search s = {x, &listed, NULL, is_missed, found, 0};
     look_up(&s, key_of(BY_INODE, inode, 0));
-    return s.count > 0 || (file_name_find_log(name, x->pattern, log) && newest_of_log(x, log) >= 0);
+    return s.count > 0 || (file_name_find_log(name, x->pattern, log) && is_known_log(x, log));
 }
 
+/* A file may be copied or packed before it is opened, and then nothing tells its content. So unread
+ * files count only if there are no others, and a missing one may come back with the same time. */
 bool file_index_is_new_log(const struct file_index *x, const struct listed_file *listed)
 {
     char log[NAME_MAX + 1];
-    int64_t newest = file_name_find_log(listed->name, x->pattern, log) ? newest_of_log(x, log) : -1;
-    return newest >= 0 && listed->mtime_ns > newest;
+    if (!file_name_find_log(listed->name, x->pattern, log)) {
+        return false;
+    }
+    struct log_times times = times_of_log(x, log, listed->mtime_ns);
+    int64_t newest = times.read >= 0 ? times.read : times.unread;
+    return times.is_missed || (newest >= 0 && listed->mtime_ns > newest);
 }

@@ -57,5 +57,5 @@ uint32_t file_index_logs(const struct file_index *x, const char *name,
 bool file_index_may_be(const struct file_index *x, const char *name, uint64_t inode);
 
 /** Was a file whose name the pattern does not match created as a log after the last listing, and
- * rotated since? Then it is newer than all known files of that log. */
+ * rotated since? Then it is newer than all files of that log that were read. */
 bool file_index_is_new_log(const struct file_index *x, const struct listed_file *listed);

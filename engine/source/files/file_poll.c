@@ -13,6 +13,9 @@
 #define LARGE_US       1000 /* a folder is large if listing it takes longer */
 #define LISTINGS_APART 100  /* listing a quiet one takes at most a hundredth of the time */
 
+#define SMALL_FILES_MAX 256 /* a folder with at most so many is listed again if it changes... */
+#define LISTINGS_MAX    8   /* ...so often in one poll */
+
 /* Refuse files that became smaller, if what was read of them is in no other file. */
 static void refuse_shrunk(struct file_watch *w)
 {
@@ -126,6 +129,22 @@ static void keep_last_records(struct file_watch *w, int64_t now_ms)
     }
 }
 
+/* A listing takes time. If the folder changes meanwhile, it may show a log both before and after a
+ * rotation. A large folder may never stand still for so long. */
+static int read_folder(struct file_watch *w, struct error *e)
+{
+    int64_t before_ns = 0;
+    int64_t after_ns = 0;
+    (void)!file_list_changed_at(w->folder, &before_ns); /* the listing reports a failure */
+    for (uint32_t tries = 1;; tries++, before_ns = after_ns) {
+        int rc = file_list_read(&w->list, w->folder, w->pattern, e);
+        if (rc != 0 || tries == LISTINGS_MAX || w->list.count > SMALL_FILES_MAX ||
+            file_list_changed_at(w->folder, &after_ns) != 0 || after_ns == before_ns) {
+            return rc;
+        }
+    }
+}
+
 static int list(struct file_watch *w, int64_t now_ms, struct error *e)
 {
     struct file_registry *r = &w->registry;
@@ -135,7 +154,7 @@ static int list(struct file_watch *w, int64_t now_ms, struct error *e)
     struct file_moment when = {now_ms - behind_ms, clock_elapsed_us(),
                                waits_longer ? w->record_wait_ms : w->still_ms,
                                w->offset_ms - behind_ms};
-    int rc = file_list_read(&w->list, w->folder, w->pattern, e);
+    int rc = read_folder(w, e);
     if (rc != 0) {
         return rc;
     }

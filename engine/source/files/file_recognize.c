@@ -94,17 +94,38 @@ static bool was_copy_of(const struct recognizer *c, uint32_t i, const struct kno
     return copy != NULL && copy->copy_of == f->serial + 1;
 }
 
+/* True if the file was there before the last write to the log that was seen. */
+static bool is_older(const struct listed_file *file, const struct known_file *log)
+{
+    int64_t listed_ns = log->size == 0 ? log->last_mtime_ns : log->mtime_ns;
+    int64_t written_ns = listed_ns > log->opened_mtime_ns ? listed_ns : log->opened_mtime_ns;
+    int64_t birth_ns = file->identity.birth_ns;
+    return file->mtime_ns < written_ns || (birth_ns != FILE_BIRTH_UNKNOWN && birth_ns < written_ns);
+}
+
 /* A copy may lack the last lines that were written and read before its log was truncated. They can
- * be more than it has, if it was seen while the log was complete. */
+ * be more than it has, if it was seen while the log was complete, or is older than they are. */
+static bool is_short_copy(const struct recognizer *c, uint32_t i,
+                          const struct file_relative *relative, const struct file_sample *sample)
+{
+    const struct known_file *f = &c->registry->files[relative->file];
+    bool is_most = sample->content.size >= f->offset / 2 && sample->content.size < f->offset;
+    return (relative->has & FILE_HAS_ROTATED) != 0 &&
+           (was_copy_of(c, i, f) || (f->is_cut && (is_most || is_older(&sample->now, f))));
+}
+
+/* Only unpacking tells that a packed copy of a plain log is shorter than what was read. */
 static bool is_known_one(const struct recognizer *c, uint32_t i,
                          const struct file_relative *relative, const struct file_sample *sample)
 {
     const struct known_file *f = &c->registry->files[relative->file];
     if (relative->likeness == FILE_SHORTER) {
-        bool is_most = f->is_cut && sample->content.size >= f->offset / 2;
-        return (is_most || was_copy_of(c, i, f)) && (relative->has & FILE_HAS_ROTATED) != 0;
+        return is_short_copy(c, i, relative, sample);
     }
-    return is_tail_equal(c, f, relative, sample);
+    bool was_packed = sample->content.is_packed && (f->flags & FILE_PACKED) == 0;
+    return is_tail_equal(c, f, relative, sample) ||
+           (was_packed && f->is_cut && is_short_copy(c, i, relative, sample) &&
+            file_sampler_tail(c->sampler, f->offset) == 0);
 }
 
 static bool is_sure(const struct recognizer *c, uint32_t i, const struct file_relative *relative,
@@ -113,7 +134,9 @@ static bool is_sure(const struct recognizer *c, uint32_t i, const struct file_re
     const struct known_file *f = &c->registry->files[relative->file];
     bool is_log = (relative->has & FILE_HAS_ROTATED) != 0;
     bool is_short = sample->content.head_size < f->head.size; /* its last bytes were not compared */
-    bool is_guess = relative->likeness == FILE_SHORTER && is_short && !was_copy_of(c, i, f);
+    bool is_little = sample->content.size < f->offset / 2;
+    bool is_guess =
+        relative->likeness == FILE_SHORTER && (is_short || is_little) && !was_copy_of(c, i, f);
     return !is_guess && ((relative->has & FILE_HAS_TIME) != 0 || (f->flags & FILE_NEVER) != 0 ||
                          (is_log && (f->is_cut || sample->content.is_packed)));
 }
@@ -135,14 +158,16 @@ static void move(struct recognizer *c, const struct file_relative *relative, uin
     }
 }
 
-/* Times and inodes are often equal by chance, so files with a related name are compared first.
+/* Times and inodes are often equal by chance, so files with a related name are compared first. Not
+ * so a log that was truncated unread: its copy may have been read as a file of its own.
  * @return whether the file is one of them */
 static bool compare_with(struct recognizer *c, const struct file_relative *found, uint32_t count,
                          uint32_t i, const struct file_sample *sample, bool by_name)
 {
     for (uint32_t k = 0; k < count; k++) {
         const struct known_file *f = &c->registry->files[found[k].file];
-        bool has_name = (found[k].has & (FILE_HAS_NAME | FILE_HAS_ROTATED)) != 0;
+        bool is_void = (f->flags & (FILE_RETIRED | FILE_NEVER)) == FILE_RETIRED && f->offset == 0;
+        bool has_name = !is_void && (found[k].has & (FILE_HAS_NAME | FILE_HAS_ROTATED)) != 0;
         if (has_name == by_name && known_file_is_lost(f) && is_known_one(c, i, &found[k], sample)) {
             move(c, &found[k], i, sample);
             return true;

@@ -149,7 +149,7 @@ static void leave_to_next_listing(struct file_source *s, struct known_file *know
 static bool leave_out(struct source *base, const struct source_block *block, struct error *why)
 {
     struct file_source *s = of(base);
-    if (!input_file_is_shorter(block->input, block->partition_name, why)) {
+    if (!input_file_explain_refusal(block->input, block->partition_name, why)) {
         return false;
     }
     file_plan_leave_out(&s->plan, block);
@@ -220,6 +220,15 @@ static int limit_packed(struct file_source *s, const struct source_block *block)
     return is_alone;
 }
 
+/* The file was cut while its lines were counted. */
+static void end_before(struct file_source *s, const struct source_block *block)
+{
+    struct known_file *known = known_of(s, file_plan_current(&s->plan));
+    file_plan_end(&s->plan, block->start);
+    leave_to_next_listing(s, known, block->partition_name);
+    file_backlog_update(&s->watch.registry.backlog, known);
+}
+
 /* End the plan after the last line that the epoch may take. @return 1; 0: the plan ends before the
  * block; or why the block cannot be read */
 static int limit_lines(struct file_source *s, struct source_block *block, struct error *e)
@@ -231,6 +240,11 @@ static int limit_lines(struct file_source *s, struct source_block *block, struct
         return limit_packed(s, block);
     }
     int rc = line_limit_cut(&s->limit, block, e);
+    if (rc == MILL_EREFUSED && input_file_was_cut(block->input)) {
+        error_clear(e);
+        end_before(s, block);
+        return 0;
+    }
     if (rc == 0 && line_limit_is_reached(&s->limit)) {
         file_plan_end(&s->plan, block->end);
     }
@@ -268,6 +282,13 @@ static int next_block(struct source *base, struct source_block *block, struct er
     }
 }
 
+/* A log may have been truncated since the block was read, and have other lines there. */
+static uint64_t tail_before(const struct input_file *file, uint64_t offset)
+{
+    uint64_t tail = input_file_tail(file, offset);
+    return input_file_is_rewritten(file) ? 0 : tail;
+}
+
 static void block_done(struct source *base, const struct source_block *block,
                        const struct source_done *done)
 {
@@ -278,7 +299,7 @@ static void block_done(struct source *base, const struct source_block *block,
         packed.tail = 0;
         packed.read_to = input_file_before_lines(file, done->lines_left);
     }
-    uint64_t tail = file->is_packed ? packed.tail : input_file_tail(file, done->next);
+    uint64_t tail = file->is_packed ? packed.tail : tail_before(file, done->next);
     const struct file_range *range = file_plan_done(&s->plan, block);
     struct known_file *known = known_of(s, range);
     if (range->is_packed && !packed_file_done(&s->watch, range, &packed, done->next, known)) {

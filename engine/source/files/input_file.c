@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/hash.h"
 #include "base/memory.h"
 #include "format/json/json_cut.h"
 #include "source/files/file_name.h"
@@ -111,8 +112,8 @@ enum input_opening input_file_check(struct input_file *file, const char *path,
         return fail_to_read(path, e);
     }
     file->has_changed = now.size != known->size || now.mtime_ns != known->mtime_ns;
-    file->is_shorter = now.size < known->size;
     uint64_t size = head_size < sizeof head ? head_size : now.size; /* what was just read counts */
+    file->is_shorter = size < known->size || now.size < known->size;
     enum input_opening result = compare(known, path, head, size, e);
     if (result == INPUT_OPENED && size > 0 && !is_tail_equal(file, known)) {
         result = fail_as_rewritten(path, e);
@@ -122,6 +123,9 @@ enum input_opening input_file_check(struct input_file *file, const char *path,
         known->is_dirty = true;
     }
     if (result == INPUT_OPENED) {
+        known->opened_mtime_ns = size > 0 ? now.mtime_ns : known->opened_mtime_ns;
+        file->head_size = (uint32_t)head_size;
+        file->head_hash = hash_bytes(head, head_size);
         take_format(file, path, known, head, head_size);
     }
     return result;
@@ -156,10 +160,24 @@ void input_file_close(struct input_file *file)
     }
 }
 
-bool input_file_is_shorter(const struct input_file *file, const char *path, struct error *why)
+bool input_file_is_rewritten(const struct input_file *file)
+{
+    char head[FILE_HEAD_BYTES];
+    size_t got = 0;
+    return file->head_size > 0 && file_read(file->fd, head, file->head_size, 0, &got) == 0 &&
+           hash_bytes(head, got) != file->head_hash;
+}
+
+bool input_file_was_cut(const struct input_file *file)
 {
     struct listed_file now;
-    if (file_fstat(file->fd, &now) != 0 || now.size < file->size) {
+    return file_fstat(file->fd, &now) != 0 || now.size < file->size ||
+           input_file_is_rewritten(file);
+}
+
+bool input_file_explain_refusal(const struct input_file *file, const char *path, struct error *why)
+{
+    if (input_file_was_cut(file)) {
         return true;
     }
     size_t size = strlen(why->message);

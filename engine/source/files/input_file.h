@@ -37,6 +37,8 @@ struct input_file {
     bool is_packed; /**< FILE_PACKED: its text is not its bytes */
     struct file_reading reading;
     struct file_format format;
+    uint32_t head_size; /**< of its head when it was checked; 0: not known */
+    uint64_t head_hash;
     bool is_open;     /**< it has too few bytes to tell its format, and may grow */
     bool has_changed; /**< the last check found it changed since the listing... */
     bool is_shorter;  /**< ...and shorter */
@@ -68,11 +70,17 @@ void input_file_close(struct input_file *file);
 /** The tail before an offset (source/files/known_file.h). @return 0 when it cannot be read */
 uint64_t input_file_tail(const struct input_file *file, uint64_t offset);
 
+/** True if the file has lost its head: what was read before this call may be of its new content. */
+bool input_file_is_rewritten(const struct input_file *file);
+
+/** True if the file is shorter than when it was listed, or was truncated and has grown again. */
+bool input_file_was_cut(const struct input_file *file);
+
 /**
- * A block of the file was refused. Is the file shorter now than when it was listed?
+ * A block of the file was refused. Is that because the file was cut?
  * @param why  in, out: if not, it also says how to leave the file out
  */
-bool input_file_is_shorter(const struct input_file *file, const char *path, struct error *why);
+bool input_file_explain_refusal(const struct input_file *file, const char *path, struct error *why);
 
 /** Whether line ends do not separate the file's records. It stays so when the file grows. Of a
  * packed file, its reader decides. @param size  when listed */

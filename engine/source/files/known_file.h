@@ -81,7 +81,8 @@ struct known_file {
     uint64_t next_tail;
 
     /* Not kept. */
-    int64_t last_mtime_ns; /**< mtime_ns of the listing before */
+    int64_t last_mtime_ns;   /**< mtime_ns of the listing before */
+    int64_t opened_mtime_ns; /**< its time when it was last opened; 0: never */
     int64_t changed_us; /**< elapsed time when size and mtime were first seen; 0: not listed yet */
     uint64_t counted;   /**< its share of the backlog's bytes */
     uint64_t compared;  /**< of a copy: so many bytes were found equal to its original */

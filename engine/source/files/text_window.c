@@ -71,7 +71,7 @@ int text_window_read(struct text_window *w, char *into, size_t size, uint64_t of
     size_t got = 0;
     int rc = w->file->is_packed ? unpack(w, into, size, &got)
                                 : file_read(w->file->fd, into, size, offset, &got);
-    if (rc == 0 && got < size) {
+    if (rc == 0 && (got < size || (!w->file->is_packed && input_file_is_rewritten(w->file)))) {
         rc = MILL_EREFUSED;
     }
     return rc == 0 ? 0 : fail(w, rc, e);

@@ -1,7 +1,8 @@
 /* Goal: a copy that is named as a rotated log is not read while its log is there, read or not; when
  * the log is cut or removed the copy takes its place. Short files, and others, are read.
- * Method: epochs over a real folder (file_epochs.h). */
+ * Method: epochs over a real folder (file_epochs.h); rotations at any moment (rotating_log.h). */
 #include "file_epochs.h"
+#include "rotating_log.h"
 #include "source/files/file_copies.h"
 
 #define LINE "a line that is longer than what may be equal by chance, which is 64 bytes\n"
@@ -73,7 +74,58 @@ static void files_that_begin_alike_are_read_whole(void **state)
     assert_string_equal(epoch(f, ALL), "1\n1\n1\n" LINE "3\n");
 }
 
-#define CASE(name) cmocka_unit_test_setup_teardown(name, begin, end)
+static void the_copy_of_an_unread_log_that_stays_empty_is_read(void **state)
+{
+    struct fixture *f = *state;
+    write_file(f->folder, "a.log", LINE);
+    write_file(f->folder, "a.log.1", LINE);
+    poll_now(f);
+    cut_file(f->folder, "a.log", 0);
+    assert_string_equal(epoch(f, ALL), "");
+    assert_string_equal(epoch(f, ALL), LINE);
+}
+
+/* --- each line comes once, wherever the engine stalls during a rotation --- */
+
+static void copies_are_listed(void **state)
+{
+    (void)state;
+    run_rounds((struct way){.pattern = "*"});
+}
+
+static void copies_are_packed(void **state)
+{
+    (void)state;
+    run_rounds((struct way){.pattern = "*", .packs = true});
+}
+
+static void copies_leave_the_pattern(void **state)
+{
+    (void)state;
+    run_rounds((struct way){.pattern = "a.log"});
+}
+
+static void packed_copies_leave_the_pattern(void **state)
+{
+    (void)state;
+    run_rounds((struct way){.pattern = "a.log", .packs = true});
+}
+
+static void an_epoch_has_few_lines(void **state)
+{
+    (void)state;
+    run_rounds((struct way){.pattern = "*", .records_max = 4});
+}
+
+static int stand_still(void **state)
+{
+    (void)state;
+    moving = NULL;
+    return 0;
+}
+
+#define CASE(name)      cmocka_unit_test_setup_teardown(name, begin, end)
+#define ROUNDS_OF(name) cmocka_unit_test_teardown(name, stand_still)
 
 TEST_SUITE()
 {
@@ -83,6 +135,12 @@ TEST_SUITE()
         CASE(a_copy_that_has_more_than_its_log_is_a_file_of_its_own),
         CASE(other_files_with_the_same_content_are_read),
         CASE(files_that_begin_alike_are_read_whole),
+        CASE(the_copy_of_an_unread_log_that_stays_empty_is_read),
+        ROUNDS_OF(copies_are_listed),
+        ROUNDS_OF(copies_are_packed),
+        ROUNDS_OF(copies_leave_the_pattern),
+        ROUNDS_OF(packed_copies_leave_the_pattern),
+        ROUNDS_OF(an_epoch_has_few_lines),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -63,6 +63,45 @@ static void a_log_that_begins_as_before_is_not_refused_when_there_is_a_copy(void
     assert_string_equal(epoch(f, ALL), "started\n");
 }
 
+/* The program that copies has a buffer, and stalls before it writes it out. */
+static void a_copy_that_gets_its_few_lines_late_is_not_read_again(void **state)
+{
+    struct fixture *f = *state;
+    struct listed_file copy;
+    OWNED char *path = text_path(f->folder, "a.log.1");
+    write_file(f->folder, "a.log.1", "");
+    assert_int_equal(file_stat(path, &copy), 0);
+    write_file(f->folder, "a.log", LINE LINE LINE);
+    age_file(f->folder, "a.log", -10);
+    assert_string_equal(epoch(f, ALL), LINE LINE LINE);
+    append_file(f->folder, "a.log.1", LINE);
+    age_file(f->folder, "a.log.1", copy.identity.birth_ns == FILE_BIRTH_UNKNOWN ? 0 : -20);
+    write_file(f->folder, "a.log", "new\n");
+    assert_string_equal(epoch(f, ALL), "new\n");
+    assert_true(was_logged("--reread"));
+}
+
+static void a_short_file_that_is_newer_than_a_truncated_one_is_read(void **state)
+{
+    struct fixture *f = *state;
+    write_file(f->folder, "a.csv", LINE LINE LINE);
+    age_file(f->folder, "a.csv", 10);
+    epoch(f, ALL);
+    write_file(f->folder, "a-2.csv", LINE "1\n");
+    cut_file(f->folder, "a.csv", 0);
+    assert_string_equal(epoch(f, ALL), LINE "1\n");
+}
+
+static void a_file_whose_unread_end_is_cut_off_is_read(void **state)
+{
+    struct fixture *f = *state;
+    write_file(f->folder, "a", "1\n2\n3\n4\n");
+    assert_string_equal(epoch(f, 1), "1\n");
+    cut_file(f->folder, "a", 4);
+    restart(f);
+    assert_string_equal(epoch(f, ALL), "2\n");
+}
+
 static void a_log_is_packed_under_our_eyes(void **state)
 {
     struct fixture *f = *state;
@@ -176,6 +215,9 @@ TEST_SUITE()
         CASE(a_log_is_copied_and_truncated_under_our_eyes),
         CASE(what_was_not_read_before_a_log_was_truncated_is_read_from_its_copy),
         CASE(a_log_that_begins_as_before_is_not_refused_when_there_is_a_copy),
+        CASE(a_copy_that_gets_its_few_lines_late_is_not_read_again),
+        CASE(a_short_file_that_is_newer_than_a_truncated_one_is_read),
+        CASE(a_file_whose_unread_end_is_cut_off_is_read),
         CASE(a_log_is_packed_under_our_eyes),
         CASE(a_log_is_followed_out_of_its_pattern),
         CASE(short_files_with_the_same_content_are_two),
