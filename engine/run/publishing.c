@@ -12,10 +12,10 @@
 #include "output/remote.h"
 #include "run/publishing_failure.h"
 
-#define SECOND_US    INT64_C(1000000)
-#define HANG_US      (5 * SECOND_US) /* an attempt that takes longer holds up nothing else */
-#define LONG_CALL_US SECOND_US       /* epochs wait so long for a function, before a reload */
-#define SYNC_US      (SECOND_US / 4)
+#define SECOND_US INT64_C(1000000)
+#define HANG_US   (5 * SECOND_US) /* an attempt that takes longer holds up nothing else */
+#define SHORT_US  SECOND_US       /* epochs wait so long for a function, before a reload */
+#define SYNC_US   (SECOND_US / 4)
 
 static bool is_open(const struct publishing *p)
 {
@@ -247,16 +247,17 @@ static int sync_if_due(struct publishing *p, int64_t *due_us, struct error *e)
 
 /* --- rounds --- */
 
-/* Whoever waits for an attempt does so for a limited time. */
+/* Whoever waits for an attempt does so for a limited time. It is short if the last run has found
+ * the target down. */
 static void watch_lane(struct publishing *p, struct lane *l, const struct publishing_thread *t,
                        int64_t *due_us)
 {
-    int64_t now_us = clock_elapsed_us();
-    if (*p->is_awaited && now_us < t->begun_us + HANG_US) {
-        bool is_call = p->is_yielding && now_us < t->begun_us + LONG_CALL_US;
-        lower(due_us, t->begun_us + (is_call ? LONG_CALL_US : HANG_US));
+    int64_t taken_us = clock_elapsed_us() - t->begun_us;
+    if (*p->is_awaited) { /* each second, so that no limit passes unnoticed */
+        lower(due_us, t->begun_us + (taken_us / SECOND_US + 1) * SECOND_US);
     }
-    if (now_us >= t->begun_us + HANG_US && may_be_excused(l)) {
+    bool was_down = l->stored.sent_max != LANE_NO_BOUND;
+    if (taken_us >= (was_down ? SHORT_US : HANG_US) && may_be_excused(l)) {
         l->course.is_excused = true;
     }
 }
@@ -318,7 +319,7 @@ static void start_rounds(struct publishing *p, int64_t *due_us)
         if (running(p, i) == NULL && !is_paused && publisher_has_work(publisher, i, !p->is_held)) {
             start_round(p, i);
             if (*p->is_awaited) {
-                lower(due_us, p->threads[i]->begun_us + HANG_US);
+                lower(due_us, p->threads[i]->begun_us + SHORT_US);
             }
         }
     }
@@ -454,7 +455,7 @@ void publishing_close(struct publishing *p)
 enum publishing_yield publishing_yield(struct publishing *p)
 {
     p->pauses_functions = true;
-    p->is_yielding = !runs_for(p, PUBLISHER_FUNCTION_THREAD, LONG_CALL_US);
+    p->is_yielding = !runs_for(p, PUBLISHER_FUNCTION_THREAD, SHORT_US);
     for (uint32_t i = 0; i < lane_count(p); i++) {
         struct lane *l = lane_at(p, i);
         struct publishing_thread *t = running(p, l->thread);
