@@ -1,4 +1,5 @@
 --- Outputs that write files: to_files, and save_as_text_files.
+local backlog = require "tidemill.api.outputs.backlog"
 local options = require "tidemill.api.options"
 
 local M = {}
@@ -18,7 +19,7 @@ local function clean_path(path)
    return path:match("^/?") .. table.concat(parts, "/")
 end
 
-local OPTIONS = {
+local OPTIONS = backlog.schema {
    format = { type = "choice", default = "json", "json", "text" },
    roll = { type = "roll" },
    remote = { type = "boolean", default = false },
@@ -33,13 +34,17 @@ function M.to_files(dir, given)
       options.fail("to_files: roll and remote exclude each other, because a file that rolls stays "
          .. "open in its folder; for fewer files, make the job's batch longer")
    end
+   if (checked.backlog or checked.when_full) and not checked.remote then
+      options.fail("to_files: backlog and when_full need remote = true; without it, rows are in "
+         .. "the folder before their batch is committed")
+   end
    local roll = checked.roll or {}
    return {
       target = dir, format = checked.format, owns = clean_path(dir),
-      settings = {
+      settings = backlog.settings({
          roll_ms = roll.duration or 0, roll_bytes = roll.size or 0, bytes_max = 0,
          remote = checked.remote or nil,
-      },
+      }, checked),
    }
 end
 

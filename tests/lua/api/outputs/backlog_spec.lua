@@ -26,6 +26,8 @@ describe("the options of a backlog", function()
    it("reach the engine from each output that can be down", function()
       local redis, sql = require "tidemill.api.outputs.redis", require "tidemill.api.outputs.sql"
       local batch = require "tidemill.api.outputs.batch"
+      local to_files = require("tidemill.api.outputs.files").to_files
+      assert.error_matches(function() to_files("d", { backlog = "1KiB" }) end, "need remote = true")
       for method, given in pairs {
          [require "tidemill.api.outputs.http"] = { url = "http://127.0.0.1:1" },
          [require "tidemill.api.outputs.kafka"] = { brokers = "127.0.0.1:1", topic = "t" },
@@ -33,6 +35,7 @@ describe("the options of a backlog", function()
          [sql.to_postgres] = { url = "postgres://127.0.0.1:1/d", table = "t" },
          [sql.to_sqlite] = { file = "f", table = "t" },
          [function(own) return batch(print, own) end] = {},
+         [function(own) return to_files("d", own) end] = { remote = true },
       } do
          given.backlog = "1KiB"
          assert.equal(1024, method(given).settings.backlog_bytes)
