@@ -343,6 +343,7 @@ int runner_handover(struct runner *r, struct script_run *next, handover_fn ended
     }
     int rc = handover_offer(&r->handover, next, ended, context, e);
     if (rc == 0) {
+        log_debug("a new script is ready, and waits for its turn");
         loop_notify(&r->loop);
     }
     return rc;

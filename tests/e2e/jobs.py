@@ -1,8 +1,13 @@
 """Scripts that the tests run, and short ways to run them."""
+import json
+
+import control
 import oracle
-from harness import REPOSITORY
+from harness import REPOSITORY, wait_until
 
 WORDCOUNT = REPOSITORY / "scripts" / "wordcount.lua"
+DEBUG_LOG = ["--log-level", "debug"]
+SCRIPT_WAITS = "a new script is ready, and waits for its turn"  # in that log
 
 
 def script(place, body, options="", name="job", path="job.lua"):
@@ -42,3 +47,15 @@ def data_of(place, name="job"):
 
 def letters_of(place, name="job"):
     return oracle.dead_letters(data_of(place, name))
+
+
+def wait_until_published(place, name="job"):
+    """Until a running job has committed a batch, and has published all that it has committed."""
+    control.wait_for_job(data_of(place, name))
+
+    def is_published():
+        with control.Client(data_of(place, name)) as client:
+            if client.ask("status")["epoch"] == 0:
+                return False
+        return json.loads(place.run("why", "--json", name).exits(0).out)["unpublished"] == 0
+    wait_until(is_published, "a batch is committed and published")

@@ -299,7 +299,11 @@ class Live:
     def reload(self, body=None, *words, options=None):
         """The next script takes over."""
         self.save(body, options)
-        end = self.ask(*words).exits(0).says(r"from batch \d+ on")
+        return self.takes_over(self.ask(*words))
+
+    def takes_over(self, end):
+        """@param end: of `tidemill reload`, for what was saved last"""
+        end.exits(0).says(r"from batch \d+ on")
         self.since[self.saved] = int(re.search(r"from batch (\d+) on", end.err)[1])
         self.runs = self.saved
         self.wait_for_script()

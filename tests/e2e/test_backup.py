@@ -105,10 +105,12 @@ def back_up_at_work(place):
     (place / "in").mkdir()
     running = start(place)
     written = write_lines(place, 0)
+    wait_until(lambda: jobs.lines_out(place), "rows are there")
     client = place.start("backup", "job", "copy")
     written = write_lines(place, written)
     epoch = int(re.search(r"up to batch (\d+)", client.wait().exits(0).err)[1])
-    wait_until(lambda: len(jobs.lines_out(place)) > written * 3 // 4, "the job is beyond it")
+    before, written = written, write_lines(place, written, 10)
+    wait_until(lambda: len(jobs.lines_out(place)) > before, "the job is beyond it")
     running.kill()
     return epoch, write_lines(place, written, 5)
 

@@ -135,11 +135,11 @@ def a_stop_does_not_wait_for_a_script_that_waits_for_a_function(place):
        local begun = os.time()
        while rows:count() > 0 and os.time() - begun < 100 do end
     end)"""
-    with Live(place, body, 'deadline = "200s"', reloading.Client) as job:
+    with Live(place, body, 'deadline = "200s"', reloading.Client, jobs.DEBUG_LOG) as job:
         job.running.wait_for_text("16 batches are not published yet")
         job.save()
         asked = place.start("reload", "job")
-        time.sleep(0.5)  # until the script waits
+        job.running.wait_for_text(jobs.SCRIPT_WAITS)
         place.start("stop", "job")
         job.running.wait_within(8).exits(0, 1)
         asked.wait().exits(1)
@@ -147,9 +147,10 @@ def a_stop_does_not_wait_for_a_script_that_waits_for_a_function(place):
 
 @test
 def a_script_waits_for_space_on_a_full_disk(place):
+    """Lines go on coming while the job waits, so the disk gets room for any number of them."""
     body = STATES + "\nlines:map(function(line) return line:rep(50) end):to_stdout()"
     with test_space.small_disk(place / "disk", 24) as disk:
-        with Live(place, body, words=["--data", "disk/data"]) as job:
+        with Live(place, body, "batch_bytes = '64KiB'", words=["--data", "disk/data"]) as job:
             def is_full():  # the job frees what it has published
                 test_space.fill(disk)
                 return "waiting for space" in job.running.err()
@@ -158,7 +159,7 @@ def a_script_waits_for_space_on_a_full_disk(place):
             asked = place.start("reload", *job.name)
             time.sleep(1)
             check(job.running.is_running(), "the job has ended: {}", job.running.err())
-            (disk / "filler").unlink()
+            test_space.enlarge(disk)
             if asked.wait().exits(0, 1).code != 0:
                 job.goes_on()
             job.reload()

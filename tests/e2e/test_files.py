@@ -3,9 +3,9 @@ import gzip
 import os
 import random
 import signal
-import threading
 import time
 
+import growing
 import jobs
 import oracle
 from harness import DEBUG, Skip, check, check_equal, test, wait_until
@@ -174,18 +174,8 @@ def once_waits_for_a_file_without_last_line_end(place):
 def once_leaves_the_last_line_of_a_file_that_still_changes(place):
     place.write("in/a", b"1\n2")
     jobs.copy_lines(place)
-    stop = threading.Event()
-
-    def touch():
-        while not stop.wait(0.02):
-            place.append("in/a", b"2")
-    writer = threading.Thread(target=touch)
-    writer.start()
-    try:
-        end = jobs.run_once(place).exits(0)
-    finally:
-        stop.set()
-        writer.join()
+    grows = growing.environment(place, "in/a", b"1\n" + b"2" * 1000, 1)
+    end = jobs.run_once(place, env=grows).exits(0)
     end.says(r"in/a is still being written.*next run")
     check_copy(place, [b"1"])
     place.append("in/a", b"\n")
@@ -331,21 +321,13 @@ def a_file_cut_short_while_it_is_read_is_refused(place):
 
 @test
 def a_file_that_is_copied_in_slowly_is_read_line_by_line(place):
-    """A run without --once; the pieces end in the middle of lines, and come faster than the
-    interval that a file must stand still for."""
-    (place / "in").mkdir()
+    """A run without --once; the pieces end in the middle of lines, and the file never stands
+    still."""
+    place.write("in/slow", b"")
     jobs.copy_lines(place)
-    running = place.start("run", "--option", "batch=1s", "job.lua")
     wanted = [b"line %d of the slow copy" % n for n in range(2000)]
-    data = b"\n".join(wanted) + b"\n"
-    chance = random.Random(3)
-    with open(place / "in/slow", "wb", buffering=0) as file:
-        at = 0
-        while at < len(data):
-            size = chance.randint(1, 500)
-            file.write(data[at:at + size])
-            at += size
-            time.sleep(0.02)
+    grows = growing.environment(place, "in/slow", b"\n".join(wanted) + b"\n", 997)
+    running = place.start("run", "--option", "batch=20ms", "job.lua", env=grows)
     wait_until(lambda: len(jobs.lines_out(place)) >= 2000, "2,000 lines are out")
     running.signal(signal.SIGTERM).wait().exits(0)
     check_copy(place, wanted)

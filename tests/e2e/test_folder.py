@@ -212,8 +212,8 @@ def idle_jobs_cost_nothing(place):
 """, name=f"job{i}", path=f"jobs/job{i}.lua")
     running = place.start("run", "jobs")
     for i in range(10):
-        wait_until(lambda i=i: epoch_of(place, f"job{i}") >= 0, "each job runs")
-    time.sleep(2)  # they begin with an epoch that is stored
+        jobs.wait_until_published(place, f"job{i}")  # they begin with an epoch that is stored
+    time.sleep(2)
     pids = [running.pid, *children(running.pid)]
     check_equal(len(pids), 11, "processes")
 

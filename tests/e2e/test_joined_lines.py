@@ -117,8 +117,8 @@ def keep_open_leaves_the_last_record_to_the_next_run(place, encoding):
 @test(each=("file", "stdin"), sample=0)
 def the_last_record_waits_and_later_lines_are_said(place, source):
     place.write("in/app.log", "")
-    place.write("job.lua", script(Plain, 'record_wait = "2s"',
-                                  *(["stdin{%s}"] if source == "stdin" else [])))
+    call = ["stdin{%s}"] if source == "stdin" else []
+    place.write("job.lua", script(Plain, 'record_wait = "1h"', *call))
     running = place.start("run", *FAST, "job.lua", stdin=subprocess.PIPE)
 
     def write(text):
@@ -128,6 +128,8 @@ def the_last_record_waits_and_later_lines_are_said(place, source):
     wait_for_rows(place, 1)
     time.sleep(0.2)
     write(" two\n")
+    place.write("job.lua", script(Plain, 'record_wait = "2s"', *call))  # a stall may be longer
+    place.run("reload", "job.lua").exits(0)
     wait_for_rows(place, 2)
     write(f" three\n four\n{C}\n")
     wait_for_rows(place, 4)
@@ -198,8 +200,8 @@ def kills_cut_no_record(place, name):
         if n % 10 == 9:
             running.kill()
             running = None
+    wait_for_rows(place, 1)  # before the last run
     running.kill()
-    check(rows(place), "no record came out before the last run")
     jobs.run_once(place).exits(0).says_not("without a beginning")
     check_rows(place, records)
 
@@ -302,6 +304,7 @@ def a_record_that_waits_holds_the_watermark(place):
         :event_time(function(e) return mill.time(e:sub(1, 19)) end)
         :key_by(function() return "all" end):tumbling("1m"):count()"""))
     running = place.start("run", *FAST, "job.lua")
+    jobs.wait_until_published(place)
     time.sleep(1)
     place.append("in/a.log", "2024-05-13 12:00:00 INFO z\n")
     time.sleep(0.3)

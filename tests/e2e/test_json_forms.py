@@ -5,8 +5,8 @@ import itertools
 import json
 import random
 import signal
-import time
 
+import growing
 import jobs
 import oracle
 from harness import check, check_equal, test, wait_until
@@ -74,12 +74,8 @@ def json_that_is_being_written_is_read_on(place, form):
     records = make_records(3, 60)
     data = FORMS[form](records).encode()
     place.write("in/a.json", data[:99])
-    copy(place, 'batch = "1s"')
-    running = place.start("run", "job.lua")
-    with open(place / "in/a.json", "ab", buffering=0) as file:
-        for at in range(99, len(data), 499):
-            file.write(data[at:at + 499])
-            time.sleep(0.02)
+    copy(place, 'batch = "20ms"')
+    running = place.start("run", "job.lua", env=growing.environment(place, "in/a.json", data, 499))
     wait_until(lambda: oracle.part_bytes(place / "out").count(b"\n") == 60, "all records came")
     running.signal(signal.SIGTERM).wait().exits(0)
     check_rows(place, records)

@@ -6,7 +6,6 @@ import os
 import signal
 import socket
 import subprocess
-import time
 
 import control
 import jobs
@@ -149,10 +148,10 @@ def a_file_gets_idle_while_scripts_take_over(place):
     (place / "in").mkdir()
     place.write("in/old", "k0 0 0\n")
     with Live(place, QUIET) as job:
-        end = time.monotonic() + 3
-        while time.monotonic() < end:
+        def has_window():
             job.reload()
-        check((place / "windows").exists() and oracle.part_rows(place / "windows"), "no window")
+            return (place / "windows").exists() and oracle.part_rows(place / "windows")
+        wait_until(has_window, "a window closes")
         job.stop()
 
 
@@ -204,6 +203,7 @@ SLOW = """lines:for_each_batch(function()
    local file = io.open("calls", "a")
    file:write("NUMBER\\n")
    file:close()
+   while NUMBER == 1 and not io.open("go") do end
    local begun = os.clock()
    while NUMBER == 1 and os.clock() - begun < 0.2 do end
 end)"""
@@ -212,13 +212,16 @@ end)"""
 @test
 def a_function_that_was_too_slow_gets_no_more_batches(place):
     """Those that wait go to the next script's."""
-    with Live(place, SLOW, 'allow = {"io", "os"}') as job:
+    with Live(place, SLOW, 'allow = {"io", "os"}, deadline = "200s"', words=jobs.DEBUG_LOG) as job:
         job.running.wait_for_text("16 batches are not published yet")
-        before = (place / "calls").read_text().count("1\n")
-        job.reload()
+        job.save()
+        asked = place.start("reload", "job")
+        job.running.wait_for_text(jobs.SCRIPT_WAITS)
+        place.write("go", "")
+        job.takes_over(asked.wait())
         job.stop()
     calls = (place / "calls").read_text().split()
-    check(calls.count("1") - before < 8, "it was called {} times", calls.count("1") - before)
+    check(calls.count("1") < 8, "it was called {} times", calls.count("1"))
     job.check()
 
 

@@ -2,6 +2,7 @@
 becomes of values that it cannot change."""
 import signal
 
+import control
 import jobs
 import oracle
 from harness import DEBUG, check_equal, test, wait_until
@@ -224,7 +225,7 @@ def a_running_job_changes_its_states_and_goes_back(place):
     options = "batch = '20ms'"
     job.run(NUMBER % "", KEYS, options).exits(0)
     running = place.start("run", "job.lua", **some(1))
-    wait_until((jobs.data_of(place) / "control.sock").exists, "the job runs")
+    control.wait_for_job(jobs.data_of(place))
     forms = {2: ("reload", TABLE % f"{FORWARD}, {BACK}"), 1: ("undo", NUMBER % "")}
     for n, version in enumerate((2, 1, 2, 1)):
         verb, operator = forms[version]
@@ -244,7 +245,7 @@ def a_running_job_keeps_its_script_if_migrate_fails(place):
     options = "batch = '20ms'"
     job.run(NUMBER % "", ["a", "a", "b"], options).exits(0)
     running = place.start("run", "job.lua", **some(1))
-    wait_until((jobs.data_of(place) / "control.sock").exists, "the job runs")
+    control.wait_for_job(jobs.data_of(place))
     jobs.script(place, f"{PAIRS}{TABLE % FAILING}:to_files('out')", options)
     asked = place.start("reload", "job")
     place.write("in/more", "a\nb\n")

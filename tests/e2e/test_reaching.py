@@ -6,6 +6,7 @@ import subprocess
 import threading
 import time
 
+import control
 import jobs
 import oracle
 from harness import DEBUG, check, check_equal, test, wait_until
@@ -120,6 +121,9 @@ def wait_until_held(place):
     """Until the first epoch has its line and takes no more: it is cut after 50 ms."""
     wait_until((place / "held").exists, "the first line is there")
     time.sleep(1)
+    for _ in range(2):  # between two answers the job looks at its timers
+        with control.Client(jobs.data_of(place)) as client:
+            client.ask("status")
 
 
 @test(sample=0)
@@ -156,9 +160,10 @@ def a_full_log_is_said_and_peers_wait(place, source):
     sender.start()
     running.wait_for_text("received/1 is full: the job cannot keep up; nothing is received until "
                           "there is room")
-    time.sleep(0.3)
     least = 600_000 - 256 * 1024 - 1_000  # one read did not fit, nor the heads of records
-    check(least < received(place) <= 600_000, "{} bytes are in the log", received(place))
+    wait_until(lambda: received(place) > least, "the log is written")
+    time.sleep(0.3)
+    check(received(place) <= 600_000, "{} bytes are in the log", received(place))
     place.write("go", b"")
     wait_until(lambda: len(oracle.part_bytes(place / "out")) == len(data) + 5, "all is there")
     sender.join()

@@ -204,6 +204,7 @@ def a_job_that_waits_for_input_leaves_the_machine_alone(place):
     jobs.script(place, "lines:count_by_value():to_files('out')", options="batch = '200ms'")
     running = place.start("run", "job.lua")
     wait_until(lambda: jobs.lines_out(place), "the input is read")
+    jobs.wait_until_published(place)
     wait_until(lambda: look_at(running)[0] == (time.sleep(0.5), look_at(running)[0])[1],
                "its last batch is written")
     before = look_at(running)

@@ -38,6 +38,11 @@ def fill(folder, keep=0):
                 left -= file.write(b"x" * min(left, 65_536))
 
 
+def enlarge(folder):
+    """Only what is used of the disk takes memory."""
+    subprocess.run(["mount", "-o", "remount,size=4g", folder], check=True)
+
+
 def make_input(place, lines):
     place.write("in/a", b"".join(b"%060d\n" % n for n in range(lines)))
 
