@@ -67,6 +67,7 @@ int postgres_code_of_rows(const char *state)
         "25",    /* read-only, or the transaction took too long */
         "26",    /* a pooler has lost a statement */
         "28",    /* a login, such as to a foreign server */
+        "3B",    /* our savepoint is gone */
         "40",    /* a deadlock, or a failure to serialize */
         "53",    /* the disk or the memory is full */
         "55006", /* an object is in use */

@@ -64,15 +64,10 @@ struct pieces {
     bool must_undo; /* something behind it may have failed, or is a probe */
 };
 
-static int run_plain(const struct pieces *p, const char *statements, struct error *e)
-{
-    return postgres_run(p->client, statements, NULL, 0, NULL, e);
-}
-
 /* For our own statements, whose errors must not be blamed on a row. */
 static int run_ours(const struct pieces *p, const char *statements, struct error *e)
 {
-    int rc = run_plain(p, statements, e);
+    int rc = postgres_run(p->client, statements, NULL, 0, NULL, e);
     return rc == 0 || rc == MILL_ESTOPPED ? rc : (e->code = MILL_EDOWN);
 }
 
@@ -146,17 +141,14 @@ static int write_piece(void *context, struct row_batch_row *first, uint32_t coun
         int rc = queue_as(p, first, is_probe, e);
         return rc == 0 ? collect_row(p, first, e) : rc;
     }
-    int rc = p->must_undo ? run_ours(p, "ROLLBACK TO piece", e) : provide_savepoint(p, e);
+    int rc = provide_savepoint(p, e);
     if (rc != 0) {
         return rc;
     }
     bool is_last = first + count == p->row_batch->rows + p->row_batch->count;
-    rc = postgres_rows_write(p->client, p->row_batch, first, first + count, e);
-    rc = rc == 0 ? run_plain(p,
-                             is_last ? CHECK_NOW "; RELEASE piece"
-                                     : CHECK_NOW "; RELEASE piece; SAVEPOINT piece",
-                             e)
-                 : rc;
+    const char *after[] = {CHECK_NOW, "RELEASE piece", is_last ? NULL : "SAVEPOINT piece", NULL};
+    struct postgres_frame frame = {p->must_undo ? "ROLLBACK TO piece" : NULL, after};
+    rc = postgres_rows_write(p->client, p->row_batch, first, first + count, frame, e);
     p->must_undo = rc != 0;
     p->has_savepoint = rc != 0 || !is_last;
     *named = rc == 0 ? UINT32_MAX : find_line(first, count, postgres_failed_line(p->client));

@@ -83,11 +83,25 @@ char *postgres_rows_statement(struct row_batch *row_batch, struct row_batch_row 
 
 /* --- by COPY --- */
 
-static int copy(struct postgres *client, const struct columns *c, const struct row_group *group,
-                struct error *e)
+/* As one query. @owns the caller */
+static char *put_in_frame(const char *statement, struct postgres_frame frame)
 {
-    OWNED char *statement = statement_for(c, &(struct statement_rows){.sent = group->sent},
-                                          "COPY %t (<i, |%n>) FROM STDIN");
+    struct buffer text = {.max = INT32_MAX};
+    int rc = buffer_printf(&text, "%s%s%s", frame.before == NULL ? "" : frame.before,
+                           frame.before == NULL ? "" : ";", statement);
+    for (; rc == 0 && frame.after != NULL && *frame.after != NULL; frame.after++) {
+        rc = buffer_printf(&text, ";%s", *frame.after);
+    }
+    check(rc == 0 && buffer_append_byte(&text, '\0') == 0);
+    return text.data;
+}
+
+static int copy(struct postgres *client, const struct columns *c, const struct row_group *group,
+                struct postgres_frame frame, struct error *e)
+{
+    OWNED char *plain = statement_for(c, &(struct statement_rows){.sent = group->sent},
+                                      "COPY %t (<i, |%n>) FROM STDIN");
+    OWNED char *statement = put_in_frame(plain, frame);
     OWNED_BUFFER text = {.max = 2 * ROW_TEXT_BYTES_MAX};
     OWNED_BUFFER scratch = {.max = ROW_TEXT_BYTES_MAX};
     int rc = postgres_run(client, statement, NULL, 0, NULL, e);
@@ -131,7 +145,7 @@ static size_t list_arrays(const struct columns *c, const struct row_group *group
 /* The server may find keys equal that we do not, such as "1" and "01". Then the order counts. A
  * single INSERT notices that itself. */
 static int check_keys(struct postgres *client, const struct columns *c, const struct row_groups *g,
-                      struct error *e)
+                      struct postgres_frame *frame, struct error *e)
 {
     if (c->key_count == 0 || g->keys.count < 2 ||
         (g->count == 1 && !columns_need_update_first(c))) {
@@ -143,17 +157,23 @@ static int check_keys(struct postgres *client, const struct columns *c, const st
     OWNED_TEXTS arrays = {0};
     OWNED_TEXTS repeated = {0};
     list_arrays(c, &g->keys, &arrays);
-    int rc = postgres_run(client, statement, (const char *const *)arrays.items, arrays.count,
-                          &repeated, e);
+    int rc = frame->before == NULL ? 0 : postgres_run(client, frame->before, NULL, 0, NULL, e);
+    frame->before = NULL;
+    rc = rc == 0 ? postgres_run(client, statement, (const char *const *)arrays.items, arrays.count,
+                                &repeated, e)
+                 : rc;
     return rc == 0 && repeated.count > 0
                ? error_set(e, MILL_EREJECTED, "two rows have the same key (SQLSTATE 21000)")
                : rc;
 }
 
 static int send_arrays(struct postgres *client, const struct columns *c, const struct row_groups *g,
-                       struct error *e)
+                       struct postgres_frame frame, struct error *e)
 {
-    int rc = check_keys(client, c, g, e);
+    int rc = check_keys(client, c, g, &frame, e);
+    if (rc == 0 && frame.before != NULL) {
+        postgres_queue(client, frame.before, NULL, 0);
+    }
     size_t bytes = 0;
     for (uint32_t i = 0; rc == 0 && i < g->count; i++) {
         const struct row_group *group = &g->items[i];
@@ -161,6 +181,9 @@ static int send_arrays(struct postgres *client, const struct columns *c, const s
         OWNED_TEXTS arrays = {0};
         bytes += strlen(statement) + list_arrays(c, group, &arrays);
         postgres_queue(client, statement, (const char *const *)arrays.items, arrays.count);
+        for (; i + 1 == g->count && *frame.after != NULL; frame.after++) {
+            postgres_queue(client, *frame.after, NULL, 0);
+        }
         if (bytes >= QUEUED_BYTES || i + 1 == g->count) {
             postgres_end_group(client);
             rc = postgres_collect(client, e);
@@ -172,7 +195,7 @@ static int send_arrays(struct postgres *client, const struct columns *c, const s
 
 int postgres_rows_write(struct postgres *client, struct row_batch *row_batch,
                         const struct row_batch_row *first, const struct row_batch_row *end,
-                        struct error *e)
+                        struct postgres_frame frame, struct error *e)
 {
     const struct columns *c = row_batch->columns;
     bool is_copied = c->key_count == 0 && (c->traits & (TRAIT_NO_COPY | TRAIT_RULES)) == 0;
@@ -183,9 +206,17 @@ int postgres_rows_write(struct postgres *client, struct row_batch *row_batch,
         row_groups_deinit(&g);
         row_groups_init(&g, c, first, end, true);
     }
-    int rc = is_copied ? 0 : send_arrays(client, c, &g, e);
+    int rc = 0;
+    if (g.count == 0) {
+        OWNED char *statements = put_in_frame("", frame);
+        rc = postgres_run(client, statements, NULL, 0, NULL, e);
+    } else if (!is_copied) {
+        rc = send_arrays(client, c, &g, frame, e);
+    }
     for (uint32_t i = 0; is_copied && rc == 0 && i < g.count; i++) {
-        rc = copy(client, c, &g.items[i], e);
+        struct postgres_frame part = {i == 0 ? frame.before : NULL,
+                                      i + 1 == g.count ? frame.after : NULL};
+        rc = copy(client, c, &g.items[i], part, e);
     }
     row_groups_deinit(&g);
     return rc;

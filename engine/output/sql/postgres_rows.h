@@ -14,12 +14,19 @@
 #include "client/postgres.h"
 #include "output/sql/row_batch.h"
 
+/** Statements that run before and after the rows. They go in the same round trips, which count when
+ *  a bad row is searched for. */
+struct postgres_frame {
+    const char *before;       /**< or NULL */
+    const char *const *after; /**< ends with NULL; they run unless something fails */
+};
+
 /** Write the rows of a range that have no refusal. After a failure, some may be written.
  *  @return as postgres_run. MILL_EREJECTED also if the server finds two keys equal that the row
  *          batch does not: such rows must be written one by one */
 int postgres_rows_write(struct postgres *client, struct row_batch *row_batch,
                         const struct row_batch_row *first, const struct row_batch_row *end,
-                        struct error *e);
+                        struct postgres_frame frame, struct error *e);
 
 /** The statement for a single row. The row gets a refusal if it cannot be sent.
  *  @param parameters  out  @owns the caller */

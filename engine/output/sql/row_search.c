@@ -8,8 +8,14 @@
 /* A pipeline of single rows costs the server more than halving, but waits for it only once. It is
  * used for the last few rows, and for whole tries if faults are less than DENSE_GAP rows apart. */
 #define FEW_ROWS   8
-#define DENSE_ROWS 256
-#define DENSE_GAP  400
+#define DENSE_ROWS 128
+#define DENSE_GAP  160
+
+/* A large range that fails may have many bad rows, and then its half fails too. So the tries in it
+ * begin small, and double. Likewise, a long time without faults says little once they have begun.
+ */
+#define FIRST_ROWS 512
+#define GAP_MAX    16384
 
 /* Each probe that fails is a line in the server's log. */
 #define FIRST_PROBES 1000
@@ -21,8 +27,14 @@ struct search {
     const struct row_writer *writer;
     struct row_batch *row_batch;
     enum row_proof wanted;
+    uint64_t failed_at;            /* the first row of the last try that has failed */
     char reason[ROW_REASON_BYTES]; /* of the last single row that has failed, apart from probes */
 };
+
+static uint64_t least(uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
 
 static enum row_proof proof_of(const struct row_batch_row *rows, uint64_t count)
 {
@@ -48,6 +60,7 @@ static void note(struct search *s, struct halving_step step, int rc, const char 
         halving_note(s->halving, step, note_success(s, step.first, step.count));
         return;
     }
+    s->failed_at = s->halving->done;
     if (step.action == HALVING_SEND && step.count == 1) {
         snprintf(s->reason, sizeof s->reason, "%s", reason);
     }
@@ -59,6 +72,7 @@ static void keep(struct search *s)
     row_batch_refuse(s->row_batch, &s->row_batch->rows[s->halving->done], s->reason,
                      strstr(s->reason, "(SQLSTATE 22") != NULL);
     halving_kept(s->halving);
+    s->halving->gap = least(s->halving->gap, GAP_MAX);
 }
 
 /* A single row is never blamed for the time: the server may be busy, or somebody holds a lock. */
@@ -120,11 +134,6 @@ static int try_singly(struct search *s, uint64_t count, struct error *e)
     return rc;
 }
 
-static uint64_t least(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
 static int try_rows(struct search *s, struct halving_step step, struct error *e)
 {
     const struct halving *h = s->halving;
@@ -140,6 +149,8 @@ static int try_rows(struct search *s, struct halving_step step, struct error *e)
         step.count = 1;
     } else if (failed == 0 && is_dense) {
         step.count = least(least(DENSE_ROWS, h->rows_max), h->count - h->done);
+    } else if (failed > 0 && h->suspect == 0) {
+        step.count = least(step.count, FIRST_ROWS + h->done - s->failed_at);
     }
     return try_at_once(s, step, e);
 }
