@@ -36,7 +36,7 @@ static uint64_t probe_distance(const struct halving *h)
 {
     uint64_t later = h->count - h->done - 1;
     uint64_t number = h->probes - 1;
-    if (later <= h->probes_max) {
+    if (later == 0 || later <= h->probes_max) {
         return number < later ? number + 1 : 0;
     }
     uint64_t doublings = 0;
