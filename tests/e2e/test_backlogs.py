@@ -5,6 +5,7 @@ import re
 import shutil
 import signal
 import threading
+import time
 
 import control
 import jobs
@@ -115,21 +116,23 @@ def outputs_that_hang_hold_up_no_commit_no_reload_and_no_stop(place):
 
 @test(sample=0)
 def once_keeps_pace_with_an_output_that_is_only_slow(place):
-    allowed, ahead = threading.Semaphore(0), []
+    allowed, ahead, times = threading.Semaphore(0), [], [time.monotonic()]
 
     def answer(request):
         if request.number == 1:
             allowed.acquire(timeout=WAIT_S)
         ahead.append(len(job.files()) - request.number)
+        times.append(time.monotonic())
         request.answer(204)
     with serve(answer) as server:
         job = Job(place, f"numbers:to_http{{url = '{server.url}'}}").add(40)
         job.start("--once").wait_for_text("16 batches are not published yet")
         allowed.release()
-        end = job.running.wait().exits(0)
+        job.running.wait().exits(0)
     check_equal(len(server.requests), 40, "requests")
     # A machine that stalls for 5 s makes the server one that hangs.
-    check(max(ahead) <= 16 or "job goes on" in end.err, "{} batches were ahead", max(ahead))
+    has_hung = any(late - early > 5 for early, late in zip(times, times[2:]))
+    check(max(ahead) <= 16 or has_hung, "{} batches were ahead", max(ahead))
 
 
 @test(sample=0)

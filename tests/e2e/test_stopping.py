@@ -168,11 +168,11 @@ local numbers = job:rate_stream({rows_per_second = 1000})
 numbers:to_files("out", {roll = "1GiB"})
 numbers:for_each_batch(function()
    while not io.open("go") do end
-end)
+end, {backlog = "2KiB"})
 return job
 """)
     running = place.start("run", "job.lua")
-    wait_until(lambda: "are not published yet" in running.err(), "it waits for publishing")
+    wait_until(lambda: "backlog is full" in running.err(), "it waits for publishing")
     running.signal(signal.SIGTERM)
     place.write("go", "")
     running.wait().exits(0)
