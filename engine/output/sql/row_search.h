@@ -45,5 +45,5 @@ struct row_search {
 
 /** @return 0, also if `needed` was set: then `e` has the first row's error, and the transaction
  *          must not be committed. Or the error of a function of the writer */
-int row_search_write(struct row_search *s, const struct row_writer *writer,
+int row_search_write(struct row_search *state, const struct row_writer *writer,
                      struct row_batch *row_batch, struct error *e);
