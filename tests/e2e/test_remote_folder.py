@@ -96,3 +96,27 @@ def a_folder_becomes_remote_and_local_again(place):
 def a_remote_folder_does_not_roll(place):
     jobs.script(place, BODY.replace("remote", 'roll = "1h", remote'))
     jobs.run_once(place).exits(2).says("roll and remote")
+
+
+@test(sample=0)
+def two_outputs_do_not_share_a_remote_folder(place):
+    """They have the same marks, so each would take the batch of the other for its own."""
+    (place / "far").mkdir()
+    (place / "too").symlink_to("far")
+    jobs.script(place, BODY.replace('"out", {', '"too", {remote = true, '))
+    add(place, 0)
+    jobs.run_once(place).exits(3).says("(far and too|too and far) are one folder")
+
+
+@test(sample=0)
+def the_path_of_a_remote_folder_changes(place):
+    begin(place)
+    jobs.script(place, BODY.replace('"far"', '"./far/"'))
+    add(place, 1)
+    jobs.run_once(place).exits(0)
+    (place / "far").rename(place / "moved")
+    jobs.script(place, BODY.replace('"far"', '"moved"'))
+    add(place, 2)
+    jobs.run_once(place).exits(3).says("only the path has changed.*--publish-again moved")
+    jobs.run_once(place, "job.lua", "--publish-again", "moved").exits(0).says_not("no effect")
+    check_equal(jobs.lines_out(place, "moved"), lines(0, 3), "lines")

@@ -3,15 +3,19 @@
  * It is a remote target (output/remote.h), so its rows wait in the data folder, and no commit
  * touches it.
  *
- *     out/.tidemill-mark/MARK                   "EPOCH MARK"
+ *     out/.tidemill-mark/MARK                   "EPOCH MARK", a line end, the output's path for it
  *     out/.tidemill-mark/EPOCH MARK.json        rows that are being sent
  *     out/part-1a2b3c4d-0000000007-0000.json
  *
  * A transaction writes the rows to the hidden file, replaces MARK, and renames the file. Replacing
  * MARK is its commit: whoever connects next finishes the file that MARK names, and removes others.
  * So a part that a reader has taken away is never written again.
+ *
+ * Two outputs of a job may reach one folder by different paths, and have the same marks. The path
+ * in MARK keeps one from taking the rows of the other for its own.
  */
 #include <inttypes.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -23,7 +27,7 @@
 #include "output/remote.h"
 
 #define MARK_FILE      "MARK"
-#define MARK_BYTES_MAX 256
+#define MARK_BYTES_MAX (256 + PATH_MAX)
 
 struct remote_folder {
     struct remote base;
@@ -59,8 +63,11 @@ static char *name_mark(const struct mark *mark)
     return text_format("%" PRIu64 " %s", mark->epoch, text);
 }
 
-/* @return 0, MILL_ENOENT: there is none, or what the disk says */
-static int read_mark(const struct remote_folder *f, struct mark *found, struct error *e)
+/* @param other  out: the path in the mark, if that is of another output of the store. @owns the
+ * caller
+ * @return 0, MILL_ENOENT: there is none, or what the disk says */
+static int read_mark(const struct remote_folder *f, struct mark *found, char **other,
+                     struct error *e)
 {
     OWNED char *path = text_path(f->hidden, MARK_FILE);
     OWNED_BUFFER bytes = {.max = MARK_BYTES_MAX};
@@ -70,7 +77,12 @@ static int read_mark(const struct remote_folder *f, struct mark *found, struct e
         char *rest = NULL;
         uint64_t epoch = strtoull(text, &rest, 10);
         rest += strspn(rest, " ");
-        *found = mark_from_text((struct slice){rest, strlen(rest)}, epoch);
+        size_t size = strcspn(rest, "\n");
+        *found = mark_from_text((struct slice){rest, size}, epoch);
+        const char *folder = rest + size + (rest[size] == '\n');
+        bool is_other =
+            found->store_id == f->base.base.env->store_id && strcmp(folder, f->folder) != 0;
+        *other = is_other ? memory_text(folder) : NULL;
     }
     return rc;
 }
@@ -78,7 +90,8 @@ static int read_mark(const struct remote_folder *f, struct mark *found, struct e
 static int write_mark(const struct remote_folder *f, const struct mark *mark, struct error *e)
 {
     OWNED char *path = text_path(f->hidden, MARK_FILE);
-    OWNED char *text = name_mark(mark);
+    OWNED char *name = name_mark(mark);
+    OWNED char *text = text_format("%s\n%s", name, f->folder);
     return disk_replace(f->disk, path, text, strlen(text), e);
 }
 
@@ -137,9 +150,9 @@ static int recover_file(void *context, const char *name)
 }
 
 /* Read the mark, and end the transaction that a crash or a failure has left. Needs the lock. */
-static int recover(const struct remote_folder *f, struct mark *found, struct error *e)
+static int recover(const struct remote_folder *f, struct mark *found, char **other, struct error *e)
 {
-    int rc = read_mark(f, found, e);
+    int rc = read_mark(f, found, other, e);
     if (rc != 0) {
         return rc;
     }
@@ -202,11 +215,26 @@ static int say_away(const struct remote_folder *f, struct error *e)
 static int check_mark(const struct remote_folder *f, struct error *e)
 {
     struct mark found = {0};
-    int rc = recover(f, &found, e);
-    if (rc == 0 && !mark_equals(&found, &f->base.mark)) {
+    OWNED char *other = NULL;
+    int rc = recover(f, &found, &other, e);
+    if (rc == 0 && (other != NULL || !mark_equals(&found, &f->base.mark))) {
         return error_set(e, MILL_EDOWN, "the mark in %s has changed", f->folder);
     }
     return rc == MILL_ENOENT ? say_away(f, e) : as_down(rc, e);
+}
+
+static int meet_other(const struct remote_folder *f, const char *other, struct mark *found,
+                      struct error *e)
+{
+    if (f->base.overrides[OVERRIDE_PUBLISH_AGAIN]) {
+        found->epoch = UINT64_MAX; /* it is ahead, and so is replaced */
+        return 0;
+    }
+    OWNED char *folder = text_shell_word(f->folder);
+    return error_set(e, MILL_EREFUSED,
+                     "%s and %s are one folder; give each output its own. If only the path has "
+                     "changed, continue with --publish-again %s",
+                     other, f->folder, folder);
 }
 
 /* --- struct remote_ops --- */
@@ -214,13 +242,14 @@ static int check_mark(const struct remote_folder *f, struct error *e)
 static int connect_folder(struct remote *r, struct mark *found, struct error *e)
 {
     struct folder_lock *lock = NULL;
+    OWNED char *other = NULL;
     int rc = take_lock(of(r), &lock, e);
-    rc = rc == 0 ? recover(of(r), found, e) : rc;
+    rc = rc == 0 ? recover(of(r), found, &other, e) : rc;
     folder_lock_release(lock);
     if (rc == MILL_ENOENT) {
         return remote_may_start_without(r) ? say_away(of(r), e) : 0;
     }
-    return as_down(rc, e);
+    return rc == 0 && other != NULL ? meet_other(of(r), other, found, e) : as_down(rc, e);
 }
 
 static int put_mark(struct remote *r, const struct mark *mark, struct error *e)
@@ -228,9 +257,10 @@ static int put_mark(struct remote *r, const struct mark *mark, struct error *e)
     const struct remote_folder *f = of(r);
     struct folder_lock *lock = NULL;
     struct mark replaced = {0};
+    OWNED char *other = NULL;
     int rc = disk_make_folder_safe(f->disk, f->hidden, e);
     rc = rc == 0 ? take_lock(f, &lock, e) : rc;
-    rc = rc == 0 ? recover(f, &replaced, e) : rc;
+    rc = rc == 0 ? recover(f, &replaced, &other, e) : rc;
     rc = rc == 0 || rc == MILL_ENOENT ? write_mark(f, mark, e) : rc;
     folder_lock_release(lock);
     return as_down(rc, e);

@@ -19,6 +19,12 @@ local function clean_path(path)
    return path:match("^/?") .. table.concat(parts, "/")
 end
 
+--- The mark of a remote folder goes by the target, so that is written one way.
+local function target_of(dir, is_remote)
+   local path = is_remote and clean_path(dir) or dir
+   return path == "" and "." or path
+end
+
 local OPTIONS = backlog.schema {
    format = { type = "choice", default = "json", "json", "text" },
    roll = { type = "roll" },
@@ -40,7 +46,7 @@ function M.to_files(dir, given)
    end
    local roll = checked.roll or {}
    return {
-      target = dir, format = checked.format, owns = clean_path(dir),
+      target = target_of(dir, checked.remote), format = checked.format, owns = clean_path(dir),
       settings = backlog.settings({
          roll_ms = roll.duration or 0, roll_bytes = roll.size or 0, bytes_max = 0,
          remote = checked.remote or nil,
