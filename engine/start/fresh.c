@@ -10,6 +10,7 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "base/tree.h"
+#include "output/files/folder_mark.h"
 #include "output/files/roll.h"
 #include "output/files/target.h"
 #include "output/files/waiting.h"
@@ -32,13 +33,20 @@ struct emptying {
 };
 
 struct marking {
+    const struct disk *disk;
+    uint64_t store_id;
     struct buffer *text;
     struct error *e;
 };
 
+/* The parts of a copy that runs have the same id, and would be removed under it. */
 static int add_target(void *context, const char *folder)
 {
     struct marking *m = context;
+    int rc = folder_mark_check_unused(m->disk, folder, m->store_id, m->e);
+    if (rc != 0) {
+        return rc;
+    }
     return buffer_printf(m->text, "%s\n", folder) == 0
                ? 0
                : error_set(m->e, MILL_ELIMIT, "the job has written to too many folders");
@@ -113,7 +121,7 @@ static int write_marker(struct data_folder *d, struct store *store, struct error
     }
     OWNED_BUFFER text = {.max = FRESH_BYTES_MAX};
     int rc = buffer_printf(&text, "%016" PRIx64 "\n", id);
-    struct marking marking = {&text, e};
+    struct marking marking = {&d->disk, id, &text, e};
     rc = rc == 0 ? target_each(store, add_target, &marking, e) : rc;
     rc = rc == 0 ? remote_notes_retire(&d->disk, d->path, store, id, e) : rc;
     uint64_t rows = count_waiting_rows(store);

@@ -121,3 +121,14 @@ def of_copies_with_the_same_waiting_rows_either_goes_on(place, kind):
     (place / "b").rename(place / "moved")
     job.once("moved", 5).exits(0)
     job.holds(1, 2, 3, 5)
+
+
+@test(sample=0)
+def fresh_leaves_the_results_of_a_running_copy_alone(place):
+    job = Copies(place, "files").copy()
+    running = job.start("b")
+    control.wait_for_job(place / "b")
+    job.once("a", None, "--fresh").exits(3).says("a job on a copy .* writes to out")
+    running.signal(signal.SIGTERM).wait().exits(0)
+    job.once("a", 2).exits(0)
+    job.holds(1, 2)

@@ -68,16 +68,31 @@ static uint64_t epoch_at_start(const struct target *t)
     return t->ids->runs[t->ids->count - 1].first_epoch - 1;
 }
 
-int folder_mark_lock(struct target *t, const struct output_env *env, struct error *e)
+static int take_lock(struct target *t, struct error *e)
 {
-    t->ids = env->ids;
-    if (t->ids == NULL || t->disk->ops != NULL || folder_lock_take(t->hidden, &t->lock)) {
+    if (t->disk->ops != NULL || folder_lock_take(t->hidden, &t->lock)) {
         return 0;
     }
     return error_set(e, MILL_EREFUSED,
                      "a job on a copy of this data directory writes to %s too; keep only that one "
                      "running, or stop it first",
                      t->folder);
+}
+
+int folder_mark_lock(struct target *t, const struct output_env *env, struct error *e)
+{
+    t->ids = env->ids;
+    return t->ids == NULL ? 0 : take_lock(t, e);
+}
+
+int folder_mark_check_unused(const struct disk *disk, const char *folder, uint64_t store_id,
+                             struct error *e)
+{
+    struct target t;
+    target_init(&t, disk, folder, store_id);
+    int rc = take_lock(&t, e);
+    target_deinit(&t);
+    return rc;
 }
 
 static int read_own(const struct target *t, struct folder_mark *mark, struct error *e)

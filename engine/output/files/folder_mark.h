@@ -27,6 +27,9 @@ struct folder_mark {
 /** Give the target its `ids`, and keep other processes out until target_deinit.
  *  @return 0, MILL_EREFUSED */
 int folder_mark_lock(struct target *t, const struct output_env *env, struct error *e);
+/** @return 0; MILL_EREFUSED: a job on a copy of the store is running in the folder */
+int folder_mark_check_unused(const struct disk *disk, const char *folder, uint64_t store_id,
+                             struct error *e);
 /** @return 0; MILL_EREFUSED: a copy of the store has written to the folder; what the disk says */
 int folder_mark_check(const struct target *t, struct error *e);
 /** An epoch with rows for the folder was committed. What fails is made up for when they go out. */
