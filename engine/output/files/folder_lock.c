@@ -71,6 +71,7 @@ void folder_lock_release(struct folder_lock *lock)
         link = &(*link)->next;
     }
     *link = lock->next;
+    (void)flock(lock->fd, LOCK_UN); /* a program that is just being started has the file too */
     close(lock->fd);
     memory_free(lock);
 }
