@@ -74,6 +74,18 @@ static char *show_origin(const char *location)
     return secret_hide(origin);
 }
 
+/* A location with the login of `url`, unless it has its own. @owns the caller */
+static char *with_login(const char *location, const char *url)
+{
+    struct url from = split(url);
+    struct url to = split(location);
+    if (from.user.data == NULL || to.user.data != NULL) {
+        return memory_text(location);
+    }
+    return text_format("%.*s%.*s%s", (int)(to.rest.data - location), location,
+                       (int)(from.host.data - from.rest.data), from.rest.data, to.rest.data);
+}
+
 static bool is_redirect(const struct http_response *response)
 {
     int status = response->status;
@@ -116,8 +128,9 @@ int http_redirect_follow(struct http_client *c, const char *url, const struct ht
             return MILL_EFAILED;
         }
         memory_free(location);
-        next.location = location = memory_text(response->location);
         next.is_foreign = next.is_foreign || way == HTTP_REDIRECT_OTHER_ORIGIN;
+        next.location = location =
+            next.is_foreign ? memory_text(response->location) : with_login(response->location, url);
         error_clear(e);
         rc = http_send(c, &next, response, e);
     }

@@ -35,6 +35,7 @@ struct receive_http_stream {
     struct sse events;
     struct buffer lines; /* of events */
     bool is_sse;         /* whatever the response calls itself */
+    bool has_had_events; /* a response since the start called itself so */
     bool is_within_line;
     bool has_asked;     /* since the start */
     bool has_stored_id; /* it is from before the start, and no server has taken it yet */
@@ -203,11 +204,17 @@ static int read_response(struct receive_http_stream *s, struct error *e)
     return goes_on && receive_thread_end_connection(&s->thread) ? rc : MILL_ESTOPPED;
 }
 
+/* Only for events does 204 mean the end. Another server may just have no lines at present. */
+static bool is_over(const struct receive_http_stream *s)
+{
+    return s->response.status == NO_CONTENT && (s->is_sse || s->has_had_events);
+}
+
 /* A stream that has ended was reached, unless its server wants no more requests. */
 static void note_outage(struct receive_http_stream *s, const struct error *e)
 {
     struct receiver *x = &s->thread.base;
-    if (s->response.status == NO_CONTENT) {
+    if (is_over(s)) {
         outage_note(&x->source->outage, "the server has ended the stream with status 204; the job "
                                         "asks again only after a restart");
     } else if (s->response.status / 100 == 2) {
@@ -221,8 +228,9 @@ static void note_outage(struct receive_http_stream *s, const struct error *e)
 static bool back_off(struct receive_http_stream *s, int64_t lasted_ms, const struct error *e)
 {
     int status = s->response.status;
+    s->has_had_events = s->has_had_events || (status / 100 == 2 && s->response.is_event_stream);
     note_outage(s, e);
-    if (status == NO_CONTENT) {
+    if (is_over(s)) {
         log_warn("%s: the server has ended the stream with status 204; the job asks again only "
                  "after a restart",
                  s->thread.base.name);

@@ -1,9 +1,10 @@
 """http_stream goes on where it was: after a restart, and behind redirects."""
+import base64
 import signal
 
 import inlet
 import jobs
-from harness import check, check_equal, test
+from harness import check, check_equal, test, wait_until
 from web_server import serve
 
 ONCE = ("run", "--once", "--option", "batch=1h", "job.lua")
@@ -93,8 +94,30 @@ def a_redirect_to_a_file_or_in_a_circle_is_not_followed(place):
 @test(sample=0)
 def status_204_ends_a_stream(place):
     with serve() as server:
-        write_job(place, f"'{server.url}'")
+        write_job(place, f"'{server.url}'", "format = 'sse'")
         running = place.start("run", "job.lua")
         running.wait_for_text("has ended the stream with status 204")
         running.wait_for_handler().signal(signal.SIGTERM).wait().exits(0).says_not("again in")
     check_equal(len(server.requests), 1, "requests")
+
+
+@test(sample=0)
+def status_204_does_not_end_a_stream_of_lines(place):
+    """A server for long polling answers so while it has nothing."""
+    with serve(lambda r: r.answer(*((200, '{"n":1}\n') if r.number == 2 else (204,)))) as server:
+        write_job(place, f"'{server.url}'")
+        place.start("run", "job.lua")
+        wait_until(lambda: inlet.rows(place) == [1], "the row after 204")
+
+
+@test(sample=0, each=["http://", "//"])
+def the_login_in_a_url_follows_a_redirect_only_within_its_origin(place, start):
+    def at_home(request):
+        to = home.url[:-1] + "y" if request.path == "/x" else other.url
+        request.answer(302, Location=to.replace("http://", start))
+    with serve(at_home) as home, serve(answer_next) as other:
+        write_job(place, "mill.secret('U')")
+        place.run(*ONCE, env={"U": home.url.replace("//", "//ann:p%40ss@")}).exits(0)
+    login = "Basic " + base64.b64encode(b"ann:p@ss").decode()
+    check_equal([r.headers["Authorization"] for r in home.requests + other.requests],
+                [login, login, None], "logins")
