@@ -32,8 +32,8 @@ def kept(place):
 class Hook:
     """Takes a request whole or not at all, and each key once."""
 
-    def __init__(self, is_bad=lambda row: False, bytes_max=1 << 30):
-        self.is_bad, self.bytes_max = is_bad, bytes_max
+    def __init__(self, is_bad=lambda row: False, bytes_max=1 << 30, refusal=400):
+        self.is_bad, self.bytes_max, self.refusal = is_bad, bytes_max, refusal
         self.rows, self.bodies, self.taken, self.statuses = [], {}, set(), []
         self.silent_at = 0
 
@@ -41,7 +41,7 @@ class Hook:
         key, rows = request.headers["Idempotency-Key"], json.loads(request.body)
         self.bodies.setdefault(key, set()).add(request.body)
         status = (413 if len(request.body) > self.bytes_max else
-                  400 if any(map(self.is_bad, rows)) else 200)
+                  self.refusal if any(map(self.is_bad, rows)) else 200)
         if status == 200 and key not in self.taken:
             self.taken.add(key)
             self.rows += rows
@@ -85,6 +85,28 @@ def to_http_keeps_only_the_rows_at_fault(place):
     check_equal(sorted(hook.rows, key=int), [row for row in lines if not is_bad(row)], "rows")
     check_equal([(json.loads(row["data"]), row["reason"]) for row in kept(place)],
                 [([row], "HTTP status 400: no good") for row in lines if is_bad(row)], "kept")
+
+
+@test(each=[403, 404], sample=0)
+def to_http_keeps_a_row_that_is_denied_while_others_are_taken(place, status):
+    lines, hook = write_lines(place, range(300)), Hook(lambda row: row in ("0", "170"))
+    hook.refusal = status
+    with serve(hook) as server:
+        write_job(place, server, "skip_refused = true")
+        place.run(*ONCE).exits(0).says("has refused 2 rows")
+    check_equal(sorted(hook.rows, key=int), [row for row in lines if not hook.is_bad(row)], "rows")
+    check_equal([row["data"] for row in kept(place)], ['["0"]', '["170"]'], "kept")
+
+
+@test(each=[401, 403], sample=0)
+def to_http_keeps_no_row_when_its_rights_end_before_the_last(place, status):
+    lines, hook = write_lines(place, range(3)), Hook(lambda _: len(hook.rows) == 2, refusal=status)
+    with serve(hook) as server:
+        write_job(place, server, "skip_refused = true, max_rows_per_request = 1")
+        place.run(*ONCE).exits(1).says(f"HTTP status {status}")
+        hook.is_bad = lambda row: False
+        place.run(*ONCE).exits(0)
+    check_equal((hook.rows, kept(place)), (lines, []), "rows")
 
 
 @test(sample=0)
@@ -213,6 +235,17 @@ def to_http_sends_elasticsearch_only_the_failed_items_again(place):
     check_equal([(row["row"], json.loads(row["reason"])["create"]["error"]["type"])
                  for row in kept(place)],
                 [(3, "document_parsing_exception"), (4, "illegal_argument_exception")], "kept")
+
+
+@test(sample=0)
+def to_http_keeps_a_document_that_a_pipeline_fails(place):
+    write_lines(place, ["a", "b", "c"])
+    index = Index(lambda _, value: (500, "fail_processor_exception") if value == "b" else None)
+    with serve(index) as server:
+        write_job(place, server, "format = 'elastic', skip_refused = true")
+        place.run(*ONCE).exits(0).says("has refused 1 row.*fail_processor_exception")
+    check_equal(sorted(index.documents.values()), ["a", "c"], "documents")
+    check_equal([row["row"] for row in kept(place)], [2], "kept")
 
 
 @test(sample=0)

@@ -13,7 +13,8 @@ static const struct {
     {"document_parsing_exception", BULK_WRONG},
     {"mapper_parsing_exception", BULK_WRONG},
     {"strict_dynamic_mapping_exception", BULK_WRONG},
-    {"cluster_block_exception", BULK_BUSY}, /* read-only, such as when a disk is nearly full */
+    {"fail_processor_exception", BULK_FAILED}, /* a pipeline's verdict, with status 500 */
+    {"cluster_block_exception", BULK_BUSY},    /* read-only, such as when a disk is nearly full */
     {"index_closed_exception", BULK_BUSY},
     {"index_not_found_exception", BULK_DENIED},
     {"invalid_index_name_exception", BULK_DENIED},
@@ -36,14 +37,14 @@ static enum bulk_outcome outcome_of(struct slice item, struct buffer *scratch)
     if (status / 100 == 2 || (status == 409 && created.size > 0)) {
         return BULK_STORED;
     }
-    if (status == 409 || status == 429 || status >= 500) {
-        return BULK_BUSY;
-    }
     struct mill_cell type = json_member(object_in(result, "error", scratch), "type", scratch);
     for (size_t i = 0; type.kind == MILL_STRING && i < sizeof types / sizeof *types; i++) {
         if (slice_is((struct slice){type.ptr, type.len}, types[i].type)) {
             return types[i].outcome;
         }
+    }
+    if (status == 409 || status == 429 || status >= 500) {
+        return BULK_BUSY;
     }
     return status == 400 ? BULK_FAILED : BULK_DENIED;
 }

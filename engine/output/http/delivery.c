@@ -158,6 +158,21 @@ static int post_rows(struct attempt *a, uint64_t first, uint64_t count, struct e
     return rc;
 }
 
+static bool is_refusal(const struct attempt *a, int rc)
+{
+    return rc == MILL_EREJECTED || (rc == MILL_EFAILED && a->poster->was_denied);
+}
+
+/* Rights can end at any moment, so only a row that is taken after a denial proves anything. */
+static enum halving_outcome note_refusal(struct delivery *d, const struct error *e)
+{
+    bool is_denial = e->code != MILL_EREJECTED;
+    d->refusal = *e;
+    d->halving.has_success = d->halving.has_success && !is_denial;
+    bool server_works = d->witness_epoch > d->epoch || (d->is_guessing && !is_denial);
+    return server_works ? HALVING_REFUSED : HALVING_FAILED;
+}
+
 static int send_range(struct attempt *a, struct halving_step step, struct error *e)
 {
     struct delivery *d = a->d;
@@ -172,10 +187,8 @@ static int send_range(struct attempt *a, struct halving_step step, struct error 
     } else if (rc == 0 && count > 0) {
         note_taken(a, count);
     }
-    if (rc == MILL_EREJECTED && a->skips) {
-        d->refusal = *e;
-        bool server_works = d->witness_epoch > d->epoch || d->is_guessing;
-        outcome = server_works ? HALVING_REFUSED : HALVING_FAILED;
+    if (is_refusal(a, rc) && a->skips) {
+        outcome = note_refusal(d, e);
         rc = 0;
     }
     if (rc == 0) {
@@ -202,7 +215,7 @@ static int probe(struct attempt *a, const struct publication *p, uint64_t row, s
         rc = rc == 0 ? bulk_answer_judge(&item, 1, e) : rc;
     }
     if (rc != 0) {
-        return rc == MILL_EREJECTED ? 0 : rc;
+        return is_refusal(a, rc) ? 0 : rc;
     }
     note_taken(a, a->is_bulk ? 0 : 1);
     return 1;
@@ -257,7 +270,7 @@ static void restart_halving(struct delivery *d, uint64_t base, uint64_t row_coun
 static bool may_guess(const struct attempt *a, uint64_t left)
 {
     const struct delivery *d = a->d;
-    return a->publication->next == NULL && !d->has_guessed &&
+    return a->publication->next == NULL && !d->has_guessed && d->refusal.code == MILL_EREJECTED &&
            (left == 1 || (d->has_taken && left <= PROBES_MAX));
 }
 

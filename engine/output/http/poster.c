@@ -71,6 +71,14 @@ static void note_size(struct poster *p, size_t size, int status)
     }
 }
 
+/* A firewall answers 403 or 406 for what a row contains, and an API 404 for what it names. No row
+ * mends a login, and many tries could get it locked. */
+static bool is_denial(const struct http_response *response)
+{
+    int status = response->status;
+    return status / 100 == 4 && status != 401 && status != 407 && response->retry_after_ms == 0;
+}
+
 /* Turn the result of http_send into one of remote_ops. */
 static int judge(int rc, const struct http_response *response, bool is_at_work, struct error *e)
 {
@@ -90,7 +98,7 @@ static int judge(int rc, const struct http_response *response, bool is_at_work, 
 int poster_send(struct poster *p, struct body *body, bool is_old, struct buffer *answer,
                 struct error *e)
 {
-    p->was_too_large = false;
+    p->was_too_large = p->was_denied = false;
     if (remote_is_stopped(p->remote)) {
         return error_set(e, MILL_ESTOPPED, "stopped");
     }
@@ -116,6 +124,7 @@ int poster_send(struct poster *p, struct body *body, bool is_old, struct buffer 
     }
     note_size(p, bytes.size, response.status);
     rc = judge(rc, &response, may_be_at_work(p, key, is_old), e);
+    p->was_denied = rc == MILL_EFAILED && is_denial(&response);
     if (rc != 0 && rc != MILL_EREJECTED && response.retry_after_ms > 0) {
         begin_pause(p, response.retry_after_ms, e);
     }

@@ -16,6 +16,7 @@ struct poster {
     const struct remote *remote;
     size_t too_large;   /**< the smallest body that got 413; 0: none did */
     bool was_too_large; /**< the last one did */
+    bool was_denied;    /**< it got a status that a row may cause, or the url, or the rights */
 
     struct arena arena; /* of the client */
     struct http_client *client;
