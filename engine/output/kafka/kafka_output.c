@@ -165,7 +165,7 @@ static int keep(struct sending *s, const struct outbox_rows *rows, struct slice 
                          buffer_slice(&json), reason, e);
 }
 
-/* A row has succeeded. Keep those before it, all of which were refused. */
+/* A row has succeeded. Keep those before it, if they are still refused. */
 static int keep_earlier_rows(struct sending *s, uint64_t end, struct error *e)
 {
     struct outbox_rows rows;
@@ -175,13 +175,12 @@ static int keep_earlier_rows(struct sending *s, uint64_t end, struct error *e)
         struct error why;
         int fault = refusal_search_find(&s->search, number);
         rc = read_row(&rows, &row, e);
-        if (rc == 0) {
-            const struct error *reason =
-                fault >= 0 ? &s->reasons[fault]
-                : row_sender_check(&s->output->sender, row, &why) == ROW_REFUSED ? &why
-                                                                                 : &s->first_reason;
-            rc = keep(s, &rows, row, reason->message, e);
+        if (rc == 0 && fault < 0 &&
+            row_sender_check(&s->output->sender, row, &why) != ROW_REFUSED) {
+            rc = error_set(e, MILL_EDOWN, "a topic has changed while rows were sent to it");
         }
+        rc = rc == 0 ? keep(s, &rows, row, (fault >= 0 ? &s->reasons[fault] : &why)->message, e)
+                     : rc;
     }
     outbox_rows_close(&rows);
     return rc;
