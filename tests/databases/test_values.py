@@ -267,3 +267,19 @@ def a_strict_table_gets_columns_of_the_types_that_it_allows(place):
     job.write({"id": 1, "n": 1.5, "ok": True}, {"id": 2, "raw": 3}).once().exits(0)
     target.holds((1, None, 1.5, 1))
     check_equal(target.refused(), [{"id": 2, "raw": 3}], "the refused rows")
+
+
+@test(each=("numeric(5, 1)", "tenths", "timestamptz(0)"), sample=0)
+def keys_that_their_column_rounds_find_their_rows(place, kind):
+    target = Postgres(place)
+    target.sql(f"""CREATE DOMAIN tenths AS numeric(5, 1);
+        CREATE TABLE t (k {kind} PRIMARY KEY, v text, w text)""")
+    a, b, c = (1.01, 1.02, 2.01) if "time" not in kind else (
+        f"2024-05-13 10:00:0{seconds}Z" for seconds in (1.01, 1.02, 2.01))
+    job = Job(place, "keyed():" + target.to('key = "k"'))
+    job.pairs((c, {"v": "gone"})).once().exits(0)
+    job.pairs((c, None)).once().exits(0)
+    target.holds()
+    job.script("keyed():" + target.to('key = "k", missing = "keep"'))
+    job.pairs((a, {"v": "a"}), (b, {"w": "old"}), (a, {"w": "new"})).once().exits(0)
+    target.holds(("a", "new"), columns="v, w")

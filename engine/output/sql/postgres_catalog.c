@@ -22,8 +22,9 @@
 
 /* The type under the domains of the column `a`, and whether one of these forbids NULL. */
 #define BASE_TYPE                                                                                  \
-    "WITH RECURSIVE chain AS (SELECT a.atttypid AS oid, a.attnotnull AS is_not_null, 0 AS depth"   \
-    "  UNION ALL SELECT typbasetype, is_not_null OR typnotnull, depth + 1"                         \
+    "WITH RECURSIVE chain AS (SELECT a.atttypid AS oid, a.attnotnull AS is_not_null, 0 AS depth,"  \
+    "  a.atttypmod AS modifier"                                                                    \
+    "  UNION ALL SELECT typbasetype, is_not_null OR typnotnull, depth + 1, typtypmod"              \
     "  FROM chain JOIN pg_type USING (oid) WHERE typtype = 'd')"                                   \
     " SELECT * FROM chain ORDER BY depth DESC LIMIT 1"
 
@@ -35,6 +36,11 @@
     " JOIN pg_attribute b ON b.attrelid = refobjid AND b.attnum = refobjsubid"                     \
     " WHERE c.is_simple_view AND NOT c.has_rules AND ev_class = c.oid AND b.attname = a.attname"   \
     " LIMIT 1"
+
+/* Numbers and times keep their precision: a key must be rounded as its column does, to find its
+ * row. */
+#define CAST_TYPE                                                                                  \
+    " format_type(base.oid, CASE WHEN base.typcategory IN ('N', 'D') THEN modifier ELSE -1 END)"
 
 #define DEFAULT "coalesce(pg_get_expr(adbin, adrelid), pg_get_expr(own.typdefaultbin, 0))"
 
@@ -57,7 +63,7 @@
 /* clang-format off */
 const char postgres_catalog_columns[] =
     "WITH c AS MATERIALIZED (" TABLE ")"
-    " SELECT a.attname, format_type(base.oid, -1)," WORD_OF("base") ","
+    " SELECT a.attname," CAST_TYPE "," WORD_OF("base") ","
     " CASE WHEN a.attgenerated = '' THEN '(' || " DEFAULT
     " || ')::' || format_type(base.oid, -1) END,"
     " concat_ws(' '," TRAITS ")," WORD_OF("element")

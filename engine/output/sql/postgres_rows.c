@@ -18,7 +18,8 @@
 #define ARRAYS  "(SELECT <s, |unnest($%i::text[])::%y AS c%i>)"
 #define SCALARS "(SELECT <s, |$%i::%y AS c%i>)"
 
-#define SAME_KEY "<k AND |t.%n::%y = s.c%i>"
+/* A cast of a domain to a precision would not use the index. */
+#define SAME_KEY "<k AND |t.%n::%b = s.c%i>"
 #define INSERT   "INSERT INTO %t (<i, |%n>) OVERRIDING SYSTEM VALUE "
 /* In the order of their keys, rows find their pages of the index in the cache. */
 #define BY_KEY " ORDER BY <k, |s.c%i>"

@@ -48,6 +48,13 @@ static void add_name(struct builder *b, const char *name)
     add(b, "\"");
 }
 
+static void add_without_precision(struct builder *b, const char *type)
+{
+    size_t size = strcspn(type, "(\"");
+    const char *rest = type[size] == '(' ? strchr(type, ')') + 1 : type + size;
+    check(buffer_printf(&b->text, "%.*s%s", (int)size, type, rest) == 0);
+}
+
 static void add_of_column(struct builder *b, char what, const struct column *column,
                           uint32_t number)
 {
@@ -57,6 +64,8 @@ static void add_of_column(struct builder *b, char what, const struct column *col
         add_name(b, column->name.data);
     } else if (what == 'i') {
         check(buffer_printf(&b->text, "%u", number) == 0);
+    } else if (what == 'b') {
+        add_without_precision(b, column->sql_type);
     } else if (what == 'y' && b->types == NULL) {
         add(b, column->sql_type);
     } else if (what == 'y') {

@@ -11,6 +11,7 @@
  *
  *     %t  the table                %n  the column's name       %y  its type in SQL
  *     %i  its number among those that are sent                 %v  its value
+ *     %b  its type without a precision
  *     %(  and %) enclose a value that the column's default replaces if it is NULL
  */
 #pragma once
