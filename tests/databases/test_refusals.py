@@ -118,6 +118,59 @@ def a_table_that_takes_no_row_loses_none_though_deletes_work(place, guard):
     check_equal(target.refused(), [], "the refused rows")
 
 
+@test(each=(Postgres, Sqlite, Redis), sample=0)
+def deletes_wait_while_the_target_allows_none(place, kind):
+    target = kind(place)
+    if kind is Redis:
+        target.add_user("sesame")
+        target.client.hset("totals", 1, 5)
+        run, forbid = target.client.execute_command, f"ACL SETUSER {target.login} -hdel"
+        allow = forbid.replace("-hdel", "+hdel")
+    else:
+        target.sql("CREATE TABLE totals (k int PRIMARY KEY, value int)")
+        target.sql("INSERT INTO totals VALUES (1, 5)")
+        run, allow = target.sql, "CREATE TABLE missing (k)"
+        forbid = "CREATE TRIGGER g AFTER DELETE ON totals BEGIN DELETE FROM missing; END"
+    if kind is Postgres:
+        target.add_user("sesame")
+        forbid = f"GRANT SELECT, INSERT, UPDATE ON totals TO {target.login}"
+        allow = f"GRANT DELETE ON totals TO {target.login}"
+    run(forbid)
+    login = "{" if kind is Sqlite else '{password = mill.secret("WORD"), '
+    job = Job(place, "keyed():" + target.to_totals().replace("{", login, 1))
+    running = job.pairs((2, 6), (1, None), (3, 7)).start("--once", env={"WORD": "sesame"})
+    running.wait_for_text("(permission|no such table).*keeps trying")
+    run(allow)
+    running.wait().exits(0).says_not("has refused")
+    check_equal({int(key): value for key, value in target.totals().items()}, {2: 6, 3: 7}, "totals")
+
+
+@test(sample=0)
+def rows_wait_when_a_right_ends_within_a_transaction(place):
+    target = Postgres(place)
+    target.add_user("sesame")
+    target.sql(f"""CREATE TABLE t (n int); GRANT INSERT ON t TO {target.login};
+        CREATE FUNCTION lock_out() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER AS $$ BEGIN
+           REVOKE INSERT ON t FROM {target.login}; RETURN NULL; END $$;
+        CREATE TRIGGER g AFTER INSERT ON t EXECUTE FUNCTION lock_out()""")
+    job = Job(place, "records:" + target.to('password = mill.secret("WORD")'))
+    running = job.write({"n": 1}, {"n": "x"}, {"n": 2}).start("--once", env={"WORD": "sesame"})
+    running.wait_for_text("permission denied.*keeps trying")
+    target.sql("DROP TRIGGER g ON t")
+    running.wait().exits(0)
+    target.holds((1,), (2,))
+    check_equal(target.refused(), [{"n": "x"}], "the refused rows")
+
+
+@test(sample=0)
+def a_field_named_like_a_system_column_costs_only_its_row(place):
+    target = Postgres(place)
+    job = Job(place, "records:" + target.to("create = true"))
+    job.write({"n": 1}, {"n": 2, "xmin": 0.5}, {"n": 3}).once().exits(0).says("such as xmin")
+    target.holds((1,), (3,))
+    check_equal(target.refused(), [{"n": 2, "xmin": 0.5}], "the refused rows")
+
+
 @test(each=("trigger", "SQLite rollback"))
 def a_backlog_gives_the_same_table_as_single_batches(place, guard):
     target, chance = Guarded(place, guard).target, random.Random(5)

@@ -108,6 +108,14 @@ struct sending {
     struct arena origin_rows;
 };
 
+/* Other rows succeed then, but the error is not about this one. */
+static bool forbids_removals(const struct sending *s, uint64_t command, const struct error *e)
+{
+    return s->kinds.data[command] == COMMAND_REMOVAL &&
+           (strstr(e->message, " no permissions to run ") != NULL ||
+            strstr(e->message, ": ERR unknown command ") != NULL);
+}
+
 static int note_error(void *context, uint64_t command, struct error *e)
 {
     struct sending *s = context;
@@ -115,7 +123,8 @@ static int note_error(void *context, uint64_t command, struct error *e)
         s->full_at = command < s->full_at ? command : s->full_at;
         return 0;
     }
-    if (e->code != MILL_EIO || s->is_second || s->kinds.data[command] == COMMAND_OURS) {
+    if (e->code != MILL_EIO || s->is_second || s->kinds.data[command] == COMMAND_OURS ||
+        forbids_removals(s, command, e)) {
         return e->code;
     }
     const char *reason = s->failure_count > 0 ? s->failures[s->failure_count - 1].reason : "";

@@ -138,10 +138,20 @@ static bool is_name(struct slice name)
            text_is_utf8(name.data, name.size);
 }
 
+static bool is_reserved(const struct columns *c, struct slice name)
+{
+    for (const char *const *word = c->reserved; word != NULL && *word != NULL; word++) {
+        if (slice_is(name, *word)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 struct column *columns_provide(struct columns *c, struct slice name)
 {
     struct column *column = columns_find(c, name);
-    return column == NULL && is_name(name) ? add(c, name) : column;
+    return column == NULL && is_name(name) && !is_reserved(c, name) ? add(c, name) : column;
 }
 
 bool columns_need_update_first(const struct columns *c)

@@ -83,8 +83,9 @@ struct columns {
     uint32_t count;
     struct column *keys[LIMIT_KEY_COLUMNS_MAX];
     uint32_t key_count;
-    bool has_table; /**< the database has it */
-    bool is_closed; /**< the script lists the columns */
+    const char *const *reserved; /**< names that no new column may have, up to a NULL; or NULL */
+    bool has_table;              /**< the database has it */
+    bool is_closed;              /**< the script lists the columns */
     bool keeps_nulls;
     bool keeps_missing;
     unsigned traits; /**< of all columns */

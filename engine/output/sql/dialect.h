@@ -31,6 +31,7 @@ struct dialect {
     const char *elements;
     /** Returns a row if the database's encoding lacks some characters. NULL: it never does. */
     const char *is_narrow;
+    const char *const *reserved; /**< as in struct columns */
     const char *types[COLUMN_LIST];
     const char *strict_types[COLUMN_LIST]; /**< for a table with TRAIT_STRICT */
     bool keeps_digits;                     /**< as in struct row_batch */

@@ -175,6 +175,7 @@ static const struct dialect dialect = {
     .overriding = "OVERRIDING SYSTEM VALUE",
     .elements = "json_array_elements($1)",
     .is_narrow = "SELECT 1 WHERE getdatabaseencoding() NOT IN ('UTF8', 'SQL_ASCII')",
+    .reserved = (const char *const[]){"cmax", "cmin", "ctid", "tableoid", "xmax", "xmin", NULL},
     .keeps_digits = true,
     .types = {[COLUMN_STRING] = "text",
               [COLUMN_INTEGER] = "bigint",

@@ -167,9 +167,10 @@ static void put_named(struct row_batch *s, struct slice name, const struct mill_
     if (column != NULL) {
         put(s, column, value);
     } else if (may_add) {
-        refuse(s, text_format("a field cannot become a column: a table has at most %d, with names "
-                              "of 1 to %d bytes of text",
-                              LIMIT_TABLE_COLUMNS_MAX, LIMIT_COLUMN_NAME_BYTES));
+        refuse(s,
+               text_format("a field cannot become a column: a table has at most %d, with names "
+                           "of 1 to %d bytes of text that are not the database's own, such as xmin",
+                           LIMIT_TABLE_COLUMNS_MAX, LIMIT_COLUMN_NAME_BYTES));
     }
 }
 

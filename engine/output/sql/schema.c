@@ -32,6 +32,7 @@ static int learn_columns(struct sql_output *o, struct columns *c, struct error *
 
 int schema_read(struct sql_output *o, struct columns *c, const char *written, struct error *e)
 {
+    c->reserved = o->dialect->reserved;
     int rc = learn_columns(o, c, e);
     return rc == 0 ? columns_declare(c, written, e) : rc;
 }
@@ -106,7 +107,7 @@ int schema_provide(struct sql_output *o, struct columns *c, struct error *e)
     return rc == 0 ? learn_columns(o, c, e) : rc;
 }
 
-/* --- at the start --- */
+/* --- checks --- */
 
 /* IF NOT EXISTS would need the right to create tables, and still fails if two jobs race. */
 static int provide_ours(struct sql_output *o, const char *table, const char *statement,
@@ -146,6 +147,18 @@ static int try_insert(struct sql_output *o, const struct columns *c, struct erro
         error_prefix(e, "key needs a primary key or a unique index on %s: ", index);
     }
     return rc;
+}
+
+int schema_check_statements(struct sql_output *o, const struct columns *c, bool deletes,
+                            struct error *e)
+{
+    int rc = try_insert(o, c, e);
+    if (rc != 0 || !deletes) {
+        return rc;
+    }
+    OWNED char *statement = statement_build(c, "EXPLAIN DELETE FROM %t WHERE <k AND |%n IS NULL>");
+    rc = dialect_run(o, statement, NULL, NULL, e);
+    return rc == 0 ? 0 : error_prefix(e, "no row can be deleted: ");
 }
 
 static int check_table(struct sql_output *o, struct columns *c, struct error *e)

@@ -10,6 +10,11 @@
  *  of the output's table without rows. */
 int schema_check(struct sql_output *o, struct error *e);
 
+/** Whether the table takes the output's statements, whatever their rows are.
+ *  @param deletes  also try the one that deletes */
+int schema_check_statements(struct sql_output *o, const struct columns *c, bool deletes,
+                            struct error *e);
+
 /** Fill empty columns from the database and the script. @param written  see columns_declare */
 int schema_read(struct sql_output *o, struct columns *c, const char *written, struct error *e);
 

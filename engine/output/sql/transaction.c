@@ -169,6 +169,22 @@ static int check_types(struct transaction *t, struct error *e)
                     : 0;
 }
 
+/* That other rows were taken is not enough: a right may have ended since, and a delete needs a
+ * right of its own. */
+static int check_blame(struct transaction *t, struct error *e)
+{
+    uint32_t refused = 0;
+    bool deletes = false;
+    for (uint32_t i = 0; i < t->row_batch.count; i++) {
+        const struct row_batch_row *row = &t->row_batch.rows[i];
+        refused += row->refusal != NULL;
+        deletes = deletes || (row->refusal != NULL && row->deletes && row->key != 0);
+    }
+    return refused > t->row_batch.misfits
+               ? schema_check_statements(t->output, &t->columns, deletes, e)
+               : 0;
+}
+
 static void report_losses(const struct transaction *t)
 {
     const char *label = t->output->database.remote.base.graph->label;
@@ -207,6 +223,7 @@ static int write_row_batch(struct transaction *t, struct error *e)
     }
     if (rc == 0 && t->stuck_epoch == 0) {
         rc = check_types(t, e);
+        rc = rc == 0 ? check_blame(t, e) : rc;
         rc = rc == 0 ? keep_refused(t, e) : rc;
     }
     row_batch_clear(&t->row_batch);
