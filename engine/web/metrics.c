@@ -3,9 +3,11 @@
 #include <inttypes.h>
 
 #include "base/text.h"
+#include "base/text_ffi.h"
 #include "data/cell.h"
 #include "data/json/json.h"
 #include "data/msgpack.h"
+#include "data/utf8.h"
 #include "inspect/troubles.h"
 
 /* A name that ends in _total is a counter. Others are gauges. */
@@ -145,14 +147,21 @@ static void begin_metric(struct buffer *b, const struct metric *m)
     write_head(b, m->name, text_ends_with(m->name, "_total") ? "counter" : "gauge", m->help);
 }
 
+/* Prometheus refuses all metrics if one label is not UTF-8, so a wrong byte becomes U+FFFD. */
 static void write_label(struct buffer *b, const char *name, struct slice packed)
 {
     struct mill_cell text = cell_of_msgpack(packed);
     (void)!buffer_printf(b, "%s=\"", name);
-    for (uint32_t i = 0; text.kind == MILL_STRING && i < text.len; i++) {
+    for (uint32_t i = 0, next = 0; text.kind == MILL_STRING && i < text.len; i = next) {
+        int32_t point = mill_utf8_decode(text.ptr, text.len, i, &next);
+        if (point < 0 || !utf8_is_valid(text.ptr + i, next - i)) {
+            (void)!buffer_append_text(b, "\xef\xbf\xbd");
+            next = i + 1;
+            continue;
+        }
         char c = text.ptr[i];
         (void)!buffer_append_text(b, c == '"' || c == '\\' || c == '\n' ? "\\" : "");
-        (void)!buffer_append(b, c == '\n' ? "n" : &c, 1);
+        (void)!buffer_append(b, c == '\n' ? "n" : text.ptr + i, next - i);
     }
     (void)!buffer_append_text(b, "\"");
 }
