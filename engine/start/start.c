@@ -2,6 +2,8 @@
 
 #include "base/check.h"
 #include "base/failpoint.h"
+#include "base/memory.h"
+#include "output/remote.h"
 #include "source/source.h"
 #include "source/source_reload.h"
 #include "start/apply_overrides.h"
@@ -100,6 +102,12 @@ int job_open(struct job *job, struct data_folder *data, const struct job_options
     return rc == 0 ? job_take_over(job, NULL, e) : rc;
 }
 
+/* @return NULL: it has none */
+static struct row_counts *counts_of(struct output *o)
+{
+    return o->ops->remote != NULL || o->ops->send != NULL ? &((struct remote *)o)->counts : NULL;
+}
+
 int job_resume(struct job *job, struct job *other, struct error *e)
 {
     for (uint32_t i = 0; i < job->graph->source_count; i++) {
@@ -108,9 +116,21 @@ int job_resume(struct job *job, struct job *other, struct error *e)
         check(!is_away || take_source(&o, other, &job->sources[i]));
     }
     outputs_close(other);
+    OWNED struct row_totals *totals = memory_zero(job->graph->output_count + 1, sizeof *totals);
+    for (uint32_t i = 0; i < job->output_count; i++) {
+        struct row_counts *counts = counts_of(job->outputs[i]);
+        totals[i] = counts != NULL ? row_counts_read(counts) : totals[i];
+    }
     outputs_close(job);
     int rc = outputs_find_env(job, e);
-    return rc == 0 ? open_outputs(job, e) : rc;
+    rc = rc == 0 ? open_outputs(job, e) : rc;
+    for (uint32_t i = 0; i < job->output_count; i++) { /* no thread publishes yet */
+        struct row_counts *counts = counts_of(job->outputs[i]);
+        if (counts != NULL) {
+            counts->totals = totals[i];
+        }
+    }
+    return rc;
 }
 
 void job_close(struct job *job)
