@@ -139,7 +139,7 @@ static bool may_follow(const struct lane *l, const struct manifest *m)
            (l->wants_later_rows || slice_equal(m->name, first->name));
 }
 
-uint32_t lane_take(struct lane *l)
+uint32_t lane_take(struct lane *l, uint64_t epoch_max)
 {
     check(l->head != NULL && l->taken_count == 0);
     uint64_t bytes = bytes_on_disk(&l->head->manifest, l->head->size);
@@ -147,7 +147,8 @@ uint32_t lane_take(struct lane *l)
     for (const struct lane_item *i = l->head->next; i != NULL; i = i->next) {
         bytes += bytes_on_disk(&i->manifest, i->size);
         bool fits = bytes <= take_bytes_max(l) || (l->wants_later_rows && l->taken_count == 1);
-        if (l->taken_count == take_count_max(l) || !fits || !may_follow(l, &i->manifest)) {
+        if (l->taken_count == take_count_max(l) || !fits || i->manifest.epoch > epoch_max ||
+            !may_follow(l, &i->manifest)) {
             break;
         }
         l->taken_count++;
@@ -176,12 +177,15 @@ struct lane_item *lane_last_in_doubt(const struct lane *l)
 uint32_t lane_succeeded(struct lane *l)
 {
     uint32_t count = takes_many(l) || l->taken_count == 0 ? l->taken_count : 1;
+    bool is_proven = count > 0 || l->batches == 0 || l->remote == NULL || l->remote->has_marks;
     l->done_count += count;
     l->notes.sent_max = LANE_NO_BOUND;
     l->taken_count = 0;
     l->take_max = l->take_max < TAKE_COUNT_MAX ? l->take_max * TAKE_GROWTH : TAKE_COUNT_MAX;
-    l->failures = 0;
-    l->reason[0] = '\0';
+    if (is_proven) { /* a target without marks need not be asked to connect */
+        l->failures = 0;
+        l->reason[0] = '\0';
+    }
     return count;
 }
 

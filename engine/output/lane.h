@@ -45,6 +45,7 @@ struct lane_course {
     bool is_hopeless;     /**< the job stops, and the last attempt has failed */
     bool said_behind;
     bool said_full;
+    int64_t said_full_us; /**< 0: never */
 };
 
 struct lane {
@@ -108,8 +109,8 @@ bool lane_wants_more(const struct lane *l);
 /** Load the first of these. */
 void lane_load(struct lane *l, struct slice bytes);
 
-/** Take the oldest manifest, and those that may go out with it. @return how many */
-uint32_t lane_take(struct lane *l);
+/** Take the oldest manifest, and those up to an epoch that may go out with it. @return how many */
+uint32_t lane_take(struct lane *l, uint64_t epoch_max);
 /** Remove a loaded manifest. @param before  NULL: the oldest. @owns the caller: memory_free */
 struct lane_item *lane_remove(struct lane *l, struct lane_item *before);
 /** The last of the manifests that must not be dropped, because they may have arrived; or NULL. */

@@ -284,6 +284,39 @@ static struct output *find_output(const struct publisher *p, const struct manife
     return remotes_find(&p->remotes, m);
 }
 
+/* The newest epoch that a lane may send. Rows with a foreign key wait for those that other outputs
+ * have committed before them for the same database. If both outputs have such keys, only the one
+ * that comes later in the script waits, so each can still send many epochs at once. */
+static uint64_t find_epoch_max(const struct publisher *p, const struct lane *l)
+{
+    uint64_t max = LANE_NO_BOUND;
+    bool is_earlier = true;
+    bool refers = l->remote != NULL && !l->is_removed && l->remote->refers_to_others;
+    for (uint32_t i = 0; i < p->lane_count && refers; i++) {
+        const struct lane *other = p->lanes[i];
+        is_earlier = is_earlier && other != l;
+        if (other->remote != NULL && !other->is_removed && other->batches > 0 &&
+            other->remote->base.ops == l->remote->base.ops &&
+            other->remote->address == l->remote->address &&
+            (is_earlier || !other->remote->refers_to_others)) {
+            uint64_t epoch = other->first_epoch - is_earlier;
+            max = epoch < max ? epoch : max;
+        }
+    }
+    return max;
+}
+
+static bool awaits_other(const struct publisher *p, const struct lane *l)
+{
+    return l->batches > 0 && l->first_epoch > find_epoch_max(p, l);
+}
+
+bool publisher_awaits_other(struct publisher *p, const struct lane *l)
+{
+    LOCKED(&p->lock);
+    return awaits_other(p, l);
+}
+
 /* The manifests that a lane has taken. Nobody removes them meanwhile. */
 struct attempt {
     struct publication *list;
@@ -294,7 +327,8 @@ struct attempt {
 
 static struct attempt begin_attempt(const struct publisher *p, struct lane *l)
 {
-    struct attempt a = {.count = lane_take(l), .is_unstored = l->head->is_unstored};
+    struct attempt a = {.count = lane_take(l, find_epoch_max(p, l)),
+                        .is_unstored = l->head->is_unstored};
     a.list = memory_zero(a.count, sizeof *a.list);
     a.paths = memory_zero(a.count, sizeof(char *));
     struct output *output = find_output(p, &l->head->manifest);
@@ -399,16 +433,16 @@ static int lift_bound(struct publisher *p, struct lane *l, struct error *e)
     return 1;
 }
 
-static bool can_send(const struct lane *l)
+static bool can_send(const struct publisher *p, const struct lane *l)
 {
-    return l->head != NULL && !lane_needs_commit(l);
+    return l->head != NULL && !lane_needs_commit(l) && !awaits_other(p, l);
 }
 
 /* A commit may have dropped manifests since the lane was chosen. */
 static int send_oldest(struct publisher *p, struct lane *l, struct error *e)
 {
     pthread_mutex_lock(&p->lock);
-    bool is_ready = can_send(l);
+    bool is_ready = can_send(p, l);
     bool is_beyond = is_ready && l->head->manifest.epoch > l->notes.sent_max;
     struct attempt a = is_ready && !is_beyond ? begin_attempt(p, l) : (struct attempt){0};
     pthread_mutex_unlock(&p->lock);
@@ -455,7 +489,7 @@ static enum work work_of(const struct publisher *p, const struct lane *l, bool m
         return WORK_NONE;
     }
     if (l->batches > 0) {
-        return can_send(l) && !is_blocked(p, l) ? WORK_SEND : WORK_NONE;
+        return can_send(p, l) && !is_blocked(p, l) ? WORK_SEND : WORK_NONE;
     }
     if (l->remote != NULL && l->is_removed) {
         return l->has_connected ? WORK_LEAVE : WORK_NONE;

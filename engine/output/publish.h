@@ -96,6 +96,8 @@ bool publisher_has_work(struct publisher *p, uint32_t thread, bool may_send);
  */
 int publisher_work(struct publisher *p, uint32_t thread, bool may_send, struct lane **lane,
                    struct error *e);
+/** Whether a lane waits for rows of another, to which its own may refer. */
+bool publisher_awaits_other(struct publisher *p, const struct lane *l);
 /** A lane has rested enough. */
 void publisher_wake(struct publisher *p, struct lane *l);
 /** For tests without threads: publish the oldest manifests of all lanes, whether they rest or not.

@@ -59,7 +59,7 @@ struct remote_ops {
     bool takes_many;
 };
 
-/** First member of such an output. Kinds use the first five fields. */
+/** First member of such an output. Kinds use the first six fields. */
 struct remote {
     struct output base;
     char *name;       /**< of its mark: "JOB/TARGET" */
@@ -69,6 +69,9 @@ struct remote {
      *  Meanwhile publication.next has all it can, even without takes_many; but without that, a
      *  success publishes only the first manifest. */
     bool wants_later_rows;
+    /** `connect` sets it: the target may refuse a row until another output has written its own to
+     *  the same address. */
+    atomic_bool refers_to_others;
 
     struct buffer settings; /**< encoded, for manifests */
     const atomic_bool *is_stopped;

@@ -16,6 +16,9 @@
 #define HANG_US   (5 * SECOND_US) /* an attempt that takes longer holds up nothing else */
 #define SHORT_US  SECOND_US       /* epochs wait so long for a function, before a reload */
 #define SYNC_US   (SECOND_US / 4)
+#define QUIET_US                                                                                   \
+    (60 * SECOND_US) /* after a warning, because each batch may fill a small backlog               \
+                      */
 
 static bool is_open(const struct publishing *p)
 {
@@ -120,7 +123,8 @@ static bool sets_pace(const struct publishing *p, const struct lane *l, const st
 {
     bool has_own_pace = p->job->options.once || p->job->options.virtual_clock;
     bool is_out = v->is_down && (l->remote != NULL || l->is_patient || p->is_patient);
-    return l->bytes_max == 0 || (has_own_pace && !is_out && !runs_for(p, l->thread, HANG_US));
+    return l->bytes_max == 0 || (has_own_pace && !is_out && !runs_for(p, l->thread, HANG_US) &&
+                                 !publisher_awaits_other(&p->job->publisher, l));
 }
 
 /* The last epoch before a stop shows hidden rows, and a full backlog must not keep them hidden. */
@@ -181,8 +185,11 @@ void publishing_say_behind(struct publishing *p, uint64_t last_epoch)
         struct lane *l = lane_at(p, i);
         struct lane_view v = view(p, l);
         uint64_t count = epochs_behind(l, &v, last_epoch);
-        if (v.is_full && !l->course.said_full) {
+        if (v.is_full && !l->course.said_full &&
+            (l->course.said_full_us == 0 ||
+             clock_elapsed_us() - l->course.said_full_us >= QUIET_US)) {
             l->course.said_full = true;
+            l->course.said_full_us = clock_elapsed_us();
             say_full(p, i);
         }
         if (count >= LIMIT_UNPUBLISHED_EPOCHS && !l->course.said_behind && !l->is_removed) {
@@ -543,7 +550,8 @@ bool publishing_is_hopeless(const struct publishing *p)
         struct lane_view v = view(p, l);
         bool rests_long = v.is_resting && running(p, l->thread) == NULL &&
                           l->course.retry_us - clock_elapsed_us() > HANG_US;
-        is_hopeless = v.batches == 0 || l->course.is_hopeless || rests_long;
+        is_hopeless = v.batches == 0 || l->course.is_hopeless || rests_long ||
+                      publisher_awaits_other(&p->job->publisher, l);
     }
     return is_hopeless;
 }

@@ -71,3 +71,31 @@ def rows_that_are_not_dropped_arrive_once(place, kind):
         end = running.wait().exits(0)
         dropped = int(re.findall(r"\((\d+) in all\)", end.err)[-1])
         check_equal(target.log(), [0, 1, 2, *range(3 + dropped, job.count)], "the rows")
+
+
+def orders_and_items(place, target):
+    """The table of orders is slower than the one that refers to it."""
+    target.sql("CREATE TABLE orders (n int PRIMARY KEY); CREATE TABLE log (n int REFERENCES orders);"
+               "CREATE FUNCTION nap() RETURNS trigger LANGUAGE plpgsql AS "
+               "'BEGIN PERFORM pg_sleep(0.1); RETURN NULL; END';"
+               "CREATE TRIGGER nap AFTER INSERT ON orders EXECUTE FUNCTION nap()")
+    job = job_for(place, target)
+    script = (place / "job.lua").read_text()
+    place.write("job.lua", script.replace('rows:to_files("out")\n',
+                                          f'rows:to_files("out")\nrows:{target.to("", "orders")}\n'))
+    return job
+
+
+@test(sample=0)
+def a_table_with_a_foreign_key_gets_its_rows_after_those_that_they_refer_to(place):
+    with Postgres.server_kind() as server:
+        target = Postgres(place, server)
+        job = orders_and_items(place, target)
+        job.add(5).once(*FAST).exits(0)
+        job.check_log(target)
+        server.kill()
+        running = job.add(40).start("--once")
+        running.wait_for_text("all input is done")
+        server.start()
+        running.wait().exits(0)
+        job.check_log(target)

@@ -256,3 +256,15 @@ def a_data_directory_that_is_deleted_is_named_as_the_cause(place):
     (place / ".tidemill").rename(place / "gone")
     shutil.rmtree(place / "gone", ignore_errors=True)
     job.add(1).running.wait().exits(1).says("data directory .* was removed").says_not("skip-epoch")
+
+
+@test(sample=0)
+def a_backlog_that_each_batch_fills_is_not_warned_of_each_time(place):
+    with hook() as server:
+        job = Job(place, "numbers:map(function(n) return ('x'):rep(2000) end)"
+                  f":to_http{{url = '{server.url}', backlog = '1KiB'}}")
+        began = time.monotonic()
+        end = job.add(20).start("--once").wait().exits(0)
+    count = end.err.count("its backlog is full")
+    check(count <= 1 + (time.monotonic() - began) // 60, "{} warnings", count)
+    check_equal(len(server.rows), 20, "the server's rows")

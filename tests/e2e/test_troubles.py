@@ -3,8 +3,9 @@ there when it is put right."""
 import json
 import re
 import socket
+import threading
 
-from harness import check, check_equal, test, wait_until
+from harness import WAIT_S, check, check_equal, test, wait_until
 from watched import Watched
 from web_server import serve
 
@@ -205,3 +206,54 @@ def a_warning_about_values_is_a_trouble(place):
     place.write("in/1.csv", "item,price\ntea,4\nsalt,1\nTotal,5\n")
     job = Watched(place, 'job:file_stream("in", { format = "csv" }):to_files("out")')
     job.shows("values_doubted", "values: .*1.csv: a row looks like a total")
+
+
+@test(sample=0)
+def a_script_that_fails_in_its_first_batch_leaves_the_counts_of_outputs(place):
+    def answer(request):
+        request.answer(400 if 2 in json.loads(request.body) else 200, "not two")
+    with serve(answer) as server, socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))
+        body = post_to(server, "skip_refused = true")
+        job = Watched(place, body)
+        add_numbers(place, 0, 5)
+        wait_until(lambda: job.metric("output_backlog_rows") == [0]
+                   and job.metric("output_sent_rows_total") == [4], "they are sent")
+        (place / "more").mkdir()
+        job.write(f'{body}\njob:text_file_stream("more"):to_postgres {{ table = "t", '
+                  f'url = "postgres://127.0.0.1:{closed.getsockname()[1]}/d" }}')
+        job.command("reload").exits(1).says("previous script keeps running", "onnect")
+        check_equal([job.metric(f"output_{name}_rows_total") for name in ("sent", "refused")],
+                    [[4], [1]], "the counts")
+        job.shows("rows_refused", "1 row was refused.*not two")
+
+
+@test(sample=0)
+def a_web_server_that_was_down_is_not_up_because_of_a_reload(place):
+    is_silent, is_asked, ended = threading.Event(), threading.Event(), threading.Event()
+
+    def answer(request):
+        if is_silent.is_set():
+            is_asked.set()
+            ended.wait(WAIT_S)
+        request.answer(503)
+    with serve(answer) as server:
+        body = post_to(server, 'timeout = "1h"')
+        job = Watched(place, body)
+        add_numbers(place, 0, 5)
+        job.shows("output_down", "503")
+        is_silent.set()
+        wait_until(is_asked.is_set, "a request hangs")
+        is_asked.clear()
+        job.write(body + " -- changed")
+        job.command("reload").exits(0)
+        wait_until(is_asked.is_set, "the new script sends it again")
+        check_equal(job.metric("output_up"), [0], "the metric")
+        ended.set()
+
+
+@test(sample=0)
+def metrics_are_utf8_whatever_a_folder_is_called(place):
+    (place / "caf\udce9").mkdir()
+    job = Watched(place, r'job:text_file_stream("caf\233"):to_files("out")')
+    check_equal(job.metric("source_up", 'id="text_file_stream:caf\ufffd"'), [1], "the metric")

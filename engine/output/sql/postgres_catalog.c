@@ -1,5 +1,8 @@
 #include "output/sql/postgres_catalog.h"
 
+/* Of the table $1. */
+#define OID "to_regclass(replace(quote_ident($1), chr(10), '\".\"'))"
+
 /* A row of pg_type as a word of enum column_type. A domain has the output function and the category
  * of its base type. */
 #define WORD_OF(type)                                                                              \
@@ -18,7 +21,7 @@
     " row_security_active(oid) AS is_guarded,"                                                     \
     " EXISTS (SELECT FROM pg_rewrite WHERE ev_class = c.oid AND ev_type = '3') AS has_rules,"      \
     " EXISTS (SELECT FROM pg_trigger WHERE tgrelid = c.oid AND tgtype & 23 = 7) AS fills_new_rows" \
-    " FROM pg_class c WHERE oid = to_regclass(replace(quote_ident($1), chr(10), '\".\"'))"
+    " FROM pg_class c WHERE oid = " OID
 
 /* The type under the domains of the column `a`, and whether one of these forbids NULL. */
 #define BASE_TYPE                                                                                  \
@@ -76,3 +79,6 @@ const char postgres_catalog_columns[] =
     " LEFT JOIN LATERAL (" BEHIND_VIEW ") behind ON true"
     " ORDER BY a.attnum";
 /* clang-format on */
+
+const char postgres_catalog_references[] =
+    "SELECT 1 FROM pg_constraint WHERE contype = 'f' AND confrelid != conrelid AND conrelid = " OID;

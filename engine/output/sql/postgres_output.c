@@ -19,8 +19,13 @@ struct postgres_output {
 static int connect_to(struct sql_output *o, struct error *e)
 {
     struct postgres_output *p = (struct postgres_output *)o;
-    const struct remote *r = &o->database.remote;
-    return postgres_open(&p->client, &r->base.graph->settings, r->is_stopped, e);
+    struct remote *r = &o->database.remote;
+    const char *table = settings_text(&r->base.graph->settings, "table");
+    OWNED_TEXTS found = {0};
+    int rc = postgres_open(&p->client, &r->base.graph->settings, r->is_stopped, e);
+    rc = rc == 0 ? postgres_run(p->client, postgres_catalog_references, &table, 1, &found, e) : rc;
+    r->refers_to_others = rc == 0 ? found.count > 0 : r->refers_to_others;
+    return rc;
 }
 
 static void disconnect(struct sql_output *o)
