@@ -139,6 +139,32 @@ static bool may_follow(const struct lane *l, const struct manifest *m)
            (l->wants_later_rows || slice_equal(m->name, first->name));
 }
 
+/* The table in which it replaces rows by their key, or its key in Redis; NULL: there is none. */
+static const char *place_of_keys(const struct remote *r)
+{
+    const char *key = settings_text(&r->base.graph->settings, "key");
+    const char *table = settings_text(&r->base.graph->settings, "table");
+    return key != NULL && table != NULL ? table : key;
+}
+
+/* Of two tables with foreign keys only the later one waits, so each can send many epochs at once.
+ * A lane that needs later rows would never get them if it took turns. */
+bool lane_follows(const struct lane *l, const struct lane *other, bool is_earlier)
+{
+    const struct remote *a = l->remote;
+    const struct remote *b = other->remote;
+    if (a == NULL || b == NULL || l->is_removed || other->is_removed ||
+        a->base.ops != b->base.ops || a->address != b->address) {
+        return false;
+    }
+    if (a->refers_to_others && (is_earlier || !b->refers_to_others)) {
+        return true;
+    }
+    const char *ours = place_of_keys(a);
+    const char *theirs = place_of_keys(b);
+    return !l->wants_later_rows && ours != NULL && theirs != NULL && strcmp(ours, theirs) == 0;
+}
+
 uint32_t lane_take(struct lane *l, uint64_t epoch_max)
 {
     check(l->head != NULL && l->taken_count == 0);

@@ -109,6 +109,9 @@ bool lane_wants_more(const struct lane *l);
 /** Load the first of these. */
 void lane_load(struct lane *l, struct slice bytes);
 
+/** Whether its rows must wait for those that were committed before them for another lane.
+ *  @param is_earlier  the other comes before it in the script */
+bool lane_follows(const struct lane *l, const struct lane *other, bool is_earlier);
 /** Take the oldest manifest, and those up to an epoch that may go out with it. @return how many */
 uint32_t lane_take(struct lane *l, uint64_t epoch_max);
 /** Remove a loaded manifest. @param before  NULL: the oldest. @owns the caller: memory_free */

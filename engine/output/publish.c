@@ -284,21 +284,15 @@ static struct output *find_output(const struct publisher *p, const struct manife
     return remotes_find(&p->remotes, m);
 }
 
-/* The newest epoch that a lane may send. Rows with a foreign key wait for those that other outputs
- * have committed before them for the same database. If both outputs have such keys, only the one
- * that comes later in the script waits, so each can still send many epochs at once. */
+/* The newest epoch that a lane may send. */
 static uint64_t find_epoch_max(const struct publisher *p, const struct lane *l)
 {
     uint64_t max = LANE_NO_BOUND;
     bool is_earlier = true;
-    bool refers = l->remote != NULL && !l->is_removed && l->remote->refers_to_others;
-    for (uint32_t i = 0; i < p->lane_count && refers; i++) {
+    for (uint32_t i = 0; i < p->lane_count; i++) {
         const struct lane *other = p->lanes[i];
         is_earlier = is_earlier && other != l;
-        if (other->remote != NULL && !other->is_removed && other->batches > 0 &&
-            other->remote->base.ops == l->remote->base.ops &&
-            other->remote->address == l->remote->address &&
-            (is_earlier || !other->remote->refers_to_others)) {
+        if (other != l && other->batches > 0 && lane_follows(l, other, is_earlier)) {
             uint64_t epoch = other->first_epoch - is_earlier;
             max = epoch < max ? epoch : max;
         }

@@ -96,7 +96,7 @@ bool publisher_has_work(struct publisher *p, uint32_t thread, bool may_send);
  */
 int publisher_work(struct publisher *p, uint32_t thread, bool may_send, struct lane **lane,
                    struct error *e);
-/** Whether a lane waits for rows of another, to which its own may refer. */
+/** Whether a lane waits for rows of another (lane_follows). */
 bool publisher_awaits_other(struct publisher *p, const struct lane *l);
 /** A lane has rested enough. */
 void publisher_wake(struct publisher *p, struct lane *l);

@@ -5,7 +5,7 @@ import signal
 import control
 import oracle
 from harness import check, check_equal, test, wait_until
-from targets import SERVERS, Job, Postgres
+from targets import ALL, SERVERS, SQL, Job, Postgres
 
 ONE_BY_ONE = 'local rows = job:file_stream("in", {format = "json", max_records_per_batch = 1})\n'
 FAST = "--option", "batch=5ms"
@@ -99,3 +99,20 @@ def a_table_with_a_foreign_key_gets_its_rows_after_those_that_they_refer_to(plac
         server.start()
         running.wait().exits(0)
         job.check_log(target)
+
+
+@test(each=ALL, sample=0)
+def two_outputs_that_write_the_same_keys_take_turns(place, kind):
+    """Most keys are written by one output, and in the next batch by the other."""
+    target = kind(place)
+    job = Job(place, "")
+    script = (place / "job.lua").read_text().split("local records")[0] + ONE_BY_ONE
+    for name, step in (("a", 0), ("b", 1)):
+        options = f'id = "{name}"' + (', create = true, key = "k"' if kind in SQL else "")
+        script += (f"rows:map_to_pair(function(r) return 'k' .. r.n + (r.n % 20 < 10 and {step}"
+                   f" or {1 - step}), r.n end)"
+                   f":{target.to(options, 'totals')}\n")
+    place.write("job.lua", script + "return job\n")
+    job.add(60).once().exits(0)
+    wanted = {f"k{n + more}": n for n in range(60) for more in (0, 1)}
+    check_equal(target.totals(), wanted, "the values")
