@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "flow/accounting.h"
+#include "flow/received_input.h"
 #include "output/output.h"
 #include "stage/stage.h"
 #include "state/keys.h"
@@ -438,7 +439,7 @@ int commit_done(struct commit *c, struct error *e)
     }
     c->result = COMMIT_NOT_DONE; /* of the next epoch */
     int rc = error_ratio_check(&c->record, c->totals.errors, c->job->graph->options.max_error_ratio,
-                               c->job->data->dead_letters, e);
+                               c->job->data->dead_letters, has_received_input(c->job->graph), e);
     if (rc != 0) {
         rejects_add_main(&c->rejects, e);
     }

@@ -62,19 +62,24 @@ int error_ratio_check_probation(const struct error_ratio *r, const struct epoch_
 }
 
 int error_ratio_check(const struct epoch_record *record, uint64_t errors, double max,
-                      const char *dead_letters, struct error *e)
+                      const char *dead_letters, bool is_received, struct error *e)
 {
     bool is_above = ratio(record->window_errors, record->window_records) > max;
     if (errors == 0 || record->window_errors < ERRORS_MIN || !is_above) {
         return 0;
     }
+    const char *advice = is_received ? ", to go on after this batch. The job cannot read its input "
+                                       "again, so the dead letters are "
+                                       "the only copy of these records: send them again, and do "
+                                       "not use --fresh, which deletes them"
+                                     : ": with --fresh to read the input from its beginning, "
+                                       "without it to go on after this batch";
     return error_set(
         e, MILL_EFAILED,
         "%" PRIu64 " of the last %" PRIu64
         " records failed, more than max_error_ratio = %g allows; the batch was committed. Check "
-        "%s, fix the script and start again: with --fresh to read the input from its beginning, "
-        "without it to go on after this batch. Or continue with --option max_error_ratio=1",
-        record->window_errors, record->window_records, max, dead_letters);
+        "%s, fix the script and start again%s. Or continue with --option max_error_ratio=1",
+        record->window_errors, record->window_records, max, dead_letters, advice);
 }
 
 void error_ratio_committed(struct error_ratio *r, const struct epoch_record *record)

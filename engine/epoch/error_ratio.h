@@ -42,8 +42,9 @@ int error_ratio_check_probation(const struct error_ratio *r, const struct epoch_
                                 uint64_t errors, struct error *e);
 /** At most the share `max` of the last records may fail. An epoch without errors is fine: the
  * script may have been fixed since the earlier errors. @param errors  of the epoch
- *  @param dead_letters  their folder, for the message. @return 0, MILL_EFAILED */
+ *  @param dead_letters  their folder, for the message
+ *  @param is_received  a source cannot read its input again. @return 0, MILL_EFAILED */
 int error_ratio_check(const struct epoch_record *record, uint64_t errors, double max,
-                      const char *dead_letters, struct error *e);
+                      const char *dead_letters, bool is_received, struct error *e);
 /** The epoch is committed. */
 void error_ratio_committed(struct error_ratio *r, const struct epoch_record *record);

@@ -57,7 +57,9 @@ int database_judge_mark(struct database *d, const struct mark *found, const stru
     if (has_advanced && d->has_committed) { /* so no older commit of ours was on its way */
         return error_set(
             e, MILL_EREFUSED,
-            "a job on a copy of this data directory writes to %s too; keep only that one running",
+            "a job on a copy of this data directory has written to %s too, and may still run. "
+            "Decide which of the two to keep, and stop the other. The next start of this one says "
+            "how to go on with it",
             r->base.graph->target);
     }
     count_if_committed(d, found);

@@ -1,6 +1,7 @@
 #include "run/publishing_failure.h"
 
 #include <inttypes.h>
+#include <string.h>
 
 #include "base/backoff.h"
 #include "base/log.h"
@@ -79,6 +80,16 @@ static bool may_be_repaired(const struct lane *l, const struct error *e)
     return (is_web && l->has_connected) || (e->code == MILL_EREJECTED && l->wants_later_rows);
 }
 
+/* The log joins the lines of a message, so the one before the advice needs an end. */
+static void log_waiting(const char *message)
+{
+    const char *advice = strstr(message, "\nTo give its rows up");
+    size_t size = advice == NULL ? strlen(message) : (size_t)(advice - message);
+    bool needs_stop = advice != NULL && size > 0 && strchr(".;", message[size - 1]) == NULL;
+    log_error("%.*s%s%s. The job keeps running, and tries again in a minute or after a reload",
+              (int)size, message, needs_stop ? "." : "", message + size);
+}
+
 int64_t publishing_failure_judge(const struct job *job, const struct lane *l, bool is_patient,
                                  struct error *e)
 {
@@ -105,7 +116,6 @@ int64_t publishing_failure_judge(const struct job *job, const struct lane *l, bo
     if (!is_patient || e->code == MILL_EPIPE || e->code == MILL_ESTOPPED) {
         return -1;
     }
-    log_error("%s. The job keeps running, and tries again in a minute or after a reload",
-              e->message);
+    log_waiting(e->message);
     return LONG_WAIT_MS;
 }

@@ -7,6 +7,7 @@
 
 #include "base/memory.h"
 #include "base/text.h"
+#include "flow/received_input.h"
 #include "output/files/resync.h"
 #include "output/files/target.h"
 #include "output/give_up.h"
@@ -97,7 +98,9 @@ static int override_folder(struct job *job, struct override *c, struct error *e)
     OWNED char *folder = NULL;
     bool again = c->kind == OVERRIDE_PUBLISH_AGAIN;
     int rc = find_folder(job, c, &folder, e);
-    rc = rc == 0 && folder != NULL ? resync_folder(&job->env, folder, again, e) : rc;
+    rc = rc == 0 && folder != NULL
+             ? resync_folder(&job->env, folder, again, has_received_input(job->graph), e)
+             : rc;
     c->is_taken = c->is_taken || rc == 1;
     return rc == 1 ? 0 : rc;
 }

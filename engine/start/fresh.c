@@ -14,10 +14,12 @@
 #include "output/files/roll.h"
 #include "output/files/target.h"
 #include "output/files/waiting.h"
+#include "output/kept_rows.h"
 #include "output/output.h"
 #include "output/published_epoch.h"
 #include "output/remote_notes.h"
 #include "source/received/receiver_source.h"
+#include "start/kept_files.h"
 #include "state/keys.h"
 
 #define FRESH_BYTES_MAX ((size_t)16 << 20)
@@ -113,6 +115,24 @@ static uint64_t count_unread(struct data_folder *d, struct store *store)
     return c.bytes;
 }
 
+static void report_kept(struct data_folder *d, const char *folder, const char *what)
+{
+    struct kept_files k = {0};
+    kept_files_count(&k, &d->disk, folder);
+    if (k.records > 0) {
+        log_warn("--fresh deletes %s%" PRIu64 " %s%s in %s", k.is_estimated ? "about " : "",
+                 k.records, what, k.records == 1 ? "" : "s", folder);
+    }
+}
+
+static void report_all_kept(struct data_folder *d)
+{
+    OWNED char *refused = text_path(d->path, KEPT_ROWS_FOLDER);
+    report_kept(d, d->dead_letters, "dead letter");
+    report_kept(d, d->late, "late record");
+    report_kept(d, refused, "refused row");
+}
+
 static int write_marker(struct data_folder *d, struct store *store, struct error *e)
 {
     uint64_t id = 0;
@@ -174,6 +194,9 @@ int fresh_start(struct data_folder *d, struct error *e)
         rc = write_bare_marker(d, "cannot be opened", e);
     } else if (rc == 0) {
         rc = check_leftovers(d, e);
+    }
+    if (rc == 0) {
+        report_all_kept(d);
     }
     return rc == 0 ? fresh_finish(d, e) : rc;
 }

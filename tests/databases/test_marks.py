@@ -26,7 +26,7 @@ def a_mark_that_is_ahead_or_behind_stops_the_job(place, kind):
     job.add().once().exits(0)
     shutil.copytree(place / "data", place / "backup")
     job.add().once().exits(0)
-    job.add().once(data="backup").exits(3).says("it is an old copy")
+    job.add().once(data="backup").exits(3).says("it is an old copy", "If it is a stray one")
     target.set_mark(1)
     job.once().exits(3).says("ends at batch 1 .it has lost data")
     job.once("--assume-published", f"{kind.name}:log").exits(0)

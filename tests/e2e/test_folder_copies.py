@@ -58,7 +58,7 @@ def a_copy_with_higher_numbers_is_refused_after_the_other_has_written(place, kin
     for nothing in range(-3, 0):
         job.once("b", nothing).exits(0)
     job.once("a", 2).exits(0)
-    job.once("b", 3).exits(3).says(COPY, "--publish-again out")
+    job.once("b", 3).exits(3).says(COPY, "If it is a stray one", "--publish-again out")
     job.holds(1, 2)
     job.once("b", 4, "--publish-again", "out").exits(0).says_not("no effect")
     job.holds(1, 2, 4)
@@ -128,7 +128,7 @@ def fresh_leaves_the_results_of_a_running_copy_alone(place):
     job = Copies(place, "files").copy()
     running = job.start("b")
     control.wait_for_job(place / "b")
-    job.once("a", None, "--fresh").exits(3).says("a job on a copy .* writes to out")
+    job.once("a", None, "--fresh").exits(3).says("a job on a copy .* writes to out, and still runs")
     running.signal(signal.SIGTERM).wait().exits(0)
     job.once("a", 2).exits(0)
     job.holds(1, 2)

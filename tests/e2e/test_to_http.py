@@ -121,3 +121,10 @@ def to_http_hides_the_path_of_a_secret_url_that_the_server_quotes(place):
         write_job(place, server, "url = mill.secret('HOOK')")
         result = place.run(*ONCE, env={"HOOK": server.url + "/sesame?key=sesame"})
     result.exits(1).says("Cannot POST").says_not("sesame")
+
+
+@test(sample=0)
+def the_log_ends_a_servers_answer_before_the_advice(place):
+    with serve(lambda request: request.answer(400, "no")) as server:
+        write_job(place, server)
+        place.start("run", "job.lua").wait_for_text(r"status 400: no\.\sTo give its rows up")

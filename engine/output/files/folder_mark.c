@@ -73,10 +73,11 @@ static int take_lock(struct target *t, struct error *e)
     if (t->disk->ops != NULL || folder_lock_take(t->hidden, &t->lock)) {
         return 0;
     }
-    return error_set(e, MILL_EREFUSED,
-                     "a job on a copy of this data directory writes to %s too; keep only that one "
-                     "running, or stop it first",
-                     t->folder);
+    return error_set(
+        e, MILL_EREFUSED,
+        "a job on a copy of this data directory writes to %s, and still runs. Only one "
+        "of the two can go on: to use this one, stop the other first",
+        t->folder);
 }
 
 int folder_mark_lock(struct target *t, const struct output_env *env, struct error *e)
@@ -102,13 +103,16 @@ static int read_own(const struct target *t, struct folder_mark *mark, struct err
         return rc;
     }
     OWNED char *folder = text_shell_word(t->folder);
-    return error_set(e, MILL_EREFUSED,
-                     "%s has rows of batch %" PRIu64
-                     " from a copy of this data directory: this one is older, as a backup is, or "
-                     "the two have diverged. Use only that copy; or stop it, and continue here "
-                     "with --publish-again %s, which removes the results of later batches than "
-                     "this one has, and may write rows a second time",
-                     folder, mark->epoch, folder);
+    return error_set(
+        e, MILL_EREFUSED,
+        "%s has rows of batch %" PRIu64
+        " from a copy of this data directory: this one is older, as a backup is, or "
+        "the two have diverged. If that copy is the one to keep, use only it. "
+        "If it is a stray one, or is lost, see that it does not run, and continue here "
+        "with --publish-again %s. That removes the results of later batches than "
+        "this one has, or sets them aside if the input cannot be read again, and may write rows a "
+        "second time",
+        folder, mark->epoch, folder);
 }
 
 int folder_mark_check(const struct target *t, struct error *e)

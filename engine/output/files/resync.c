@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/text.h"
+#include "base/tree.h"
 #include "output/files/folder_mark.h"
 #include "output/files/part.h"
 #include "output/files/roll.h"
@@ -116,23 +117,87 @@ static int claim_again(struct missing *m)
     }
     log_warn("%s belongs to the job again; %" PRIu64
              " rows that waited for it count as published. What was published there before is not "
-             "computed again: only --fresh does that",
+             "computed again: only --fresh does that, from input that can be read again",
              m->target.folder, m->rows);
     return 1;
 }
 
-/* What a backup lacks of this folder, and what the folder has that the backup does not know.
- * @param count  out: files of later epochs, which are removed */
-static int go_back(struct missing *m, uint64_t *count)
+struct aside {
+    const struct target *target;
+    char *folder;
+    uint64_t copied;
+    struct error *e;
+};
+
+/* Each start gets a new folder, because the names of parts repeat after a restore. */
+static int name_aside(struct aside *a)
 {
-    const struct output_env *env = m->give_up.env;
-    int rc = target_remove_later(&m->target, env->epoch, count, m->e);
+    struct disk_entry entry = {.exists = true};
+    int rc = 0;
+    for (uint32_t n = 1; rc == 0 && entry.exists; n++) {
+        OWNED char *name = text_format(".newer-%" PRIu32, n);
+        memory_free(a->folder);
+        a->folder = text_path(a->target->folder, name);
+        rc = disk_stat(a->target->disk, a->folder, &entry, a->e);
+    }
+    return rc;
+}
+
+/* The start cuts or removes these files, but may need their first rows: so they are copied. */
+static int copy_unpublished(void *context, const char *name)
+{
+    struct aside *a = context;
+    if (text_starts_with(name, STORE_FILE)) {
+        return 0;
+    }
+    OWNED char *from = target_hidden_path(a->target, name);
+    OWNED char *folder = text_path(a->folder, "unpublished");
+    OWNED char *to = text_path(folder, name);
+    a->copied++;
+    int rc = disk_make_folder_safe(a->target->disk, folder, a->e);
+    rc = rc == 0 ? tree_copy(from, to, a->e) : rc;
+    return rc == 0 ? disk_sync_folder(a->target->disk, folder, a->e) : rc;
+}
+
+static int set_newer_aside(struct missing *m, uint64_t *count)
+{
+    const struct target *t = &m->target;
+    uint64_t epoch = m->give_up.env->epoch;
+    struct aside a = {.target = t, .e = m->e};
+    int rc = name_aside(&a);
+    OWNED char *folder = a.folder;
+    rc = rc == 0 ? target_remove_later(t, epoch, folder, count, m->e) : rc;
+    if (rc == 0 && !m->is_lost && (m->is_of_copy || *count > 0)) {
+        rc = disk_list(t->disk, t->hidden, copy_unpublished, &a, m->e);
+    }
+    uint64_t files = *count + a.copied;
+    if (files > 0) {
+        log_warn("%s: the results after batch %" PRIu64 " are set aside in %s (%" PRIu64
+                 " %s), because the job cannot read its input again. It repeats only the rows "
+                 "whose input this data directory has; take the others from there",
+                 t->folder, epoch, folder, files, files == 1 ? "file" : "files");
+    }
+    return rc;
+}
+
+static int remove_newer(struct missing *m, uint64_t *count)
+{
+    uint64_t epoch = m->give_up.env->epoch;
+    int rc = target_remove_later(&m->target, epoch, NULL, count, m->e);
     if (rc == 0 && *count > 0) {
         log_warn("%s: %" PRIu64 " files of batches after %" PRIu64
                  " are removed, and computed again from the input",
-                 m->target.folder, *count, env->epoch);
+                 m->target.folder, *count, epoch);
     }
-    return rc == 0 ? waiting_bring_back(env, &m->target, m->e) : rc;
+    return rc;
+}
+
+/* What a backup lacks of this folder, and what the folder has that the backup does not know.
+ * @param count  out: files of later epochs, which are removed */
+static int go_back(struct missing *m, bool keeps_newer, uint64_t *count)
+{
+    int rc = keeps_newer ? set_newer_aside(m, count) : remove_newer(m, count);
+    return rc == 0 ? waiting_bring_back(m->give_up.env, &m->target, m->e) : rc;
 }
 
 /* The target keeps no `ids`: open files are checked without the mark, which may be a copy's. */
@@ -151,14 +216,15 @@ static int look_at_folder(struct missing *m)
     return m->is_lost ? 0 : rc;
 }
 
-int resync_folder(const struct output_env *env, const char *folder, bool again, struct error *e)
+int resync_folder(const struct output_env *env, const char *folder, bool again, bool keeps_newer,
+                  struct error *e)
 {
     struct missing m = {.e = e};
     target_init(&m.target, env->disk, folder, env->store_id);
     uint64_t removed = 0;
     give_up_begin(&m.give_up, env);
     int rc = look_at_folder(&m);
-    rc = rc == 0 && again ? go_back(&m, &removed) : rc;
+    rc = rc == 0 && again ? go_back(&m, keeps_newer, &removed) : rc;
     rc = rc == 0 ? open_file_each(env->store, check_open_file, &m, e) : rc;
     rc = rc == 0 ? give_up_manifests(&m.give_up, note_missing, &m, e) : rc;
     if (rc == 0 && (m.is_lost || m.files > 0)) {

@@ -139,9 +139,10 @@ static int refuse_later(const struct scan *scan)
     return error_set(scan->e, MILL_EREFUSED,
                      "%s has results up to batch %" PRIu64
                      ", but the data directory ends at batch %" PRIu64
-                     ": it is older than its results, as a backup is. Remove the newer results, to "
-                     "compute them again from the input, with --publish-again %s; or restore the "
-                     "newer data directory; or start over with --fresh",
+                     ": it is older than its results, as a backup is. Restore the newer data "
+                     "directory; or go on with --publish-again %s, which removes the newer results "
+                     "to compute them again, or sets them aside if the input cannot be read again; "
+                     "or start over with --fresh, which deletes all results",
                      folder, scan->newest, scan->epoch, folder);
 }
 
@@ -348,9 +349,19 @@ struct removal {
     const char *folder;
     const char *store8; /* the parts of this store; NULL: all but STORE */
     struct error *e;
-    uint64_t epoch; /* only parts of later ones */
-    uint64_t count; /* of files that were removed */
+    uint64_t epoch;    /* only parts of later ones */
+    uint64_t count;    /* of files that were removed */
+    const char *aside; /* the folder that they are moved to; NULL: they are deleted */
 };
+
+static int move_aside(const struct removal *removal, const char *path, const char *name)
+{
+    OWNED char *to = text_path(removal->aside, name);
+    int rc =
+        removal->count > 1 ? 0 : disk_make_folder_safe(removal->disk, removal->aside, removal->e);
+    rc = rc == 0 ? disk_rename(removal->disk, path, to, removal->e) : rc;
+    return rc == 0 ? disk_sync_folder(removal->disk, removal->aside, removal->e) : rc;
+}
 
 static int remove_one(void *context, const char *name)
 {
@@ -365,7 +376,8 @@ static int remove_one(void *context, const char *name)
     }
     removal->count++;
     OWNED char *path = text_path(removal->folder, name);
-    return disk_remove(removal->disk, path, removal->e);
+    return removal->aside != NULL ? move_aside(removal, path, name)
+                                  : disk_remove(removal->disk, path, removal->e);
 }
 
 /* save_as_text_files ends names in "-<time in ms>" and perhaps a suffix. */
@@ -389,7 +401,8 @@ static int remove_folder_of_batch(void *context, const char *name)
         return 0;
     }
     OWNED char *path = text_path(parent->folder, name);
-    struct removal parts = {parent->disk, path, parent->store8, parent->e, parent->epoch, 0};
+    OWNED char *aside = parent->aside == NULL ? NULL : text_path(parent->aside, name);
+    struct removal parts = {parent->disk, path, parent->store8, parent->e, parent->epoch, 0, aside};
     struct disk_entry entry;
     int rc = disk_stat(parent->disk, path, &entry, parent->e);
     if (rc == 0 && entry.is_folder) {
@@ -405,8 +418,8 @@ static int remove_folder_of_batch(void *context, const char *name)
 /* STORE goes last, so that the next start can finish a removal that was cut short. */
 static int remove_all(const struct disk *disk, const struct target *t, struct error *e)
 {
-    struct removal parts = {disk, t->folder, t->store8, e, 0, 0};
-    struct removal hidden = {disk, t->hidden, NULL, e, 0, 0};
+    struct removal parts = {disk, t->folder, t->store8, e, 0, 0, NULL};
+    struct removal hidden = {disk, t->hidden, NULL, e, 0, 0, NULL};
     int rc = disk_list(disk, t->folder, remove_one, &parts, e);
     rc = rc == 0 ? disk_list(disk, t->folder, remove_folder_of_batch, &parts, e) : rc;
     rc = rc == 0 ? disk_list(disk, t->hidden, remove_one, &hidden, e) : rc;
@@ -417,9 +430,10 @@ static int remove_all(const struct disk *disk, const struct target *t, struct er
     return rc == 0 ? disk_sync_folder(disk, t->folder, e) : rc;
 }
 
-int target_remove_later(const struct target *t, uint64_t epoch, uint64_t *count, struct error *e)
+int target_remove_later(const struct target *t, uint64_t epoch, const char *aside, uint64_t *count,
+                        struct error *e)
 {
-    struct removal parts = {t->disk, t->folder, t->store8, e, epoch, 0};
+    struct removal parts = {t->disk, t->folder, t->store8, e, epoch, 0, aside};
     int rc = disk_list(t->disk, t->folder, remove_one, &parts, e);
     rc = rc == 0 ? disk_list(t->disk, t->folder, remove_folder_of_batch, &parts, e) : rc;
     rc = rc == 0 && parts.count > 0 ? disk_sync_folder(t->disk, t->folder, e) : rc;

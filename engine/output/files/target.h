@@ -89,8 +89,10 @@ void target_part_name(const struct target *t, uint64_t epoch, uint32_t seq, cons
 bool target_parse_part(const char *name, char store8[STORE8_BYTES + 1], uint64_t *epoch);
 
 /** Remove the parts of epochs after this one: a store that is older than them makes them again.
+ *  @param aside  a new folder that they are moved to; NULL: they are deleted
  *  @param count  out: of files */
-int target_remove_later(const struct target *t, uint64_t epoch, uint64_t *count, struct error *e);
+int target_remove_later(const struct target *t, uint64_t epoch, const char *aside, uint64_t *count,
+                        struct error *e);
 
 /** Remove what a store wrote to a folder (--fresh): its parts, the folders of save_as_text_files if
  * nothing else is in them, and the hidden folder. */

@@ -87,8 +87,10 @@ static int fence(struct remote *r, struct mark *found, struct error *e)
     rc = rc == 0 ? marker_read(&k->marker, true, found, e) : rc;
     if (rc == 0 && is_from_twin(k, found)) {
         return error_set(e, MILL_EREFUSED,
-                         "a job on a copy of this data directory writes to %s too, and is ahead; "
-                         "keep only that one running",
+                         "a job on a copy of this data directory has written to %s too, is ahead, "
+                         "and may still run. "
+                         "Decide which of the two to keep, and stop the other. The next start of "
+                         "this one says how to go on with it",
                          r->base.graph->target);
     }
     k->confirmed = rc == 0 ? *found : k->confirmed;

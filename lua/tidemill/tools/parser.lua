@@ -31,7 +31,8 @@ local CHOICES = {
       .. "or is gone. Treat the missing rows as published." },
    { "--publish-again", "FOLDER", "Continue although an output's folder or target was emptied or "
       .. "is gone, if no unpublished rows are lost. After restoring a backup: remove newer results "
-      .. "from the folder, and compute them again." },
+      .. "from the folder, and compute them again; if the input cannot be read again, set them "
+      .. "aside." },
    { "--drop-output", "NAME", "Give up the unpublished rows of an output that the script no longer "
       .. "has. They are kept in the data directory's given_up/." },
    { "--drop-state", "NAME", "Remove the state of an operator that the script no longer has." },

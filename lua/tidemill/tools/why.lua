@@ -103,7 +103,9 @@ local function print_why(answer, stats)
    local troubles = answer.troubles or {}
    for _, t in ipairs(troubles) do printing.trouble(t) end
    if answer.unpublished > 0 then
-      printing.line(count(answer.unpublished) .. " results wait to be published")
+      printing.line(count(answer.unpublished)
+         .. (answer.unpublished == 1 and " batch waits" or " batches wait")
+         .. " to be published, counted for each output")
    end
    if answer.processing_delay > answer.interval then
       printing.line(("batches take %s, longer than the interval of %s: the job is behind by %s")

@@ -39,12 +39,12 @@ static void few_errors_are_never_too_many(void **state)
     struct error e;
     (void)state;
     struct epoch_record a = epoch(&r, 99, 99);
-    assert_int_equal(error_ratio_check(&a, 99, 0.1, "dead", &e), 0);
+    assert_int_equal(error_ratio_check(&a, 99, 0.1, "dead", false, &e), 0);
     a = epoch(&r, 1000, 100);
-    assert_int_equal(error_ratio_check(&a, 100, 0.1, "dead", &e), 0);
-    assert_int_equal(error_ratio_check(&a, 100, 0.09, "dead", &e), MILL_EFAILED);
+    assert_int_equal(error_ratio_check(&a, 100, 0.1, "dead", false, &e), 0);
+    assert_int_equal(error_ratio_check(&a, 100, 0.09, "dead", false, &e), MILL_EFAILED);
     assert_non_null(strstr(e.message, "100 of the last 1000 records failed"));
-    assert_int_equal(error_ratio_check(&a, 0, 0.09, "dead", &e), 0); /* mended since */
+    assert_int_equal(error_ratio_check(&a, 0, 0.09, "dead", false, &e), 0); /* mended since */
 }
 
 static void a_new_script_is_compared_with_the_one_before(void **state)

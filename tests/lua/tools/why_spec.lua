@@ -60,7 +60,7 @@ end)
 it("says that a job is behind, by what, or paused", function()
    assert.equal([[
 the job takes no input: the disk is full
-3 results wait to be published
+3 batches wait to be published, counted for each output
 batches take 2.0 s, longer than the interval of 1.0 s: the job is behind by 5.0 s
    90 % of their time goes to map at a.lua:1 ... filter at a.lua:2, 900 ns per record
    it is not compiled: a.lua:1: closures

@@ -338,7 +338,7 @@ static void only_later_results_are_removed(void **state)
     for (size_t i = 0; i < sizeof later / sizeof *later; i++) {
         write(w, later[i], "x");
     }
-    assert_int_equal(target_remove_later(&w->target, 7, &count, NULL), 0);
+    assert_int_equal(target_remove_later(&w->target, 7, NULL, &count, NULL), 0);
     assert_int_equal(count, 2);
     for (size_t i = 0; i < sizeof kept / sizeof *kept; i++) {
         assert_true(exists(w, kept[i]));
@@ -346,7 +346,7 @@ static void only_later_results_are_removed(void **state)
     assert_false(exists(w, later[0]));
     assert_false(exists(w, "out/a-1700000001000"));
     assert_true(exists(w, STORE));
-    assert_int_equal(target_remove_later(&w->target, 7, &count, NULL), 0);
+    assert_int_equal(target_remove_later(&w->target, 7, NULL, &count, NULL), 0);
     assert_int_equal(count, 0);
 }
 

@@ -1,0 +1,70 @@
+"""A job that cannot read its input again: its results and dead letters are the only copy."""
+import os
+import shutil
+
+import jobs
+from harness import check_equal, test, wait_until
+
+
+def write(place, body):
+    place.write("job.lua", 'local mill = require "tidemill"\nlocal job = mill.job("job")\n'
+                           f"job:stdin(){body}\nreturn job\n")
+
+
+def feed(place, text, *options):
+    with place.write("input", text).open("rb") as lines:
+        return place.run("run", "--once", *options, "job.lua", stdin=lines)
+
+
+def lines_in(folder, pattern):
+    return sorted(line for path in folder.glob(pattern) for line in path.read_text().split())
+
+
+OUTPUTS = {"parts": (':to_files("out", {format = "text"})', "part-*"),
+           "folders": (':save_as_text_files("out/b")', "b-*/part-*")}
+
+
+@test(each=OUTPUTS)
+def newer_results_are_set_aside(place, kind):
+    output, pattern = OUTPUTS[kind]
+    write(place, output)
+    feed(place, "old\n").exits(0)
+    shutil.copytree(jobs.data_of(place), place / "saved")
+    feed(place, "new1\n").exits(0)
+    for n in (1, 2):  # the second time, the parts have the same names
+        shutil.rmtree(jobs.data_of(place))
+        shutil.copytree(place / "saved", jobs.data_of(place))
+        feed(place, "").exits(3).says("sets them aside")
+        feed(place, f"new{n + 1}\n", "--publish-again", "out").exits(0) \
+            .says(rf"set aside in out/\.newer-{n}").says_not("computed again")
+        check_equal(lines_in(place / "out", pattern), [f"new{n + 1}", "old"], "results")
+    feed(place, "", "--fresh").exits(0)
+    for n in (1, 2):
+        check_equal(lines_in(place / f"out/.newer-{n}", pattern), [f"new{n}"], "what is set aside")
+
+
+@test(sample=0)
+def newer_rows_of_an_open_file_are_set_aside(place):
+    write(place, ':to_files("out", {format = "text", roll = "1h"})')
+    feed(place, "old\n").exits(0)
+    shutil.copytree(jobs.data_of(place), place / "saved")
+    reading, writing = os.pipe()
+    with open(reading, "rb") as lines, open(writing, "wb", buffering=0) as pipe:
+        running = place.start("run", "job.lua", stdin=lines)
+        pipe.write(b"new\n")
+        wait_until(lambda: lines_in(place / "out", ".tidemill-*/open-*"), "the row is written")
+        running.signal(15).wait().exits(0)
+    feed(place, "", "--data", "saved", "--publish-again", "out").exits(0).says("set aside")
+    check_equal(lines_in(place / "out/.newer-1", "**/*-*"), ["new"], "what is set aside")
+
+
+@test(sample=0)
+def too_many_errors_of_received_input_do_not_recommend_fresh(place):
+    write(place, ':map(function(line) return line + 1 end):to_files("out")')
+    feed(place, "x\n" * 100).exits(1).says("max_error_ratio.*the only copy.*do not use --fresh") \
+        .says_not("from its beginning")
+    place.write(".tidemill/job/late/1.json", "{}\n")
+    place.write(".tidemill/job/refused/1.json", "{}\n{}\n")
+    feed(place, "", "--fresh").exits(0).says("--fresh deletes 100 dead letters in",
+                                             "deletes 1 late record in", "deletes 2 refused rows in")
+    feed(place, "", "--fresh").exits(0).says_not("deletes")
