@@ -283,3 +283,16 @@ def keys_that_their_column_rounds_find_their_rows(place, kind):
     job.script("keyed():" + target.to('key = "k", missing = "keep"'))
     job.pairs((a, {"v": "a"}), (b, {"w": "old"}), (a, {"w": "new"})).once().exits(0)
     target.holds(("a", "new"), columns="v, w")
+
+
+@test(each=("", 'key = "n"', 'key = "n", missing = "keep"'), sample=0)
+def an_interval_is_read_with_the_fields_of_its_column(place, options):
+    target = Postgres(place)
+    target.sql("CREATE DOMAIN hours AS interval hour; CREATE TABLE t (n int PRIMARY KEY, "
+               "m interval minute, s interval minute to second, h hours)")
+    job = Job(place, "records:" + target.to(options))
+    for numbers in (1, 2), (3,):  # a single row has a statement of its own
+        job.write(*({"n": n, "m": "5", "s": "1:30", "h": "2" if n > 1 else None} for n in numbers))
+        job.once().exits(0)
+    target.holds(*((n, "00:05:00", "00:01:30", "02:00:00" if n > 1 else None) for n in (1, 2, 3)),
+                 columns="n, m::text, s::text, h::text")

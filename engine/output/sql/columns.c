@@ -1,5 +1,6 @@
 #include "output/sql/columns.h"
 
+#include <stdlib.h>
 #include <strings.h>
 
 #include "base/text.h"
@@ -199,6 +200,9 @@ void columns_learn(struct columns *c, char *const *about)
         column->type = type_of(about[2]);
         column->fallback = keep(c, slice_of(about[3]));
         column->traits = traits_of(about[4]);
+        const char *fields = strstr(about[4], "fields=");
+        column->interval_fields =
+            fields == NULL ? 0 : (uint32_t)strtoul(fields + strlen("fields="), NULL, 10);
         column->element = type_of(about[5]);
         column->is_json = column->is_json || column->type == COLUMN_JSON;
         c->traits |= column->traits;

@@ -69,6 +69,8 @@ struct column {
     enum column_type element; /**< of a COLUMN_LIST */
     unsigned traits;
     unsigned notes;
+    uint32_t
+        interval_fields;   /**< PostgreSQL's modifier of a type such as `interval minute`; or 0 */
     int64_t unit_ns;       /**< of the setting `units`; or 0 */
     struct time_zone zone; /**< of a window's start or end, if the windows have one */
     bool is_key;
@@ -100,7 +102,8 @@ void columns_deinit(struct columns *c);
 
 /** The database has this column.
  *  @param about  its name, its type in SQL, its column_type as a word, its default, its traits as
- *                words with blanks between them, and the column_type of its elements */
+ *                words with blanks between them ("fields=N" for interval_fields), and the
+ *                column_type of its elements */
 void columns_learn(struct columns *c, char *const *about);
 
 /** After those of the database, add the columns that the script names.

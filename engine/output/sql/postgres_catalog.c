@@ -60,6 +60,8 @@
     " CASE coalesce(element.typoutput, base.typoutput)::text WHEN 'date_out' THEN 'date'"          \
     "  WHEN 'time_out' THEN 'time_of_day' WHEN 'timetz_out' THEN 'time_of_day'"                    \
     "  WHEN 'interval_out' THEN 'interval' END,"                                                   \
+    " CASE WHEN base.typoutput::text = 'interval_out' AND modifier >= 0"                           \
+    "  THEN 'fields=' || modifier END,"                                                            \
     " CASE WHEN c.is_view OR c.is_guarded THEN 'no_copy' END,"                                     \
     " CASE WHEN c.has_rules THEN 'rules' END"
 

@@ -15,8 +15,8 @@
 
 /* Values are cast to the base type of their column, without its length. A cast to a domain or to
  * varchar(2) would cut a text, where the assignment refuses it. */
-#define ARRAYS  "(SELECT <s, |unnest($%i::text[])::%y AS c%i>)"
-#define SCALARS "(SELECT <s, |$%i::%y AS c%i>)"
+#define ARRAYS  "(SELECT <s, |%[unnest($%i::text[])%] AS c%i>)"
+#define SCALARS "(SELECT <s, |%[$%i%] AS c%i>)"
 
 /* A cast of a domain to a precision would not use the index. */
 #define SAME_KEY "<k AND |t.%n::%b = s.c%i>"
@@ -47,7 +47,7 @@ static char *statement_of(const struct columns *c, const bool *sent, bool delete
     if (columns_need_update_first(c)) {
         pattern = update_first(source, statement_has_updates(c, &rows));
     } else if (is_single && (c->traits & TRAIT_GENERATED) == 0) { /* all that is sent is inserted */
-        rows.value = "%($%i::%y%)";
+        rows.value = "%(%[$%i%]%)";
         pattern = memory_text(INSERT "VALUES (<i, |%v>)");
     } else {
         pattern = text_format("%s %s s%s", INSERT "SELECT <i, |%v> FROM", source,

@@ -55,6 +55,19 @@ static void add_without_precision(struct builder *b, const char *type)
     check(buffer_printf(&b->text, "%.*s%s", (int)size, type, rest) == 0);
 }
 
+/* A cast would read "5" as seconds, and only then cut it to the fields of `interval minute`. */
+static void add_conversion(struct builder *b, const struct column *column, bool is_start)
+{
+    if (column->interval_fields == 0) {
+        add(b, is_start ? "" : "::");
+        add(b, is_start ? "" : column->sql_type);
+    } else if (is_start) {
+        add(b, "interval_in(textout(");
+    } else {
+        check(buffer_printf(&b->text, "), 0, %u)", column->interval_fields) == 0);
+    }
+}
+
 static void add_of_column(struct builder *b, char what, const struct column *column,
                           uint32_t number)
 {
@@ -66,9 +79,10 @@ static void add_of_column(struct builder *b, char what, const struct column *col
         check(buffer_printf(&b->text, "%u", number) == 0);
     } else if (what == 'b') {
         add_without_precision(b, column->sql_type);
-    } else if (what == 'y' && b->types == NULL) {
-        add(b, column->sql_type);
+    } else if (what == '[' || what == ']') {
+        add_conversion(b, column, what == '[');
     } else if (what == 'y') {
+        check(b->types != NULL);
         add(b, b->types[column->type == COLUMN_UNKNOWN ? COLUMN_STRING : column->type]);
     } else if (has_fallback && what == '(') {
         add(b, "coalesce(");

@@ -9,9 +9,10 @@
  *     w  the written ones          k  those of the key         s  those that the row sends
  *     i  those of an INSERT        u  those that an upsert sets in a stored row
  *
- *     %t  the table                %n  the column's name       %y  its type in SQL
+ *     %t  the table                %n  the column's name       %y  the type to create it with
  *     %i  its number among those that are sent                 %v  its value
  *     %b  its type without a precision
+ *     %[  and %] enclose a text that PostgreSQL converts to the column's type
  *     %(  and %) enclose a value that the column's default replaces if it is NULL
  */
 #pragma once
