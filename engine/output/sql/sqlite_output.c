@@ -57,14 +57,15 @@ static int write_row(void *context, struct row_batch_row *row, uint32_t count, b
     (void)count;
     (void)named;
     struct sqlite_rows *rows = context;
-    int rc = is_probe ? run_plain(rows, "SAVEPOINT probe", e) : 0;
+    bool has_savepoint = is_probe || rows->may_fail_halfway;
+    int rc = has_savepoint ? run_plain(rows, "SAVEPOINT one_row", e) : 0;
     rc = rc == 0 ? sqlite_triggers_judge(sqlite_rows_write(rows, row, e), e) : rc;
     rc = rc == MILL_EIO && sqlite_is_troubled(rows->client) ? (e->code = MILL_EDOWN) : rc;
-    if (!is_probe || (rc != 0 && rc != MILL_EREJECTED && rc != MILL_EIO)) {
+    if (!has_savepoint || (rc != 0 && rc != MILL_EREJECTED && rc != MILL_EIO)) {
         return rc;
     }
-    int undone = run_plain(rows, "ROLLBACK TO probe", e);
-    undone = undone == 0 ? run_plain(rows, "RELEASE probe", e) : undone;
+    int undone = is_probe || rc != 0 ? run_plain(rows, "ROLLBACK TO one_row", e) : 0;
+    undone = undone == 0 ? run_plain(rows, "RELEASE one_row", e) : undone;
     return undone == 0 ? rc : undone;
 }
 

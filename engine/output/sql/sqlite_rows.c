@@ -192,6 +192,8 @@ int sqlite_rows_open(struct sqlite_rows *r, struct sqlite *client, struct row_ba
 {
     static const char query[] = "SELECT 1 FROM sqlite_master"
                                 " WHERE sql LIKE '%conflict%rollback%' OR sql LIKE '%or rollback%'";
+    static const char fails[] = "SELECT 1 FROM sqlite_master WHERE sql LIKE '%conflict%fail%'"
+                                " OR type = 'trigger' AND lower(sql) GLOB '*[^a-z_]fail[^a-z_]*'";
     *r = (struct sqlite_rows){.client = client,
                               .row_batch = row_batch,
                               .last = r->shapes,
@@ -199,6 +201,9 @@ int sqlite_rows_open(struct sqlite_rows *r, struct sqlite *client, struct row_ba
     OWNED_TEXTS found = {0};
     int rc = sqlite_run(client, query, NULL, 0, &found, e);
     r->on_conflict = found.count > 0 ? " OR ABORT" : "";
+    OWNED_TEXTS failing = {0};
+    rc = rc == 0 ? sqlite_run(client, fails, NULL, 0, &failing, e) : rc;
+    r->may_fail_halfway = failing.count > 0;
     return rc;
 }
 

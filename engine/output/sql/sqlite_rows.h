@@ -21,6 +21,7 @@ struct sqlite_rows {
     struct sqlite *client;
     struct row_batch *row_batch;
     const char *on_conflict;
+    bool may_fail_halfway; /**< the schema may have a FAIL, which keeps what a statement has done */
     struct sqlite_shape removal;
     struct sqlite_shape shapes[SQLITE_ROWS_SHAPES]; /**< by a hash of `sent` */
     struct sqlite_shape *last;
