@@ -1,9 +1,11 @@
 """A row that a server refuses costs only itself, and a server that refuses all rows costs none."""
 import json
 import random
+import re
 import signal
 import time
 
+import control
 from harness import DEBUG, SLOW, check, check_equal, test, wait_until
 from targets import Job, Postgres, Redis, Sqlite
 
@@ -25,6 +27,8 @@ GUARDS = {
     "type": "CREATE TABLE t (n int PRIMARY KEY, v jsonpath)",
     "SQLite rollback": TABLE + """CREATE TRIGGER g BEFORE INSERT ON t WHEN new.v = 'b..ad'
         BEGIN SELECT raise ( Rollback, 'not this one'); END""",
+    "SQLite fail": TABLE + """CREATE TRIGGER g AFTER INSERT ON t WHEN new.v = 'b..ad'
+        BEGIN SELECT RAISE(FAIL, 'not this one'); END""",
     "SQLite function": TABLE + """CREATE TRIGGER g AFTER INSERT ON t
         BEGIN SELECT json(new.v); END""",
 }
@@ -265,3 +269,71 @@ def other_triggers_of_sqlite_keep_their_order_beside_one_that_rolls_back(place):
     guarded.add(True, False).start("--once").wait().exits(0)
     check_equal(guarded.target.sql("SELECT name FROM seen ORDER BY rowid"), by_hand * 2, "the calls")
     check_equal(guarded.target.sql("SELECT reason FROM tidemill_refused"), [("not this one",)], "why")
+
+
+def beside_a_log(place, target, output):
+    """The log shows that the job goes on."""
+    other = Redis(place)
+    job = Job(place, f"records:{other.to_log()}\nrecords:{output}")
+    running = job.add(1).start()
+    wait_until(lambda: target.sql("SELECT 1 FROM t"), "the first row has come")
+    return other, job, running
+
+
+@test(each=(Postgres, Sqlite), sample=0)
+def a_field_without_a_column_makes_only_its_output_wait(place, kind):
+    target = kind(place)
+    target.sql("CREATE TABLE t (n int)")
+    other, job, running = beside_a_log(place, target, target.to(""))
+    job.write({"n": 1, "more": "m"})
+    for is_restart in False, True:
+        if is_restart:
+            running.signal(signal.SIGTERM).wait()
+            running = job.start()
+        running.wait_for_text("renamed.*columns.*ADD COLUMN.*keeps trying")
+        job.add(1).wait_for_log(running, other)
+    wait_until(lambda: b"ADD COLUMN" in place.run("errors", "--data", "data").out,
+               "the trouble has the statement")
+    target.sql(re.search("run: (.*?;)", running.err())[1])
+    wait_until(lambda: len(target.sql("SELECT 1 FROM t")) == 4, "the rows have come")
+    target.holds((0, None), (1, "m"), (2, None), (3, None))
+
+
+@test(each=(Postgres, Sqlite), sample=0)
+def rows_that_wait_for_a_column_go_on_after_a_reload_with_columns(place, kind):
+    target = kind(place)
+    target.sql("CREATE TABLE t (n int)")
+    job = Job(place, "records:" + target.to(""))
+    running = job.write({"n": 0, "more": "m"}).start()
+    running.wait_for_text("ADD COLUMN.*keeps trying")
+    job.script("records:" + target.to('columns = {n = "integer"}'))
+    control.wait_for_job(place / "data")
+    place.run("reload", "--data", "data").exits(0)
+    wait_until(lambda: target.sql("SELECT 1 FROM t"), "the row has come")
+    target.holds((0,))
+
+
+@test(each=("", 'key = "n"', 'columns = {n = "integer"}'), sample=0)
+def a_renamed_column_makes_only_its_output_wait(place, options):
+    target = Postgres(place)
+    target.sql("CREATE TABLE t (n int PRIMARY KEY)")
+    other, job, running = beside_a_log(place, target, target.to(options))
+    target.sql("ALTER TABLE t RENAME n TO m")
+    job.add(1)
+    running.wait_for_text('"n".*keeps trying')
+    job.add(1).wait_for_log(running, other)
+    target.sql("ALTER TABLE t RENAME m TO n")
+    wait_until(lambda: len(target.sql("SELECT 1 FROM t")) == 3, "the rows have come")
+    target.holds((0,), (1,), (2,))
+
+
+@test(each=(Postgres, Sqlite), sample=0)
+def a_view_that_lacks_a_column_says_what_to_do(place, kind):
+    target = kind(place)
+    target.sql("CREATE TABLE base (n int, more text)")
+    target.sql("CREATE VIEW t AS SELECT n FROM base")
+    if kind is Sqlite:
+        target.sql("CREATE TRIGGER g INSTEAD OF INSERT ON t "
+                   "BEGIN INSERT INTO base (n) VALUES (new.n); END")
+    job = Job(place, "records:" + target.to("create = true")).write({"n": 1, "more": "m"})
+    job.start().wait_for_text("a view needs a new definition.*columns.*keeps trying")

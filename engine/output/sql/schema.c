@@ -30,11 +30,21 @@ static int learn_columns(struct sql_output *o, struct columns *c, struct error *
     return rc;
 }
 
+/* A job that keeps running does not end for a table that somebody can fix meanwhile. */
+static bool may_wait(const struct sql_output *o)
+{
+    return o->database.has_answered && !o->database.remote.base.env->is_once;
+}
+
 int schema_read(struct sql_output *o, struct columns *c, const char *written, struct error *e)
 {
     c->reserved = o->dialect->reserved;
     int rc = learn_columns(o, c, e);
-    return rc == 0 ? columns_declare(c, written, e) : rc;
+    if (rc != 0) {
+        return rc;
+    }
+    rc = columns_declare(c, written, e);
+    return may_wait(o) ? database_judge_error(&o->database, rc, e) : rc;
 }
 
 /* --- changes --- */
@@ -43,6 +53,19 @@ static int change(struct sql_output *o, const char *statement, struct error *e)
 {
     int rc = dialect_run(o, statement, NULL, NULL, e);
     return rc == 0 ? 0 : error_prefix(e, "%.1000s; has failed: ", statement);
+}
+
+static int add_column(struct sql_output *o, const char *statement, struct error *e)
+{
+    int rc = o->dialect->run(o, statement, NULL, 0, NULL, e);
+    if (rc != 0) {
+        error_prefix(e, "%s%.1000s; has failed: ",
+                     rc == MILL_EIO ? "the job cannot add a column. Add it yourself (a view needs "
+                                      "a new definition), or choose the columns with columns: "
+                                    : "",
+                     statement);
+    }
+    return database_judge_error(&o->database, rc, e);
 }
 
 /* Waiting does not fix a wrong name, but it helps if another job has just created the table. */
@@ -72,16 +95,21 @@ static void list_changes(const struct columns *c, const char *const *types, stru
     }
 }
 
-static int ask_for(const struct columns *c, const struct texts *changes, struct error *e)
+/* A table that is missing before the first row is more likely a wrong name than an outage. */
+static int ask_for(struct sql_output *o, const struct columns *c, const struct texts *changes,
+                   struct error *e)
 {
+    bool waits = may_wait(o) && (c->has_table || o->database.remote.mark.epoch > 0);
     error_set(e, MILL_EREJECTED, "%s", "");
     for (uint32_t i = changes->count; i > 0; i--) {
-        error_prefix(e, " %s;", changes->items[i - 1]);
+        bool is_continued = waits && i == changes->count; /* by "; the job waits" */
+        error_prefix(e, " %s%s", changes->items[i - 1], is_continued ? "" : ";");
     }
-    return error_prefix(e, "%s create = true, or run:",
-                        c->has_table ? "the table lacks a column. Choose the columns with value or "
-                                       "columns, set"
-                                     : "the table does not exist. Set");
+    error_prefix(e, "%s create = true, or run:",
+                 c->has_table ? "the table lacks a column. If it was renamed, do not add it again: "
+                                "undo that. Else choose the columns with value or columns, set"
+                              : "the table does not exist. Set");
+    return waits ? database_judge_error(&o->database, MILL_EREJECTED, e) : MILL_EREJECTED;
 }
 
 int schema_provide(struct sql_output *o, struct columns *c, struct error *e)
@@ -92,14 +120,14 @@ int schema_provide(struct sql_output *o, struct columns *c, struct error *e)
     if (changes.count == 0) {
         return 0;
     }
-    int rc = settings_flag(c->settings, "create") ? 0 : ask_for(c, &changes, e);
+    int rc = settings_flag(c->settings, "create") ? 0 : ask_for(o, c, &changes, e);
     if (rc == 0 && !c->has_table && o->database.remote.mark.epoch > 0) {
         log_warn_once(o->database.remote.name,
                       "%s: the table is gone, and is created again without the earlier rows",
                       graph_of(o)->label);
     }
     for (uint32_t i = 0; rc == 0 && i < changes.count; i++) {
-        rc = c->has_table ? change(o, changes.items[i], e) : create(o, changes.items[i], e);
+        rc = c->has_table ? add_column(o, changes.items[i], e) : create(o, changes.items[i], e);
         if (rc == 0) {
             log_info("%s: %s", graph_of(o)->label, changes.items[i]);
         }

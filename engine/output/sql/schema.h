@@ -18,5 +18,6 @@ int schema_check_statements(struct sql_output *o, const struct columns *c, bool 
 /** Fill empty columns from the database and the script. @param written  see columns_declare */
 int schema_read(struct sql_output *o, struct columns *c, const char *written, struct error *e);
 
-/** Give the database the table and all written columns. @return MILL_EREJECTED if it may not */
+/** Give the database the table and all written columns.
+ *  @return if it may not: MILL_EDOWN where the rows can wait for a fix, else MILL_EREJECTED */
 int schema_provide(struct sql_output *o, struct columns *c, struct error *e);
