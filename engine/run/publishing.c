@@ -45,6 +45,7 @@ struct lane_view {
     bool is_new; /* its target has not answered yet */
     bool is_unloaded;
     bool needs_commit;
+    bool has_published; /* since the last commit */
     bool has_caught_up; /* by more than a commit usually takes along */
 };
 
@@ -60,6 +61,7 @@ static struct lane_view view(const struct publishing *p, const struct lane *l)
         .is_new = l->remote != NULL && !l->is_removed && !l->has_connected,
         .is_unloaded = l->head == NULL && l->batches > 0,
         .needs_commit = lane_needs_commit(l),
+        .has_published = l->done_count > 0,
         .has_caught_up = l->bytes_max > 0 && l->done_count > LIMIT_UNPUBLISHED_EPOCHS,
     };
 }
@@ -226,14 +228,17 @@ int publishing_sync(struct publishing *p, struct error *e)
 }
 
 /* The next epoch may be far, or none may follow. Then a crash would repeat a whole backlog, and its
- * files would stay. A full disk is for the next commit to deal with.
+ * files would stay. A paused job has no commits at all. A full disk is for the next commit to deal
+ * with.
  * @param due_us  is lowered if it must be tried later */
 static int sync_if_due(struct publishing *p, int64_t *due_us, struct error *e)
 {
     bool is_wanted = false;
+    bool is_paused = *p->is_awaited && publishing_is_full(p);
     for (uint32_t i = 0; i < lane_count(p); i++) {
         struct lane_view v = view(p, lane_at(p, i));
-        is_wanted = is_wanted || v.needs_commit || v.has_caught_up;
+        is_wanted =
+            is_wanted || v.needs_commit || v.has_caught_up || (is_paused && v.has_published);
     }
     p->lacks_space = p->lacks_space && is_wanted;
     if (!is_wanted || p->is_held) {
