@@ -91,12 +91,13 @@ const char *stats_id(struct stats *s, const struct job *job, uint32_t operator_i
     return s->ids.items[operator_id];
 }
 
-static void pack_batch(const struct stats *s, struct buffer *b)
+/* Until the script has run an epoch, the newest is one of an earlier run. */
+static void pack_batch(const struct stats *s, const struct driver *d, struct buffer *b)
 {
     const struct epoch_report *r = &s->last;
     mill_pack_map(b, 11);
-    pack_number(b, "epoch", (double)r->epoch);
-    pack_number(b, "time", (double)r->time_ms);
+    pack_number(b, "epoch", (double)(s->epochs > 0 ? r->epoch : d->last.number));
+    pack_number(b, "time", (double)(s->epochs > 0 ? r->time_ms : d->last.time_ms));
     pack_number(b, "records", (double)r->records);
     pack_number(b, "bytes", (double)r->sum.bytes);
     pack_number(b, "rows", (double)r->sum.rows);
@@ -396,7 +397,7 @@ void stats_pack_figures(struct stats *s, const struct driver *d, uint32_t more, 
     const struct graph *g = d->job->graph;
     mill_pack_map(into, 8 + more);
     pack_name(into, "batch");
-    pack_batch(s, into);
+    pack_batch(s, d, into);
     pack_number(into, "batches", (double)s->epochs);
     pack_number(into, "clock_jumps", (double)d->commit.clock.jumps);
     pack_name(into, "operators");

@@ -158,11 +158,18 @@ local function print_outputs(outputs)
    end
 end
 
-local function print_stats(answer)
+local function describe_batch(answer)
    local batch = answer.batch
-   printing.line(("batch %s of %s: %s records, %s rows; began %s late, took %s"):format(
-      count(batch.epoch), printing.time(batch.time), count(batch.records), count(batch.rows),
-      duration(batch.scheduling_delay), duration(batch.processing_delay)))
+   if answer.batches == 0 and batch.epoch == 0 then return "no batch has run yet" end
+   local name = ("batch %s of %s"):format(count(batch.epoch), printing.time(batch.time))
+   if answer.batches == 0 then return name .. " is the last; none has run since the start" end
+   return ("%s: %s records, %s rows; began %s late, took %s"):format(
+      name, count(batch.records), count(batch.rows),
+      duration(batch.scheduling_delay), duration(batch.processing_delay))
+end
+
+local function print_stats(answer)
+   printing.line(describe_batch(answer))
    if (answer.clock_jumps or 0) > 0 then
       printing.line(("jumps of the machine's clock: %s"):format(count(answer.clock_jumps)))
    end
