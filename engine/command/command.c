@@ -189,6 +189,9 @@ static int launch_run(lua_State *L)
     if (rc == 0) {
         error_clear(&e);
         status_describe_end(&run->runner, &e);
+        if (e.code == MILL_ESTOPPED) {
+            control_server_tell(run->runner.control, "stop", e.message);
+        }
     } else if (rc == MILL_ESTOPPED && run->runner.now->job.graph == NULL) {
         error_clear(&e); /* an instance was waiting for its brokers */
     }

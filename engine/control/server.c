@@ -23,11 +23,12 @@
 struct control_call {
     uv_pipe_t pipe;
     struct control_server *server;
-    struct buffer in;  /* what has come of its next request */
-    bool is_open;      /* the pipe is not closed yet */
-    bool is_asked;     /* a request waits for its answer */
-    bool has_asked;    /* at some time */
-    uint64_t since_ms; /* of the loop's time: it is waited for since then */
+    struct buffer in;   /* what has come of its next request */
+    const char *method; /* of its last request */
+    bool is_open;       /* the pipe is not closed yet */
+    bool is_asked;      /* a request waits for its answer */
+    bool has_asked;     /* at some time */
+    uint64_t since_ms;  /* of the loop's time: it is waited for since then */
 };
 
 struct control_server {
@@ -159,6 +160,16 @@ void control_progress(struct control_call *call, const char *text)
     send_frame(call, x);
 }
 
+void control_server_tell(struct control_server *s, const char *method, const char *text)
+{
+    for (size_t i = 0; i < CALLS && s != NULL && !s->is_stopped; i++) {
+        struct control_call *c = &s->calls[i];
+        if (is_open(c) && c->is_asked && c->method != NULL && strcmp(c->method, method) == 0) {
+            control_progress(c, text);
+        }
+    }
+}
+
 static void send_value(struct control_call *c, const struct buffer *value)
 {
     struct sending *x = begin_frame(1, "answer");
@@ -222,6 +233,7 @@ static void run_method(struct control_call *c, struct slice request)
         control_answer(c, NULL, &e);
         return;
     }
+    c->method = method->name;
     if (method->reply != NULL) {
         reply(c, method, request);
         return;

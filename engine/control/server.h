@@ -52,6 +52,8 @@ void control_server_destroy(struct control_server *s);
 
 /** Tell the client how far it is. */
 void control_progress(struct control_call *call, const char *text);
+/** The same for all clients that wait for an answer of a method. Nothing happens to NULL. */
+void control_server_tell(struct control_server *s, const char *method, const char *text);
 /** End a call.
  *  @param value  one msgpack value; if the buffer has failed, the client gets an error
  *  @param e  not NULL: why there is no value. The client exits with the error's exit code */

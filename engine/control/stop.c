@@ -11,6 +11,8 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/memory.h"
+#include "base/text.h"
 #include "control/client.h"
 #include "control/frame.h"
 #include "start/lock_file.h"
@@ -51,7 +53,18 @@ struct ending {
     int fd; /* its handle; readable: it has ended */
     int64_t begun_us;
     bool is_live; /* a person watches */
+    char *rest;   /* what the job has left undone, in its words; or NULL */
 };
+
+static void hear(void *context, struct slice text)
+{
+    struct ending *x = context;
+    OWNED char *said = memory_copy(text.data, text.size);
+    if (text_starts_with(said, "stopped ")) {
+        memory_free(x->rest);
+        x->rest = memory_text(said);
+    }
+}
 
 static void show(void *context)
 {
@@ -75,7 +88,7 @@ static bool has_ended_within(const struct ending *x, int ms)
 static bool ask(struct ending *x, const char *data_folder)
 {
     struct control_client c;
-    struct control_watcher watcher = {.waits = show, .context = x};
+    struct control_watcher watcher = {.progress = hear, .waits = show, .context = x};
     struct buffer request;
     struct slice answer;
     bool is_open = control_client_open(&c, data_folder, NULL) == 0;
@@ -101,6 +114,9 @@ static void wait_for_end(struct ending *x)
         (void)!write(STDERR_FILENO, CLEAR_LINE, sizeof CLEAR_LINE - 1);
     }
     log_info("process %ld has ended", (long)x->pid);
+    if (x->rest != NULL) {
+        log_info("%s", x->rest);
+    }
 }
 
 int stop_job(const char *data_folder, struct error *e)
@@ -116,6 +132,7 @@ int stop_job(const char *data_folder, struct error *e)
         rc = error_set(e, MILL_EREFUSED, "cannot stop process %ld, which runs the job in %s: %s",
                        (long)x.pid, data_folder, strerror(errno));
     }
+    memory_free(x.rest);
     close(x.fd);
     return rc;
 }

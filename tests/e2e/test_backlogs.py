@@ -152,6 +152,63 @@ def a_full_backlog_pauses_the_job_until_a_reload_raises_it(place):
     check_equal(server.rows, list(range(40)), "the server's rows")
 
 
+@test(sample=0)
+def a_job_that_is_paused_commits_what_other_outputs_publish(place):
+    allowed = threading.Event()
+
+    def answer(request):
+        allowed.wait(WAIT_S)
+        request.answer(204)
+
+    def stats():
+        return json.loads(place.run("stats", "job", "--json").exits(0).out)
+
+    def has_published():
+        return [o["batches"] for o in stats()["outputs"] if o["output"].endswith(":6")] == [0]
+    with hook("down") as full, serve(answer) as slow:
+        job = Job(place, full.to("backlog = '2KiB'")
+                  + "\nnumbers:map(function() return ('x'):rep(70000) end)"
+                  + f":to_http{{url = '{slow.url}', id = 'b', timeout = '1h'}}")
+        job.add(40)
+        job.start().wait_for_text("its backlog is full")
+        control.wait_for_job(jobs.data_of(place))
+        allowed.set()
+        job.wait_for(has_published, "the other output has published")
+        # Large rows have a file, which is removed once the store knows that they are published.
+        outbox = jobs.data_of(place) / "outbox"
+        job.wait_for(lambda: not list(outbox.iterdir()), "that is committed")
+        count = len(slow.requests)
+        job.running.kill()
+        job.start().wait_for_text("its backlog is full")
+        control.wait_for_job(jobs.data_of(place))
+        job.wait_for(has_published, "nothing waits for the other output")
+        check_equal(len(slow.requests), count, "requests")
+
+
+@test(sample=0)
+def the_command_stop_says_that_rows_are_not_published(place):
+    with hook("down") as server:
+        job = Job(place, server.to()).add(3)
+        job.start()
+        job.wait_for_files()
+        control.wait_for_job(jobs.data_of(place))
+        place.run("stop", "job").exits(0).says("has ended", "3 rows are not published yet")
+
+
+@test(sample=0)
+def stats_names_the_last_batch_after_a_start_with_a_full_backlog(place):
+    with hook("down") as server:
+        job = Job(place, server.to("backlog = '2KiB'")).add(40)
+        job.start().wait_for_text("its backlog is full")
+        control.wait_for_job(jobs.data_of(place))
+        last = place.run("stats", "job").exits(0).out.decode().split(": ")[0]
+        job.running.kill()
+        job.start().wait_for_text("its backlog is full")
+        control.wait_for_job(jobs.data_of(place))
+        check_equal(place.run("stats", "job").exits(0).out.decode().splitlines()[0],
+                    f"{last} is the last; none has run since the start", "the first line")
+
+
 @test(sample=0, each=["commit_before_write", "commit_after_write"])
 def the_oldest_rows_are_dropped_and_counted_through_a_crash(place, failpoint):
     with hook("down") as server:
