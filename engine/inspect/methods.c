@@ -81,7 +81,7 @@ static int errors(void *context, struct slice request, struct buffer *answer, st
     (void)request;
     (void)e;
     OWNED_TROUBLES troubles;
-    troubles_find(&troubles, r);
+    troubles_find_with_past(&troubles, r);
     uint32_t more = 0;
     for (uint32_t i = 0; i < troubles.count; i++) {
         more += !is_told(&troubles, &troubles.items[i]);

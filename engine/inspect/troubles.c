@@ -13,6 +13,8 @@
 
 /* An output is behind when its oldest rows have waited for so long, and two intervals. */
 #define BEHIND_MS 10000
+/* Rows that were refused or dropped are a trouble for so long after the last of them. */
+#define RECENT_MS (INT64_C(24) * 3600 * 1000)
 
 static const char *const kind_names[TROUBLE_KINDS] = {
     [TROUBLE_SOURCE_DOWN] = "source_down",        [TROUBLE_OUTPUT_DOWN] = "output_down",
@@ -89,6 +91,21 @@ static void add_backlog(struct troubles *t, const struct output_figures *f, int6
     one->hinders = b->is_full;
 }
 
+/* The clock may have been wrong, in either direction. */
+static bool is_recent(int64_t at_ms)
+{
+    int64_t now_ms = clock_now_ms(&clock_machine);
+    return at_ms > now_ms - RECENT_MS && at_ms < now_ms + RECENT_MS;
+}
+
+/* Rows of earlier runs that are in the data directory are counted there, by find_kept. */
+static uint64_t count_refused(const struct troubles *t, const struct row_totals *totals)
+{
+    bool is_in_folder = strchr(totals->place, '/') != NULL;
+    bool is_told = is_recent(totals->refused_at_ms) || (t->has_past && totals->refused > 0);
+    return is_told ? totals->refused + (is_in_folder ? 0 : totals->refused_before) : 0;
+}
+
 static void add_refusals(struct troubles *t, const struct output_figures *f)
 {
     const char *label = f->backlog.label;
@@ -97,13 +114,13 @@ static void add_refusals(struct troubles *t, const struct output_figures *f)
         add(t, TROUBLE_OUTPUT_REFUSING, label, ratio)->hinders =
             f->recent.refused >= f->recent.sent;
     }
-    if (f->totals.refused > 0) {
-        OWNED char *rows =
-            describe_rows(f->totals.refused, "was refused, and is", "were refused, and are");
-        struct trouble *one = add(
-            t, TROUBLE_ROWS_REFUSED, label,
-            text_format("%s kept in %s; the last: %s", rows, f->totals.place, f->totals.reason));
-        one->count = f->totals.refused;
+    uint64_t refused = count_refused(t, &f->totals);
+    if (refused > 0) {
+        OWNED char *rows = describe_rows(refused, "was refused, and is", "were refused, and are");
+        struct trouble *one = add(t, TROUBLE_ROWS_REFUSED, label,
+                                  text_format("%s kept in %s unless deleted since; the last: %s",
+                                              rows, f->totals.place, f->totals.reason));
+        one->count = refused;
         one->kept_in = memory_text(f->totals.place);
     }
 }
@@ -115,7 +132,7 @@ static void find_outputs(struct troubles *t, struct script_run *s)
         output_figures_get(s, i, &f);
         add_backlog(t, &f, s->job.graph->options.batch_ms);
         add_refusals(t, &f);
-        if (f.backlog.dropped_rows > 0) {
+        if (f.backlog.dropped_rows > 0 && is_recent(f.backlog.dropped_at_ms)) {
             OWNED char *rows = describe_rows(f.backlog.dropped_rows, "was", "were");
             char *reason = text_format("%s dropped, because the backlog was full", rows);
             add(t, TROUBLE_ROWS_DROPPED, f.backlog.label, reason)->count = f.backlog.dropped_rows;
@@ -178,15 +195,25 @@ static void find_log(struct troubles *t)
     }
 }
 
-void troubles_find(struct troubles *t, struct runner *r)
+static void find_all(struct troubles *t, struct runner *r, bool has_past)
 {
-    *t = (struct troubles){.runner = r};
+    *t = (struct troubles){.runner = r, .has_past = has_past};
     find_sources(t, &r->now->job);
     find_outputs(t, r->now);
     find_reload(t, &r->notes);
     find_kept(t, &r->data, &r->notes);
     find_doubts(t);
     find_log(t);
+}
+
+void troubles_find(struct troubles *t, struct runner *r)
+{
+    find_all(t, r, false);
+}
+
+void troubles_find_with_past(struct troubles *t, struct runner *r)
+{
+    find_all(t, r, true);
 }
 
 void troubles_deinit(struct troubles *t)

@@ -45,9 +45,12 @@ struct troubles {
     struct trouble *items;
     uint32_t count;
     uint32_t capacity;
+    bool has_past; /**< from troubles_find_with_past */
 };
 
 void troubles_find(struct troubles *t, struct runner *r);
+/** With rows that were refused long ago, but since the script began. */
+void troubles_find_with_past(struct troubles *t, struct runner *r);
 void troubles_deinit(struct troubles *t);
 #define OWNED_TROUBLES __attribute__((cleanup(troubles_deinit))) struct troubles
 

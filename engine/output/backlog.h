@@ -24,6 +24,7 @@ struct output_backlog {
     bool is_full;           /**< ...so the job takes no input */
     bool drops_oldest;      /**< the option `when_full` */
     uint64_t dropped_rows;  /**< since the data directory has had the output */
+    int64_t dropped_at_ms;  /**< the last of them, by the machine's clock */
 
     bool is_down;                      /**< the last attempt has failed */
     int64_t down_since_us;             /**< by clock_elapsed_us */

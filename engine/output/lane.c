@@ -9,14 +9,15 @@
 #include "output/remote.h"
 
 /* Of one attempt. A single manifest may be larger. */
-#define TAKE_COUNT_MAX   1024
-#define TAKE_BYTES_MAX   (16 * MIB)
-#define TAKE_GROWTH      4
-#define DOUBT_SHARE      4  /* of a backlog that drops rows, one part in so many may be taken */
-#define KEPT_COUNT       64 /* in memory, unless an attempt needs more */
-#define KEPT_BYTES       MIB
-#define LOADED_BYTES_MAX (4 * MIB)
-#define NOTES_BYTES      16
+#define TAKE_COUNT_MAX    1024
+#define TAKE_BYTES_MAX    (16 * MIB)
+#define TAKE_GROWTH       4
+#define DOUBT_SHARE       4  /* of a backlog that drops rows, one part in so many may be taken */
+#define KEPT_COUNT        64 /* in memory, unless an attempt needs more */
+#define KEPT_BYTES        MIB
+#define LOADED_BYTES_MAX  (4 * MIB)
+#define NOTES_BYTES       24
+#define SHORT_NOTES_BYTES 16 /* no row was dropped */
 
 struct lane *lane_create(struct slice label, uint16_t number, struct remote *remote)
 {
@@ -27,7 +28,7 @@ struct lane *lane_create(struct slice label, uint16_t number, struct remote *rem
     l->number = number;
     l->remote = remote;
     l->take_max = TAKE_COUNT_MAX;
-    l->notes = l->in_batch = l->stored = (struct lane_notes){0, LANE_NO_BOUND};
+    l->notes = l->in_batch = l->stored = (struct lane_notes){.sent_max = LANE_NO_BOUND};
     return l;
 }
 
@@ -272,13 +273,16 @@ int lane_read_notes(struct lane *l, struct store *store, struct error *e)
     OWNED_BUFFER value = {.max = NOTES_BYTES};
     struct error why;
     int rc = store_get(store, STORE_META, (struct slice){l->key, strlen(l->key)}, &value, &why);
-    if (rc == MILL_ELIMIT || (rc == 0 && value.size != NOTES_BYTES)) {
+    if (rc == MILL_ELIMIT ||
+        (rc == 0 && value.size != NOTES_BYTES && value.size != SHORT_NOTES_BYTES)) {
         return error_set(e, MILL_ECORRUPT, "the stored details of %s are damaged", l->label);
     }
     if (rc != 0) {
         return rc == MILL_ENOENT ? 0 : error_set(e, rc, "%s", why.message);
     }
-    l->stored = (struct lane_notes){bytes_get_u64(value.data), bytes_get_u64(value.data + 8)};
+    l->stored = (struct lane_notes){
+        bytes_get_u64(value.data), bytes_get_u64(value.data + 8),
+        value.size == NOTES_BYTES ? (int64_t)bytes_get_u64(value.data + 16) : 0};
     l->notes = l->in_batch = l->stored;
     l->said_dropped = l->stored.dropped_rows;
     return 0;
@@ -293,7 +297,9 @@ void lane_commit_into(struct lane *l, struct store_batch *batch)
         char value[NOTES_BYTES];
         bytes_put_u64(value, l->notes.dropped_rows);
         bytes_put_u64(value + 8, l->notes.sent_max);
+        bytes_put_u64(value + 16, (uint64_t)l->notes.dropped_at_ms);
+        size_t size = l->notes.dropped_rows > 0 ? NOTES_BYTES : SHORT_NOTES_BYTES;
         store_batch_put(batch, STORE_META, (struct slice){l->key, strlen(l->key)},
-                        (struct slice){value, sizeof value});
+                        (struct slice){value, size});
     }
 }

@@ -31,10 +31,12 @@ struct lane_item {
     char bytes[];
 };
 
-/** META "x" and the target, or "x#" and the number of the output: two u64. */
+/** META "x" and the target, or "x#" and the number of the output: two u64, and then dropped_at_ms
+ *  if rows were dropped. */
 struct lane_notes {
     uint64_t dropped_rows;
-    uint64_t sent_max; /**< the target has got no row of a later epoch; or LANE_NO_BOUND */
+    uint64_t sent_max;     /**< the target has got no row of a later epoch; or LANE_NO_BOUND */
+    int64_t dropped_at_ms; /**< as in struct output_backlog */
 };
 
 /** What run/publishing.c keeps for a lane. Owner: the coordinator. */

@@ -620,6 +620,7 @@ static void drop_oldest(struct publisher *p, struct lane *l)
         for (; kept != l->tail && l->bytes > l->bytes_max; count++) {
             struct lane_item *item = lane_remove(l, kept);
             l->notes.dropped_rows += item->manifest.row_count;
+            l->notes.dropped_at_ms = clock_now_ms(&clock_machine);
             retire(p, item);
         }
     }
@@ -753,6 +754,7 @@ void publisher_backlog(struct publisher *p, uint32_t index, struct output_backlo
         .is_full = lane_is_full(l),
         .drops_oldest = l->drops_oldest,
         .dropped_rows = l->stored.dropped_rows,
+        .dropped_at_ms = l->stored.dropped_at_ms,
         .is_down = l->failures > 0,
         .down_since_us = l->failures > 0 ? l->down_since_us : 0,
     };

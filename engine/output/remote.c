@@ -70,7 +70,8 @@ int remote_open(struct output *o, struct error *e)
         return error_set(e, MILL_ESCRIPT, "%s: its options are larger than %zu bytes",
                          o->graph->label, r->settings.max);
     }
-    return read_notes(r, e);
+    int rc = read_notes(r, e);
+    return rc == 0 ? row_counts_load(&r->counts, o->graph, o->env->store, e) : rc;
 }
 
 void remote_leave(struct remote *r)
@@ -123,6 +124,7 @@ void remote_commit_into(struct remote *r, struct store_batch *batch)
     if (memcmp(now, &r->stored, sizeof *now) != 0) {
         remote_notes_put(batch, r->base.graph->target, now);
     }
+    row_counts_commit_into(&r->counts, r->base.graph, batch);
 }
 
 /* --- the mark --- */

@@ -111,5 +111,6 @@ void remotes_committed(struct remotes *all)
 {
     for (uint32_t i = 0; i < all->count; i++) {
         all->items[i]->stored = all->items[i]->in_batch;
+        all->items[i]->counts.stored = all->items[i]->counts.in_batch;
     }
 }

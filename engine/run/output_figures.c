@@ -94,7 +94,7 @@ static void pack_output(struct script_run *s, const struct output_figures *f, st
     }
     if (f->has_totals) {
         pack_number(into, "sent", (double)f->totals.sent);
-        pack_number(into, "refused", (double)f->totals.refused);
+        pack_number(into, "refused", (double)(f->totals.refused_before + f->totals.refused));
     }
 }
 

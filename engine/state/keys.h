@@ -24,6 +24,7 @@
  *     "m" u16                       of earlier versions; nothing reads it
  *     "o" target                    how far a remote target has come (output/remote_notes.h)
  *     "x" target; "x#" number       of an output's backlog: rows that were dropped (output/lane.h)
+ *     "y" target                    rows that it has refused (output/row_counts.h)
  *     "h" target                    how many rows to_http has numbered (output/http/http_output.c)
  *     "r" u16                       an output's open file (roll)
  *     "s" ...                       elements that ran past their deadline in the running epoch

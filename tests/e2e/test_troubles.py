@@ -8,6 +8,7 @@ import threading
 from harness import WAIT_S, check, check_equal, test, wait_until
 from watched import Watched
 from web_server import serve
+from wrong_clock import Clock
 
 COPY = 'job:text_file_stream("in"):to_files("out")'
 
@@ -179,6 +180,26 @@ def a_full_backlog_is_a_trouble(place, when_full):
         job.is_rid_of("output_down")
         wait_until(lambda: job.metric("output_sent_rows_total")[0]
                    + job.metric("output_dropped_rows_total")[0] == count, "each row is counted")
+
+
+@test(sample=0)
+def dropped_rows_are_a_trouble_for_a_day(place):
+    clock, status = Clock(place), [503]
+    with serve(lambda request: request.answer(status[0])) as server:
+        body = post_to(server, 'backlog = "2KiB", when_full = "drop_oldest"').replace(
+            '"in"', '"in", { max_records_per_batch = 200 }')
+        job = Watched(place, body, env=clock.env)
+        add_numbers(place, 10**14, 10**14 + 1000)
+        wait_until(lambda: job.metric("records_total") == [1000], "they are read")
+        status[0] = 200
+        wait_until(lambda: job.metric("output_backlog_rows") == [0], "the rest is sent")
+        dropped = job.metric("output_dropped_rows_total")
+        job.running.signal(15).wait().exits(0)
+        job = Watched(place, body, env=clock.env)
+        job.shows("rows_dropped", f"{dropped[0]:.0f} rows were dropped")
+        clock.set("+25h")
+        job.is_rid_of("rows_dropped")
+        check_equal(job.metric("output_dropped_rows_total"), dropped, "the counter")
 
 
 @test(each=[(25, True), (6, False)], sample=0)
