@@ -240,9 +240,12 @@ int publisher_clean_up(struct publisher *p, struct error *e)
 static void say_dropped(struct lane *l)
 {
     if (l->stored.dropped_rows > l->said_dropped) {
-        log_warn("%s: its backlog is full, so the oldest %" PRIu64 " rows were dropped (%" PRIu64
+        uint64_t count = l->stored.dropped_rows - l->said_dropped;
+        OWNED char *rows =
+            count == 1 ? memory_text("row was") : text_format("%" PRIu64 " rows were", count);
+        log_warn("%s: its backlog is full, so the oldest %s dropped (%" PRIu64
                  " in all). To keep more, raise the option backlog",
-                 l->label, l->stored.dropped_rows - l->said_dropped, l->stored.dropped_rows);
+                 l->label, rows, l->stored.dropped_rows);
         l->said_dropped = l->stored.dropped_rows;
         l->said_dropped_us = clock_elapsed_us();
     }

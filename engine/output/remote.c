@@ -180,7 +180,7 @@ static void report_replacement(const struct remote *r, enum override_kind overri
 {
     const struct graph_output *g = r->base.graph;
     if (override != OVERRIDE_COUNT) {
-        log_warn("%s: %s %s: it keeps the rows that it has, and gets those after batch %" PRIu64,
+        log_warn("%s: with %s, %s keeps the rows that it has, and gets those after batch %" PRIu64,
                  g->label, override_option(override), g->target, epoch);
     } else if (r->mark.epoch > 0) {
         log_warn("%s: %s keeps the rows that it got before --fresh", g->label, g->target);

@@ -29,7 +29,7 @@ def a_mark_that_is_ahead_or_behind_stops_the_job(place, kind):
     job.add().once(data="backup").exits(3).says("it is an old copy", "If it is a stray one")
     target.set_mark(1)
     job.once().exits(3).says("ends at batch 1 .it has lost data")
-    job.once("--assume-published", f"{kind.name}:log").exits(0)
+    job.once("--assume-published", f"{kind.name}:log").exits(0).says(":log keeps the rows that")
     job.check_log(target)
     job.once("--fresh").exits(0).says("keeps the rows that it got before --fresh")
 

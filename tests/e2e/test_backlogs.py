@@ -218,7 +218,8 @@ def the_oldest_rows_are_dropped_and_counted_through_a_crash(place, failpoint):
         job.start("--once").wait_for_text("all input is done")
         server.how = "up"
         end = job.running.wait().exits(0)
-    dropped = int(re.findall(r"rows were dropped \((\d+) in all\)", end.err)[-1])
+    dropped = int(re.findall(r"(?:row was|rows were) dropped \((\d+) in all\)", end.err)[-1])
+    end.says_not("oldest 1 rows")
     check(30 < dropped < 60, "{} rows were dropped", dropped)
     check_equal(len(server.rows), 60 - dropped, "rows that arrived")
     # The oldest may have been under way whenever a commit could have dropped it.
