@@ -192,7 +192,8 @@ def dropped_rows_are_a_trouble_for_a_day(place):
         add_numbers(place, 10**14, 10**14 + 1000)
         wait_until(lambda: job.metric("records_total") == [1000], "they are read")
         status[0] = 200
-        wait_until(lambda: job.metric("output_backlog_rows") == [0], "the rest is sent")
+        wait_until(lambda: job.metric("output_sent_rows_total")[0]
+                   + job.metric("output_dropped_rows_total")[0] == 1000, "each row is counted")
         dropped = job.metric("output_dropped_rows_total")
         job.running.signal(15).wait().exits(0)
         job = Watched(place, body, env=clock.env)
