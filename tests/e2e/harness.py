@@ -7,6 +7,7 @@ touch nothing but its Place. A program that a test started is ended by its proce
 """
 import argparse
 import concurrent.futures
+import itertools
 import os
 import pathlib
 import re
@@ -248,7 +249,7 @@ class Test:
 def test(function=None, *, each=(None,), slow=False, last=False, sample=1):
     """Make a function a test, or one test for each of several values of its second parameter.
     slow: only with TIDEMILL_TEST_SLOW=yes. last: after all others, when all others were run.
-    sample: how many of the values `make test` takes; 0 for a test that takes seconds."""
+    sample: how many of the values `make test` may take; 0 for a test that takes seconds."""
     def add(f):
         TESTS.extend(Test(f, argument, slow, last, i < sample and not last)
                      for i, argument in enumerate(each))
@@ -371,9 +372,13 @@ def main(description):
                         help="tests at a time (they mostly wait for the disk)")
     parser.add_argument("--keep", action="store_true", help="keep the folders of failed tests")
     parser.add_argument("--sample", action="store_true", help="only those of `make test`")
+    parser.add_argument("--every", type=int, default=1, metavar="N",
+                        help="only each Nth of the chosen tests of a file")
     parser.add_argument("--list", action="store_true", help="name the tests and end")
     options = parser.parse_args()
     tests = [t for t in chosen(options.patterns) if t.is_in_sample or not options.sample]
+    files = itertools.groupby(tests, lambda t: t.function.__module__)
+    tests = [t for _, its in files for t in list(its)[::options.every]]
     if options.list:
         print("\n".join(t.name for t in tests))
         return 0
