@@ -508,7 +508,12 @@ static enum work choose(struct publisher *p, uint32_t thread, bool may_send, str
             return WORK_NONE; /* it may be next, once it is filled */
         }
         enum work next = work_of(p, l, may_send);
-        if (next != WORK_NONE && (work == WORK_NONE || is_before(l->head, (*chosen)->head))) {
+        if (next == WORK_NONE) {
+            continue;
+        }
+        /* Only lanes without a server share a thread, and all their work is sending. */
+        check(work == WORK_NONE || (l->head != NULL && (*chosen)->head != NULL));
+        if (work == WORK_NONE || is_before(l->head, (*chosen)->head)) {
             work = next;
             *chosen = l;
         }
