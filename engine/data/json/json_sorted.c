@@ -17,9 +17,10 @@
 #include "data/json/json_read.h"
 #include "data/scan.h"
 
-#define MEMBERS_MAX  64 /* of an object; with more, a table is made */
-#define DEPTH_MAX    32 /* of tables that are written */
-#define DIGITS_PLAIN 15 /* fewer than a double holds */
+#define MEMBERS_MAX    64   /* of an object; with more, a table is made */
+#define DEPTH_MAX      32   /* of tables that are written */
+#define DIGITS_PLAIN   15   /* fewer than a double holds */
+#define REMEMBERED_MAX 4096 /* bytes of a record, and of what was written for it */
 
 static bool is_blank(char c)
 {
@@ -295,15 +296,6 @@ static bool add_value(struct buffer *b, struct slice value, uint32_t depth, uint
     return cell.kind != MILL_BAD;
 }
 
-bool mill_json_sorted(struct buffer *b, const char *text, size_t size, uint32_t depth,
-                      uint32_t nulls)
-{
-    size_t before = b->size;
-    bool is_written = add_object(b, json_trim((struct slice){text, size}), depth, nulls);
-    b->size = is_written ? b->size : before;
-    return is_written;
-}
-
 /* --- packing --- */
 
 static bool pack_value(struct buffer *b, struct slice value, uint32_t depth, uint32_t nulls);
@@ -381,10 +373,61 @@ static bool pack_value(struct buffer *b, struct slice value, uint32_t depth, uin
            cell_add_msgpack(&cell, b);
 }
 
+/* --- whole records --- */
+
+typedef bool (*write_fn)(struct buffer *b, struct slice text, uint32_t depth, uint32_t nulls);
+
+/* One side of a join's pairs is often the same record many times in a row. So a thread remembers
+ * its last two records, and what was written for them. */
+struct written {
+    write_fn how;
+    uint32_t depth;
+    uint32_t nulls;
+    size_t text_size;
+    size_t size;
+    char bytes[REMEMBERED_MAX]; /* the text, then what was written */
+};
+
+static _Thread_local struct written last_two[2];
+static _Thread_local uint32_t newest;
+
+static bool write_record(struct buffer *b, struct slice text, uint32_t depth, uint32_t nulls,
+                         write_fn how)
+{
+    for (uint32_t i = 0; i < 2; i++) {
+        const struct written *w = &last_two[i];
+        if (w->how == how && w->depth == depth && w->nulls == nulls &&
+            slice_equal((struct slice){w->bytes, w->text_size}, text)) {
+            newest = i;
+            (void)!buffer_append(b, w->bytes + w->text_size, w->size);
+            return true;
+        }
+    }
+    size_t before = b->size;
+    if (!how(b, json_trim(text), depth, nulls)) {
+        b->size = before;
+        return false;
+    }
+    if (!b->failed && text.size + b->size - before <= REMEMBERED_MAX) {
+        newest = 1 - newest;
+        struct written *w = &last_two[newest];
+        w->how = how;
+        w->depth = depth;
+        w->nulls = nulls;
+        w->text_size = text.size;
+        w->size = b->size - before;
+        memcpy(mempcpy(w->bytes, text.data, text.size), b->data + before, w->size);
+    }
+    return true;
+}
+
+bool mill_json_sorted(struct buffer *b, const char *text, size_t size, uint32_t depth,
+                      uint32_t nulls)
+{
+    return write_record(b, (struct slice){text, size}, depth, nulls, add_object);
+}
+
 bool mill_json_pack(struct buffer *b, const char *text, size_t size, uint32_t depth, uint32_t nulls)
 {
-    size_t before = b->size;
-    bool is_packed = pack_object(b, json_trim((struct slice){text, size}), depth, nulls);
-    b->size = is_packed ? b->size : before;
-    return is_packed;
+    return write_record(b, (struct slice){text, size}, depth, nulls, pack_object);
 }

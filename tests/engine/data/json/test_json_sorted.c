@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/buffer.h"
+#include "base/bytes.h"
 #include "base/ffi.h"
 #include "base/memory.h"
 #include "testing.h"
@@ -43,6 +44,26 @@ static void a_record_is_written_as_its_table(void **state)
         assert_memory_equal(b.data + 1, is_written ? records[i].wanted : "", b.size - 1);
         assert_int_equal(mill_json_is_plain(text, strlen(text)), records[i].is_plain);
     }
+}
+
+static void a_record_that_comes_again_is_written_as_it_is_asked_for(void **state)
+{
+    (void)state;
+    char text[] = "{\"b\":1,\"a\":null}";
+    OWNED_BUFFER b = {.max = 1000};
+    OWNED_BUFFER small = {.max = 4};
+    assert_true(mill_json_sorted(&small, text, strlen(text), 1, MILL_NULLS_DROPPED) &&
+                small.failed);
+    for (int i = 0; i < 2; i++) {
+        assert_true(mill_json_sorted(&b, text, strlen(text), 1, MILL_NULLS_DROPPED));
+    }
+    assert_false(mill_json_sorted(&b, text, strlen(text), 33, MILL_NULLS_DROPPED));
+    assert_true(mill_json_pack(&b, text, strlen(text), 1, MILL_NULLS_DROPPED));
+    assert_true(mill_json_sorted(&b, text, strlen(text), 1, MILL_NULLS_KEPT));
+    text[5] = '2';
+    assert_true(mill_json_sorted(&b, text, strlen(text), 1, MILL_NULLS_KEPT));
+    assert_true(slice_is(buffer_slice(&b), "{\"b\":1}{\"b\":1}\x81\xa1"
+                                           "b\x01{\"a\":null,\"b\":1}{\"a\":null,\"b\":2}"));
 }
 
 static void tables_that_are_too_deep_are_not_written(void **state)
@@ -88,6 +109,7 @@ TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_record_is_written_as_its_table),
+        cmocka_unit_test(a_record_that_comes_again_is_written_as_it_is_asked_for),
         cmocka_unit_test(tables_that_are_too_deep_are_not_written),
         cmocka_unit_test(a_record_is_packed_as_its_table),
         cmocka_unit_test(nothing_is_read_behind_a_text),
