@@ -124,6 +124,40 @@ def what_is_in_a_small_table_only_between_two_calls_counts(place, seed):
     check_equal(found[0][1], found[1][1], "letters")
 
 
+TIMED = """local calls = 0
+events:key_by("k"):map_with_state(function(k, e, state, emit)
+   @COUNT@
+   local s = state:get() or { n = 0, seen = {} }
+   emit { k, state.time, s, state.woke_for or false, state.timing_out }
+   if state.timing_out then return end
+   local does = e and e.does or state.time % 7
+   if does == 0 then return state:remove() end
+   if does == 1 then return end
+   s = does == 2 and { n = s.n, seen = {} } or s
+   s.n, s.seen[does] = s.n + 1, state.time
+   state:update(s)
+   if e and does >= 4 then state:wake_at(state.time + 3 * does, does % 2 == 0 and "even" or nil) end
+   assert(does ~= 6)
+end, @OPTIONS@):to_files("out")
+"""
+
+
+@test(each=['{ order = "time", timeout = "40ms" }', '{ order = "arrival" }'], sample=0)
+def timers_and_failures_do_not_show_whether_a_table_waited(place, options):
+    chance = random.Random(5)
+    write_records(place, [{"t": 1000 + i - chance.randrange(40), "k": int(chance.expovariate(0.3)),
+                           "does": chance.choice([0, 1, 6] + [2, 3, 4, 5] * 3)} for i in range(3000)])
+    found = []
+    for count in "", "calls = calls + 1":
+        text = TIMED.replace("@COUNT@", count).replace("@OPTIONS@", options)
+        jobs.script(place, SOURCE % 700 + text, "max_error_ratio = 1")
+        jobs.run_once(place, "job.lua", "--fresh").exits(0)
+        found.append((rows_of(place), sorted(map(str, jobs.letters_of(place)))))
+    check(any(row[3] for row in found[0][0]) and found[0][1], "no timer or no failure")
+    check_equal([(a, b) for a, b in zip(found[0][0], found[1][0]) if a != b][:3], [], "rows that differ")
+    check(found[0] == found[1], "other rows or letters")
+
+
 @test(sample=0)
 def a_table_that_is_twice_in_a_state_for_two_calls_becomes_two(place):
     write_records(place, [{"id": i, "t": i, "k": 1, "does": does} for i, does in enumerate([16, 1, 14, 16])])
