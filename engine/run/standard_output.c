@@ -62,7 +62,8 @@ static int wait_for_turn(struct publisher *publisher, struct error *e)
 static int wait_for_reader(struct publisher *publisher, struct error *e)
 {
     struct pollfd p = {.fd = STDOUT_FILENO, .events = POLLOUT};
-    while (poll(&p, 1, STDOUT_POLL_MS) == 0) {
+    int ready = 0;
+    while ((ready = poll(&p, 1, STDOUT_POLL_MS)) == 0 || (ready < 0 && errno == EINTR)) {
         if (publisher_is_stopped(publisher)) {
             return error_set(e, MILL_ESTOPPED, "standard output is not read");
         }

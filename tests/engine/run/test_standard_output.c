@@ -4,6 +4,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/time.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -103,6 +104,43 @@ static void where_the_signal_is_ignored_it_is_an_error(void **state)
     assert_true(WIFEXITED(status) && WEXITSTATUS(status) == 7);
 }
 
+static void count_signal(int number)
+{
+    static volatile sig_atomic_t count;
+    (void)number;
+    if (++count == 1000) {
+        _exit(9);
+    }
+}
+
+/* As while a profile is taken. */
+static void write_to_nobody_among_signals(void)
+{
+    struct publisher p = {.is_stopped = true};
+    struct error e = {0};
+    struct sigaction action = {.sa_handler = count_signal, .sa_flags = SA_RESTART};
+    struct timeval each = {.tv_usec = 5000};
+    int ends[2];
+    if (pipe(ends) != 0 || dup2(ends[1], STDOUT_FILENO) < 0) {
+        _exit(1);
+    }
+    sigaction(SIGALRM, &action, NULL);
+    setitimer(ITIMER_REAL, &(struct itimerval){each, each}, NULL);
+    int rc = 0;
+    while (rc == 0) {
+        rc = standard_output_write(&p, bytes, sizeof bytes, &e);
+    }
+    _exit(rc == MILL_ESTOPPED ? 0 : 8);
+}
+
+static void a_signal_does_not_end_the_wait_for_the_reader(void **state)
+{
+    (void)state;
+    size_t size = 0;
+    int status = apart(write_to_nobody_among_signals, true, &size);
+    assert_true(WIFEXITED(status) && WEXITSTATUS(status) == 0);
+}
+
 enum { BATCHES = 20 };
 
 /* Two jobs: each batch has one letter, and is more than a pipe takes at once. */
@@ -148,6 +186,7 @@ TEST_SUITE()
         cmocka_unit_test(everything_is_written),
         cmocka_unit_test(a_reader_that_goes_away_ends_the_program_by_its_signal),
         cmocka_unit_test(where_the_signal_is_ignored_it_is_an_error),
+        cmocka_unit_test(a_signal_does_not_end_the_wait_for_the_reader),
         cmocka_unit_test(jobs_that_share_it_write_one_batch_after_the_other),
         cmocka_unit_test(the_code_is_that_of_shells),
     };
