@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "data/cell.h"
 #include "data/pack.h"
+#include "epoch/rejects_text.h"
 #include "run/runner.h"
 #include "script/profile/sampler.h"
 
@@ -76,9 +77,32 @@ static void pack_texts(const struct source_text *source, struct buffer *into)
     }
 }
 
+/* Nobody else tells of them in a run of its own. */
+static void pack_rejects(const struct script_run *run, struct buffer *into)
+{
+    const struct reasons *all = &run->driver.commit.rejects.run;
+    const struct reason *most = NULL;
+    uint64_t count = 0;
+    for (uint32_t i = 0; i < all->count && run->job.options.capture; i++) {
+        const struct reason *r = &all->items[i];
+        if (r->kind == REASON_DEAD_LETTER || r->kind == REASON_SKIPPED || r->kind == REASON_LATE) {
+            count += r->count;
+            most = most == NULL || r->count > most->count ? r : most;
+        }
+    }
+    OWNED_BUFFER text = {.max = LIMIT_CONTROL_ANSWER_BYTES};
+    if (most != NULL) {
+        (void)!buffer_printf(&text, "%s: ", run->job.graph->operators[most->operator_id].label);
+        rejects_add_first(&run->job, most, 0, &text);
+    }
+    pack_number(into, "rejected", (double)count);
+    pack_name(into, "reason");
+    mill_pack_string(into, text.size > 0 ? text.data : "", text.size);
+}
+
 static void pack_profile(const struct script_run *run, struct buffer *into)
 {
-    mill_pack_map(into, 9);
+    mill_pack_map(into, 11);
     pack_number(into, "id", (double)profile.begun_us);
     pack_text(into, "job", run->job.graph->name);
     pack_number(into, "seconds", (double)(clock_elapsed_us() - profile.begun_us) / 1e6);
@@ -89,6 +113,7 @@ static void pack_profile(const struct script_run *run, struct buffer *into)
     mill_pack_boolean(into, !run->job.options.jit_off);
     pack_name(into, "was_reloaded");
     mill_pack_boolean(into, run->job.script_hash != profile.script_hash);
+    pack_rejects(run, into);
     pack_name(into, "texts");
     pack_texts(run->job.options.source, into);
     pack_name(into, "samples");

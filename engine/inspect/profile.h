@@ -7,7 +7,10 @@
  *     {id, is_last = true}  end
  *
  * Answer: {id, job, seconds, records, has_lines, jit, was_reloaded, texts = {[path] = text},
- * samples = a list of {work, operator, path, line, is_compiled, seconds}}
+ * samples = a list of {work, operator, path, line, is_compiled, seconds}, rejected, reason}
+ *
+ * The last two are of a script that runs for the profile: how many records failed or were late, and
+ * the reason of most.
  *
  * @thread the coordinator
  */

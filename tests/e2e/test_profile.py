@@ -18,7 +18,8 @@ job:%s
    :to_files("out")
 return job
 """
-FILES, RATE = 'text_file_stream("in")', "rate_stream({rows_per_second = 300})"
+FILES = 'text_file_stream("in")'
+RATE = "rate_stream({rows_per_second = 300, max_records_per_batch = 20})"  # short under load too
 
 
 def check_heavy(end, compiled=1):
@@ -96,3 +97,36 @@ def a_source_that_gives_nothing_in_a_trial_is_named(place):
     place.write("job.lua", SCRIPT % "stdin()")
     out = place.run("profile", "--once", "job.lua").exits(0).out
     check(b"stdin at job.lua:6 gives no records here" in out, "it printed {}", out)
+
+
+@test(sample=0)
+def a_rate_stream_ends_as_in_a_run_with_once(place):
+    place.write("job.lua", SCRIPT % "rate_stream({rows = 5})")
+    profile = json.loads(place.run("profile", "--once", "--json", "job.lua").exits(0).out)
+    check_equal(profile["records"], 5, "records")
+    place.write("job.lua", SCRIPT % RATE)
+    place.run("profile", "--once", "job.lua").exits(1).says("would run forever")
+
+
+@test(sample=0)
+def records_that_fail_in_a_trial_are_told(place):
+    place.write("job.lua", """local job = require("tidemill").job("job")
+job:text_file_stream("in"):map(function(line) return line + 1 end):to_files("out")
+return job
+""")
+    place.write("in/1", "1\n" * 200 + "a\nb\n")
+    notes = json.loads(place.run("profile", "--once", "--json", "job.lua").exits(0).out)["notes"]
+    check(notes[0].startswith("2 of the records failed") and "job.lua:2" in notes[0], "{}", notes)
+
+
+@test(sample=0)
+def a_profile_outlasts_a_reload_and_a_stop(place):
+    running = start(place, RATE)
+    profile = sample(place, running)
+    place.write("job.lua", SCRIPT % RATE + "-- changed\n")
+    place.run("reload", "job").exits(0)
+    profile.signal(signal.SIGINT)
+    check(any("was reloaded" in note for note in check_heavy(profile.wait())["notes"]), "no note")
+    profile = sample(place, running)
+    running.signal(signal.SIGTERM).wait().exits(0).says_not("error")
+    check(b"The profile ended early" in profile.wait().exits(0).out, "the end is not told")
