@@ -66,3 +66,26 @@ static inline const char *scan_to_quote(const char *at, const char *end)
     }
     return at;
 }
+
+/** As memmem, which spends more on getting ready than a search in a line takes. */
+static inline const char *scan_find(const char *at, const char *end, const char *text, size_t size)
+{
+    enum { SHORT_BYTES = 8 }; /* so many are compared at most for each byte */
+    if (size == 0 || size > SHORT_BYTES) {
+        return memmem(at, (size_t)(end - at), text, size);
+    }
+    for (; end - at >= (ptrdiff_t)size; at++) {
+        if (end - at >= (ptrdiff_t)(sizeof(bytes16) + size)) {
+            uint32_t found = scan_bits(scan_load(at) == (int8_t)text[0]);
+            at += __builtin_ctz(found | 1u << sizeof(bytes16));
+        }
+        size_t same = 0;
+        while (same < size && at[same] == text[same]) {
+            same++;
+        }
+        if (same == size) {
+            return at;
+        }
+    }
+    return NULL;
+}

@@ -20,11 +20,13 @@ static struct named_decoder *of(struct decoder *d)
 void named_decoder_init(struct named_decoder *d)
 {
     d->values = memory_zero(LIMIT_COLUMNS_MAX, sizeof *d->values);
+    d->cells = memory_alloc(LIMIT_COLUMNS_MAX * sizeof *d->cells);
 }
 
 void named_decoder_deinit(struct named_decoder *d)
 {
     memory_free(d->values);
+    memory_free(d->cells);
 }
 
 static void find_places(struct named_decoder *d)
@@ -82,10 +84,9 @@ static const char *check_types(struct named_decoder *d)
 {
     for (uint32_t t = 0; t < d->typed_count; t++) {
         uint32_t i = d->typed[t];
-        struct mill_cell cell;
         const char *reason = d->values[i].text.data == NULL
                                  ? NULL
-                                 : field_read(&d->fields[i], d->values[i].text, &cell);
+                                 : field_read(&d->fields[i], d->values[i].text, &d->cells[i]);
         if (reason != NULL) {
             return refuse_value(d, i, reason);
         }
@@ -107,12 +108,21 @@ static struct mill_cell read_value(const struct named_decoder *d, uint32_t place
         char *plain = arena_alloc(arena, text.size);
         text = (struct slice){plain, csv_unquote(value, plain)};
     }
-    if (d->fields[place].type == FIELD_STRING) { /* most are, and need no call */
-        return cell_bytes(MILL_STRING, text);
-    }
     const char *reason = field_read(&d->fields[place], text, &cell);
     check(reason == NULL);
     return cell;
+}
+
+/* The same, after check_types. */
+static inline struct mill_cell checked_value(const struct named_decoder *d, uint32_t place,
+                                             struct arena *arena)
+{
+    const struct csv_field *value = &d->values[place];
+    if (value->text.data == NULL || value->has_marks) {
+        return read_value(d, place, arena);
+    }
+    return d->fields[place].type == FIELD_STRING ? cell_bytes(MILL_STRING, value->text)
+                                                 : d->cells[place];
 }
 
 enum decoder_result named_decoder_read(struct decoder *decoder, struct slice row,
@@ -131,7 +141,7 @@ enum decoder_result named_decoder_read(struct decoder *decoder, struct slice row
     }
     for (uint32_t i = 0; i < d->wanted_count; i++) {
         if (d->places[i] >= 0) {
-            columns[i][at] = read_value(d, (uint32_t)d->places[i], arena);
+            columns[i][at] = checked_value(d, (uint32_t)d->places[i], arena);
         }
     }
     return DECODER_RECORD;

@@ -27,6 +27,7 @@ struct named_decoder {
     uint16_t typed[LIMIT_COLUMNS_MAX]; /**< places of fields that are no strings */
     uint32_t typed_count;
     struct csv_field *values; /**< owned, LIMIT_COLUMNS_MAX: of the row that is read */
+    struct mill_cell *cells;  /**< owned, as many: what those that are no strings were read as */
     struct slice names[LIMIT_FIELDS_MAX];
     int32_t places[LIMIT_FIELDS_MAX]; /**< of the names among the fields; -1: nowhere */
     uint32_t wanted_count;

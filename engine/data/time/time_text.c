@@ -3,6 +3,7 @@
 #include <math.h>
 #include <string.h>
 
+#include "data/scan.h"
 #include "data/time/date_parts.h"
 #include "data/time/date_text.h"
 #include "data/time/time_format.h"
@@ -33,17 +34,6 @@ static bool is_digit(char c)
     return c >= '0' && c <= '9';
 }
 
-static bool take_one_of(struct cursor *c, const char *bytes)
-{
-    for (; !at_end(c) && *bytes != '\0'; bytes++) {
-        if (*c->at == *bytes) {
-            c->at++;
-            return true;
-        }
-    }
-    return false;
-}
-
 static inline bool take_two(struct cursor *c, int *value)
 {
     if (c->end - c->at < 2) {
@@ -71,8 +61,13 @@ static inline bool take(struct cursor *c, char byte)
     return is_there;
 }
 
+static inline bool take_either(struct cursor *c, char one, char other)
+{
+    return take(c, one) || take(c, other);
+}
+
 /* Three digits count, those after them do not. */
-static bool take_fraction(struct cursor *c, int *ms)
+static inline bool take_fraction(struct cursor *c, int *ms)
 {
     int digits = 0;
     for (int weight = 100; !at_end(c) && is_digit(*c->at); c->at++, digits++, weight /= 10) {
@@ -84,7 +79,7 @@ static bool take_fraction(struct cursor *c, int *ms)
 /* --- the forms that programs write most --- */
 
 /* hh:mm, with seconds and a fraction when they are there. */
-static bool take_clock(struct cursor *c, struct civil *t)
+static inline __attribute__((always_inline)) bool take_clock(struct cursor *c, struct civil *t)
 {
     if (!take_two(c, &t->hour) || !take(c, ':') || !take_two(c, &t->minute)) {
         return false;
@@ -93,24 +88,24 @@ static bool take_clock(struct cursor *c, struct civil *t)
     if (has_seconds && !take_two(c, &t->second)) {
         return false;
     }
-    return !has_seconds || !take_one_of(c, ".,") || take_fraction(c, &t->ms);
+    return !has_seconds || !take_either(c, '.', ',') || take_fraction(c, &t->ms);
 }
 
 /* What is left: nothing, or an offset. */
-static bool take_offset(struct cursor *c, struct civil *t)
+static inline __attribute__((always_inline)) bool take_offset(struct cursor *c, struct civil *t)
 {
     if (at_end(c)) {
         return true;
     }
     t->has_offset = true;
     (void)take(c, ' ');
-    if (take_one_of(c, "Zz")) {
+    if (take_either(c, 'Z', 'z')) {
         return at_end(c);
     }
     int hour = 0;
     int minute = 0;
     bool is_west = !at_end(c) && *c->at == '-';
-    if (!take_one_of(c, "+-") || !take_two(c, &hour)) {
+    if (!take_either(c, '+', '-') || !take_two(c, &hour)) {
         return false;
     }
     if (!at_end(c)) {
@@ -130,16 +125,18 @@ static bool read_iso(struct cursor c, struct civil *t)
         return false;
     }
     t->has_clock = !at_end(&c);
-    return at_end(&c) || (take_one_of(&c, "Tt ") && take_clock(&c, t) && take_offset(&c, t));
+    return at_end(&c) || ((take_either(&c, 'T', 't') || take(&c, ' ')) && take_clock(&c, t) &&
+                          take_offset(&c, t));
 }
 
+/* With the slash behind it. */
 static bool take_month_name(struct cursor *c, int *month)
 {
-    static const char names[] = "JanFebMarAprMayJunJulAugSepOctNovDec";
-    for (int i = 0; i < 12 && c->end - c->at >= 3; i++) {
-        if (memcmp(c->at, names + (size_t)3 * (size_t)i, 3) == 0) {
+    static const char names[] = "Jan/Feb/Mar/Apr/May/Jun/Jul/Aug/Sep/Oct/Nov/Dec/";
+    for (int i = 0; i < 12 && c->end - c->at >= 4; i++) {
+        if (memcmp(c->at, names + (size_t)4 * (size_t)i, 4) == 0) {
             *month = i + 1;
-            c->at += 3;
+            c->at += 4;
             return true;
         }
     }
@@ -150,8 +147,7 @@ static bool read_access_log(struct cursor c, struct civil *t)
 {
     t->has_clock = true;
     return take_two(&c, &t->day) && take(&c, '/') && take_month_name(&c, &t->month) &&
-           take(&c, '/') && take_year(&c, &t->year) && take(&c, ':') && take_clock(&c, t) &&
-           take_offset(&c, t);
+           take_year(&c, &t->year) && take(&c, ':') && take_clock(&c, t) && take_offset(&c, t);
 }
 
 bool time_text_read_usual(struct slice text, struct civil *t)
@@ -379,6 +375,23 @@ static size_t add_wrong_clock(struct slice text, size_t size)
     }
     bool is_clock = mark == ':' || (c.at - minutes == 5 && minutes[2] == '.');
     return is_clock ? (size_t)(c.at - text.data) : size;
+}
+
+/* A time can have such a byte only by its format, or in parentheses, which may be wide ones. */
+bool time_text_is_ended_by(struct slice text, char byte, const struct mill_time_form *form)
+{
+    bool is_foreign = byte == ']' || byte == '"' || byte == '|' || byte == ';' || byte == '>';
+    if (!is_foreign || (form->format != NULL && strchr(form->format, byte) != NULL)) {
+        return false;
+    }
+    for (size_t at = 0; at + sizeof(bytes16) <= text.size; at += sizeof(bytes16)) {
+        bytes16 bytes = scan_load(text.data + at);
+        uint32_t found = scan_bits((bytes == (int8_t)byte) | (bytes == '(') | (bytes < 0));
+        if (found != 0) {
+            return text.data[at + (size_t)__builtin_ctz(found)] == byte;
+        }
+    }
+    return false;
 }
 
 size_t time_text_extent(struct slice text, struct slice then, const struct mill_time_form *form)

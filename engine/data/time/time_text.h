@@ -35,6 +35,10 @@ bool time_text_read_usual(struct slice text, struct civil *t);
  */
 size_t time_text_extent(struct slice text, struct slice then, const struct mill_time_form *form);
 
+/** Whether a time with which a text begins surely ends at the first such byte, as at a `]`. Then
+ *  time_text_extent finds no more than a search for the byte. It does not read the time. */
+bool time_text_is_ended_by(struct slice text, char byte, const struct mill_time_form *form);
+
 /** What a number is taken for, if no option gives its unit. */
 enum time_way {
     TIME_WAY_CLEAR, /**< milliseconds from 1980 on */

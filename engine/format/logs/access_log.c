@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "data/scan.h"
+
 enum {
     IP,
     IDENT,
@@ -49,10 +51,10 @@ static struct slice or_none(struct slice s)
 }
 
 /* Bytes up to a text, at least one; the cursor goes behind the text. */
-static bool take_until(struct cursor *c, const char *text, struct slice *value)
+static inline bool take_until(struct cursor *c, const char *text, struct slice *value)
 {
     size_t size = strlen(text);
-    const char *stop = memmem(c->at, (size_t)(c->end - c->at), text, size);
+    const char *stop = scan_find(c->at, c->end, text, size);
     if (stop == NULL || stop == c->at) {
         return false;
     }
@@ -83,19 +85,19 @@ static bool take_text(struct cursor *c, const char *text)
 }
 
 /* Behind an opening quote, up to the next one that no backslash stands before. */
-static bool take_quoted(struct cursor *c, struct slice *value)
+static inline bool take_quoted(struct cursor *c, struct slice *value)
 {
     const char *start = c->at;
-    for (const char *at = start; at < c->end; at++) {
-        if (*at == '\\') {
-            at++;
-        } else if (*at == '"') {
-            *value = or_none((struct slice){start, (size_t)(at - start)});
-            c->at = at + 1;
-            return true;
-        }
+    const char *at = scan_to_quote(start, c->end);
+    while (c->end - at > 1 && *at == '\\') {
+        at = scan_to_quote(at + 2, c->end);
     }
-    return false;
+    if (at == c->end || *at != '"') {
+        return false;
+    }
+    *value = or_none((struct slice){start, (size_t)(at - start)});
+    c->at = at + 1;
+    return true;
 }
 
 static const char *find_last_blank(struct slice s)
@@ -111,8 +113,8 @@ static bool is_letter(char c)
 /* A method is a token (RFC 9110): M-SEARCH, version-control. */
 static bool is_token(char c)
 {
-    return is_letter(c) || (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') ||
-           (c != '\0' && strchr("-_.!#$%&'*+^`|~", c) != NULL);
+    return is_letter(c) || (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '.' ||
+           (c > ' ' && strchr("-_!#$%&'*+^`|~", c) != NULL);
 }
 
 /* METHOD PATH [PROTOCOL]; HTTP/0.9 has none. */

@@ -6,6 +6,7 @@
 #include "base/ffi.h"
 #include "base/limits.h"
 #include "base/memory.h"
+#include "data/scan.h"
 #include "data/time/time_text.h"
 
 /* A pattern is text, field, text, field, ..., text: the texts stand between the fields, the first
@@ -203,7 +204,8 @@ struct slice pattern_find_line_end(const struct pattern *p, const struct slice *
 
 static bool stands_at(const char *at, const char *end, struct slice text)
 {
-    return (size_t)(end - at) >= text.size && memcmp(at, text.data, text.size) == 0;
+    return text.size == 0 ||
+           ((size_t)(end - at) >= text.size && memcmp(at, text.data, text.size) == 0);
 }
 
 /* Where the text behind a field stands: the last one at the line's end, others where they are
@@ -212,7 +214,7 @@ static bool stands_at(const char *at, const char *end, struct slice text)
 static const char *find_text(const char *at, const char *end, struct slice text, bool is_last)
 {
     if (!is_last) {
-        return memmem(at, (size_t)(end - at), text.data, text.size);
+        return scan_find(at, end, text.data, text.size);
     }
     if ((size_t)(end - at) < text.size) {
         return NULL;
@@ -264,9 +266,11 @@ static size_t least_size(const struct pattern *p, const struct part *part, const
     }
     struct slice then = part->text;
     then.size = p->is_padded && then.size > 0 ? 1 : then.size;
-    return then.size == 0 ? 0
-                          : time_text_extent((struct slice){at, (size_t)(end - at)}, then,
-                                             &p->fields[part->field].form.time);
+    struct slice rest = {at, (size_t)(end - at)};
+    const struct mill_time_form *form = &p->fields[part->field].form.time;
+    return then.size == 0 || time_text_is_ended_by(rest, *then.data, form)
+               ? 0
+               : time_text_extent(rest, then, form);
 }
 
 /* @return what follows the text with which the pattern begins; NULL: it is not there */

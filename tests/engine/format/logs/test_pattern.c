@@ -6,6 +6,7 @@
 #include "base/ffi.h"
 #include "base/limits.h"
 #include "base/memory.h"
+#include "data/scan.h"
 #include "format/logs/pattern.h"
 #include "testing.h"
 
@@ -231,6 +232,28 @@ static void random_patterns_compile_or_say_why_not(void **state)
     }
 }
 
+/* Each text is in memory of its own size, so a sanitizer sees a read behind it. */
+static void a_text_is_found_where_it_is_first(void **state)
+{
+    (void)state;
+    struct chance c = {1};
+    for (uint32_t round = 0; round < rounds(20000); round++) {
+        const char *letters = round % 2 == 0 ? "ab" : "abbbbbbbbbbbbbbbbbbbbbbbbbb\xff";
+        size_t size = 1 + chance_below(&c, 70);
+        size_t wanted_size = chance_below(&c, round % 3 == 0 ? 11 : 4);
+        char wanted[10];
+        OWNED char *text = memory_alloc(size);
+        for (size_t i = 0; i < size; i++) {
+            text[i] = chance_of(&c, letters);
+        }
+        for (size_t i = 0; i < wanted_size; i++) {
+            wanted[i] = chance_of(&c, "ab\xff");
+        }
+        assert_ptr_equal(scan_find(text, text + size, wanted, wanted_size),
+                         memmem(text, size, wanted, wanted_size));
+    }
+}
+
 TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
@@ -242,6 +265,7 @@ TEST_SUITE()
         cmocka_unit_test(a_script_can_ask_whether_it_is_one),
         cmocka_unit_test(random_lines_match_as_the_rule_says),
         cmocka_unit_test(random_patterns_compile_or_say_why_not),
+        cmocka_unit_test(a_text_is_found_where_it_is_first),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
