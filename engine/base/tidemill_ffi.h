@@ -417,9 +417,15 @@ uint32_t mill_table_key(struct mill_table *shared, const struct buffer *key);
 /* The same of a key in a pane that begins at pane_ms. */
 uint32_t mill_pane_string(struct mill_table *shared, double pane_ms, const char *s, size_t size);
 uint32_t mill_pane_key(struct mill_table *shared, double pane_ms, const struct buffer *key);
-/* The same of an element of such a key: element tells those of one key apart. */
-uint32_t mill_element_slot(struct mill_table *shared, double pane_ms, const struct buffer *key,
-                           const struct buffer *element);
+/* The same of such a key's set of different values. @param remembers  the store keeps each value
+ * for as long as its pane takes records, so it need not be sent twice */
+uint32_t mill_set_slot(struct mill_table *shared, double pane_ms, const struct buffer *key,
+                       bool remembers);
+/* Add a string, or an encoded key, to such a set. @return false: it is too long */
+bool mill_set_add_string(struct mill_table *shared, uint32_t set, double time_ms, const char *s,
+                         size_t size);
+bool mill_set_add_key(struct mill_table *shared, uint32_t set, double time_ms,
+                      const struct buffer *value);
 /* The slot has its first value of the epoch. */
 void mill_table_touch(struct mill_table *shared, uint32_t slot);
 /* The slot of the i-th key that was touched in this epoch. */

@@ -107,6 +107,30 @@ uint32_t keyset_add(struct keyset *s, uint64_t hash, uint8_t tag, const void *pa
     return number != 0 ? number : add_new(s, hash, tag, payload, size);
 }
 
+/* Each loop reads what the one before has asked for. */
+void keyset_prefetch(const struct keyset *s, const uint64_t *hashes, uint32_t count,
+                     uint32_t *numbers)
+{
+    for (uint32_t n = 0; n < count; n++) {
+        __builtin_prefetch(&s->buckets[hashes[n] & s->mask]);
+    }
+    for (uint32_t n = 0; n < count; n++) {
+        uint32_t i = (uint32_t)hashes[n] & s->mask;
+        while (s->buckets[i].number != 0 && s->buckets[i].tag != hashes[n] >> 32) {
+            i = (i + 1) & s->mask;
+        }
+        numbers[n] = s->buckets[i].number;
+        __builtin_prefetch(&s->keys[numbers[n]]);
+    }
+    for (uint32_t n = 0; n < count; n++) {
+        if (numbers[n] != 0) {
+            const struct keyset_key *key = &s->keys[numbers[n]];
+            __builtin_prefetch(key->bytes);
+            __builtin_prefetch(key->bytes + key->size - 1);
+        }
+    }
+}
+
 size_t keyset_memory(const struct keyset *s)
 {
     return ((size_t)s->mask + 1) * sizeof *s->buckets +

@@ -58,5 +58,10 @@ uint32_t keyset_add(struct keyset *s, uint64_t hash, uint8_t tag, const void *pa
 uint32_t keyset_find(const struct keyset *s, uint64_t hash, uint8_t tag, const void *payload,
                      size_t size);
 
+/** Fetch into the processor's cache what finding these keys will read, all at once.
+ *  @param numbers  out: the number that each probably has; or 0 */
+void keyset_prefetch(const struct keyset *s, const uint64_t *hashes, uint32_t count,
+                     uint32_t *numbers);
+
 /** Bytes of memory that the set holds on to. */
 size_t keyset_memory(const struct keyset *s);

@@ -233,7 +233,7 @@ void pool_begin_epoch(struct pool *p, const struct host_epoch *epoch)
 {
     LOCKED(&p->lock);
     p->epoch = *epoch;
-    p->attempt++;
+    p->epoch.attempt = ++p->attempt;
 }
 
 uint32_t pool_hosts(const struct pool *p, struct host **hosts)

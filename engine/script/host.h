@@ -90,6 +90,7 @@ struct source_piece;
 
 struct host_epoch {
     uint64_t number;
+    uint64_t attempt; /**< goes up by one with each epoch, and with each further run of one */
     int64_t time_ms;
     int64_t shift_ms; /**< time_ms minus this increases, whatever the machine's clock does */
     uint64_t seed;

@@ -56,7 +56,8 @@ static void clear_table(struct host *h, uint32_t stage)
 
 /* --- the beginning --- */
 
-static void begin_stage(struct host *h, uint32_t stage)
+/* @param is_kept  all epochs that the host has seen are committed, or will be before this one */
+static void begin_stage(struct host *h, uint32_t stage, bool is_kept)
 {
     struct host_stage *part = &h->stages[stage];
     shuffle_clear(&part->shuffle);
@@ -65,6 +66,10 @@ static void begin_stage(struct host *h, uint32_t stage)
     part->second_pass.until_ms = WATERMARK_NONE;
     top_clear(&part->top);
     clear_table(h, stage);
+    if (part->table.remembers && !is_kept) {
+        table_forget_keys(&part->table);
+        renew_table(h, stage);
+    }
     part->is_sealed = false;
     part->window_end = WATERMARK_NONE;
 }
@@ -127,11 +132,13 @@ static void clear_counts(struct host *h)
 
 void host_begin(struct host *h, const struct host_epoch *epoch)
 {
+    bool is_kept = epoch->number > h->epoch.number &&
+                   epoch->number - h->epoch.number == epoch->attempt - h->epoch.attempt;
     h->epoch = *epoch;
     h->control.time_ms = (double)epoch->time_ms;
     h->control.random[0] = epoch->seed;
     for (uint32_t i = 0; i < h->graph->stage_count; i++) {
-        begin_stage(h, i);
+        begin_stage(h, i, is_kept);
     }
     begin_times(h);
     for (uint32_t i = 0; i < h->graph->output_count; i++) {
@@ -202,6 +209,7 @@ static void doubt_fields(struct host *h, uint32_t stage)
 static int seal_table(struct host *h, uint32_t stage, struct error *e)
 {
     struct table *t = &h->stages[stage].table;
+    table_add_waiting(t);
     if (h->graph->stages[stage].combine == COMBINE_SUMMARY) {
         summaries_seal(&h->stages[stage].summaries, t);
         if (t->touched_count > 0) {

@@ -10,6 +10,21 @@
 
 #define TABLE_KEYS_MAX  ((uint32_t)1 << 30)
 #define TABLE_SLOTS_MIN 512
+#define WAITING_MAX     64
+#define WAITING_BYTES   (16 * KIB) /* and one more element */
+
+/* Elements of sets that are not in the table yet. Finding one in a large table waits for memory
+ * three times; many at once wait together. */
+struct table_waiting {
+    uint32_t count;
+    uint64_t hashes[WAITING_MAX];
+    struct waiting_element {
+        double time_ms;
+        uint32_t set;
+        uint32_t size;
+    } elements[WAITING_MAX];
+    struct buffer keys; /* one after the other */
+};
 
 static void grow_slots(struct table *t, uint32_t capacity)
 {
@@ -27,7 +42,7 @@ static void grow_slots(struct table *t, uint32_t capacity)
 
 void table_init(struct table *t, size_t bytes_max)
 {
-    *t = (struct table){.bytes_max = bytes_max, .generation = 1};
+    *t = (struct table){.bytes_max = bytes_max, .generation = 1, .round = 1};
     keyset_init(&t->keys, TABLE_KEYS_MAX, SIZE_MAX / 2);
     arena_init(&t->arena);
     buffer_init(&t->pane_key, ELEMENT_KEY_BYTES_MAX);
@@ -50,6 +65,10 @@ void table_deinit(struct table *t)
     arena_deinit(&t->arena);
     buffer_deinit(&t->pane_key);
     buffer_deinit(&t->entry);
+    if (t->waiting != NULL) {
+        buffer_deinit(&t->waiting->keys);
+        memory_free(t->waiting);
+    }
     memory_free(t->shared.slots);
     memory_free(t->shared.spans);
     memory_free(t->touched);
@@ -138,19 +157,6 @@ void table_begin_element(struct table *t, double pane_ms, struct slice key)
     int rc = buffer_append(&t->pane_key, header, sizeof header);
     check(rc == 0);
     key_add_as_part(&t->pane_key, key);
-}
-
-uint32_t mill_element_slot(struct mill_table *shared, double pane_ms, const struct buffer *key,
-                           const struct buffer *element)
-{
-    struct table *t = (struct table *)shared;
-    if (key->failed || key->size == 0 || element->size > LIMIT_KEY_BYTES_MAX) {
-        return 0;
-    }
-    table_begin_element(t, pane_ms, buffer_slice(key));
-    int rc = buffer_append(&t->pane_key, element->data, element->size);
-    check(rc == 0);
-    return slot_of_pane_key(t);
 }
 
 uint32_t mill_pane_string(struct mill_table *shared, double pane_ms, const char *s, size_t size)
@@ -275,6 +281,96 @@ void mill_table_extreme(struct mill_table *shared, uint32_t slot, const struct m
     memcpy(&s->num, &number->u64, sizeof s->num);
 }
 
+/* --- sets --- */
+
+uint32_t mill_set_slot(struct mill_table *shared, double pane_ms, const struct buffer *key,
+                       bool remembers)
+{
+    struct table *t = (struct table *)shared;
+    if (key->failed || key->size == 0) {
+        return 0;
+    }
+    if (t->waiting == NULL) {
+        t->waiting = memory_zero(1, sizeof *t->waiting);
+        buffer_init(&t->waiting->keys, WAITING_BYTES + ELEMENT_KEY_BYTES_MAX);
+    }
+    t->remembers = remembers;
+    table_begin_element(t, pane_ms, buffer_slice(key));
+    return slot_of_pane_key(t);
+}
+
+/* The first element of a set in each round is sent even if the store has it: the stage must see
+ * which sets had records. The set's own slot notes that round, and is never touched. */
+static void note_element(struct table *t, uint32_t slot, const struct waiting_element *element)
+{
+    struct mill_slot *slots = t->shared.slots;
+    bool is_sent = slots[slot].kind == MILL_EMPTY || slots[element->set].count != t->round;
+    if (is_sent) {
+        slots[element->set].count = t->round;
+        slots[slot] = (struct mill_slot){.num = 1, .kind = MILL_NUMBER, .count = 1};
+        mill_table_touch(&t->shared, slot);
+    }
+    if (t->panes == TABLE_TIMES && (is_sent || element->time_ms > t->shared.spans[slot].last_ms)) {
+        t->shared.spans[slot] = (struct mill_span){element->time_ms, element->time_ms};
+    }
+}
+
+void table_add_waiting(struct table *t)
+{
+    struct table_waiting *w = t->waiting;
+    if (w == NULL) {
+        return;
+    }
+    uint32_t likely[WAITING_MAX];
+    keyset_prefetch(&t->keys, w->hashes, w->count, likely);
+    for (uint32_t i = 0; i < w->count; i++) {
+        __builtin_prefetch(&t->shared.slots[likely[i]]);
+    }
+    const char *key = w->keys.data;
+    for (uint32_t i = 0; i < w->count; key += w->elements[i++].size) {
+        uint32_t slot = add_slot(t, w->hashes[i], (uint8_t)*key, key + 1, w->elements[i].size - 1);
+        note_element(t, slot, &w->elements[i]);
+    }
+    w->count = 0;
+    buffer_clear(&w->keys);
+}
+
+static bool add_to_set(struct table *t, uint32_t set, double time_ms, uint8_t tag,
+                       struct slice payload)
+{
+    if (payload.size + 1 > LIMIT_KEY_BYTES_MAX) {
+        return false;
+    }
+    struct table_waiting *w = t->waiting;
+    const struct keyset_key *owner = &t->keys.keys[set];
+    int rc = buffer_append(&w->keys, owner->bytes, owner->size);
+    rc = rc == 0 ? buffer_append_byte(&w->keys, tag) : rc;
+    rc = rc == 0 ? buffer_append(&w->keys, payload.data, payload.size) : rc;
+    check(rc == 0);
+    w->hashes[w->count] = hash_bytes_seeded(payload.data, payload.size, t->keys.hashes[set] + tag);
+    w->elements[w->count++] =
+        (struct waiting_element){time_ms, set, owner->size + 1 + (uint32_t)payload.size};
+    if (w->count == WAITING_MAX || w->keys.size > WAITING_BYTES) {
+        table_add_waiting(t);
+    }
+    return true;
+}
+
+bool mill_set_add_string(struct mill_table *shared, uint32_t set, double time_ms, const char *s,
+                         size_t size)
+{
+    return add_to_set((struct table *)shared, set, time_ms, KEY_STRING, (struct slice){s, size});
+}
+
+bool mill_set_add_key(struct mill_table *shared, uint32_t set, double time_ms,
+                      const struct buffer *value)
+{
+    return add_to_set((struct table *)shared, set, time_ms, (uint8_t)value->data[0],
+                      (struct slice){value->data + 1, value->size - 1});
+}
+
+/* --- between epochs --- */
+
 /* Slots go too: they are numbered by the keys, and alone could hold the table above its budget. */
 void table_forget_keys(struct table *t)
 {
@@ -293,7 +389,12 @@ void table_forget_keys(struct table *t)
 
 void table_clear(struct table *t)
 {
-    for (uint32_t i = 0; i < t->touched_count; i++) {
+    t->round++;
+    if (t->waiting != NULL) {
+        t->waiting->count = 0;
+        buffer_clear(&t->waiting->keys);
+    }
+    for (uint32_t i = 0; i < t->touched_count && !t->remembers; i++) {
         t->shared.slots[t->touched[i]] = (struct mill_slot){0};
     }
     t->touched_count = 0;

@@ -17,6 +17,9 @@
  *
  * Of windows the keys are in panes (flow/window.h): a key has a slot for each pane.
  *
+ * A table of distinct() may remember: an element that was sent in an earlier epoch is in the store,
+ * and is not touched again. If such an epoch was given up, the owner must forget the keys.
+ *
  * Owner: one worker until it is sealed; then read by whoever merges. @thread owner only
  */
 #pragma once
@@ -60,6 +63,9 @@ struct table {
     struct arena arena;   /**< packed values of this epoch */
     size_t bytes_max;     /**< memory that it may use before it says that it is full */
     uint32_t generation;  /**< changes when keys were forgotten */
+    uint32_t round;       /**< changes when it is cleared */
+    bool remembers; /**< slots are elements of sets, and keep their values when it is cleared */
+    struct table_waiting *waiting; /**< elements of sets; NULL: it has no sets */
     enum table_panes panes;
     struct buffer pane_key; /**< of the key that is looked up */
     uint32_t best_count;    /**< records that a slot keeps, the best; else 0: flow/ranks.h */
@@ -77,6 +83,9 @@ uint32_t table_slot(struct table *t, uint64_t hash, uint8_t tag, const void *pay
 /** Begin the key of an element in t->pane_key; what tells it apart is appended then. */
 void table_begin_element(struct table *t, double pane_ms, struct slice key);
 
+/** Elements of sets get their slots a little later than they come. Call this before sealing. */
+void table_add_waiting(struct table *t);
+
 /** Give a slot that was touched its value as bytes (kind STRING, PACKED or RECORD); they are
  * copied. For tests; Lua calls mill_table_pack. */
 void table_pack(struct table *t, uint32_t slot, enum mill_kind kind, const void *bytes,
@@ -89,7 +98,7 @@ void table_lose(struct table *t, uint32_t slot);
 /** The value of a touched slot; borrowed until the next table_clear. */
 struct mill_cell table_cell(const struct table *t, uint32_t slot);
 
-/** Begin an epoch: no slot has a value. Forgets all keys when the table is full. */
+/** Begin an epoch: no slot is touched. Forgets all keys when the table is full. */
 void table_clear(struct table *t);
 /** Forget all keys of a table that was just cleared, so that slots begin at the first again. */
 void table_forget_keys(struct table *t);

@@ -161,6 +161,7 @@ void job_make(struct job_world *j, const char *script)
 static void begin_hosts(struct job_world *j)
 {
     j->sequence = 0;
+    j->epoch.attempt = ++j->attempts;
     for (uint32_t i = 0; i < LIMIT_STAGES_MAX; i++) {
         bool corrects = i < j->graph.stage_count && j->graph.stages[i].correct_ms > 0;
         j->watermarks[i] = corrects ? WATERMARK_NONE : j->before_ms; /* the stage checks again */

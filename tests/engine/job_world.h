@@ -43,6 +43,7 @@ struct job_world {
     struct host *hosts[JOB_HOSTS_MAX];
     uint32_t host_count;
     struct host_epoch epoch;
+    uint64_t attempts;    /* of all epochs */
     uint64_t sequence;    /* of blocks in the epoch */
     int64_t before_ms;    /* the watermark of all windows: in force... */
     int64_t watermark_ms; /* ...and what the epoch closes by. job_commit puts it in force */

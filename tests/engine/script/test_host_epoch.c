@@ -151,6 +151,53 @@ static void a_value_that_cannot_be_kept_costs_its_key(void **state)
     assert_non_null(strstr(job_letters(j), "reduce_by_key at job.lua:1: "));
 }
 
+static const char distinct[] =
+    "values:key_by(function() return 'k' end):running():distinct():to_stdout()";
+
+static void a_value_of_a_set_is_sent_once(void **state)
+{
+    struct job_world *j = *state;
+    job_make(j, distinct);
+    job_epoch(j, "[1,\"a\",3,1]");
+    assert_int_equal(j->hosts[0]->stages[0].table.touched_count, 3);
+    job_epoch(j, "[1,\"a\",3,4]");
+    assert_int_equal(j->hosts[0]->stages[0].table.touched_count, 2); /* the first, and the new */
+    assert_string_equal(job_rows(j, 0), "[\"k\",4]\n");
+    job_epoch(j, "[3,1]");
+    assert_string_equal(job_rows(j, 0), "[\"k\",4]\n");
+}
+
+/* Epochs are given up, and a host may get nothing of the next run, not even its beginning. */
+static void sets_have_the_values_of_committed_epochs(void **state)
+{
+    struct job_world *j = *state;
+    struct chance c = {33};
+    job_make_with(j, "", distinct, 2);
+    bool is_in[60] = {false};
+    int count = 0;
+    for (int run = 0; run < 80; run++) {
+        uint32_t v[3] = {chance_below(&c, 60), chance_below(&c, 60), chance_below(&c, 60)};
+        char text[32];
+        snprintf(text, sizeof text, "[%u,%u,%u]", v[0], v[1], v[2]);
+        j->host_count = 1 + chance_below(&c, 2);
+        job_begin(j);
+        assert_int_equal(job_values(j, j->host_count - 1, text), 0);
+        assert_int_equal(job_finish(j), 0);
+        if (chance_below(&c, 3) == 0) {
+            j->epoch.number--;
+            continue;
+        }
+        job_commit(j);
+        for (int i = 0; i < 3; i++) {
+            count += !is_in[v[i]];
+            is_in[v[i]] = true;
+        }
+        snprintf(text, sizeof text, "[\"k\",%d]\n", count);
+        assert_string_equal(job_rows(j, 0), text);
+    }
+    j->host_count = 2;
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, job_begin_test, job_end_test)
 
 TEST_SUITE()
@@ -164,6 +211,8 @@ TEST_SUITE()
         TEST(a_table_that_has_outgrown_its_budget_begins_anew),
         TEST(columns_beyond_their_budget_go_with_the_keys),
         TEST(a_value_that_cannot_be_kept_costs_its_key),
+        TEST(a_value_of_a_set_is_sent_once),
+        TEST(sets_have_the_values_of_committed_epochs),
     };
     return cmocka_run_group_tests(tests, job_group_begin, job_group_end);
 }

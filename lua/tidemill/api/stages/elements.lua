@@ -1,7 +1,6 @@
 --- Tumbling and sliding windows that keep the values of a key one by one: list() and distinct().
 --- api/windows.lua has their methods.
 local abi = require "tidemill.abi"
-local folds = require "tidemill.api.stages.folds"
 local groups = require "tidemill.api.stages.groups"
 local migration = require "tidemill.api.migration"
 local panes = require "tidemill.api.stages.panes"
@@ -49,14 +48,10 @@ return {
 
    gather = function(w, node, t)
       panes.enter(w, node, t)
-      if node.elements ~= "distinct" then
-         w:add("%s(p, %s, %s, %s, %s)",
-            w:made(("t%d_put_element"):format(t), node, make_put, "put_element"), w.key, w.value,
-            w.time or "0", w.origin)
-         return
-      end
-      panes.find_element(w, node, t)
-      panes.add(w, node, t, function() folds.write(w, t, node) end)
+      if node.elements == "distinct" then return panes.add_to_set(w, node, t) end
+      w:add("%s(p, %s, %s, %s, %s)",
+         w:made(("t%d_put_element"):format(t), node, make_put, "put_element"), w.key, w.value,
+         w.time or "0", w.origin)
    end,
 
    takes_bytes = function(node)

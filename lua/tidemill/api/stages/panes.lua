@@ -1,7 +1,10 @@
 --- What all windows share: a record goes to the slot of its pane and key (flow/window.h), which is
 --- `caches[pane][key]`. So it costs one more lookup than in reduce_by_key.
 local abi = require "tidemill.abi"
+local field_names = require "tidemill.api.field_names"
+local folds = require "tidemill.api.stages.folds"
 local groups = require "tidemill.api.stages.groups"
+local text_field = require("tidemill.values.views").text_field
 local values = require "tidemill.values.values"
 
 local ffi, C = abi.ffi, abi.C
@@ -17,6 +20,9 @@ local CACHE_MAX, PANES_MAX = 65536, 64
 function M.make_slots(linker, node)
    local t, key_buffer = linker:table(linker.plan.stage_of[node]).pointer, linker.key
    local write_key, write_two, element = values.key, values.key_of_two, linker.value
+   local has_sets = node.elements == "distinct"
+   -- Else values may leave the store while their pane takes records, or go to another instance.
+   local remembers = has_sets and not (node.ttl or node.window.correct_for or linker.plan.cluster)
    local caches, cached, pane_count = {}, 0, 0
    local made = { caches = caches }
 
@@ -36,7 +42,10 @@ function M.make_slots(linker, node)
 
    function made.pane_slot(cache, p, k)
       local q
-      if type(k) == "string" then
+      if has_sets then
+         write_key(key_buffer, k)
+         q = C.mill_set_slot(t, p, key_buffer, remembers)
+      elseif type(k) == "string" then
          q = C.mill_pane_string(t, p, k, #k)
       else
          write_key(key_buffer, k)
@@ -58,28 +67,12 @@ function M.make_slots(linker, node)
       return q
    end
 
-   -- The set of keys that are not remembered.
-   local uncached = {}
-
-   function made.open_set(cache, k)
-      if type(k) ~= "string" and type(k) ~= "number" or k ~= k then return uncached end
-      local set = {}
-      cache[k] = set
-      cached = cached + 1
-      return set
-   end
-
-   function made.element_slot(set, p, k, v)
-      write_key(key_buffer, k)
+   function made.add_element(set, time, v)
+      if type(v) == "string" and C.mill_set_add_string(t, set, time, v, #v) then return end
       write_key(element, v)
-      local q = C.mill_element_slot(t, p, key_buffer, element)
-      if q == 0 then error("the value is longer than 64 KiB", 0) end
-      if set ~= uncached and (type(v) == "string" or type(v) == "number") then
-         if cached >= CACHE_MAX then forget() end
-         set[v] = q
-         cached = cached + 1
+      if not C.mill_set_add_key(t, set, time, element) then
+         error("the value is longer than 64 KiB", 0)
       end
-      return q
    end
    return made
 end
@@ -155,8 +148,14 @@ function M.refuse_late(w, node, late)
    end
 end
 
+--- The field whose different values are counted, if the script names it. Its text goes into the set
+--- without becoming a Lua string.
+local function field_of_set(node)
+   return node.elements == "distinct" and node.fn and field_names.only(node.fn)
+end
+
 --- Find the pane p of the record in hand. Its value becomes the aggregate's f(value, key), if there
---- is such a function.
+--- is such a function, and add_to_set does not call it.
 ---@param judged string? the variable that says whether the record is late; the pane by default
 function M.enter(w, node, t, judged)
    local pointer = w:table(t, "pointer")
@@ -164,7 +163,7 @@ function M.enter(w, node, t, judged)
    if not node.window.is_endless and not node.window.is_by_batch then
       M.refuse_late(w, node, ("%s < %s.needed_ms"):format(judged or "p", pointer))
    end
-   if node.combine == "lua" or not node.fn then return end
+   if node.combine == "lua" or not node.fn or field_of_set(node) then return end
    local v = w:fresh("v")
    w:add("local %s = %s(%s, %s)", v, w:function_of(node), w.value, w.key)
    w.value = v
@@ -209,13 +208,20 @@ function M.add(w, node, t, add)
    if node.ages_by then M.add_with_time(w, node, t, add) else add(w, node, t) end
 end
 
---- The same for aggregates that keep different values: each value of the key has a slot.
-function M.find_element(w, node, t)
+--- Add the value in hand to the set of its key and pane. C also notes its time.
+function M.add_to_set(w, node, t)
+   local add, field, time = slots(w, node, t, "add_element"), field_of_set(node), w.time or "0"
    open_cache(w, node, t)
-   w:add("local set = cache[%s] or %s(cache, %s)", w.key, slots(w, node, t, "open_set"), w.key)
-   w:add("local q = set[%s] or %s(set, p, %s, %s)", w.value, slots(w, node, t, "element_slot"),
-      w.key, w.value)
-   w:add("local s = %s.slots[q]", w:table(t, "pointer"))
+   w:add("local set = cache[%s] or %s(cache, p, %s)", w.key, slots(w, node, t, "pane_slot"), w.key)
+   if field then
+      w:add("local text, size = %s(%s, %q)", w:constant("text_field", text_field), w.value, field)
+      w:add("if not (text and C.mill_set_add_string(%s, set, %s, text, size)) then",
+         w:table(t, "pointer"), time)
+      w:add("%s(set, %s, %s(%s, %s)) end", add, time, w:function_of(node), w.value, w.key)
+   else
+      w:add("%s(set, %s, %s)", add, time, w.value)
+   end
+   folds.end_when_full(w, t)
 end
 
 --- Read the window of a group. Results of running() and of windows over batches do not show it.

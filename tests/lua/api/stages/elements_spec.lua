@@ -12,8 +12,10 @@ local KEYED = "local keyed = values:event_time(print):map_to_pair(print) "
 
 it("distinct has a slot for each value of a key", function()
    has(half.loop(KEYED .. "keyed:tumbling('1s'):distinct():print()"),
-      "local set = cache[k3] or t1_open_set(cache, k3)",
-      "local q = set[v4] or t1_element_slot(set, p, k3, v4)")
+      "local set = cache[k3] or t1_pane_slot(cache, p, k3)", "t1_add_element(set, time2, v4)")
+   has(half.loop(KEYED .. "keyed:tumbling('1s'):distinct('ip'):print()"),
+      'local text, size = text_field(v4, "ip")',
+      "C.mill_set_add_string(t1, set, time2, text, size)")
 end)
 
 it("list keeps each value with its place, and gives them together", function()
