@@ -1,7 +1,8 @@
 """A commit goes wrong while the workers fill the next batch: it is delayed, so that they come far.
 """
-from harness import test
+from harness import test, wait_until
 from scenarios import Stdout, Totals, Windows
+from test_taking_over import is_ready
 
 SLOW = "commit_before_write:delay@2"
 
@@ -41,5 +42,30 @@ def a_commit_of_unknown_outcome_discards_what_was_filled(place, make):
 def a_failed_commit_leaves_nothing_of_the_next_batch(place, make):
     scenario = prepared(place, make)
     scenario.run_once(failpoint=f"{SLOW},commit_after_write:eio@2").exits(1, 3)
+    scenario.finish()
+    scenario.check()
+
+
+class Commanded(Totals):
+    script = "job.lua"
+
+    def prepare(self):
+        self.place.write("job.lua", Totals.script.read_text())
+        for _ in range(20):
+            self.add_file()
+
+
+@test(sample=0)
+def commands_may_come_while_the_next_batch_fills(place):
+    """The job spends nearly all its time in commits, and has a backlog."""
+    scenario = prepared(place, Commanded)
+    running = scenario.start(failpoint="commit_before_write:delay@1+")
+    wait_until(lambda: is_ready(running, scenario.data), "the job listens or ends")
+    place.append("job.lua", "-- another text\n")
+    for command in ("stats", "pause", "resume", "reload", "stats"):
+        place.run(command, "totals").exits(0)
+    place.run("backup", "totals", "copy").exits(0)
+    place.run("stop", "totals").exits(0)
+    scenario.ended(running.wait().exits(0))
     scenario.finish()
     scenario.check()
