@@ -199,6 +199,9 @@ static void run_again(struct driver *d)
     }
     input_abandon(&d->input);
     d->epoch.run = EPOCH_REPLAY;
+    if (d->epoch.kind == EPOCH_END_OF_INPUT && !input_is_drained(&d->input)) {
+        d->epoch.kind = EPOCH_REGULAR; /* it gets only the blocks that were handed out */
+    }
     if (attempt(d, &e) != 0) {
         retry(d, &e);
     }

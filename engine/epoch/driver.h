@@ -21,7 +21,7 @@
  *     driver.sources      READ ─driver_hold_sources─► HELD ─commit─► READ
  *     ahead.state         whether the workers fill the next epoch during a commit: ahead.h
  *     epoch.run           FIRST_RUN ─abandoned─► REPLAY
- *     epoch.kind          REGULAR ─► END_OF_INPUT, or BEFORE_STOP
+ *     epoch.kind          REGULAR ─► END_OF_INPUT (back, if a replay gets less), or BEFORE_STOP
  *
  * A driver has no event loop, no threads except the workers, and only the clock that it is given.
  * Its caller provides these through struct driver_callbacks. run/runner.c does so with an event

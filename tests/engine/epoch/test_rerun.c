@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/failpoint.h"
+#include "base/text.h"
 #include "epoch_world.h"
 
 static void open_job(struct epochs *x, const char *options, const char *script, const char *json)
@@ -58,6 +59,25 @@ static void nothing_of_the_first_run_is_left(void **state)
     assert_string_equal(epochs_rows(x, 2), "4\n3\n2\n1\n");
     assert_string_equal(epochs_rows(x, 3), "4\n");
     assert_non_null(strstr(epochs_rows(x, 4), "\"key\":1,\"values\":[1,3]"));
+}
+
+/* The deadline comes when only the first files were handed out. */
+static void a_last_epoch_that_is_cut_short_leaves_windows_open(void **state)
+{
+    struct epochs *x = *state;
+    for (int i = 0; i < 9; i++) {
+        OWNED char *name = text_format("in/%d.json", i);
+        run_write(x->run, name, i == 0 ? "{\"ts\":0}\n" : "{\"ts\":5}\n");
+    }
+    epochs_plan(x, "deadline = '100ms', workers = 1",
+                "job:file_stream('FOLDER/in', { format = 'json' }):event_time('ts')"
+                ":filter(function(e) while e.ts == 0 do end return true end)"
+                ":key_by('ts'):tumbling('1m'):count():values():to_stdout()");
+    epochs_open(x);
+    epochs_commit(x);
+    assert_string_equal(epochs_rows(x, 0), "");
+    epochs_commit(x);
+    assert_string_equal(epochs_rows(x, 0), "8\n");
 }
 
 #ifdef TIDEMILL_FAILPOINTS
@@ -142,6 +162,7 @@ TEST_SUITE()
         TEST(several_elements_of_an_epoch_are_left_out),
         TEST(more_than_max_strikes_end_the_job),
         TEST(nothing_of_the_first_run_is_left),
+        TEST(a_last_epoch_that_is_cut_short_leaves_windows_open),
         TEST(a_wait_for_space_does_not_slow_the_pace),
         TEST(a_stop_does_not_wait_for_space),
     };
