@@ -208,7 +208,11 @@ static void find_recent(struct rocksdb_store *s, struct store_lookup *l, struct 
 {
     OWNED bool *may_have = memory_alloc(l->count * sizeof *may_have);
     take_view(s, l, view, may_have);
+    struct recent_view ahead = *view;
     for (uint32_t i = 0; i < l->count; i++) {
+        for (int layer = 0; layer < VIEW_LAYERS && i + PAGES_AHEAD < l->count; layer++) {
+            pages_expect(&ahead.cursors[layer], l->keys[i + PAGES_AHEAD]);
+        }
         struct sorted_change c;
         bool is_recent = recent_view_find(view, l->keys[i], &c);
         if (is_recent && !c.is_removal) {

@@ -7,7 +7,7 @@
 #include "data/key.h"
 
 /* A page has less than twice as much, or one entry. */
-#define PAGE_BYTES 2048
+#define PAGE_BYTES 1024
 
 /* So many changes may move the entries of a page; with more, it is made anew. A page that is made
  * for fewer gets room for this part more. */
@@ -80,20 +80,6 @@ static uint32_t entry_of_key(const struct page *p, uint32_t low, struct slice ke
     return low;
 }
 
-/* The same in a page that may not be in the processor's cache. Each step of the search would wait
- * for the memory, so the lines of the first steps are asked for together. */
-static uint32_t entry_in_page(const struct page *p, struct slice key)
-{
-    enum { LINE = 64, STARTS_BYTES = 6 * LINE, PARTS = 16 };
-    for (uint32_t at = LINE; at < STARTS_BYTES; at += LINE) {
-        __builtin_prefetch((const char *)p + at);
-    }
-    for (uint32_t i = 1; i < PARTS; i++) {
-        __builtin_prefetch(entries_of(p) + p->starts[p->count * i / PARTS] + sizeof(uint64_t));
-    }
-    return entry_of_key(p, 0, key);
-}
-
 static inline struct prefix prefix_of(struct slice key)
 {
     char padded[sizeof(struct prefix)] = {0};
@@ -137,6 +123,30 @@ static uint32_t page_of_key(const struct pages *p, uint32_t low, struct slice ke
         }
     }
     return low;
+}
+
+/* @param page  where the search begins if the key is not before it */
+static uint32_t page_near(const struct pages *p, uint32_t page, struct slice key)
+{
+    return page_of_key(p, page > 0 && has_begun(p, page, key, prefix_of(key)) ? page : 0, key);
+}
+
+/* Each step of a search in a page would wait for the memory. GCC drops a call that only prefetches.
+ */
+static inline __attribute__((always_inline)) void prefetch_if(bool is_new, const struct pages *p,
+                                                              uint32_t page)
+{
+    enum { LINE = 64, USUAL_BYTES = 2 * PAGE_BYTES };
+    for (uint32_t at = 0; at < USUAL_BYTES && is_new; at += LINE) {
+        __builtin_prefetch((const char *)p->items[page].page + at);
+    }
+}
+
+void pages_expect(struct pages_cursor *c, struct slice key)
+{
+    uint32_t before = c->page;
+    c->page = page_near(c->pages, before, key);
+    prefetch_if(c->page != before, c->pages, c->page);
 }
 
 /* --- sharing --- */
@@ -355,7 +365,7 @@ static bool change_in_place(struct merging *m, struct listed_page *l, const stru
 {
     struct page *p = l->page;
     struct slice key = sorted_change_key(c);
-    uint32_t at = entry_in_page(p, key);
+    uint32_t at = entry_of_key(p, 0, key);
     uint32_t gone = at < p->count && compare_entry(p, at, key) == 0;
     uint32_t added = !c->is_removal || m->hides(m->context, key);
     size_t size = added * (sizeof(uint32_t) + c->key_size + c->value_size);
@@ -417,7 +427,12 @@ size_t pages_merge(struct pages **p, const struct sorted_changes *changes, pages
     const struct sorted_change *c = changes->items;
     const struct sorted_change *end = c + changes->count;
     uint32_t done = 0;
-    for (uint32_t page = 0, moves = 0; c < end && done < old->count;) {
+    for (uint32_t page = 0, ahead = 0, moves = 0; c < end && done < old->count;) {
+        if (end - c > PAGES_AHEAD) { /* pages before `done` may be freed, and are not looked at */
+            uint32_t before = ahead > page ? ahead : page;
+            ahead = page_of_key(old, before, sorted_change_key(c + PAGES_AHEAD));
+            prefetch_if(ahead != before, old, ahead);
+        }
         uint32_t found = page_of_key(old, page, sorted_change_key(c));
         moves = found == page ? moves : 0;
         page = found;
@@ -449,9 +464,8 @@ void pages_seek(struct pages_cursor *c, struct slice key)
 {
     const struct pages *p = c->pages;
     if (p->count > 0) {
-        bool is_ahead = c->page > 0 && has_begun(p, c->page, key, prefix_of(key));
-        c->page = page_of_key(p, is_ahead ? c->page : 0, key);
-        c->entry = entry_in_page(p->items[c->page].page, key);
+        c->page = page_near(p, c->page, key);
+        c->entry = entry_of_key(p->items[c->page].page, 0, key);
     }
 }
 

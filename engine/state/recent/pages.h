@@ -1,7 +1,7 @@
 /*
  * Changes in memory, in the order of their keys, and of each key only the last one.
  *
- * They lie in pages of a few KiB. A page that is shared never changes: a merge replaces it.
+ * They lie in pages of 1 to 2 KiB. A page that is shared never changes: a merge replaces it.
  * So a reader that shares the pages sees them as they were, however many merges follow.
  *
  * @thread cursors: any; the rest: under one lock for all pages that stem from the same
@@ -47,5 +47,9 @@ struct pages_cursor {
 void pages_seek(struct pages_cursor *c, struct slice key);
 /** Give the change that the cursor is at, and go on: a sorted_change_fn. */
 bool pages_next(void *cursor, struct sorted_change *change);
+/** Have the processor load the page of a key that is looked for PAGES_AHEAD keys later. The cursor
+ *  serves for nothing else. */
+void pages_expect(struct pages_cursor *c, struct slice key);
+#define PAGES_AHEAD 3
 /** Look for the change of a key; this moves the cursor. */
 bool pages_find(struct pages_cursor *c, struct slice key, struct sorted_change *change);

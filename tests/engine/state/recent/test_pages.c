@@ -110,7 +110,7 @@ static void a_single_change_copies_less_than_a_page(void **state)
     for (int i = 0; i < 1000; i++) {
         bytes += merge(&p, &m, &chance, 1);
     }
-    assert_in_range(bytes / 1000, 1, 1200);
+    assert_in_range(bytes / 1000, 1, 800);
     pages_release(p);
 }
 
