@@ -46,9 +46,10 @@ bool known_keys_get(const struct known_keys *k, struct slice key, struct outcome
 void known_keys_set(struct known_keys *k, struct slice key, struct outcome outcome);
 
 /** A key takes three reads that each wait for memory. Prefetch one of them for each of three keys
- * that are met soon. @param far, middle, near  the lower halves of their hashes */
-static inline void known_keys_expect(const struct known_keys *k, uint32_t far, uint32_t middle,
-                                     uint32_t near)
+ * that are met soon. @param far, middle, near  the lower halves of their hashes
+ * Unless it is inlined at once, gcc drops a function that only prefetches. */
+__attribute__((always_inline)) static inline void
+known_keys_expect(const struct known_keys *k, uint32_t far, uint32_t middle, uint32_t near)
 {
     const struct keyset *s = &k->set;
     uint32_t number = s->buckets[middle & s->mask].number;
@@ -64,8 +65,8 @@ static inline void known_keys_expect(const struct known_keys *k, uint32_t far, u
 }
 
 /** The same for known_keys_outcome. @param far, near  numbers, or 0 */
-static inline void known_keys_expect_outcome(const struct known_keys *k, uint32_t far,
-                                             uint32_t near)
+__attribute__((always_inline)) static inline void
+known_keys_expect_outcome(const struct known_keys *k, uint32_t far, uint32_t near)
 {
     if (far != 0 && near != 0) {
         __builtin_prefetch(&k->items[far]);
