@@ -27,6 +27,18 @@ void mill_pack_unseen_null(struct buffer *b);
 /* Say once that a member was dropped, and which option keeps it. */
 void mill_null_dropped(const char *name, size_t size);
 
+/* --- maps of msgpack that were written of a table: data/packed_map.c --- */
+/* The value of a name, as cell_of_scalar gives it. nil is PACKED; a member that is missing, or that
+ * scripts do not see, is EMPTY. @return false: the bytes are no map */
+bool mill_packed_find(struct mill_cell *value, const char *bytes, size_t size, const char *name,
+                      size_t name_size);
+/* Replace a buffer by the first map, with the members of the second one set; nil removes one.
+ * @return false: one is no map, a name is no string, or nothing is left */
+bool mill_packed_with(struct buffer *b, const struct buffer *record, const struct buffer *fields);
+/* Replace a buffer by the key of some fields. @param names  msgpack: a string, or an array of them
+ * @return false: one is neither a string nor a number, or the key is too long */
+bool mill_packed_key(struct buffer *key, const struct buffer *map, const char *names, size_t size);
+
 /* --- objects of known members --- */
 
 /* A member of the objects that a loop makes, with its value in the one that it makes now. */

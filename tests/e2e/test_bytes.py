@@ -1,6 +1,8 @@
 """Keys, objects, the elements of lists and the results of map_with_state that go on as bytes give the rows
 and the dead letters that they give as Lua values. A filter that takes everything makes them Lua values."""
+import itertools
 import random
+import re
 
 import jobs
 import oracle
@@ -10,6 +12,18 @@ from test_objects import OTHERS, SCALARS, SHAPES
 VALUES = SCALARS * 3 + [text for text in OTHERS if text not in ("nul", '"\\ud800"')]  # no row may have these
 KEYS = ["e.c", "e.n", "e.c or e.n", '{ e.n, "x" }', "mill.null"]
 SHOW = ':map_with_state(function(k, v) return { k = k, v = v, is = type(v) } end, { order = "arrival" })'
+CHANGES = ["{ a = e.b, z = 1 }", "{ b = mill.null, [''] = e.n / 4 }", "{ x = { e.a, e.n }, c = 'c' }", "{}",
+           "{ [1] = 2, a = 1 }", "mill.pick(e, 'a', 'b')", "e.b", "{ f = e.n == 3 and print or e.n == 4 }",
+           "{ %s }" % ", ".join(f"m{i} = {i}" for i in range(14)),
+           "{ %s }" % ", ".join(f"{name} = mill.null" for name in "abcnt")]
+KEPT = ":group_by_key():flat_map_values(function(list) return list end)"
+# A step that hands its record to a function gets a table, and so does a map its key.
+MATCH = """:match({
+   { "x", function(e) return type($(e).a) == "number" or $(e).b == mill.null or $(e)[1] end },
+   { "y", function(e) if type($(e).c) == "table" then $(e).c.seen = true end return $(e).c ~= $(e).b end },
+   { "z", function(e) return type($(e).c) == "table" and $(e).c.seen
+      or $(e).a == false or $(e).a > $(e).b end },
+}, { within = "3s", partial = true }):map(function(m) return { $(m).x, $(m).y or 0, $(m).reached } end)"""
 COUNT = """:map_with_state(function(k, v, state%s)
    local s = state:get() or { n = 0, all = {} }
    s.n, s.all[#s.all %% 3 + 1], s.odd = s.n + 1, mill.copy(v), type(v.a) == "number" and 1 / v.a or nil
@@ -38,12 +52,29 @@ def make_streams():
     ]
 
 
+def make_changed_streams():
+    """match comes before any filter, since its tracebacks have its number."""
+    return [
+        *(f':key_by("n"):map_values(function(e) return {shape} end){MATCH}'
+          for shape in ("mill.copy(e)", "e")),
+        *(f":map(function(e) return mill.with(e, {fields}) end):key_by({key})@{SHOW}"
+          for fields, key in zip(CHANGES, itertools.cycle(['"c"', '{ "n", "a" }', '{ "n" }', '"n"']))),
+        f':key_by("n"):map_values(function(e, k) return mill.with(e, {{ k = k }}) end)@{SHOW}',
+        *(f':key_by("n")@:join_latest(events:key_by("n")@):map(function(_, v) return mill.with({sides}) end)'
+          f':key_by({{ "n", "t" }})@{SHOW}'
+          for sides in ("v.left, { r = v.right }", "v.left, v.right", "v.right, { l = v.left.a }")),
+        f':key_by("n"){KEPT}:values():key_by("c")@{SHOW}',
+        f':key_by("n"){KEPT}:values():key_by(function(e) return e.a end)@:group_by_key()',
+    ]
+
+
 def run(place, streams, between, *arguments):
+    streams = [re.sub(r"\$\((\w)\)", r"same(\1)" if between else r"\1", stream) for stream in streams]
     outputs = "\n".join(f'events{stream.replace("@", between)}:to_files("out/{i}")'
                         for i, stream in enumerate(streams))
     place.write("job.lua", f"""local mill = require "tidemill"
 local job = mill.job("job", {{ max_error_ratio = 1, workers = 1 }})
-local function all() return true end
+local function all() return true end local function same(v) return v end
 local events = job:file_stream("in", {{ format = "json", max_records_per_batch = 300 }})
    :event_time("t", {{ unit = "ms", max_delay = "2s" }})
 {outputs}
@@ -54,9 +85,9 @@ return job
     return rows, sorted(map(str, jobs.letters_of(place)))
 
 
-def write_lines(place, seed):
+def write_lines(place, seed, count):
     chance, lines = random.Random(seed), []
-    for i in range(600):
+    for i in range(count):
         members = [f'"{name}": {chance.choice(VALUES)}' for name in "abc" if chance.random() < 0.9]
         members += [f'"n":{chance.randrange(9)}', f'"t":{1700000000000 + 40 * i - chance.randrange(3000)}']
         chance.shuffle(members)
@@ -64,16 +95,27 @@ def write_lines(place, seed):
     place.write("in/a.json", "".join(lines))
 
 
-@test(each=[(1, "on", "drop"), (2, "off", "keep")], sample=0)
-def bytes_give_what_lua_values_give(place, argument):
+def compare(place, argument, count, groups):
     seed, jit, nulls = argument
-    write_lines(place, seed)
-    every = make_streams()
-    for streams in every[:14], every[14:28], every[28:]:
+    write_lines(place, seed, count)
+    for streams in groups:
         arguments = "--jit", jit, "--option", f"nulls={nulls}"
         rows, letters = run(place, streams, "", *arguments)
         wanted, failed = run(place, streams, ":filter(all)", *arguments)
         for stream, came, want in zip(streams, rows, wanted):
             check_equal(came, want, stream)
         check(failed and sum(map(bool, rows)) > len(rows) / 2, "too little was tried")
-        check_equal(letters, failed, "dead letters")
+        for came, want in itertools.zip_longest(letters, failed):
+            check_equal(came, want, "a dead letter")
+
+
+@test(each=[(1, "on", "drop"), (2, "off", "keep")], sample=0)
+def bytes_give_what_lua_values_give(place, argument):
+    every = make_streams()
+    compare(place, argument, 600, [every[:14], every[14:28], every[28:]])
+
+
+@test(each=[(3, "on", "keep"), (4, "off", "drop")], sample=0)
+def changed_and_matched_bytes_give_what_tables_give(place, argument):
+    every = make_changed_streams()
+    compare(place, argument, 400, [every[:11], every[11:]])

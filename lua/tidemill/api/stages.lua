@@ -10,7 +10,8 @@
 ---                comes to the stage by one of its inputs, from 0 (compile/writer.lua). Without it,
 ---                the engine gets all pairs by key
 ---     takes_bytes  function(node): whether `gather` does nothing with the key and the value but to
----                give them to values.key and values.pack (compile/bytes.lua)
+---                give them to values.key and values.pack (compile/bytes.lua); "keys": that holds
+---                only of the key
 ---     make_call  function(linker, node): makes the function that C calls with a whole batch
 ---                (script/whole_batch.h)
 ---     is_native  function(node, input): whether C does that without a loop, for all records of a
@@ -25,6 +26,7 @@
 ---     next_group  function(w, node): writes the code that has C make g, if C cannot make all
 ---                 groups beforehand
 ---     needs_key   whether that code needs the key, k. If the stage gives pairs, it has k anyway
+---     drops_key   function(after): whether nothing reads k, so that it is left nil
 ---     reads_group whether that code asks C for the group and reads it: it gets no g or k
 ---     begin_list  function(w, node): if v is the list of the group's values, writes all but that
 ---     calls       whether it calls a function of the script. Then there is one such loop, even if

@@ -15,11 +15,17 @@ local objects = require "tidemill.compile.objects"
 local results = require "tidemill.api.results"
 local views = require "tidemill.values.views"
 
+local ffi, C = abi.ffi, abi.C
 local NUMBER, STRING, PACKED = abi.NUMBER, abi.STRING, abi.PACKED
+local KEY_MAX = 64 * 2 ^ 10 -- LIMIT_KEY_BYTES_MAX
 
 local M = {}
 
-local function is_taken(w) return not w.checked and w.after.takes_bytes end
+--- @param is_key boolean? whether only the key is to be bytes
+local function is_taken(w, is_key)
+   local takes = not w.checked and w.after.takes_bytes
+   return takes == true or is_key and takes == "keys"
+end
 
 --- Name a function(row) that gives a field as a key; nil if it is neither a string nor a number.
 --- Each loop has its own, since each source has its own columns.
@@ -39,20 +45,41 @@ local function key_reader(w, node, name)
    end, "read")
 end
 
+--- The same as function(v), for a record that the engine kept; nil for other values, too.
+local function kept_key_reader(w, node, name)
+   return w:made("kept_key" .. node.id, node, function()
+      local key, found = encoded.text(), ffi.new("struct mill_cursor")
+      local scratch = ffi.gc(C.mill_buffer_create(KEY_MAX), C.mill_buffer_destroy)
+      local function read(v)
+         if not views.is_view(v) or ffi.istype(views.view, v) then return nil end
+         local text, size = views.text_of(v)
+         if not C.mill_json_find(found, text, size, name, #name, scratch) then return nil end
+         local c = found.value
+         if c.kind == NUMBER then return c.num end
+         if c.kind ~= STRING then return nil end
+         key.text, key.len = c.ptr, c.len
+         return key
+      end
+      return { read = read }
+   end, "read")
+end
+
 local function new_view(w) return ("view(%s, generation)"):format(w.origin) end
 
 local writers = {}
 
 function writers.key_by(w, node, write)
-   local name = not w.keyed and w.value == w.own_view
+   local is_own, value = w.value == w.own_view, w.value
+   local name = not w.keyed and (is_own or w.stage)
       and (field_names.only(node.fn) or constructors.returned_field(node.fn))
    if not name then return false end
    local k = w:fresh("k")
    w:enter(node)
-   w:add("local %s = %s(%s) if not %s then", k, key_reader(w, node, name), w.origin, k)
+   w:add("local %s = %s(%s) if not %s then", k,
+      (is_own and key_reader or kept_key_reader)(w, node, name), is_own and w.origin or value, k)
    write(w, node)
    w:add("%s = %s end", k, w.key)
-   w:set_pair(k, new_view(w))
+   w:set_pair(k, is_own and new_view(w) or value)
    return true
 end
 
@@ -134,7 +161,8 @@ end
 ---@param write function(w, node): writes it as always
 ---@return boolean whether it did
 function M.write_operator(w, node, write)
-   return writers[node.kind] and is_taken(w) and writers[node.kind](w, node, write) or false
+   return writers[node.kind] and is_taken(w, node.kind == "key_by")
+      and writers[node.kind](w, node, write) or false
 end
 
 local function make_cells(linker)

@@ -12,6 +12,7 @@
 --- The function returns nothing at the end of the chunk, and 1 when a tee or table is full. Then C
 --- empties it and calls again, for the elements that follow.
 local bytes = require "tidemill.compile.bytes"
+local changed = require "tidemill.compile.changed"
 local constructors = require "tidemill.compile.constructors"
 local messages = require "tidemill.values.messages"
 local objects = require "tidemill.compile.objects"
@@ -120,7 +121,9 @@ function input.groups(w, segment)
    if head.next_group then head.next_group(w, node) end
    if not head.reads_group then w:add("local g = groups[i]") end
    w.first_op = head.calls and node.id
-   if (segment.input.keyed or head.needs_key) and not head.reads_group then
+   if head.drops_key and head.drops_key(w.after) then
+      w:add("local k")
+   elseif (segment.input.keyed or head.needs_key) and not head.reads_group then
       w:upvalue("str", { kind = "runtime" })
       w:upvalue("key_of", { kind = "runtime" })
       w:add("local k if g.key[0] == 32 then k = str(g.key + 1, g.key_len - 1)")
@@ -184,6 +187,14 @@ function terminal.tee(w, _, ending)
    w:add("if c + 1 == %d then return 1 end", TEE_RECORDS)
 end
 
+local function write_operator(w, segment, i)
+   local operator = segment.operators[i]
+   local write = operators.of(operator.node).write
+   local is_written = objects.write_operator(w, segment, i)
+      or i == #segment.operators and bytes.write_operator(w, operator.node, write)
+   if not is_written then write(w, operator.node, operator) end
+end
+
 --- Write the operators of a segment, one after the other.
 local function write_operators(w, segment)
    local flat_left = 0
@@ -195,12 +206,11 @@ local function write_operators(w, segment)
    local key_format = segment.input.messages and segment.input.messages.key
    if key_format then add_message_key(w, key_format) end
    for i, operator in ipairs(segment.operators) do
-      local node = operator.node
-      w:follow(node.input)
-      local write = operators.of(node).write
-      local is_written = objects.write_operator(w, segment, i)
-         or i == #segment.operators and bytes.write_operator(w, node, write)
-      if not is_written then write(w, node, operator) end
+      w:follow(operator.node.input)
+      if w.after.changed and w.after.changed.first == i then
+         return changed.write(w, w.after.changed)
+      end
+      write_operator(w, segment, i)
       if operator.is_flat then
          flat_left = flat_left - 1
          if flat_left > 0 then w:begin_element() end
@@ -260,6 +270,7 @@ function M.generate(plan, segment, checked)
       w.origin = tee_part(w, segment.input.from, "pointer") .. ".origin[i]"
    end
    w.after = after_input(plan, segment)
+   w.after.changed = not checked and changed.find(w.after) or nil
    w.has_slices = passes_slices(segment, w.after.node)
    if not bytes.write_lists(w, segment) then write_operators(w, segment) end
    w.key_of_two = makes_keys_of_two(segment) and w.key

@@ -5,6 +5,7 @@ local field_names = require "tidemill.api.field_names"
 local joined = require "tidemill.values.joined"
 local options = require "tidemill.api.options"
 local panes = require "tidemill.api.stages.panes"
+local reading = require "tidemill.api.stages.reading"
 local records = require "tidemill.values.records"
 local sides = require "tidemill.api.stages.sides"
 local timed_joins = require "tidemill.api.stages.timed_joins"
@@ -84,7 +85,15 @@ local function write_side(w, node, use, place)
    return ("%s(cells[%s])"):format(w:made(part .. node.id, node, make_side, part), place)
 end
 
+--- Whether the first operator drops the key, and its function never looks at it.
+local function drops_key(after)
+   local node = after.operators[1] and after.operators[1].node
+   return node and (node.kind == "map" or node.kind == "map_to_pair")
+      and reading.use_of(node.fn, 0) == "none"
+end
+
 local HEAD = {
+   drops_key = drops_key,
    write = function(w, node)
       local uses = sides.after(w.after)
       w:add("local v = {left = %s, right = %s}", write_side(w, node, uses.left, "g.first"),
@@ -119,5 +128,6 @@ return {
          w.value, w.time, until_ms, w.origin)
    end,
 
+   takes_bytes = function() return "keys" end,
    head = function() return HEAD end,
 }

@@ -1,6 +1,7 @@
 --- lookup: gives each record the answer of a server for its key. engine/stage/lookups/lookups.c
 --- says what a shuffled record is made of.
 local abi = require "tidemill.abi"
+local encoded = require "tidemill.values.encoded"
 local field_names = require "tidemill.api.field_names"
 local given_answers = require "tidemill.api.given_answers"
 local groups = require "tidemill.api.stages.groups"
@@ -8,6 +9,7 @@ local options = require "tidemill.api.options"
 local servers = require "tidemill.api.lookup_servers"
 local unseen_fields = require "tidemill.api.unseen_fields"
 local values = require "tidemill.values.values"
+local views = require "tidemill.values.views"
 
 local ffi, C = abi.ffi, abi.C
 local error, rawequal, type, null = error, rawequal, type, values.null
@@ -53,6 +55,7 @@ function M.methods.lookup(stream, field_or_f, given)
    settings.ttl_ms, settings.into, settings.on_error = checked.ttl, checked.into, checked.on_error
    return {
       fn = fn, server = settings, sample = checked.sample, keeps_order = true,
+      field = type(field_or_f) == "string" and field_or_f,
       key_fields = type(field_or_f) == "table" and #field_or_f,
       keyed = before.keyed, event = before.event, windowed = before.windowed,
    }
@@ -83,7 +86,16 @@ local function make_put(linker, node)
    local is_spread, is_keyed = linker.plan.cluster ~= nil, node.keyed
    local own, one = new_buffer(), new_buffer()
    write_key(one, true)
-   local made = {}
+   local made, text, text_field = {}, encoded.text(), views.text_field
+
+   --- A field of a view as a key, without a Lua string; nil unless it has some text.
+   function made.text(v, name)
+      local bytes, size = text_field(v, name)
+      if not size or size == 0 then return nil end
+      text.text, text.len = bytes, size
+      return text
+   end
+
    function made.put(wanted, k, v, first, last, origin)
       local has_key = type(wanted) ~= "nil" and not rawequal(wanted, "")
          and not rawequal(wanted, null) and not rawequal(wanted, false)
@@ -114,7 +126,12 @@ end
 function M.gather(w, node)
    local wanted = w:fresh("x")
    unseen_fields.write(w, node, node.fn, w.value, "key", "so nothing is looked up")
-   w:add("local %s if type(%s) ~= 'nil' then", wanted, w.value)
+   w:add("local %s", wanted)
+   if node.field then
+      w:add("%s = %s(%s, %s)", wanted, w:made("text" .. node.id, node, make_put, "text"), w.value,
+         w:constant("field" .. node.id, node.field))
+   end
+   w:add("if not %s and type(%s) ~= 'nil' then", wanted, w.value)
    w:add("%s = %s(%s)", wanted, w:function_of(node), w:arguments(node.fn))
    if node.key_fields then -- without one of them there is no key
       local lacks = {}

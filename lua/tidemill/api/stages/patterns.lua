@@ -4,8 +4,12 @@
 local abi = require "tidemill.abi"
 local groups = require "tidemill.api.stages.groups"
 local inputs = require "tidemill.api.inputs"
+local marshal = require "tidemill.values.marshal"
+local new_table = require "table.new"
 local options = require "tidemill.api.options"
+local packed = require "tidemill.values.packed"
 local pattern_steps = require "tidemill.api.stages.pattern_steps"
+local reading = require "tidemill.api.stages.reading"
 local records = require "tidemill.values.records"
 local time_order = require "tidemill.api.stages.time_order"
 local timed_joins = require "tidemill.api.stages.timed_joins"
@@ -15,6 +19,7 @@ local views = require "tidemill.values.views"
 
 local ffi, C = abi.ffi, abi.C
 local copy, null, type, error = records.copy, values.null, type, error
+local unpack_cell, table_at, PACKED = marshal.unpack_cell, views.table_at, abi.PACKED
 
 local M = {}
 
@@ -75,18 +80,40 @@ local function make_m(linker, node)
    return { m = m }
 end
 
+--- Whether the rows go only to a function that does not look at their key.
+local function ignores_key(plan, node)
+   local readers = 0
+   for _, segment in ipairs(plan.segments) do
+      local first, second = segment.operators[1], segment.operators[2]
+      if first and first.node.stands_for == node then
+         local f = second and (second.node.kind == "map" or second.node.kind == "map_to_pair")
+            and second.node.fn
+         if not f or reading.use_of(f, 0) == "any" then return false end
+         local names = pattern_steps.names_read(f, 0)
+         if not names or names.key then return false end
+         readers = readers + 1
+      end
+   end
+   return readers > 0
+end
+
 --- Makes the function that gives the rows of a call, as operators/emitted.lua takes them.
 local function make_rows(linker, node)
    local call, value_of, steps = linker.input.call, linker.runtime.value_of, node.steps
+   local key_of, has_key = linker.runtime.key_of, not ignores_key(linker.plan, node)
+   local size = math.min(#steps + 3, 8)
 
    local function record_of(step, index)
-      local value = value_of(C.mill_match_record(call.match, step - 1, index - 1))
+      local c = C.mill_match_record(call.match, step - 1, index - 1)
+      local value
+      if c.kind == PACKED then value = unpack_cell(c, table_at) else value = copy(value_of(c)) end
       if value == nil then return null end
-      return (copy(value))
+      return value
    end
 
-   local function row_of(k, number)
-      local row, reached = { key = copy(k) }, nil
+   local function row_of(g, number)
+      local row, reached = new_table(0, size), nil
+      if has_key then row.key = key_of(g) end
       local is_timed_out = C.mill_match_row(call.match, number - 1)
       for i = 1, #steps do
          local step, count = steps[i], C.mill_match_count(call.match, i - 1)
@@ -102,9 +129,9 @@ local function make_rows(linker, node)
       return row
    end
 
-   local function rows(k, count)
-      local list = { { row_of(k, 1) } }
-      for number = 2, count do list[number] = { row_of(k, number) } end
+   local function rows(g, count)
+      local list = { { row_of(g, 1) } }
+      for number = 2, count do list[number] = { row_of(g, number) } end
       return list
    end
    return { rows = rows }
@@ -133,6 +160,18 @@ local function ask(w, node, i)
    end
 end
 
+--- Whether each step looks at a record once, and only reads its fields.
+local function only_reads(node)
+   for _, step in ipairs(node.steps) do
+      if not pattern_steps.ignores_match(step) or reading.use_of(step.f, 0) == "any" then
+         return false
+      end
+   end
+   return true
+end
+
+local function make_reader(linker) return { read = packed.reader(linker.runtime.value_of) } end
+
 local HEAD = {
    calls = true,
    may_repeat = true, -- C gives each group once, so there is one loop for all readers
@@ -140,20 +179,17 @@ local HEAD = {
    write = function(w, node)
       w:constant("band", bit.band)
       w:constant("check_readable", check_readable)
-      w:upvalue("str", { kind = "runtime" })
-      w:upvalue("key_of", { kind = "runtime" })
       w:enter(node)
       w:add("local count if g.count == 0 then count = C.mill_match_row_count(call.match) else")
-      w:add("local c = cells[g.first] local r = c.num if c.kind ~= 1 then r = value_of(c) end")
+      w:add("local c = cells[g.first] local r = c.num if c.kind ~= 1 then r = %s(c) end",
+         only_reads(node) and w:made("read", node, make_reader, "read") or "value_of")
       w:unmark("r")
       w:add("local wanted, fits, is_taken = call.wanted, 0, false")
       for i in ipairs(node.steps) do ask(w, node, i) end
       w:add("if is_taken then check_readable(r) end")
       w:add("count = C.mill_match_apply(call.match, fits) end")
       groups.drop_if(w, "count == 0")
-      w:add("local k if g.key[0] == 32 then k = str(g.key + 1, g.key_len - 1)")
-      w:add("else k = key_of(g) end")
-      w:add("local v, tm = %s(k, count), call.time_ms", w:made("rows", node, make_rows, "rows"))
+      w:add("local v, tm = %s(g, count), call.time_ms", w:made("rows", node, make_rows, "rows"))
       w.time = "tm"
    end,
 }
@@ -256,7 +292,7 @@ function M.describe(node)
    return { has_state = true, detail = detail_of(node), settings = settings }
 end
 
-M.gather = time_order.gather
+M.gather, M.takes_bytes = time_order.gather, time_order.takes_bytes
 
 function M.head() return HEAD end
 

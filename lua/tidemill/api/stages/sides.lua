@@ -222,13 +222,23 @@ local function uses_of_operator(operator, next_node)
       right = uses.right == "read" and "read" or nil }
 end
 
+--- The same if the loop calls the operator's mill.with, and so gets what is placed
+--- (compile/changed.lua); else nil.
+local function uses_of_changed(changed, node)
+   if not changed or changed.node ~= node then return nil end
+   changed.has_sides = true
+   return M.uses(changed.compute, PAIR_IS[node.kind])
+end
+
 --- What the operators after a join do with its pairs.
----@param after table {operators =, node = the stage or output at their end; nil for a tee}
+---@param after table {operators =, node = the stage or output at their end; nil for a tee,
+---   changed =}
 ---@return table as M.uses returns
 function M.after(after)
    local all = READ
    for i, operator in ipairs(after.operators) do
-      local uses = uses_of_operator(operator, i == #after.operators and after.node)
+      local uses = uses_of_changed(after.changed, operator.node)
+         or uses_of_operator(operator, i == #after.operators and after.node)
       all = { left = both(all.left, uses.left), right = both(all.right, uses.right) }
       if operator.node.kind ~= "filter" then return all end
    end

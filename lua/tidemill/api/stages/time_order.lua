@@ -89,6 +89,9 @@ function M.gather(w, node, stage, input)
    end
 end
 
+--- The value of a join's side must be seen, since it may have views in it.
+function M.takes_bytes(node) return not node.joins_latest or "keys" end
+
 local function make_call(linker) return { call = linker.input.call } end
 
 --- Write the code that has C make group i, which `call` describes, or ends the loop.

@@ -192,6 +192,7 @@ local function no_room() error("the state is larger than 16 MiB", 0) end
 
 --- The groups of join_latest are those of other joins; one with a single cell was refused.
 local LATEST = {
+   drops_key = joins.head().drops_key,
    write = function(w, node)
       w:add("if g.count == 1 then %s() end", w:constant("no_room", no_room))
       joins.head(node).write(w, node)
@@ -256,6 +257,6 @@ return {
    end,
 
    gather = time_order.gather,
-   takes_bytes = function(node) return not node.joins_latest end,
+   takes_bytes = time_order.takes_bytes,
    head = function(node) return node.joins_latest and LATEST or HEAD end,
 }
