@@ -25,6 +25,7 @@ local function one() return 1 end
 local function value(_, v) return v end
 local function length(_, list) return #list end
 local function field_n(_, row) return row.n end
+local function add(a, b) return a + b end
 local function is_even(v) return v % 2 == 0 end
 local function is_odd(v) return v % 2 == 1 end
 
@@ -40,6 +41,11 @@ local AGGREGATES = {
    count = function(w) return w:count():map(value) end,
    distinct = function(w) return w:distinct():map(value) end,
    list = function(w) return w:list():map(length) end,
+   last = function(w) return w:last():map(one) end,
+   aggregate = function(w)
+      return w:aggregate { init = function() return 0 end, merge = add,
+         add = function(n) return n + 1 end }:map(value)
+   end,
    top = function(w) return w:top(3):map(length) end,
    percentiles = function(w)
       return w:summarize { n = mill.count(), p = mill.percentiles(nil, { 50, 99 }) }:map(field_n)
@@ -75,12 +81,23 @@ local function duplicates(options)
       :map(one)
 end
 
+local function over_batches(...)
+   return keyed(1):map_values(one):reduce_by_key_and_window(add, ...):map(value)
+end
+
 local JOBS = {
    nothing = function() return keyed(1):map(one) end,
    short_session = function() return keyed(1):session("1s"):count():map(value) end,
    fill = function()
       return keyed(1):tumbling("1s", { fill = 0, fill_for = "2s" }):count():map(value)
    end,
+   corrections = function()
+      return keyed(1):tumbling("1s", { correct_for = "100d" }):count():map(value)
+   end,
+   top_keys = function() return keyed(1):tumbling("100d"):count():top_keys(1):map(one) end,
+   batch_window = function() return keyed(1):window("1d", "1d"):map(one) end,
+   batch_reduce = function() return over_batches("1d", "1d") end,
+   batch_inverse = function() return over_batches(function(a, b) return a - b end, "1d", "1d") end,
    running_ttl = function() return keyed(1):running { ttl = "1m" }:count():map(value) end,
    join = function() return join("join", { within = "10ms" }) end,
    join_waiting = function() return join("join", { within = "10ms" }, "100d") end,
@@ -110,6 +127,10 @@ local JOBS = {
       return keyed(1):update_state_by_key(function(new, count) return (count or 0) + #new end)
          :map(value)
    end,
+   snapshots = function()
+      return keyed(1):map_with_state(function(_, _, state) state:update((state:get() or 0) + 1) end,
+         { order = "arrival" }):state_snapshots():map(value)
+   end,
 }
 
 local function rows()
@@ -118,6 +139,8 @@ local function rows()
    return AGGREGATES[aggregate](WINDOWS[window](keyed(1)))
 end
 
-rows():reduce(function(a, b) return a + b end):to_stdout()
+-- Rows that may be corrected cannot be added up.
+local results = name == "corrections" and rows() or rows():reduce(add)
+results:to_stdout()
 
 return job

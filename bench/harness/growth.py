@@ -23,8 +23,9 @@ class Job:
     """The sum of a job's rows, by the number of records."""
 
     hot: Total
-    many: Total | None  # None: it reads all keys in each batch, as its page says
+    many: Total
     hot_max: float = math.inf  # records of one key that fit into the limits
+    visits_keys: bool = False  # all, in each batch, as its page says; so it gets ten batches
 
 
 def each(n: int) -> int:
@@ -44,24 +45,33 @@ def counted_again(n: int) -> int:
     return sum(range(BATCH, n + 1, BATCH))
 
 
+def counted_ten_times(n: int) -> int:
+    return 11 * n // 2
+
+
 JOBS = {
     **{f"{window}_{aggregate}": Job(each, each) for window in ("tumbling", "session")
-       for aggregate in ("count", "distinct", "list", "percentiles", "summarize", "top")},
+       for aggregate in ("aggregate", "count", "distinct", "list", "percentiles", "summarize")},
     "tumbling_list": Job(each, each, 1_000_000),
     "tumbling_summarize": Job(each, each, 4_000_000),
     "tumbling_top": Job(lambda n: 3, each),
+    "tumbling_last": Job(lambda n: 1, each),
     "session_distinct": Job(each, each, 1_000_000),
     "session_list": Job(each, each, 400_000),
     "session_summarize": Job(each, each, 1_000_000),
     "session_top": Job(lambda n: 3, each),
     "short_session": Job(each, each),
     **{f"sliding_{aggregate}": Job(thrice, thrice)
-       for aggregate in ("count", "distinct", "list", "percentiles")},
+       for aggregate in ("count", "distinct", "list", "percentiles", "summarize")},
     "sliding_top": Job(lambda n: 3 * (n // 1000 + 2), thrice),
     "fill": Job(each, each),
+    "corrections": Job(each, each),
+    "top_keys": Job(lambda n: 1, lambda n: 1),
+    **{name: Job(each, each) for name in ("batch_window", "batch_reduce", "batch_inverse")},
     "update_distinct": Job(counted_again, each),
     **{f"running_{aggregate}": Job(counted_again, each)
        for aggregate in ("count", "distinct", "percentiles", "summarize", "ttl")},
+    "running_last": Job(lambda n: n // BATCH, each),
     "running_top": Job(lambda n: 3 * n // BATCH, each),
     "join": Job(lambda n: n - 1, half),
     "join_waiting": Job(lambda n: n - 1, half, 600_000),
@@ -75,14 +85,14 @@ JOBS = {
     "match": Job(half, half),
     "alert": Job(each, each),
     "lookup": Job(each, each),
-    "update_state": Job(counted_again, None),
+    **{name: Job(counted_ten_times, counted_ten_times, visits_keys=True)
+       for name in ("update_state", "snapshots")},
 }
 
 
 class Growth(Workload):
     name = "growth"
-    variants = [f"{name}-{shape}" for name, job in JOBS.items() for shape in ("hot", "many")
-                if getattr(job, shape)]
+    variants = [f"{name}-{shape}" for name in JOBS for shape in ("hot", "many")]
     measures = [Measure("records", "M records", scale=1e-6), Measure("tenth_cpu_s", "CPU s, tenth"),
                 Measure("cpu_s", "CPU s"), Measure("growth", "times", digits=1),
                 Measure("tenth_rss_mib", "RSS MiB, tenth", digits=0),
@@ -99,7 +109,8 @@ class Growth(Workload):
     def once(self, name: str, shape: str, records: int, total: Total) -> Result:
         folder = scratch(self.name)
         (folder / "empty.db").touch()
-        settings = {"job": name, "shape": shape, "records": records, "batch": BATCH,
+        batch = records // 10 if name in JOBS and JOBS[name].visits_keys else BATCH
+        settings = {"job": name, "shape": shape, "records": records, "batch": batch,
                     "database": folder / "empty.db"}
         result: Result = run(self.measure, folder, [
             self.build.tidemill, "run", "--once", "--quiet", "--data", folder / "data",
