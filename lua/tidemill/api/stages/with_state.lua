@@ -188,7 +188,10 @@ local HEAD = {
    end,
 }
 
-local function no_room() error("the state is larger than 16 MiB", 0) end
+local function no_room()
+   error("the state is larger than 16 MiB: too many records of the key wait for the watermark. "
+      .. "Shorten max_delay, or keep fewer fields", 0)
+end
 
 --- The groups of join_latest are those of other joins; one with a single cell was refused.
 local LATEST = {
