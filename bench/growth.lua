@@ -27,6 +27,7 @@ local function length(_, list) return #list end
 local function field_n(_, row) return row.n end
 local function add(a, b) return a + b end
 local function is_even(v) return v % 2 == 0 end
+local function is_negative(v) return v < 0 end
 local function is_odd(v) return v % 2 == 1 end
 
 local WINDOWS = {
@@ -114,9 +115,20 @@ local JOBS = {
    drop_duplicates = function() return duplicates() end,
    drop_duplicates_within = function() return duplicates { within = "1m" } end,
    in_time_order = function() return keyed(1, "1m"):in_time_order():map(one) end,
+   held = function() return keyed(1, "100d"):in_time_order():map(one) end,
    match = function()
       return keyed(2):match({ { "a", is_even }, { "b", is_odd } }, { within = "1m" }):map(one)
    end,
+   match_open = function()
+      return keyed(1):match({ { "a", one }, { "b", is_negative } },
+         { within = "200ms", partial = true }):map(one)
+   end,
+   match_long = function()
+      return keyed(2):match({ { "a", one, times = { 1, math.huge } }, { "b", is_negative } },
+         { within = "100d", one_at_a_time = true, partial = true })
+         :map(function(m) return #m.a end)
+   end,
+   alert_held = function() return keyed(2, "100d"):alert { when = is_even }:map(one) end,
    alert = function() return keyed(2):alert { when = is_even }:map(one) end,
    lookup = function()
       return keyed(1):lookup(function(k) return k end,

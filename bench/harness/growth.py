@@ -82,7 +82,11 @@ JOBS = {
     "drop_duplicates": Job(lambda n: 1, each),
     "drop_duplicates_within": Job(lambda n: math.ceil(n / 6001), each),
     "in_time_order": Job(each, each),
+    "held": Job(each, each),
     "match": Job(half, half),
+    "match_open": Job(each, each),
+    "match_long": Job(each, each, 200_000),
+    "alert_held": Job(each, each),
     "alert": Job(each, each),
     "lookup": Job(each, each),
     **{name: Job(counted_ten_times, counted_ten_times, visits_keys=True)
