@@ -164,8 +164,6 @@ struct mill_control {
     };
     uint32_t skip_op;   /* checked loops: the operator that must not be called, 0 for none */
     uint32_t skip_j[4]; /* checked loops: for which element of each list; UINT32_MAX: for all */
-    uint32_t arg_len;   /* bytes at arg_ptr: what the C function unpack() reads */
-    const char *arg_ptr;
     uint64_t call;      /* number of this call, for the watchdog */
     double time_ms;     /* batch time of the epoch */
     uint64_t random[2]; /* state of math.random, seeded for each chunk */
