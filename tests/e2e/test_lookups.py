@@ -192,6 +192,16 @@ def workers_share_the_records_after_a_lookup(place):
     check(seen[0] == seen[1] == seen[2], "math.random depends on the workers")
 
 
+@test(each=(1, 2), sample=0)
+def repartition_deals_evenly_after_a_lookup(place, workers):
+    with squares() as server:
+        after = ":repartition(3000):glom():map(function(list) return #list end)"
+        write_job(place, body(server, after=after), f"workers = {workers}")
+        given = Input(place).add([1] * 6000)
+        once(place).exits(0)
+    check_equal(collections.Counter(given.rows()), {2: 3000}, "partitions by their size")
+
+
 # --- the cache
 
 @test

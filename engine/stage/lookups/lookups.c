@@ -362,6 +362,10 @@ static void begin_part(struct giving *to)
                        STAGE_ORDER(t->stage, SHARD_COUNT + to->number / to->l->part_size));
         host_set_partition(to->c->h, t->shard);
         to->c->groups_run = to->number;
+        for (uint32_t i = 0; i < to->c->h->graph->stage_count; i++) {
+            /* repartition deals on from where the part before this one ends */
+            to->c->h->stages[i].shuffle.next_part = t->shard + to->number;
+        }
     }
 }
 
