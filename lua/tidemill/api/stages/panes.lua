@@ -211,13 +211,17 @@ end
 --- Add the value in hand to the set of its key and pane. C also notes its time.
 function M.add_to_set(w, node, t)
    local add, field, time = slots(w, node, t, "add_element"), field_of_set(node), w.time or "0"
+   local read = field and ("%s(%s, %s)"):format(w:function_of(node), w.value, w.key)
+   if field then -- it fails before the key does, as in other aggregates
+      w:add("local text, size = %s(%s, %q)", w:constant("text_field", text_field), w.value, field)
+      w:add("local other if not text then other = %s end", read)
+   end
    open_cache(w, node, t)
    w:add("local set = cache[%s] or %s(cache, p, %s)", w.key, slots(w, node, t, "pane_slot"), w.key)
    if field then
-      w:add("local text, size = %s(%s, %q)", w:constant("text_field", text_field), w.value, field)
       w:add("if not (text and C.mill_set_add_string(%s, set, %s, text, size)) then",
          w:table(t, "pointer"), time)
-      w:add("%s(set, %s, %s(%s, %s)) end", add, time, w:function_of(node), w.value, w.key)
+      w:add("%s(set, %s, text and %s or other) end", add, time, read)
    else
       w:add("%s(set, %s, %s)", add, time, w.value)
    end
