@@ -112,6 +112,7 @@ static void read_options(lua_State *L, struct launch *l, struct runner_options *
                 .virtual_clock = get_flag(L, "virtual_clock"),
                 .jit_off = get_flag(L, "jit_off"),
                 .capture = get_flag(L, "capture"),
+                .asks_all = get_flag(L, "asks_all"),
                 .queues_only = get_flag(L, "queues_only"),
                 .trace = get_flag(L, "trace"),
                 .write_stdout = write_stdout,

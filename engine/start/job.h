@@ -69,6 +69,7 @@ struct job_options {
     bool virtual_clock;
     bool jit_off;
     bool capture;     /**< somebody takes the rows of each epoch; nothing else gets them */
+    bool asks_all;    /**< with capture: lookups ask and wait as in a run, not as in a trial */
     bool queues_only; /**< every source reads from its queue; of files: lines of text (tests) */
     bool trace;       /**< hosts note what LuaJIT compiles (explain) */
     int (*write_stdout)(void *context, const void *bytes, size_t size, struct error *e);

@@ -120,6 +120,20 @@ return job
 
 
 @test(sample=0)
+def all_records_pass_a_lookup(place):
+    place.write("job.lua", """local job = require("tidemill").job("job", {max_error_ratio = 1})
+job:text_file_stream("in")
+   :lookup(function(line) return line end, {file = "empty.db", query = "SELECT ? AS k"})
+   :map(function(e) error(e.answer and "answered") end):to_files("out")
+return job
+""")
+    place.write("empty.db", "")
+    place.write("in/1", "".join(f"{n}\n" for n in range(300)))
+    notes = json.loads(place.run("profile", "--once", "--json", "job.lua").exits(0).out)["notes"]
+    check(notes[0].startswith("300 of the records failed") and "answered" in notes[0], "{}", notes)
+
+
+@test(sample=0)
 def a_profile_outlasts_a_reload_and_a_stop(place):
     running = start(place, RATE)
     profile = sample(place, running)
