@@ -4,7 +4,8 @@
 
 #include "base/check.h"
 
-#define BLOCKS_OF_WORKER 16
+#define BLOCKS_OF_WORKER   16
+#define READING_AGE_MS_MAX 2000
 
 static void close_previews(struct ahead *a)
 {
@@ -165,6 +166,13 @@ int ahead_take_back(struct ahead *a, bool goes_on, struct error *e)
 }
 
 /* --- joining --- */
+
+/* The epoch also reads what has arrived during the commit, and compares its times with this one. */
+struct clock_reading ahead_begins_at(const struct ahead *a, const struct clock_reading *now)
+{
+    bool is_recent = now->since_boot_ms - a->now.since_boot_ms <= READING_AGE_MS_MAX;
+    return a->state == AHEAD_FILLING && is_recent ? a->now : *now;
+}
 
 static bool is_same_epoch(const struct host_epoch *a, const struct host_epoch *b, uint32_t stages)
 {

@@ -40,7 +40,7 @@ struct ahead {
     struct commit *commit; /**< borrowed, like the next; it has the job and the pool */
     struct input *input;
     enum ahead_state state;
-    struct clock_reading now; /**< FILLING: the next epoch counts as begun then */
+    struct clock_reading now; /**< FILLING: when the guess was made */
 
     /* The guess. It lasts until the workers have finished the epoch that has joined. */
     struct host_epoch of;
@@ -68,6 +68,8 @@ void ahead_begin(struct ahead *a, const struct epoch *next, const struct clock_r
 /** The work is not wanted. Does nothing unless it is FILLING. */
 void ahead_discard(struct ahead *a);
 
+/** When the next epoch counts as begun: at the time of the guess, unless the commit took long. */
+struct clock_reading ahead_begins_at(const struct ahead *a, const struct clock_reading *now);
 /** A run of an epoch begins, after commit_begin: let the workers go on with it, begin it, or wait.
  *  @return 0, or why a block cannot be read */
 int ahead_join(struct ahead *a, struct epoch *epoch, struct error *e);

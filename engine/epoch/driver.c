@@ -211,8 +211,8 @@ static void run_again(struct driver *d)
 
 void driver_look_at_clock(struct driver *d)
 {
-    struct clock_reading now =
-        d->ahead.state == AHEAD_FILLING ? d->ahead.now : clock_read(&d->clock);
+    struct clock_reading now = clock_read(&d->clock);
+    now = ahead_begins_at(&d->ahead, &now);
     struct job_clock_news news =
         job_clock_look(&d->commit.clock, &now, d->job->graph->options.batch_ms, &d->last);
     d->news.jump_ms += news.jump_ms;

@@ -337,6 +337,38 @@ static void a_file_that_was_rewritten_is_read_again(void **state)
     assert_string_equal(x->run->out, "\"first\"\n\"six\"\n\"ten\"\n");
 }
 
+/* The disk stalls for a minute, at whose end another source gets a record of that time. */
+static void stall(struct epochs *x)
+{
+    work_all(x);
+    if (x->driver.background == DRIVER_BACKGROUND_COMMITTING && x->driver.epoch.number == 1) {
+        x->elapsed_us += 60000000;
+        OWNED char *line = text_format("%" PRId64 "\n", x->now_ms + x->elapsed_us / 1000);
+        run_write(x->run, "b/1.txt", line);
+    }
+}
+
+static void what_arrives_during_a_long_commit_is_not_ahead_of_the_clock(void **state)
+{
+    struct epochs *x = *state;
+    x->run->options.job.once = x->run->options.job.virtual_clock = false;
+    assert_int_equal(mkdir(run_path(x->run, "b"), 0700), 0);
+    open_files(x, "max_error_ratio = 1",
+               "lines:union(job:text_file_stream('FOLDER/b'))"
+               ":map(function(l) return { ts = tonumber(l) or os.time() * 1000 } end)"
+               ":event_time('ts', { max_delay = '1s', max_ahead = '10s' })"
+               ":key_by('ts'):tumbling('1h'):count():to_stdout()",
+               "second\n");
+    x->before_background = stall;
+    epochs_commit(x);
+    assert_int_equal(x->driver.ahead.state, AHEAD_FILLING);
+    int64_t first_ms = x->report.time_ms;
+    epochs_commit(x);
+    assert_int_equal(x->report.records, 2);
+    assert_int_equal(x->report.sum.errors, 0);
+    assert_in_range(x->report.time_ms, first_ms + 60000, first_ms + 63000);
+}
+
 static void dead_letters_ahead_do_not_count_against_a_failed_commit(void **state)
 {
     struct epochs *x = *state;
@@ -371,6 +403,7 @@ TEST_SUITE()
         TEST(a_deadline_ahead_counts_for_the_next_batch),
         TEST(a_worker_that_discarded_work_has_stopped_is_renewed),
         TEST(a_file_that_was_rewritten_is_read_again),
+        TEST(what_arrives_during_a_long_commit_is_not_ahead_of_the_clock),
         TEST(dead_letters_ahead_do_not_count_against_a_failed_commit),
         TEST(nothing_is_read_before_a_script_hears_that_its_batch_starts),
     };
