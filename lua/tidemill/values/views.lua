@@ -79,7 +79,9 @@ local IS_GATHERED = {
 -- Views of texts that belong to Lua keep their texts alive.
 local owners = setmetatable({}, { __mode = "k" })
 
-local function stale() error("view used after its call; keep mill.copy(e)", 3) end
+local STALE = "view used after its call; keep mill.copy(e)"
+
+local function stale() error(STALE, 3) end
 
 local function bad_name(name)
    error(("a view's fields have names, which are strings, not %s"):format(type(name)), 4)
@@ -337,14 +339,15 @@ function M.text_of_row(row)
    return text_slice.ptr, text_slice.len
 end
 
---- The JSON text of a view. @return pointer, bytes
+--- The JSON text of a view. No script calls this, so its error names no line.
+---@return ffi.cdata* pointer, integer bytes
 local function text_of(v)
    if istype(view_type, v) then
-      if v.tidemill_generation_ ~= hot.lives[OF_CHUNK] then stale() end
+      if v.tidemill_generation_ ~= hot.lives[OF_CHUNK] then error(STALE, 0) end
       C.mill_records_text(current.records, v.tidemill_row_, text_slice)
       return text_slice.ptr, text_slice.len
    end
-   if v.tidemill_generation_ ~= hot.lives[v.tidemill_life_] then stale() end
+   if v.tidemill_generation_ ~= hot.lives[v.tidemill_life_] then error(STALE, 0) end
    local text, size = text_of_document(v)
    return text, size -- a tail call would end a trace that begins here
 end

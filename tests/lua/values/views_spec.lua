@@ -101,8 +101,9 @@ it("rows that are over take their views with them", function()
    views.end_rows()
    local failure = half.failure(half.as_script, "return (...).n + 0", e)
    assert.equal("job.lua:1: view used after its call; keep mill.copy(e)", failure)
-   assert.truthy(half.failure(tostring, e):find("view used after its call"))
-   assert.truthy(half.failure(views.to_table, e):find("view used after its call"))
+   for _, f in ipairs { tostring, views.to_table, views.text_of } do -- no line of ours is named
+      assert.equal("view used after its call; keep mill.copy(e)", half.failure(f, e))
+   end
 end)
 
 it("it is its text", function()
