@@ -65,7 +65,8 @@ local function shorten(text)
 end
 
 local function print_profile(p)
-   local rate = p.records > 0 and (", %.3g s a million"):format(p.cpu_seconds / p.records * 1e6)
+   local each = p.records > 0 and p.cpu_seconds / p.records * 1e6
+   local rate = each and (each < 100 and ", %.3g s a million" or ", %.0f s a million"):format(each)
    printing.line(("%s: %s of CPU time in %s; %s records%s"):format(p.job,
       printing.duration(p.cpu_seconds * 1000), printing.duration(p.seconds * 1000),
       printing.count(p.records), rate or ""))

@@ -11,7 +11,8 @@ local function run(given, signal_at, end_at)
    function engine.ask(_, _, request)
       if #asked == end_at then return nil, "no job runs", 1 end
       asked[#asked + 1] = request
-      return { id = 7, job = "j", seconds = #asked - 1, records = 500000, has_lines = true,
+      return { id = 7, job = "j", seconds = #asked - 1, has_lines = true,
+         records = given.records or 500000,
          texts = { ["j.lua"] = "return 1" }, samples = { { work = "script", operator = "map",
             path = "j.lua", line = 1, is_compiled = true, seconds = 2 } } }
    end
@@ -28,6 +29,10 @@ describe("profile", function()
       assert.matches("\n100.0 %%  script  the script's", out)
       assert.matches("\n100.0 %%  map       script 100 %%\n", out)
       assert.matches("\n100.0 %%     100 %%  j.lua:1  return 1\n$", out)
+   end)
+
+   it("writes a high cost without an exponent", function()
+      assert.matches("; 7 records, 285714 s a million\n", (select(2, run { records = 7 })))
    end)
 
    it("ends at a signal", function()
