@@ -44,12 +44,13 @@ void summaries_deinit(struct summaries *s)
     *s = (struct summaries){0};
 }
 
+/* With the copies that sealing will make of whole values. */
 static size_t memory_of(const struct summaries *s)
 {
     size_t slot = sizeof *s->newest + s->form->count * sizeof *s->shared.columns +
                   (s->entries == NULL ? 0 : s->form->count * sizeof *s->entries) +
                   (s->sketches == NULL ? 0 : s->form->count * sizeof *s->sketches);
-    return keyset_memory(&s->elements) + s->arena.bytes + s->slot_capacity * slot +
+    return keyset_memory(&s->elements) + s->arena.bytes + s->entry_bytes + s->slot_capacity * slot +
            s->element_capacity * (sizeof *s->bits + sizeof *s->before);
 }
 
@@ -183,7 +184,9 @@ void mill_summary_keep(struct mill_summaries *shared, uint32_t slot, uint32_t i,
     s->shared.columns[at].count = 1;
     memcpy(entry->place, place, sizeof entry->place);
     if (value->size > entry->capacity) {
-        entry->capacity = (uint32_t)(value->size + value->size / 2);
+        size_t spare = value->size / (entry->capacity == 0 ? 8 : 2); /* many keys come once */
+        s->entry_bytes += value->size + spare - entry->capacity;
+        entry->capacity = (uint32_t)(value->size + spare);
         entry->value = arena_alloc(&s->arena, entry->capacity);
         check_memory(s);
     }
@@ -343,15 +346,21 @@ static bool is_worth_keeping(const struct summaries *s)
     return !is_sparse && memory_of(s) <= s->bytes_max;
 }
 
+static void forget_values(struct summaries *s)
+{
+    arena_reset(&s->arena);
+    s->entry_bytes = 0;
+}
+
 void summaries_clear(struct summaries *s)
 {
     if (s->form == NULL || (s->elements.count == 0 && s->shared.full == 0)) {
-        arena_reset(&s->arena);
+        forget_values(s);
         return;
     }
     if (is_worth_keeping(s)) {
         keyset_clear(&s->elements);
-        arena_reset(&s->arena);
+        forget_values(s);
         return;
     }
     const struct summary_schema *form = s->form;

@@ -36,6 +36,7 @@ struct summaries {
     struct kept_entry *entries; /**< by slot and aggregate; NULL: the form has none */
     union sketch *sketches;     /**< the same */
     struct arena arena;         /**< what both point to */
+    size_t entry_bytes;         /**< room of the entries' values, which sealing copies */
     struct element *list;       /**< of the slot that is written */
     uint32_t list_capacity;
     struct buffer key;          /**< of the element that is looked up */

@@ -124,6 +124,27 @@ static void one_that_is_full_says_so_and_begins_anew(void **state)
     close(&w);
 }
 
+static void the_budget_has_room_for_what_sealing_copies(void **state)
+{
+    (void)state;
+    struct world w;
+    char text[2000] = {0};
+    memset(text, 'x', sizeof text - 1);
+    open(&w, 4 * MIB);
+    for (uint32_t epoch = 0; epoch < 5; epoch++) {
+        uint32_t count = 0;
+        for (; w.s.shared.full == 0 && (count < 200 || epoch == 4); count++) {
+            char key[] = {(char)('0' + count / 64), (char)('0' + count % 64), 0};
+            keep(&w, add(&w, key, 1), 1, text);
+        }
+        summaries_seal(&w.s, &w.t);
+        assert_true(w.s.arena.bytes + w.t.arena.bytes <= 4 * MIB);
+        assert_true(epoch < 4 ? w.s.shared.full == 0 : count > 400);
+        clear(&w);
+    }
+    close(&w);
+}
+
 /* Clearing a set costs what it had room for, in each epoch. */
 static void what_one_large_epoch_needed_is_given_back(void **state)
 {
@@ -167,6 +188,7 @@ TEST_SUITE()
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_slot_has_what_came_in_the_epoch),
         cmocka_unit_test(one_that_is_full_says_so_and_begins_anew),
+        cmocka_unit_test(the_budget_has_room_for_what_sealing_copies),
         cmocka_unit_test(what_one_large_epoch_needed_is_given_back),
         cmocka_unit_test(a_value_above_the_limit_is_lost),
     };
