@@ -122,6 +122,12 @@ static int write_parts(struct delta *d, const struct store_batch *changes, struc
     return rc;
 }
 
+/* Then all of the change goes to REDO, and holding some of it back saves nothing. */
+static bool is_in_parts(const struct delta *d)
+{
+    return d->part_count > 0 || d->bytes > d->bytes_max;
+}
+
 int delta_check(struct delta *d, uint32_t stage, uint32_t shard, size_t before, struct error *e)
 {
     struct store_batch *batch = delta_batch(d, stage, shard);
@@ -136,7 +142,7 @@ int delta_check(struct delta *d, uint32_t stage, uint32_t shard, size_t before, 
     d->bytes += bytes - before;
     int rc = 0;
     /* A buffer that grows is copied, so a shard with a hot key must not fill the budget alone. */
-    if (bytes > d->bytes_max / (d->bytes > d->bytes_max ? 8 : SHARD_SHARE)) {
+    if (bytes > d->bytes_max / (is_in_parts(d) ? SHARD_COUNT : SHARD_SHARE)) {
         rc = write_parts(d, batch, e);
         forget_batch(d, stage * SHARD_COUNT + shard);
         d->bytes -= bytes;
@@ -160,7 +166,7 @@ int delta_write_ahead(struct delta *d, struct store_batch *parts, struct error *
 int delta_commit_into(struct delta *d, struct store_batch *batch, struct epoch_record *record,
                       struct error *e)
 {
-    bool in_parts = d->part_count > 0 || d->bytes > d->bytes_max;
+    bool in_parts = is_in_parts(d);
     int rc = 0;
     for (uint32_t i = 0; i < d->stage_count * SHARD_COUNT && rc == 0; i++) {
         if (d->batches[i] == NULL || store_batch_bytes(d->batches[i]) == 0) {

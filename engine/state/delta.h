@@ -2,7 +2,7 @@
  * The state change of one epoch. Workers add to it shard by shard, in key order; the commit writes
  * it with everything else. Beyond LIMIT_DELTA_BYTES, or a quarter of that in one shard, it goes
  * into the store's REDO family in parts, whose number and checksum the commit then names: small,
- * synced, whole or not at all.
+ * synced, whole or not at all. From the first part on, a shard holds a sixteenth at most.
  *
  *     add (worker, per stage and shard) ──► batch ─┬─► into the epoch's batch      (small)
  *                                                  └─► REDO (n, part), then applied (large)

@@ -210,6 +210,24 @@ static void a_hot_shard_has_small_parts_that_keep_their_order(void **state)
     state_is(x, wanted);
 }
 
+static void once_there_are_parts_each_shard_holds_little(void **state)
+{
+    enum { VALUE = 1 << 20 };
+    struct fixture *x = *state;
+    char key[16];
+    OWNED char *large = memory_zero(VALUE, 1);
+    assert_int_equal(delta_begin(&x->delta, 1, NULL), 0);
+    for (int i = 0; i < 24; i++) {
+        uint32_t shard = i < 16 ? 0 : 1;
+        struct store_batch *batch = delta_batch(&x->delta, 0, shard);
+        size_t before = store_batch_bytes(batch);
+        store_batch_put(batch, STORE_STATE, key_of(key, i), (struct slice){large, VALUE});
+        assert_int_equal(delta_check(&x->delta, 0, shard, before, NULL), 0);
+        assert_int_equal(x->delta.part_count > 0, i >= 15);
+        assert_true(i < 15 || x->delta.bytes <= LIMIT_DELTA_BYTES / SHARD_COUNT);
+    }
+}
+
 static void nothing_is_seen_before_the_commit(void **state)
 {
     struct fixture *x = *state;
@@ -357,6 +375,7 @@ TEST_SUITE()
     const struct CMUnitTest tests[] = {
         LARGE(a_small_change_goes_into_the_batch),
         LARGE(a_hot_shard_has_small_parts_that_keep_their_order),
+        LARGE(once_there_are_parts_each_shard_holds_little),
         SMALL(a_large_one_goes_through_parts),
         SMALL(a_batch_that_is_small_waits_for_the_end),
         SMALL(nothing_is_seen_before_the_commit),
