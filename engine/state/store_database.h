@@ -25,14 +25,15 @@ struct rocksdb_store {
     rocksdb_writeoptions_t *write;
     rocksdb_flushoptions_t *flush;
     struct recent *recent;
-    bool has_tiers;              /**< STATE is compacted so: store_options.h */
-    atomic_uint iterators;       /**< open ones */
-    atomic_ullong bulk_count;    /**< files that were begun since it was opened */
-    atomic_bool is_half_written; /**< the log has the rest of a batch, and files are to come */
-    pthread_mutex_t writing;     /**< over what follows */
-    rocksdb_writebatch_t *batch; /**< reused by each write */
-    bool is_written;             /**< since it was opened, and never in vain */
-    struct error unfinished;     /**< why a write is half done; opening it again finishes that */
+    bool has_tiers;                   /**< STATE is compacted so: store_options.h */
+    atomic_uint iterators;            /**< open ones */
+    atomic_ullong bulk_count;         /**< files that were begun since it was opened */
+    atomic_uint lookups_without_walk; /**< store_neighbors.h */
+    atomic_bool is_half_written;      /**< the log has the rest of a batch, and files are to come */
+    pthread_mutex_t writing;          /**< over what follows */
+    rocksdb_writebatch_t *batch;      /**< reused by each write */
+    bool is_written;                  /**< since it was opened, and never in vain */
+    struct error unfinished; /**< why a write is half done; opening it again finishes that */
 };
 
 static inline rocksdb_column_family_handle_t *store_handle(const struct rocksdb_store *s,

@@ -10,6 +10,7 @@
 #include "state/store_folder.h"
 #include "state/store_log.h"
 #include "state/store_manifest.h"
+#include "state/store_neighbors.h"
 #include "state/store_options.h"
 #include "state/store_reserve.h"
 #include "state/store_status.h"
@@ -175,16 +176,7 @@ static int rocksdb_store_get(struct store *base, enum store_family f, struct sli
     return get_from_tables(s, f, key, value, e);
 }
 
-/* The keys of a lookup for which the tables are asked. */
-struct asked {
-    uint32_t count;
-    uint32_t *places; /* in the lookup */
-    const char **keys;
-    size_t *sizes;
-    rocksdb_pinnableslice_t **values;
-};
-
-static void ask_for(struct asked *a, const struct store_lookup *l, uint32_t place)
+static void ask_for(struct store_asked *a, const struct store_lookup *l, uint32_t place)
 {
     a->places[a->count] = place;
     a->keys[a->count] = l->keys[place].data;
@@ -204,7 +196,7 @@ static void take_view(struct rocksdb_store *s, const struct store_lookup *l,
 
 /* @param view  out: what was found is borrowed from it */
 static void find_recent(struct rocksdb_store *s, struct store_lookup *l, struct recent_view *view,
-                        struct asked *rest)
+                        struct store_asked *rest)
 {
     OWNED bool *may_have = memory_alloc(l->count * sizeof *may_have);
     take_view(s, l, view, may_have);
@@ -223,20 +215,21 @@ static void find_recent(struct rocksdb_store *s, struct store_lookup *l, struct 
     }
 }
 
-/* @return 0, or what the first key failed with */
-static int find_in_tables(struct rocksdb_store *s, struct store_lookup *l, const struct asked *a,
+/* @param values  out, for each asked key. @return 0, or what the first key failed with */
+static int find_in_tables(struct rocksdb_store *s, struct store_lookup *l,
+                          const struct store_asked *a, rocksdb_pinnableslice_t **values,
                           struct error *e)
 {
     OWNED char **errors = memory_zero(a->count, sizeof *errors);
     rocksdb_batched_multi_get_cf(s->db, s->read, store_handle(s, l->family), a->count, a->keys,
-                                 a->sizes, a->values, errors, true);
+                                 a->sizes, values, errors, true);
     int rc = 0;
     for (uint32_t i = 0; i < a->count; i++) {
         if (errors[i] != NULL) {
             rc = store_status_fail(s->path, store_status_of(errors[i]), errors[i],
                                    rc == 0 ? e : NULL);
-        } else if (a->values[i] != NULL) {
-            l->found[a->places[i]] = value_of(a->values[i]);
+        } else if (values[i] != NULL) {
+            l->found[a->places[i]] = value_of(values[i]);
         }
     }
     return rc;
@@ -267,7 +260,7 @@ static int rocksdb_store_get_many(struct store *base, struct store_lookup *l, st
     OWNED const char **keys = memory_alloc(l->count * sizeof *keys);
     OWNED size_t *sizes = memory_alloc(l->count * sizeof *sizes);
     OWNED rocksdb_pinnableslice_t **values = memory_zero(l->count, sizeof(void *));
-    struct asked asked = {0, places, keys, sizes, values};
+    struct store_asked asked = {0, places, keys, sizes};
     struct recent_view view;
     bool has_recent = l->family == STORE_STATE;
     memset(l->found, 0, l->count * sizeof *l->found);
@@ -277,9 +270,14 @@ static int rocksdb_store_get_many(struct store *base, struct store_lookup *l, st
     for (uint32_t i = 0; i < l->count && !has_recent; i++) {
         ask_for(&asked, l, i);
     }
-    int rc = asked.count > 0 ? find_in_tables(s, l, &asked, e) : 0;
+    struct arena copies;
+    arena_init(&copies);
+    uint32_t done = store_neighbors_find(s, l, &asked, &copies);
+    struct store_asked rest = {asked.count - done, places + done, keys + done, sizes + done};
+    int rc = rest.count > 0 ? find_in_tables(s, l, &rest, values, e) : 0;
     rc = rc == 0 ? copy_values(s, l, e) : rc;
-    for (uint32_t i = 0; i < asked.count; i++) {
+    arena_deinit(&copies);
+    for (uint32_t i = 0; i < rest.count; i++) {
         rocksdb_pinnableslice_destroy(values[i]);
     }
     if (has_recent) {

@@ -43,6 +43,9 @@ static void read_change(struct walk *w)
 static void open_tables(struct walk *w, enum store_family f)
 {
     w->read = store_walk_options();
+    if (w->notes_gap) { /* most find little; RocksDB itself reads ahead for a long one */
+        rocksdb_readoptions_set_readahead_size(w->read, 0);
+    }
     if (w->to != NULL) {
         rocksdb_readoptions_set_iterate_upper_bound(w->read, w->to, w->to_size);
     }
