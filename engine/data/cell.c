@@ -57,7 +57,7 @@ static bool read_string(const uint8_t *b, size_t size, struct mill_cell *cell)
     return true;
 }
 
-struct mill_cell cell_of_msgpack(struct slice bytes)
+__attribute__((noinline)) static struct mill_cell read_any(struct slice bytes)
 {
     struct mill_cell cell = {.kind = MILL_EMPTY};
     if (bytes.size == 0) {
@@ -80,6 +80,22 @@ struct mill_cell cell_of_msgpack(struct slice bytes)
         return cell_bytes(MILL_RECORD, record);
     }
     return cell_bytes(MILL_PACKED, bytes);
+}
+
+/* Short strings and times are most of what is read. */
+struct mill_cell cell_of_msgpack(struct slice bytes)
+{
+    const uint8_t *b = (const uint8_t *)bytes.data;
+    if (bytes.size == 9 && b[0] == 0xcf && bytes_get_u64(b + 1) <= EXACT_INTEGER_MAX) {
+        return cell_number((double)(int64_t)bytes_get_u64(b + 1));
+    }
+    if (bytes.size > 0 && (b[0] & 0xe0) == 0xa0) {
+        return cell_bytes(MILL_STRING, (struct slice){bytes.data + 1, bytes.size - 1});
+    }
+    if (bytes.size > 1 && b[0] == 0xd9) {
+        return cell_bytes(MILL_STRING, (struct slice){bytes.data + 2, bytes.size - 2});
+    }
+    return read_any(bytes);
 }
 
 /* @param packed  an extension that is no record */

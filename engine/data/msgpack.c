@@ -1,55 +1,115 @@
 #include "data/msgpack.h"
 
 #include <math.h>
-#include <msgpack.h>
 #include <string.h>
 
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/limits.h"
+#include "data/msgpack_short.h"
 
 #define EXACT_INTEGER_MAX 9007199254740992.0 /* 2^53 */
 
-static int append(void *data, const char *bytes, size_t size)
+/* --- writing: each value in its shortest form --- */
+
+/* A first byte, and the last bytes of a number. @param width  0, 1, 2, 4 or 8; a constant */
+__attribute__((always_inline)) static inline void add_head(struct buffer *b, unsigned first,
+                                                           uint64_t number, size_t width)
 {
-    return buffer_append(data, bytes, size);
+    if (buffer_reserve(b, 1 + width) != 0) {
+        return; /* the failure sticks in b->failed */
+    }
+    char *at = b->data + b->size;
+    b->size += 1 + width;
+    at[0] = (char)first;
+    if (width == 1) {
+        at[1] = (char)number;
+    } else if (width == 2) {
+        bytes_put_u16(at + 1, (uint16_t)number);
+    } else if (width == 4) {
+        bytes_put_u32(at + 1, (uint32_t)number);
+    } else if (width == 8) {
+        bytes_put_u64(at + 1, number);
+    }
 }
 
-/* The library keeps nothing between calls, so a packer is made for each value. */
-#define PACK(b, call)                                                                              \
-    do {                                                                                           \
-        msgpack_packer packer = {.data = (b), .callback = append};                                 \
-        call;                                                                                      \
-    } while (0)
+/* @param first  the byte for a width of 2; that for 4 is the next one */
+static inline void add_wide(struct buffer *b, unsigned first, uint64_t number)
+{
+    if (number <= UINT16_MAX) {
+        add_head(b, first, number, 2);
+    } else {
+        add_head(b, first + 1, number, 4);
+    }
+}
+
+/* @param first  the byte for a width of 1; those for 2 and 4 follow */
+static inline void add_sized(struct buffer *b, unsigned first, uint64_t number)
+{
+    if (number <= UINT8_MAX) {
+        add_head(b, first, number, 1);
+    } else {
+        add_wide(b, first + 1, number);
+    }
+}
 
 void mill_pack_nil(struct buffer *b)
 {
-    PACK(b, msgpack_pack_nil(&packer));
+    add_head(b, 0xc0, 0, 0);
 }
 
 void mill_pack_boolean(struct buffer *b, bool v)
 {
-    PACK(b, v ? msgpack_pack_true(&packer) : msgpack_pack_false(&packer));
+    add_head(b, v ? 0xc3 : 0xc2, 0, 0);
+}
+
+void mill_pack_uint64(struct buffer *b, uint64_t v)
+{
+    if (v > UINT32_MAX) {
+        add_head(b, 0xcf, v, 8);
+    } else if (v > INT8_MAX) {
+        add_sized(b, 0xcc, v);
+    } else {
+        add_head(b, (unsigned)v, 0, 0);
+    }
+}
+
+void mill_pack_int64(struct buffer *b, int64_t v)
+{
+    if (v >= 0) {
+        mill_pack_uint64(b, (uint64_t)v);
+    } else if (v >= -32) {
+        add_head(b, (uint8_t)v, 0, 0);
+    } else if (v >= INT8_MIN) {
+        add_head(b, 0xd0, (uint64_t)v, 1);
+    } else if (v >= INT16_MIN) {
+        add_head(b, 0xd1, (uint64_t)v, 2);
+    } else if (v >= INT32_MIN) {
+        add_head(b, 0xd2, (uint64_t)v, 4);
+    } else {
+        add_head(b, 0xd3, (uint64_t)v, 8);
+    }
 }
 
 void mill_pack_number(struct buffer *b, double v)
 {
     bool whole = v >= -EXACT_INTEGER_MAX && v <= EXACT_INTEGER_MAX && v == (double)(int64_t)v;
     if (whole && !(v == 0 && signbit(v))) {
-        PACK(b, msgpack_pack_int64(&packer, (int64_t)v));
-    } else {
-        PACK(b, msgpack_pack_double(&packer, v));
+        mill_pack_int64(b, (int64_t)v);
+        return;
     }
+    uint64_t bits = 0;
+    memcpy(&bits, &v, sizeof bits);
+    add_head(b, 0xcb, bits, 8);
 }
 
-void mill_pack_int64(struct buffer *b, int64_t v)
+static inline void add_string_head(struct buffer *b, size_t size)
 {
-    PACK(b, msgpack_pack_int64(&packer, v));
-}
-
-void mill_pack_uint64(struct buffer *b, uint64_t v)
-{
-    PACK(b, msgpack_pack_uint64(&packer, v));
+    if (size < 32) {
+        add_head(b, 0xa0 | (unsigned)size, 0, 0);
+    } else {
+        add_sized(b, 0xd9, size);
+    }
 }
 
 void mill_pack_string(struct buffer *b, const char *s, size_t size)
@@ -58,17 +118,43 @@ void mill_pack_string(struct buffer *b, const char *s, size_t size)
         b->failed = true;
         return;
     }
-    PACK(b, msgpack_pack_str_with_body(&packer, s, size));
+    add_string_head(b, size);
+    (void)!buffer_append(b, s, size);
 }
 
 void mill_pack_array(struct buffer *b, uint32_t count)
 {
-    PACK(b, msgpack_pack_array(&packer, count));
+    if (count < 16) {
+        add_head(b, 0x90 | count, 0, 0);
+    } else {
+        add_wide(b, 0xdc, count);
+    }
 }
 
 void mill_pack_map(struct buffer *b, uint32_t count)
 {
-    PACK(b, msgpack_pack_map(&packer, count));
+    if (count < 16) {
+        add_head(b, 0x80 | count, 0, 0);
+    } else {
+        add_wide(b, 0xde, count);
+    }
+}
+
+static bool is_fixed_extension(size_t size)
+{
+    return size > 0 && size <= 16 && (size & (size - 1)) == 0;
+}
+
+static inline void add_extension_head(struct buffer *b, size_t size, unsigned type)
+{
+    if (is_fixed_extension(size)) {
+        add_head(b, 0xd4 + (unsigned)__builtin_ctzll(size), type, 1);
+    } else if (size <= UINT8_MAX) {
+        add_head(b, 0xc7, size << 8 | type, 2);
+    } else {
+        add_wide(b, 0xc8, size);
+        add_head(b, type, 0, 0);
+    }
 }
 
 void mill_pack_record(struct buffer *b, const char *json, size_t size)
@@ -77,7 +163,8 @@ void mill_pack_record(struct buffer *b, const char *json, size_t size)
         b->failed = true;
         return;
     }
-    PACK(b, msgpack_pack_ext_with_body(&packer, json, size, MSGPACK_RECORD));
+    add_extension_head(b, size, MSGPACK_RECORD);
+    (void)!buffer_append(b, json, size);
 }
 
 void msgpack_add_packed_record(struct buffer *b, struct slice json)
@@ -87,25 +174,29 @@ void msgpack_add_packed_record(struct buffer *b, struct slice json)
         b->failed = true;
         return;
     }
-    bool is_fixed = n == 1 || n == 2 || n == 4 || n == 8 || n == 16;
-    size_t head = is_fixed ? 2 : n <= UINT8_MAX ? 3 : n <= UINT16_MAX ? 4 : 6;
-    PACK(b, msgpack_pack_str(&packer, head + n));
+    size_t head = is_fixed_extension(n) ? 2 : n <= UINT8_MAX ? 3 : n <= UINT16_MAX ? 4 : 6;
+    add_string_head(b, head + n);
     mill_pack_record(b, json.data, n);
 }
 
 void msgpack_add_spelled(struct buffer *b, double number, struct slice text)
 {
+    char bytes[sizeof number];
     uint64_t bits = 0;
     memcpy(&bits, &number, sizeof bits);
-    PACK(b, msgpack_pack_ext(&packer, sizeof bits + text.size, MSGPACK_SPELLED));
-    (void)!bytes_add_u64(b, bits);
+    bytes_put_u64(bytes, bits);
+    add_extension_head(b, sizeof bytes + text.size, MSGPACK_SPELLED);
+    (void)!buffer_append(b, bytes, sizeof bytes);
     (void)!buffer_append(b, text.data, text.size);
 }
 
 void mill_pack_unseen_null(struct buffer *b)
 {
-    PACK(b, msgpack_pack_ext_with_body(&packer, "null", 4, MSGPACK_SPELLED));
+    add_extension_head(b, 4, MSGPACK_SPELLED);
+    (void)!buffer_append(b, "null", 4);
 }
+
+/* --- reading --- */
 
 /* What one header byte announces. */
 struct head {
@@ -157,8 +248,13 @@ static inline struct head read_head(struct reader *r)
     return (struct head){.skip = byte >= 0xa0 && byte <= 0xbf ? byte & 0x1f : 0};
 }
 
-static size_t read_container(const void *bytes, size_t size, unsigned each, uint32_t *count)
+static inline size_t read_container(const void *bytes, size_t size, unsigned each, uint32_t *count)
 {
+    uint8_t first = size > 0 ? *(const uint8_t *)bytes : 0;
+    if ((first & 0xf0) == (each == 1 ? 0x90 : 0x80)) {
+        *count = first & 0x0fu;
+        return 1;
+    }
     struct reader r;
     reader_init(&r, bytes, size);
     struct head h = read_head(&r);
@@ -193,6 +289,10 @@ struct msgpack_item msgpack_step(struct slice bytes, size_t *at)
 
 struct slice msgpack_record(struct slice value)
 {
+    const uint8_t *b = (const uint8_t *)value.data;
+    if (value.size >= 3 && b[0] == 0xc7 && b[2] == MSGPACK_RECORD && b[1] <= value.size - 3) {
+        return (struct slice){value.data + 3, b[1]};
+    }
     struct reader r;
     reader_init(&r, value.data, value.size);
     struct head h = read_head(&r);
@@ -263,19 +363,15 @@ int msgpack_scan(const void *bytes, size_t size, size_t *value_size)
     return scan(bytes, size, true, value_size);
 }
 
-/* The size of a value that its first two bytes tell; else 0. @param left  at least 1 */
-static inline size_t short_size(const uint8_t *b, size_t left)
+/* Apart, so that its stack costs short forms nothing. */
+__attribute__((noinline)) static struct slice next_scanned(struct slice bytes, size_t *at)
 {
-    if (b[0] < 0x80 || b[0] >= 0xe0 || b[0] == 0xc0 || b[0] == 0xc2 || b[0] == 0xc3) {
-        return 1;
+    struct slice value = {bytes.data + *at, 0};
+    if (msgpack_scan(value.data, bytes.size - *at, &value.size) != 0) {
+        return (struct slice){NULL, 0};
     }
-    if (b[0] >= 0xa0 && b[0] < 0xc0) {
-        return 1 + (b[0] & 0x1fu);
-    }
-    if (b[0] >= 0xca && b[0] <= 0xd3) {
-        return 1u + contents[b[0] - 0xc0];
-    }
-    return b[0] == 0xd9 && left > 1 ? 2u + b[1] : 0;
+    *at += value.size;
+    return value;
 }
 
 struct slice msgpack_next(struct slice bytes, size_t *at)
@@ -283,14 +379,14 @@ struct slice msgpack_next(struct slice bytes, size_t *at)
     if (*at >= bytes.size) {
         return (struct slice){NULL, 0};
     }
+    const uint8_t *b = (const uint8_t *)bytes.data + *at;
     size_t left = bytes.size - *at;
-    size_t size = short_size((const uint8_t *)bytes.data + *at, left);
-    if (size > left || (size == 0 && msgpack_scan(bytes.data + *at, left, &size) != 0)) {
-        return (struct slice){NULL, 0};
+    size_t size = b[0] == 0xd9 && left > 1 ? 2u + b[1] : msgpack_short_sizes[b[0]];
+    if (size == 0 || size > left) {
+        return next_scanned(bytes, at);
     }
-    struct slice value = {bytes.data + *at, size};
     *at += size;
-    return value;
+    return (struct slice){(const char *)b, size};
 }
 
 bool msgpack_is_plain(const void *bytes, size_t size)

@@ -1,7 +1,7 @@
 /*
  * msgpack: how values are kept outside the Lua heap (state, shuffled records, rows).
  *
- * Values are written by msgpack-c. Before one is read, msgpack_scan() looks at the bytes: counts
+ * Values have their shortest form. Before one is read, msgpack_scan() looks at the bytes: counts
  * against the bytes left and nesting against LIMIT_VALUE_DEPTH_MAX, because lists are allocated by
  * these counts (five bytes could ask for 96 GB).
  *

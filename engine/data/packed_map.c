@@ -5,6 +5,7 @@
 #include "base/ffi.h"
 #include "data/cell.h"
 #include "data/msgpack.h"
+#include "data/msgpack_short.h"
 
 #define MSGPACK_NIL              '\xc0'
 #define MSGPACK_SHORT_MAP        0x80u /* plus its count */
@@ -24,15 +25,31 @@ struct members {
     struct slice value;
 };
 
-static struct members members_of(struct slice bytes)
+static inline struct members members_of(struct slice bytes)
 {
     struct members m = {.bytes = bytes, .at = 1};
     m.left = bytes.size > 0 ? (uint8_t)bytes.data[0] - MSGPACK_SHORT_MAP : UINT32_MAX;
     if (m.left > MSGPACK_SHORT_MAP_MAX) {
-        m.at = msgpack_map_header(bytes.data, bytes.size, &m.left);
+        uint32_t count = 0; /* no address of m leaves, so it can stay in registers */
+        m.at = msgpack_map_header(bytes.data, bytes.size, &count);
+        m.left = count;
     }
     m.has_failed = m.at == 0;
     return m;
+}
+
+/* As msgpack_next, without a call for a short form. */
+static inline struct slice next_value(struct slice bytes, size_t *at)
+{
+    size_t from = *at;
+    size_t size = msgpack_short_size(bytes, from);
+    if (size > 0) {
+        *at += size;
+        return (struct slice){bytes.data + from, size};
+    }
+    struct slice value = msgpack_next(bytes, &from); /* the caller's `at` stays in a register */
+    *at = from;
+    return value;
 }
 
 /* @return data is NULL if the next value is no string */
@@ -43,11 +60,11 @@ static inline struct slice next_string(struct slice bytes, size_t *at)
         *at += 1 + size;
         return (struct slice){bytes.data + *at - size, size};
     }
-    struct mill_cell cell = cell_of_msgpack(msgpack_next(bytes, at));
+    struct mill_cell cell = cell_of_msgpack(next_value(bytes, at));
     return cell.kind == MILL_STRING ? (struct slice){cell.ptr, cell.len} : (struct slice){NULL, 0};
 }
 
-static inline bool next_member(struct members *m)
+__attribute__((always_inline)) static inline bool next_member(struct members *m)
 {
     size_t from = m->at;
     m->whole.size = 0;
@@ -56,7 +73,7 @@ static inline bool next_member(struct members *m)
     }
     m->left--;
     m->name = next_string(m->bytes, &m->at);
-    m->value = msgpack_next(m->bytes, &m->at);
+    m->value = next_value(m->bytes, &m->at);
     m->has_failed = m->name.data == NULL || m->value.size == 0;
     m->whole = (struct slice){m->bytes.data + from, m->has_failed ? 0 : m->at - from};
     return !m->has_failed;

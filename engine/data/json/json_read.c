@@ -232,7 +232,8 @@ static bool is_named(struct slice token, struct slice name)
 #define KNOWN_MEMBERS_MAX 32
 
 struct known_member {
-    uint16_t name_at; /* without its quotes; it has no escape */
+    uint64_t name_head; /* as head_of gives it */
+    uint16_t name_at;   /* without its quotes; it has no escape */
     uint16_t name_size;
     uint16_t value_at;
     uint16_t value_end;
@@ -296,6 +297,20 @@ static inline const char *to_value_end(const char *at, const char *end)
     return is_sure ? stop : json_skip(at, end);
 }
 
+/* A number of which names of one size have the same only if their first eight bytes are equal. */
+static inline uint64_t head_of(struct slice name)
+{
+    const uint8_t *b = (const uint8_t *)name.data;
+    size_t size = name.size;
+    if (size >= sizeof(uint64_t)) {
+        return bytes_get_u64(b);
+    }
+    if (size >= sizeof(uint32_t)) {
+        return (uint64_t)bytes_get_u32(b) << 32 | bytes_get_u32(b + size - sizeof(uint32_t));
+    }
+    return size == 0 ? 0 : (uint64_t)b[0] << 16 | (uint64_t)b[size / 2] << 8 | b[size - 1];
+}
+
 /* Pass the next member. @return false: there is none, or its form is unusual */
 static inline bool learn_member(struct known_text *k)
 {
@@ -316,6 +331,7 @@ static inline bool learn_member(struct known_text *k)
     }
     k->end = (uint32_t)(to_value_end(value, end) - k->bytes);
     k->members[k->count++] = (struct known_member){
+        .name_head = head_of((struct slice){at + 1, (size_t)(quote - at - 1)}),
         .name_at = (uint16_t)(at + 1 - k->bytes),
         .name_size = (uint16_t)(quote - at - 1),
         .value_at = (uint16_t)(value - k->bytes),
@@ -324,25 +340,25 @@ static inline bool learn_member(struct known_text *k)
     return true;
 }
 
-/* Names are short, and a call of memcmp takes longer. */
 static inline bool has_name(const struct known_text *k, const struct known_member *m,
-                            struct slice name)
+                            struct slice name, uint64_t head)
 {
-    if (m->name_size != name.size) {
-        return false;
-    }
-    size_t i = 0;
-    while (i < name.size && k->bytes[m->name_at + i] == name.data[i]) {
-        i++;
-    }
-    return i == name.size;
+    return m->name_head == head && m->name_size == name.size &&
+           (name.size <= sizeof head || memcmp(k->bytes + m->name_at, name.data, name.size) == 0);
 }
 
 static inline struct known_member *find_known(struct known_text *k, struct slice name)
 {
-    for (uint32_t i = 0; i < k->count || learn_member(k); i++) {
-        if (has_name(k, &k->members[i], name)) {
-            return &k->members[i];
+    uint64_t head = head_of(name);
+    struct known_member *m = k->members;
+    for (const struct known_member *end = m + k->count; m < end; m++) {
+        if (has_name(k, m, name, head)) {
+            return m;
+        }
+    }
+    for (; learn_member(k); m++) {
+        if (has_name(k, m, name, head)) {
+            return m;
         }
     }
     return NULL;

@@ -313,6 +313,8 @@ static bool pack_object(struct buffer *b, struct slice text, uint32_t depth, uin
         mill_pack_string(b, m->name.data, m->name.size);
         if (is_null(m)) {
             mill_pack_unseen_null(b);
+        } else if (m->is_plain && m->value.data[0] == '"') {
+            mill_pack_string(b, m->value.data + 1, m->value.size - 2);
         } else {
             is_packed = pack_value(b, m->value, depth + 1, nulls);
         }

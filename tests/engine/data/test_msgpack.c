@@ -6,8 +6,10 @@
 #include <msgpack.h>
 #include <string.h>
 
+#include "base/limits.h"
 #include "base/memory.h"
 #include "data/msgpack.h"
+#include "data/msgpack_short.h"
 #include "testing.h"
 
 static struct buffer b;
@@ -148,6 +150,66 @@ static void containers_of_every_length_class_come_back(void **state)
         assert_int_equal(read_back(&u).via.map.size, counts[i]);
         done(&u);
     }
+}
+
+static int add_to_expected(void *data, const char *bytes, size_t size)
+{
+    return buffer_append(data, bytes, size);
+}
+
+static void is_as_expected(struct buffer *expected)
+{
+    assert_true(slice_equal(buffer_slice(&b), buffer_slice(expected)));
+    buffer_clear(&b);
+    buffer_clear(expected);
+}
+
+static void pack_both(uint64_t n, const char *text, msgpack_packer *packer)
+{
+    mill_pack_uint64(&b, n);
+    msgpack_pack_uint64(packer, n);
+    mill_pack_int64(&b, (int64_t)n);
+    msgpack_pack_int64(packer, (int64_t)n);
+    mill_pack_int64(&b, (int64_t)(0 - n));
+    msgpack_pack_int64(packer, (int64_t)(0 - n));
+    mill_pack_array(&b, (uint32_t)n);
+    msgpack_pack_array(packer, (uint32_t)n);
+    mill_pack_map(&b, (uint32_t)n);
+    msgpack_pack_map(packer, (uint32_t)n);
+    if (n < 70000) {
+        mill_pack_string(&b, text, n);
+        msgpack_pack_str_with_body(packer, text, n);
+        mill_pack_record(&b, text, n);
+        msgpack_pack_ext_with_body(packer, text, n, MSGPACK_RECORD);
+        msgpack_add_spelled(&b, 2, (struct slice){text, n});
+        msgpack_pack_ext(packer, 8 + n, MSGPACK_SPELLED);
+        msgpack_pack_ext_body(packer, "\x40\0\0\0\0\0\0\0", 8);
+        msgpack_pack_ext_body(packer, text, n);
+    }
+}
+
+/* Equal states must be equal bytes, also beside those that a data directory has. */
+static void the_bytes_are_those_that_the_library_writes(void **state)
+{
+    (void)state;
+    OWNED_BUFFER expected = {.max = MIB};
+    OWNED char *text = memory_zero(70000, 1);
+    msgpack_packer packer = {.data = &expected, .callback = add_to_expected};
+    for (int bits = 0; bits < 64; bits++) {
+        for (uint64_t n = 0; n < 20; n++) {
+            pack_both(((uint64_t)1 << bits) + n - 10, text, &packer);
+            is_as_expected(&expected);
+        }
+    }
+    mill_pack_nil(&b);
+    msgpack_pack_nil(&packer);
+    mill_pack_boolean(&b, true);
+    msgpack_pack_true(&packer);
+    mill_pack_boolean(&b, false);
+    msgpack_pack_false(&packer);
+    mill_pack_unseen_null(&b);
+    msgpack_pack_ext_with_body(&packer, "null", 4, MSGPACK_SPELLED);
+    is_as_expected(&expected);
 }
 
 static void a_string_beyond_the_format_is_a_failure(void **state)
@@ -386,6 +448,26 @@ static void values_are_taken_one_after_the_other(void **state)
     assert_int_equal(at, 4);
 }
 
+static void short_forms_end_where_the_scan_ends(void **state)
+{
+    (void)state;
+    struct chance c = {31};
+    for (uint32_t round = 0; round < 256 * 80; round++) {
+        char bytes[40] = {(char)round};
+        size_t size = round / 256 % sizeof bytes;
+        for (size_t i = 1; i < size; i++) {
+            bytes[i] = (char)chance_below(&c, 3);
+        }
+        OWNED char *exact = exact_copy(bytes, size);
+        size_t expected = 0;
+        size_t at = 0;
+        size_t told = msgpack_short_size((struct slice){exact, size}, 0);
+        (void)!scan(bytes, size, &expected);
+        assert_int_equal(msgpack_next((struct slice){exact, size}, &at).size, expected);
+        assert_true(at == expected && (told == 0 || told == expected));
+    }
+}
+
 static void extensions_are_not_plain(void **state)
 {
     (void)state;
@@ -403,6 +485,7 @@ TEST_SUITE()
         TEST(integers_come_back),
         TEST(strings_of_every_length_class_come_back),
         TEST(containers_of_every_length_class_come_back),
+        TEST(the_bytes_are_those_that_the_library_writes),
         TEST(a_string_beyond_the_format_is_a_failure),
         TEST(a_full_buffer_remembers_that_it_was),
         TEST(a_bomb_is_seen_before_it_is_lit),
@@ -414,6 +497,7 @@ TEST_SUITE()
         TEST(the_scan_and_the_library_agree_on_any_bytes),
         TEST(the_end_of_a_value_is_found_in_a_stream),
         TEST(values_are_taken_one_after_the_other),
+        TEST(short_forms_end_where_the_scan_ends),
         TEST(extensions_are_not_plain),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -202,6 +202,32 @@ static void finding_a_member_is_going_to_it(void **state)
     }
 }
 
+static void names_that_differ_in_one_byte_or_in_size_are_told_apart(void **state)
+{
+    struct reading *r = *state;
+    for (int size = 1; size < 20; size++) {
+        for (int place = 0; place < size; place++) {
+            char plain[] = "aaaaaaaaaaaaaaaaaaaaa";
+            char other[] = "aaaaaaaaaaaaaaaaaaaaa";
+            char text[200];
+            other[place] = 'b';
+            int length =
+                snprintf(text, sizeof text, "{\"%.*s\":0,\"%.*s\":1,\"%.*s\":2,\"%.*s\":3}",
+                         size - 1, plain, size + 1, plain, size, other, size, plain);
+            const struct slice names[] = {{plain, (size_t)size - 1},
+                                          {plain, (size_t)size + 1},
+                                          {other, (size_t)size},
+                                          {plain, (size_t)size}};
+            for (int i = 7; i >= 0; i--) {
+                OWNED char *name = exact_copy(names[i % 4].data, names[i % 4].size);
+                assert_true(mill_json_find(&r->cursor, text, (size_t)length, name,
+                                           names[i % 4].size, r->scratch));
+                assert_true(r->cursor.value.num == i % 4);
+            }
+        }
+    }
+}
+
 static void a_whole_text_is_checked_and_read(void **state)
 {
     struct reading *r = *state;
@@ -280,6 +306,8 @@ TEST_SUITE()
         cmocka_unit_test_setup_teardown(a_member_is_found_by_its_name, begin, end),
         cmocka_unit_test_setup_teardown(a_member_is_found_whatever_was_read_before, begin, end),
         cmocka_unit_test_setup_teardown(finding_a_member_is_going_to_it, begin, end),
+        cmocka_unit_test_setup_teardown(names_that_differ_in_one_byte_or_in_size_are_told_apart,
+                                        begin, end),
         cmocka_unit_test_setup_teardown(a_whole_text_is_checked_and_read, begin, end),
         cmocka_unit_test_setup_teardown(what_is_larger_than_the_scratch_is_bad, begin, end),
         cmocka_unit_test_setup_teardown(a_long_string_of_escapes_is_skipped_in_one_pass, begin,
