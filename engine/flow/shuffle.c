@@ -21,6 +21,8 @@ struct shuffle_key {
 struct partition_list {
     const struct shuffle_entry *entries;
     uint32_t places[sizeof(uint64_t)]; /* of the first bytes in which keys differ: the prefix */
+    uint32_t place_count;              /* 0: the prefix is the eight bytes from places[0] on */
+    uint32_t decided;                  /* keys with equal prefixes are equal before this byte */
     bool is_enough; /* equal prefixes are equal keys, and each input's entries came in order */
     struct shuffle_key *spare; /* where a pass of the radix sort puts keys; owned */
     uint32_t spare_count;
@@ -295,57 +297,94 @@ static bool came_in_order(const struct mill_shuffle *s)
     return true;
 }
 
-/* Set the bits in which the first `size` bytes of two keys differ. */
-static inline void add_differences(uint8_t *differs, const char *a, const char *b, uint32_t size)
+/* Eight bytes of a key, with zeros after its end. */
+static inline uint64_t word_at(const struct shuffle_entry *entry, uint32_t at)
 {
-    uint32_t at = 0;
-    for (; at + sizeof(uint64_t) <= size; at += sizeof(uint64_t)) {
-        uint64_t words[3];
-        memcpy(&words[0], differs + at, sizeof *words);
-        memcpy(&words[1], a + at, sizeof *words);
-        memcpy(&words[2], b + at, sizeof *words);
-        words[0] |= words[1] ^ words[2];
-        memcpy(differs + at, &words[0], sizeof *words);
+    if (at >= entry->key_size) {
+        return 0;
     }
-    for (; at < size; at++) {
-        differs[at] |= (uint8_t)(a[at] ^ b[at]);
+    const uint8_t *b = (const uint8_t *)entry->key + at;
+    uint32_t left = entry->key_size - at;
+    if (left >= sizeof(uint64_t)) {
+        return bytes_get_u64(b);
     }
+    uint32_t last = 64 - 8 * left; /* the lowest bit of the last byte */
+    if (left >= sizeof(uint32_t)) {
+        return (uint64_t)bytes_get_u32(b) << 32 |
+               (uint64_t)bytes_get_u32(b + left - sizeof(uint32_t)) << last;
+    }
+    return (uint64_t)b[0] << 56 | (uint64_t)b[left / 2] << (56 - 8 * (left / 2)) |
+           (uint64_t)b[left - 1] << last;
+}
+
+/* How the keys of a sort differ, as word_at reads them. */
+struct differences {
+    uint64_t bits[DISCOVERED_BYTES / sizeof(uint64_t)];
+    uint32_t size_max;
+    bool hides_some; /* keys may differ only in zeros at their ends */
+};
+
+static struct differences differences_of(const struct mill_shuffle *s)
+{
+    enum { WORD = sizeof(uint64_t), WORDS = DISCOVERED_BYTES / WORD };
+    const struct shuffle_entry *first = s->entries;
+    struct differences d = {.size_max = first->key_size};
+    uint64_t words[WORDS];
+    bool has_other_size = false;
+    bool ends_with_zero = false;
+    for (uint32_t i = 0; i < WORDS; i++) {
+        words[i] = word_at(first, i * WORD);
+    }
+    for (const struct shuffle_entry *entry = first; entry < first + s->count; entry++) {
+        uint32_t size = entry->key_size;
+        d.size_max = size > d.size_max ? size : d.size_max;
+        has_other_size |= size != first->key_size;
+        ends_with_zero |= size > 0 && entry->key[size - 1] == 0;
+        for (uint32_t i = 0; i < WORDS && i * WORD < d.size_max; i++) {
+            d.bits[i] |= word_at(entry, i * WORD) ^ words[i];
+        }
+    }
+    d.hides_some = has_other_size && ends_with_zero;
+    return d;
+}
+
+/* The first byte from `at` on in which keys may differ; size_max or more if there is none. */
+static uint32_t next_place(const struct differences *d, uint32_t at)
+{
+    while (at < DISCOVERED_BYTES && (uint8_t)(d->bits[at / 8] >> (56 - at % 8 * 8)) == 0) {
+        at++;
+    }
+    return at;
 }
 
 /* Many bytes are the same in all keys: a window's pane, the type and both ends of a number. */
 static struct partition_list partition_list_entries(const struct mill_shuffle *s)
 {
-    const struct shuffle_entry *first = &s->entries[0];
-    uint32_t size = first->key_size < DISCOVERED_BYTES ? first->key_size : DISCOVERED_BYTES;
-    uint8_t differs[DISCOVERED_BYTES] = {0};
-    bool is_discovered = true; /* all of each key */
-    for (const struct shuffle_entry *entry = first; entry < first + s->count; entry++) {
-        is_discovered = is_discovered && entry->key_size == size;
-        size = entry->key_size < size ? entry->key_size : size;
-        add_differences(differs, entry->key, first->key, size);
+    struct differences d = differences_of(s);
+    struct partition_list list = {.entries = s->entries};
+    uint32_t at = next_place(&d, 0);
+    list.decided = at;
+    for (; list.place_count < sizeof(uint64_t) && at < d.size_max; at = next_place(&d, at + 1)) {
+        list.places[list.place_count++] = at;
+        list.decided = at + 1;
     }
-    struct partition_list partition_list = {.entries = s->entries};
-    uint32_t at = 0;
-    for (uint32_t i = 0; i < sizeof(uint64_t); i++) {
-        while (at < size && differs[at] == 0) {
-            at++;
-        }
-        partition_list.places[i] = at++;
+    if (list.place_count > 0 && list.decided - list.places[0] <= sizeof(uint64_t)) {
+        list.place_count = 0;
     }
-    while (at < size && differs[at] == 0) {
-        at++;
-    }
-    partition_list.is_enough = is_discovered && at >= size && came_in_order(s);
-    return partition_list;
+    list.is_enough = at >= d.size_max && !d.hides_some && came_in_order(s);
+    return list;
 }
 
 /* A number that sorts like the key, as far as it goes. */
-static uint64_t prefix_of(const struct shuffle_entry *entry,
-                          const struct partition_list *partition_list)
+static inline uint64_t prefix_of(const struct shuffle_entry *entry,
+                                 const struct partition_list *list)
 {
+    if (list->place_count == 0) {
+        return word_at(entry, list->places[0]);
+    }
     uint64_t prefix = 0;
-    for (uint32_t i = 0; i < sizeof prefix; i++) {
-        uint32_t at = partition_list->places[i];
+    for (uint32_t i = 0; i < list->place_count; i++) {
+        uint32_t at = list->places[i];
         prefix = prefix << 8 | (at < entry->key_size ? (uint8_t)entry->key[at] : 0);
     }
     return prefix;
@@ -404,6 +443,22 @@ static void sort_by_prefix(struct shuffle_key *keys, uint32_t count, struct part
     }
 }
 
+static inline void sort_by_input(struct shuffle_key *keys, uint32_t count,
+                                 struct partition_list *list)
+{
+    uint32_t same = 1;
+    while (same < count && keys[same].input == keys[0].input) {
+        same++;
+    }
+    if (same == count) {
+        return;
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        keys[i].prefix = keys[i].input;
+    }
+    sort_by_prefix(keys, count, list);
+}
+
 /* Entries are in memory in the order in which they were added, so indexes make the sort stable. */
 static int compare_entries(const void *left, const void *right, void *context)
 {
@@ -424,19 +479,6 @@ static bool is_in_order(const struct shuffle_key *keys, uint32_t count, struct p
         i++;
     }
     return i == count;
-}
-
-/* Eight bytes of a key, with zeros after its end. */
-static inline uint64_t word_at(const struct shuffle_entry *entry, uint32_t at)
-{
-    if (at + sizeof(uint64_t) <= entry->key_size) {
-        return bytes_get_u64(entry->key + at);
-    }
-    uint64_t word = 0;
-    for (int shift = 56; at < entry->key_size; shift -= 8) {
-        word |= (uint64_t)(uint8_t)entry->key[at++] << shift;
-    }
-    return word;
 }
 
 /* The first byte in which any keys differ, as word_at reads them. @return UINT32_MAX: none */
@@ -472,10 +514,7 @@ static void sort_group(struct shuffle_key *keys, uint32_t count, uint32_t from, 
             size++;
         }
         if (list->is_enough) {
-            for (uint32_t i = 0; i < size; i++) {
-                run[i].prefix = run[i].input;
-            }
-            sort_by_prefix(run, size, list);
+            sort_by_input(run, size, list);
             continue;
         }
         if (is_in_order(run, size, list)) {
@@ -519,10 +558,10 @@ static void sort(struct mill_shuffle *s)
         s->sort_keys[start[entry->key_group]++] =
             (struct shuffle_key){prefix_of(entry, &partition_list), entry->input, i};
     }
-    uint32_t decided = partition_list.places[sizeof(uint64_t) - 1] + 1;
     uint32_t from = 0;
     for (uint32_t g = 0; g < KEY_GROUP_COUNT; g++) {
-        sort_group(s->sort_keys + from, start[g] - from, decided, 1, &partition_list);
+        sort_group(s->sort_keys + from, start[g] - from, partition_list.decided, 1,
+                   &partition_list);
         from = start[g];
     }
     memory_free(partition_list.spare);

@@ -559,6 +559,38 @@ static void keys_with_long_common_beginnings_are_sorted(void **state)
     }
 }
 
+/* As "c7" and "c123". In some rounds, keys that end with zeros look like shorter ones. */
+static void short_keys_of_several_sizes_are_sorted(void **state)
+{
+    (void)state;
+    struct chance c = {12};
+    for (uint32_t round = 0; round < rounds(600); round++) {
+        struct mill_shuffle s;
+        char key[60];
+        uint32_t common = chance_below(&c, 2) == 0 ? chance_below(&c, 3) : chance_below(&c, 45);
+        uint32_t own = 1 + chance_below(&c, 12);
+        uint32_t least = chance_below(&c, 3) > 0; /* of a byte */
+        memset(key, round % 2 == 0 ? 'c' : 0, sizeof key);
+        shuffle_init(&s, "/no/such/folder", ROOMY);
+        for (uint32_t n = 0, count = 1 + chance_below(&c, 300); n < count; n++) {
+            key[common + chance_below(&c, own)] = (char)(least + chance_below(&c, 2) * 0x81);
+            struct shuffle_entry entry = {.key = key,
+                                          .key_size = common + 1 + chance_below(&c, own),
+                                          .key_group = (uint16_t)chance_below(&c, 2),
+                                          .input = (uint16_t)chance_below(&c, 1 + round % 3),
+                                          .origin = round % 5 > 0 ? n / 2 : chance_below(&c, 9),
+                                          .cell = {.kind = MILL_NUMBER}};
+            assert_int_equal(shuffle_add_entry(&s, &entry), 0);
+        }
+        shuffle_seal(&s);
+        for (uint32_t i = 1; i < s.count; i++) {
+            int order = shuffle_compare(sorted(&s, i - 1), sorted(&s, i));
+            assert_true(order < 0 || (order == 0 && s.sorted[i - 1] < s.sorted[i]));
+        }
+        shuffle_deinit(&s);
+    }
+}
+
 TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
@@ -578,6 +610,7 @@ TEST_SUITE()
         cmocka_unit_test(a_table_can_be_cleared_once_it_is_on_disk),
         cmocka_unit_test(panes_are_sorted_by_time),
         cmocka_unit_test(keys_with_long_common_beginnings_are_sorted),
+        cmocka_unit_test(short_keys_of_several_sizes_are_sorted),
         cmocka_unit_test(spans_are_sorted_by_key_then_by_their_first_time),
         cmocka_unit_test(a_place_tells_records_apart),
         cmocka_unit_test(keys_of_one_size_are_sorted_however_many_bytes_differ),
