@@ -9,6 +9,7 @@
 #include "source/files/file_copies.h"
 #include "source/files/file_recognize.h"
 #include "source/files/folder_events.h"
+#include "source/files/last_line.h"
 
 #define LARGE_US       1000 /* a folder is large if listing it takes longer */
 #define LISTINGS_APART 100  /* listing a quiet one takes at most a hundredth of the time */
@@ -169,6 +170,7 @@ static int list(struct file_watch *w, int64_t now_ms, struct error *e)
         file_watch_skip_chosen(w);
         take_heads(w);
         file_copies_find(w);
+        last_lines_hold(w);
     }
     if (rc == 0 && w->once) {
         wait_for_last_lines(w, when.elapsed_us);

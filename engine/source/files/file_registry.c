@@ -133,6 +133,10 @@ static void take_over(const struct file_registry *r, struct known_file *f,
     f->is_outside = listed->is_outside;
     f->is_cut = listed->size < ((f->flags & FILE_NEVER) != 0 ? f->size : known_file_read(f));
     f->emptied = listed->size > 0 ? 0 : f->size > 0 ? f->size : f->emptied;
+    if (listed->size != f->size) {
+        f->grew_by_buffers =
+            listed->size > f->size && (listed->size - f->size) % FILE_BUFFER_BYTES == 0;
+    }
     f->size = listed->size;
     f->last_mtime_ns = f->mtime_ns;
     f->mtime_ns = listed->mtime_ns;

@@ -23,6 +23,7 @@
 #include "source/files/file_preview.h"
 #include "source/files/file_watch.h"
 #include "source/files/input_file.h"
+#include "source/files/last_line.h"
 #include "source/files/line_number.h"
 #include "source/files/packed_file.h"
 #include "source/reader.h"
@@ -34,8 +35,7 @@
 /* Planned at a time if a number of lines may end the epoch. */
 #define RANGES_MAX 64
 
-/* A last line without line end counts if its file did not change for an interval, or for this long.
- */
+/* A file stands still if it did not change for an interval, or for this long. */
 #define STILL_MS_MAX 1000
 
 struct file_source {
@@ -132,7 +132,9 @@ static void note_opened(struct file_source *s, struct file_range *range, struct 
         range->takes_unfinished = false;
         known->is_still = false;
     }
-    range->takes_unfinished &= !file_watch_awaits_records(&s->watch, known);
+    last_line_hold(&s->watch, known, range->file);
+    last_line_say_split(&s->watch, known, range->file);
+    range->takes_unfinished &= known->is_still && !file_watch_awaits_records(&s->watch, known);
 }
 
 /* Nothing is lost if a log is truncated: the next listing finds out what became of it, or refuses
@@ -425,7 +427,7 @@ static void set_options(struct file_source *s, const struct source_options *o)
     }
     s->watch.rejects = o->rejects;
     s->watch.operator_id = o->graph->operator_id;
-    s->plan.graph = o->graph;
+    s->plan.graph = s->watch.graph = o->graph;
     s->plan.ranges_max = o->graph->records_max == 0 ? 0 : RANGES_MAX;
     line_limit_init(&s->limit, o->graph->records_max);
 }

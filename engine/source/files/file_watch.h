@@ -27,7 +27,8 @@ struct file_watch {
     bool once;                   /**< only the first poll lists the folder */
     bool new_files_only;         /**< files of the source's very first listing are never read */
     struct file_reading reading; /**< how its files are to be read */
-    int64_t still_ms;            /**< for how long a file must not change to stand still */
+    const struct graph_source *graph; /**< of the source; borrowed */
+    int64_t still_ms;                 /**< for how long a file must not change to stand still */
     int64_t record_wait_ms; /**< the same for a last record of several lines; 0: there are none,
                                  or the end of the input ends them */
     int64_t offset_ms;      /**< as in struct source_clock */

@@ -35,6 +35,8 @@
 #define FILE_HEAD_MARKS 12 /* 1, 2, 4, ... 2048 bytes */
 #define FILE_TAIL_BYTES 1024
 
+#define FILE_BUFFER_BYTES 4096 /* the buffers of most writers have a multiple of this */
+
 struct file_head {
     uint32_t size; /**< bytes that `hash` is of; 0: the file was never opened, or was empty */
     uint64_t hash;
@@ -88,6 +90,7 @@ struct known_file {
     uint64_t compared;  /**< of a copy: so many bytes were found equal to its original */
     uint64_t awaited;   /**< its size when it last stood still within a binary record; 0: never */
     uint64_t emptied;   /**< it is empty: the size that it had before */
+    uint64_t split_at;  /**< where a line was last reported to count as two */
     uint32_t listed_at; /**< index in the listing that is being taken */
     bool is_listed;     /**< the last listing had it */
     bool is_outside;    /**< the pattern does not match its name any more */
@@ -106,6 +109,8 @@ struct known_file {
     bool is_cut;          /**< the last listing found it shorter than what was read of it */
     bool is_dirty;        /**< to be written with the next commit */
     bool was_warned;      /**< it was reported that it cannot be read */
+    bool was_wait_said;   /**< it was reported that its last line waits */
+    bool grew_by_buffers; /**< its last growth was a multiple of FILE_BUFFER_BYTES */
 };
 
 enum file_verdict { FILE_SAME, FILE_ANOTHER, FILE_SMALLER };
