@@ -432,7 +432,7 @@ static int rocksdb_store_write(struct store *base, const struct store_batch *b, 
 #endif
     struct writing w = {.store = (struct rocksdb_store *)base, .batch = b};
     int rc = sync ? fail_when_told(e) : 0;
-    bool is_recent = rc == 0 && !base->keeps_format && recent_takes(b, &w.recent);
+    bool is_recent = rc == 0 && !base->keeps_format && recent_takes(w.store->recent, b, &w.recent);
     rc = rc == 0 ? store_bulk_write(&w.bulk, w.store, b, is_recent, e) : rc;
     rc = rc == 0 ? write_batch(&w, e) : rc;
     sorted_changes_deinit(&w.recent);

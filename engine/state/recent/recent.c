@@ -13,7 +13,8 @@
 /* Pages with more are set aside before a write. It adds less than BATCH_BYTES_MAX, and first waits
  * for the tables if the older pages and the new ones have more than STORE_MEMTABLES_BYTES. */
 #define PAGES_BYTES_MAX (STORE_MEMTABLES_BYTES - BATCH_BYTES_MAX)
-#define BATCH_BYTES_MAX (16 * MIB)
+#define BATCH_BYTES_MAX (16 * MIB) /* or twice as much, if half of it replaces entries */
+#define SAMPLE_BYTES    (32 * KIB)
 
 /* The log may be so many times as large as the pages, within these bounds. */
 #define LOG_FACTOR    8
@@ -68,12 +69,52 @@ void recent_release(struct recent *r, struct recent_view *v)
     }
 }
 
-bool recent_takes(const struct store_batch *b, struct sorted_changes *changes)
+/* A sample of a batch: the change at every SAMPLE_BYTES of its keys and values. */
+struct sample {
+    struct recent_view view;
+    size_t bytes;    /* so far */
+    size_t replaced; /* how many of them take the place of others in the pages, about */
+};
+
+static void sample_change(void *context, enum store_change change, enum store_family f,
+                          struct slice key, struct slice value)
+{
+    struct sample *s = context;
+    size_t size = f == STORE_STATE ? key.size + value.size : 0;
+    size_t marks = (s->bytes + size) / SAMPLE_BYTES - s->bytes / SAMPLE_BYTES;
+    struct sorted_change old;
+    s->bytes += size;
+    if (marks > 0 && change == STORE_PUT && recent_view_find(&s->view, key, &old)) {
+        size_t old_size = key.size + old.value_size;
+        s->replaced +=
+            marks * (SAMPLE_BYTES * (uint64_t)(old_size < size ? old_size : size) / size);
+    }
+}
+
+/* Whether the pages have room, and at least half of the batch replaces what they have. Such states
+ * are likely to change again, and the tables would sort, compress and search them for nothing. */
+static bool mostly_replaces(struct recent *r, const struct store_batch *b)
+{
+    struct sample s = {.bytes = 0};
+    {
+        LOCKED(&r->lock);
+        if (r->pages->count == 0 || r->pages->bytes > PAGES_BYTES_MAX) {
+            return false;
+        }
+        recent_share(r, &s.view);
+    }
+    store_batch_each(b, sample_change, &s);
+    recent_release(r, &s.view);
+    return s.replaced >= s.bytes / 2;
+}
+
+bool recent_takes(struct recent *r, const struct store_batch *b, struct sorted_changes *changes)
 {
     size_t bytes = store_batch_bytes_of(b, STORE_STATE);
+    bool fits = bytes < failpoint_limit("TIDEMILL_TEST_BULK_BYTES", BATCH_BYTES_MAX) ||
+                (bytes >= BATCH_BYTES_MAX && bytes < 2 * BATCH_BYTES_MAX && mostly_replaces(r, b));
     *changes = (struct sorted_changes){0};
-    return bytes > 0 && bytes < failpoint_limit("TIDEMILL_TEST_BULK_BYTES", BATCH_BYTES_MAX) &&
-           sorted_changes_init(changes, b, STORE_STATE);
+    return bytes > 0 && fits && sorted_changes_init(changes, b, STORE_STATE);
 }
 
 /* --- what the tables lack --- */

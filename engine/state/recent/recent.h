@@ -50,8 +50,8 @@ void recent_release(struct recent *r, struct recent_view *v);
 bool recent_tables_may_have(struct rocksdb_store *s, struct slice key);
 
 /** Sort a batch's changes of STATE, if they are to become recent ones. Else they go to the tables
- *  at once. */
-bool recent_takes(const struct store_batch *b, struct sorted_changes *changes);
+ *  at once. No lock is held. */
+bool recent_takes(struct recent *r, const struct store_batch *b, struct sorted_changes *changes);
 
 /* With both locks held: */
 

@@ -426,6 +426,34 @@ static void the_pages_and_the_log_stay_within_their_limits(void **state)
     assert_large(x->store, 5, 12 * MIB);
 }
 
+/* So many MiB of states, from a key on, to both stores. @return whether they became recent ones */
+static bool write_states(struct fixture *x, uint32_t first, uint32_t mib)
+{
+    OWNED_BATCH *b = store_batch_create();
+    char value[16 * KIB] = {0};
+    for (uint32_t n = first; n < first + mib * (MIB / sizeof value); n++) {
+        char key[GROWING_BYTES];
+        chance_bytes(&x->chance, value, 8);
+        store_batch_put(b, STORE_STATE, growing_key(key, 0, n),
+                        (struct slice){value, sizeof value});
+    }
+    assert_int_equal(store_write(x->store, b, true, NULL), 0);
+    assert_int_equal(store_write(x->model, b, true, NULL), 0);
+    return recent_of(x)->pages->count > 0;
+}
+
+static void a_large_batch_stays_recent_only_if_it_mostly_replaces(void **state)
+{
+    struct fixture *x = *state;
+    assert_true(write_states(x, 0, 10));
+    assert_true(write_states(x, 0, 17));
+    assert_same(x->store, x->model, none, none);
+    assert_int_equal(open_again(x), 0);
+    assert_same(x->store, x->model, none, none);
+    assert_false(write_states(x, 700, 17)); /* a third of these keys are known */
+    assert_same(x->store, x->model, none, none);
+}
+
 /* --- files --- */
 
 static void a_copy_has_the_files_of_the_log(void **state)
@@ -626,6 +654,7 @@ TEST_SUITE()
         TEST(deadlines_that_come_and_go_leave_nothing),
         TEST(a_walk_does_not_pass_what_was_removed_long_ago),
         TEST(the_pages_and_the_log_stay_within_their_limits),
+        TEST(a_large_batch_stays_recent_only_if_it_mostly_replaces),
         TEST(a_copy_has_the_files_of_the_log),
         TEST(a_file_must_be_as_its_record_says_and_others_are_removed),
         TEST(the_log_needs_no_new_family_and_walks_do_not_find_it),
