@@ -48,13 +48,14 @@ void stats_look_at_code(struct stats *s, const struct driver *d)
     if (!s->wants_code || d->pool.out > 0 || driver_is_in_background(d)) {
         return;
     }
-    struct host *hosts[LIMIT_WORKERS_MAX];
-    uint32_t count = pool_hosts(&d->pool, hosts);
     forget_code(s);
     s->code_count = d->job->graph->operator_count;
     s->code = memory_zero(s->code_count + 1, sizeof *s->code);
-    for (uint32_t w = 0; w < count; w++) {
-        host_code_add(hosts[w], s->code);
+    /* Also workers that had no task in the last epoch: that of an idle job has none. */
+    for (uint32_t w = 0; w < d->pool.worker_count; w++) {
+        if (!d->pool.workers[w].is_lost) {
+            host_code_add(d->pool.workers[w].host, s->code);
+        }
     }
     s->wants_code = false;
 }

@@ -1,6 +1,7 @@
 --- Reports what LuaJIT compiled of a job: which loops, and which functions of the script kept a
 --- loop from being compiled. `explain` prints the report, and tests check it.
 local jutil = require "jit.util"
+local segment_code = require "tidemill.tools.segment_code"
 local vmdef = require "jit.vmdef"
 local views = require "tidemill.values.views"
 
@@ -74,9 +75,7 @@ function M.start(plan)
    jit.attach(on_trace, "trace")
 end
 
-local function segment_line(segment)
-   local name = "segment" .. segment.id
-   if segment.native then return ("segment %d: runs in C"):format(segment.id) end
+local function count_traces(name)
    local loops, traces, stitched = 0, 0, false
    for _, trace in ipairs(state.traces) do
       if trace.place == name then
@@ -85,6 +84,15 @@ local function segment_line(segment)
          stitched = stitched or trace.link == "stitch"
       end
    end
+   return loops, traces, stitched
+end
+
+local function segment_line(segment)
+   if segment.native then return ("segment %d: runs in C"):format(segment.id) end
+   local loops, traces, stitched = count_traces("segment" .. segment.id)
+   if traces == 0 and segment_code.has_pieces(state.plan, segment) then
+      return ("segment %d: compiled in pieces, within the script's functions"):format(segment.id)
+   end
    local text = traces == 0 and "not compiled (too few records, or it cannot be)"
       or loops == 0 and "compiled in pieces, no whole loop"
       or "compiled"
@@ -92,14 +100,26 @@ local function segment_line(segment)
    return ("segment %d: %s (%d traces)"):format(segment.id, text, traces)
 end
 
---- Add the fields that the script's functions read; the engine parses no others.
+local function has_function_by_key(plan)
+   for _, stage in ipairs(plan.stages or {}) do
+      if stage.node.fn or stage.node.other_fns then return true end
+   end
+   return false
+end
+
+--- Add the fields that are parsed with the input. A view that is read after a shuffle finds its
+--- fields in its text.
 local function add_fields(lines)
+   local count = #lines
    for i, source in ipairs(state.plan.sources or {}) do
       local names = views.fields_read(i)
       if #names > 0 then
          lines[#lines + 1] = ("%s reads the fields %s"):format(
             state.plan.operators[source.node.id].label, table.concat(names, ", "))
       end
+   end
+   if #lines > count and has_function_by_key(state.plan) then
+      lines[#lines + 1] = "fields that are read only in a stage, or after it, are not listed"
    end
 end
 

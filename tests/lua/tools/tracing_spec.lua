@@ -15,6 +15,7 @@ local function report(plan, run)
    half.compile_afresh(function()
       tracing.start {
          segments = plan.segments or {}, operators = plan.operators or {}, sources = plan.sources,
+         stages = plan.stages,
       }
       run()
    end)
@@ -23,7 +24,9 @@ end
 
 local function segments(...)
    local list = {}
-   for i, native in ipairs { ... } do list[i] = { id = i, native = native } end
+   for i, native in ipairs { ... } do
+      list[i] = { id = i, native = native, input = {}, operators = {}, terminal = {} }
+   end
    return list
 end
 
@@ -55,6 +58,13 @@ describe("a segment", function()
             assert(loadstring("for i = 1, 3 do end", "=segment1"))()
             run_often(SUM, "=segment2")
          end))
+   end)
+
+   it("whose function has a trace of its own is compiled in pieces", function()
+      local f, list = half.as_script("return function() " .. SUM .. " end"), segments(false)
+      list[1].operators[1] = { node = { fn = f } }
+      assert.equal("segment 1: compiled in pieces, within the script's functions\n",
+         report({ segments = list }, function() f() f() end))
    end)
 
    it("that runs in C says so", function()
@@ -107,6 +117,8 @@ it("the fields of records that are read are named, source by source", function()
       operators = { { node = {}, label = "file_stream at job.lua:1" } } }
    assert.equal("segment 1: runs in C\nfile_stream at job.lua:1 reads the fields ad_id, end\n",
       report(plan, function() end))
+   plan.stages = { { node = { fn = print } } }
+   assert.matches("end\nfields that are read only in a stage", report(plan, function() end))
 end)
 
 it("loops in loops, which LuaJIT begins at twice, are no failure", function()

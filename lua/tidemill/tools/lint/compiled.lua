@@ -1,21 +1,12 @@
 --- Tells what LuaJIT made of the loops of a running job, for `tidemill stats`. It reads the loops'
 --- bytecode, in which LuaJIT leaves marks; nothing is noted while they run.
 local jutil = require "jit.util"
-local vmdef = require "jit.vmdef"
-local bytecode = require "tidemill.compile.bytecode"
 local functions = require "tidemill.tools.lint.functions"
+local segment_code = require "tidemill.tools.segment_code"
 
 local M = {}
 
 local band, rshift = bit.band, bit.rshift
-
--- By the number of an instruction. LuaJIT has put a trace in the place of those that begin with J;
--- its number is in the instruction. At the others it gave up.
-local MARKS = {}
-for i = 0, #vmdef.bcnames / 6 - 1 do
-   local name = vmdef.bcnames:sub(i * 6 + 1, i * 6 + 6)
-   MARKS[i] = name:match("^([IJ])FORL") or name:match("^([IJ])ITERL") or name:match("^([IJ])LOOP")
-end
 
 -- enum code_kind of script/host_code.h
 local UNKNOWN, IN_C, COMPILED, IN_PIECES, INTERPRETED = 0, 1, 2, 3, 4
@@ -23,7 +14,7 @@ local UNKNOWN, IN_C, COMPILED, IN_PIECES, INTERPRETED = 0, 1, 2, 3, 4
 local function look_at(f)
    local found, pc, ins = jit.status() and UNKNOWN or INTERPRETED, 1, jutil.funcbc(f, 1)
    while ins do
-      local mark = MARKS[band(ins, 0xff)]
+      local mark = segment_code.MARKS[band(ins, 0xff)]
       if mark == "J" then
          local trace = jutil.traceinfo(rshift(ins, 16))
          if trace and trace.linktype == "root" then trace = jutil.traceinfo(trace.link) end
@@ -38,35 +29,21 @@ local function look_at(f)
    return found
 end
 
---- The functions of a node that run for records.
-local function functions_of(node)
-   local list, seen, acc = {}, {}, node.acc or {}
-   for _, f in pairs { node.fn, acc.init, acc.add, acc.merge, acc.result } do
-      bytecode.reach(f, seen, list)
-   end
-   for _, f in ipairs(node.other_fns or {}) do bytecode.reach(f, seen, list) end
-   return list
-end
-
 --- What `tidemill lint` finds in a node's functions that LuaJIT does not compile.
 local function find_reason(node)
    local reason = not jit.status() and "the job runs with --jit off" or nil
    local function report(_, place, text)
       reason = reason or ("%s:%d: %s"):format(place.path, place.line, text)
    end
-   functions.patterns({ functions = functions_of(node) }, report)
+   functions.patterns({ functions = segment_code.functions_of(node) }, report)
    return reason
 end
 
---- The nodes whose work a segment does: its operators, the stage before them, and where it ends.
-local function nodes_of(plan, segment)
-   local nodes = {}
-   if segment.input.kind == "groups" then nodes[1] = plan.stages[segment.input.from].node end
-   for _, operator in ipairs(segment.operators) do nodes[#nodes + 1] = operator.node end
-   local t = segment.terminal
-   local last = t.kind == "stage" and plan.stages[t.to] or t.kind == "output" and plan.outputs[t.to]
-   if last then nodes[#nodes + 1] = last.node end
-   return nodes
+local function kind_of(plan, segment, loop)
+   local kind = loop and look_at(loop) or IN_C
+   local has_no_trace = kind == UNKNOWN or kind == INTERPRETED
+   local has_pieces = has_no_trace and jit.status() and segment_code.has_pieces(plan, segment)
+   return has_pieces and IN_PIECES or kind
 end
 
 --- @param linked table of compile/segments.lua
@@ -76,8 +53,8 @@ function M.look(linked)
    local plan, kinds, why = linked.plan, {}, {}
    for i = 1, #plan.operators do kinds[i] = UNKNOWN end
    for i, segment in ipairs(plan.segments) do
-      local kind = linked.segments[i] and look_at(linked.segments[i]) or IN_C
-      local nodes, reason = nodes_of(plan, segment), nil
+      local kind = kind_of(plan, segment, linked.segments[i])
+      local nodes, reason = segment_code.nodes_of(plan, segment), nil
       for _, node in ipairs(kind > COMPILED and nodes or {}) do
          reason = reason or find_reason(node)
       end

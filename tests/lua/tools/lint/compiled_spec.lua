@@ -34,6 +34,11 @@ it("one that did not is not yet", function()
    assert.equal(UNKNOWN, (look("function(v) return v + 1 end", 1)))
 end)
 
+it("one whose function has a compiled loop is so in pieces", function()
+   local f = "function(v) for i = 1, 1000 do v = v + i end return v end"
+   assert.equal(IN_PIECES, (look(f, 1)))
+end)
+
 it("--jit off is a reason", function()
    jit.off()
    local kind, why = look("function(v) return v + 1 end", 1)

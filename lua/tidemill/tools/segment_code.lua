@@ -1,0 +1,62 @@
+--- The functions of the script that a segment calls, and the marks that LuaJIT has left in them.
+local bytecode = require "tidemill.compile.bytecode"
+local jutil = require "jit.util"
+local vmdef = require "jit.vmdef"
+
+local M = {}
+
+local band = bit.band
+
+-- By the number of an instruction. LuaJIT has put a trace in the place of those that begin with J;
+-- its number is in the instruction. At the others it gave up.
+local MARKS = {}
+for i = 0, #vmdef.bcnames / 6 - 1 do
+   local name = vmdef.bcnames:sub(i * 6 + 1, i * 6 + 6)
+   MARKS[i] = name:match("^([IJ])FORL") or name:match("^([IJ])ITERL") or name:match("^([IJ])LOOP")
+      or name:match("^(J)FUNCF")
+end
+M.MARKS = MARKS
+
+--- The functions of a node that run for records.
+function M.functions_of(node)
+   local list, seen, acc = {}, {}, node.acc or {}
+   for _, f in pairs { node.fn, acc.init, acc.add, acc.merge, acc.result } do
+      bytecode.reach(f, seen, list)
+   end
+   for _, f in ipairs(node.other_fns or {}) do bytecode.reach(f, seen, list) end
+   return list
+end
+
+--- The nodes whose work a segment does: its operators, the stage before them, and where it ends.
+function M.nodes_of(plan, segment)
+   local nodes = {}
+   if segment.input.kind == "groups" then nodes[1] = plan.stages[segment.input.from].node end
+   for _, operator in ipairs(segment.operators) do nodes[#nodes + 1] = operator.node end
+   local t = segment.terminal
+   local last = t.kind == "stage" and plan.stages[t.to] or t.kind == "output" and plan.outputs[t.to]
+   if last then nodes[#nodes + 1] = last.node end
+   return nodes
+end
+
+local function has_trace(f)
+   local pc, ins = 0, jutil.funcbc(f, 0)
+   while ins do
+      if MARKS[band(ins, 0xff)] == "J" then return true end
+      pc = pc + 1
+      ins = jutil.funcbc(f, pc)
+   end
+   return false
+end
+
+--- Whether functions of the script that a segment calls have traces of their own. LuaJIT begins
+--- with their inner loops, and may never get to the segment's.
+function M.has_pieces(plan, segment)
+   for _, node in ipairs(M.nodes_of(plan, segment)) do
+      for _, f in ipairs(M.functions_of(node)) do
+         if has_trace(f) then return true end
+      end
+   end
+   return false
+end
+
+return M
