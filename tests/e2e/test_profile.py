@@ -144,3 +144,39 @@ def a_profile_outlasts_a_reload_and_a_stop(place):
     profile = sample(place, running)
     running.signal(signal.SIGTERM).wait().exits(0).says_not("error")
     check(b"The profile ended early" in profile.wait().exits(0).out, "the end is not told")
+
+
+@test(sample=0)
+def seconds_may_be_a_duration(place):
+    place.write("in/1", "")
+    start(place, FILES)
+    profile = json.loads(place.run("profile", "job", "--seconds", "100ms", "--json").exits(0).out)
+    check(0.09 < profile["seconds"] < 90, "it took {} s", profile["seconds"])
+    place.run("profile", "job", "--seconds", "soon").exits(2).says("--seconds takes")
+
+
+@test(sample=0)
+def what_is_emitted_counts_for_its_operator(place):
+    jobs.script(place, """lines:key_by(function(line) return line end)
+   :map_with_state(function(_, _, _, emit) for i = 1, 1000 do emit(i) end end)
+   :filter(function(n) return n == 0 end):to_files("out")""")
+    place.write("in/1", "a\n" * 200)
+    profile = json.loads(place.run("profile", "--once", "--json", "--jit", "off", "job.lua").out)
+    names = [row["operator"].split()[0] for row in profile["operators"]]
+    check(names and "emitted" not in names, "{}", names)
+
+
+@test(sample=0)
+def stats_knows_what_is_compiled_when_the_job_is_idle_again(place):
+    place.write("in/1", "line\n" * 50)
+    start(place, FILES)
+
+    def stats():
+        return json.loads(place.run("stats", "--json", "job").exits(0).out)
+
+    def is_idle():
+        batch = stats()["batch"]
+        return batch["total_records"] == 50 and batch["records"] == 0
+    wait_until(is_idle, "a batch without records")
+    wait_until(lambda: any(o["name"] == "heavy" and o["code"] in ("compiled", "in pieces")
+                           for o in stats()["operators"]), "the code of the operator")

@@ -2,8 +2,16 @@
 local argparse = require "argparse"
 local http = require "tidemill.tools.http"
 local new = require "tidemill.tools.new"
+local units = require "tidemill.api.units"
 
 local M = {}
+
+local function seconds_of(text)
+   local ms = units.duration(text)
+   local seconds = ms and ms / 1000 or tonumber(text)
+   if seconds then return seconds end
+   return nil, ("--seconds takes a number or a duration, such as 5 or 2m, not '%s'"):format(text)
+end
 
 local function add_values(command, default)
    command:option("--set", "Give the script an argument, NAME=VALUE: mill.arg(\"NAME\")" .. default
@@ -155,8 +163,8 @@ function M.make(has_failpoints)
       "Show where a running job's CPU time goes: by kind of work, operator and line.")
    profile:flag("--once", "JOB is a script: run it on its input, with a temporary data directory. "
       .. "No output is written.")
-   profile:option("--seconds", "How long to sample (default: 10; with --once, the whole input).")
-      :convert(tonumber)
+   profile:option("--seconds", "How long to sample: seconds, or a duration such as 2m (default: "
+      .. "10; with --once, the whole input)."):convert(seconds_of)
    profile:flag("--json", "Print the profile as JSON.")
    add_values(profile, " (with --once)")
    profile:option("--allow", "With --once: let the script use io, os, require or ffi."):count("*")

@@ -93,7 +93,8 @@ local function show(answer, notes, options)
          .. (options.once and "Give it more input." or "Profile it longer, or while it has input.")
    end
    if answer.was_reloaded then
-      notes[#notes + 1] = "The script was reloaded meanwhile: these are the lines of two versions."
+      notes[#notes + 1] = "The script was reloaded meanwhile, so these are the operators of both "
+         .. "versions. Lines that changed or moved are left out; take another profile to see them."
    end
    if not answer.has_lines then
       notes[#notes + 1] = "Lines, fields and packing are not told apart: that needs x86-64, and "
@@ -110,6 +111,7 @@ local function of_job(options)
    local answer, err, code = engine.ask(options.data, "profile", {})
    if not answer then return code, err end
    engine.log("info", ("sampling %s for %g s; Ctrl-C ends it early"):format(answer.job, seconds))
+   local versions = { answer.texts }
    repeat
       local left_ms = math.max((seconds - answer.seconds) * 1000, 0)
       local is_last = engine.wait_for_signal(math.min(left_ms, ASK_EVERY_MS))
@@ -118,7 +120,10 @@ local function of_job(options)
          { id = answer.id, is_last = is_last or nil })
       notes[1] = not newer and ("The profile ended early: %s."):format(why) or nil
       answer = newer or answer
+      shares.add_version(versions, answer.texts)
    until is_last or not newer
+   answer.was_reloaded = answer.was_reloaded or #versions > 1
+   shares.forget_changed_lines(answer.samples, versions)
    return show(answer, notes, options)
 end
 

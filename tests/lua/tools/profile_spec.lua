@@ -4,7 +4,7 @@ local half = require "half"
 local engine = require "fake_engine"
 local profile = require "tidemill.tools.profile"
 
-local function run(given, signal_at, end_at)
+local function run(given, signal_at, end_at, reloaded)
    local options, asked, ask = { job = "j", set = {}, option = {}, allow = {} }, {}, engine.ask
    for name, value in pairs(given) do options[name] = value end
    function engine.wait_for_signal() return #asked == signal_at end
@@ -13,7 +13,8 @@ local function run(given, signal_at, end_at)
       asked[#asked + 1] = request
       return { id = 7, job = "j", seconds = #asked - 1, has_lines = true,
          records = given.records or 500000,
-         texts = { ["j.lua"] = "return 1" }, samples = { { work = "script", operator = "map",
+         texts = { ["j.lua"] = #asked > 1 and reloaded or "return 1" },
+         samples = { { work = "script", operator = "map",
             path = "j.lua", line = 1, is_compiled = true, seconds = 2 } } }
    end
    local result, out = half.capture(function() return { profile.main(options) } end)
@@ -33,6 +34,13 @@ describe("profile", function()
 
    it("writes a high cost without an exponent", function()
       assert.matches("; 7 records, 285714 s a million\n", (select(2, run { records = 7 })))
+   end)
+
+   it("leaves out the lines that a reload has moved", function()
+      local _, out = run({ seconds = 2 }, nil, nil, "-- new\nreturn 1")
+      assert.is_nil(out:find("j.lua:1", 1, true))
+      assert.matches("map       script 100 %%\n.*Lines that changed or moved are left out", out)
+      assert.matches("j.lua:1  return 1", (select(2, run({}, nil, nil, "return 1\n-- new"))))
    end)
 
    it("ends at a signal", function()

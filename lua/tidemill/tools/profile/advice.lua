@@ -1,19 +1,65 @@
---- What to write instead, where a profile has a large share.
-local bytecode = require "tidemill.compile.bytecode"
-local jutil = require "jit.util"
+--- What to write instead, where a profile has a large share. Advice is given only if the script's
+--- text shows that it applies.
 local lint = require "tidemill.tools.lint"
-local shares = require "tidemill.tools.profile.shares"
+local script_text = require "tidemill.tools.profile.script_text"
 
 local M = {}
 
 local LINE_SHARE, OPERATOR_SHARE, INTERPRETED_SHARE = 0.05, 0.1, 0.05
+local FINDING_SHARE = 0.02 -- of a line in which a fault is found
 
+-- Operators that make bytes of what the script gives them, by a part of their method's name.
+local KEEPERS = { "state", "join", "list", "group_by", "match", "pair", "key_by" }
+
+--- The lists of all windows are called "tumbling_list" and so on.
+local function method_of(label) return (label:match("^[%w_]*"):gsub("^%a+_list$", "list")) end
+
+local function is_keeper(label)
+   for _, part in ipairs(KEEPERS) do
+      if method_of(label):find(part, 1, true) then return true end
+   end
+   return false
+end
+
+local function advise_packing(script, _, operator)
+   if not operator or not is_keeper(operator) then return nil end
+   local large = 'see "Large states" in state.md'
+   local has_state = method_of(operator) == "map_with_state"
+   local path, line = operator:match(" at (.*):(%d+)$")
+   local f = has_state and path and script:function_from(path, tonumber(line))
+   local at = f and script:find(path, f, ":update%s*%(?%s*{")
+   if at then
+      return ("%s:%d gives update a new table, so each record packs the whole state; change the "
+         .. "table that state:get() gives, and pass that one; %s"):format(path, at, large)
+   end
+   if has_state then
+      return "keep less in the state and in the records that reach it. If states are large, "
+         .. large
+   end
+   return not script:has("mill%.pick")
+      and "give it only the fields that are read again, with mill.pick" or nil
+end
+
+--- A function that spends time on fields, and names one of them several times.
+local function advise_fields(script, p)
+   for _, line in ipairs(p.lines) do
+      for _, part in ipairs(line.parts) do
+         local f = part.work == "fields" and part.share >= FINDING_SHARE
+            and script:function_of(line.path, line.line)
+         local field = f and script.repeated_field(f, line.line)
+         if field then
+            return ("the function of %s:%d reads the field %s several times; read it once, "
+               .. "into a local variable"):format(line.path, line.line, field)
+         end
+      end
+   end
+end
+
+-- The least share, and a text; or a function that gives one if it applies to the script.
 local BY_WORK = {
-   collector = { 0.15, "make fewer tables and strings for each record: pass a record on as it is, "
-      .. "and change the table that state:get() gives instead of making another" },
-   packing = { 0.15, "keep less in states and pairs: only the fields that are read again, with "
-      .. "mill.pick. running() and the aggregates of windows keep their values in C" },
-   fields = { 0.15, "read a field once, into a local variable, and filter before other steps" },
+   collector = { 0.15, "make fewer tables and strings for each record" },
+   packing = { 0.15, advise_packing },
+   fields = { 0.15, advise_fields },
    compiler = { 0.15, "this ends when the loops are warm, so profile for longer. If it stays, "
       .. "`tidemill explain` shows where LuaJIT gives up" },
    shuffle = { 0.2, "filter before the operator that goes by key, and give it only the fields that "
@@ -27,15 +73,18 @@ local BY_WORK = {
    outputs = { 0.3, "give fewer rows, or fewer fields in each, with mill.pick" },
 }
 
--- By a pattern in the text of a line.
+-- By a pattern in the text of a line. What it matches must have `within`, and no text of the script
+-- may have `unless`.
 local BY_TEXT = {
-   { "table%.sort", "sorting is slow; a window has percentiles and top, and order = \"time\" "
-      .. "sorts records by their time" },
+   { "table%.sort", "sorting is slow; if it finds a percentile or the largest values of a window, "
+      .. "mill.percentiles and top need none" },
    { "table%.remove%b()", "removing the first of a list moves all others; if the list is long, "
-      .. "keep the index of its first element", ",%s*1%s*%)$" },
+      .. "keep the index of its first element", within = ",%s*1%s*%)$" },
    { "mill%.copy", "mill.copy makes a table of all fields; mill.pick takes those that you name" },
    { "json%.decode", 'let the source parse it, with format = "json": it reads only the fields that '
-      .. "are used" },
+      .. "are used", unless = "format%s*=%s*[\"']json" },
+   { "%^%%s%*%(%.%-%)%%s%*%$", "this pattern tries its end at each character; mill.trim does the "
+      .. "same faster" },
 }
 
 -- By the method of an operator.
@@ -47,79 +96,70 @@ local BY_OPERATOR = {
       .. "those that have records",
 }
 
---- The lists of all windows are called "tumbling_list" and so on.
-local function method_of(label) return (label:match("^[%w_]*"):gsub("^%a+_list$", "list")) end
-
 local function percent(share) return ("%.0f %%"):format(share * 100) end
 
---- ", most in map at job.lua:7", if one operator has the most of a work.
-local function where(p, work)
+--- The operator that has the most of a work, if it has a third. @return its label, that share
+local function main_operator(p, work)
    local best, most = nil, work.share / 3
    for _, operator in ipairs(p.operators) do
       for _, part in ipairs(operator.parts) do
          if part.work == work.work and part.share > most then best, most = operator, part.share end
       end
    end
-   return best and (", %s in %s"):format(percent(most), best.operator) or ""
+   return best and best.operator, most
 end
 
---- Add the functions within a function to a list, each before those that are within it.
-local function add_inner(f, list)
-   for _, ins in ipairs(bytecode.instructions(f)) do
-      if ins.op == "FNEW" then
-         list[#list + 1] = ins.constant
-         add_inner(ins.constant, list)
-      end
-   end
-   return list
-end
-
---- The function of a line. Those around it may only build the job.
-local function innermost(list, line)
-   for i = #list, 1, -1 do
-      local info = jutil.funcinfo(list[i])
-      if info.linedefined <= line and line <= info.lastlinedefined then return list[i] end
-   end
-end
-
---- The functions that have lines which were sampled in the interpreter. The script is not run.
-local function interpreted_functions(p, texts)
-   local found, is_found, inner = {}, {}, {}
+--- What lint finds in lines that take time, and in functions that were sampled in the interpreter.
+--- @return boolean whether it has found anything
+local function add_findings(p, script, is_slow, add)
+   local has_found = false
    for _, line in ipairs(p.lines) do
-      if not inner[line.path] then
-         local chunk = load(shares.text_of(texts, line.path) or "", "@" .. line.path, "t")
-         inner[line.path] = chunk and add_inner(chunk, {}) or {}
+      local function report(code, place, text)
+         has_found = true
+         add(("%s:%d"):format(place.path, place.line), ("%s (%s)"):format(text, code))
       end
-      local f = line.compiled < 0.5 and innermost(inner[line.path], line.line)
-      if f and not is_found[f] then found[#found + 1], is_found[f] = f, true end
+      local f = is_slow and line.compiled < 0.5 and script:function_of(line.path, line.line)
+      if f then lint.find_uncompiled({ f }, report) end
+      if line.share >= FINDING_SHARE then
+         lint.find_uncompiled(script:functions(line.path), function(code, place, text)
+            if place.line == line.line then report(code, place, text) end
+         end)
+      end
    end
-   return found
+   return has_found
 end
 
-local function add_interpreted(p, answer, add)
+local function add_interpreted(p, script, has_jit, add)
    local share = 0
    for _, line in ipairs(p.lines) do share = share + line.share * (1 - line.compiled) end
-   if share < INTERPRETED_SHARE then return end
-   local what = ("%s is in lines that are not compiled"):format(percent(share))
-   if not answer.jit then return add(what, "run the job without --jit off") end
-   local has_reason = false
-   local function report(code, place, text)
-      has_reason = true
-      add(("%s:%d"):format(place.path, place.line), ("%s (%s)"):format(text, code))
-   end
-   lint.find_uncompiled(interpreted_functions(p, answer.texts), report)
-   if not has_reason then add(what, "`tidemill explain` shows where LuaJIT gives up") end
+   local is_slow = share >= INTERPRETED_SHARE
+   if has_jit and add_findings(p, script, is_slow, add) or not is_slow then return end
+   add(("%s is in lines that are not compiled"):format(percent(share)), has_jit
+      and "`tidemill explain` shows where LuaJIT gives up" or "run the job without --jit off")
 end
 
-local function add_lines(p, add)
+local function add_lines(p, script, add)
    for _, line in ipairs(p.lines) do
       for _, rule in ipairs(line.share >= LINE_SHARE and BY_TEXT or {}) do
          local found = (line.text or ""):match(rule[1])
-         if found and found:find(rule[3] or "") then
+         if found and found:find(rule.within or "")
+            and not (rule.unless and script:has(rule.unless))
+         then
             add(("%s:%d takes %s"):format(line.path, line.line, percent(line.share)), rule[2])
          end
       end
    end
+end
+
+local function add_work(p, script, work, add)
+   local rule = BY_WORK[work.work]
+   if not rule or work.share < rule[1] then return end
+   local operator, share = main_operator(p, work)
+   local text = rule[2]
+   if type(text) == "function" then text = text(script, p, operator) end
+   if not text then return end
+   local where = operator and (", %s in %s"):format(percent(share), operator) or ""
+   add(("%s takes %s%s"):format(work.work, percent(work.share), where), text)
 end
 
 --- @param p table of shares.of @param answer table from which that was made @return list of texts
@@ -129,18 +169,14 @@ function M.of(p, answer)
       text = ("%s: %s."):format(what, text)
       if not is_said[text] then list[#list + 1], is_said[text] = text, true end
    end
-   add_interpreted(p, answer, add)
-   add_lines(p, add)
+   local script = script_text.new(answer.texts)
+   add_interpreted(p, script, answer.jit, add)
+   add_lines(p, script, add)
    for _, o in ipairs(p.operators) do
       local text = o.share >= OPERATOR_SHARE and BY_OPERATOR[method_of(o.operator)]
       if text then add(("%s takes %s"):format(o.operator, percent(o.share)), text) end
    end
-   for _, work in ipairs(p.work) do
-      local rule = BY_WORK[work.work]
-      if rule and work.share >= rule[1] then
-         add(("%s takes %s%s"):format(work.work, percent(work.share), where(p, work)), rule[2])
-      end
-   end
+   for _, work in ipairs(p.work) do add_work(p, script, work, add) end
    return list
 end
 

@@ -54,6 +54,26 @@ local function line_text(texts, path, number)
    end
 end
 
+--- Add the texts of a script and its modules to a list, unless they are the last ones in it.
+function M.add_version(versions, texts)
+   for path, text in pairs(texts) do
+      if versions[#versions][path] ~= text then return table.insert(versions, texts) end
+   end
+end
+
+--- A sample does not tell of which version its line is, so it keeps one only if all agree on it.
+function M.forget_changed_lines(samples, versions)
+   for i = 2, #versions do
+      for _, s in ipairs(samples) do
+         if s.line > 0
+            and line_text(versions[i - 1], s.path, s.line) ~= line_text(versions[i], s.path, s.line)
+         then
+            s.line = 0
+         end
+      end
+   end
+end
+
 --- @param answer table of engine/inspect/profile.h
 --- @return table as docs/reference/profiling.md describes its JSON, without advice and notes
 function M.of(answer)

@@ -14,13 +14,23 @@ local function hot(t, s)
 end
 local function build(stream)
    return stream:map(function(n) return n end)
-end]]
+end
+local function unescape(s) return (s:gsub("%%(..)", function(h) return h end)) end
+keyed:map_with_state(function(key, e, state)
+   state:update({ list = state:get().list })
+end):map_with_state(function(key, e, state)
+   state:update(state:get())
+end):filter(function(e) return e.kind == "ok" and e.ip end)
+   :filter(function(e) return e.kind == "ok" or e.kind == "fail" end)
+local parsed = mill.json.decode(s)
+local trimmed = s:match("^%s*(.-)%s*$")]]
 
-local function advise(share, given, jit)
+local function advise(share, given, jit, more)
    local one = { work = "script", operator = "", path = "job.lua", line = 0, seconds = share,
       is_compiled = true }
    for name, value in pairs(given) do one[name] = value end
-   local answer = { records = 0, texts = { ["job.lua"] = TEXT }, jit = jit ~= false,
+   local answer = { records = 0, texts = { ["job.lua"] = TEXT .. (more or "") },
+      jit = jit ~= false,
       samples = { one, { work = "input", operator = "", line = 0, seconds = 1 - share } } }
    return table.concat(advice.of(shares.of(answer), answer), "\n")
 end
@@ -42,6 +52,28 @@ describe("the advice of a profile", function()
       local text = advise(0.4, { line = 4, is_compiled = false })
       assert.matches("^job.lua:5: string.gsub [^\n]*T105%)%.$", text)
       assert.matches("without %-%-jit off", advise(0.4, { line = 4, is_compiled = false }, false))
+   end)
+
+   it("has lint's findings in a line that takes time, also if it is compiled", function()
+      assert.matches("^job.lua:10: string.gsub [^\n]*T105%)%.$", advise(0.3, { line = 10 }))
+      assert.equal("", advise(0.01, { line = 10 }))
+   end)
+
+   it("tells why a state is packed", function()
+      local function of(operator) return advise(0.8, { work = "packing", operator = operator }) end
+      assert.matches("job.lua:12 gives update a new table.*Large states",
+         of("map_with_state at job.lua:11"))
+      assert.matches(":13: keep less in the state", of("map_with_state at job.lua:13"))
+      assert.matches("mill.pick", of("tumbling_list at job.lua:11"))
+      assert.equal("", of("map at job.lua:8"))
+   end)
+
+   it("does not ask for what the script does already", function()
+      assert.equal("", advise(0.4, { work = "fields", line = 15 }))
+      assert.matches("field kind several times", advise(0.4, { work = "fields", line = 16 }))
+      assert.matches("let the source parse it", advise(0.4, { line = 17 }))
+      assert.equal("", advise(0.4, { line = 17 }, true, ' f { format = "json" }'))
+      assert.matches("mill.trim", advise(0.4, { line = 18 }))
    end)
 
    it("does not blame a function that only builds the job", function()

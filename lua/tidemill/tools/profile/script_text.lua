@@ -1,0 +1,78 @@
+--- What the texts of a script and its modules show to the advice of a profile. They are not run.
+local bytecode = require "tidemill.compile.bytecode"
+local jutil = require "jit.util"
+local shares = require "tidemill.tools.profile.shares"
+
+local M = {}
+M.__index = M
+
+--- @param texts table by path
+function M.new(texts) return setmetatable({ texts = texts, inner = {} }, M) end
+
+--- Whether any of the texts has a pattern.
+function M:has(pattern)
+   for _, text in pairs(self.texts) do
+      if text:find(pattern) then return true end
+   end
+   return false
+end
+
+local function add_inner(f, list)
+   for _, ins in ipairs(bytecode.instructions(f)) do
+      if ins.op == "FNEW" then
+         list[#list + 1] = ins.constant
+         add_inner(ins.constant, list)
+      end
+   end
+   return list
+end
+
+--- The functions of a file, each before those that are within it.
+function M:functions(path)
+   if not self.inner[path] then
+      local chunk = load(shares.text_of(self.texts, path) or "", "@" .. path, "t")
+      self.inner[path] = chunk and add_inner(chunk, {}) or {}
+   end
+   return self.inner[path]
+end
+
+--- The innermost function of a line. Those around it may only build the job.
+function M:function_of(path, line)
+   local list = self:functions(path)
+   for i = #list, 1, -1 do
+      local info = jutil.funcinfo(list[i])
+      if info.linedefined <= line and line <= info.lastlinedefined then return list[i] end
+   end
+end
+
+--- The first function that begins in a line.
+function M:function_from(path, line)
+   for _, f in ipairs(self:functions(path)) do
+      if jutil.funcinfo(f).linedefined == line then return f end
+   end
+end
+
+--- The number of the first line of a function that has a pattern.
+function M:find(path, f, pattern)
+   local info, number = jutil.funcinfo(f), 0
+   for text in shares.text_of(self.texts, path):gmatch("([^\n]*)\n?") do
+      number = number + 1
+      if number > info.lastlinedefined then return nil end
+      if number >= info.linedefined and text:find(pattern) then return number end
+   end
+end
+
+--- The name of a field that a function reads of one parameter in a line, and in another place too.
+function M.repeated_field(f, line)
+   local params, counts, here = jutil.funcinfo(f).params, {}, {}
+   for _, ins in ipairs(bytecode.instructions(f)) do
+      if ins.op == "TGETS" and ins.b < params then
+         local key = ins.b .. "." .. ins.constant
+         counts[key] = (counts[key] or 0) + 1
+         here[key] = here[key] or ins.line == line
+         if counts[key] > 1 and here[key] then return ins.constant end
+      end
+   end
+end
+
+return M
