@@ -5,10 +5,13 @@ local abi = require "tidemill.abi"
 local values = require "tidemill.values.values"
 local waiting = require "tidemill.api.stages.waiting"
 
+local tees = {} -- waiting.lua has only pointers to them, which the collector does not follow
+
 local function make(after)
    local plan = half.plan(
       "local s = values:key_by(print):map_with_state(print, { gives = 'pairs' })" .. after)
    local tee = abi.ffi.new("struct mill_tee")
+   tees[#tees + 1] = tee
    return waiting.make({ plan = plan, host = { tees = { tee } } }, plan.stages[1].node), tee
 end
 
