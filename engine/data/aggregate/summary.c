@@ -353,8 +353,10 @@ void mill_summary_read(const char *ptr, uint32_t len, struct mill_cell *results)
     struct summary_schema schema;
     struct summary s; /* large: only what the schema has is set */
     struct slice bytes = {ptr, len};
-    bool is_read = summary_read_schema(summary_schema_of(bytes), parts, &schema) &&
-                   summary_read(&schema, bytes, &s);
+    bool has_schema = summary_read_schema(summary_schema_of(bytes), parts, &schema);
+    check(has_schema);
+    memset(s.entries, 0, schema.count * sizeof *s.entries);
+    bool is_read = summary_read(&schema, bytes, &s);
     check(is_read);
     for (uint32_t i = 0; i < schema.count; i++) {
         const struct mill_column *c = &s.columns[i];

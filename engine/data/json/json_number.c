@@ -217,7 +217,8 @@ struct mill_cell json_number_cell(struct slice token)
     if (plain_number(token, &v)) {
         return cell_number(v);
     }
-    if (!short_decimal(token, &d) && read_decimal(token, &d) != token.data + token.size) {
+    if (token.size == 0 ||
+        (!short_decimal(token, &d) && read_decimal(token, &d) != token.data + token.size)) {
         return cell_bad("no JSON value");
     }
     bool fits = !d.is_inexact && (!d.is_negative || d.digits <= (uint64_t)1 << 63);
