@@ -11,7 +11,6 @@
 #include "base/memory.h"
 #include "base/text.h"
 
-#define XFS_MAGIC   0x58465342
 #define EVENT_BYTES 4096
 #define EVENTS                                                                                     \
     (IN_MODIFY | IN_ATTRIB | IN_CREATE | IN_DELETE | IN_MOVE | IN_DELETE_SELF | IN_MOVE_SELF)
@@ -26,7 +25,7 @@ struct folder_events {
 /* File systems that only this machine writes to. */
 static bool is_local(const char *folder)
 {
-    static const long types[] = {EXT4_SUPER_MAGIC, XFS_MAGIC, BTRFS_SUPER_MAGIC, TMPFS_MAGIC};
+    static const long types[] = {EXT4_SUPER_MAGIC, XFS_SUPER_MAGIC, BTRFS_SUPER_MAGIC, TMPFS_MAGIC};
     struct statfs s;
     if (statfs(folder, &s) != 0) {
         return false;

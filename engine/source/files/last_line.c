@@ -14,7 +14,6 @@
 #include "format/json/json_cut.h"
 #include "source/source.h"
 
-#define XFS_MAGIC 0x58465342
 #define ZFS_MAGIC 0x2fc12fc1
 
 #define LINE_BYTES_MAX JSON_HEAD_BYTES /* of a longer line the form is not told */
@@ -43,8 +42,8 @@ const char *last_line_why_wait(const struct last_line *line)
 static bool knows_writers(int fd)
 {
     static const unsigned long types[] = {
-        EXT4_SUPER_MAGIC, XFS_MAGIC,   BTRFS_SUPER_MAGIC,    ZFS_MAGIC,
-        F2FS_SUPER_MAGIC, TMPFS_MAGIC, OVERLAYFS_SUPER_MAGIC};
+        EXT4_SUPER_MAGIC, XFS_SUPER_MAGIC, BTRFS_SUPER_MAGIC,    ZFS_MAGIC,
+        F2FS_SUPER_MAGIC, TMPFS_MAGIC,     OVERLAYFS_SUPER_MAGIC};
     struct statfs s;
     if (fstatfs(fd, &s) != 0) {
         return false;
