@@ -348,7 +348,7 @@ static struct differences differences_of(const struct mill_shuffle *s)
     return d;
 }
 
-/* The first byte from `at` on in which keys may differ; size_max or more if there is none. */
+/* Skip the bytes that are equal in all keys. The result may be beyond the longest key. */
 static uint32_t next_place(const struct differences *d, uint32_t at)
 {
     while (at < DISCOVERED_BYTES && (uint8_t)(d->bits[at / 8] >> (56 - at % 8 * 8)) == 0) {

@@ -14,7 +14,7 @@
 
 #define BYTES_MAX ((size_t)1 << 24)
 
-/* @return the size of the first value; 0 if there is none */
+/* @return the size of the first value, or 0 if the scan refuses it */
 static size_t check_scan(const uint8_t *data, size_t size)
 {
     size_t value_size = 0;
@@ -89,7 +89,7 @@ static void check_member(const struct buffer *map, struct slice name, const msgp
     }
 }
 
-/* @param result  NULL if there is none */
+/* @param result  the merged map, or NULL */
 static void check_result(const struct buffer *result, const msgpack_object_map *own,
                          const msgpack_object_map *set)
 {
@@ -133,7 +133,7 @@ static void check_maps(const struct buffer *record, const struct buffer *fields)
     msgpack_unpacked_destroy(&second);
 }
 
-/* It has no room to spare, so a sanitizer sees a read behind its end. */
+/* A copy of exactly this size, so that a sanitizer reports any read past its end. */
 static struct buffer exact_buffer(const uint8_t *data, size_t size)
 {
     return (struct buffer){
