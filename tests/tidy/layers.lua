@@ -6,7 +6,8 @@ local FOLDER_FILES_MAX = 50
 local RANK = {}
 for rank, folder in ipairs {
    "base", "data", "format", "state", "flow", "client", "output", "source", "script", "receive",
-   "stage", "start", "epoch", "cluster", "control", "run", "reload", "inspect", "web", "command",
+   "stage", "start", "past", "epoch", "cluster", "control", "run", "reload", "fork", "inspect",
+   "web", "command",
 } do
    RANK[folder] = rank
 end
