@@ -40,6 +40,8 @@ static inline uint64_t least_offset(uint64_t a, uint64_t b)
 }
 
 struct source_reader_ops; /* how workers read blocks: source/reader.h */
+struct source_keeping;    /* these two: source/source_past.h */
+struct source_recorded;
 
 struct source_block {
     uint32_t source;            /**< index of the source in the job */
@@ -58,6 +60,7 @@ struct source_block {
     bool takes_unfinished; /**< the last line counts also without a line end */
     bool is_stream; /**< line ends do not separate its records: it begins with one, and is the only
                          block of its file in the epoch. Of a packed file, its reader decides */
+    bool is_summed; /**< its reader gives source_done.sum */
     const struct graph_source *graph; /**< of a file, or of joined lines: how its text is read */
 };
 
@@ -67,6 +70,7 @@ struct source_done {
                               partition was read up to the largest one of its blocks */
     uint64_t bytes;      /**< of the records, with their line ends */
     uint64_t lines_left; /**< of joined lines: so many were read from `next` on */
+    uint64_t sum;        /**< a checksum of what was read, if the block asks for it */
 };
 
 /** What a source may need when it is opened, whatever its kind. All pointers are borrowed until it
@@ -90,6 +94,8 @@ struct source_options {
     struct reasons *rejects;     /**< counts files that cannot be read; NULL: they are logged */
     const struct slice *batches; /**< of a queue, or of a test */
     uint32_t batch_count;
+    const struct source_keeping *keeping;   /**< NULL: the past is not kept */
+    const struct source_recorded *recorded; /**< not NULL: it reads recorded batches, in a fork */
 
     bool once;          /**< read what there is now; then the job ends */
     bool keep_open;     /**< with once: the next run goes on with the same input */
@@ -155,6 +161,7 @@ struct source_ops {
     const struct source_reload_ops *reload;      /**< source/source_reload.h */
     const struct source_cluster_ops *cluster;    /**< source/source_cluster.h */
     const struct source_preview_ops *preview;    /**< source/source_preview.h */
+    const struct source_past_ops *past;          /**< source/again/kind.h */
 };
 
 /** Optional steps of an epoch. Call them through the source_...() of the same name, below. The
@@ -176,9 +183,11 @@ struct source_epoch_ops {
 /** First member of every source. */
 struct source {
     const struct source_ops *ops;
-    uint32_t index;       /**< in the job, from 0 */
-    uint16_t store_id;    /**< its number in the store's keys */
-    struct outage outage; /**< noted by source_poll, or by its receiver */
+    uint32_t index;                       /**< in the job, from 0 */
+    uint16_t store_id;                    /**< its number in the store's keys */
+    struct outage outage;                 /**< noted by source_poll, or by its receiver */
+    const struct source_keeping *keeping; /**< as in its options */
+    struct source_notes *notes;           /**< of the running batch; NULL until one is kept */
 };
 
 extern const struct source_ops file_source;
@@ -187,7 +196,7 @@ extern const struct source_ops queue_source;
 extern const struct source_ops rate_source;
 extern const struct source_ops receiver_source;
 
-/** Open a source and load how far it came. @owns the caller, until ops->close.
+/** Open a source and load how far it came. @owns the caller, until source_close.
  *  @return 0, MILL_EINVAL, MILL_EREFUSED, MILL_ECORRUPT, MILL_EIO */
 int source_open(const struct source_options *o, struct source **result, struct error *e);
 
