@@ -1,0 +1,23 @@
+/*
+ * What the commands that run the past again share: a line of progress on a terminal, signals that
+ * end the work in good order, and the report on standard output.
+ *
+ * @thread the main thread
+ */
+#pragma once
+
+#include <stdbool.h>
+
+#include "fork/comparison.h"
+
+/** From now on SIGINT, SIGTERM and SIGHUP only make the watcher return MILL_ESTOPPED, and a call
+ *  that waits fail with EINTR. @param shows_progress  on standard error, if that is a terminal */
+struct comparison_watcher comparing_begin(bool shows_progress);
+/** @return 0, or MILL_ESTOPPED: a signal has come */
+int comparing_check(struct error *e);
+/** Remove the line of progress, before something else is printed. */
+void comparing_clear(void);
+/** Print the report. @return as report_write; MILL_EPIPE, MILL_ESTOPPED */
+int comparing_print(struct comparison *c, bool is_json, bool has_all, struct error *e);
+/** When forks and files are gone: if a signal has come, it ends the program now. */
+void comparing_end(void);

@@ -1,0 +1,124 @@
+/*
+ * A comparison: two forks over one span, read in step. One runs the scripts that ran, the other a
+ * new script. Their rows go to a difference (fork/difference.h), output by output.
+ *
+ *     comparison_start ─► comparison_run_to(i) ─► comparison_compare_states ─► comparison_result
+ *                               ▲                                             fork/report.h
+ *                               └────────── again, while the job goes on ◄──────────┘
+ *
+ * Its files are in the span's folder. @thread the main thread
+ */
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/text.h"
+#include "fork/difference.h"
+#include "fork/fork.h"
+#include "fork/span.h"
+
+struct comparison_progress {
+    enum { COMPARING_EARLIER, COMPARING_ROWS, COMPARING_STATES } step;
+    uint64_t done; /**< batches before the span; batches of it; keys */
+    uint64_t all;  /**< 0: not known */
+};
+
+/** Hears of the work, many times a second, also while the forks are silent. */
+struct comparison_watcher {
+    /** NULL: nobody. @return 0, or an error that ends the comparison: MILL_ESTOPPED */
+    int (*progress)(void *context, const struct comparison_progress *p, struct error *e);
+    void *context;
+};
+
+struct comparison_options {
+    struct fork_options after; /**< without the name. The other fork has the same consent */
+    struct comparison_watcher watcher;
+};
+
+enum compared_presence {
+    COMPARED_BOTH,
+    COMPARED_ADDED,  /**< only the new script has it */
+    COMPARED_REMOVED /**< only a script that ran has it */
+};
+
+struct compared_output {
+    char *identity;
+    char *name; /**< for people: "to_postgres alerts" */
+    enum compared_presence presence;
+    bool is_changed; /**< a script that ran has written its rows in another form */
+    /** In the new script; NULL: it is removed. It lives as long as the comparison. */
+    const struct fork_output *after;
+    struct difference_counts counts; /**< set by comparison_result */
+};
+
+struct compared_state {
+    char *identity;
+    char *name; /**< for people: state "cards" */
+    enum compared_presence presence;
+    bool is_partial; /**< it has started empty with the span, but the job is older */
+    struct difference_counts counts; /**< of keys */
+};
+
+/** Records that failed, or were late. */
+struct compared_rejects {
+    uint64_t before;
+    uint64_t after;
+    struct difference_counts counts; /**< of the records, whatever the reason; as above */
+};
+
+/** Numbers in the difference: these two, then the outputs. A row is a line of the dead letters. */
+enum { COMPARED_FAILED, COMPARED_LATE, COMPARED_FIRST_OUTPUT };
+
+struct comparison_result {
+    struct span_batch first; /**< of those that were compared */
+    struct span_batch last;
+    uint64_t batch_count; /**< 0: the span is empty so far */
+    uint64_t record_count;
+    const struct fork_script *script; /**< the new one; NULL: no batch has run */
+    struct difference *rows;          /**< outputs[i] has the number COMPARED_FIRST_OUTPUT + i */
+    struct compared_output *outputs;
+    uint32_t output_count;
+    struct compared_rejects rejects[COMPARED_FIRST_OUTPUT];
+    struct compared_state *states; /**< at the last comparison_compare_states */
+    uint32_t state_count;
+    struct texts notes; /**< of both forks, each once */
+    bool differs;       /**< in a row, a key of a state, or a rejected record */
+};
+
+struct comparison;
+
+/** @param span  borrowed until comparison_close, which is needed in any case
+ *  @return as fork_start */
+int comparison_start(struct comparison **result, const struct span *span,
+                     const struct comparison_options *options, struct error *e);
+/** End the forks, if they still run. NULL is fine. */
+void comparison_close(struct comparison *c);
+
+/** Run both forks up to a committed batch, this one included, and compare the rows. Both then wait.
+ *  @return 0; as fork_next; the watcher's error. After a failure, only comparison_close is left */
+int comparison_run_to(struct comparison *c, uint64_t index, struct error *e);
+
+/** Compare the states as they are now. It costs by their size; the forks can go on afterwards. */
+int comparison_compare_states(struct comparison *c, struct error *e);
+
+/** Count what differs so far. It costs by the number of outputs.
+ *  @param result  out: borrowed until the comparison goes on */
+int comparison_result(struct comparison *c, const struct comparison_result **result,
+                      struct error *e);
+
+/** The output that made a row of the difference: of its script, which may have been replaced.
+ *  @param form  difference_row.form of an output's row */
+const struct fork_output *comparison_form(const struct comparison *c, uint32_t form);
+
+/** As difference_each, of the keys of result->states[state]. Keys and rows are JSON. */
+int comparison_each_key(struct comparison *c, uint32_t state, difference_fn fn, void *context,
+                        struct error *e);
+
+/** Take back rows that an output was never sent: DIFFERENCE_UNSENT.
+ *  @param output  index in result->outputs. @param rows  whole ones, in its framing */
+int comparison_unsend(struct comparison *c, uint32_t output, struct slice rows, struct error *e);
+
+/** A fork, for fork_finish. It stays the comparison's.
+ *  @param side  DIFFERENCE_BEFORE or DIFFERENCE_AFTER */
+struct fork *comparison_fork(const struct comparison *c, enum difference_side side);
