@@ -1,0 +1,87 @@
+/*
+ * The past of a running job: it takes the record of each batch, takes checkpoints, and drops what
+ * is too old or too much. epoch/recording.h feeds it. Other processes read it through journal.h,
+ * checkpoint.h and blob.h.
+ *
+ *     past_tend ─► the batch runs ─► past_offer ─► the commit ─► past_confirm ─► past_tend ...
+ *                                └─► past_add_committed, if it is not stored ─────┘
+ *
+ * Nothing here fails. If the past cannot be kept, all of it is dropped, with a warning and a count,
+ * and it begins anew some time later. Meanwhile records are ignored.
+ *
+ * Owner: whoever opened the data folder; data_folder.past points to it. @thread any: it has a lock
+ */
+#pragma once
+
+#include "past/batch_record.h"
+#include "past/checkpoint.h"
+#include "past/retention.h"
+#include "start/data_folder.h"
+
+struct past;
+
+/**
+ * Go on with what the folder has, if that ends with the store's newest batch; else remove it.
+ * Nothing is kept before the first past_tend.
+ * @param data  open, on disk; borrowed
+ * @param index  of the batch before the next one, if the folder has no past: 0, but in a fork
+ */
+struct past *past_open(struct data_folder *data, uint64_t index);
+/** @param p  may be NULL */
+void past_close(struct past *p);
+
+/** The job between two batches. */
+struct past_moment {
+    struct retention keep;
+    int64_t clock_ms; /**< on the job's steady scale */
+    uint64_t script;  /**< the blob of the script that runs the next batch */
+    /** Append what the job has in memory only. Called if a checkpoint is taken. */
+    void (*save)(const void *context, struct buffer *into);
+    const void *context;
+};
+
+/** Between two batches: take a checkpoint if one is due, and drop what need not be kept. Mostly it
+ *  does nothing. @return whether the next batch is to be recorded. @thread the store's owner */
+bool past_tend(struct past *p, const struct past_moment *now);
+
+/** Name a blob in a record. @return false: it is not kept; use past_put_blob */
+bool past_use_blob(struct past *p, struct past_batch *b, uint64_t name);
+/** Keep bytes as a blob, and name it in a record. @return its name, hash_bytes of them */
+uint64_t past_put_blob(struct past *p, struct past_batch *b, struct slice bytes);
+
+/** Write the record of a batch that is about to be committed. It gets the next index.
+ *  @param input_bytes  that the batch has read */
+void past_offer(struct past *p, struct past_batch *b, uint64_t input_bytes);
+/** That batch is committed. */
+void past_confirm(struct past *p);
+/** Add a batch that has taken effect without a commit. It gets the next index, and may wait in
+ *  memory. */
+void past_add_committed(struct past *p, struct past_batch *b);
+/** Let readers see all batches so far. @return the index of the newest; 0: no past is kept */
+uint64_t past_flush(struct past *p);
+
+/** A write has found a disk full: drop the past, unless that is another disk.
+ *  @param p  may be NULL  @return whether that has made room */
+bool past_make_room(struct past *p, const struct error *full);
+/** The same of a data directory that cannot be opened. The caller holds its lock. */
+bool past_make_room_in(const char *data_path);
+
+struct past_figures {
+    bool is_kept;
+    uint64_t bytes; /**< that only the past holds, when they were last measured */
+    uint32_t checkpoints;
+    uint64_t first_batch; /**< the number of the first that can run again */
+    int64_t span_ms;      /**< from the oldest checkpoint to the newest batch */
+    uint64_t drops;       /**< times that all of it was lost, since the start */
+    uint64_t cuts;        /**< checkpoints that went before their time, for want of room */
+};
+
+/** @param p  may be NULL */
+struct past_figures past_figures(struct past *p);
+
+/**
+ * Replace all after a fork's first checkpoint by the past that the fork has recorded. Neither past
+ * is open. The fork's is linked and stays, so after a kill this can be done again.
+ * @return 0; or an error, after which the job has no past
+ */
+int past_splice(const char *data_path, const char *fork_path, struct error *e);
