@@ -3,27 +3,30 @@
 #include "base/check.h"
 #include "base/memory.h"
 #include "output/output.h"
+#include "output/row_view.h"
 
-/* `print` is the struct output_ops output_print. */
+/* `to_files, lines`: the struct output_ops output_to_files, and its row_view_of_lines. */
 #define KINDS(X)                                                                                   \
-    X(for_each_batch)                                                                              \
-    X(print)                                                                                       \
-    X(save_as_text_files)                                                                          \
-    X(to_dashboard)                                                                                \
-    X(to_files)                                                                                    \
-    X(to_http)                                                                                     \
-    X(to_kafka)                                                                                    \
-    X(to_metrics)                                                                                  \
-    X(to_postgres)                                                                                 \
-    X(to_redis)                                                                                    \
-    X(to_remote_files)                                                                             \
-    X(to_sqlite)                                                                                   \
-    X(to_stdout)
+    X(for_each_batch, function)                                                                    \
+    X(print, print)                                                                                \
+    X(save_as_text_files, lines)                                                                   \
+    X(to_dashboard, chart)                                                                         \
+    X(to_files, lines)                                                                             \
+    X(to_http, http)                                                                               \
+    X(to_kafka, kafka)                                                                             \
+    X(to_metrics, chart)                                                                           \
+    X(to_postgres, table)                                                                          \
+    X(to_redis, redis)                                                                             \
+    X(to_remote_files, lines)                                                                      \
+    X(to_sqlite, table)                                                                            \
+    X(to_stdout, lines)
 
-#define DECLARE(name) extern const struct output_ops output_##name;
+#define DECLARE(name, view)                                                                        \
+    extern const struct output_ops output_##name;                                                  \
+    extern const struct row_view_ops row_view_of_##view;
 KINDS(DECLARE)
 
-#define POINT(name) &output_##name,
+#define POINT(name, view) &output_##name,
 const struct output_ops *const output_kinds[] = {KINDS(POINT) NULL};
 
 const struct output_ops *output_ops_of(const struct graph_output *graph)
@@ -95,4 +98,20 @@ int output_open(const struct output_env *env, const struct graph_output *graph, 
     }
     *result = o;
     return rc;
+}
+
+#define POINT_TO_VIEW(name, view) &row_view_of_##view,
+static const struct row_view_ops *const views[] = {KINDS(POINT_TO_VIEW)};
+
+struct row_view *row_view_create(const struct graph_output *output)
+{
+    const struct output_ops *ops = output_ops_of(output);
+    size_t i = 0;
+    while (output_kinds[i] != ops) {
+        i++;
+    }
+    struct row_view *v = memory_zero(1, views[i]->size);
+    *v = (struct row_view){.ops = views[i], .framing = ops->framing};
+    row_view_open(v, output);
+    return v;
 }

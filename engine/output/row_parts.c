@@ -24,6 +24,17 @@ struct row_parts row_parts_read(struct slice row, bool is_keyed)
     return parts;
 }
 
+void row_parts_with_value(struct slice pair, struct slice value, struct buffer *into)
+{
+    uint32_t count = 0;
+    size_t at = msgpack_array_header(pair.data, pair.size, &count);
+    msgpack_next(pair, &at);
+    mill_json_raw(into, pair.data, at);
+    mill_json_raw(into, value.data, value.size);
+    msgpack_next(pair, &at);
+    mill_json_raw(into, pair.data + at, pair.size - at);
+}
+
 void row_parts_add_json(const struct mill_cell *value, struct buffer *into)
 {
     size_t start = into->size;

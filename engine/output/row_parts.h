@@ -18,6 +18,8 @@ struct row_parts {
 };
 
 struct row_parts row_parts_read(struct slice row, bool is_keyed);
+/** Append a pair with another value. @param value  msgpack */
+void row_parts_with_value(struct slice pair, struct slice value, struct buffer *into);
 
 static inline struct slice row_parts_bytes(const struct mill_cell *value)
 {

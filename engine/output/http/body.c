@@ -97,6 +97,12 @@ static void add_entry(struct body *b, const struct row *row)
 /* Data streams take only "create". */
 static void add_document(struct body *b, const struct row *row)
 {
+    if (slice_is(row->value, BODY_DELETION)) {
+        put_text(b, "{\"delete\":{\"_id\":");
+        put(b, row->id);
+        put_text(b, "}}\n");
+        return;
+    }
     if (row->id.size > 0 && *row->id.data == '"') {
         put_text(b, "{\"index\":{\"_id\":");
         put(b, row->id);
@@ -211,6 +217,15 @@ struct slice body_id_of(struct slice row)
     struct slice id = {"", 0};
     take_line(&row, &id);
     return id;
+}
+
+struct slice body_value_of(struct slice row)
+{
+    struct slice line;
+    for (int i = 0; i < 3; i++) {
+        take_line(&row, &line);
+    }
+    return row;
 }
 
 bool body_add(struct body *b, struct slice row, uint64_t number)

@@ -18,6 +18,10 @@
 
 #include "base/bytes.h"
 
+/** The value of a row that deletes the document with its id. Only a repair makes one: no value of a
+ *  script begins with a blank. */
+#define BODY_DELETION " {\"deleted\":true}"
+
 struct body_format;
 
 /** The caller sets the first six fields, and calls body_begin. */
@@ -54,3 +58,5 @@ void body_deinit(struct body *b);
 
 /** The first line of a row. */
 struct slice body_id_of(struct slice row);
+/** Its last. */
+struct slice body_value_of(struct slice row);

@@ -31,10 +31,14 @@ static struct slice object_in(struct slice object, const char *name, struct buff
 static enum bulk_outcome outcome_of(struct slice item, struct buffer *scratch)
 {
     struct slice created = object_in(item, "create", scratch);
-    struct slice result = created.size > 0 ? created : object_in(item, "index", scratch);
+    struct slice deleted = object_in(item, "delete", scratch);
+    struct slice result = created.size > 0   ? created
+                          : deleted.size > 0 ? deleted
+                                             : object_in(item, "index", scratch);
     struct mill_cell cell = json_member(result, "status", scratch);
     int status = cell.kind == MILL_NUMBER && cell.num > 0 && cell.num < 600 ? (int)cell.num : 0;
-    if (status / 100 == 2 || (status == 409 && created.size > 0)) {
+    if (status / 100 == 2 || (status == 409 && created.size > 0) ||
+        (status == 404 && deleted.size > 0)) {
         return BULK_STORED;
     }
     struct mill_cell type = json_member(object_in(result, "error", scratch), "type", scratch);

@@ -171,9 +171,14 @@ static const char *add_pair(struct commands *c, const struct row_parts *parts)
     return NULL;
 }
 
+bool commands_append(const struct commands *c)
+{
+    return c->type->remove[0] == NULL;
+}
+
 const char *commands_add(struct commands *c, struct slice row)
 {
-    if (c->type->remove[0] == NULL) {
+    if (commands_append(c)) {
         struct mill_cell whole = cell_of_scalar(row);
         struct slice value = text_of(c, &whole);
         if (value.data == NULL) {

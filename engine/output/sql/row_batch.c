@@ -113,6 +113,9 @@ static void check_time(struct row_batch *s, struct column *column, struct mill_c
 static void put(struct row_batch *s, struct column *column, const struct mill_cell *value)
 {
     struct mill_cell *cell = &s->cells[column - s->columns->items];
+    if (s->wants_only_key && !column->is_key) {
+        return;
+    }
     if (cell->kind != MILL_EMPTY) {
         note_second_value(s, column, value);
         return;
@@ -161,7 +164,8 @@ static void put_named(struct row_batch *s, struct slice name, const struct mill_
         put_key_field(s, name, value);
         return;
     }
-    bool may_add = is_needed && value->kind != MILL_EMPTY && !s->columns->is_closed;
+    bool may_add =
+        is_needed && value->kind != MILL_EMPTY && !s->columns->is_closed && !s->wants_only_key;
     struct column *column =
         may_add ? columns_provide(s->columns, name) : columns_find(s->columns, name);
     if (column != NULL) {
@@ -182,7 +186,7 @@ static void put_whole(struct row_batch *s, struct slice name, const struct mill_
         return;
     }
     const struct column *column = columns_find(s->columns, name);
-    if (s->columns->is_closed && (column == NULL || !column->is_written)) {
+    if (s->columns->is_closed && !s->wants_only_key && (column == NULL || !column->is_written)) {
         refuse(s, text_format("columns has no \"%s\" for the row's %s", name.data, what));
     }
     put_named(s, name, value, true);
@@ -418,12 +422,17 @@ static void move_cells(struct row_batch *s, struct row_batch_row *row)
 void row_batch_add(struct row_batch *s, struct slice bytes)
 {
     bytes.data = arena_copy(&s->arena, bytes.data, bytes.size);
-    struct row_parts parts = row_parts_read(bytes, s->is_keyed);
+    size_t head = sizeof ROW_BATCH_DELETION - 1;
+    s->wants_only_key = bytes.size > head && memcmp(bytes.data, ROW_BATCH_DELETION, head) == 0;
+    head = s->wants_only_key ? head : 0;
+    struct row_parts parts =
+        row_parts_read((struct slice){bytes.data + head, bytes.size - head}, s->is_keyed);
     bool has_key = s->columns->key_count > 0;
     s->rows = memory_room(s->rows, s->count, &s->capacity, sizeof *s->rows);
     struct row_batch_row *row = &s->rows[s->count];
     *row = (struct row_batch_row){.bytes = bytes,
-                                  .deletes = has_key && parts.value.kind == MILL_EMPTY};
+                                  .deletes = has_key &&
+                                             (s->wants_only_key || parts.value.kind == MILL_EMPTY)};
     put_key(s, &parts.key);
     put_window(s, parts.window);
     put_value(s, &parts.value);

@@ -16,6 +16,13 @@
 #include "output/row_parts.h"
 #include "output/sql/columns.h"
 
+/** Before a row, these bytes make it delete its key, also if its fields have that key. Only a
+ * repair makes such rows. They read as {"delete": ROW}, in a long form of msgpack that no worker
+ * writes. */
+#define ROW_BATCH_DELETION                                                                         \
+    "\xdf\0\0\0\1\xa6"                                                                             \
+    "delete"
+
 struct row_batch_row {
     struct slice bytes; /**< as the epoch has it */
     const struct mill_cell *cells;
@@ -38,7 +45,8 @@ struct row_batch {
     uint32_t capacity;
     bool is_keyed;
     bool keeps_values_whole;
-    bool is_in_key; /**< the fields that are being added are those of a pair's key */
+    bool wants_only_key; /**< of the row that is being added */
+    bool is_in_key;      /**< the fields that are being added are those of a pair's key */
     struct slice value_name;
     struct column *key_parts[LIMIT_KEY_COLUMNS_MAX]; /**< get the key of a pair */
     uint32_t key_part_count;
