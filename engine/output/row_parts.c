@@ -24,6 +24,14 @@ struct row_parts row_parts_read(struct slice row, bool is_keyed)
     return parts;
 }
 
+bool row_parts_window(struct slice pair, int64_t *start_ms)
+{
+    struct mill_cell start = row_parts_read(pair, true).window[0];
+    bool has_one = start.kind == MILL_NUMBER && fabs(start.num) < 0x1p62;
+    *start_ms = has_one ? (int64_t)start.num : 0;
+    return has_one;
+}
+
 void row_parts_with_value(struct slice pair, struct slice value, struct buffer *into)
 {
     uint32_t count = 0;

@@ -18,6 +18,8 @@ struct row_parts {
 };
 
 struct row_parts row_parts_read(struct slice row, bool is_keyed);
+/** @param start_ms  out  @return false: the pair has no window */
+bool row_parts_window(struct slice pair, int64_t *start_ms);
 /** Append a pair with another value. @param value  msgpack */
 void row_parts_with_value(struct slice pair, struct slice value, struct buffer *into);
 

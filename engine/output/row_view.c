@@ -50,6 +50,9 @@ void row_view_open(struct row_view *v, const struct graph_output *output)
     o->detail = keep(v, o->detail);
     o->settings = settings_copy(&o->settings, &v->arena);
     v->effect = v->ops->effect;
+    v->place = v->ops->of_place == NULL
+                   ? hash_text(o->target, 0)
+                   : row_view_hash_setting(v, v->ops->of_place, hash_text(o->kind, 0));
     v->meaning = hash_settings(v, v->ops->of_meaning, hash_text(o->target, hash_text(o->kind, 0)));
     v->shape = hash_settings(v, v->ops->of_shape, 0);
     if (v->ops->open != NULL) {
@@ -153,6 +156,16 @@ bool row_view_key(struct row_view *v, struct slice row, struct buffer *into)
     return v->effect == ROW_REPLACES && v->ops->key(v, row, into);
 }
 
+bool row_view_window(struct row_view *v, struct slice row, int64_t *start_ms)
+{
+    return v->ops->window != NULL && v->ops->window(v, row, start_ms);
+}
+
+bool row_view_outer_key(struct row_view *v, struct slice row, struct buffer *into)
+{
+    return v->ops->outer_key != NULL && v->ops->outer_key(v, row, into);
+}
+
 bool row_view_deletes(struct row_view *v, struct slice row)
 {
     return v->ops->deletes != NULL && v->ops->deletes(v, row);
@@ -176,7 +189,7 @@ bool row_view_repair(struct row_view *v, const struct row_repair *m, struct buff
     struct slice row = m->right.size > 0 ? m->right : m->earlier;
     if (row.size > 0) {
         row_view_frame(v, row, into);
-    } else if (m->knows_all && m->sent.size > 0 && !row_view_deletes(v, m->sent)) {
+    } else if (m->knows_all && m->sent.size > 0) {
         OWNED_BUFFER deletion = {.max = ROW_VIEW_BYTES_MAX};
         v->ops->deletion(v, m->sent, &deletion);
         row_view_frame(v, buffer_slice(&deletion), into);

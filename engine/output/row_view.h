@@ -41,6 +41,7 @@ struct row_view_ops {
     /** It may change the view's `effect` and `merges`, and add to its `meaning`. */
     void (*open)(struct row_view *v);
     void (*close)(struct row_view *v);
+    const char *of_place;          /**< the name of a setting; NULL: the output's target */
     const char *const *of_meaning; /**< names of settings, up to a NULL */
     const char *const *of_shape;   /**< likewise */
     void (*json)(struct row_view *v, struct slice row, struct buffer *into);
@@ -48,6 +49,8 @@ struct row_view_ops {
      * of this one. The last two are for views that merge. */
     bool (*key)(struct row_view *v, struct slice row, struct buffer *into);
     void (*key_json)(struct row_view *v, struct slice row, struct buffer *into);
+    bool (*window)(struct row_view *v, struct slice row, int64_t *start_ms);
+    bool (*outer_key)(struct row_view *v, struct slice row, struct buffer *into);
     bool (*deletes)(struct row_view *v, struct slice row);
     void (*deletion)(struct row_view *v, struct slice row, struct buffer *into);
     void (*merge)(struct row_view *v, struct slice earlier, struct slice later,
@@ -63,6 +66,8 @@ struct row_view {
     /** A row changes only some fields of its key's row. What a key has is then not its last row,
      *  but what row_view_merge makes of all of them. */
     bool merges;
+    /** Equal for two outputs that may write to the same table, topic or the like. */
+    uint64_t place;
     /** Equal for two outputs whose rows go to the same target, under the same keys. Other rows
      *  cannot be compared. An address is not in it if a mark guards it. */
     uint64_t meaning;
@@ -94,6 +99,11 @@ bool row_view_key(struct row_view *v, struct slice row, struct buffer *into);
 
 /** Append the key of a row as JSON, for people. */
 void row_view_key_json(struct row_view *v, struct slice row, struct buffer *into);
+/** Whether the start of the row's window is part of its key. @param start_ms  out: if so */
+bool row_view_window(struct row_view *v, struct slice row, int64_t *start_ms);
+/** A compacted topic keeps only the last message of a key, whatever its window. Append that key.
+ *  @return false: the row has no such key besides its own */
+bool row_view_outer_key(struct row_view *v, struct slice row, struct buffer *into);
 /** Whether the row deletes its key. */
 bool row_view_deletes(struct row_view *v, struct slice row);
 /** Append one row that stands for both, and is `later` unless the view `merges`. All functions here

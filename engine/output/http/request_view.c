@@ -55,6 +55,7 @@ static void deletion(struct row_view *v, struct slice row, struct buffer *into)
 const struct row_view_ops row_view_of_http = {
     .size = sizeof(struct row_view),
     .open = open_view,
+    .of_place = "url",
     .json = json,
     .key = key,
     .key_json = key_json,

@@ -2,7 +2,10 @@
  * The row view of to_kafka. A message with a key replaces the one with the same topic, key and
  * window, as the results of correct_for do. A tombstone deletes it.
  */
+#include <math.h>
+
 #include "data/json/json.h"
+#include "data/json/json_read.h"
 #include "output/kafka/message_row.h"
 #include "output/row_view.h"
 
@@ -122,6 +125,28 @@ static bool key(struct row_view *v, struct slice row, struct buffer *into)
     return true;
 }
 
+static bool window(struct row_view *v, struct slice row, int64_t *start_ms)
+{
+    (void)v;
+    struct slice text = read_message(row).window[0];
+    struct mill_cell start = text.size == 0 ? (struct mill_cell){0} : json_plain_cell(text);
+    bool has_one = text.size > 0 && start.kind == MILL_NUMBER && fabs(start.num) < 0x1p62;
+    *start_ms = has_one ? (int64_t)start.num : 0;
+    return has_one;
+}
+
+static bool outer_key(struct row_view *v, struct slice row, struct buffer *into)
+{
+    (void)v;
+    struct message m = read_message(row);
+    if (m.window[0].data == NULL) {
+        return false;
+    }
+    pack_text(m.row.topic, into);
+    pack_text(m.row.key, into);
+    return true;
+}
+
 static bool deletes(struct row_view *v, struct slice row)
 {
     (void)v;
@@ -146,11 +171,14 @@ static void deletion(struct row_view *v, struct slice row, struct buffer *into)
 const struct row_view_ops row_view_of_kafka = {
     .size = sizeof(struct row_view),
     .effect = ROW_REPLACES,
+    .of_place = "topic",
     .of_meaning = (const char *const[]){"key_schema", NULL},
     .of_shape = (const char *const[]){"value_schema", NULL},
     .json = json,
     .key = key,
     .key_json = key_json,
+    .window = window,
+    .outer_key = outer_key,
     .deletes = deletes,
     .deletion = deletion,
 };

@@ -48,6 +48,12 @@ static void key_json(struct row_view *v, struct slice row, struct buffer *into)
     row_view_add_text(name_of(v, row), into);
 }
 
+static bool window(struct row_view *v, struct slice row, int64_t *start_ms)
+{
+    (void)v;
+    return row_parts_window(row, start_ms);
+}
+
 static bool deletes(struct row_view *v, struct slice row)
 {
     (void)v;
@@ -64,10 +70,12 @@ const struct row_view_ops row_view_of_redis = {
     .size = sizeof(struct command_view),
     .open = open_view,
     .close = close_view,
+    .of_place = "key",
     .of_shape = (const char *const[]){"ttl", NULL},
     .json = row_view_packed_json,
     .key = key,
     .key_json = key_json,
+    .window = window,
     .deletes = deletes,
     .deletion = deletion,
 };

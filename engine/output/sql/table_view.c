@@ -109,6 +109,17 @@ static void key_json(struct row_view *v, struct slice row, struct buffer *into)
     json_add_text(into, "}");
 }
 
+static bool window(struct row_view *v, struct slice row, int64_t *start_ms)
+{
+    struct table_view *t = (struct table_view *)v;
+    bool is_in_key = false;
+    for (uint32_t i = 0; i < t->columns.key_count; i++) {
+        is_in_key = is_in_key || slice_is(t->columns.keys[i]->name, columns_of_window[0]);
+    }
+    return is_in_key && v->output.is_keyed &&
+           row_parts_window(without(without(row, anew), deleting), start_ms);
+}
+
 static bool deletes(struct row_view *v, struct slice row)
 {
     return row.size > 0 && !is_anew(row) &&
@@ -307,11 +318,13 @@ const struct row_view_ops row_view_of_table = {
     .effect = ROW_APPENDS,
     .open = open_view,
     .close = close_view,
+    .of_place = "table",
     .of_meaning = (const char *const[]){"key", NULL},
     .of_shape = (const char *const[]){"value", "columns", "units", "nulls", "zone", NULL},
     .json = json,
     .key = key,
     .key_json = key_json,
+    .window = window,
     .deletes = deletes,
     .deletion = deletion,
     .merge = merge,
