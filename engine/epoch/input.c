@@ -1,6 +1,7 @@
 #include "epoch/input.h"
 
 #include "base/memory.h"
+#include "source/source_past.h"
 
 /* Extra blocks in the queue, so that no worker has to wait for one. */
 #define BLOCKS_AHEAD 2
@@ -100,6 +101,9 @@ int input_plan(struct input *in, int64_t now_ms, bool must_reach, struct error *
 
 void input_begin(struct input *in)
 {
+    for (uint32_t i = 0; i < in->job->graph->source_count; i++) {
+        source_begin_run(in->job->sources[i]);
+    }
     in->next_source = 0;
     in->handed_bytes = 0;
     in->handed_blocks = 0;
@@ -170,7 +174,7 @@ void input_block_done(struct input *in, const struct source_block *block,
 {
     struct source *s = in->job->sources[block->source];
     in->bytes_done += done->bytes;
-    s->ops->block_done(s, block, done);
+    source_block_done(s, block, done);
     ranges_add(&in->read, s->store_id, block->partition, block->start, done->next);
 }
 

@@ -4,6 +4,7 @@
 
 #include "base/log.h"
 #include "epoch/times_text.h"
+#include "source/source_past.h"
 #include "source/source_report.h"
 #include "state/keys.h"
 
@@ -322,7 +323,7 @@ static void find_partitions(struct times *t, uint32_t event, const struct range_
     const struct graph_event *g = &t->job->graph->events[event];
     bool is_live_test = t->job->options.queues_only && !t->job->options.once;
     for (uint32_t i = 0; i < g->source_count; i++) {
-        const struct source *s = t->job->sources[g->sources[i]];
+        struct source *s = t->job->sources[g->sources[i]];
         struct found f = {&t->marks[event], s->store_id, is_live_test};
         for (uint32_t k = 0; k < ranges->count && !is_live_test; k++) {
             const struct epoch_range *range = &ranges->items[k];
@@ -330,7 +331,7 @@ static void find_partitions(struct times *t, uint32_t event, const struct range_
                 watermark_read(f.mark, s->store_id, range->partition);
             }
         }
-        s->ops->each_partition(s, on_partition, &f);
+        source_each_partition(s, on_partition, &f);
         if (source_has_lines(s)) {
             const struct settings *given = &t->job->graph->sources[g->sources[i]].settings;
             watermark_found_files(f.mark, s->store_id, settings_flag(given, "by_name"));

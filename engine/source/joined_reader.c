@@ -116,7 +116,7 @@ static struct source_done done(struct source_reader *base)
         return d;
     }
     if (r->line_count == 0) {
-        return (struct source_done){.next = r->is_skipping ? 0 : d.next};
+        return (struct source_done){.next = r->is_skipping ? 0 : d.next, .sum = d.sum};
     }
     if (joiner_peek(r->joiner, &left)) {
         d.next = left.offset;

@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "source/reader.h"
+#include "source/recorded_source.h"
 #include "source/source.h"
 #include "source/source_reload.h"
 
@@ -36,7 +37,14 @@ static const struct source_ops *ops_of(const struct source_options *o)
 
 int source_open(const struct source_options *o, struct source **result, struct error *e)
 {
-    return ops_of(o)->open(o, result, e);
+    if (o->recorded != NULL) {
+        return recorded_source_open(find(o->graph), o, result, e);
+    }
+    int rc = ops_of(o)->open(o, result, e);
+    if (rc == 0) {
+        (*result)->keeping = o->keeping;
+    }
+    return rc;
 }
 
 int source_probe(const struct source_options *o, const struct graph_source *running,
@@ -44,7 +52,7 @@ int source_probe(const struct source_options *o, const struct graph_source *runn
 {
     const struct source_ops *ops = ops_of(o);
     bool is_same = running != NULL && settings_are_equal(&running->settings, &o->graph->settings);
-    bool can_probe = ops->reload != NULL && ops->reload->probe != NULL;
+    bool can_probe = o->recorded == NULL && ops->reload != NULL && ops->reload->probe != NULL;
     return !can_probe || is_same ? 0 : ops->reload->probe(o, running == NULL, e);
 }
 

@@ -13,6 +13,7 @@
 #include "base/memory.h"
 #include "data/msgpack.h"
 #include "source/joined_reader.h"
+#include "source/past_kind.h"
 #include "source/reader.h"
 #include "source/requests.h"
 #include "source/source.h"
@@ -278,16 +279,49 @@ static void count(const struct source *base, struct source_count *count)
     count->files += q->position < q->count ? q->count - q->position : 0;
 }
 
+static bool add_value_location(const struct source *base, const struct reason_location *at,
+                               struct buffer *b)
+{
+    (void)base;
+    (void)!buffer_printf(b, "value %" PRIu32 " of batch %" PRIu64, at->ordinal + 1, at->offset + 1);
+    return true;
+}
+
 static bool add_location(const struct source *base, const struct reason_location *at,
                          struct buffer *b)
 {
     const struct queue_source *q = (const struct queue_source *)base;
-    if (q->count == 0 || q->batches[0].is_text) {
-        return false;
-    }
-    (void)!buffer_printf(b, "value %" PRIu32 " of batch %" PRIu64, at->ordinal + 1, at->offset + 1);
-    return true;
+    return q->count > 0 && !q->batches[0].is_text && add_value_location(base, at, b);
 }
+
+/* --- the past: another script may have another list, so the details are the values --- */
+
+static void describe(struct source *base, const struct source_block *block,
+                     const struct source_done *done, struct buffer *details)
+{
+    (void)base;
+    (void)done;
+    const struct queue_batch *batch = block->input;
+    (void)!buffer_append(details, batch->bytes.data, batch->bytes.size);
+}
+
+static int take(struct source_finder *f, const struct recorded_block *b, struct source_block *block,
+                struct error *e)
+{
+    (void)e;
+    struct queue_batch *batch = block->input = arena_alloc(f->arena, sizeof *batch);
+    *batch = (struct queue_batch){.bytes = b->details, .is_text = !f->graph->gives_values};
+    block->reader = &queue_reader;
+    return 0;
+}
+
+static const struct source_past_ops past_ops = {
+    .letter = 'q',
+    .describe = describe,
+    .size = sizeof(struct source_finder),
+    .take = take,
+    .add_location = add_value_location,
+};
 
 static const struct source_report_ops report_ops = {
     .count = count,
@@ -306,4 +340,5 @@ const struct source_ops queue_source = {
     .each_partition = each_partition,
     .close = close_source,
     .report = &report_ops,
+    .past = &past_ops,
 };

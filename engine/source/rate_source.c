@@ -21,6 +21,7 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "base/memory.h"
+#include "source/past_kind.h"
 #include "source/reader.h"
 #include "source/source.h"
 #include "source/source_report.h"
@@ -331,6 +332,43 @@ static bool add_location(const struct source *base, const struct reason_location
     return true;
 }
 
+/* --- the past: the details are the rate --- */
+
+static void describe(struct source *base, const struct source_block *block,
+                     const struct source_done *done, struct buffer *details)
+{
+    (void)block;
+    (void)done;
+    const struct rate *rate = &of(base)->rate;
+    (void)!bytes_add_u64(details, rate->first);
+    (void)!bytes_add_u64(details, (uint64_t)rate->since_ms);
+    (void)!bytes_add_u64(details, rate->rows_per_second);
+    (void)!bytes_add_u64(details, (uint64_t)rate->offset_ms);
+}
+
+static int take(struct source_finder *f, const struct recorded_block *b, struct source_block *block,
+                struct error *e)
+{
+    struct rate *rate = block->input = arena_alloc(f->arena, sizeof *rate);
+    struct reader in;
+    reader_init(&in, b->details.data, b->details.size);
+    rate->first = reader_u64(&in);
+    rate->since_ms = (int64_t)reader_u64(&in);
+    rate->rows_per_second = reader_u64(&in);
+    rate->offset_ms = (int64_t)reader_u64(&in);
+    block->reader = &rate_reader;
+    bool is_right = rate->rows_per_second > 0 && block->end - block->start <= BLOCK_VALUES;
+    return in.failed || !is_right ? section_fail(e) : 0;
+}
+
+static const struct source_past_ops past_ops = {
+    .letter = 'n',
+    .describe = describe,
+    .size = sizeof(struct source_finder),
+    .take = take,
+    .add_location = add_location,
+};
+
 static const struct source_epoch_ops epoch_ops = {
     .poll = poll,
     .set_clock = set_clock,
@@ -353,4 +391,5 @@ const struct source_ops rate_source = {
     .close = close_source,
     .epoch = &epoch_ops,
     .report = &report_ops,
+    .past = &past_ops,
 };

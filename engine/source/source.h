@@ -161,7 +161,7 @@ struct source_ops {
     const struct source_reload_ops *reload;      /**< source/source_reload.h */
     const struct source_cluster_ops *cluster;    /**< source/source_cluster.h */
     const struct source_preview_ops *preview;    /**< source/source_preview.h */
-    const struct source_past_ops *past;          /**< source/again/kind.h */
+    const struct source_past_ops *past;          /**< source/past_kind.h */
 };
 
 /** Optional steps of an epoch. Call them through the source_...() of the same name, below. The
@@ -183,11 +183,15 @@ struct source_epoch_ops {
 /** First member of every source. */
 struct source {
     const struct source_ops *ops;
-    uint32_t index;                       /**< in the job, from 0 */
-    uint16_t store_id;                    /**< its number in the store's keys */
-    struct outage outage;                 /**< noted by source_poll, or by its receiver */
+    uint32_t index;       /**< in the job, from 0 */
+    uint16_t store_id;    /**< its number in the store's keys */
+    struct outage outage; /**< noted by source_poll, or by its receiver */
+
+    /* For source_past.h. */
     const struct source_keeping *keeping; /**< as in its options */
-    struct source_notes *notes;           /**< of the running batch; NULL until one is kept */
+    bool is_noted;                        /**< the running batch may be recorded... */
+    struct source_notes *notes;           /**< ...from these; NULL until one is */
+    struct slice fed; /**< of a recorded source: its section. Else data is NULL */
 };
 
 extern const struct source_ops file_source;

@@ -7,6 +7,10 @@
 
 #define OPEN_FILES_MAX 64
 
+/* A checksum would slow down a job that reads whole files as fast as it can. So a file that stands
+ * still with this much to read is known again by its time (again/file_past.h). */
+#define UNSUMMED_BYTES_MIN (2 * (uint64_t)LIMIT_BLOCK_BYTES)
+
 void file_plan_init(struct file_plan *p)
 {
     *p = (struct file_plan){0};
@@ -182,6 +186,8 @@ void file_plan_peek(struct file_plan *p, uint32_t source, struct source_block *b
 {
     const struct file_range *range = file_plan_current(p);
     check(range != NULL && range->file != NULL);
+    bool is_bulk = range->takes_unfinished && !range->is_packed &&
+                   range->limit - range->start >= UNSUMMED_BYTES_MIN;
     *block = (struct source_block){
         .source = source,
         .order = SOURCE_ORDER(source, p->sequence),
@@ -197,6 +203,7 @@ void file_plan_peek(struct file_plan *p, uint32_t source, struct source_block *b
         .starts_a_record = range->at == range->start,
         .takes_unfinished = range->takes_unfinished,
         .is_stream = range->is_stream,
+        .is_summed = p->is_noted && !is_bulk,
         .graph = p->graph,
     };
 }
@@ -298,6 +305,13 @@ static const struct known_file *last_begun(const struct file_registry *r)
     return NULL;
 }
 
+void file_partition_tell(const struct known_file *f, source_partition_fn fn, void *context)
+{
+    if (is_read(f)) {
+        fn(context, f->serial, place_of(f));
+    }
+}
+
 void file_partitions_each(const struct file_registry *r, bool by_name, source_partition_fn fn,
                           void *context)
 {
@@ -309,8 +323,6 @@ void file_partitions_each(const struct file_registry *r, bool by_name, source_pa
         return;
     }
     for (uint32_t i = 0; i < r->count; i++) {
-        if (is_read(&r->files[i])) {
-            fn(context, r->files[i].serial, place_of(&r->files[i]));
-        }
+        file_partition_tell(&r->files[i], fn, context);
     }
 }

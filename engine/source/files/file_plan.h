@@ -53,6 +53,7 @@ struct file_plan {
     uint64_t sequence;                /**< blocks handed out */
     uint64_t in_flight;               /**< of them, not done */
     const struct graph_source *graph; /**< how the files are read; set by the owner */
+    bool is_noted;                    /**< the batch may be recorded; set by the owner */
     bool is_rerun; /**< it holds what an abandoned epoch handed out, and no more */
 };
 
@@ -117,3 +118,5 @@ void file_plan_rewind(struct file_plan *p);
  */
 void file_partitions_each(const struct file_registry *r, bool by_name, source_partition_fn fn,
                           void *context);
+/** The same of one file, if it is a partition of a source that is not by_name. */
+void file_partition_tell(const struct known_file *f, source_partition_fn fn, void *context);

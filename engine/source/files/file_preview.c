@@ -40,6 +40,7 @@ struct source_preview *file_preview_open(const struct source *source, const stru
     copy_backlog(&p->next, &w->registry, running, bytes_max);
     file_plan_init(&p->plan);
     p->plan.graph = running->graph;
+    p->plan.is_noted = running->is_noted;
     file_plan_make(&p->plan, &p->next, bytes_max);
     p->base = (struct source_preview){source->ops->preview, p->plan.bytes};
     return &p->base;

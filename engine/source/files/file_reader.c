@@ -14,6 +14,7 @@
 #include "base/limits.h"
 #include "format/csv/csv.h"
 #include "format/json/json_cut.h"
+#include "source/files/again/text_sum.h"
 #include "source/files/file_list.h"
 #include "source/files/later_header.h"
 #include "source/files/line_counter.h"
@@ -163,6 +164,13 @@ static uint64_t strip(const char *line, uint64_t size)
     return size >= 2 && line[size - 2] == '\r' ? size - 2 : size - 1;
 }
 
+static void add_to_sum(struct file_reader *r, size_t size)
+{
+    if (r->block.is_summed) {
+        r->done.sum = text_sum(r->done.sum, (struct slice){r->w.text.data, size});
+    }
+}
+
 static int give(struct file_reader *r, size_t size, struct source_piece *piece)
 {
     *piece = (struct source_piece){
@@ -174,6 +182,7 @@ static int give(struct file_reader *r, size_t size, struct source_piece *piece)
     r->w.next_at = r->w.at + size;
     r->done.next = r->w.next_at;
     r->done.bytes += size;
+    add_to_sum(r, size);
     return 1;
 }
 
@@ -187,6 +196,7 @@ static int give_too_long(struct file_reader *r, uint64_t line_size, struct sourc
     };
     r->done.next = r->w.next_at;
     r->done.bytes += r->w.next_at - r->w.at;
+    add_to_sum(r, (size_t)least_offset(r->w.next_at - r->w.at, SOURCE_TOO_LONG_BYTES));
     return 1;
 }
 
@@ -308,6 +318,7 @@ static void use(struct file_reader *r, size_t size)
     r->w.next_at = r->w.at + size;
     r->done.next = r->w.next_at;
     r->done.bytes += size;
+    add_to_sum(r, size);
     text_window_move_on(&r->w);
 }
 
@@ -473,8 +484,12 @@ static int text_at(struct source_reader *base, uint64_t offset, size_t size, str
 
 static int64_t written_ms(struct source_reader *base)
 {
+    const struct input_file *file = of(base)->w.file;
     struct listed_file now;
-    return file_fstat(of(base)->w.file->fd, &now) == 0 ? now.mtime_ns / 1000000 : 0;
+    if (file->written_ms != 0) {
+        return file->written_ms;
+    }
+    return file_fstat(file->fd, &now) == 0 ? now.mtime_ns / 1000000 : 0;
 }
 
 const struct source_reader_ops file_reader = {

@@ -18,6 +18,7 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "source/files/again/file_past.h"
 #include "source/files/file_plan.h"
 #include "source/files/file_poll.h"
 #include "source/files/file_preview.h"
@@ -48,6 +49,10 @@ struct file_source {
     uint32_t kept_serial;
     bool is_by_name; /* the files' names are in order of time */
     struct line_numbers lines;
+
+    /* Since the partitions were noted, only these files and those of the plan have moved... */
+    struct file_numbers moved;
+    int64_t noted_us; /* ...if this is watch.listed_us. -1: any may have */
 };
 
 static struct file_source *of(struct source *s)
@@ -267,6 +272,7 @@ static int cut_block(struct file_source *s, struct source_block *block, struct e
 static int next_block(struct source *base, struct source_block *block, struct error *e)
 {
     struct file_source *s = of(base);
+    s->plan.is_noted = base->is_noted;
     for (;;) {
         struct file_range *range = file_plan_current(&s->plan);
         if (range == NULL && file_plan_more(&s->plan, &s->watch.registry)) {
@@ -365,9 +371,12 @@ static void committed(struct source *base)
 {
     struct file_source *s = of(base);
     file_registry_committed(&s->watch.registry);
+    s->moved.count = 0;
+    s->noted_us = base->is_noted ? s->noted_us : -1;
     for (uint32_t i = 0; i < s->plan.count; i++) {
         struct file_range *range = &s->plan.ranges[i];
         struct known_file *known = known_of(s, range);
+        file_numbers_add(&s->moved, range->serial);
         note_unfinished(s, range, known);
         file_backlog_update(&s->watch.registry.backlog, known);
         if (range->file != NULL && known_file_unread(known) > 0) {
@@ -382,6 +391,7 @@ static void abandon(struct source *base)
     struct file_source *s = of(base);
     file_registry_abandon(&s->watch.registry);
     file_plan_rewind(&s->plan);
+    s->noted_us = -1;
 }
 
 /* With a limit on lines, the coordinator would have to count them twice. */
@@ -403,16 +413,9 @@ static void close_source(struct source *base)
     input_file_close(s->kept);
     file_plan_deinit(&s->plan);
     line_limit_deinit(&s->limit);
+    memory_free(s->moved.items);
     file_watch_deinit(&s->watch);
     memory_free(s);
-}
-
-static struct file_reading reading_of(const struct graph_source *graph)
-{
-    return (struct file_reading){
-        .encoding = settings_text(&graph->settings, "encoding"),
-        .is_binary = graph->format == RECORDS_MSGPACK,
-    };
 }
 
 /* What another script may have otherwise, for the same files. */
@@ -421,10 +424,11 @@ static void set_options(struct file_source *s, const struct source_options *o)
     s->watch.still_ms = o->batch_ms < STILL_MS_MAX ? o->batch_ms : STILL_MS_MAX;
     bool waits = graph_joins_lines(o->graph) && (!o->once || o->keep_open);
     s->watch.record_wait_ms = waits ? o->graph->record_wait_ms : 0;
-    s->watch.reading = s->lines.reading = reading_of(o->graph);
+    s->watch.reading = s->lines.reading = file_reading_of(o->graph);
     if (s->kept != NULL) {
         s->kept->reading = s->watch.reading;
     }
+    s->noted_us = -1;
     s->watch.rejects = o->rejects;
     s->watch.operator_id = o->graph->operator_id;
     s->plan.graph = s->watch.graph = o->graph;
@@ -523,6 +527,45 @@ static void add_override_names(struct source *base, struct buffer *names)
     file_add_overrides(&of(base)->watch, names);
 }
 
+/* --- the past --- */
+
+static void describe(struct source *base, const struct source_block *block,
+                     const struct source_done *done, struct buffer *details)
+{
+    struct file_registry *r = &of(base)->watch.registry;
+    file_past_describe(file_registry_find(r, (uint32_t)block->partition), block, done, details);
+}
+
+static bool each_moved(struct source *base, source_partition_fn fn, void *context)
+{
+    struct file_source *s = of(base);
+    struct file_registry *r = &s->watch.registry;
+    bool is_known = s->noted_us == s->watch.listed_us && !s->is_by_name;
+    for (uint32_t i = 0; i < s->moved.count && is_known; i++) {
+        file_partition_tell(file_registry_find(r, s->moved.items[i]), fn, context);
+    }
+    for (uint32_t i = 0; i < s->plan.count && is_known; i++) {
+        file_partition_tell(known_of(s, &s->plan.ranges[i]), fn, context);
+    }
+    s->noted_us = s->watch.listed_us;
+    return is_known;
+}
+
+static const struct source_past_ops past_ops = {
+    .letter = 'f',
+    .describe = describe,
+    .each_moved = each_moved,
+    .size = sizeof(struct file_finder),
+    .cuts_bytes = true,
+    .open = file_past_open,
+    .close = file_past_close,
+    .find = file_past_find,
+    .take = file_past_take,
+    .give_back = file_past_give_back,
+    .find_line = file_past_find_line,
+    .add_location = add_location,
+};
+
 static const struct source_epoch_ops epoch_ops = {
     .poll = poll,
     .set_clock = set_clock,
@@ -569,4 +612,5 @@ const struct source_ops file_source = {
     .overrides = &override_ops,
     .reload = &reload_ops,
     .preview = &preview_ops,
+    .past = &past_ops,
 };

@@ -13,6 +13,14 @@
 #include "source/files/file_name.h"
 #include "source/source.h"
 
+struct file_reading file_reading_of(const struct graph_source *graph)
+{
+    return (struct file_reading){
+        .encoding = settings_text(&graph->settings, "encoding"),
+        .is_binary = graph->format == RECORDS_MSGPACK,
+    };
+}
+
 static enum input_opening fail_to_read(const char *path, struct error *e)
 {
     error_set_system(e, errno, "cannot read %s", path);

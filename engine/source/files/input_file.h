@@ -43,6 +43,7 @@ struct input_file {
     bool has_changed; /**< the last check found it changed since the listing... */
     bool is_shorter;  /**< ...and shorter */
     struct packed_text packed;
+    int64_t written_ms; /**< in a fork: its time when the job read it. 0: ask the file */
 };
 
 enum input_opening {
@@ -52,6 +53,9 @@ enum input_opening {
     INPUT_REWRITTEN,  /* its head or its tail differs */
     INPUT_SHRUNK,     /* its head is equal, and it is smaller than what was read of it */
 };
+
+/** How a source reads its files. It borrows from the graph. */
+struct file_reading file_reading_of(const struct graph_source *graph);
 
 /**
  * Open a known file. Its head is taken, until it has FILE_HEAD_BYTES, and tells its format.

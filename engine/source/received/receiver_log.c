@@ -1,5 +1,6 @@
 #include "source/received/receiver_log.h"
 
+#include <inttypes.h>
 #include <pthread.h>
 #include <string.h>
 
@@ -7,7 +8,9 @@
 #include "base/failpoint.h"
 #include "base/lock.h"
 #include "base/memory.h"
+#include "base/text.h"
 #include "source/received/receiver_scan.h"
+#include "source/source_past.h"
 
 /* The index leads readers to a record at most so far before what they look for. */
 #define INDEX_STEP_BYTES ((uint64_t)64 * KIB)
@@ -136,6 +139,22 @@ int receiver_log_open(const struct receiver_log_options *o, struct receiver_log 
     }
     *result = l;
     return 0;
+}
+
+struct receiver_log *receiver_log_view(const struct receiver_log_options *o,
+                                       const struct receiver_segments *segments, uint64_t at,
+                                       uint64_t end)
+{
+    struct receiver_log *l = create(o);
+    for (uint32_t i = 0; i < segments->count; i++) {
+        const struct receiver_segment *g = segments->items[i];
+        if (g->end > at && g->start < end) {
+            receiver_segments_add(&l->segments, g->start, g->text)->end =
+                g->end < end ? g->end : end;
+        }
+    }
+    add_entry(l, at, 0, true);
+    return l;
 }
 
 int receiver_log_count(const struct receiver_log_options *o, uint64_t *bytes, struct error *e)
@@ -409,13 +428,40 @@ static bool is_first_done(struct receiver_log *l, uint64_t text, char **path)
     return is_done;
 }
 
+/* A segment that cannot be kept is deleted: a fork says that it is gone. */
+static int retire(const struct receiver_log_options *o, const char *path, struct error *e)
+{
+    const struct source_keeping *k = o->keeping;
+    if (k != NULL && atomic_load(&k->is_on)) {
+        OWNED char *to = text_format("%s/%" PRIu64 "-%s-%s", k->received, atomic_load(&k->index),
+                                     strrchr(o->folder, '/') + 1, strrchr(path, '/') + 1);
+        if (disk_make_folder(o->disk, k->received, NULL) == 0 &&
+            disk_rename(o->disk, path, to, NULL) == 0) {
+            return 0;
+        }
+    }
+    return disk_remove(o->disk, path, e);
+}
+
+void receiver_log_retire(const struct receiver_log_options *o)
+{
+    struct receiver_segments found = {0};
+    (void)receiver_segments_find(o->disk, o->folder, &found, NULL);
+    for (uint32_t i = 0; i < found.count; i++) {
+        OWNED char *path =
+            receiver_segment_path(o->folder, found.items[i]->start, found.items[i]->text);
+        (void)retire(o, path, NULL);
+    }
+    receiver_segments_deinit(&found);
+}
+
 int receiver_log_release(struct receiver_log *l, uint64_t text, struct error *e)
 {
     LOCKED(&l->syncing);
     char *path = NULL;
     int rc = 0;
     while (rc == 0 && is_first_done(l, text, &path)) {
-        rc = disk_remove(l->options.disk, path, e);
+        rc = retire(&l->options, path, e);
         memory_free(path);
         if (rc == 0) {
             forget_first(l);

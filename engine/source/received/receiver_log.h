@@ -15,6 +15,7 @@
  *   - an invalid record before the synced place is MILL_ECORRUPT;
  *   - unfinished lines become broken lines (dead letters), because their connections are gone.
  * A segment is deleted after a commit has read all of it, unless an unfinished line begins in it.
+ * While the past is kept, it is moved there instead, as <index>-<source number>-<its name>.
  *
  * A record may have a *bookmark*: where its peer can go on after it. The log never loses the last
  * one: the first record of each segment repeats it, and is synced before earlier segments go.
@@ -45,6 +46,11 @@ struct receiver_position {
  *  MILL_ENOSPC */
 int receiver_log_open(const struct receiver_log_options *o, struct receiver_log **result,
                       struct error *e);
+/** A log that is only read, from a record to the end of one. Nothing is checked or written.
+ *  @param segments  that have this part; copied  @owns the caller, until receiver_log_close */
+struct receiver_log *receiver_log_view(const struct receiver_log_options *o,
+                                       const struct receiver_segments *segments, uint64_t at,
+                                       uint64_t end);
 /** Count what was not read of a log that is not open: the text after committed.text, and unfinished
  *  lines. @return as receiver_log_open */
 int receiver_log_count(const struct receiver_log_options *o, uint64_t *bytes, struct error *e);
@@ -67,6 +73,8 @@ uint64_t receiver_log_synced(struct receiver_log *l);
 /** Delete the segments whose text is before this. @return 0, or why one cannot be deleted; the next
  *  call tries again */
 int receiver_log_release(struct receiver_log *l, uint64_t text, struct error *e);
+/** Let all segments of a log that is not open go, as receiver_log_release does. */
+void receiver_log_retire(const struct receiver_log_options *o);
 /** An unfinished line begins at this place of the log: keep the segments from there on. UINT64_MAX:
  *  there is none */
 void receiver_log_keep(struct receiver_log *l, uint64_t at);

@@ -6,6 +6,7 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "source/joined_reader.h"
+#include "source/received/receiver_past.h"
 #include "source/source.h"
 #include "source/source_reload.h"
 #include "source/source_report.h"
@@ -308,6 +309,7 @@ static int open_log(struct receiver_source *s, const struct source_options *o, s
         .segment_bytes = o->segment_bytes,
         .bytes_max = o->received_max,
         .committed = s->committed,
+        .keeping = o->keeping,
     };
     int rc = receiver_log_open(&log, &s->log, e);
     memory_free(folder);
@@ -400,6 +402,25 @@ static void count(const struct source *base, struct source_count *count)
     source_count_unread(count, &(struct source_unread){0, s->committed.text, .bytes = left});
 }
 
+static void describe(struct source *base, const struct source_block *block,
+                     const struct source_done *done, struct buffer *details)
+{
+    (void)done;
+    receiver_past_describe(of(base)->log, base->store_id, block, details);
+}
+
+static const struct source_past_ops past_ops = {
+    .letter = 'l',
+    .describe = describe,
+    .size = sizeof(struct receiver_finder),
+    .cuts_bytes = true,
+    .open = receiver_past_open,
+    .close = receiver_past_close,
+    .find = receiver_past_find,
+    .take = receiver_past_take,
+    .give_back = receiver_past_give_back,
+};
+
 static const struct source_epoch_ops epoch_ops = {
     .poll = poll,
     .prepare = prepare,
@@ -430,4 +451,5 @@ const struct source_ops receiver_source = {
     .epoch = &epoch_ops,
     .report = &report_ops,
     .reload = &reload_ops,
+    .past = &past_ops,
 };
