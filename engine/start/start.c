@@ -5,6 +5,7 @@
 #include "base/memory.h"
 #include "output/remote.h"
 #include "source/source.h"
+#include "source/source_past.h"
 #include "source/source_reload.h"
 #include "start/apply_overrides.h"
 #include "start/changes.h"
@@ -140,9 +141,7 @@ int job_resume(struct job *job, struct job *other, struct error *e)
 void job_close(struct job *job)
 {
     for (uint32_t i = 0; i < LIMIT_SOURCES_MAX; i++) {
-        if (job->sources[i] != NULL) {
-            job->sources[i]->ops->close(job->sources[i]);
-        }
+        source_close(job->sources[i]);
     }
     outputs_close(job);
     side_tables_close(job->sides);
