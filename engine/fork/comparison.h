@@ -17,6 +17,8 @@
 #include "fork/difference.h"
 #include "fork/fork.h"
 #include "fork/span.h"
+#include "fork/state_difference.h"
+#include "output/row_view.h"
 
 struct comparison_progress {
     enum { COMPARING_EARLIER, COMPARING_ROWS, COMPARING_STATES } step;
@@ -34,30 +36,21 @@ struct comparison_watcher {
 struct comparison_options {
     struct fork_options after; /**< without the name. The other fork has the same consent */
     struct comparison_watcher watcher;
-};
-
-enum compared_presence {
-    COMPARED_BOTH,
-    COMPARED_ADDED,  /**< only the new script has it */
-    COMPARED_REMOVED /**< only a script that ran has it */
+    /** Sees each frame of the new script's fork; or NULL. @return 0, or an error that ends all */
+    int (*on_frame)(void *context, const struct fork_frame *frame, struct error *e);
+    void *context;
 };
 
 struct compared_output {
     char *identity;
     char *name; /**< for people: "to_postgres alerts" */
     enum compared_presence presence;
-    bool is_changed; /**< a script that ran has written its rows in another form */
+    /** Another one has its identity, but not its row_view.meaning: one is added, one removed. */
+    bool is_changed;
+    struct row_view *view; /**< reads its rows, of both sides */
     /** In the new script; NULL: it is removed. It lives as long as the comparison. */
     const struct fork_output *after;
     struct difference_counts counts; /**< set by comparison_result */
-};
-
-struct compared_state {
-    char *identity;
-    char *name; /**< for people: state "cards" */
-    enum compared_presence presence;
-    bool is_partial; /**< it has started empty with the span, but the job is older */
-    struct difference_counts counts; /**< of keys */
 };
 
 /** Records that failed, or were late. */
@@ -80,7 +73,7 @@ struct comparison_result {
     struct compared_output *outputs;
     uint32_t output_count;
     struct compared_rejects rejects[COMPARED_FIRST_OUTPUT];
-    struct compared_state *states; /**< at the last comparison_compare_states */
+    const struct compared_state *states; /**< at the last comparison_compare_states */
     uint32_t state_count;
     struct texts notes; /**< of both forks, each once */
     bool differs;       /**< in a row, a key of a state, or a rejected record */
@@ -106,10 +99,6 @@ int comparison_compare_states(struct comparison *c, struct error *e);
  *  @param result  out: borrowed until the comparison goes on */
 int comparison_result(struct comparison *c, const struct comparison_result **result,
                       struct error *e);
-
-/** The output that made a row of the difference: of its script, which may have been replaced.
- *  @param form  difference_row.form of an output's row */
-const struct fork_output *comparison_form(const struct comparison *c, uint32_t form);
 
 /** As difference_each, of the keys of result->states[state]. Keys and rows are JSON. */
 int comparison_each_key(struct comparison *c, uint32_t state, difference_fn fn, void *context,
