@@ -6,7 +6,7 @@
  *
  * What sources, stages and others have to say is in *sections*. Their bytes mean nothing here.
  *
- * Format: a byte of flags; the numbers, each as a varint of its difference from the record before;
+ * Format: flags; the numbers, each as a varint of its difference from the record before;
  * the seed; then the sections, unless they are those of the record before. So a batch without input
  * takes some 20 bytes. A section is kind u8, member u32, size u32, bytes.
  *
@@ -57,7 +57,7 @@ struct past_batch {
     bool is_first_of_script; /**< a start or a reload has opened the job for it */
     bool ended_early;        /**< before its stages, for it had nothing to do */
     bool is_note;            /**< it only takes a number and has sections: a fork does not run it */
-    uint64_t script;         /**< the blob that has it, as source_text_encode writes it */
+    uint64_t script;         /**< the blob that has it: script.h */
     uint64_t records;        /**< that it read */
     struct buffer sections;
 };

@@ -17,9 +17,11 @@
 
 /** These numbers are stored. */
 enum checkpoint_cause {
+    CHECKPOINT_NONE = 0,
     CHECKPOINT_BEGINNING = 1, /**< nothing before it was kept */
     CHECKPOINT_SCRIPT = 2,    /**< another script follows */
-    CHECKPOINT_REGULAR = 3    /**< time has passed, or the past has grown */
+    CHECKPOINT_REGULAR = 3,   /**< time has passed */
+    CHECKPOINT_GROWTH = 4     /**< the past has grown by a part of `keep_max` */
 };
 
 struct checkpoint {
@@ -53,9 +55,10 @@ int checkpoint_restore(const char *data_path, uint64_t index, const char *to, st
 
 /* --- for past.c --- */
 
-/** It replaces one with the same index. @param store  NULL: it is empty */
+/** It replaces one with the same index.
+ *  @param same  an earlier one since which the store has got no batch, to be linked; or NULL */
 int checkpoint_take(const char *data_path, const struct checkpoint *c, struct store *store,
-                    struct slice memory, struct error *e);
+                    const struct checkpoint *same, struct slice memory, struct error *e);
 int checkpoint_remove(const char *data_path, uint64_t index, struct error *e);
-/** Remove the received input that was all read when a checkpoint was taken. */
-int checkpoint_drop_received(const char *data_path, uint64_t index, struct error *e);
+/** Remove what a kill has left of one that was being made or removed. */
+int checkpoints_sweep(const char *data_path, struct error *e);

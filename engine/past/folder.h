@@ -4,12 +4,10 @@
  *     batches/<index>.log     the journal (journal.h); <index>.blobs lists the blobs that it names
  *     checkpoints/<index>/    the store after that batch (checkpoint.h)
  *     blobs/<hash>            scripts, versions of side tables and the like (blob.h)
- *     received/<source>/      segments of a receiver's log that batches have read. While the folder
- *                             received/ is there, they are moved into it, and not removed. Their
- *                             names must ascend
+ *     received/<index>-...    segments of receivers' logs (source/source_past.h)
  *     forks/<name>/           the files of a command; removed when no process holds its lock
  *
- * Numbers in names have 16 hex digits. @thread any
+ * Other numbers in names have 16 hex digits. @thread any
  */
 #pragma once
 
@@ -37,6 +35,11 @@ int past_list(const char *data_path, const char *part, const char *ending,
               struct past_numbers *list, struct error *e);
 /** Write a file that is whole or absent after a kill. It is not synced. */
 int past_write_file(const char *path, const void *bytes, size_t size, struct error *e);
+
+/** Remove the received input that no batch after this one has read. */
+int past_drop_received(const char *data_path, uint64_t index, struct error *e);
+/** Remove all but forks/. */
+int past_remove(const char *data_path, struct error *e);
 
 /** A command's own folder in past/forks. */
 struct past_fork_folder {

@@ -18,6 +18,7 @@
 struct journal_reader {
     char *data_path;
     int fd;          /**< -1: no file is open */
+    uint64_t file; /**< the index of its first batch */
     uint64_t offset; /**< of the next frame */
     uint64_t next;   /**< the index that journal_next gives */
     struct buffer frame;
@@ -73,5 +74,8 @@ int journal_confirm(struct journal_writer *w, struct error *e);
 int journal_flush(struct journal_writer *w, struct error *e);
 /** End the file: the next batch begins another. */
 int journal_roll(struct journal_writer *w, struct error *e);
-/** Remove the files that have no batch after `index`, and the blobs that only they name. */
-int journal_drop(struct journal_writer *w, uint64_t index, struct error *e);
+/** Remove the files that have no batch after `index`, and the blobs that only they name.
+ *  @param kept  a blob that stays in any case */
+int journal_drop(struct journal_writer *w, uint64_t index, uint64_t kept, struct error *e);
+/** Remove the files that begin after `index`. No writer is open. */
+int journal_cut(const char *data_path, uint64_t index, struct error *e);

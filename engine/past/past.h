@@ -16,6 +16,7 @@
 #include "past/batch_record.h"
 #include "past/checkpoint.h"
 #include "past/retention.h"
+#include "past/splice.h"
 #include "start/data_folder.h"
 
 struct past;
@@ -23,7 +24,7 @@ struct past;
 /**
  * Go on with what the folder has, if that ends with the store's newest batch; else remove it.
  * Nothing is kept before the first past_tend.
- * @param data  open, on disk; borrowed
+ * @param data  open, on disk; borrowed. Its `past` and `keeping` are set until past_close
  * @param index  of the batch before the next one, if the folder has no past: 0, but in a fork
  */
 struct past *past_open(struct data_folder *data, uint64_t index);
@@ -34,17 +35,19 @@ void past_close(struct past *p);
 struct past_moment {
     struct retention keep;
     int64_t clock_ms; /**< on the job's steady scale */
-    uint64_t script;  /**< the blob of the script that runs the next batch */
+    bool is_new_script; /**< the next batch is the first of another script, or of other values */
     /** Append what the job has in memory only. Called if a checkpoint is taken. */
     void (*save)(const void *context, struct buffer *into);
     const void *context;
 };
 
-/** Between two batches: take a checkpoint if one is due, and drop what need not be kept. Mostly it
- *  does nothing. @return whether the next batch is to be recorded. @thread the store's owner */
+/** Before a batch: take a checkpoint if one is due. Nothing is dropped by `keep` before the batch is
+ *  committed, for its script may be withdrawn.
+ *  @return whether it is to be recorded. @thread the store's owner */
 bool past_tend(struct past *p, const struct past_moment *now);
 
-/** Name a blob in a record. @return false: it is not kept; use past_put_blob */
+/** Name a blob in a record. @param b  NULL: it is the record's script
+ *  @return false: it is not kept; use past_put_blob */
 bool past_use_blob(struct past *p, struct past_batch *b, uint64_t name);
 /** Keep bytes as a blob, and name it in a record. @return its name, hash_bytes of them */
 uint64_t past_put_blob(struct past *p, struct past_batch *b, struct slice bytes);
@@ -52,10 +55,10 @@ uint64_t past_put_blob(struct past *p, struct past_batch *b, struct slice bytes)
 /** Write the record of a batch that is about to be committed. It gets the next index.
  *  @param input_bytes  that the batch has read */
 void past_offer(struct past *p, struct past_batch *b, uint64_t input_bytes);
-/** That batch is committed. */
+/** That batch is committed: drop what need not be kept. Also for a batch that is not recorded. */
 void past_confirm(struct past *p);
 /** Add a batch that has taken effect without a commit. It gets the next index, and may wait in
- *  memory. */
+ *  memory. Otherwise as past_confirm. */
 void past_add_committed(struct past *p, struct past_batch *b);
 /** Let readers see all batches so far. @return the index of the newest; 0: no past is kept */
 uint64_t past_flush(struct past *p);
@@ -78,10 +81,3 @@ struct past_figures {
 
 /** @param p  may be NULL */
 struct past_figures past_figures(struct past *p);
-
-/**
- * Replace all after a fork's first checkpoint by the past that the fork has recorded. Neither past
- * is open. The fork's is linked and stays, so after a kill this can be done again.
- * @return 0; or an error, after which the job has no past
- */
-int past_splice(const char *data_path, const char *fork_path, struct error *e);

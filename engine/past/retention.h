@@ -5,7 +5,8 @@
  *     ──C──┼──────────────C─────────────────C───────S───C─────C─────┤
  *
  * One is at or before now - keep. The gaps grow with age, so that a fork runs about as many batches
- * to reach a moment as from there to now, at most. Those before another script (S) are not thinned.
+ * to reach a moment as from there to now, at most. Those before another script (S) are not thinned,
+ * nor those that divide `keep_max` into parts that can be dropped.
  *
  * Pure.
  */
@@ -22,10 +23,12 @@ struct retention {
 struct retention_growth {
     int64_t ms;
     uint64_t batches;
-    uint64_t bytes; /**< by which the past has grown */
+    uint64_t bytes;  /**< by which the past has grown */
+    bool has_stored; /**< one of the batches was stored */
 };
 
-bool retention_is_due(const struct retention *r, const struct retention_growth *since);
+/** @return why a checkpoint is due, or CHECKPOINT_NONE */
+enum checkpoint_cause retention_due(const struct retention *r, const struct retention_growth *since);
 /** @return the place of a checkpoint that is not needed at this time; list->count: all are */
 uint32_t retention_find_needless(const struct retention *r, const struct checkpoints *list,
                                  int64_t now_ms);

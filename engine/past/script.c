@@ -1,0 +1,55 @@
+#include "past/script.h"
+
+#include <limits.h>
+#include <unistd.h>
+
+#include "base/memory.h"
+#include "past/batch_record.h"
+#include "past/blob.h"
+
+enum { IS_ONCE = 1, KEEPS_OPEN = 2, IS_VIRTUAL = 4, HAS_JIT_OFF = 8 };
+
+int past_script_encode(const struct job_options *o, struct buffer *into)
+{
+    char path[PATH_MAX];
+    const char *folder = getcwd(path, sizeof path) != NULL ? path : "";
+    int flags = (o->once ? IS_ONCE : 0) | (o->keep_open ? KEEPS_OPEN : 0) |
+                (o->virtual_clock ? IS_VIRTUAL : 0) | (o->jit_off ? HAS_JIT_OFF : 0);
+    int rc = bytes_add_u8(into, (uint8_t)flags);
+    rc = rc == 0 ? bytes_add_string(into, folder, strlen(folder)) : rc;
+    rc = rc == 0 ? bytes_add_string(into, o->source->path, strlen(o->source->path)) : rc;
+    return rc == 0 ? source_text_encode(o->source, into) : rc;
+}
+
+int past_script_read(const char *data_path, uint64_t name, struct past_script *s, struct error *e)
+{
+    OWNED_BUFFER bytes = {.max = PAST_RECORD_BYTES_MAX};
+    *s = (struct past_script){.folder = NULL};
+    int rc = blob_read(data_path, name, &bytes, e);
+    if (rc != 0) {
+        return rc;
+    }
+    struct reader in;
+    reader_init(&in, bytes.data, bytes.size);
+    uint8_t flags = reader_u8(&in);
+    struct slice folder = reader_string(&in);
+    struct slice path = reader_string(&in);
+    rc = source_text_decode(reader_bytes(&in, reader_left(&in)), &s->text, e);
+    if (rc == 0) {
+        memory_free(s->text.path);
+        s->text.path = memory_copy(path.data, path.size);
+        s->folder = memory_copy(folder.data, folder.size);
+        s->once = (flags & IS_ONCE) != 0;
+        s->keep_open = (flags & KEEPS_OPEN) != 0;
+        s->virtual_clock = (flags & IS_VIRTUAL) != 0;
+        s->jit_off = (flags & HAS_JIT_OFF) != 0;
+    }
+    return rc;
+}
+
+void past_script_deinit(struct past_script *s)
+{
+    source_text_deinit(&s->text);
+    memory_free(s->folder);
+    s->folder = NULL;
+}

@@ -1,0 +1,27 @@
+/*
+ * The blob of a script: its text, modules and values, and how the job was started.
+ *
+ * Format: flags u8, the working folder and the path as strings, then source_text_encode.
+ *
+ * @thread any
+ */
+#pragma once
+
+#include "start/job.h"
+
+struct past_script {
+    struct source_text text; /**< with `path` as the user gave it */
+    char *folder;            /**< the job's working folder */
+    bool once;               /**< these four as in struct job_options */
+    bool keep_open;
+    bool virtual_clock;
+    bool jit_off;
+};
+
+/** Append the blob of a job that runs in this process. @return 0, MILL_ELIMIT */
+int past_script_encode(const struct job_options *options, struct buffer *into)
+    __attribute__((warn_unused_result));
+/** @param name  past_batch.script  @param s  out, after 0: past_script_deinit is needed
+ *  @return as blob_read */
+int past_script_read(const char *data_path, uint64_t name, struct past_script *s, struct error *e);
+void past_script_deinit(struct past_script *s);

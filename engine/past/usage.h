@@ -1,0 +1,19 @@
+/*
+ * How much of the disk the past takes. A file counts once, whatever names it has, and not at all
+ * while the job itself still has it. The folders of commands do not count.
+ *
+ * @thread any
+ */
+#pragma once
+
+#include <stdint.h>
+
+struct past_usage {
+    uint64_t bytes;
+    uint64_t copy_bytes; /**< that a new checkpoint would add: the store's files that still grow */
+};
+
+struct past_usage past_usage_measure(const char *data_path);
+
+/** How much is free on the disk. @param reserve  out: how much of that the past leaves to the job */
+uint64_t past_usage_free(const char *data_path, uint64_t *reserve);
