@@ -51,6 +51,9 @@
     X(outbox_after_sync)                                                                           \
     X(outbox_before_sync)                                                                          \
     X(outbox_write)                                                                                \
+    X(past_after_copy)                                                                             \
+    X(past_after_drop)                                                                             \
+    X(past_write)                                                                                  \
     X(publish_after)                                                                               \
     X(publish_before)                                                                              \
     X(received_after_cut)                                                                          \

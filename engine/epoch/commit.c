@@ -22,6 +22,7 @@ int commit_open(struct commit *c, struct job *job, struct pool *pool, struct err
         buffer_init(&c->manifests[i], MANIFEST_BYTES_MAX);
     }
     results_open(&c->results, job->graph);
+    recording_open(&c->recording);
     delta_init(&c->delta, job->data->store, job->graph->stage_count,
                failpoint_limit("TIDEMILL_TEST_DELTA_BYTES", LIMIT_DELTA_BYTES));
     c->delta.is_logged = job->options.share != NULL;
@@ -45,6 +46,7 @@ void commit_close(struct commit *c)
         delta_deinit(&c->delta);
     }
     results_close(&c->results);
+    recording_close(&c->recording);
     rejects_close(&c->rejects);
     skips_clear(&c->skips);
     times_close(&c->times);
@@ -94,6 +96,7 @@ int commit_begin(struct commit *c, const struct epoch *epoch, struct error *e)
         return note(c, rc);
     }
     skips_take_next(&c->skips);
+    recording_begin(c);
     c->of = commit_describe(c, epoch);
     c->of.skips = c->skips.now.items;
     c->of.skip_count = c->skips.now.count;
@@ -396,6 +399,9 @@ void commit_write(struct commit *c, const struct epoch *epoch)
     int rc = add_changes(c, batch, &c->error);
     c->is_unstored = rc == 0 && is_unstored(c, epoch, batch);
     rc = rc == 0 ? add_epoch(c, batch, &c->error) : rc;
+    if (rc == 0) {
+        recording_offer(c, epoch);
+    }
     /* A large change may already have filled the disk. Then the store must be opened again. */
     c->result = rc == 0 ? committer_of(c)->write(c, batch) : COMMIT_UNKNOWN;
     if (c->result == COMMIT_DONE) {
@@ -425,6 +431,7 @@ int commit_done(struct commit *c, struct error *e)
     if (!c->is_unstored) {
         data_folder_committed(c->job->data, &c->record);
     }
+    recording_committed(c);
     job_committed(c->job, !c->is_unstored);
     times_committed(&c->times, !c->is_unstored);
     stored_clock_committed(&c->stored_clock, &c->clock);

@@ -19,6 +19,7 @@
 #include "epoch/epoch.h"
 #include "epoch/error_ratio.h"
 #include "epoch/pool.h"
+#include "epoch/recording.h"
 #include "epoch/rejects.h"
 #include "epoch/results.h"
 #include "epoch/skips.h"
@@ -69,6 +70,7 @@ struct commit {
     /* Of the running epoch. */
     struct host_epoch of; /**< as the workers get it */
     struct results results;
+    struct recording recording;
     struct buffer manifests[GRAPH_OUTPUTS_MAX];     /**< by output; empty: nothing to publish */
     struct rows_outlet *outlets[GRAPH_OUTPUTS_MAX]; /**< by output; most are NULL */
     struct epoch_record record;

@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "epoch/clock_news.h"
 #include "epoch/rejects_text.h"
+#include "past/past.h"
 
 #define STOP_ASKING_US 3000000 /* after driver_stop */
 
@@ -117,6 +118,7 @@ static void retry(struct driver *d, const struct error *e)
         abandon(d);
         d->status = DRIVER_WAITS_FOR_SPACE;
         rerun_report_full(&d->rerun, e);
+        (void)past_make_room(d->job->data->past, e);
         driver_hold_sources(d);
         d->callbacks.wake_at(d->callbacks.context,
                              clock_elapsed(&d->clock) + BACKOFF_DISK_FULL_MS * 1000);
@@ -342,6 +344,7 @@ static int begin(struct driver *d, struct error *e)
     if (d->goal == DRIVER_GOAL_STOP) {
         d->epoch.kind = EPOCH_BEFORE_STOP;
     }
+    recording_tend(&d->commit, &d->epoch, is_first);
     rc = attempt(d, e);
     if (rc != 0) {
         d->status = DRIVER_ENDED;
@@ -540,6 +543,7 @@ static bool end_input(struct driver *d)
     bool closes_all = ends(d) && !o->keep_open && d->epoch.kind == EPOCH_END_OF_INPUT &&
                       d->goal == DRIVER_GOAL_CONTINUE;
     times_advance(&c->times, &d->pool, &d->input.read, elapsed_ms, closes_all);
+    recording_end_input(c, elapsed_ms, closes_all);
     if (d->input.handed_blocks > 0 || d->epoch.stage > 0) {
         return false;
     }
@@ -549,6 +553,7 @@ static bool end_input(struct driver *d)
     }
     commit_skip(c);
     (void)commit_sum_up(c, &d->epoch, &d->input.read, NULL);
+    recording_offer(c, &d->epoch);
     epoch_end_early(&d->epoch);
     on_committed(d);
     return true;

@@ -1,11 +1,11 @@
 /*
  * Recording: gathers what an epoch depends on, and gives it to the job's past (past/past.h).
  *
- *     recording_tend ─► recording_begin ─► recording_end_input ─► recording_offer ─► recording_committed
- *     a checkpoint?     each run           the watermarks move    before the write
+ *     recording_tend ─► recording_begin ─► recording_end_input ─► recording_offer ─►
+ * recording_committed a checkpoint?     each run           the watermarks move    before the write
  *
- * Without data_folder.past all of them do nothing. Owner: struct commit; recording_offer runs on the
- * commit's thread.
+ * Without data_folder.past all of them do nothing. Owner: struct commit; recording_offer runs on
+ * the commit's thread.
  */
 #pragma once
 
@@ -43,7 +43,8 @@ void recording_end_input(struct commit *c, int64_t elapsed_ms, bool closes_all);
 void recording_offer(struct commit *c, const struct epoch *epoch);
 void recording_committed(struct commit *c);
 
-/** After commit_collect: the rows of an output. Their hash is 0 if the script has `keep = false`. */
+/** After commit_collect: the rows of an output. Their hash is 0 if the script has `keep = false`.
+ */
 struct past_rows recording_rows(const struct commit *c, uint32_t output);
 
 /** In a fork, before its first epoch: take what the job had in memory only at a checkpoint.

@@ -14,10 +14,9 @@ static struct slice skip_key(char bytes[5], uint32_t n)
     return (struct slice){bytes, 5};
 }
 
-static int encode(const struct job *job, uint64_t epoch, const struct host_skip *s,
-                  struct buffer *b)
+static int encode(uint64_t script_hash, uint64_t epoch, const struct host_skip *s, struct buffer *b)
 {
-    int rc = bytes_add_u64(b, job->script_hash);
+    int rc = bytes_add_u64(b, script_hash);
     const uint64_t numbers[] = {epoch,         s->operator_id, s->has_key,   s->source,
                                 s->partition,  s->offset,      s->ordinal,   s->element[0],
                                 s->element[1], s->element[2],  s->element[3]};
@@ -74,7 +73,7 @@ int skips_save(struct skips *s, const struct job *job, uint64_t epoch, struct er
     for (uint32_t i = s->saved; i < s->next.count; i++) {
         char key[5];
         buffer_clear(&value);
-        int encoded = encode(job, epoch, &s->next.items[i], &value);
+        int encoded = encode(job->script_hash, epoch, &s->next.items[i], &value);
         check(encoded == 0);
         store_batch_put(batch, STORE_META, skip_key(key, s->now.count + i), buffer_slice(&value));
     }
@@ -83,13 +82,13 @@ int skips_save(struct skips *s, const struct job *job, uint64_t epoch, struct er
     return rc;
 }
 
-/* @return whether it concerns this script and the next epoch */
-static bool decode(const struct job *job, struct slice bytes, struct host_skip *s)
+/* @return whether it concerns this script and this epoch */
+static bool decode(uint64_t script_hash, uint64_t epoch, struct slice bytes, struct host_skip *s)
 {
     struct reader in;
     reader_init(&in, bytes.data, bytes.size);
-    bool same_script = reader_u64(&in) == job->script_hash;
-    bool next_epoch = reader_u64(&in) == job->data->last.number + 1;
+    bool same_script = reader_u64(&in) == script_hash;
+    bool same_epoch = reader_u64(&in) == epoch;
     *s = (struct host_skip){.operator_id = (uint32_t)reader_u64(&in)};
     s->has_key = reader_u64(&in) != 0;
     s->source = (uint32_t)reader_u64(&in);
@@ -100,7 +99,7 @@ static bool decode(const struct job *job, struct slice bytes, struct host_skip *
         s->element[d] = (uint32_t)reader_u64(&in);
     }
     struct slice key = reader_string(&in);
-    if (in.failed || !same_script || !next_epoch || s->operator_id > job->graph->operator_count) {
+    if (in.failed || !same_script || !same_epoch) {
         return false;
     }
     s->key_size = (uint32_t)key.size;
@@ -118,8 +117,10 @@ int skips_load(struct skips *s, const struct job *job, struct error *e)
     int rc = store_next(i, &key, &value, e);
     while (rc == 1) {
         struct host_skip skip;
-        if (decode(job, value, &skip)) {
-            add(&s->now, &skip);
+        if (decode(job->script_hash, job->data->last.number + 1, value, &skip)) {
+            if (skip.operator_id <= job->graph->operator_count) {
+                add(&s->now, &skip);
+            }
             memory_free(skip.key);
         }
         rc = store_next(i, &key, &value, e);
@@ -134,5 +135,30 @@ void skips_commit_into(const struct skips *s, struct store_batch *batch)
         char from[5];
         struct slice to = {"s\xff\xff\xff\xff", 5};
         store_batch_remove_range(batch, STORE_META, skip_key(from, 0), to);
+    }
+}
+
+/* --- the past --- */
+
+void skips_record(const struct skips *s, struct past_batch *b)
+{
+    for (uint32_t i = 0; i < s->now.count; i++) {
+        OWNED_BUFFER value = {.max = SKIP_BYTES_MAX};
+        int encoded = encode(0, 0, &s->now.items[i], &value);
+        check(encoded == 0);
+        past_add(b, PAST_SKIPS, i, buffer_slice(&value));
+    }
+}
+
+void skips_take_recorded(struct skips *s, const struct past_batch *b)
+{
+    struct past_section section;
+    struct host_skip skip;
+    skips_clear(s);
+    for (size_t at = 0; past_next_section(b, &at, &section);) {
+        if (section.kind == PAST_SKIPS && decode(0, 0, section.bytes, &skip)) {
+            add(&s->now, &skip);
+            memory_free(skip.key);
+        }
     }
 }

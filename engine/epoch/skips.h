@@ -10,6 +10,7 @@
 #pragma once
 
 #include "base/error.h"
+#include "past/batch_record.h"
 #include "script/host.h"
 #include "start/job.h"
 
@@ -39,3 +40,9 @@ void skips_take_next(struct skips *s);
 void skips_commit_into(const struct skips *s, struct store_batch *batch);
 /** Forget them: the epoch is committed. */
 void skips_clear(struct skips *s);
+
+/** Add those of the epoch that is being committed to its record. */
+void skips_record(const struct skips *s, struct past_batch *b);
+/** In a fork, before commit_begin: have those of a record, and no others. They name operators of
+ *  the script that ran it. */
+void skips_take_recorded(struct skips *s, const struct past_batch *b);

@@ -274,6 +274,8 @@ struct graph_options {
     uint64_t rows_max;         /**< bytes of a batch's rows: collect() and to_table() */
     uint64_t dead_letters_max; /**< bytes of all; then the job stops */
     uint64_t received_max;     /**< bytes of a receiver log on disk */
+    int64_t keep_ms;           /**< of the past; 0: none is kept */
+    uint64_t keep_max;         /**< bytes of it */
 };
 
 struct graph {

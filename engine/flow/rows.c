@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "base/hash.h"
 #include "base/limits.h"
 #include "base/memory.h"
 #include "data/json/json.h"
@@ -45,6 +46,7 @@ void rows_clear(struct mill_rows *r)
     r->row_start = 0;
     r->piece_count = 0;
     r->written = 0;
+    r->hash = 0;
     error_clear(&r->error);
     if (r->spill.fd >= 0) {
         spill_reset(&r->spill);
@@ -161,6 +163,9 @@ int mill_row_end(struct mill_rows *r, const struct buffer *key)
         return drop_row(r, rc);
     }
     extend_piece(r, r->data.size - r->row_start);
+    if (r->is_hashed) {
+        r->hash += hash_bytes(r->data.data + r->row_start, r->data.size - r->row_start);
+    }
     r->row_start = r->data.size;
     bool is_full =
         r->data.size > r->bytes_max || (r->outlet != NULL && r->data.size > OUTLET_BYTES_MAX);
@@ -191,6 +196,7 @@ void rows_reader_open(struct rows_reader *r, struct mill_rows *const *rows, uint
     *r = (struct rows_reader){0};
     for (uint32_t i = 0; i < count; i++) {
         r->part_count += rows[i]->piece_count;
+        r->hash += rows[i]->hash;
     }
     r->parts = memory_alloc(r->part_count * sizeof *r->parts);
     uint32_t at = 0;

@@ -42,7 +42,9 @@ struct rows_outlet {
 
 struct mill_rows {
     enum rows_framing framing;
-    bool is_json; /**< they leave the engine as JSON, and are made valid; set after rows_init */
+    bool is_json;   /**< they leave the engine as JSON, and are made valid; set after rows_init */
+    bool is_hashed; /**< set after rows_init */
+    uint64_t hash;  /**< then: the sum of hash_bytes of each row with its framing, in any order */
     struct buffer data; /**< rows since the last spill, and the one being written */
     size_t row_start;   /**< of the row being written, in data: where the last whole one ends */
     size_t bytes_max;   /**< of data; then it is spilled */
@@ -82,6 +84,7 @@ struct rows_reader {
     uint64_t offset;     /**< in it */
     uint64_t row_count;  /**< of all */
     uint64_t byte_count; /**< of all, with framing */
+    uint64_t hash;       /**< of all, as mill_rows.hash */
     struct buffer window;
 };
 

@@ -1,12 +1,12 @@
 #include "past/batch_record.h"
 
-#define NUMBER_COUNT   11
-#define VARINT_BYTES   10
-#define SAME_SECTIONS  (1U << 8)
-#define KIND_SHIFT     9
-#define KIND_COUNT     3
-#define ROWS_BYTES     16
-#define SECTIONS_KEPT  ((size_t)1 << 20)
+#define NUMBER_COUNT  11
+#define VARINT_BYTES  10
+#define SAME_SECTIONS (1U << 8)
+#define KIND_SHIFT    9
+#define KIND_COUNT    3
+#define ROWS_BYTES    16
+#define SECTIONS_KEPT ((size_t)1 << 20)
 
 void past_batch_init(struct past_batch *b)
 {
@@ -123,10 +123,17 @@ static uint64_t read_varint(struct reader *in)
 
 static void get_numbers(const struct past_batch *b, uint64_t n[NUMBER_COUNT])
 {
-    const uint64_t all[NUMBER_COUNT] = {
-        b->index, b->number, (uint64_t)b->time_ms, (uint64_t)b->previous_ms, (uint64_t)b->clock_ms,
-        (uint64_t)b->shift_ms, (uint64_t)b->machine_ms, (uint64_t)b->elapsed_ms,
-        (uint64_t)b->offset_ms, b->script, b->records};
+    const uint64_t all[NUMBER_COUNT] = {b->index,
+                                        b->number,
+                                        (uint64_t)b->time_ms,
+                                        (uint64_t)b->previous_ms,
+                                        (uint64_t)b->clock_ms,
+                                        (uint64_t)b->shift_ms,
+                                        (uint64_t)b->machine_ms,
+                                        (uint64_t)b->elapsed_ms,
+                                        (uint64_t)b->offset_ms,
+                                        b->script,
+                                        b->records};
     memcpy(n, all, sizeof all);
 }
 
@@ -147,7 +154,7 @@ static void set_numbers(struct past_batch *b, const uint64_t n[NUMBER_COUNT])
 
 static uint64_t get_flags(const struct past_batch *b)
 {
-    const bool all[] = {b->is_time_used, b->closes_all, b->is_virtual, b->is_stored,
+    const bool all[] = {b->is_time_used,    b->closes_all,         b->is_virtual,  b->is_stored,
                         b->is_first_of_run, b->is_first_of_script, b->ended_early, b->is_note};
     uint64_t flags = (uint64_t)b->kind << KIND_SHIFT;
     for (size_t i = 0; i < sizeof all / sizeof *all; i++) {
@@ -158,8 +165,9 @@ static uint64_t get_flags(const struct past_batch *b)
 
 static void set_flags(struct past_batch *b, uint64_t flags)
 {
-    bool *const all[] = {&b->is_time_used, &b->closes_all, &b->is_virtual, &b->is_stored,
-                         &b->is_first_of_run, &b->is_first_of_script, &b->ended_early, &b->is_note};
+    bool *const all[] = {&b->is_time_used, &b->closes_all,      &b->is_virtual,
+                         &b->is_stored,    &b->is_first_of_run, &b->is_first_of_script,
+                         &b->ended_early,  &b->is_note};
     b->kind = (uint8_t)(flags >> KIND_SHIFT);
     for (size_t i = 0; i < sizeof all / sizeof *all; i++) {
         *all[i] = (flags >> i & 1) != 0;

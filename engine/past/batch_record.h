@@ -71,7 +71,7 @@ struct past_section {
 /** The rows that an output got in a batch. */
 struct past_rows {
     uint64_t count;
-    uint64_t hash; /**< rows_hash of flow/rows.h */
+    uint64_t hash; /**< rows_reader.hash */
 };
 
 void past_batch_init(struct past_batch *b);

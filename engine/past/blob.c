@@ -10,7 +10,8 @@ int blob_read(const char *data_path, uint64_t name, struct buffer *into, struct 
     OWNED char *path = past_path(data_path, "blobs", name, "");
     size_t from = into->size;
     int rc = disk_read(&disk_real, path, into, e);
-    if (rc == 0 && hash_bytes(into->size > from ? into->data + from : "", into->size - from) != name) {
+    if (rc == 0 &&
+        hash_bytes(into->size > from ? into->data + from : "", into->size - from) != name) {
         into->size = from;
         return error_set(e, MILL_ECORRUPT, "%s is damaged", path);
     }

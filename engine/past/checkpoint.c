@@ -23,7 +23,7 @@ static int write_note(const char *folder, const struct checkpoint *c, struct sli
 {
     OWNED char *path = text_path(folder, "NOTE");
     OWNED_BUFFER note = {.max = PAST_RECORD_BYTES_MAX};
-    const uint64_t numbers[] = {c->index, c->number, (uint64_t)c->time_ms, (uint64_t)c->clock_ms,
+    const uint64_t numbers[] = {c->index,  c->number,  (uint64_t)c->time_ms, (uint64_t)c->clock_ms,
                                 c->script, c->store_id};
     int rc = bytes_add_u8(&note, FORMAT_VERSION);
     rc = rc == 0 ? bytes_add_u8(&note, (uint8_t)c->cause) : rc;
@@ -103,6 +103,52 @@ int checkpoint_restore(const char *data_path, uint64_t index, const char *to, st
     return rc == 0 ? read_note(data_path, index, &c, memory, e) : rc;
 }
 
+/* --- received input: paths from past/received on, each ended by a zero --- */
+
+struct listing {
+    const char *received;
+    const char *source; /* NULL: the sources are being listed */
+    struct buffer *names;
+};
+
+static int list_received(void *context, const char *name)
+{
+    const struct listing *l = context;
+    if (l->source != NULL) {
+        return buffer_printf(l->names, "%s/%s%c", l->source, name, 0);
+    }
+    OWNED char *folder = text_path(l->received, name);
+    struct listing segments = {l->received, name, l->names};
+    (void)disk_list(&disk_real, folder, list_received, &segments, NULL);
+    return 0;
+}
+
+/* What is not listed is dropped with a later checkpoint. */
+static int note_received(const char *data_path, const char *folder, struct error *e)
+{
+    OWNED char *received = text_path(data_path, "past/received");
+    OWNED char *path = text_path(folder, "RECEIVED");
+    OWNED_BUFFER names = {.max = PAST_RECORD_BYTES_MAX};
+    struct listing l = {received, NULL, &names};
+    (void)disk_list(&disk_real, received, list_received, &l, NULL);
+    return names.size > 0 ? past_write_file(path, names.data, names.size, e) : 0;
+}
+
+int checkpoint_drop_received(const char *data_path, uint64_t index, struct error *e)
+{
+    OWNED char *path = past_path(data_path, PART, index, "/RECEIVED");
+    OWNED_BUFFER names = {.max = PAST_RECORD_BYTES_MAX};
+    int rc = disk_read(&disk_real, path, &names, e);
+    for (size_t from = 0, at = 0; at < names.size && rc == 0; at++) {
+        if (names.data[at] == '\0') {
+            OWNED char *segment = text_format("%s/past/received/%s", data_path, names.data + from);
+            rc = at > from ? disk_remove(&disk_real, segment, e) : 0;
+            from = at + 1;
+        }
+    }
+    return rc == MILL_ENOENT ? 0 : rc;
+}
+
 /* --- changing --- */
 
 int checkpoints_sweep(const char *data_path, struct error *e)
@@ -144,6 +190,7 @@ int checkpoint_take(const char *data_path, const struct checkpoint *c, struct st
     rc = rc == 0 ? disk_make_folder(&disk_real, folder, e) : rc;
     rc = rc == 0 && c->number > 0 ? copy_store(data_path, store, same, folder, e) : rc;
     rc = rc == 0 ? FAILPOINT_RESULT(past_after_copy, e) : rc;
+    rc = rc == 0 ? note_received(data_path, folder, e) : rc;
     rc = rc == 0 ? write_note(folder, c, memory, e) : rc;
     return rc == 0 ? disk_rename(&disk_real, folder, path, e) : rc;
 }

@@ -3,6 +3,7 @@
  *
  *     checkpoints/<index>/store/   a copy of the store, which shares its large files
  *                         NOTE     struct checkpoint, and what the job had in memory only
+ *                         RECEIVED what past/received had by then: no later batch reads it
  *
  * A checkpoint is made and removed under another name, so one that is listed is whole. The journal
  * has all batches after the oldest one, and begins a file after each.
@@ -60,5 +61,7 @@ int checkpoint_restore(const char *data_path, uint64_t index, const char *to, st
 int checkpoint_take(const char *data_path, const struct checkpoint *c, struct store *store,
                     const struct checkpoint *same, struct slice memory, struct error *e);
 int checkpoint_remove(const char *data_path, uint64_t index, struct error *e);
+/** Remove the received input that only batches before a checkpoint have read. */
+int checkpoint_drop_received(const char *data_path, uint64_t index, struct error *e);
 /** Remove what a kill has left of one that was being made or removed. */
 int checkpoints_sweep(const char *data_path, struct error *e);

@@ -99,27 +99,6 @@ int past_write_file(const char *path, const void *bytes, size_t size, struct err
     return rc == 0 ? disk_rename(&disk_real, temporary, path, e) : rc;
 }
 
-struct dropping {
-    const char *folder;
-    uint64_t index;
-    struct error *e;
-};
-
-static int drop_segment(void *context, const char *name)
-{
-    const struct dropping *d = context;
-    OWNED char *path = text_path(d->folder, name);
-    return strtoull(name, NULL, 10) <= d->index ? disk_remove(&disk_real, path, d->e) : 0;
-}
-
-int past_drop_received(const char *data_path, uint64_t index, struct error *e)
-{
-    OWNED char *folder = text_path(data_path, "past/received");
-    struct dropping d = {folder, index, e};
-    int rc = disk_list(&disk_real, folder, drop_segment, &d, e);
-    return rc == MILL_ENOENT ? 0 : rc;
-}
-
 /* Without its journal the rest is of no use, so a start removes what a kill leaves here. */
 int past_remove(const char *data_path, struct error *e)
 {
@@ -128,7 +107,7 @@ int past_remove(const char *data_path, struct error *e)
     int rc = 0;
     for (size_t i = 0; i < sizeof parts / sizeof *parts && rc == 0; i++) {
         OWNED char *path = text_path(folder, parts[i]);
-        rc = tree_remove(path, e);
+        rc = tree_remove(path, NULL) == 0 ? 0 : tree_remove(path, e); /* a segment may have come */
     }
     OWNED char *forks = text_path(folder, "forks");
     (void)rmdir(forks); /* unless a command is at work */

@@ -4,14 +4,16 @@
  *     batches/<index>.log     the journal (journal.h); <index>.blobs lists the blobs that it names
  *     checkpoints/<index>/    the store after that batch (checkpoint.h)
  *     blobs/<hash>            scripts, versions of side tables and the like (blob.h)
- *     received/<index>-...    segments of receivers' logs (source/source_past.h)
+ *     received/<source>/      segments of a receiver's log that batches have read. While the folder
+ *                             received/ is there, they are moved into it, and not removed
  *     forks/<name>/           the files of a command; removed when no process holds its lock
  *
- * Other numbers in names have 16 hex digits. @thread any
+ * Indexes and hashes in names have 16 hex digits. @thread any
  */
 #pragma once
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 #include "base/error.h"
@@ -36,8 +38,6 @@ int past_list(const char *data_path, const char *part, const char *ending,
 /** Write a file that is whole or absent after a kill. It is not synced. */
 int past_write_file(const char *path, const void *bytes, size_t size, struct error *e);
 
-/** Remove the received input that no batch after this one has read. */
-int past_drop_received(const char *data_path, uint64_t index, struct error *e);
 /** Remove all but forks/. */
 int past_remove(const char *data_path, struct error *e);
 

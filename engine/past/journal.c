@@ -233,7 +233,8 @@ static int write_frame(struct journal_writer *w, struct error *e)
     size_t size = w->frame.size - HEAD_BYTES;
     bytes_put_u32(w->frame.data + 1, (uint32_t)size);
     bytes_put_u64(w->frame.data + 5, hash_bytes(w->frame.data + HEAD_BYTES, size));
-    int rc = w->fd < 0 ? open_for_writing(w, w->frame_first, O_CREAT | O_TRUNC, e) : cut_offer(w, e);
+    int rc =
+        w->fd < 0 ? open_for_writing(w, w->frame_first, O_CREAT | O_TRUNC, e) : cut_offer(w, e);
     rc = rc == 0 ? FAILPOINT_RESULT(past_write, e) : rc;
     if (rc == 0 && file_write(w->fd, w->frame.data, w->frame.size, w->size) != 0) {
         rc = report_write(w, e);

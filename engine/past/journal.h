@@ -18,7 +18,7 @@
 struct journal_reader {
     char *data_path;
     int fd;          /**< -1: no file is open */
-    uint64_t file; /**< the index of its first batch */
+    uint64_t file;   /**< the index of its first batch */
     uint64_t offset; /**< of the next frame */
     uint64_t next;   /**< the index that journal_next gives */
     struct buffer frame;

@@ -12,7 +12,6 @@
 #include "past/blob.h"
 #include "past/journal.h"
 #include "past/usage.h"
-#include "source/source_past.h"
 
 #define RETRY_MS        60000 /* from a loss to the next beginning; twice as long after each */
 #define RETRY_MS_MAX    3600000
@@ -28,8 +27,6 @@ struct past {
     struct retention keep;          /* of the batch that runs */
     struct checkpoints checkpoints; /* none: nothing is kept */
     struct journal_writer journal;
-    struct source_keeping keeping;
-    char *received;
 
     /* Of the newest batch. */
     uint64_t index;
@@ -67,10 +64,11 @@ static const struct checkpoint *newest(const struct past *p)
     return &p->checkpoints.items[p->checkpoints.count - 1];
 }
 
-static void tell_sources(struct past *p)
+/* Receivers move their segments there as long as it exists. */
+static int make_received(const struct past *p, struct error *e)
 {
-    atomic_store(&p->keeping.index, p->index + 1);
-    atomic_store(&p->keeping.is_on, is_kept(p));
+    OWNED char *path = text_path(p->data->path, "past/received");
+    return disk_make_folder(&disk_real, path, e);
 }
 
 /* --- dropping all --- */
@@ -81,7 +79,6 @@ static void remove_all(struct past *p)
     struct error e;
     p->index += is_kept(p);
     checkpoints_clear(&p->checkpoints);
-    tell_sources(p);
     journal_writer_deinit(&p->journal);
     journal_writer_init(&p->journal, p->data->path);
     p->offer.is_open = p->is_recorded = false;
@@ -150,8 +147,8 @@ bool past_make_room_in(const char *data_path)
 static bool is_newest_of_store(void *context, const struct past_batch *b)
 {
     const struct epoch_record *last = &((const struct data_folder *)context)->last;
-    bool is_same = b->time_ms == last->time_ms && b->clock_ms == last->clock_ms &&
-                   b->seed == last->seed;
+    bool is_same =
+        b->time_ms == last->time_ms && b->clock_ms == last->clock_ms && b->seed == last->seed;
     return past_batch_stored_number(b) == last->number && (!b->is_stored || b->is_note || is_same);
 }
 
@@ -196,15 +193,16 @@ static void recover(struct past *p)
     rc = rc == 0 ? checkpoints_read(path, &p->checkpoints, &e) : rc;
     bool had_any = rc != 0 || is_kept(p);
     rc = rc == 0 && had_any ? find_end(p, &e) : rc;
-    if (rc == 1 && has_all_files(p)) {
+    if (rc == 1 && has_all_files(p) && make_received(p, NULL) == 0) {
         return;
     }
     if (had_any) {
         log_warn("the past begins anew, so diff, replay and reload --since cannot reach what was "
                  "before: %s",
-                 rc < 0 ? e.message
-                        : "it does not end with the last batch, as after a power cut or a run of an "
-                          "older tidemill");
+                 rc < 0
+                     ? e.message
+                     : "it does not end with the last batch, as after a power cut or a run of an "
+                       "older tidemill");
         p->drops++;
     }
     remove_all(p);
@@ -219,7 +217,6 @@ struct past *past_open(struct data_folder *data, uint64_t index)
     p->data = data;
     p->index = index;
     p->retry_at_ms = p->measured_ms = p->looked_ms = INT64_MIN / 2;
-    p->keeping.received = p->received = text_path(data->path, "past/received");
     journal_writer_init(&p->journal, data->path);
     recover(p);
     if (is_kept(p)) {
@@ -228,9 +225,7 @@ struct past *past_open(struct data_folder *data, uint64_t index)
     } else if (p->index < data->last.number) {
         p->index = data->last.number;
     }
-    tell_sources(p);
     data->past = p;
-    data->keeping = &p->keeping;
     return p;
 }
 
@@ -241,11 +236,9 @@ void past_close(struct past *p)
     }
     (void)past_flush(p);
     p->data->past = NULL;
-    p->data->keeping = NULL;
     journal_writer_deinit(&p->journal);
     checkpoints_clear(&p->checkpoints);
     pthread_mutex_destroy(&p->lock);
-    memory_free(p->received);
     memory_free(p);
 }
 
@@ -268,11 +261,12 @@ static int drop_checkpoint(struct past *p, uint32_t place, struct error *e)
     uint64_t grown = p->usage.bytes - p->base_bytes;
     int rc = checkpoint_remove(path, list->items[place].index, e);
     list->count--;
-    memmove(list->items + place, list->items + place + 1, (list->count - place) * sizeof *list->items);
+    memmove(list->items + place, list->items + place + 1,
+            (list->count - place) * sizeof *list->items);
     rc = rc == 0 ? FAILPOINT_RESULT(past_after_drop, e) : rc;
     if (rc == 0 && place == 0) {
         rc = journal_drop(&p->journal, list->items[0].index, list->items[0].script, e);
-        rc = rc == 0 ? past_drop_received(path, list->items[0].index, e) : rc;
+        rc = rc == 0 ? checkpoint_drop_received(path, list->items[0].index, e) : rc;
     }
     measure(p);
     p->base_bytes = p->usage.bytes > grown ? p->usage.bytes - grown : 0;
@@ -361,12 +355,18 @@ static int write_checkpoint(struct past *p, const struct past_moment *now,
 {
     struct checkpoints *list = &p->checkpoints;
     const struct data_folder *d = p->data;
-    struct checkpoint c = {p->index, d->last.number, p->time_ms, now->clock_ms, p->script,
-                           d->store_id, is_kept(p) ? cause : CHECKPOINT_BEGINNING};
+    struct checkpoint c = {p->index,
+                           d->last.number,
+                           p->time_ms,
+                           now->clock_ms,
+                           p->script,
+                           d->store_id,
+                           is_kept(p) ? cause : CHECKPOINT_BEGINNING};
     const struct checkpoint *same = is_kept(p) && newest(p)->number == c.number ? newest(p) : NULL;
     OWNED_BUFFER memory = {.max = PAST_RECORD_BYTES_MAX};
     now->save(now->context, &memory);
     int rc = journal_roll(&p->journal, e);
+    rc = rc == 0 ? make_received(p, e) : rc;
     rc = rc == 0 ? checkpoint_take(d->path, &c, d->store, same, buffer_slice(&memory), e) : rc;
     if (rc == 0) {
         list->items = memory_grow(list->items, (list->count + 1) * sizeof *list->items);
@@ -431,7 +431,6 @@ bool past_tend(struct past *p, const struct past_moment *now)
     p->keep = now->keep;
     p->offer.is_open = false;
     p->is_recorded = is_kept(p) && p->keep.keep_ms > 0;
-    tell_sources(p);
     return p->is_recorded;
 }
 
@@ -501,7 +500,6 @@ static void end_batch(struct past *p)
     p->index++;
     p->offer.is_open = false;
     trim(p);
-    tell_sources(p);
 }
 
 void past_confirm(struct past *p)
@@ -547,7 +545,8 @@ struct past_figures past_figures(struct past *p)
         return (struct past_figures){.is_kept = false};
     }
     LOCKED(&p->lock);
-    struct past_figures f = {is_kept(p), p->usage.bytes, p->checkpoints.count, 0, 0, p->drops, p->cuts};
+    struct past_figures f = {is_kept(p), p->usage.bytes, p->checkpoints.count, 0, 0,
+                             p->drops,   p->cuts};
     if (f.is_kept) {
         f.first_batch = p->checkpoints.items[0].number + 1;
         f.span_ms = p->clock_ms - p->checkpoints.items[0].clock_ms;

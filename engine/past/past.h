@@ -24,7 +24,7 @@ struct past;
 /**
  * Go on with what the folder has, if that ends with the store's newest batch; else remove it.
  * Nothing is kept before the first past_tend.
- * @param data  open, on disk; borrowed. Its `past` and `keeping` are set until past_close
+ * @param data  open, on disk; borrowed. Its `past` is set until past_close
  * @param index  of the batch before the next one, if the folder has no past: 0, but in a fork
  */
 struct past *past_open(struct data_folder *data, uint64_t index);
@@ -34,15 +34,15 @@ void past_close(struct past *p);
 /** The job between two batches. */
 struct past_moment {
     struct retention keep;
-    int64_t clock_ms; /**< on the job's steady scale */
+    int64_t clock_ms;   /**< on the job's steady scale */
     bool is_new_script; /**< the next batch is the first of another script, or of other values */
     /** Append what the job has in memory only. Called if a checkpoint is taken. */
     void (*save)(const void *context, struct buffer *into);
     const void *context;
 };
 
-/** Before a batch: take a checkpoint if one is due. Nothing is dropped by `keep` before the batch is
- *  committed, for its script may be withdrawn.
+/** Before a batch: take a checkpoint if one is due. Nothing is dropped by `keep` before the batch
+ * is committed, for its script may be withdrawn.
  *  @return whether it is to be recorded. @thread the store's owner */
 bool past_tend(struct past *p, const struct past_moment *now);
 

@@ -25,7 +25,8 @@ enum checkpoint_cause retention_due(const struct retention *r, const struct rete
 static bool is_dense(const struct retention *r, const struct checkpoint *c, int64_t now_ms)
 {
     int64_t gap_ms = c[1].clock_ms - c[-1].clock_ms;
-    return c->cause == CHECKPOINT_REGULAR && gap_ms <= now_ms - c[1].clock_ms && gap_ms <= r->keep_ms / 2;
+    return c->cause == CHECKPOINT_REGULAR && gap_ms <= now_ms - c[1].clock_ms &&
+           gap_ms <= r->keep_ms / 2;
 }
 
 uint32_t retention_find_needless(const struct retention *r, const struct checkpoints *list,

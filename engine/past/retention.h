@@ -28,7 +28,8 @@ struct retention_growth {
 };
 
 /** @return why a checkpoint is due, or CHECKPOINT_NONE */
-enum checkpoint_cause retention_due(const struct retention *r, const struct retention_growth *since);
+enum checkpoint_cause retention_due(const struct retention *r,
+                                    const struct retention_growth *since);
 /** @return the place of a checkpoint that is not needed at this time; list->count: all are */
 uint32_t retention_find_needless(const struct retention *r, const struct checkpoints *list,
                                  int64_t now_ms);

@@ -1,5 +1,6 @@
 /*
- * After a repair, the past is as if the new script had run: the fork's takes the place of the job's.
+ * After a repair, the past is as if the new script had run: the fork's takes the place of the
+ * job's.
  *
  *     the job's   C────────C────S───C──────┤        before
  *     the fork's           C──S──────C─────┤

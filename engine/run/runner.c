@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "control/backup.h"
+#include "past/past.h"
 #include "run/log_queue.h"
 #include "run/output_figures.h"
 #include "run/publishing_failure.h"
@@ -521,6 +522,9 @@ int runner_open(struct runner *r, const struct runner_options *options, struct e
     job.recent = job.once || job.capture ? NULL : &r->recent;
     struct source_wakeup wakeup = {notify, r};
     rc = rc == 0 ? cluster_open(&r->cluster, &r->data, &job, wakeup, e) : rc;
+    if (rc == 0 && r->cluster == NULL && !r->data.in_memory && !job.capture) {
+        (void)past_open(&r->data, 0);
+    }
     if (rc == 0) {
         rc = r->cluster != NULL ? options->open_instance(r, &job, e)
                                 : script_run_open(r->now, &r->data, &job, &callbacks, e);
@@ -626,5 +630,6 @@ void runner_close(struct runner *r)
     cluster_close(r->cluster);
     recent_records_deinit(&r->recent);
     pthread_mutex_destroy(&r->trials.lock);
+    past_close(r->data.past);
     data_folder_close(&r->data);
 }

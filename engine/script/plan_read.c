@@ -462,6 +462,10 @@ static void read_options(lua_State *L, struct graph_options *o)
     o->rows_max = (uint64_t)get_number(L, "rows_max");
     o->dead_letters_max = (uint64_t)get_number(L, "dead_letters_max");
     o->received_max = (uint64_t)get_number(L, "received_max");
+    lua_getfield(L, -1, "keep");
+    o->keep_ms = (int64_t)lua_tonumber(L, -1); /* of false: 0 */
+    lua_pop(L, 1);
+    o->keep_max = (uint64_t)get_number(L, "keep_max");
     lua_pop(L, 1);
 }
 

@@ -10,6 +10,7 @@
  *     late/           records that came too late for their windows, exactly once
  *     given_up/       rows that a person gave up (output/give_up.h)
  *     refused/        rows that a server refused, if it has no place for them (output/kept_rows.h)
+ *     past/           what forks need to run batches again (past/folder.h)
  *     spill/          what does not fit into memory; emptied at every start
  *     FRESH           only while --fresh is at work
  *     FORMER          stores that --fresh has removed, for remote targets (output/remote_notes.h)
@@ -32,6 +33,8 @@
 #include "state/epoch_record.h"
 #include "state/store.h"
 
+struct past;
+
 struct data_folder {
     struct disk disk;
     char *path;
@@ -44,6 +47,7 @@ struct data_folder {
     bool in_memory;
     bool is_only_read; /**< an older format stays, so the program that wrote it can go on */
     struct store *store;
+    struct past *past;   /**< past/past.h; NULL: batches are not recorded */
     size_t cache_bytes;  /**< of the store; 0: its own default */
     uint32_t view_count; /**< other threads that read the store: it must stay open */
     bool has_lookup;     /**< the same for the thread that answers /state */

@@ -28,6 +28,8 @@ local JOB_OPTIONS = {
    rows_max = { type = "size", default = "256MiB", min = 2 ^ 20 },
    dead_letters_max = { type = "size", default = "1GiB", min = 2 ^ 20 },
    received_max = { type = "size", default = "10GiB", min = 2 ^ 28 },
+   keep = { type = "duration_or_false", default = "1h", min = 1000 },
+   keep_max = { type = "size", default = "2GiB", min = 2 ^ 20 },
    cluster = { type = "table" },
 }
 M.JOB_OPTIONS = JOB_OPTIONS

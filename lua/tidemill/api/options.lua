@@ -77,6 +77,12 @@ function checks.duration(value, spec)
    return ms
 end
 
+function checks.duration_or_false(value, spec)
+   if value == false or value == "false" then return false end
+   local ms, err = checks.duration(value, spec)
+   return ms, err and "false, or " .. err
+end
+
 function checks.size(value, spec)
    if type(value) ~= "string" then return nil, 'a size such as "64MiB"' end
    local bytes, err = units.size(value)
