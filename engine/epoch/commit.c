@@ -22,6 +22,11 @@ int commit_open(struct commit *c, struct job *job, struct pool *pool, struct err
         buffer_init(&c->manifests[i], MANIFEST_BYTES_MAX);
     }
     results_open(&c->results, job->graph);
+    c->recording = (struct recording){.job = job,
+                                      .times = &c->times,
+                                      .clock = &c->clock,
+                                      .skips = &c->skips,
+                                      .results = &c->results};
     recording_open(&c->recording);
     delta_init(&c->delta, job->data->store, job->graph->stage_count,
                failpoint_limit("TIDEMILL_TEST_DELTA_BYTES", LIMIT_DELTA_BYTES));
@@ -96,7 +101,7 @@ int commit_begin(struct commit *c, const struct epoch *epoch, struct error *e)
         return note(c, rc);
     }
     skips_take_next(&c->skips);
-    recording_begin(c);
+    recording_begin(&c->recording);
     c->of = commit_describe(c, epoch);
     c->of.skips = c->skips.now.items;
     c->of.skip_count = c->skips.now.count;
@@ -400,7 +405,7 @@ void commit_write(struct commit *c, const struct epoch *epoch)
     c->is_unstored = rc == 0 && is_unstored(c, epoch, batch);
     rc = rc == 0 ? add_epoch(c, batch, &c->error) : rc;
     if (rc == 0) {
-        recording_offer(c, epoch);
+        recording_offer(&c->recording, epoch, !c->is_unstored);
     }
     /* A large change may already have filled the disk. Then the store must be opened again. */
     c->result = rc == 0 ? committer_of(c)->write(c, batch) : COMMIT_UNKNOWN;
@@ -431,7 +436,7 @@ int commit_done(struct commit *c, struct error *e)
     if (!c->is_unstored) {
         data_folder_committed(c->job->data, &c->record);
     }
-    recording_committed(c);
+    recording_committed(&c->recording);
     job_committed(c->job, !c->is_unstored);
     times_committed(&c->times, !c->is_unstored);
     stored_clock_committed(&c->stored_clock, &c->clock);

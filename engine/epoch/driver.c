@@ -344,7 +344,7 @@ static int begin(struct driver *d, struct error *e)
     if (d->goal == DRIVER_GOAL_STOP) {
         d->epoch.kind = EPOCH_BEFORE_STOP;
     }
-    recording_tend(&d->commit, &d->epoch, is_first);
+    recording_tend(&d->commit.recording, &d->epoch, is_first);
     rc = attempt(d, e);
     if (rc != 0) {
         d->status = DRIVER_ENDED;
@@ -543,7 +543,7 @@ static bool end_input(struct driver *d)
     bool closes_all = ends(d) && !o->keep_open && d->epoch.kind == EPOCH_END_OF_INPUT &&
                       d->goal == DRIVER_GOAL_CONTINUE;
     times_advance(&c->times, &d->pool, &d->input.read, elapsed_ms, closes_all);
-    recording_end_input(c, elapsed_ms, closes_all);
+    recording_end_input(&c->recording, elapsed_ms, closes_all);
     if (d->input.handed_blocks > 0 || d->epoch.stage > 0) {
         return false;
     }
@@ -553,7 +553,7 @@ static bool end_input(struct driver *d)
     }
     commit_skip(c);
     (void)commit_sum_up(c, &d->epoch, &d->input.read, NULL);
-    recording_offer(c, &d->epoch);
+    recording_offer(&c->recording, &d->epoch, false);
     epoch_end_early(&d->epoch);
     on_committed(d);
     return true;

@@ -1,6 +1,5 @@
 #include "epoch/recording.h"
 
-#include "epoch/commit.h"
 #include "past/past.h"
 #include "past/script.h"
 
@@ -8,7 +7,7 @@
 
 void recording_open(struct recording *r)
 {
-    *r = (struct recording){.is_first_of_script = true};
+    r->is_first_of_script = true;
     past_batch_init(&r->batch);
 }
 
@@ -18,9 +17,9 @@ void recording_close(struct recording *r)
 }
 
 /* A trial runs on a view of the job's data folder. */
-static struct past *past_of(const struct commit *c)
+static struct past *past_of(const struct recording *r)
 {
-    return c->job->options.capture ? NULL : c->job->data->past;
+    return r->job->options.capture ? NULL : r->job->data->past;
 }
 
 /* --- what a checkpoint needs besides the store ---
@@ -67,9 +66,9 @@ static int read_mark(struct reader *in, struct watermark *w, struct error *e)
     return rc;
 }
 
-int recording_restore(struct commit *c, struct slice memory, struct error *e)
+int recording_restore(struct recording *r, struct slice memory, struct error *e)
 {
-    struct times *t = &c->times;
+    struct times *t = r->times;
     struct reader in;
     reader_init(&in, memory.size > 0 ? memory.data : "", memory.size);
     int rc = 0;
@@ -90,32 +89,30 @@ int recording_restore(struct commit *c, struct slice memory, struct error *e)
 
 /* --- an epoch --- */
 
-void recording_tend(struct commit *c, const struct epoch *epoch, bool is_first_of_run)
+void recording_tend(struct recording *r, const struct epoch *epoch, bool is_first_of_run)
 {
-    struct recording *r = &c->recording;
-    const struct job_changes *changes = &c->job->changes;
-    const struct graph_options *o = &c->job->graph->options;
+    const struct job_changes *changes = &r->job->changes;
+    const struct graph_options *o = &r->job->graph->options;
     struct past_moment now = {
         .keep = {o->keep_ms, o->keep_max},
         .clock_ms = epoch->clock_ms,
         .is_new_script = r->is_first_of_script &&
                          (changes->has_script || changes->has_values || changes->is_decided),
         .save = save_memory,
-        .context = &c->times,
+        .context = r->times,
     };
     r->is_first_of_run = is_first_of_run;
-    r->is_on = past_of(c) != NULL && past_tend(past_of(c), &now);
+    r->is_on = past_of(r) != NULL && past_tend(past_of(r), &now);
 }
 
-void recording_begin(struct commit *c)
+void recording_begin(struct recording *r)
 {
-    past_batch_clear(&c->recording.batch);
-    c->recording.has_input_ended = false;
+    past_batch_clear(&r->batch);
+    r->has_input_ended = false;
 }
 
-void recording_end_input(struct commit *c, int64_t elapsed_ms, bool closes_all)
+void recording_end_input(struct recording *r, int64_t elapsed_ms, bool closes_all)
 {
-    struct recording *r = &c->recording;
     if (r->is_on && !r->has_input_ended) {
         r->batch.elapsed_ms = elapsed_ms;
         r->batch.closes_all = closes_all;
@@ -123,22 +120,21 @@ void recording_end_input(struct commit *c, int64_t elapsed_ms, bool closes_all)
     r->has_input_ended = true;
 }
 
-struct past_rows recording_rows(const struct commit *c, uint32_t output)
+struct past_rows recording_rows(const struct recording *r, uint32_t output)
 {
     struct rows_reader reader;
-    commit_open_rows(c, output, &reader);
+    results_open_rows(r->results, output, &reader);
     struct past_rows rows = {reader.row_count, reader.hash};
     rows_reader_close(&reader);
     return rows;
 }
 
-static void add_script(struct commit *c, struct past_batch *b)
+static void add_script(struct recording *r, struct past_batch *b)
 {
-    struct recording *r = &c->recording;
-    if (r->script == 0 || !past_use_blob(past_of(c), NULL, r->script)) {
+    if (r->script == 0 || !past_use_blob(past_of(r), NULL, r->script)) {
         OWNED_BUFFER bytes = {.max = PAST_RECORD_BYTES_MAX};
-        b->sections.failed |= past_script_encode(&c->job->options, &bytes) != 0;
-        r->script = past_put_blob(past_of(c), NULL, buffer_slice(&bytes));
+        b->sections.failed |= past_script_encode(&r->job->options, &bytes) != 0;
+        r->script = past_put_blob(past_of(r), NULL, buffer_slice(&bytes));
     }
     b->script = r->script;
 }
@@ -156,20 +152,20 @@ static void add_overrides(const struct overrides *list, struct past_batch *b)
     }
 }
 
-static void add_sections(struct commit *c, struct past_batch *b)
+static void add_sections(struct recording *r, struct past_batch *b)
 {
     if (b->is_first_of_script) {
-        add_overrides(c->job->options.overrides, b);
+        add_overrides(r->job->options.overrides, b);
     }
-    skips_record(&c->skips, b);
-    for (uint32_t i = 0; i < c->job->graph->output_count && !b->ended_early; i++) {
-        past_add_rows(b, i, recording_rows(c, i));
+    skips_record(r->skips, b);
+    for (uint32_t i = 0; i < r->job->graph->output_count && !b->ended_early; i++) {
+        past_add_rows(b, i, recording_rows(r, i));
     }
 }
 
-void recording_offer(struct commit *c, const struct epoch *epoch)
+void recording_offer(struct recording *r, const struct epoch *epoch, bool is_stored)
 {
-    struct past_batch *b = recording_batch(&c->recording);
+    struct past_batch *b = recording_batch(r);
     if (b == NULL) {
         return;
     }
@@ -182,27 +178,26 @@ void recording_offer(struct commit *c, const struct epoch *epoch)
     b->seed = epoch->seed;
     b->kind = (uint8_t)epoch->kind;
     b->is_time_used = epoch->is_time_used;
-    b->offset_ms = c->clock.kept.offset_ms;
-    b->is_virtual = c->job->options.virtual_clock;
-    b->is_stored = !c->is_unstored;
-    b->is_first_of_run = c->recording.is_first_of_run;
-    b->is_first_of_script = c->recording.is_first_of_script;
+    b->offset_ms = r->clock->kept.offset_ms;
+    b->is_virtual = r->job->options.virtual_clock;
+    b->is_stored = is_stored;
+    b->is_first_of_run = r->is_first_of_run;
+    b->is_first_of_script = r->is_first_of_script;
     b->ended_early = epoch->phase != EPOCH_COMMITTING;
-    b->records = c->record.records;
-    add_script(c, b);
-    add_sections(c, b);
+    b->records = r->results->counts.records;
+    add_script(r, b);
+    add_sections(r, b);
     if (b->is_stored) {
-        past_offer(past_of(c), b, c->totals.bytes);
+        past_offer(past_of(r), b, r->results->counts.bytes);
     }
 }
 
-void recording_committed(struct commit *c)
+void recording_committed(struct recording *r)
 {
-    struct recording *r = &c->recording;
-    if (r->is_on && c->is_unstored) {
-        past_add_committed(past_of(c), &r->batch);
-    } else if (past_of(c) != NULL) {
-        past_confirm(past_of(c));
+    if (r->is_on && !r->batch.is_stored) {
+        past_add_committed(past_of(r), &r->batch);
+    } else if (past_of(r) != NULL) {
+        past_confirm(past_of(r));
     }
     r->is_first_of_script = false;
 }

@@ -33,7 +33,7 @@ describe("a job's options", function()
          batch = 1000, batch_bytes = 2 ^ 30, on_error = "dead_letter", max_error_ratio = 0.05,
          late = "dead_letter", deadline = 5000, max_strikes = 3, memory_max = 2 ^ 28, allow = {},
          shuffle_memory = 2 ^ 26, state_cache = 2 ^ 24, rows_max = 2 ^ 28,
-         dead_letters_max = 2 ^ 30, received_max = 10 * 2 ^ 30,
+         dead_letters_max = 2 ^ 30, received_max = 10 * 2 ^ 30, keep = 3600000, keep_max = 2 ^ 31,
       }, job_module.new("a").options)
    end)
 
@@ -60,6 +60,8 @@ describe("a job's options", function()
          { "late", "drop", "keep", 'one of "dead_letter", "drop"' },
          { "rows_max", "1MiB", "1023KiB", "at least 1MiB" },
          { "dead_letters_max", "1MiB", "1023KiB", "at least 1MiB" },
+         { "keep", "1s", "999ms", "false, or at least 1s" },
+         { "keep_max", "1MiB", "1023KiB", "at least 1MiB" },
          { "received_max", "256MiB", "255MiB", "at least 256MiB" },
          { "on_error", "skip", "stop", 'one of "dead_letter", "fail", "skip"' },
          { "allow", "ffi", "debug", "a list of io, os, require, ffi" },
@@ -79,8 +81,8 @@ describe("a job's options", function()
       assert.equal("mill.job: the options are a table, not a string",
          half.failure(job_module.new, "a", "1s"))
       local known = "known are: allow, batch, batch_bytes, cluster, dead_letters_max, deadline, "
-         .. "late, max_error_ratio, max_strikes, memory_max, nulls, on_error, received_max, "
-         .. "rows_max, shuffle_memory, state_cache, workers"
+         .. "keep, keep_max, late, max_error_ratio, max_strikes, memory_max, nulls, on_error, "
+         .. "received_max, rows_max, shuffle_memory, state_cache, workers"
       assert.equal('mill.job: unknown option "bach"; ' .. known,
          half.failure(job_module.new, "a", { bach = "1s" }))
       assert.equal('--option: unknown option "bach"; ' .. known,
