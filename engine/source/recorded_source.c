@@ -357,8 +357,7 @@ int source_check(struct source_checker *c, struct source *s, struct slice sectio
         return rc;
     }
     size_t k = 0;
-    while (k < KIND_COUNT &&
-           (kinds[k]->past == NULL || kinds[k]->past->letter != c->section.letter)) {
+    while (k < KIND_COUNT && kinds[k]->past->letter != c->section.letter) {
         k++;
     }
     if (k == KIND_COUNT || (s != NULL && of(s)->kind != kinds[k]->past)) {

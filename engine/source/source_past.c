@@ -11,7 +11,7 @@ struct source_notes {
 
 void source_begin_run(struct source *s)
 {
-    bool is_noted = s->keeping != NULL && atomic_load(&s->keeping->is_on) && s->ops->past != NULL;
+    bool is_noted = s->keeping != NULL && atomic_load(&s->keeping->is_on);
     if (is_noted && s->notes == NULL) {
         s->notes = memory_zero(1, sizeof *s->notes);
         s->notes->section.letter = s->ops->past->letter;

@@ -140,6 +140,17 @@ static struct slice pack_headers(struct buffer *b, const rd_kafka_message_t *m)
     return buffer_slice(b);
 }
 
+struct message fetcher_read_message(const rd_kafka_message_t *m, struct buffer *headers)
+{
+    return (struct message){
+        .offset = (uint64_t)m->offset,
+        .time_ms = kafka.message_timestamp(m, NULL),
+        .value = {m->payload, m->len},
+        .key = {m->key, m->key_len},
+        .headers = headers != NULL ? pack_headers(headers, m) : (struct slice){NULL, 0},
+    };
+}
+
 static void take_error(struct fetcher *f, struct partition_cursor *t, const rd_kafka_message_t *m)
 {
     if (m->err == RD_KAFKA_RESP_ERR__PARTITION_EOF) {
@@ -206,13 +217,7 @@ static void on_message(rd_kafka_message_t *m, void *context)
             partition_cursor_suspect(&l->partition_cursor);
             l->connection = connection;
         }
-        struct message message = {
-            .offset = (uint64_t)m->offset,
-            .time_ms = kafka.message_timestamp(m, NULL),
-            .value = {m->payload, m->len},
-            .key = {m->key, m->key_len},
-            .headers = f->wants_headers ? pack_headers(&f->headers, m) : (struct slice){NULL, 0},
-        };
+        struct message message = fetcher_read_message(m, f->wants_headers ? &f->headers : NULL);
         if (converter_is_needed(&f->converter) &&
             !converter_run(&f->converter, l->partition_cursor.range->topic, &message)) {
             l->partition_cursor.state = PARTITION_CURSOR_STOPPED;
@@ -409,6 +414,16 @@ static uint64_t read_option(const struct fetcher *f, const char *name)
     return strtoull(text, NULL, 10);
 }
 
+const struct kafka_option fetcher_fixed_options[] = {
+    {"auto.offset.reset", "error"},
+    {"enable.auto.commit", "false"},
+    {"enable.auto.offset.store", "false"},
+    {"enable.partition.eof", "true"},
+    {"group.id", ""},
+    {"isolation.level", "read_committed"},
+    {NULL, NULL},
+};
+
 /* It is quiet, since the discovery thread's client warns of brokers that are down. */
 static int open_client(struct fetcher *f, const struct source_options *o, struct error *e)
 {
@@ -421,19 +436,14 @@ static int open_client(struct fetcher *f, const struct source_options *o, struct
         {"queued.min.messages", "20000"},
         {NULL, NULL},
     };
-    static const struct kafka_option fixed[] = {
-        {"auto.offset.reset", "error"},
-        {"enable.auto.commit", "false"},
-        {"enable.auto.offset.store", "false"},
-        {"enable.partition.eof", "true"},
-        {"group.id", ""},
-        {"isolation.level", "read_committed"},
-        {NULL, NULL},
-    };
-    struct kafka_client_spec spec = {
-        RD_KAFKA_CONSUMER,          o->label,        &o->graph->settings,
-        .defaults = defaults,       .fixed = fixed,  .configure = connections_watch,
-        .context = &f->connections, .is_quiet = true};
+    struct kafka_client_spec spec = {RD_KAFKA_CONSUMER,
+                                     o->label,
+                                     &o->graph->settings,
+                                     .defaults = defaults,
+                                     .fixed = fetcher_fixed_options,
+                                     .configure = connections_watch,
+                                     .context = &f->connections,
+                                     .is_quiet = true};
     return client_thread_open(&f->thread, &spec, e);
 }
 

@@ -11,6 +11,7 @@
  */
 #pragma once
 
+#include "client/kafka.h"
 #include "source/kafka/partition_cursor.h"
 
 struct fetcher;
@@ -34,3 +35,10 @@ struct message_batch *fetcher_take(struct fetcher *f);
 /** An empty message batch. @owns the caller, until fetcher_give_back */
 struct message_batch *fetcher_lend(struct fetcher *f);
 void fetcher_give_back(struct fetcher *f, struct message_batch *p);
+
+/* For kafka_past.h, which must get the same messages. */
+
+/** Options of a client that a script cannot change. */
+extern const struct kafka_option fetcher_fixed_options[];
+/** It borrows from both. @param headers  takes them; NULL: they are not wanted  @thread any */
+struct message fetcher_read_message(const rd_kafka_message_t *m, struct buffer *headers);

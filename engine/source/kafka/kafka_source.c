@@ -18,6 +18,7 @@
 #include "client/confluent_reader.h"
 #include "source/kafka/block_queue.h"
 #include "source/kafka/discovery.h"
+#include "source/kafka/kafka_past.h"
 #include "source/source_cluster.h"
 #include "source/source_overrides.h"
 #include "source/source_reload.h"
@@ -524,6 +525,18 @@ static const struct source_cluster_ops cluster_ops = {
     .locate = locate,
 };
 
+static const struct source_past_ops past_ops = {
+    .letter = 'p',
+    .describe = kafka_past_describe,
+    .size = sizeof(struct kafka_finder),
+    .open = kafka_past_open,
+    .close = kafka_past_close,
+    .find = kafka_past_find,
+    .take = kafka_past_take,
+    .give_back = kafka_past_give_back,
+    .add_location = add_location,
+};
+
 const struct source_ops kafka_source = {
     .open = open_source,
     .plan = plan,
@@ -541,4 +554,5 @@ const struct source_ops kafka_source = {
     .overrides = &override_ops,
     .reload = &reload_ops,
     .cluster = &cluster_ops,
+    .past = &past_ops,
 };
