@@ -29,6 +29,7 @@ struct row_repair {
     struct slice earlier; /**< from before the span */
     struct slice sent;    /**< in the span */
     struct slice right;   /**< that should have been sent in it */
+    bool is_partly_sent;  /**< the last rows that `sent` stands for were not */
     bool knows_all;       /**< the key has had no rows before the span other than `earlier` */
 };
 

@@ -299,16 +299,18 @@ static bool repair(struct row_view *v, const struct row_repair *m, struct buffer
         }
         return m->knows_all || m->sent.size == 0;
     }
-    /* Other programs may own columns, so a row is deleted only if the right script does that. */
-    if (deletes(v, wanted) || is_anew(m->right)) {
+    bool knows_all = m->knows_all || is_anew(wanted);
+    bool was_deleted = deletes(v, m->sent) || is_anew(m->sent);
+    /* Other programs may own columns, so a row is deleted only if a script does that. A delete that
+     * was not sent hides which fields were. */
+    if (deletes(v, wanted) || is_anew(m->right) ||
+        (was_deleted && m->is_partly_sent && knows_all)) {
         frame_deletion(v, wanted, into);
         if (!deletes(v, wanted)) {
             row_view_frame(v, without(wanted, anew), into);
         }
         return true;
     }
-    bool knows_all = m->knows_all || is_anew(wanted);
-    bool was_deleted = deletes(v, m->sent) || is_anew(m->sent);
     return write_over(v, m->sent, without(wanted, anew), knows_all, into) &&
            (knows_all || !was_deleted);
 }

@@ -171,7 +171,7 @@ static bool repairs(const char *const *rows, bool knows_all)
     merge_all(v, rows[1], &sent);
     merge_all(v, rows[2], &right);
     struct row_repair repair = {buffer_slice(&earlier), buffer_slice(&sent), buffer_slice(&right),
-                                knows_all};
+                                .knows_all = knows_all};
     bool is_whole = row_view_repair(v, &repair, &made);
     assert_rows(v, buffer_slice(&made), rows[3]);
     return is_whole;

@@ -1,0 +1,53 @@
+/*
+ * The correction of one output: from its part of a difference to the rows that it gets, and to the
+ * lines that list what stays wrong. fork/corrections.h has the rules.
+ *
+ * A line of the list is {"output", "problem", "batch", "key", "row"}. The problem is "extra" (the
+ * row should not have been sent), "stale" (the key keeps a wrong row) or "missing" (a webhook did
+ * not get the row).
+ *
+ * It knows no file and no fork. @thread one
+ */
+#pragma once
+
+#include "fork/difference.h"
+#include "output/row_view.h"
+
+/** Takes bytes in the order in which they are made. */
+struct correction_sink {
+    int (*write)(void *context, struct slice bytes, struct error *e); /**< NULL: nobody */
+    void *context;
+};
+
+struct correction_input {
+    struct difference *difference;
+    uint32_t number; /**< of the output in it */
+    struct row_view *view;
+    const char *name;
+    bool is_removed;  /**< the new script does not write there */
+    bool is_reshaped; /**< equal rows are written differently */
+    bool resends;
+    bool trusts_earlier; /**< a key's row of DIFFERENCE_EARLIER is the last before the span */
+    bool knows_all;      /**< and a key without one had none */
+    int64_t newest_ms;   /**< that also holds for windows that begin later; INT64_MAX: for none */
+    struct correction_sink rows; /**< with their framing */
+    struct correction_sink list;
+};
+
+struct correction_counts {
+    uint64_t rows; /**< that the output gets */
+    uint64_t right_keys;
+    uint64_t earlier_keys;
+    uint64_t deleted_keys;
+    uint64_t added;   /**< rows without a key that it gets */
+    uint64_t stale;   /**< keys that are listed */
+    uint64_t extra;   /**< rows that are listed */
+    uint64_t missing; /**< likewise */
+};
+
+/** @return 0, or the error of the difference or of a sink */
+int correction_make(const struct correction_input *in, struct correction_counts *counts,
+                    struct error *e);
+
+/** Say what the output gets, and what is listed. @return NULL: nothing. @owns the caller */
+char *correction_describe(const struct correction_counts *counts);
