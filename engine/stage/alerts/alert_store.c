@@ -157,7 +157,8 @@ int alert_note_read(struct store *store, uint16_t operator_number, uint32_t shar
     return 0;
 }
 
-void alert_note_write(const struct stage_task *t, const struct alert_note *n)
+void alert_note_write(struct store_batch *batch, uint16_t operator_number, uint32_t shard,
+                      const struct alert_note *n)
 {
     char key[STATE_KEY_HEADER_BYTES];
     char value[NOTE_NUMBERS * sizeof(uint64_t)];
@@ -167,8 +168,8 @@ void alert_note_write(const struct stage_task *t, const struct alert_note *n)
     for (size_t i = 0; i < NOTE_NUMBERS; i++) {
         bytes_put_u64(value + i * sizeof(uint64_t), *numbers[i]);
     }
-    shard_header(key, t->operator_number, t->shard);
-    store_batch_put(shard_changes(t), STORE_STATE, (struct slice){key, sizeof key},
+    shard_header(key, operator_number, shard);
+    store_batch_put(batch, STORE_STATE, (struct slice){key, sizeof key},
                     (struct slice){value, sizeof value});
 }
 

@@ -47,7 +47,8 @@ struct alert_note {
 /** A shard without a note has one of zeros. @return 0, MILL_ECORRUPT, MILL_EIO */
 int alert_note_read(struct store *store, uint16_t operator_number, uint32_t shard,
                     struct alert_note *n, struct error *e);
-void alert_note_write(const struct stage_task *t, const struct alert_note *n);
+void alert_note_write(struct store_batch *batch, uint16_t operator_number, uint32_t shard,
+                      const struct alert_note *n);
 
 /** What counts of a key for the list and the note. */
 struct alert_standing {

@@ -531,7 +531,7 @@ static int run_shard(struct alerts *a, struct error *e)
         return rc;
     }
     size_t before = store_batch_bytes(shard_changes(t));
-    alert_note_write(t, &a->note);
+    alert_note_write(shard_changes(t), t->operator_number, t->shard, &a->note);
     return shard_check_changes(t, before, e);
 }
 

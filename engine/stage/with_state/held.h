@@ -52,3 +52,32 @@ bool held_has_note(const struct stage_task *t, uint32_t shards);
 bool held_has_due(const struct stage_task *t, uint64_t until_ms);
 /** As stage_ops.count_held. */
 struct stage_held held_count(struct store *store, uint16_t operator_number);
+
+/* --- for those who look at a state or change it, between two epochs. @thread any --- */
+
+/** All is borrowed. */
+struct held_record {
+    struct slice key;
+    uint64_t time_ms;
+    uint64_t number;
+    struct slice value; /**< msgpack */
+};
+
+/** @return 0 to go on */
+typedef int (*held_record_fn)(void *context, const struct held_record *record, struct error *e);
+/** Visit a shard's records, in no order. @return 0, what `fn` gave, MILL_ECORRUPT, MILL_EIO */
+int held_each(struct store *store, uint16_t operator_number, uint32_t shard, held_record_fn fn,
+              void *context, struct error *e);
+
+struct held_edit {
+    /** Whether the stored records of a key go. */
+    bool (*removes)(const void *context, struct slice key);
+    const void *context;
+    const struct held_record *added; /**< they get new numbers, in this order */
+    uint32_t added_count;
+    bool wants_note; /**< the shard counts as having had records */
+};
+
+/** Add the changes of a shard to a batch. @return 0, MILL_ECORRUPT, MILL_EIO */
+int held_edit(struct store *store, uint16_t operator_number, uint32_t shard,
+              const struct held_edit *edit, struct store_batch *batch, struct error *e);

@@ -93,6 +93,7 @@ static void pack_text(struct buffer *into, const char *text)
 
 /* What pattern.legend says. */
 struct legend {
+    bool is_brief; /* only the first matches and records are shown */
     uint32_t count;
     struct slice names[MATCH_STEPS_MAX];
     char signs[MATCH_STEPS_MAX];
@@ -116,10 +117,11 @@ static void pack_more(struct buffer *into, uint32_t count)
     pack_text(into, text);
 }
 
-static void pack_list(const struct matches *m, const struct match_span *span, struct buffer *into)
+static void pack_list(const struct legend *l, const struct matches *m,
+                      const struct match_span *span, struct buffer *into)
 {
     OWNED uint32_t *list = memory_zero(span->count, sizeof *list);
-    uint32_t count = span->count < RECORDS_SHOWN ? span->count : RECORDS_SHOWN;
+    uint32_t count = span->count < RECORDS_SHOWN || !l->is_brief ? span->count : RECORDS_SHOWN;
     matches_list_records(m, span, list);
     mill_pack_array(into, count + (count < span->count));
     for (uint32_t i = 0; i < count; i++) {
@@ -145,7 +147,7 @@ static void pack_records(const struct legend *l, const struct matches *m, const 
         }
         mill_pack_string(into, l->names[step].data, l->names[step].size);
         if (l->signs[step] == '*') {
-            pack_list(m, span, into);
+            pack_list(l, m, span, into);
         } else {
             (void)cell_add_msgpack(&m->records[span->last].value, into);
         }
@@ -171,7 +173,7 @@ static void pack_waits(const struct legend *l, uint32_t waits, struct buffer *in
 
 static void pack_matches(const struct legend *l, const struct matches *m, struct buffer *into)
 {
-    uint32_t count = m->open.count < MATCHES_SHOWN ? m->open.count : MATCHES_SHOWN;
+    uint32_t count = m->open.count < MATCHES_SHOWN || !l->is_brief ? m->open.count : MATCHES_SHOWN;
     mill_pack_array(into, count + (count < m->open.count));
     for (const struct match *match = m->open.items; match < m->open.items + count; match++) {
         mill_pack_map(into, 3);
@@ -187,26 +189,32 @@ static void pack_matches(const struct legend *l, const struct matches *m, struct
     }
 }
 
-void match_stage_show(const struct stage_shown *shown, struct buffer *into)
+bool match_stage_pack(struct slice stored, bool is_brief, struct buffer *into)
 {
     struct state_value value;
     struct mill_cell cell = {.kind = MILL_EMPTY};
-    if (state_value_read(shown->value, &value, NULL) == 0) {
+    if (state_value_read(stored, &value, NULL) == 0) {
         cell = cell_of_msgpack(value.state);
     }
     if (cell.kind != MILL_STRING) {
-        mill_pack_nil(into);
-        return;
+        return false;
     }
     struct reader in;
-    struct legend legend = {0};
+    struct legend legend = {.is_brief = is_brief};
     struct matches m = {0};
     reader_init(&in, cell.ptr, cell.len);
     read_legend(reader_string(&in), &legend);
-    if (matches_read(&m, reader_bytes(&in, reader_left(&in)), legend.count)) {
+    bool is_read = matches_read(&m, reader_bytes(&in, reader_left(&in)), legend.count);
+    if (is_read) {
         pack_matches(&legend, &m, into);
-    } else {
-        mill_pack_nil(into);
     }
     matches_deinit(&m);
+    return is_read;
+}
+
+void match_stage_show(const struct stage_shown *shown, struct buffer *into)
+{
+    if (!match_stage_pack(shown->value, true, into)) {
+        mill_pack_nil(into);
+    }
 }

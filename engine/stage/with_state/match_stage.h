@@ -11,5 +11,8 @@
 bool match_stage_read_pattern(const struct graph_stage *stage, struct pattern *pattern);
 /** Count the matches that a key has lost at a limit, and warn. @thread the host's worker */
 void match_stage_report(const struct stage_chunk *c, const struct mill_match *m, struct slice key);
-/** As stage_ops.show: a list with a map for each open match. */
+/** Append a list with a map for each open match. @param is_brief  only the first ones
+ *  @return false: the state is damaged */
+bool match_stage_pack(struct slice stored, bool is_brief, struct buffer *into);
+/** As stage_ops.show. */
 void match_stage_show(const struct stage_shown *shown, struct buffer *into);

@@ -1,0 +1,11 @@
+/*
+ * Encoded keys (data/key.h) as msgpack values, and back. Pure. @thread any
+ */
+#pragma once
+
+#include "base/bytes.h"
+
+/** @return false: the bytes are no key */
+bool key_to_msgpack(struct slice key, struct buffer *into);
+/** @param value  that msgpack_scan takes. @return false: no key can be such a value */
+bool key_of_msgpack(struct slice value, struct buffer *into);

@@ -1,0 +1,236 @@
+#include "stage/state_form.h"
+
+#include "base/text.h"
+#include "data/msgpack.h"
+#include "data/pack.h"
+#include "flow/watermark.h"
+#include "state/epoch_record.h"
+#include "state/keys.h"
+#include "state/value_version.h"
+
+#define SHOWN_BYTES_MAX ((size_t)1 << 30)
+#define META_BYTES_MAX  ((size_t)1 << 30)
+
+/* --- which form --- */
+
+extern const struct state_form form_of_alerts, form_of_calls, form_of_inverse, form_of_joins,
+    form_of_latest, form_of_lookups, form_of_patterns, form_of_running, form_of_sessions,
+    form_of_time_order, form_of_update, form_of_windows;
+
+/* By the kind of operator. A name that ends with "_" is the beginning of kinds. */
+static const struct {
+    const char *kind;
+    const struct state_form *form;
+} forms[] = {
+    {"alert", &form_of_alerts},
+    {"drop_duplicates", &form_of_calls},
+    {"in_time_order", &form_of_time_order},
+    {"join_latest", &form_of_latest},
+    {"lookup", &form_of_lookups},
+    {"map_with_state", &form_of_calls},
+    {"match", &form_of_patterns},
+    {"running_", &form_of_running},
+    {"session_", &form_of_sessions},
+    {"sliding_", &form_of_windows},
+    {"top_keys", &form_of_windows},
+    {"tumbling_", &form_of_windows},
+    {"update_state_by_key", &form_of_update},
+};
+
+const struct state_form *state_form_of(const struct identity *member)
+{
+    if (member->category != IDENTITY_STATE) {
+        return NULL;
+    }
+    for (size_t i = 0; i < sizeof forms / sizeof *forms; i++) {
+        const char *kind = forms[i].kind;
+        if (text_ends_with(kind, "_") ? text_starts_with(member->kind, kind)
+                                      : strcmp(member->kind, kind) == 0) {
+            return forms[i].form;
+        }
+    }
+    if (text_ends_with(member->kind, "window")) { /* with an inverse, the size is no detail */
+        return *member->detail == '\0' ? &form_of_inverse : &form_of_windows;
+    }
+    return text_ends_with(member->kind, "join") ? &form_of_joins : NULL;
+}
+
+/* --- the operator --- */
+
+int state_subject_identities(struct store *store, struct identity_set *set, struct error *e)
+{
+    OWNED_BUFFER graph = {.max = META_BYTES_MAX};
+    *set = (struct identity_set){.next_number = 1};
+    int rc = meta_find(store, store_key_text("graph"), &graph, e);
+    return rc == 1 ? identity_set_decode(buffer_slice(&graph), set, e) : rc;
+}
+
+static int lower_watermark(struct state_subject *s, uint16_t event, struct error *e)
+{
+    OWNED_BUFFER record = {.max = KIB};
+    struct watermark w;
+    watermark_init(&w, &(struct watermark_options){0});
+    int rc = meta_find(s->store, store_key_watermark(event), &record, e);
+    rc = rc == 1 ? watermark_decode(&w, buffer_slice(&record), e) : rc;
+    s->watermark_ms = w.now_ms < s->watermark_ms ? w.now_ms : s->watermark_ms;
+    watermark_deinit(&w);
+    return rc;
+}
+
+/* The store does not say which event times an operator goes by, nor what comes before it. A session
+ * before it would hold its watermark back by 1 ms, and an outer join by more. */
+static int find_watermark(struct state_subject *s, struct error *e)
+{
+    struct identity_set set;
+    int64_t sessions = 0;
+    bool is_unknown = false;
+    int rc = state_subject_identities(s->store, &set, e);
+    s->watermark_ms = WATERMARK_END;
+    for (const struct identity *i = set.items; i != NULL && i < set.items + set.count; i++) {
+        if (rc == 0 && i->is_present && i->category == IDENTITY_EVENT) {
+            rc = lower_watermark(s, i->number, e);
+        } else if (i->is_present && i->category == IDENTITY_STATE && i->number != s->number) {
+            sessions += text_starts_with(i->kind, "session_");
+            is_unknown = is_unknown || text_ends_with(i->kind, "outer_join");
+        }
+    }
+    is_unknown = is_unknown || s->watermark_ms == WATERMARK_END || s->watermark_ms < sessions;
+    s->watermark_ms = is_unknown ? WATERMARK_NONE : s->watermark_ms - sessions;
+    identity_set_deinit(&set);
+    return rc;
+}
+
+static int find_times(struct state_subject *s, struct error *e)
+{
+    OWNED_BUFFER bytes = {.max = META_BYTES_MAX};
+    struct epoch_record last = {.number = 0};
+    int rc = meta_find(s->store, store_key_text("epoch"), &bytes, e);
+    rc = rc == 1 ? epoch_record_decode(buffer_slice(&bytes), &last, e) : rc;
+    s->time_ms = last.time_ms;
+    s->clock_ms = last.clock_ms;
+    epoch_record_deinit(&last);
+    return rc;
+}
+
+int state_subject_init(struct state_subject *s, struct store *store, const struct identity *member,
+                       struct error *e)
+{
+    *s = (struct state_subject){
+        .store = store,
+        .form = state_form_of(member),
+        .number = member->number,
+        .version = member->version,
+        .version_before = member->version_before,
+        .kind = memory_text(member->kind),
+        .name = memory_text(member->identity),
+        .detail = memory_text(member->detail),
+        .aggregates = memory_text(member->aggregates == NULL ? "" : member->aggregates),
+    };
+    int rc = find_watermark(s, e);
+    return rc == 0 ? find_times(s, e) : rc;
+}
+
+void state_subject_deinit(struct state_subject *s)
+{
+    memory_free(s->kind);
+    memory_free(s->name);
+    memory_free(s->detail);
+    memory_free(s->aggregates);
+}
+
+/* --- showing --- */
+
+void state_shown_init(struct state_shown *shown)
+{
+    *shown = (struct state_shown){.value.max = SHOWN_BYTES_MAX, .more.max = SHOWN_BYTES_MAX};
+}
+
+void state_shown_deinit(struct state_shown *shown)
+{
+    buffer_deinit(&shown->value);
+    buffer_deinit(&shown->more);
+}
+
+static bool show_held(const struct key_state *k, struct state_shown *into)
+{
+    struct key_state held = key_state_in(k, AREA_HELD);
+    if (held.count > 0) {
+        mill_pack_array(state_shown_more(into, "held"), held.count);
+    }
+    for (uint32_t i = 0; i < held.count; i++) {
+        mill_pack_map(&into->more, 2);
+        pack_number(&into->more, "time", (double)held.pieces[i].time_ms);
+        pack_name(&into->more, "value");
+        if (!state_form_add_value(held.pieces[i].value, &into->more)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+int state_subject_show(const struct state_subject *s, const struct key_state *k,
+                       struct state_shown *into, struct error *e)
+{
+    buffer_clear(&into->value);
+    buffer_clear(&into->more);
+    into->more_count = 0;
+    int rc = k->count > 0 && k->pieces[0].area != AREA_HELD ? s->form->show(s, k, into, e) : 0;
+    if (rc == 0 && !show_held(k, into)) {
+        return state_form_damaged(s, e);
+    }
+    if (rc == 0 && (into->value.failed || into->more.failed)) {
+        return error_set(e, MILL_ELIMIT, "%s: the state of a key is too large to be shown",
+                         s->name);
+    }
+    return rc != 0 ? rc : into->value.size > 0 || into->more_count > 0;
+}
+
+/* --- for the forms --- */
+
+int state_form_damaged(const struct state_subject *s, struct error *e)
+{
+    return error_set(e, MILL_ECORRUPT, "%s: the state of a key is damaged", s->name);
+}
+
+struct buffer *state_shown_more(struct state_shown *shown, const char *name)
+{
+    pack_name(&shown->more, name);
+    shown->more_count++;
+    return &shown->more;
+}
+
+bool state_form_add_value(struct slice value, struct buffer *into)
+{
+    size_t size = 0;
+    if (value.size == 0 || msgpack_scan(value.data, value.size, &size) != 0 || size != value.size) {
+        return false;
+    }
+    (void)!buffer_append(into, value.data, value.size);
+    return true;
+}
+
+void state_form_add_list(const struct buffer *items, uint32_t count, struct buffer *into)
+{
+    mill_pack_array(into, count);
+    (void)!buffer_append(into, items->data, items->size);
+    into->failed = into->failed || items->failed;
+}
+
+int state_form_show_versioned(const struct state_subject *s, struct slice stored,
+                              struct state_shown *into, struct error *e)
+{
+    uint16_t version = value_version_take(&stored);
+    if (version != s->version) {
+        mill_pack_number(state_shown_more(into, "version"), version);
+    }
+    return state_form_add_value(stored, &into->value) ? 0 : state_form_damaged(s, e);
+}
+
+void state_change_index(struct state_change *c, const struct key_state *k, enum key_area area,
+                        uint64_t time_ms, bool is_put)
+{
+    if (time_ms != 0) {
+        struct key_piece entry = key_state_piece(k, area, time_ms, (struct slice){"", 0});
+        key_piece_change(&entry, c->subject->number, is_put, c->batch);
+    }
+}
