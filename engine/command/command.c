@@ -11,6 +11,7 @@
 #include "inspect/profile.h"
 #include "inspect/state.h"
 #include "reload/auto_reload.h"
+#include "reload/withdrawal.h"
 #include "run/launch.h"
 #include "run/log_queue.h"
 #include "run/log_writer.h"
@@ -106,6 +107,7 @@ static void read_options(lua_State *L, struct launch *l, struct runner_options *
     *o = (struct runner_options){
         .job =
             {
+                .shuns_withdrawn = get_flag(L, "shuns_withdrawn"),
                 .once = get_flag(L, "once"),
                 .keep_open = get_flag(L, "keep_open"),
                 .cut_by_time = get_flag(L, "cut_by_time"),
@@ -122,6 +124,7 @@ static void read_options(lua_State *L, struct launch *l, struct runner_options *
         .is_supervised = get_flag(L, "supervised"),
         .methods = inspect_methods,
         .open_instance = instance_open,
+        .withdraw = withdrawal_begin,
         .on_epoch = on_epoch,
     };
     lua_pop(L, 1); /* the table still holds it */
@@ -174,7 +177,8 @@ static int run_watched(struct command_run *run, const struct runner_options *opt
     return rc;
 }
 
-/* -> exit code, message or nil, whether a signal or `tidemill stop` ended it */
+/* -> exit code, message or nil, whether a signal or `tidemill stop` ended it, whether the script
+ * was refused because it is withdrawn */
 static int launch_run(lua_State *L)
 {
     struct launch *l = launch_check(L, 1);
@@ -198,6 +202,7 @@ static int launch_run(lua_State *L)
     } else if (rc == MILL_ESTOPPED && run->runner.now->job.graph == NULL) {
         error_clear(&e); /* an instance was waiting for its brokers */
     }
+    bool is_withdrawn = run->runner.now != NULL && run->runner.now->job.changes.is_withdrawn;
     bool was_stopped = run->runner.ending.stop_wanted;
     if (was_stopped) {
         log_queue_hurry();
@@ -210,7 +215,8 @@ static int launch_run(lua_State *L)
     lua_pushinteger(L, e.code == 0 ? 0 : error_exit_code(e.code));
     lua_pushstring(L, e.code == 0 ? NULL : e.message);
     lua_pushboolean(L, was_stopped);
-    return 3;
+    lua_pushboolean(L, is_withdrawn);
+    return 4;
 }
 
 /* --- epoch by epoch --- */

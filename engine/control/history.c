@@ -3,6 +3,7 @@
 #include "data/cell.h"
 #include "data/pack.h"
 #include "start/versions.h"
+#include "start/withdrawn.h"
 
 static void add_values(struct buffer *b, const char *name, const struct named_texts *list)
 {
@@ -37,10 +38,13 @@ static void add_modules(struct buffer *b, const struct named_texts *list)
     }
 }
 
-static void add_version(struct buffer *b, const struct source_text *s, bool with_text)
+/* @param repair_from  the first epoch of what was withdrawn for it, and is not repaired; or 0 */
+static void add_version(struct buffer *b, const struct source_text *s, bool with_text,
+                        uint64_t repair_from)
 {
     uint32_t count = 1 + (s->time_ms > 0 ? 1u : 0) + (s->first_epoch > 0 ? 1u : 0);
-    mill_pack_map(b, count + (s->lacks_values ? 0 : 3) + (with_text ? 2 : 0));
+    mill_pack_map(b, count + (s->lacks_values ? 0 : 3) + (with_text ? 2 : 0) +
+                         (repair_from > 0 ? 1 : 0));
     pack_text(b, "path", s->path);
     if (s->time_ms > 0) {
         pack_number(b, "time", s->time_ms);
@@ -48,6 +52,10 @@ static void add_version(struct buffer *b, const struct source_text *s, bool with
     if (s->first_epoch > 0) {
         pack_name(b, "epoch");
         mill_pack_uint64(b, s->first_epoch);
+    }
+    if (repair_from > 0) {
+        pack_name(b, "repair_from");
+        mill_pack_uint64(b, repair_from);
     }
     if (!s->lacks_values) {
         add_values(b, "set", &s->args);
@@ -61,7 +69,8 @@ static void add_version(struct buffer *b, const struct source_text *s, bool with
     }
 }
 
-static int add_list(const struct data_folder *d, struct buffer *into, struct error *e)
+static int add_list(const struct data_folder *d, uint64_t repair_from, struct buffer *into,
+                    struct error *e)
 {
     struct source_text texts[VERSIONS_KEPT];
     uint8_t count = 0;
@@ -71,7 +80,7 @@ static int add_list(const struct data_folder *d, struct buffer *into, struct err
     }
     mill_pack_array(into, count);
     for (uint8_t i = 0; i < count; i++) {
-        add_version(into, &texts[i], false);
+        add_version(into, &texts[i], false, i == 0 ? repair_from : 0);
         source_text_deinit(&texts[i]);
     }
     return rc == MILL_ENOENT ? 0 : rc;
@@ -86,12 +95,17 @@ int history_answer(const struct data_folder *d, struct slice request, struct buf
         return error_set(e, MILL_ENOSPC,
                          "the data directory in %s is closed until the disk has room", d->path);
     }
-    if (number.kind != MILL_NUMBER || !(number.num > 0 && number.num <= UINT32_MAX)) {
-        return add_list(d, into, e);
+    struct withdrawn w;
+    int rc = withdrawn_read(d->store, &w, e);
+    if (rc != 0) {
+        return rc;
     }
-    int rc = versions_get(d, (uint32_t)number.num, &text, e);
+    if (number.kind != MILL_NUMBER || !(number.num > 0 && number.num <= UINT32_MAX)) {
+        return add_list(d, w.since, into, e);
+    }
+    rc = versions_get(d, (uint32_t)number.num, &text, e);
     if (rc == 0) {
-        add_version(into, &text, true);
+        add_version(into, &text, true, (uint32_t)number.num == 1 ? w.since : 0);
         source_text_deinit(&text);
     }
     return rc;

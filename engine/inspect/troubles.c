@@ -27,6 +27,7 @@ static const char *const kind_names[TROUBLE_KINDS] = {
     [TROUBLE_TABLE_STALE] = "table_stale",
     [TROUBLE_LOOKUP_DOWN] = "lookup_down",
     [TROUBLE_RELOAD_REFUSED] = "reload_refused",
+    [TROUBLE_RELOAD_WITHDRAWN] = "reload_withdrawn",
     [TROUBLE_DEAD_LETTERS] = "dead_letters_kept",
     [TROUBLE_REFUSED_KEPT] = "refused_rows_kept",
     [TROUBLE_VALUES_DOUBTED] = "values_doubted",
@@ -170,6 +171,10 @@ static void find_reload(struct troubles *t, const struct trouble_notes *notes)
         char *reason = text_format("refused, so the previous script keeps running: %s",
                                    notes->reload_refusal.message);
         add(t, TROUBLE_RELOAD_REFUSED, "reload", reason)->since_us = notes->reload_refused_us;
+    }
+    if (notes->withdrawn_us != 0) {
+        char *reason = memory_text(notes->withdrawal.message);
+        add(t, TROUBLE_RELOAD_WITHDRAWN, "reload", reason)->since_us = notes->withdrawn_us;
     }
 }
 
@@ -365,5 +370,6 @@ void troubles_pack_stats(const struct troubles *t, struct buffer *into)
     pack_kept("refused_rows", &notes->refused_rows, into);
     pack_kept("dead_letters", &notes->dead_letters, into);
     pack_number(into, "refused_reloads", (double)notes->refused_reloads);
+    pack_number(into, "withdrawn_reloads", (double)notes->withdrawn_reloads);
     pack_number(into, "lost_log_lines", (double)log_queue_lost());
 }

@@ -23,6 +23,7 @@ enum trouble_kind {
     TROUBLE_TABLE_STALE,
     TROUBLE_LOOKUP_DOWN,
     TROUBLE_RELOAD_REFUSED,
+    TROUBLE_RELOAD_WITHDRAWN,
     TROUBLE_DEAD_LETTERS,
     TROUBLE_REFUSED_KEPT,
     TROUBLE_VALUES_DOUBTED,
@@ -65,6 +66,6 @@ void trouble_pack(const struct trouble *one, struct buffer *into);
 /** Append them as a list. */
 void troubles_pack(const struct troubles *t, struct buffer *into);
 
-#define TROUBLES_STATS_FIELDS 7
+#define TROUBLES_STATS_FIELDS 8
 /** Append fields to the map of stats_pack: the list, and the figures that it was made from. */
 void troubles_pack_stats(const struct troubles *t, struct buffer *into);

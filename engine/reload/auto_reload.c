@@ -63,10 +63,10 @@ static void on_ended(void *context, uint64_t epoch, const struct error *e)
 
 static void begin(struct auto_reload *a)
 {
-    static const char test[] = "\x81\xa4test\xc3"; /* {test = true} */
-    static const char nothing[] = "\x80";          /* an empty map: all is as now */
+    static const char test[] = "\x82\xa5saved\xc3\xa4test\xc3"; /* {saved = true, test = true} */
+    static const char saved[] = "\x81\xa5saved\xc3";            /* all else is as now */
     struct slice request = a->is_tested ? (struct slice){test, sizeof test - 1}
-                                        : (struct slice){nothing, sizeof nothing - 1};
+                                        : (struct slice){saved, sizeof saved - 1};
     struct reload_watcher watcher = {a, say, add_path, on_ended};
     a->is_running = true;
     a->is_outdated = false;

@@ -20,6 +20,7 @@
 #include "source/source_reload.h"
 #include "start/changes.h"
 #include "start/compare.h"
+#include "start/script_link.h"
 #include "start/start.h"
 #include "start/versions.h"
 
@@ -32,8 +33,10 @@ struct reload {
     struct runner *runner;
     struct reload_watcher watcher;
     struct buffer request;
-    struct reload_given given;  /* instead of a request */
-    struct candidate candidate; /* has the script's launch; lives as long as the script runs */
+    struct reload_given given;   /* instead of a request */
+    const struct fallback *back; /* the script to go back to; or NULL */
+    struct fallback *fallback;   /* the script that this one replaces; or NULL */
+    struct candidate candidate;  /* has the script's launch; lives as long as the script runs */
     struct job_options options;
     struct driver_callbacks callbacks;
     struct script_run *run;    /* NULL: it is the runner's */
@@ -52,6 +55,7 @@ static void destroy(void *owner)
 {
     struct reload *x = owner;
     candidate_close(&x->candidate);
+    fallback_destroy(x->fallback);
     buffer_deinit(&x->request);
     memory_free(x);
 }
@@ -76,7 +80,12 @@ static void finish(struct reload *x, const struct error *e)
     struct runner *r = x->runner;
     bool has_taken_over = e == NULL && !x->is_check;
     if (has_taken_over) {
-        r->notes.reload_refused_us = 0;
+        r->notes.reload_refused_us = r->notes.withdrawn_us = 0;
+        fallback_push(&r->fallbacks, x->fallback, r->now->driver.last.number);
+        x->fallback = NULL;
+    }
+    if (ending_has_fault(&r->ending) && r->ending.end == RUNNER_RUNS) {
+        loop_notify(&r->loop); /* the job may have waited for this one */
     }
     x->watcher.ended(x->watcher.context, has_taken_over ? r->now->driver.last.number : 0, e);
     r->reloads = x->next;
@@ -91,9 +100,9 @@ static void finish_refused(struct reload *x, const struct error *why)
 {
     const struct ending *ending = &x->runner->ending;
     bool goes_on = !x->is_check && !x->is_accepted && !x->given.is_foreign &&
-                   ending->end == RUNNER_RUNS && !ending->stop_wanted;
+                   ending->end == RUNNER_RUNS && !ending->stop_wanted && !ending_has_fault(ending);
     bool has_lines = strchr(why->message, '\n') != NULL; /* then it has no full stop */
-    if (!x->is_check && !x->is_accepted) {
+    if (!x->is_check && !x->is_accepted && x->back == NULL) {
         struct trouble_notes *notes = &x->runner->notes;
         notes->refused_reloads++;
         notes->reload_refused_us = clock_elapsed_us();
@@ -157,8 +166,23 @@ static int probe_sources(struct reload *x)
     return rc;
 }
 
+/* What `tidemill lint` finds becomes the field `findings` of the table on the stack. */
+static void lint(struct reload *x)
+{
+    struct script_state *lua = &x->candidate.lua;
+    int top = lua_gettop(lua->L);
+    if (script_push(lua, "tidemill.tools.successor", "add_findings", NULL) == 0) {
+        lua_pushvalue(lua->L, top);
+        (void)script_call(lua, 1, 0, NULL);
+    }
+    lua_settop(lua->L, top);
+}
+
 static int prepare(struct reload *x)
 {
+    if (!x->options.goes_back && !x->given.is_foreign) {
+        lint(x);
+    }
     int rc = x->is_tested ? script_tests_run(&x->runner->trials, x->options.source, &x->error) : 0;
     if (rc == 0 && x->options.share != NULL && !x->given.is_foreign) {
         rc = script_check_topics(&x->run->job, &x->error);
@@ -202,10 +226,10 @@ static void say_changes(struct reload *x)
     }
 }
 
-static void say_warnings(struct reload *x)
+static void say_list(struct reload *x, const char *field)
 {
     lua_State *L = x->candidate.lua.L;
-    lua_getfield(L, -1, "warnings");
+    lua_getfield(L, -1, field);
     for (int i = 1; i <= (int)lua_objlen(L, -1); i++) {
         lua_rawgeti(L, -1, i);
         x->watcher.says(x->watcher.context, lua_tostring(L, -1));
@@ -293,6 +317,9 @@ static void handover(struct reload *x)
 {
     struct script_run *run = x->run;
     x->run = NULL;
+    if (x->back == NULL && x->runner->cluster == NULL) {
+        x->fallback = fallback_create(&x->runner->now->job, &run->job);
+    }
     if (runner_handover(x->runner, run, on_handed_over, x, &x->error) != 0) {
         x->run = run;
         end(x, &x->error);
@@ -315,12 +342,20 @@ static void on_prepared(void *context)
     struct reload *x = context;
     struct agreement *a = x->runner->agreement;
     end_trial(x);
+    if (x->runner->ending.end == RUNNER_RUNS) {
+        say_list(x, "findings");
+    }
     if (!goes_on(x)) {
         return;
     }
     if (a == NULL) {
         handover(x);
         return;
+    }
+    if (!x->given.is_foreign) {
+        x->watcher.says(x->watcher.context,
+                        "a cluster does not go back by itself if the script fails later, because "
+                        "its instances must agree; use `tidemill undo`");
     }
     x->watcher.says(x->watcher.context, "waiting for all instances to agree");
     agreement_offer(a, (struct offer){x->options.source, x->given.is_foreign, on_decided, x});
@@ -412,7 +447,7 @@ static void on_loaded(void *context)
         say_files(x);
     }
     if (x->error.code == 0) {
-        say_warnings(x);
+        say_list(x, "warnings");
     }
     on_comparable(x);
 }
@@ -435,8 +470,8 @@ static int push_arguments(struct reload *x, struct error *e)
     if (values_push_msgpack(L, request, NULL) != 0) {
         return error_set(e, MILL_EINVAL, "the request is not a map");
     }
-    if (stored.kind != MILL_NUMBER) {
-        source_text_push(L, x->options.source);
+    if (stored.kind != MILL_NUMBER || x->back != NULL) {
+        source_text_push(L, x->back != NULL ? &x->back->script : x->options.source);
         return 0;
     }
     const struct data_folder *data = &x->runner->data;
@@ -444,6 +479,11 @@ static int push_arguments(struct reload *x, struct error *e)
                  ? error_set(e, MILL_ENOSPC, "the data directory is closed until the disk has room")
                  : versions_get(data, is_number ? (uint32_t)stored.num : 0, &text, e);
     if (rc == 0) {
+        x->options.goes_back = stored.num > 1;
+        if (script_link_leads_to(x->options.source, text.path)) { /* labels have the path */
+            memory_free(text.path);
+            text.path = memory_text(x->options.source->path);
+        }
         source_text_push(L, &text);
         source_text_deinit(&text);
     }
@@ -465,7 +505,13 @@ static void begin(struct reload *x)
     }
     x->options = r->now->job.options;
     x->options.is_agreed = x->given.is_foreign;
-    if (candidate_open(&x->candidate, &x->options, &e) != 0 || push_arguments(x, &e) != 0) {
+    x->options.shuns_withdrawn = is_true(cell_find(buffer_slice(&x->request), "saved"));
+    x->options.goes_back = x->back != NULL;
+    x->options.withdrawn_since = x->back != NULL ? x->back->since : 0;
+    if (x->back != NULL && !ending_has_fault(&r->ending)) {
+        error_set(&e, MILL_EREFUSED, "another script has taken over");
+        end(x, &e);
+    } else if (candidate_open(&x->candidate, &x->options, &e) != 0 || push_arguments(x, &e) != 0) {
         end(x, &e);
     } else {
         run_in_background(x, load, on_loaded);
@@ -487,7 +533,7 @@ static void enqueue(struct runner *r, struct reload *x, const struct reload_watc
     }
 }
 
-void reload_begin(struct runner *r, struct slice request, const struct reload_watcher *watcher)
+static struct reload *create(struct slice request)
 {
     struct reload *x = memory_zero(1, sizeof *x);
     x->is_check = is_true(cell_find(request, "check"));
@@ -495,6 +541,20 @@ void reload_begin(struct runner *r, struct slice request, const struct reload_wa
     buffer_init(&x->request, LIMIT_CONTROL_REQUEST_BYTES);
     int rc = buffer_append(&x->request, request.data, request.size);
     check(rc == 0);
+    return x;
+}
+
+void reload_begin(struct runner *r, struct slice request, const struct reload_watcher *watcher)
+{
+    enqueue(r, create(request), watcher);
+}
+
+void reload_begin_fallback(struct runner *r, const struct fallback *f,
+                           const struct reload_watcher *watcher)
+{
+    struct reload *x = create(buffer_slice(&f->request));
+    x->back = f;
+    x->given.skips_trial = true;
     enqueue(r, x, watcher);
 }
 

@@ -35,9 +35,15 @@ struct reload_watcher {
  *                 set, option, allow   as for `run`; else as now, or as the version had them
  *                 choices  list of {option, name}, decisions about refusals
  *                 check    true: only compare
+ *                 saved    true: nobody has asked for it, so a withdrawn text is refused
  *                 test     true: run the script's own tests first
  */
 void reload_begin(struct runner *r, struct slice request, const struct reload_watcher *watcher);
+
+/** Go back to a script, without a trial, if the one that runs still has a fault by then.
+ *  @param f  borrowed until the reload has ended */
+void reload_begin_fallback(struct runner *r, const struct fallback *f,
+                           const struct reload_watcher *watcher);
 
 /** A script that an instance of a cluster has already. */
 struct reload_given {

@@ -1,6 +1,7 @@
 #include "reload/trial.h"
 
 #include <inttypes.h>
+#include <math.h>
 
 #include "epoch/error_ratio.h"
 #include "flow/accounting.h"
@@ -142,9 +143,28 @@ static uint64_t count_tried(const struct graph *g, const struct accounting *c, u
     return judged > c->in[id] ? judged : c->in[id];
 }
 
+/* The records are a sample of what the job will get, so chance must not explain the errors. */
+static int judge_all(const struct trial *t, double max, struct error *e)
+{
+    const struct commit *c = &t->run.driver.commit;
+    struct error_ratio allowed = {.before = max, .before_records = INFINITY};
+    uint64_t records = c->record.records;
+    uint64_t errors = c->totals.errors < records ? c->totals.errors : records;
+    if (!error_ratio_is_worse(&allowed, errors, records)) {
+        return 0;
+    }
+    error_set(e, MILL_EFAILED,
+              "tried on the latest records, the script fails for %" PRIu64 " of %" PRIu64
+              ", more than max_error_ratio = %g allows",
+              errors, records, max);
+    rejects_add_main(&c->rejects, e);
+    return e->code;
+}
+
 /* A mistake in a function fails for nearly all records that come to it; a check of the input for
- * some of them. */
-static int judge(const struct trial *t, const struct epoch_record *last, struct error *e)
+ * some of them. @param max  the script's max_error_ratio */
+static int judge(const struct trial *t, const struct epoch_record *last, double max,
+                 struct error *e)
 {
     const struct stats *s = &t->run.stats;
     struct accounting c = {.counters = s->operators, .heads = s->heads};
@@ -156,7 +176,8 @@ static int judge(const struct trial *t, const struct epoch_record *last, struct 
         struct mill_counter lost = accounting_lost(&t->graph, &c, id);
         uint64_t failed = lost.dead + lost.skipped;
         uint64_t tried = count_tried(&t->graph, &c, id);
-        if (failed > 0 && failed * 2 > tried) {
+        bool is_allowed = failed < tried && (double)failed <= max * (double)tried;
+        if (failed > 0 && failed * 2 > tried && !is_allowed) {
             error_set(e, MILL_EFAILED,
                       "tried on the latest records, %s fails for %" PRIu64 " of %" PRIu64,
                       t->graph.operators[id].label, failed, tried);
@@ -164,7 +185,7 @@ static int judge(const struct trial *t, const struct epoch_record *last, struct 
             return e->code;
         }
     }
-    return 0;
+    return judge_all(t, max, e);
 }
 
 int trial_run(struct trials *all, const struct job_options *options,
@@ -182,7 +203,7 @@ int trial_run(struct trials *all, const struct job_options *options,
     if (rc == 0 && inspector != NULL) {
         inspector->inspect(inspector->context, &t.run.driver);
     } else if (rc == 0) {
-        rc = judge(&t, &data->last, e);
+        rc = judge(&t, &data->last, options->graph->options.max_error_ratio, e);
     }
     script_run_close(&t.run);
     store_close(t.data.store);

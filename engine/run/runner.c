@@ -54,6 +54,60 @@ static void fail(void *context, const struct error *e)
     }
 }
 
+/* --- a script that fails soon after a reload --- */
+
+static bool may_withdraw(const struct runner *r)
+{
+    return r->options.withdraw != NULL && (r->fallbacks != NULL || r->withdrawing != NULL) &&
+           !runner_is_ending(r) && !handover_is_on_probation(&r->handover);
+}
+
+/* The driver has a fault. @return whether the job waits for another script, instead of ending */
+static bool withdraw(struct runner *r)
+{
+    if (!may_withdraw(r) || !r->options.withdraw(r)) {
+        return false;
+    }
+    r->waits_to_begin = true;
+    driver_hold_sources(&r->now->driver);
+    loop_notify(&r->loop);
+    return true;
+}
+
+/* An epoch has failed. No other script helps against a disk that fails. */
+static void fail_epoch(void *context, const struct error *e)
+{
+    struct runner *r = context;
+    struct driver *d = &r->now->driver;
+    bool is_of_disk = error_is_fatal(e->code) || e->code == MILL_EIO || e->code == MILL_ENOSPC ||
+                      e->code == MILL_ECORRUPT || is_commit_unknown(d);
+    if (is_of_disk || !may_withdraw(r)) {
+        fail(r, e);
+        return;
+    }
+    driver_drop(d);
+    d->fault = *e;
+    if (!withdraw(r)) {
+        fail(r, e);
+    }
+}
+
+/* A script with a fault never runs again, and its last epoch must leave nothing in the store.
+ * @return 1: another one may take over; 0: its threads are not quiet yet; or an error */
+static int retire(struct runner *r, struct error *e)
+{
+    struct driver *d = &r->now->driver;
+    if (driver_is_in_background(d)) {
+        return 0;
+    }
+    driver_drop(d);
+    if (pool_stop(&d->pool)) {
+        return 0;
+    }
+    int rc = delta_begin(&d->commit.delta, r->data.last.number + 1, e);
+    return rc == 0 ? 1 : rc;
+}
+
 /* --- epochs, one after the other --- */
 
 static bool must_wait(struct runner *r)
@@ -61,7 +115,8 @@ static bool must_wait(struct runner *r)
     bool is_paused = r->is_paused && !agreement_is_draining(r->agreement);
     bool is_held = publishing_holds_input(&r->publishing, r->now->driver.last.number) ||
                    (is_paused && !r->ending.stop_wanted);
-    return r->lacks_assignment || publishing_is_connecting(&r->publishing) ||
+    return r->lacks_assignment || ending_has_fault(&r->ending) ||
+           publishing_is_connecting(&r->publishing) ||
            (is_held && !handover_is_on_probation(&r->handover));
 }
 
@@ -94,7 +149,14 @@ static void finish(struct runner *r, enum runner_end end)
 static bool handover(struct runner *r)
 {
     struct error e;
-    if (!driver_discard_ahead(&r->now->driver)) { /* both scripts would write the same files */
+    bool has_fault = ending_has_fault(&r->ending);
+    int rc = has_fault ? retire(r, &e) : 1;
+    if (rc < 0) {
+        fail(r, &e);
+        return false;
+    }
+    /* Both scripts would write the same files. */
+    if (rc == 0 || (!has_fault && !driver_discard_ahead(&r->now->driver))) {
         r->waits_to_begin = true;
         return false;
     }
@@ -176,7 +238,7 @@ static void begin_next_epoch(struct runner *r)
     set_on_down(r);
     int rc = driver_begin(&r->now->driver, &e);
     if (rc < 0) {
-        fail(r, &e);
+        fail_epoch(r, &e);
     } else if (rc == 0) {
         finish(r, RUNNER_FINISHED);
     } else {
@@ -233,7 +295,9 @@ static void after_epoch(struct runner *r)
 {
     bool is_once = r->now->job.options.once;
     if (ending_has_fault(&r->ending)) {
-        ending_begin(&r->ending, RUNNER_FAILED);
+        if (!withdraw(r)) {
+            ending_begin(&r->ending, RUNNER_FAILED);
+        }
     } else if (r->is_stepping) {
         uv_stop(&r->loop.uv);
     } else if (r->ending.stop_wanted && (is_once || !job_has_hidden_rows(&r->now->job))) {
@@ -250,6 +314,9 @@ static void on_committed(void *context, const struct epoch_report *report)
     if (r->backup != NULL) {
         backup_serve(&r->data, r->backup);
         r->backup = NULL;
+    }
+    if (!ending_has_fault(&r->ending)) {
+        fallback_expire(&r->fallbacks);
     }
     if (handover_is_on_probation(&r->handover)) {
         handover_end(&r->handover);
@@ -273,6 +340,9 @@ static void on_idle(void *context, enum driver_end why)
     struct runner *r = context;
     if (handover_is_on_probation(&r->handover) && ending_has_fault(&r->ending)) {
         fail(r, &r->now->driver.fault);
+        return;
+    }
+    if (ending_has_fault(&r->ending) && withdraw(r)) {
         return;
     }
     bool goes_on = why == DRIVER_LOST || why == DRIVER_GAVE_WAY;
@@ -342,6 +412,8 @@ static void on_worked(void *context)
     update_receivers(r);
     if (handover_has_failed(&r->handover)) {
         go_back(r);
+    } else if (ending_has_fault(&r->ending)) { /* another script may wait for this work */
+        loop_notify(&r->loop);
     }
 }
 
@@ -374,6 +446,9 @@ static void on_news(void *context)
         go_back(r);
     } else if (r->handover.next != NULL) {
         go_on(r);
+    } else if (ending_has_fault(&r->ending) && r->waits_to_begin && r->reloads == NULL &&
+               !runner_is_ending(r)) { /* no script has taken over */
+        after_epoch(r);
     }
 }
 
@@ -498,7 +573,7 @@ struct driver_callbacks runner_callbacks(struct runner *r)
         .may_fill_ahead = may_fill_ahead,
         .committed = on_committed,
         .idle = on_idle,
-        .failed = fail,
+        .failed = fail_epoch,
     };
 }
 
@@ -628,6 +703,8 @@ void runner_close(struct runner *r)
     memory_free(r->now);
     r->now = NULL;
     cluster_close(r->cluster);
+    fallback_destroy(r->fallbacks);
+    fallback_destroy(r->withdrawing);
     recent_records_deinit(&r->recent);
     pthread_mutex_destroy(&r->trials.lock);
     past_close(r->data.past);

@@ -25,6 +25,7 @@
 #include "receive/receiver.h"
 #include "run/capture.h"
 #include "run/ending.h"
+#include "run/fallback.h"
 #include "run/handover.h"
 #include "run/loop.h"
 #include "run/publishing.h"
@@ -44,6 +45,9 @@ struct runner_options {
     capture_fn on_rows;                   /**< with job.capture */
     /** Opens a job that has a cluster (command/cluster_instance.h). */
     int (*open_instance)(struct runner *r, const struct job_options *options, struct error *e);
+    /** The script has a fault: begin to reload another one (reload/withdrawal.h); or NULL.
+     *  @return false: there is none, and the job ends */
+    bool (*withdraw)(struct runner *r);
     void (*on_epoch)(void *context, const struct epoch_report *report);
     void (*on_tick)(void *context); /**< some times a second while the job runs; or NULL */
     void *context;
@@ -58,6 +62,8 @@ struct runner {
     struct agreement *agreement;  /**< likewise */
     struct handover handover;
     struct reload *reloads; /**< the first runs, others wait (reload/reload.c) */
+    struct fallback *fallbacks;
+    struct fallback *withdrawing; /**< the one that is being reloaded; or NULL */
     struct trials trials;
     struct receivers receivers;
     struct publishing publishing;

@@ -15,5 +15,8 @@ struct trouble_notes {
     uint64_t refused_reloads;
     int64_t reload_refused_us; /**< when the last reload was refused; 0: it was not */
     struct error reload_refusal;
+    uint64_t withdrawn_reloads;
+    int64_t withdrawn_us; /**< when the script that runs came back by itself; 0: it did not */
+    struct error withdrawal;
     struct series_sets *series; /**< of to_metrics, borrowed; NULL: the job has no --http */
 };

@@ -10,7 +10,9 @@
 #include "output/remote_notes.h"
 #include "stage/migration.h"
 #include "start/removed.h"
+#include "start/script_link.h"
 #include "start/versions.h"
+#include "start/withdrawn.h"
 #include "state/keys.h"
 
 #define META_BYTES_MAX ((size_t)256 << 20)
@@ -54,7 +56,7 @@ static bool adopts_script(struct job *job)
                          job->options.source->canonical);
             }
             c->is_taken = true;
-            job->changes.is_decided = true;
+            job->changes.is_decided = job->changes.is_adopted = true;
             return true;
         }
     }
@@ -75,6 +77,20 @@ static int check_path(struct job *job, const struct source_text *newest, struct 
     return rc;
 }
 
+static int check_withdrawn(struct job *job, struct error *e)
+{
+    struct withdrawn w;
+    int rc = withdrawn_read(job->data->store, &w, e);
+    if (rc != 0 || !withdrawn_has(&w, job->script_hash) || adopts_script(job)) {
+        return rc;
+    }
+    job->changes.is_withdrawn = true;
+    return error_set(e, MILL_EREFUSED,
+                     "%s was withdrawn, and has not changed since; `tidemill reload` runs it all "
+                     "the same",
+                     job->options.source->path);
+}
+
 static int compare_script(struct job *job, struct error *e)
 {
     const struct source_text *source = job->options.source;
@@ -86,10 +102,15 @@ static int compare_script(struct job *job, struct error *e)
         return rc == MILL_ENOENT ? 0 : rc;
     }
     bool has_moved = strcmp(newest.path, source->canonical) != 0;
-    rc = has_moved && !job->options.is_agreed ? check_path(job, &newest, e) : 0;
+    enum script_link link = SCRIPT_LINK_NONE;
+    rc = script_link_find(job->data->store, source, &link, e);
+    if (rc == 0 && has_moved && link != SCRIPT_LINK_KNOWN && !job->options.is_agreed) {
+        rc = check_path(job, &newest, e);
+    }
+    rc = rc == 0 && job->options.shuns_withdrawn ? check_withdrawn(job, e) : rc;
     changes->is_new_text = source_text_hash(&newest) != job->script_hash;
     changes->has_script = changes->is_new_text || has_moved;
-    changes->has_values = !source_text_has_values_of(&newest, source);
+    changes->has_values = !source_text_has_values_of(&newest, source) || link == SCRIPT_LINK_NEW;
     source_text_deinit(&newest);
     return rc;
 }

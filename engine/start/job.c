@@ -1,7 +1,9 @@
 #include "start/job.h"
 
 #include "base/text.h"
+#include "start/script_link.h"
 #include "start/versions.h"
+#include "start/withdrawn.h"
 #include "state/keys.h"
 
 #define META_BYTES_MAX ((size_t)256 << 20)
@@ -75,10 +77,31 @@ static int put_graph(const struct job *job, struct store_batch *batch)
     return rc;
 }
 
+static int put_withdrawn(const struct job *job, struct store_batch *batch, struct error *e)
+{
+    const struct job_options *o = &job->options;
+    struct source_text newest;
+    int rc = versions_read(job->data->store, 0, &newest, e);
+    if (rc != 0) {
+        return rc == MILL_ENOENT ? 0 : rc;
+    }
+    struct withdrawn_change change = {
+        .from = source_text_hash(&newest),
+        .to = job->script_hash,
+        .goes_back = o->goes_back,
+        .since = o->withdrawn_since != 0 ? o->withdrawn_since : newest.first_epoch,
+    };
+    source_text_deinit(&newest);
+    return withdrawn_commit_into(job->data->store, batch, change, e);
+}
+
 static int put_script(const struct job *job, struct store_batch *batch, struct error *e)
 {
-    return versions_commit_into(job->data->store, batch, job->options.source,
-                                job->data->last.number + 1, e);
+    script_link_commit_into(job->options.source, job->changes.is_adopted, batch);
+    int rc = put_withdrawn(job, batch, e);
+    return rc != 0 ? rc
+                   : versions_commit_into(job->data->store, batch, job->options.source,
+                                          job->data->last.number + 1, e);
 }
 
 static int changes_into(const struct job *job, struct store_batch *batch, struct error *e)
@@ -129,6 +152,7 @@ void job_committed(struct job *job, bool is_stored)
         job->identities.items[i].is_new = false;
     }
     c->has_graph = false;
+    job->options.goes_back = job->options.goes_back && !is_stored;
     c->has_script = false;
     c->is_new_text = false;
     c->has_values = c->has_values && !is_stored;

@@ -62,7 +62,10 @@ struct job_options {
     const struct share *share;          /**< of a cluster; NULL: the job runs alone */
     const struct committer *committer;  /**< epoch/commit.h; NULL: that of the local store */
     const struct exchange_ops *exchange_ops; /**< epoch/exchange.h; set if `share` is */
-    bool is_agreed; /**< by its cluster, and so is the loss of the states that it lacks */
+    bool is_agreed;       /**< by its cluster, and so is the loss of the states that it lacks */
+    bool shuns_withdrawn; /**< a text that the job went back from is refused (start/withdrawn.h) */
+    bool goes_back;       /**< the script that ran last is withdrawn... */
+    uint64_t withdrawn_since; /**< ...which began with this epoch; 0: as its version says */
     bool once;
     bool keep_open;   /**< with once: windows that are open at the end of the input stay so */
     bool cut_by_time; /**< with once: keep the interval (--cut time) */
@@ -84,6 +87,8 @@ struct job_changes {
     bool has_script;            /**< the text or path is not the store's newest */
     bool is_new_text;           /**< ...the text, and there was another: it is on probation */
     bool has_values;            /**< --set, --option or --allow are not the store's newest */
+    bool is_adopted;            /**< the data directory belonged to another script */
+    bool is_withdrawn;          /**< it is refused, because of shuns_withdrawn */
     bool is_decided;            /**< an override waits for the commit, which is made for it */
     const struct override
         *resets[LIMIT_EVENT_TIMES_MAX]; /**< --reset-time, by event time; or NULL */

@@ -6,6 +6,8 @@
  *     "job"                         name, path of the script
  *     "graph"                       identities and kinds of sources, operators, outputs
  *     "text" u8 slot                a script that ran, newest first (start/versions.h)
+ *     "gone_back"                   the texts that the job went back from (start/withdrawn.h)
+ *     "given_path"                  the script's path with its links (start/script_link.h)
  *     "cluster"                     the id of the cluster whose cache the store is
  *     "c" u16, shard u16            how far a changelog was applied (cluster/replica.h)
  *     "epoch"                       newest epoch record

@@ -40,6 +40,8 @@ static const struct metric of_job[] = {
      "Refused rows that wait on disk; estimated if many.", AS_IS},
     {"tidemill_refused_reloads_total", "stats.refused_reloads", "Reloads that were refused.",
      AS_IS},
+    {"tidemill_withdrawn_reloads_total", "stats.withdrawn_reloads",
+     "Reloads that failed later, so that the job went back.", AS_IS},
     {"tidemill_lost_log_lines_total", "stats.lost_log_lines",
      "Lines that standard error did not take.", AS_IS},
     {"tidemill_uptime_seconds", "process.uptime", "Time since the job started.", MS},

@@ -111,6 +111,7 @@ end
 ---   answers    table?, what a test gives to lookups, by their nodes' numbers
 ---   is_tested  boolean, whether its functions are to be tried (compile/rules.lua)
 ---   time_ms    number, the time of os.time() while the script runs; 0 by default
+---   env        out: table, the script's globals
 ---   missing_secret  out: string, why mill.hmac has no key; such a script must not run
 ---@return table job
 function M.load(spec)
@@ -136,6 +137,7 @@ function M.load(spec)
    local mill = api.make(spec)
    local env = environment.make(spec, mill)
    environment.set_string_methods(env)
+   spec.env = env
    local chunk, err = load(spec.text, "@" .. spec.path, "t", env)
    if not chunk then error(err, 0) end
    local ok, job = run_alike(spec, chunk)

@@ -87,7 +87,15 @@ local function make_stored_spec(options)
    for _, field in ipairs { "args", "overrides", "allow" } do
       add_stored(spec[field], stored[field])
    end
-   message(("running the stored version %d of %s"):format(options.stored, stored.path), "info")
+   if options.is_withdrawn then
+      local is_same_file = options.script:match("[^/]*$") == stored.path:match("[^/]*$")
+      spec.path = is_same_file and options.script or stored.path
+      message(("%s was withdrawn, and has not changed since, so the job runs the version that it "
+         .. "went back to. To run the file, add --adopt %s"):format(options.script, options.script),
+         "warn")
+   else
+      message(("running the stored version %d of %s"):format(options.stored, stored.path), "info")
+   end
    return spec
 end
 
@@ -120,11 +128,17 @@ local function refusal_of_cluster(plan, options)
       .. "until they are stopped; remove the option cluster"
 end
 
+--- In a cluster the instances decide which script runs.
+local function shuns_withdrawn(plan, options)
+   return not options.stored and not plan.cluster
+end
+
 local commands = {}
 
 --- Load the script and run the job to its end.
 ---@return integer exit code, string? message, boolean? stopped, table? spec
-local function run_once(options)
+---@return string? the data directory, if it refuses the script because that was withdrawn
+local function run_version(options)
    local spec, err, code = (options.stored and make_stored_spec or make_spec)(options)
    if not spec then return code or 2, err end
    local launch_module = require "tidemill.tools.launch"
@@ -133,9 +147,11 @@ local function run_once(options)
    err = spec.missing_secret or refusal_of_cluster(plan, options)
    if err then return 2, err end
    warn_about(plan, spec)
-   local text, stopped
-   code, text, stopped = launch:run {
-      data = options.data or ".tidemill/" .. plan.name, once = options.once,
+   local data = options.data or ".tidemill/" .. plan.name
+   local text, stopped, is_withdrawn
+   code, text, stopped, is_withdrawn = launch:run {
+      shuns_withdrawn = shuns_withdrawn(plan, options),
+      data = data, once = options.once,
       fresh = options.fresh, keep_open = options.keep_open, cut_by_time = options.cut == "time",
       virtual_clock = options.clock == "virtual", jit_off = options.jit == "off",
       show_status = options.shows_status, choices = parser.choices_of(options),
@@ -144,7 +160,15 @@ local function run_once(options)
       http = options.http and require("tidemill.tools.http").settings(options),
       supervised = options.supervised and true,
    }
-   return code, text, stopped, spec
+   return code, text, stopped, spec, is_withdrawn and data
+end
+
+--- The same, but a file that was withdrawn gives way to the version that the job went back to.
+local function run_once(options)
+   local code, text, stopped, spec, data = run_version(options)
+   if not data or stopped then return code, text, stopped, spec end
+   local restored = { stored = 1, data = data, is_withdrawn = true }
+   return run_version(setmetatable(restored, { __index = options }))
 end
 
 --- With --watch a job that failed is started again when its script is saved.

@@ -1,6 +1,5 @@
 --- `tidemill lint job.lua` tells what a script does that will surprise its author. The script is
 --- loaded, but its job does not run. docs/reference/lint.md has a paragraph for each code.
-local cli = require "tidemill.tools.cli"
 local engine = require "tidemill.engine"
 local fields = require "tidemill.compile.fields"
 local functions = require "tidemill.tools.lint.functions"
@@ -19,22 +18,20 @@ local RULES = {
    views.kept, views.in_states, literals.long_numbers, luacheck.findings,
 }
 
+-- Each start and reload warns of these anyway.
+local WARNED = { [functions.captured] = true, [literals.long_numbers] = true }
+
 --- The name of a file as messages have it: the beginning of a long one is left out.
 local function shorten(path)
    return debug.getinfo(assert(loadstring("", "@" .. path)), "S").short_src
 end
 
---- Load a script.
+--- What the rules need of a script that was loaded.
 ---@return table {job=, env=, functions = those that run for records, texts = {[path] = text},
 --- chunks = {[path] = function}, place_of = function(node) -> {path=, line=}}
-local function load_script(spec)
+local function describe(spec, job)
    local script, paths = { texts = { [spec.path] = spec.text }, chunks = {} }, {}
-   spec.modules, spec.read_file = spec.modules or {}, launch.read_file
-   spec.call = function(chunk, handler)
-      script.env = getfenv(chunk)
-      return engine.call_loader(chunk, handler)
-   end
-   script.job = plans.plan(spec).job
+   script.env, script.job = spec.env, job
    script.functions = fields.functions_of(script.job)
    for _, module in pairs(spec.modules) do script.texts[module.path] = module.text end
    for path, text in pairs(script.texts) do
@@ -63,10 +60,8 @@ local function split_lines(text)
    return lines
 end
 
---- @param spec table see cli.make_spec
---- @return table list of {path=, line=, code=, text=}, in this order
-function M.check(spec)
-   local script, found, seen, lines = load_script(spec), {}, {}, {}
+local function find(script, left_out)
+   local found, seen, lines = {}, {}, {}
    for path, text in pairs(script.texts) do lines[path] = split_lines(text) end
    local function report(code, place, text)
       local one = { path = place.path, line = place.line, code = code, text = text }
@@ -75,9 +70,31 @@ function M.check(spec)
       seen[one.key] = true
       found[#found + 1] = one
    end
-   for _, rule in ipairs(RULES) do rule(script, report) end
+   for _, rule in ipairs(RULES) do
+      if not left_out[rule] then rule(script, report) end
+   end
    table.sort(found, function(a, b) return a.key < b.key end)
    return found
+end
+
+local function line_of(one)
+   return ("%s:%d: %s: %s"):format(one.path, one.line, one.code, one.text)
+end
+
+--- @param spec table see cli.make_spec
+--- @return table list of {path=, line=, code=, text=}, in this order
+function M.check(spec)
+   spec.modules, spec.read_file = spec.modules or {}, launch.read_file
+   spec.call = engine.call_loader
+   return find(describe(spec, plans.plan(spec).job), {})
+end
+
+--- The findings that are no warnings of tidemill.tools.launch, for a script that it has prepared.
+--- @return table list of lines
+function M.lines(spec, plan)
+   local lines = {}
+   for i, one in ipairs(find(describe(spec, plan.job), WARNED)) do lines[i] = line_of(one) end
+   return lines
 end
 
 --- Report what keeps LuaJIT from compiling some functions, or their prototypes.
@@ -88,7 +105,7 @@ end
 
 --- Check the script that the options name. @return integer exit code
 local function check_script(options)
-   local spec, err = cli.make_spec(options)
+   local spec, err = require("tidemill.tools.cli").make_spec(options)
    local ok, found = false, err
    if spec then ok, found = pcall(M.check, spec) end
    if not ok then
@@ -96,7 +113,7 @@ local function check_script(options)
       return 2
    end
    for _, one in ipairs(found) do
-      io.stdout:write(("%s:%d: %s: %s\n"):format(one.path, one.line, one.code, one.text))
+      io.stdout:write(line_of(one), "\n")
    end
    return #found == 0 and 0 or 1
 end

@@ -72,7 +72,7 @@ end
 
 --- Print a trouble of a job: an entry of `troubles`, or one of `errors` that has `hinders`.
 function M.trouble(t)
-   local form = t.kind == "reload_refused" and " (%s ago)" or " (for %s)"
+   local form = t.kind:find("^reload_") and " (%s ago)" or " (for %s)"
    local age = t.age and form:format(M.duration(t.age)) or ""
    M.line(("%s%s: %s"):format(t.operator, age, (t.reason:gsub("\n", "\n   "))))
 end

@@ -5,7 +5,7 @@ local launch = require "tidemill.tools.launch"
 
 local M = {}
 
-local spec
+local spec, planned
 
 local function set_of(names)
    local set = {}
@@ -13,12 +13,18 @@ local function set_of(names)
    return set
 end
 
+--- The labels of operators have the script's path, so a file keeps the name that it runs under.
+local function path_of(request, known)
+   local is_other = request.script and request.script ~= engine.real_path(known.path)
+   return is_other and request.script or known.path
+end
+
 ---@param request table what the client asked for: see engine/reload/reload.h
 ---@param known table the script that runs, or a stored version, as tidemill.compile.script takes it
 ---@return userdata launch, table said {warnings = list of texts, choices = list of {option, name}}
 function M.prepare(request, known)
    spec = {
-      path = request.script or known.path,
+      path = path_of(request, known),
       args = request.set or known.args,
       overrides = request.option or known.overrides,
       allow = request.allow and set_of(request.allow) or known.allow,
@@ -39,7 +45,13 @@ function M.prepare(request, known)
    local ok, made, plan = pcall(launch.prepare, spec)
    if not ok then error(evaluation.point_into(tostring(made), M.texts()), 0) end
    if spec.missing_secret then error(spec.missing_secret, 0) end
+   planned = plan
    return made, { warnings = launch.warnings(plan, spec), choices = request.choices }
+end
+
+--- Add what `tidemill lint` finds to what prepare() has said.
+function M.add_findings(said)
+   said.findings = require("tidemill.tools.lint").lines(spec, planned)
 end
 
 --- The texts by their paths that the script consists of, as far as it came when it was loaded.

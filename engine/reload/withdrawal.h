@@ -1,0 +1,13 @@
+/*
+ * A script that would end the job soon after a reload is withdrawn: the script before it is
+ * reloaded (run/fallback.h). Meanwhile the failure is the driver's fault, and no epoch runs. If the
+ * previous script cannot take over, the job ends with that fault.
+ *
+ * @thread the coordinator
+ */
+#pragma once
+
+#include "run/runner.h"
+
+/** For runner_options.withdraw. */
+bool withdrawal_begin(struct runner *r);
