@@ -101,9 +101,6 @@ int input_plan(struct input *in, int64_t now_ms, bool must_reach, struct error *
 
 void input_begin(struct input *in)
 {
-    for (uint32_t i = 0; i < in->job->graph->source_count; i++) {
-        source_begin_run(in->job->sources[i]);
-    }
     in->next_source = 0;
     in->handed_bytes = 0;
     in->handed_blocks = 0;

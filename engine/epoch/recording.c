@@ -1,5 +1,6 @@
 #include "epoch/recording.h"
 
+#include "epoch/batch_inputs.h"
 #include "past/past.h"
 #include "past/script.h"
 
@@ -108,6 +109,7 @@ void recording_tend(struct recording *r, const struct epoch *epoch, bool is_firs
 void recording_begin(struct recording *r)
 {
     past_batch_clear(&r->batch);
+    batch_inputs_begin(r->job, r->stages, recording_batch(r));
     r->has_input_ended = false;
 }
 
@@ -157,6 +159,7 @@ static void add_sections(struct recording *r, struct past_batch *b)
     if (b->is_first_of_script) {
         add_overrides(r->job->options.overrides, b);
     }
+    batch_inputs_add(r->job, r->stages, b);
     skips_record(r->skips, b);
     for (uint32_t i = 0; i < r->job->graph->output_count && !b->ended_early; i++) {
         past_add_rows(b, i, recording_rows(r, i));

@@ -22,6 +22,7 @@ struct recording {
     const struct job_clock *clock;
     const struct skips *skips;
     const struct results *results;
+    struct stages *stages; /**< the driver's; NULL: there is none */
 
     bool is_on; /**< for the running epoch */
     bool is_first_of_run;

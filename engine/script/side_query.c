@@ -19,7 +19,7 @@ struct side_query {
     atomic_bool is_done; /* until then, the thread owns the fields below */
     int64_t ended_us;
     uint64_t checksum; /* of the last good result */
-    struct mill_side *rows;
+    struct side_result result;
     struct error error;
 };
 
@@ -39,41 +39,46 @@ static int read_lines(const struct side_query *q, struct buffer *lines, struct e
     return rc;
 }
 
-static int build(struct side_query *q, struct slice lines, struct error *e)
+int side_query_build(const struct graph_side *graph, struct slice lines, struct mill_side **rows,
+                     struct error *e)
 {
     OWNED_BUFFER scratch = {.max = LIMIT_SIDE_BYTES};
-    struct side_options options = {.key = q->graph->key, .bytes_max = LIMIT_SIDE_BYTES};
+    struct side_options options = {.key = graph->key, .bytes_max = LIMIT_SIDE_BYTES};
     struct mill_cursor first;
     if (options.key.size == 0 && mill_json_begin(&first, lines.data, lines.size) &&
         mill_json_next(&first, &scratch)) {
         options.key = (struct slice){first.key.ptr, first.key.len};
     }
-    struct decoder *decoder = graph_decoder_create(&q->graph->format);
-    int rc = side_build(lines, LIMIT_TEXT_PADDING, decoder, &options, &q->rows, e);
+    struct decoder *decoder = graph_decoder_create(&graph->format);
+    int rc = side_build(lines, LIMIT_TEXT_PADDING, decoder, &options, rows, e);
     return rc == 0 ? 0 : error_prefix(e, "the result of the query: ");
 }
 
 static int run(struct side_query *q, struct error *e)
 {
     OWNED_BUFFER lines = {.max = LIMIT_SIDE_BYTES + LIMIT_TEXT_PADDING};
-    q->rows = NULL;
+    q->result = (struct side_result){.rows = NULL};
     int rc = read_lines(q, &lines, e);
     uint64_t checksum = rc == 0 ? hash_bytes(lines.data, lines.size) : 0;
     if (rc == 0 && (checksum != q->checksum || q->ended_us == 0)) {
-        rc = build(q, buffer_slice(&lines), e);
+        rc = side_query_build(q->graph, buffer_slice(&lines), &q->result.rows, e);
         q->checksum = rc == 0 ? checksum : q->checksum;
+    }
+    if (q->result.rows != NULL) {
+        q->result.text = lines;
+        lines = (struct buffer){.data = NULL};
     }
     q->ended_us = clock_elapsed_us();
     return rc;
 }
 
 int side_query_open(struct side_query **result, const struct graph_side *graph,
-                    struct mill_side **rows, struct error *e)
+                    struct side_result *first, struct error *e)
 {
     struct side_query *q = *result = memory_zero(1, sizeof *q);
     q->graph = graph;
     int rc = run(q, e);
-    *rows = q->rows;
+    *first = q->result;
     return rc;
 }
 
@@ -82,7 +87,8 @@ void side_query_close(struct side_query *q)
     if (q != NULL && q->is_running) {
         q->is_stopped = true;
         pthread_join(q->thread, NULL);
-        side_destroy(q->rows);
+        side_destroy(q->result.rows);
+        buffer_deinit(&q->result.text);
     }
     memory_free(q);
 }
@@ -132,17 +138,17 @@ static void begin_if_due(struct side_query *q)
     }
 }
 
-struct mill_side *side_query_poll(struct side_query *q)
+struct side_result side_query_poll(struct side_query *q)
 {
-    struct mill_side *rows = NULL;
+    struct side_result result = {.rows = NULL};
     if (q->is_running && q->is_done) {
         pthread_join(q->thread, NULL);
         q->is_running = false;
-        rows = q->rows;
+        result = q->result;
         report(q);
     }
     if (!q->is_running) {
         begin_if_due(q);
     }
-    return rows;
+    return result;
 }

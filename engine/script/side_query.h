@@ -15,11 +15,19 @@
 
 struct side_query; /* opaque */
 
+/** Rows, and the text that they were made of. The caller owns both. */
+struct side_result {
+    struct mill_side *rows; /**< NULL: there are none, and no text */
+    struct buffer text;
+};
+
 /** Run the query, and wait for it.
- *  @param result  out, also after a failure. @owns the caller, until side_query_close
- *  @param rows    out. @owns the caller, until side_destroy */
+ *  @param result  out, also after a failure. @owns the caller, until side_query_close */
 int side_query_open(struct side_query **result, const struct graph_side *graph,
-                    struct mill_side **rows, struct error *e);
+                    struct side_result *first, struct error *e);
+/** Make the rows of a result's text. LIMIT_TEXT_PADDING bytes after it may be read. */
+int side_query_build(const struct graph_side *graph, struct slice lines, struct mill_side **rows,
+                     struct error *e);
 /** Interrupts a refresh. Does nothing for NULL. */
 void side_query_close(struct side_query *q);
 
@@ -27,5 +35,5 @@ void side_query_close(struct side_query *q);
 bool side_query_find_outage(const struct side_query *q, struct outage *found);
 
 /** Begin a refresh if one is due, or warn if one has failed.
- *  @return the rows of one that has ended, if they have changed; else NULL. @owns the caller */
-struct mill_side *side_query_poll(struct side_query *q);
+ *  @return the rows of one that has ended, if they have changed */
+struct side_result side_query_poll(struct side_query *q);

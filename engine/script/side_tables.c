@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/buffer.h"
+#include "base/check.h"
 #include "base/hash.h"
 #include "base/log.h"
 #include "base/memory.h"
@@ -28,11 +29,17 @@ struct side_table {
     struct outage missing;
     struct outage wrong; /* the known file */
     uint64_t misencoded; /* lines of the newest rows */
+    uint64_t version;    /* of their text... */
+    struct buffer text;  /* ...which is here while has_text */
+    bool has_text;
+    bool is_text_lost;
+    bool was_read_now;
 };
 
 struct side_tables {
     struct side_table *list;
     uint32_t count;
+    bool is_fed;            /* it is a fork's */
     uint64_t version_count; /* that were made of all tables; the coordinator's */
     pthread_mutex_t lock;   /* protects newest, and users of all versions */
 };
@@ -48,8 +55,16 @@ static void leave(struct side_version *v)
     }
 }
 
-static void set_newest(struct side_tables *t, struct side_table *table, struct mill_side *rows)
+/* @param text  is taken */
+static void set_newest(struct side_tables *t, struct side_table *table, struct mill_side *rows,
+                       struct buffer *text)
 {
+    buffer_deinit(&table->text);
+    table->text = *text;
+    *text = (struct buffer){.data = NULL};
+    table->version = hash_bytes(table->text.data, table->text.size);
+    table->has_text = true;
+    table->is_text_lost = table->was_read_now = false;
     t->version_count++;
     struct side_version *v = memory_zero(1, sizeof *v);
     side_announce(rows, table->graph->label, table->graph->path);
@@ -126,20 +141,19 @@ static int read_table(struct side_tables *t, struct side_table *table, struct er
                   cause.message);
     }
     rc = rc == 0 ? build(table, &text, &rows, e) : rc;
-    buffer_deinit(&text);
     if (rc == 0) {
-        set_newest(t, table, rows);
+        set_newest(t, table, rows, &text);
         warn_if_empty(table);
     }
+    buffer_deinit(&text);
     table->seen = table->known;
     return rc;
 }
 
-/* @param rows  NULL: there are no new ones */
-static void take_result(struct side_tables *t, struct side_table *table, struct mill_side *rows)
+static void take_result(struct side_tables *t, struct side_table *table, struct side_result result)
 {
-    if (rows != NULL) {
-        set_newest(t, table, rows);
+    if (result.rows != NULL) {
+        set_newest(t, table, result.rows, &result.text);
         warn_if_empty(table);
     }
 }
@@ -149,22 +163,38 @@ static int open_table(struct side_tables *t, struct side_table *table, struct er
     if (table->graph->settings.count == 0) {
         return read_table(t, table, e);
     }
-    struct mill_side *rows = NULL;
-    int rc = side_query_open(&table->query, table->graph, &rows, e);
-    take_result(t, table, rows);
+    struct side_result first;
+    int rc = side_query_open(&table->query, table->graph, &first, e);
+    take_result(t, table, first);
     return rc;
 }
 
-int side_tables_open(const struct graph *graph, struct side_tables **result, struct error *e)
+static int open_empty(struct side_tables *t, struct side_table *table, struct error *e)
+{
+    static const struct graph_source json = {.format = RECORDS_JSON};
+    struct side_options options = {.key = table->graph->key, .bytes_max = LIMIT_SIDE_BYTES};
+    struct mill_side *rows = NULL;
+    struct buffer text = {.data = NULL};
+    int rc = side_build((struct slice){"", 0}, 0, graph_decoder_create(&json), &options, &rows, e);
+    if (rc == 0) {
+        set_newest(t, table, rows, &text);
+        table->version = 0;
+    }
+    return rc;
+}
+
+static int open_all(const struct graph *graph, bool is_fed, struct side_tables **result,
+                    struct error *e)
 {
     struct side_tables *t = memory_zero(1, sizeof *t);
     t->list = memory_zero(graph->side_count + 1, sizeof *t->list);
     t->count = graph->side_count;
+    t->is_fed = is_fed;
     pthread_mutex_init(&t->lock, NULL);
     int rc = 0;
     for (uint32_t i = 0; i < t->count && rc == 0; i++) {
         t->list[i].graph = &graph->sides[i];
-        rc = open_table(t, &t->list[i], e);
+        rc = (is_fed ? open_empty : open_table)(t, &t->list[i], e);
         if (rc != 0) {
             error_prefix(e, "%s: ", graph->sides[i].label);
         }
@@ -177,6 +207,16 @@ int side_tables_open(const struct graph *graph, struct side_tables **result, str
     return 0;
 }
 
+int side_tables_open(const struct graph *graph, struct side_tables **result, struct error *e)
+{
+    return open_all(graph, false, result, e);
+}
+
+int side_tables_open_empty(const struct graph *graph, struct side_tables **result, struct error *e)
+{
+    return open_all(graph, true, result, e);
+}
+
 void side_tables_close(struct side_tables *t)
 {
     if (t == NULL) {
@@ -185,6 +225,7 @@ void side_tables_close(struct side_tables *t)
     for (uint32_t i = 0; i < t->count; i++) {
         side_query_close(t->list[i].query);
         leave(t->list[i].newest);
+        buffer_deinit(&t->list[i].text);
     }
     pthread_mutex_destroy(&t->lock);
     memory_free(t->list);
@@ -270,7 +311,7 @@ static void poll_table(struct side_tables *t, struct side_table *table)
 bool side_tables_poll(struct side_tables *t)
 {
     uint64_t before = t == NULL ? 0 : t->version_count;
-    for (uint32_t i = 0; t != NULL && i < t->count; i++) {
+    for (uint32_t i = 0; t != NULL && !t->is_fed && i < t->count; i++) {
         struct side_table *table = &t->list[i];
         if (table->query == NULL) {
             poll_table(t, table);
@@ -279,6 +320,109 @@ bool side_tables_poll(struct side_tables *t)
         }
     }
     return t != NULL && t->version_count != before;
+}
+
+/* --- the past --- */
+
+static bool is_query(const struct side_table *table)
+{
+    return table->graph->settings.count > 0;
+}
+
+uint64_t side_tables_identity(const struct side_tables *t, uint32_t index)
+{
+    const struct graph_side *g = t->list[index].graph;
+    const char *parts[] = {g->path, g->encoding, settings_text(&g->settings, "url"),
+                           settings_text(&g->settings, "file"),
+                           settings_text(&g->settings, "query")};
+    uint64_t hash = 0;
+    for (size_t i = 0; i < sizeof parts / sizeof *parts; i++) {
+        const char *part = parts[i] == NULL ? "" : parts[i];
+        hash = hash_bytes_seeded(part, strlen(part), hash);
+    }
+    return hash;
+}
+
+uint64_t side_tables_version(const struct side_tables *t, uint32_t index)
+{
+    return t->list[index].version;
+}
+
+/* The result of a query is lines of JSON, as its rows are. */
+static bool write_rows(struct side_table *table)
+{
+    const struct mill_side *side = table->newest->rows;
+    for (uint32_t i = 1; i <= mill_side_count(side); i++) {
+        const struct mill_slice *row = &mill_side_rows(side)[i];
+        (void)!buffer_append(&table->text, row->ptr, row->len);
+        (void)!buffer_append_byte(&table->text, '\n');
+    }
+    table->version = hash_bytes(table->text.data, table->text.size);
+    return !table->text.failed;
+}
+
+static bool read_again(struct side_table *table)
+{
+    const struct file_reading reading = {.encoding = table->graph->encoding};
+    struct listed_file as;
+    struct error e;
+    int rc = whole_file_read(table->graph->path, &reading, LIMIT_SIDE_BYTES, &table->text, &as, &e);
+    return rc == 0 && hash_bytes(table->text.data, table->text.size) == table->version;
+}
+
+bool side_tables_text(struct side_tables *t, uint32_t index, struct slice *text)
+{
+    struct side_table *table = &t->list[index];
+    if (!table->has_text && !table->is_text_lost) {
+        buffer_init(&table->text, LIMIT_SIDE_BYTES + LIMIT_TEXT_PADDING);
+        table->has_text = is_query(table) ? write_rows(table) : read_again(table);
+        table->is_text_lost = !table->has_text;
+    }
+    *text = buffer_slice(&table->text);
+    return table->has_text;
+}
+
+void side_tables_forget_texts(struct side_tables *t)
+{
+    for (uint32_t i = 0; t != NULL && i < t->count; i++) {
+        buffer_deinit(&t->list[i].text);
+        t->list[i].text = (struct buffer){.data = NULL};
+        t->list[i].has_text = false;
+    }
+}
+
+int side_tables_feed(struct side_tables *t, uint32_t index, struct buffer *text, struct error *e)
+{
+    struct side_table *table = &t->list[index];
+    struct mill_side *rows = NULL;
+    int rc = buffer_reserve(text, LIMIT_TEXT_PADDING);
+    check(rc == 0 && t->is_fed);
+    memset(text->data + text->size, 0, LIMIT_TEXT_PADDING);
+    rc = is_query(table) ? side_query_build(table->graph, buffer_slice(text), &rows, e)
+                         : build(table, text, &rows, e);
+    if (rc != 0) {
+        return error_prefix(e, "%s, as it was then: ", table->graph->label);
+    }
+    set_newest(t, table, rows, text);
+    return 0;
+}
+
+int side_tables_read_now(struct side_tables *t, uint32_t index, struct error *e)
+{
+    struct side_table *table = &t->list[index];
+    const struct graph_side *g = table->graph;
+    if (table->was_read_now) {
+        return 0;
+    }
+    side_query_close(table->query);
+    table->query = NULL;
+    if (open_table(t, table, e) != 0) {
+        return error_prefix(e, "%s: ", g->label);
+    }
+    table->was_read_now = true;
+    log_warn_once(g->label, "%s: the rows of %s were not recorded, so they are read now", g->label,
+                  g->path);
+    return 0;
 }
 
 /* --- readers --- */

@@ -43,6 +43,30 @@ uint64_t side_tables_misencoded(const struct side_tables *t, uint32_t index);
  *  @param t  may be NULL  @thread coordinator */
 bool side_tables_find_outage(const struct side_tables *t, uint32_t index, struct outage *found);
 
+/* --- the past (epoch/batch_inputs.h). @thread coordinator ---
+ *
+ * What is recorded is the text that the rows were made of, so that a script with another key or
+ * other types can use it. */
+
+/** A hash of what a table reads: its file, or its query. */
+uint64_t side_tables_identity(const struct side_tables *t, uint32_t index);
+/** hash_bytes of the text of its newest rows. */
+uint64_t side_tables_version(const struct side_tables *t, uint32_t index);
+/** That text. One that was forgotten is made again; that of a query may be another version then.
+ *  @param text  out; borrowed until side_tables_forget_texts  @return false: its file has changed
+ */
+bool side_tables_text(struct side_tables *t, uint32_t index, struct slice *text);
+/** Texts take as much memory as rows. @param t  may be NULL */
+void side_tables_forget_texts(struct side_tables *t);
+
+/** For a fork: as side_tables_open, but the tables are empty, and are never polled. */
+int side_tables_open_empty(const struct graph *graph, struct side_tables **result, struct error *e);
+/** Give such a table the rows of a recorded text. @param text  is taken, and left empty
+ *  @return as side_tables_open */
+int side_tables_feed(struct side_tables *t, uint32_t index, struct buffer *text, struct error *e);
+/** Or else what its file or its database has, with a warning. It is not read twice in a row. */
+int side_tables_read_now(struct side_tables *t, uint32_t index, struct error *e);
+
 /** The rows that one Lua state uses. */
 struct side_reader {
     struct side_tables *tables;

@@ -40,11 +40,7 @@ int source_open(const struct source_options *o, struct source **result, struct e
     if (o->recorded != NULL) {
         return recorded_source_open(find(o->graph), o, result, e);
     }
-    int rc = ops_of(o)->open(o, result, e);
-    if (rc == 0) {
-        (*result)->keeping = o->keeping;
-    }
-    return rc;
+    return ops_of(o)->open(o, result, e);
 }
 
 int source_probe(const struct source_options *o, const struct graph_source *running,

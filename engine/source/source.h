@@ -40,8 +40,7 @@ static inline uint64_t least_offset(uint64_t a, uint64_t b)
 }
 
 struct source_reader_ops; /* how workers read blocks: source/reader.h */
-struct source_keeping;    /* these two: source/source_past.h */
-struct source_recorded;
+struct source_recorded;   /* source/source_past.h */
 
 struct source_block {
     uint32_t source;            /**< index of the source in the job */
@@ -94,7 +93,6 @@ struct source_options {
     struct reasons *rejects;     /**< counts files that cannot be read; NULL: they are logged */
     const struct slice *batches; /**< of a queue, or of a test */
     uint32_t batch_count;
-    const struct source_keeping *keeping;   /**< NULL: the past is not kept */
     const struct source_recorded *recorded; /**< not NULL: it reads recorded batches, in a fork */
 
     bool once;          /**< read what there is now; then the job ends */
@@ -188,10 +186,9 @@ struct source {
     struct outage outage; /**< noted by source_poll, or by its receiver */
 
     /* For source_past.h. */
-    const struct source_keeping *keeping; /**< as in its options */
-    bool is_noted;                        /**< the running batch may be recorded... */
-    struct source_notes *notes;           /**< ...from these; NULL until one is */
-    struct slice fed; /**< of a recorded source: its section. Else data is NULL */
+    bool is_noted;              /**< the running batch may be recorded... */
+    struct source_notes *notes; /**< ...from these; NULL until one is */
+    struct slice fed;           /**< of a recorded source: its section. Else data is NULL */
 };
 
 extern const struct source_ops file_source;

@@ -9,9 +9,8 @@ struct source_notes {
     bool has_places;       /* the section has those of this run */
 };
 
-void source_begin_run(struct source *s)
+void source_begin_run(struct source *s, bool is_noted)
 {
-    bool is_noted = s->keeping != NULL && atomic_load(&s->keeping->is_on);
     if (is_noted && s->notes == NULL) {
         s->notes = memory_zero(1, sizeof *s->notes);
         s->notes->section.letter = s->ops->past->letter;

@@ -18,35 +18,23 @@
  */
 #pragma once
 
-#include <stdatomic.h>
-
 #include "base/buffer.h"
 #include "source/source.h"
 
 /* --- in the job --- */
-
-/** source_options.keeping. It lives as long as any source. */
-struct source_keeping {
-    /** Takes the segments of receiver logs that were read; it is made when it is needed. A name
-     *  there begins with `index`, in decimal digits, and a hyphen. Only batches up to that index
-     *  need the file, so it may be removed with them. */
-    const char *received;
-    _Atomic uint64_t index; /**< of the batch that runs, or that runs next */
-    atomic_bool is_on;      /**< false: nothing is noted, and segments are deleted */
-};
 
 /** Append the section of the running batch. Every block handed out is done, and the batch is not
  *  committed yet. A recorded source gives what it was fed.
  *  @return 0, MILL_ELIMIT  @thread as source_ops.commit_into, too */
 int source_record(struct source *s, struct buffer *section);
 
-/* epoch/input.c and times.c call these in place of the source's own functions. */
-
-/** A run of a batch begins: no block was handed out. */
-void source_begin_run(struct source *s);
+/** A run of a batch begins: no block was handed out. @param is_noted  source_record may follow */
+void source_begin_run(struct source *s, bool is_noted);
+/** In place of source_ops.block_done. */
 void source_block_done(struct source *s, const struct source_block *block,
                        const struct source_done *done);
-/** The first answer in a run is the one that is recorded, and is given again. */
+/** In place of source_ops.each_partition. The first answer in a run is the one that is recorded,
+ * and is given again. */
 void source_each_partition(struct source *s, source_partition_fn fn, void *context);
 /** Does nothing for NULL. */
 void source_close(struct source *s);
@@ -55,7 +43,7 @@ void source_close(struct source *s);
 
 /** source_options.recorded. All is borrowed. */
 struct source_recorded {
-    const char *kept;     /**< source_keeping.received of the job */
+    const char *kept;     /**< past/received of the job */
     const char *received; /**< the job's own folder of receiver logs */
     const char *scratch;  /**< a folder of this process on the same disk, for links to segments and
                                for files that are unpacked. The owner removes it */

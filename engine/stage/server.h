@@ -22,7 +22,8 @@ enum stage_on_down {
 struct stage_server_options {
     const char *label; /**< of the operator; borrowed */
     bool once;
-    bool is_trial; /**< nothing is kept of the run, so it may ask little, and must not wait */
+    bool is_recorded; /**< it is a fork's: the server is only asked for what was not recorded */
+    bool is_trial;    /**< nothing is kept of the run, so it may ask little, and must not wait */
 };
 
 /** The first member of a kind's own struct. */
@@ -31,6 +32,7 @@ struct stage_server {
     atomic_bool is_stopped; /**< a task that asks ends with MILL_EDOWN within about 0.1 s */
     atomic_bool is_waiting; /**< the epoch waits, because the server is down */
     struct outage outage;
+    struct recorded_answers *answers; /**< stage/recorded_answers.h */
 
     /* Keys, each counted once in an epoch. */
     atomic_ullong hits;

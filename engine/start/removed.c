@@ -17,6 +17,7 @@ static void remove_folder(const struct data_folder *d, uint16_t number)
 {
     struct error e = {0};
     OWNED char *folder = text_format("%s/%u", d->received, number);
+    receiver_log_retire(&d->disk, folder);
     if (tree_remove(folder, &e) != 0) {
         log_warn("%s cannot be removed: %s", folder, e.message);
     }

@@ -1,8 +1,9 @@
 #include "source/received/receiver_log.h"
 
-#include <inttypes.h>
+#include <errno.h>
 #include <pthread.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "base/check.h"
 #include "base/failpoint.h"
@@ -10,7 +11,6 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "source/received/receiver_scan.h"
-#include "source/source_past.h"
 
 /* The index leads readers to a record at most so far before what they look for. */
 #define INDEX_STEP_BYTES ((uint64_t)64 * KIB)
@@ -428,29 +428,28 @@ static bool is_first_done(struct receiver_log *l, uint64_t text, char **path)
     return is_done;
 }
 
-/* A segment that cannot be kept is deleted: a fork says that it is gone. */
-static int retire(const struct receiver_log_options *o, const char *path, struct error *e)
+/* One that cannot be kept is deleted, and a fork says that it is gone. The past may be dropped at
+ * any moment, and then its folder must not be made again.
+ * @param path  <data>/received/<source>/<name> */
+static int retire(const struct disk *disk, const char *path, struct error *e)
 {
-    const struct source_keeping *k = o->keeping;
-    if (k != NULL && atomic_load(&k->is_on)) {
-        OWNED char *to = text_format("%s/%" PRIu64 "-%s-%s", k->received, atomic_load(&k->index),
-                                     strrchr(o->folder, '/') + 1, strrchr(path, '/') + 1);
-        if (disk_make_folder(o->disk, k->received, NULL) == 0 &&
-            disk_rename(o->disk, path, to, NULL) == 0) {
-            return 0;
-        }
-    }
-    return disk_remove(o->disk, path, e);
+    OWNED char *log = text_folder_of(path);
+    OWNED char *logs = text_folder_of(log);
+    OWNED char *data = text_folder_of(logs);
+    OWNED char *folder = text_format("%s/past/received%s", data, log + strlen(logs));
+    OWNED char *to = text_format("%s%s", folder, path + strlen(log));
+    bool is_kept = disk->ops == NULL && (mkdir(folder, 0777) == 0 || errno == EEXIST);
+    return is_kept && disk_rename(disk, path, to, NULL) == 0 ? 0 : disk_remove(disk, path, e);
 }
 
-void receiver_log_retire(const struct receiver_log_options *o)
+void receiver_log_retire(const struct disk *disk, const char *folder)
 {
     struct receiver_segments found = {0};
-    (void)receiver_segments_find(o->disk, o->folder, &found, NULL);
+    (void)receiver_segments_find(disk, folder, &found, NULL);
     for (uint32_t i = 0; i < found.count; i++) {
         OWNED char *path =
-            receiver_segment_path(o->folder, found.items[i]->start, found.items[i]->text);
-        (void)retire(o, path, NULL);
+            receiver_segment_path(folder, found.items[i]->start, found.items[i]->text);
+        (void)retire(disk, path, NULL);
     }
     receiver_segments_deinit(&found);
 }
@@ -461,7 +460,7 @@ int receiver_log_release(struct receiver_log *l, uint64_t text, struct error *e)
     char *path = NULL;
     int rc = 0;
     while (rc == 0 && is_first_done(l, text, &path)) {
-        rc = retire(&l->options, path, e);
+        rc = retire(l->options.disk, path, e);
         memory_free(path);
         if (rc == 0) {
             forget_first(l);

@@ -15,7 +15,7 @@
  *   - an invalid record before the synced place is MILL_ECORRUPT;
  *   - unfinished lines become broken lines (dead letters), because their connections are gone.
  * A segment is deleted after a commit has read all of it, unless an unfinished line begins in it.
- * While the past is kept, it is moved there instead, as <index>-<source number>-<its name>.
+ * While the data directory has the folder past/received, it is moved there instead.
  *
  * A record may have a *bookmark*: where its peer can go on after it. The log never loses the last
  * one: the first record of each segment repeats it, and is synced before earlier segments go.
@@ -74,7 +74,7 @@ uint64_t receiver_log_synced(struct receiver_log *l);
  *  call tries again */
 int receiver_log_release(struct receiver_log *l, uint64_t text, struct error *e);
 /** Let all segments of a log that is not open go, as receiver_log_release does. */
-void receiver_log_retire(const struct receiver_log_options *o);
+void receiver_log_retire(const struct disk *disk, const char *folder);
 /** An unfinished line begins at this place of the log: keep the segments from there on. UINT64_MAX:
  *  there is none */
 void receiver_log_keep(struct receiver_log *l, uint64_t at);

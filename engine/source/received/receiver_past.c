@@ -29,52 +29,36 @@ void receiver_past_describe(struct receiver_log *log, uint16_t number,
     (void)!bytes_add_u64(details, receiver_log_end(log));
 }
 
-struct linking {
-    const struct receiver_finder *finder;
-    const char *folder;
-    bool is_past; /* its names begin with an index and a source's number */
-    struct error *e;
-};
-
 /* A segment that is not there any more has moved on, or was dropped. */
-static int link_segment(void *context, const char *name)
+static int link_folder(const struct receiver_finder *f, const char *logs, struct error *e)
 {
-    const struct linking *l = context;
-    OWNED char *number = text_format("-%u-", l->finder->number);
-    const char *own = name;
-    uint64_t start = 0;
-    uint64_t text = 0;
-    if (l->is_past) {
-        own += strspn(name, "0123456789");
-        own = text_starts_with(own, number) ? own + strlen(number) : "";
+    OWNED char *folder = text_format("%s/%u", logs, f->number);
+    struct receiver_segments found = {0};
+    int rc = receiver_segments_find(&disk_real, folder, &found, e);
+    rc = rc == MILL_ENOENT ? 0 : rc;
+    for (uint32_t i = 0; i < found.count && rc == 0; i++) {
+        const struct receiver_segment *g = found.items[i];
+        OWNED char *from = receiver_segment_path(folder, g->start, g->text);
+        OWNED char *to = receiver_segment_path(f->folder, g->start, g->text);
+        if (link(from, to) != 0 && errno != EEXIST && errno != ENOENT) {
+            rc = error_set_system(e, errno, "cannot make a link to %s", from);
+        }
     }
-    if (!receiver_segment_read_name(own, &start, &text)) {
-        return 0;
-    }
-    OWNED char *from = text_path(l->folder, name);
-    OWNED char *to = text_path(l->finder->folder, own);
-    bool is_done = link(from, to) == 0 || errno == EEXIST || errno == ENOENT;
-    return is_done ? 0 : error_set_system(l->e, errno, "cannot make a link to %s", from);
-}
-
-static int link_folder(struct linking l)
-{
-    int rc = disk_list(&disk_real, l.folder, link_segment, &l, l.e);
-    return rc == MILL_ENOENT ? 0 : rc;
+    receiver_segments_deinit(&found);
+    return rc;
 }
 
 /* In the direction in which segments move, so that none is missed. */
 static int link_log(struct receiver_finder *f, uint16_t number, struct error *e)
 {
     const struct source_recorded *where = f->base.where;
-    OWNED char *own = text_format("%s/%u", where->received, number);
     f->number = number;
     memory_free(f->folder);
     f->folder = text_format("%s/log-%u", where->scratch, number);
     receiver_segments_deinit(&f->segments);
     int rc = disk_make_folder(&disk_real, f->folder, e);
-    rc = rc == 0 ? link_folder((struct linking){f, own, false, e}) : rc;
-    rc = rc == 0 ? link_folder((struct linking){f, where->kept, true, e}) : rc;
+    rc = rc == 0 ? link_folder(f, where->received, e) : rc;
+    rc = rc == 0 ? link_folder(f, where->kept, e) : rc;
     return rc == 0 ? receiver_segments_find(&disk_real, f->folder, &f->segments, e) : rc;
 }
 

@@ -70,7 +70,7 @@ char *receiver_segment_path(const char *folder, uint64_t start, uint64_t text)
     return text_format("%s/%016" PRIx64 "-%016" PRIx64 ".log", folder, start, text);
 }
 
-bool receiver_segment_read_name(const char *name, uint64_t *start, uint64_t *text)
+static bool read_name(const char *name, uint64_t *start, uint64_t *text)
 {
     size_t first = strspn(name, "0123456789abcdef");
     if (strlen(name) != NAME_BYTES || first != DIGITS || name[DIGITS] != '-' ||
@@ -94,7 +94,7 @@ static int find_one(void *context, const char *name)
     struct finding *f = context;
     uint64_t start = 0;
     uint64_t text = 0;
-    if (!receiver_segment_read_name(name, &start, &text)) {
+    if (!read_name(name, &start, &text)) {
         return 0;
     }
     char *path = text_path(f->folder, name);

@@ -47,9 +47,6 @@ struct receiver_segment *receiver_segments_at(const struct receiver_segments *s,
 /** @owns the caller, until memory_free */
 char *receiver_segment_path(const char *folder, uint64_t start, uint64_t text);
 
-/** What a segment's name says. @return false: it is no such name */
-bool receiver_segment_read_name(const char *name, uint64_t *start, uint64_t *text);
-
 /** Find the segments in a folder, as a scan and tests do. Each one's end is set by its size. Other
  *  names are ignored.
  *  @return 0, MILL_ENOENT (no folder), MILL_EIO */
@@ -70,7 +67,6 @@ struct receiver_log_options {
     uint64_t segment_bytes;  /**< a segment ends after the record that reaches this size */
     uint64_t bytes_max;      /**< of the log on disk */
     struct receiver_committed committed;
-    const struct source_keeping *keeping; /**< borrowed; NULL: segments are deleted */
 };
 
 /** An unfinished line. */

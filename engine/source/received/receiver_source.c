@@ -309,7 +309,6 @@ static int open_log(struct receiver_source *s, const struct source_options *o, s
         .segment_bytes = o->segment_bytes,
         .bytes_max = o->received_max,
         .committed = s->committed,
-        .keeping = o->keeping,
     };
     int rc = receiver_log_open(&log, &s->log, e);
     memory_free(folder);

@@ -10,6 +10,7 @@
 #include "base/limits.h"
 #include "base/log.h"
 #include "base/text.h"
+#include "stage/recorded_answers.h"
 
 #define WAIT_MS_MIN        50
 #define WAIT_MS_MAX        3200
@@ -90,7 +91,11 @@ int asking_open(struct asking *a, struct stage_server *server, const struct sett
     for (uint32_t i = 0; i < ASKING_WITNESSES; i++) {
         buffer_init(&a->witnesses[i], SIZE_MAX);
     }
-    if (options->is_trial) {
+    const char *meaning = settings_text(settings, "meaning");
+    server->answers = memory_alloc(sizeof *server->answers);
+    recorded_answers_init(server->answers,
+                          meaning == NULL ? 0 : hash_bytes(meaning, strlen(meaning)));
+    if (options->is_trial || options->is_recorded) {
         return 0;
     }
     int rc = open_asker(a, e);
@@ -100,6 +105,8 @@ int asking_open(struct asking *a, struct stage_server *server, const struct sett
 void asking_close(struct asking *a)
 {
     asker_close(a->asker);
+    recorded_answers_deinit(a->server->answers);
+    memory_free(a->server->answers);
     given_answers_deinit(&a->given);
     keyset_deinit(&a->given_up);
     for (uint32_t i = 0; i < ASKING_WITNESSES; i++) {
@@ -348,6 +355,7 @@ static int pause_after(struct asking *a, const struct attempt *t, uint32_t tries
     int64_t until_us = clock_elapsed_us() + 1000 * (wanted_ms > ms ? wanted_ms : ms);
     for (int64_t left_us = 1; left_us > 0; left_us = until_us - clock_elapsed_us()) {
         enum stage_on_down on_down = is_down ? a->server->on_down : ON_DOWN_WAITS;
+        on_down = is_down && a->options.is_recorded ? ON_DOWN_FAILS : on_down;
         if (a->server->is_stopped || on_down == ON_DOWN_GIVES_WAY) {
             return give_way(a, e);
         }
@@ -424,7 +432,18 @@ static int ask_server(struct work *w, struct error *e)
     return rc;
 }
 
-/* --- trials and tests --- */
+/* --- forks, trials and tests --- */
+
+static int ask_now(struct work *w, struct error *e)
+{
+    struct asking *a = w->a;
+    OWNED char *topic = text_format("%s: now", a->options.label);
+    log_warn_once(topic,
+                  "%s: the answers for some keys were not recorded, so they are looked up now",
+                  a->options.label);
+    int rc = a->asker == NULL ? open_asker(a, e) : 0;
+    return rc == 0 ? ask_server(w, e) : rc;
+}
 
 static int ask_briefly(struct work *w, struct error *e)
 {
@@ -483,6 +502,9 @@ int asking_run(struct asking *a, const struct asking_keys *keys, struct error *e
     struct work w = {a, keys, left, keys->count, asked, answers, again};
     if (settings_flag(&a->settings, "is_test")) {
         return ask_table(&w, e);
+    }
+    if (a->options.is_recorded) {
+        return ask_now(&w, e);
     }
     return a->options.is_trial ? ask_briefly(&w, e) : ask_server(&w, e);
 }

@@ -8,6 +8,7 @@
 #include "data/key.h"
 #include "stage/lookups/answer_cache.h"
 #include "stage/lookups/walk.h"
+#include "stage/recorded_answers.h"
 #include "stage/state_lookup.h"
 #include "state/keys.h"
 
@@ -85,6 +86,8 @@ static int add_new(struct search *s, struct slice key, const struct outcome *out
                    int64_t expired_ms, struct error *e)
 {
     bool is_answer = outcome->kind == OUTCOME_FOUND || outcome->kind == OUTCOME_NOT_FOUND;
+    struct recorded_answer noted = {(uint8_t)outcome->kind, s->cache.now_ms, outcome->bytes, 0};
+    recorded_answers_note(s->asking->server->answers, key, &noted);
     int rc = is_answer ? answer_cache_put(&s->cache, key, outcome, expired_ms, e) : 0;
     return rc == 0 ? add(s, key, outcome, e) : rc;
 }
@@ -122,6 +125,19 @@ static int find_earlier(struct search *s, struct slice key, struct error *e)
     return 0;
 }
 
+/* In a fork: what the job was told in this batch, or in one that is not older than `ttl`. */
+static bool find_recorded(const struct search *s, struct slice key, struct outcome *outcome)
+{
+    const struct recorded_answers *all = s->asking->server->answers;
+    const struct recorded_answer *a = recorded_answers_find(all, key);
+    if (a == NULL || a->kind > OUTCOME_FAILED) {
+        return false;
+    }
+    *outcome = (struct outcome){.kind = (enum outcome_kind)a->kind, .bytes = a->bytes};
+    return a->batch == all->batch ||
+           (a->kind != OUTCOME_FAILED && answer_cache_is_fresh(&s->cache, a->asked_ms));
+}
+
 static int add_missing(struct search *s, struct slice key, uint64_t place, int64_t expired_ms,
                        struct error *e)
 {
@@ -132,6 +148,10 @@ static int add_missing(struct search *s, struct slice key, uint64_t place, int64
     }
     if (rc != 0) {
         return rc;
+    }
+    struct outcome recorded;
+    if (find_recorded(s, key, &recorded)) {
+        return add_new(s, key, &recorded, expired_ms, e);
     }
     if (s->is_limited && place > LIMIT_LOOKUP_TRIAL_KEYS) {
         return add(s, key, &(struct outcome){.kind = OUTCOME_LEFT_OUT}, e);

@@ -9,20 +9,22 @@ static void new_rows_come_after_a_change(void **state)
     graph.settings = *SETTINGS(TEXT("file", d->file), TEXT("query", "SELECT * FROM t"),
                                TIMEOUT(60000), {"refresh", SETTING_NUMBER, 1, NULL});
     struct side_query *q = NULL;
-    struct mill_side *rows = NULL;
+    struct side_result result;
     assert_sql(d, "CREATE TABLE t AS SELECT 1", "");
-    assert_int_equal(side_query_open(&q, &graph, &rows, &d->error), 0);
-    side_destroy(rows);
+    assert_int_equal(side_query_open(&q, &graph, &result, &d->error), 0);
+    buffer_deinit(&result.text);
+    side_destroy(result.rows);
     for (int i = 0; i < 20; i++) {
         usleep(1000);
-        assert_null(side_query_poll(q));
+        assert_null(side_query_poll(q).rows);
     }
     assert_sql(d, "INSERT INTO t VALUES (5)", "");
-    while ((rows = side_query_poll(q)) == NULL) {
+    while ((result = side_query_poll(q)).rows == NULL) {
         usleep(1000);
     }
-    assert_int_equal(mill_side_find_number(rows, 5), 2);
-    side_destroy(rows);
+    assert_int_equal(mill_side_find_number(result.rows, 5), 2);
+    side_destroy(result.rows);
+    buffer_deinit(&result.text);
     side_query_close(q);
 }
 
