@@ -66,12 +66,22 @@
     X(redo_after_delete)                                                                           \
     X(redo_after_part)                                                                             \
     X(redo_before_apply)                                                                           \
+    X(repair_after_hold)                                                                           \
+    X(repair_after_merge)                                                                          \
+    X(repair_after_removal)                                                                        \
+    X(repair_while_held)                                                                           \
     X(roll_after_close)                                                                            \
     X(roll_after_truncate)                                                                         \
     X(spill_write)                                                                                 \
     X(stop_before_marks)                                                                           \
     X(store_after_create)                                                                          \
-    X(store_before_create)
+    X(store_before_create)                                                                         \
+    X(swap_after_decision)                                                                         \
+    X(swap_after_take)                                                                             \
+    X(swap_before_decision)                                                                        \
+    X(swap_before_end)                                                                             \
+    X(swap_between_stores)                                                                         \
+    X(swap_going_back)
 
 #define FAILPOINT_AS_ENUM(name) FAILPOINT_##name,
 enum failpoint { FAILPOINTS(FAILPOINT_AS_ENUM) FAILPOINT_COUNT };

@@ -46,7 +46,7 @@ struct output *remotes_find(const struct remotes *all, const struct manifest *m)
     return NULL;
 }
 
-static const struct output_ops *find_kind(const struct manifest *m)
+const struct output_ops *remotes_find_kind(const struct manifest *m)
 {
     const struct output_ops *const *kind = output_kinds;
     while (*kind != NULL && ((*kind)->remote == NULL || (*kind)->manifests[0]->number != m->kind)) {
@@ -61,12 +61,11 @@ static const char *copy_text(struct arena *arena, struct slice text)
     return arena_copy(arena, ended, text.size + 1);
 }
 
-/* The output as remote_prepare has described it; NULL: the manifest is damaged. */
-static struct graph_output *describe(struct arena *arena, const struct manifest *m)
+struct graph_output *remotes_describe(struct arena *arena, const struct manifest *m)
 {
     struct graph_output *g = arena_alloc(arena, sizeof *g);
     *g = (struct graph_output){
-        .kind = find_kind(m)->name,
+        .kind = remotes_find_kind(m)->name,
         .label = copy_text(arena, m->label),
         .format = copy_text(arena, m->part),
         .target = copy_text(arena, m->folder),
@@ -79,10 +78,10 @@ static struct graph_output *describe(struct arena *arena, const struct manifest 
 int remotes_provide(struct remotes *all, const struct output_env *env, const struct manifest *m,
                     struct error *e)
 {
-    if (find_kind(m) == NULL || remotes_find(all, m) != NULL) {
+    if (remotes_find_kind(m) == NULL || remotes_find(all, m) != NULL) {
         return 0;
     }
-    const struct graph_output *g = describe(&all->arena, m);
+    const struct graph_output *g = remotes_describe(&all->arena, m);
     if (g == NULL) {
         return error_set(e, MILL_ECORRUPT,
                          "a description of waiting rows in the data directory is damaged");

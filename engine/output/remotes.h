@@ -38,3 +38,8 @@ struct output *remotes_find(const struct remotes *all, const struct manifest *m)
 void remotes_commit_into(struct remotes *all, struct store_batch *batch);
 /** The batch was written. */
 void remotes_committed(struct remotes *all);
+
+/** The kind of output that has made a manifest; NULL: its target is no server. @thread any */
+const struct output_ops *remotes_find_kind(const struct manifest *m);
+/** That output, as remote_prepare has described it; NULL: the manifest is damaged. @thread any */
+struct graph_output *remotes_describe(struct arena *arena, const struct manifest *m);

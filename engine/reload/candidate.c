@@ -4,6 +4,7 @@
 
 #include "base/memory.h"
 #include "run/launch.h"
+#include "script/values.h"
 
 #define LOAD_BYTES_MAX ((size_t)1 << 30)
 
@@ -42,6 +43,16 @@ void candidate_push_given(struct candidate *b, const struct source_text *own,
     lua_pushboolean(L, is_foreign);
     lua_setfield(L, -2, "foreign");
     source_text_push(L, &text);
+}
+
+int candidate_push_request(struct candidate *b, struct slice request,
+                           const struct source_text *script, struct error *e)
+{
+    if (values_push_msgpack(b->lua.L, request, NULL) != 0) {
+        return error_set(e, MILL_EINVAL, "the request is not a map");
+    }
+    source_text_push(b->lua.L, script);
+    return 0;
 }
 
 static int read_overrides(lua_State *L)

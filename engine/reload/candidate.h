@@ -29,6 +29,10 @@ void candidate_close(struct candidate *b);
 void candidate_push_given(struct candidate *b, const struct source_text *own,
                           const struct source_text *script, bool is_foreign);
 
+/** The same with a request as reload_begin takes it. @return 0, MILL_EINVAL */
+int candidate_push_request(struct candidate *b, struct slice request,
+                           const struct source_text *script, struct error *e);
+
 /**
  * Load the script.
  * Its stack has what tidemill.tools.successor.prepare takes; then it has the launch, and a table

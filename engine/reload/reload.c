@@ -511,6 +511,9 @@ static void begin(struct reload *x)
     if (x->back != NULL && !ending_has_fault(&r->ending)) {
         error_set(&e, MILL_EREFUSED, "another script has taken over");
         end(x, &e);
+    } else if (x->back == NULL && runner_is_held(r)) {
+        error_set(&e, MILL_EREFUSED, "a repair is taking over; try again");
+        end(x, &e);
     } else if (candidate_open(&x->candidate, &x->options, &e) != 0 || push_arguments(x, &e) != 0) {
         end(x, &e);
     } else {

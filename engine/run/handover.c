@@ -44,9 +44,8 @@ int handover_offer(struct handover *h, struct script_run *next, handover_fn ende
 
 /* --- taking over --- */
 
-/* What the store does not know yet of the script that runs. Its warnings name places in its
- * sources, which it still has. */
-static int write_marks(struct handover *h, struct error *e)
+/* Its warnings name places in its sources, which it still has. */
+int handover_write_marks(struct handover *h, struct error *e)
 {
     rejects_print_rest(&(*h->now)->driver.commit.rejects);
     rejects_forget(&(*h->now)->driver.commit.rejects);
@@ -85,7 +84,7 @@ static void refuse(struct handover *h)
 
 int handover_begin(struct handover *h, struct error *e)
 {
-    int rc = write_marks(h, &h->error);
+    int rc = handover_write_marks(h, &h->error);
     if (rc != 0) {
         refuse(h);
         return 0;

@@ -47,6 +47,8 @@ static inline bool handover_has_failed(const struct handover *h)
  * one is about to take over. Then it still belongs to the caller */
 int handover_offer(struct handover *h, struct script_run *next, handover_fn ended, void *context,
                    struct error *e);
+/** Write what the store does not know yet of the script that runs. Nothing is being published. */
+int handover_write_marks(struct handover *h, struct error *e);
 /** No epoch runs, and nothing is being published. If the new script cannot begin, the previous one
  *  goes on. @return 0; or an error: neither can */
 int handover_begin(struct handover *h, struct error *e);

@@ -55,6 +55,16 @@ static void read_modules(lua_State *L, struct named_texts *list)
     lua_pop(L, 1);
 }
 
+void launch_read_source(lua_State *L, struct source_text *source)
+{
+    source_text_init(source, get_slice(L, 2, "path").data, get_slice(L, 2, "canonical").data,
+                     get_slice(L, 2, "text"));
+    read_modules(L, &source->modules);
+    read_pairs(L, "args", &source->args);
+    read_pairs(L, "overrides", &source->overrides);
+    read_pairs(L, "allow", &source->allow);
+}
+
 static int launch_new(lua_State *L)
 {
     luaL_checktype(L, 1, LUA_TTABLE);
@@ -68,12 +78,7 @@ static int launch_new(lua_State *L)
     buffer_init(&l->value, (size_t)1 << 31);
     luaL_getmetatable(L, LAUNCH);
     lua_setmetatable(L, 1);
-    source_text_init(&l->source, get_slice(L, 2, "path").data, get_slice(L, 2, "canonical").data,
-                     get_slice(L, 2, "text"));
-    read_modules(L, &l->source.modules);
-    read_pairs(L, "args", &l->source.args);
-    read_pairs(L, "overrides", &l->source.overrides);
-    read_pairs(L, "allow", &l->source.allow);
+    launch_read_source(L, &l->source);
     l->source.fingerprint = memory_text(get_slice(L, 2, "fingerprint").data);
     l->source.steps = memory_text(get_slice(L, 2, "steps").data);
     lua_getfield(L, 2, "is_tested");

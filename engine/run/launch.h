@@ -63,6 +63,8 @@ struct launch *launch_check(lua_State *L, int index);
 /** The method value_text: pushes the bytes in `value`. */
 int launch_value_text(lua_State *L);
 
+/** Read the texts and values of the spec at index 2. @param source  out: initialised */
+void launch_read_source(lua_State *L, struct source_text *source);
 /** Read a list of {option, name} from a table's field `choices`. The table keeps the texts. */
 void launch_read_overrides(lua_State *L, int table, struct overrides *list);
 /** All is added: set what a job takes from it. */

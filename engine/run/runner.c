@@ -8,6 +8,7 @@
 #include "base/memory.h"
 #include "control/backup.h"
 #include "past/past.h"
+#include "past/repaired.h"
 #include "run/log_queue.h"
 #include "run/output_figures.h"
 #include "run/publishing_failure.h"
@@ -144,29 +145,54 @@ static void finish(struct runner *r, enum runner_end end)
     ending_begin(&r->ending, end);
 }
 
+/* Make the job quiet for another script. @return false: not yet; then an epoch may begin unless
+ * waits_to_begin is set */
+static bool yield(struct runner *r)
+{
+    /* Both scripts would write the same files. */
+    if (!ending_has_fault(&r->ending) && !driver_discard_ahead(&r->now->driver)) {
+        r->waits_to_begin = true;
+        return false;
+    }
+    enum publishing_yield state = publishing_yield(&r->publishing);
+    r->waits_to_begin = state == PUBLISHING_SOON;
+    if (r->waits_to_begin) {
+        driver_hold_sources(&r->now->driver);
+    }
+    if (state != PUBLISHING_IDLE) {
+        publishing_start(&r->publishing);
+    }
+    return state == PUBLISHING_IDLE;
+}
+
+/* @return whether an epoch may begin */
+static bool hold(struct runner *r)
+{
+    if (yield(r)) {
+        r->waits_to_begin = true;
+        driver_hold_sources(&r->now->driver);
+        r->repair->quiet(r->repair);
+    }
+    return !r->waits_to_begin;
+}
+
+static bool is_awaited(const struct runner *r)
+{
+    return r->handover.next != NULL || runner_is_held(r);
+}
+
 /* Let the next script take over, when nothing is being published. @return whether an epoch may
  * begin */
 static bool handover(struct runner *r)
 {
     struct error e;
-    bool has_fault = ending_has_fault(&r->ending);
-    int rc = has_fault ? retire(r, &e) : 1;
+    int rc = ending_has_fault(&r->ending) ? retire(r, &e) : 1;
     if (rc < 0) {
         fail(r, &e);
         return false;
     }
-    /* Both scripts would write the same files. */
-    if (rc == 0 || (!has_fault && !driver_discard_ahead(&r->now->driver))) {
-        r->waits_to_begin = true;
-        return false;
-    }
-    enum publishing_yield yield = publishing_yield(&r->publishing);
-    r->waits_to_begin = yield == PUBLISHING_SOON;
-    if (yield != PUBLISHING_IDLE) {
-        if (r->waits_to_begin) {
-            driver_hold_sources(&r->now->driver);
-        }
-        publishing_start(&r->publishing);
+    r->waits_to_begin = rc == 0;
+    if (rc == 0 || !yield(r)) {
         return !r->waits_to_begin;
     }
     if (handover_begin(&r->handover, &e) != 0) {
@@ -198,11 +224,11 @@ static bool poll_cluster(struct runner *r)
  * cluster, a script that has taken over cannot go back. */
 static void set_on_down(struct runner *r)
 {
-    bool is_awaited = r->ending.stop_wanted || r->handover.next != NULL ||
-                      (r->cluster != NULL && cluster_must_reassign(r->cluster));
+    bool gives_way = r->ending.stop_wanted || is_awaited(r) ||
+                     (r->cluster != NULL && cluster_must_reassign(r->cluster));
     bool can_go_back = handover_is_on_probation(&r->handover) && r->cluster == NULL;
     enum stage_on_down otherwise = can_go_back ? ON_DOWN_FAILS : ON_DOWN_WAITS;
-    (void)stages_set_on_down(&r->now->driver.stages, is_awaited ? ON_DOWN_GIVES_WAY : otherwise);
+    (void)stages_set_on_down(&r->now->driver.stages, gives_way ? ON_DOWN_GIVES_WAY : otherwise);
 }
 
 /* One that was filled ahead goes on in the loop's next turn. Otherwise it could reach its commit
@@ -225,6 +251,9 @@ static void begin_next_epoch(struct runner *r)
     rejects_print_due(&r->now->driver.commit.rejects, r->begun_us);
     output_figures_warn(r->now);
     if (r->handover.next != NULL && !r->ending.stop_wanted && !handover(r)) {
+        return;
+    }
+    if (runner_is_held(r) && !hold(r)) {
         return;
     }
     if (!poll_cluster(r)) {
@@ -250,7 +279,7 @@ static void begin_next_epoch(struct runner *r)
 /* Begin the next epoch if one waits, and may begin now. */
 static void go_on(struct runner *r)
 {
-    bool takes_over = r->handover.next != NULL && !r->ending.stop_wanted;
+    bool takes_over = is_awaited(r) && !r->ending.stop_wanted;
     if (r->waits_to_begin && (takes_over || !must_wait(r))) {
         ending_put_off(&r->ending); /* a signal's, for the last epoch that is made now */
         begin_next_epoch(r);
@@ -286,7 +315,7 @@ static bool may_fill_ahead(void *context)
     struct runner *r = context;
     const struct driver *d = &r->now->driver;
     stats_look_at_code(&r->now->stats, d);
-    return !r->is_stepping && !r->is_paused && r->handover.next == NULL &&
+    return !r->is_stepping && !r->is_paused && !is_awaited(r) &&
            !handover_is_on_probation(&r->handover) &&
            !publishing_holds_input(&r->publishing, d->epoch.number);
 }
@@ -444,7 +473,7 @@ static void on_news(void *context)
     }
     if (handover_has_failed(&r->handover)) {
         go_back(r);
-    } else if (r->handover.next != NULL) {
+    } else if (is_awaited(r)) {
         go_on(r);
     } else if (ending_has_fault(&r->ending) && r->waits_to_begin && r->reloads == NULL &&
                !runner_is_ending(r)) { /* no script has taken over */
@@ -483,6 +512,21 @@ void runner_pause(struct runner *r, bool is_paused)
     }
 }
 
+void runner_update_hold(struct runner *r)
+{
+    if (runner_is_held(r)) {
+        loop_notify(&r->loop);
+    } else if (r->handover.next == NULL) {
+        publishing_resume(&r->publishing);
+        runner_pause(r, r->is_paused);
+    }
+}
+
+void runner_fail(struct runner *r, const struct error *e)
+{
+    fail_job(r, e);
+}
+
 void runner_stop(struct runner *r)
 {
     if (r->ending.stop_wanted) {
@@ -490,6 +534,9 @@ void runner_stop(struct runner *r)
     }
     r->ending.stop_wanted = r->receivers.is_stopping = true;
     trials_stop(&r->trials);
+    if (r->repair != NULL && r->repair->holds) {
+        publishing_resume(&r->publishing);
+    }
     publishing_hurry(&r->publishing);
     if (r->cluster != NULL) { /* its last transaction may find the brokers down */
         ending_limit_publishing(&r->ending);
@@ -598,7 +645,8 @@ int runner_open(struct runner *r, const struct runner_options *options, struct e
     struct source_wakeup wakeup = {notify, r};
     rc = rc == 0 ? cluster_open(&r->cluster, &r->data, &job, wakeup, e) : rc;
     if (rc == 0 && r->cluster == NULL && !r->data.in_memory && !job.capture) {
-        (void)past_open(&r->data, 0);
+        rc = repaired_finish(&r->data, NULL, e);
+        r->data.past = rc == 0 ? past_open(&r->data, 0) : NULL;
     }
     if (rc == 0) {
         rc = r->cluster != NULL ? options->open_instance(r, &job, e)
@@ -699,6 +747,9 @@ void runner_close(struct runner *r)
     loop_close(&r->loop);
     control_server_destroy(r->control);
     receivers_close(&r->receivers);
+    if (r->repair != NULL) {
+        r->repair->destroy(r->repair);
+    }
     script_run_close(r->now);
     memory_free(r->now);
     r->now = NULL;

@@ -53,6 +53,13 @@ struct runner_options {
     void *context;
 };
 
+/** A repair that is under way (reload/repair/running.h). */
+struct runner_repair {
+    bool holds; /**< no epoch begins after the running one, and nothing is published */
+    void (*quiet)(struct runner_repair *x);   /**< that is so now; it may be called again */
+    void (*destroy)(struct runner_repair *x); /**< the runner closes */
+};
+
 struct runner {
     struct runner_options options;
     struct data_folder data;
@@ -64,6 +71,7 @@ struct runner {
     struct reload *reloads; /**< the first runs, others wait (reload/reload.c) */
     struct fallback *fallbacks;
     struct fallback *withdrawing; /**< the one that is being reloaded; or NULL */
+    struct runner_repair *repair; /**< or NULL */
     struct trials trials;
     struct receivers receivers;
     struct publishing publishing;
@@ -83,6 +91,12 @@ struct runner {
     bool is_paused;        /**< somebody wants no new epochs */
     bool is_stepping;      /**< runner_step: stop after each epoch */
 };
+
+static inline bool runner_is_held(const struct runner *r)
+{
+    return r->repair != NULL && r->repair->holds && !r->ending.stop_wanted &&
+           !ending_has_fault(&r->ending);
+}
 
 static inline bool runner_is_ending(const struct runner *r)
 {
@@ -107,6 +121,10 @@ void runner_stop(struct runner *r);
 /** Begin no epoch after the running one, until this is called with false. The first epoch of a
  *  script that takes over runs all the same, and so does the last one before a stop. */
 void runner_pause(struct runner *r, bool is_paused);
+/** Call this when runner_is_held may have changed. */
+void runner_update_hold(struct runner *r);
+/** End the job with an error. */
+void runner_fail(struct runner *r, const struct error *e);
 /** Run exactly one epoch (with job.capture). */
 int runner_step(struct runner *r, struct error *e);
 void runner_close(struct runner *r);

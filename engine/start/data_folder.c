@@ -156,7 +156,9 @@ int data_folder_check(const char *path, struct error *e)
 {
     struct disk_entry entry;
     OWNED char *store = text_path(path, "store");
+    OWNED char *swapped = text_path(path, "swap/before"); /* store_swap.h */
     int rc = disk_stat(&disk_real, store, &entry, e);
+    rc = rc == 0 && !entry.exists ? disk_stat(&disk_real, swapped, &entry, e) : rc;
     return rc != 0 || entry.exists ? rc
                                    : error_set(e, MILL_EINVAL, "there is no job data in %s", path);
 }

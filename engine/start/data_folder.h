@@ -12,6 +12,9 @@
  *     refused/        rows that a server refused, if it has no place for them (output/kept_rows.h)
  *     past/           what forks need to run batches again (past/folder.h)
  *     spill/          what does not fit into memory; emptied at every start
+ *     repairs/        rows that repairs could not correct (past/repaired.h)
+ *     swap/           only while a repair takes over (store_swap.h)
+ *     repair.lock     held by the command that repairs the job (reload/repair/lock.h)
  *     FRESH           only while --fresh is at work
  *     FORMER          stores that --fresh has removed, for remote targets (output/remote_notes.h)
  *     waiting/        only of a backup: rows that waited elsewhere (output/files/waiting.h)

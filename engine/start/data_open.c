@@ -3,12 +3,14 @@
 #include "start/backup_copy.h"
 #include "start/fresh.h"
 #include "start/lock_file.h"
+#include "start/store_swap.h"
 
 static int open_folder(struct data_folder *d, const char *script, bool fresh, struct error *e)
 {
     int rc = disk_make_folder(&d->disk, d->path, e);
     rc = rc == 0 ? lock_file_take(d->path, script, &d->lock, e) : rc;
     rc = rc == 0 ? backup_check(d, e) : rc;
+    rc = rc == 0 ? store_swap_recover(d, e) : rc;
     rc = rc == 0 ? fresh_finish(d, e) : rc;
     rc = rc == 0 && fresh ? fresh_start(d, e) : rc;
     rc = rc == 0 ? data_folder_open_store(d, e) : rc;

@@ -125,7 +125,8 @@ int job_commit_into(struct job *job, struct store_batch *batch, struct error *e)
 {
     int rc = 0;
     for (uint32_t i = 0; i < job->graph->source_count && rc == 0; i++) {
-        rc = job->sources[i]->ops->commit_into(job->sources[i], batch, e);
+        struct source *s = job->sources[i]; /* a repair opens none */
+        rc = s == NULL ? 0 : s->ops->commit_into(s, batch, e);
     }
     for (uint32_t i = 0; i < job->output_count && rc == 0; i++) {
         rc = output_commit_into(job->outputs[i], batch);
