@@ -21,6 +21,8 @@
 /* With so much free, a full disk that does not name the data directory is another one. */
 #define ROOMY_BYTES GIB
 
+#define DROPPED "the past is dropped, so diff, replay and reload --since cannot reach it: "
+
 struct past {
     pthread_mutex_t lock;
     struct data_folder *data;
@@ -93,9 +95,7 @@ static void lose(struct past *p, const char *why)
     p->retry_ms = p->retry_ms == 0 ? RETRY_MS : p->retry_ms;
     p->retry_at_ms = p->clock_ms + p->retry_ms;
     if (is_kept(p) || p->retry_ms == RETRY_MS) {
-        log_warn("the past is dropped, so diff, replay and reload --since cannot reach it: %s. The "
-                 "job goes on, and begins to keep it again when it can",
-                 why);
+        log_warn(DROPPED "%s. The job goes on, and begins to keep it again when it can", why);
         p->drops++;
     }
     p->retry_ms = 2 * p->retry_ms < RETRY_MS_MAX ? 2 * p->retry_ms : RETRY_MS_MAX;
@@ -109,37 +109,33 @@ static void lose_on_error(struct past *p, int rc, const struct error *e)
     }
 }
 
-static bool has_files(const char *data_path)
+static bool is_full_here(const char *data_path, const struct error *full)
 {
-    OWNED char *path = text_path(data_path, "past/checkpoints");
-    return access(path, F_OK) == 0;
+    uint64_t reserve = 0;
+    return strstr(full->message, data_path) != NULL ||
+           past_usage_free(data_path, &reserve) < ROOMY_BYTES;
 }
 
-bool past_make_room(struct past *p, const struct error *full)
+void past_make_room(struct past *p, const struct error *full)
 {
     if (p == NULL) {
-        return false;
+        return;
     }
     LOCKED(&p->lock);
-    uint64_t reserve = 0;
-    bool is_here = strstr(full->message, p->data->path) != NULL ||
-                   past_usage_free(p->data->path, &reserve) < ROOMY_BYTES;
-    if (!is_kept(p) || !is_here) {
-        return false;
+    if (is_kept(p) && is_full_here(p->data->path, full)) {
+        past_fork_folders_sweep(p->data->path);
+        lose(p, "the disk is full");
     }
-    lose(p, "the disk is full");
-    return true;
 }
 
-bool past_make_room_in(const char *data_path)
+void past_make_room_in(const char *data_path, const struct error *full)
 {
+    OWNED char *checkpoints = text_path(data_path, "past/checkpoints");
     past_fork_folders_sweep(data_path);
-    if (!has_files(data_path)) {
-        return false;
+    if (access(checkpoints, F_OK) == 0 && is_full_here(data_path, full)) {
+        log_warn(DROPPED "the disk is full");
+        (void)past_remove(data_path, NULL); /* else the start says why */
     }
-    log_warn("the past is dropped, so diff, replay and reload --since cannot reach it: the disk is "
-             "full");
-    return past_remove(data_path, NULL) == 0;
 }
 
 /* --- opening --- */

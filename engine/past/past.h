@@ -64,10 +64,10 @@ void past_add_committed(struct past *p, struct past_batch *b);
 uint64_t past_flush(struct past *p);
 
 /** A write has found a disk full: drop the past, unless that is another disk.
- *  @param p  may be NULL  @return whether that has made room */
-bool past_make_room(struct past *p, const struct error *full);
-/** The same of a data directory that cannot be opened. The caller holds its lock. */
-bool past_make_room_in(const char *data_path);
+ *  @param p  may be NULL */
+void past_make_room(struct past *p, const struct error *full);
+/** The same of a data directory that could not be opened for want of space. */
+void past_make_room_in(const char *data_path, const struct error *full);
 
 struct past_figures {
     bool is_kept;

@@ -7,16 +7,18 @@
 #include "past/checkpoint.h"
 #include "past/journal.h"
 
-/* Leave the job's past up to a checkpoint of the fork. If it has none before that one, or the
- * journal begins no file there, nothing is left of it. */
-static int cut_after(const char *data_path, uint64_t index, struct error *e)
+/* Leave the job's past up to the fork's oldest checkpoint, if the fork began there and the job's
+ * journal leads there. Else leave nothing. */
+static int cut_after(const char *data_path, const struct checkpoint *first, struct error *e)
 {
+    uint64_t index = first->index;
     OWNED_NUMBERS checkpoints = {.count = 0};
     struct past_batch last;
     past_batch_init(&last);
     int rc = past_list(data_path, "checkpoints", "", &checkpoints, e);
     rc = rc == 0 ? journal_cut(data_path, index, e) : rc;
-    bool is_joined = rc == 0 && journal_last(data_path, &last, NULL) == 1 && last.index == index;
+    bool is_joined = rc == 0 && first->cause == CHECKPOINT_BEGINNING &&
+                     journal_last(data_path, &last, NULL) == 1 && last.index == index;
     past_batch_deinit(&last);
     for (uint32_t i = checkpoints.count; i > 0 && rc == 0; i--) {
         uint64_t at = checkpoints.items[i - 1];
@@ -49,14 +51,15 @@ static int link_blobs(const char *data_path, const char *fork_path, struct error
 
 int past_splice(const char *data_path, const char *fork_path, struct error *e)
 {
-    OWNED_NUMBERS own = {.count = 0};
+    struct checkpoints own = {.count = 0};
     OWNED char *folder = text_path(data_path, "past");
     int rc = checkpoints_sweep(fork_path, e);
-    rc = rc == 0 ? past_list(fork_path, "checkpoints", "", &own, e) : rc;
+    rc = rc == 0 ? checkpoints_read(fork_path, &own, e) : rc;
     if (rc == 0 && own.count == 0) {
         rc = error_set(e, MILL_ENOENT, "the repair has kept no past");
     }
-    rc = rc == 0 ? cut_after(data_path, own.items[0], e) : rc;
+    rc = rc == 0 ? cut_after(data_path, &own.items[0], e) : rc;
+    checkpoints_clear(&own);
     rc = rc == 0 ? link_blobs(data_path, fork_path, e) : rc;
     rc = rc == 0 ? link_part(data_path, fork_path, "batches", e) : rc;
     rc = rc == 0 ? link_part(data_path, fork_path, "checkpoints", e) : rc;

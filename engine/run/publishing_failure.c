@@ -8,6 +8,7 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "output/remote.h"
+#include "past/past.h"
 
 #define ATTEMPTS_MAX     4 /* one, and three again */
 #define FIRST_WAIT_MS    200
@@ -102,6 +103,7 @@ int64_t publishing_failure_judge(const struct job *job, const struct lane *l, bo
     }
     if (e->code == MILL_ENOSPC) {
         log_warn("%s; waiting for space", e->message);
+        past_make_room(job->data->past, e);
         return BACKOFF_DISK_FULL_MS;
     }
     is_patient = is_patient || (!job->options.once && may_be_repaired(l, e));

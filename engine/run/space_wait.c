@@ -3,6 +3,7 @@
 #include "base/backoff.h"
 #include "base/clock.h"
 #include "base/log.h"
+#include "past/past.h"
 #include "run/loop.h"
 
 /* @return what the last try came to */
@@ -20,6 +21,9 @@ static int try_again(struct runner *r, const struct runner_options *options, str
             break;
         }
         runner_close(r);
+        if (options->data_folder != NULL) {
+            past_make_room_in(options->data_folder, e);
+        }
         error_clear(e);
         rc = runner_open(r, options, e);
     }

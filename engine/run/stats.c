@@ -9,6 +9,7 @@
 #include "epoch/times_text.h"
 #include "flow/accounting.h"
 #include "flow/operator_ids.h"
+#include "past/past.h"
 #include "source/source_report.h"
 #include "stage/stage.h"
 #include "state/state_size.h"
@@ -450,6 +451,18 @@ static void pack_lookups(struct stats *s, const struct driver *d, struct buffer 
     }
 }
 
+static void pack_past(struct past *past, struct buffer *b)
+{
+    struct past_figures f = past_figures(past);
+    mill_pack_map(b, 6);
+    pack_number(b, "checkpoints", f.checkpoints);
+    pack_number(b, "first_batch", (double)f.first_batch);
+    pack_number(b, "span", (double)f.span_ms);
+    pack_number(b, "bytes", (double)f.bytes);
+    pack_number(b, "cuts", (double)f.cuts);
+    pack_number(b, "drops", (double)f.drops);
+}
+
 void stats_pack(struct stats *s, const struct driver *d, uint32_t more, struct buffer *into)
 {
     s->wants_code = true;
@@ -462,11 +475,13 @@ void stats_pack(struct stats *s, const struct driver *d, uint32_t more, struct b
 void stats_pack_figures(struct stats *s, const struct driver *d, uint32_t more, struct buffer *into)
 {
     const struct graph *g = d->job->graph;
-    mill_pack_map(into, 9 + more);
+    mill_pack_map(into, 10 + more);
     pack_name(into, "batch");
     pack_batch(s, d, into);
     pack_number(into, "batches", (double)s->epochs);
     pack_number(into, "clock_jumps", (double)d->commit.clock.jumps);
+    pack_name(into, "past");
+    pack_past(d->job->data->past, into);
     pack_name(into, "operators");
     pack_operators(s, d->job, into);
     pack_name(into, "loops");

@@ -26,6 +26,7 @@ OPENING = ("store_after_create", "store_before_create", "marker_after_sync", "op
            "open_after_sweep")
 HANDOVER = ("handover_after_marks", "handover_after_open",
             "handover_before_close")  # test_taking_over.py reaches them
+PAST = ("past_after_copy", "past_after_drop", "past_write")  # test_past.py reaches them
 
 # The first job of a failpoint is the one whose faults are tried too.
 TABLE = {
@@ -263,7 +264,7 @@ def every_failpoint_was_reached(place):
     names = place.run("failpoints", program=DEBUG).exits(0).out.decode().split()
     names = [n for n in names if not n.startswith(("cluster_", "kafka_"))]  # tests/kafka has those
     check(len(names) > 20, "the build lists only {} failpoints: {}", len(names), names)
-    check_equal(sorted(set(names) - {c.failpoint for c in CASES} - set(HANDOVER)), [],
+    check_equal(sorted(set(names) - {c.failpoint for c in CASES} - set(HANDOVER + PAST)), [],
                 "failpoints that no job of TABLE is said to reach")
     reached = set(scenarios.REACHED.read_text().split())
     check_equal(sorted(set(names) - reached), [], "failpoints that no job has reached")
