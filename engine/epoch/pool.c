@@ -126,6 +126,9 @@ static void *work(void *context)
         }
     }
     pthread_cond_broadcast(&p->wake);
+    if (w->host != NULL) { /* the watchdog stops one state at a time, and another may be next */
+        watchdog_forgive(&w->host->watch);
+    }
     while (p->running > 0) { /* a shard reads the tables of all hosts */
         pthread_cond_wait(&p->wake, &p->lock);
     }
