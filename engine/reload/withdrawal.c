@@ -34,11 +34,16 @@ static void report(struct runner *r, uint64_t epoch)
     struct trouble_notes *notes = &r->notes;
     struct error cause = notes->withdrawal;
     OWNED char *job = job_words(r);
+    OWNED char *repair =
+        r->now->job.graph->options.keep_ms > 0
+            ? text_format("To repair what the withdrawn one did from batch %" PRIu64
+                          " on: tidemill undo --repair %s",
+                          r->withdrawing->since, job)
+            : text_format("What the withdrawn one did from batch %" PRIu64
+                          " on cannot be repaired, because the job keeps no past (option keep)",
+                          r->withdrawing->since);
     error_set(&notes->withdrawal, cause.code,
-              "the previous script runs again from batch %" PRIu64
-              " on. To repair what the withdrawn one did from batch %" PRIu64
-              " on: tidemill undo --repair %s",
-              epoch, r->withdrawing->since, job);
+              "the previous script runs again from batch %" PRIu64 " on. %s", epoch, repair);
     log_warn("%s", notes->withdrawal.message);
     error_prefix(&notes->withdrawal, "%.*s\n", REASON_BYTES_MAX, cause.message);
     notes->withdrawn_reloads++;

@@ -10,6 +10,7 @@ import signal
 
 import jobs
 import oracle
+import reloading
 from harness import DEBUG, check, check_equal, test, wait_until
 from watched import Watched
 
@@ -113,6 +114,28 @@ def a_script_that_would_end_the_job_is_withdrawn(place, what):
     check_equal(job.repair_from(), since, "from where to repair")
     job.stop().says(f"job.lua is withdrawn: .*{cause}").says_not("start again")
     check_equal(job.run_once("c")[1], "good", "the script of the next start")
+
+
+@test(each=[reloading.Files, reloading.Client, reloading.Pipe], sample=0)
+def no_line_is_lost_or_counted_twice_when_a_script_is_withdrawn(place, feed):
+    """Both workers hang."""
+    hangs = reloading.STATES.replace("s.n, s.sum =", "while value > 999 do end s.n, s.sum =")
+    with reloading.Live(place, reloading.STATES, feed=feed, lines_s=1000) as job:
+        job.reload(hangs, options="deadline = '500ms', max_strikes = 0, workers = 2")
+        make = job.flow.make
+        job.flow.make = lambda count: [line + b"000" for line in make(count)]
+        job.running.wait_for_text("undo --repair")
+        job.stop()
+    reloading.check_totals(place, job.check([1, 2, 1]))
+
+
+@test(sample=0)
+def without_a_past_no_repair_is_offered(place):
+    job = Job(place, "--option", "keep=false")
+    job.reload(body("bad", FAILS)).exits(0)
+    job.give("x", 200)
+    job.running.wait_for_text("runs again from batch")
+    job.stop().says("cannot be repaired").says_not("--repair")
 
 
 @test(sample=0)
