@@ -34,7 +34,8 @@ end
 --- Options that answer a refused start: name, argument, help text; in the order of the help.
 local CHOICES = {
    { "--adopt", "PATH", "Assign the job's data directory to the script PATH. Or take over PATH, an "
-      .. "output's folder or target that was written from another data directory." },
+      .. "output's folder or target that was written from another data directory. Also runs a "
+      .. "script file that was withdrawn." },
    { "--assume-published", "FOLDER", "Continue although an output's folder or target was emptied "
       .. "or is gone. Treat the missing rows as published." },
    { "--publish-again", "FOLDER", "Continue although an output's folder or target was emptied or "
