@@ -1,6 +1,7 @@
 /* Goal: a refresh gives rows only if they have changed. Method: a file of SQLite. */
 #include "database_world.h"
 #include "script/side_query.h"
+#include "script/side_tables.h"
 
 static void new_rows_come_after_a_change(void **state)
 {
@@ -28,10 +29,29 @@ static void new_rows_come_after_a_change(void **state)
     side_query_close(q);
 }
 
+static void a_text_that_was_forgotten_is_made_of_the_rows(void **state)
+{
+    struct database_world *d = *state;
+    struct graph_side side = {.path = "the query", .label = "t", .format.format = RECORDS_JSON};
+    side.settings = *SETTINGS(TEXT("file", d->file), TEXT("query", "SELECT * FROM t"),
+                              TIMEOUT(60000), {"refresh", SETTING_NUMBER, 0, NULL});
+    struct graph graph = {.sides = &side, .side_count = 1};
+    struct side_tables *tables = NULL;
+    struct slice text;
+    assert_sql(d, "CREATE TABLE t AS SELECT 1 AS id UNION SELECT 2", "");
+    assert_int_equal(side_tables_open(&graph, &tables, &d->error), 0);
+    assert_sql(d, "DROP TABLE t", "");
+    side_tables_forget_texts(tables);
+    assert_true(side_tables_text(tables, 0, &text));
+    assert_true(slice_is(text, "{\"id\":1}\n{\"id\":2}\n"));
+    side_tables_close(tables);
+}
+
 TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         DATABASE_TEST(new_rows_come_after_a_change),
+        DATABASE_TEST(a_text_that_was_forgotten_is_made_of_the_rows),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

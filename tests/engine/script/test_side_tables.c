@@ -209,6 +209,22 @@ static void without_tables_there_is_nothing_to_read(void **state)
     side_tables_close(tables);
 }
 
+static void a_text_that_was_forgotten_is_read_again_unless_it_has_changed(void **state)
+{
+    struct fixture *f = *state;
+    struct slice text;
+    side_tables_forget_texts(f->tables);
+    assert_true(side_tables_text(f->tables, 0, &text));
+    assert_true(slice_is(text, "id,v\na,1\n"));
+    put(f, "id,v\na,2\n");
+    side_tables_forget_texts(f->tables);
+    assert_false(side_tables_text(f->tables, 0, &text));
+    assert_false(side_tables_poll(f->tables));
+    assert_true(side_tables_poll(f->tables));
+    assert_true(side_tables_text(f->tables, 0, &text));
+    assert_true(slice_is(text, "id,v\na,2\n"));
+}
+
 #define CASE(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 TEST_SUITE()
@@ -220,6 +236,7 @@ TEST_SUITE()
         CASE(what_is_wrong_is_said_once_and_changes_nothing),
         CASE(a_file_that_is_gone_is_said_once_and_may_come_back),
         CASE(what_cannot_be_read_at_the_start_is_refused),
+        CASE(a_text_that_was_forgotten_is_read_again_unless_it_has_changed),
         cmocka_unit_test(without_tables_there_is_nothing_to_read),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
