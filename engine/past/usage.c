@@ -1,5 +1,6 @@
 #include "past/usage.h"
 
+#include <stdlib.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 
@@ -15,20 +16,28 @@
 #define BLOCK_BYTES   512
 #define NOTE_BYTES    (16 * KIB) /* of a checkpoint's folders and note */
 
+struct newest_log {
+    uint64_t number;
+    uint64_t bytes;
+};
+
 struct measuring {
     const char *folder;
     bool is_past;
     struct past_numbers *seen; /* inodes with several names */
     struct past_usage *usage;
+    struct newest_log *log;
 };
 
 static void measure_folder(const struct measuring *outer, const char *name);
 
-/* RocksDB reserves blocks for its log, which a copy does not have. */
+/* A checkpoint links all of RocksDB's logs but the newest. */
 static void add_live(const struct measuring *m, const char *name, const struct stat *s)
 {
-    if (text_ends_with(name, ".log") || text_starts_with(name, "MANIFEST") ||
-        text_starts_with(name, "OPTIONS")) {
+    uint64_t number = strtoull(name, NULL, 10);
+    if (text_ends_with(name, ".log") && number >= m->log->number) {
+        *m->log = (struct newest_log){number, (uint64_t)s->st_size};
+    } else if (text_starts_with(name, "MANIFEST")) {
         m->usage->copy_bytes += (uint64_t)s->st_size;
     }
 }
@@ -71,8 +80,10 @@ struct past_usage past_usage_measure(const char *data_path)
                                         "past/received"};
     OWNED_NUMBERS seen = {.count = 0};
     struct past_usage usage = {0, NOTE_BYTES};
-    struct measuring m = {data_path, false, &seen, &usage};
+    struct newest_log log = {0, 0};
+    struct measuring m = {data_path, false, &seen, &usage, &log};
     measure_folder(&m, "store");
+    usage.copy_bytes += log.bytes;
     m.is_past = true;
     for (size_t i = 0; i < sizeof parts / sizeof *parts; i++) {
         measure_folder(&m, parts[i]);

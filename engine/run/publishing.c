@@ -10,6 +10,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "output/remote.h"
+#include "past/past.h"
 #include "run/publishing_failure.h"
 
 #define SECOND_US INT64_C(1000000)
@@ -252,6 +253,7 @@ static int sync_if_due(struct publishing *p, int64_t *due_us, struct error *e)
         if (!p->lacks_space) {
             return rc;
         }
+        past_make_room(p->job->data->past, e);
     }
     lower(due_us, now_us + SYNC_US);
     return 0;
