@@ -208,7 +208,7 @@ local function describe_batch(answer)
 end
 
 local function print_past(past)
-   if past.checkpoints == 0 and past.drops == 0 then return end
+   if not past or past.checkpoints == 0 and past.drops == 0 then return end
    local text = past.checkpoints == 0 and "none is kept" or ("%s, from batch %s on, in %s"):format(
       duration(past.span), count(past.first_batch), printing.size(past.bytes))
    if past.cuts > 0 then text = ("%s; cuts for want of room: %s"):format(text, count(past.cuts)) end
@@ -221,7 +221,7 @@ local function print_stats(answer)
    if (answer.clock_jumps or 0) > 0 then
       printing.line(("jumps of the machine's clock: %s"):format(count(answer.clock_jumps)))
    end
-   if answer.past then print_past(answer.past) end
+   print_past(answer.past)
    for _, t in ipairs(answer.troubles or {}) do printing.trouble(t) end
    print_sources(answer.sources)
    for _, t in ipairs(answer.tables or {}) do
