@@ -13,6 +13,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "command/command.h"
+#include "fork/forked.h"
 #include "receive/exec_program.h"
 #include "run/launch.h"
 #include "run/log_queue.h"
@@ -88,6 +89,10 @@ int main(int argc, char **argv)
     if (failpoint_configure(getenv("TIDEMILL_FAILPOINT"), &e) != 0) {
         log_error("%s", e.message);
         return 2;
+    }
+    if (forked_is_wanted(argc, argv)) {
+        watchdog_start(on_stuck, NULL);
+        _Exit(forked_main(embedded_modules));
     }
     struct script_state s;
     struct lua_options options = {.modules = embedded_modules, .memory_max = CONTROL_BYTES_MAX};

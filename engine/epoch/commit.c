@@ -275,7 +275,9 @@ static int add_changes(struct commit *c, struct store_batch *batch, struct error
     }
     stored_clock_commit_into(&c->stored_clock, &c->clock, batch);
     skips_commit_into(&c->skips, batch);
-    rejects_commit_into(&c->rejects, batch);
+    if (c->recorded.batch == NULL) { /* a fork prints none */
+        rejects_commit_into(&c->rejects, batch);
+    }
     return rc;
 }
 
@@ -303,6 +305,9 @@ static int add_epoch(struct commit *c, struct store_batch *batch, struct error *
 static bool may_be_unstored(const struct commit *c, const struct epoch *epoch)
 {
     const struct job_options *o = &c->job->options;
+    if (c->recorded.batch != NULL) {
+        return !c->recorded.batch->is_stored && epoch->run == EPOCH_FIRST_RUN;
+    }
     return !o->once && !o->capture && !o->virtual_clock && !epoch_is_last(epoch) &&
            epoch->run == EPOCH_FIRST_RUN && !c->times.is_reset;
 }
@@ -321,7 +326,7 @@ static bool is_unstored(struct commit *c, const struct epoch *epoch,
 {
     /* The backlog of a slow reader is limited by epoch numbers, which unstored epochs lack. */
     bool is_shown = may_be_unstored(c, epoch) && store_batch_bytes(changes) == 0 &&
-                    !publisher_has_local_rows(&c->job->publisher);
+                    !(c->job->publisher_open && publisher_has_local_rows(&c->job->publisher));
     for (uint32_t i = 0; i < c->job->output_count && is_shown; i++) {
         is_shown = c->manifests[i].size == 0 || is_shown_only(&c->manifests[i]);
     }
@@ -334,13 +339,18 @@ static bool has_no_changes(struct commit *c)
     OWNED_BATCH *changes = store_batch_create();
     rejects_sum_up(&c->rejects, c->pool);
     int rc = add_changes(c, changes, NULL);
-    publisher_commit_into(&c->job->publisher, changes);
+    if (c->job->publisher_open) {
+        publisher_commit_into(&c->job->publisher, changes);
+    }
     return rc == 0 && store_batch_bytes(changes) == 0;
 }
 
 bool commit_is_needless(struct commit *c, const struct epoch *epoch)
 {
     bool all_rest = may_be_unstored(c, epoch);
+    if (c->recorded.batch != NULL) {
+        return all_rest && c->recorded.batch->ended_early && has_no_changes(c);
+    }
     for (uint32_t i = 0; i < c->job->output_count && all_rest; i++) {
         all_rest = output_is_idle(c->job->outputs[i], is_due(c, i), epoch->clock_ms);
     }
@@ -370,7 +380,7 @@ static enum commit_result write_batch(struct commit *c, struct store_batch *batc
     if (FAILPOINT_RESULT(commit_before_write, &c->error) != 0) {
         return COMMIT_NOT_DONE;
     }
-    int rc = store_write(c->job->data->store, batch, true, &c->error);
+    int rc = store_write(c->job->data->store, batch, c->recorded.batch == NULL, &c->error);
     rc = rc == 0 ? FAILPOINT_RESULT(commit_after_write, &c->error) : rc;
     /* Applying a large change may find the disk full after the batch is written. */
     rc = rc == 0 ? delta_committed(&c->delta, &c->record, &c->error) : rc;

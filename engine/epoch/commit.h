@@ -25,6 +25,7 @@
 #include "epoch/skips.h"
 #include "epoch/stored_clock.h"
 #include "epoch/times.h"
+#include "past/script.h"
 #include "start/job.h"
 #include "state/delta.h"
 
@@ -53,6 +54,13 @@ struct commit_totals {
     uint64_t dead_bytes; /**< of dead letters */
 };
 
+/** The batch that a fork runs (recorded.h). All is borrowed until the epoch has ended. */
+struct recorded {
+    const struct past_batch *batch;   /**< NULL: the job is not a fork's */
+    const struct past_script *script; /**< that ran the batch */
+    const char *blobs;                /**< a data directory with the blobs that the batch names */
+};
+
 struct commit {
     struct job *job;   /**< borrowed */
     struct pool *pool; /**< borrowed */
@@ -71,6 +79,7 @@ struct commit {
     struct host_epoch of; /**< as the workers get it */
     struct results results;
     struct recording recording;
+    struct recorded recorded;
     struct buffer manifests[GRAPH_OUTPUTS_MAX];     /**< by output; empty: nothing to publish */
     struct rows_outlet *outlets[GRAPH_OUTPUTS_MAX]; /**< by output; most are NULL */
     struct epoch_record record;

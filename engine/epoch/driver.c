@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "epoch/clock_news.h"
+#include "epoch/recorded.h"
 #include "epoch/rejects_text.h"
 #include "past/past.h"
 
@@ -290,13 +291,15 @@ static void say_news(struct driver *d)
 static bool ends(const struct driver *d)
 {
     const struct job *job = d->job;
-    return job->options.once || sources_have_ended(job->sources, job->graph->source_count);
+    return job->options.recorded == NULL &&
+           (job->options.once || sources_have_ended(job->sources, job->graph->source_count));
 }
 
 static bool cuts_by_time(const struct driver *d)
 {
     const struct job_options *o = &d->job->options;
-    return !o->virtual_clock && (!o->once || o->cut_by_time) && d->epoch.run == EPOCH_FIRST_RUN;
+    return o->recorded == NULL && !o->virtual_clock && (!o->once || o->cut_by_time) &&
+           d->epoch.run == EPOCH_FIRST_RUN;
 }
 
 /* Without input an epoch may still have rows to show, something to store, or windows to close.
@@ -358,11 +361,25 @@ static int begin(struct driver *d, struct error *e)
     return 1;
 }
 
+/* The record has decided all that begin() decides. */
+static int begin_recorded(struct driver *d, struct error *e)
+{
+    int rc = recorded_begin(&d->commit, &d->stages, &d->epoch, e);
+    rc = rc == 0 ? input_plan(&d->input, d->epoch.machine_ms, true, e) : rc;
+    if (rc == 0) {
+        d->rerun.strikes = 0;
+        timing_begin(&d->timing, &d->clock);
+        recording_tend(&d->commit.recording, &d->epoch, d->commit.recorded.batch->is_first_of_run);
+        rc = attempt(d, e);
+    }
+    return rc == 0 ? 1 : rc;
+}
+
 int driver_begin(struct driver *d, struct error *e)
 {
     check_states(d);
     check(driver_is_between_epochs(d));
-    int rc = begin(d, e);
+    int rc = d->job->options.recorded != NULL ? begin_recorded(d, e) : begin(d, e);
     ahead_discard(&d->ahead); /* no epoch has begun, or it has joined already */
     return rc;
 }
@@ -542,6 +559,10 @@ static bool end_input(struct driver *d)
     int64_t elapsed_ms = was_at_work ? d->epoch.elapsed_ms : 0;
     bool closes_all = ends(d) && !o->keep_open && d->epoch.kind == EPOCH_END_OF_INPUT &&
                       d->goal == DRIVER_GOAL_CONTINUE;
+    if (c->recorded.batch != NULL) {
+        elapsed_ms = c->recorded.batch->elapsed_ms;
+        closes_all = c->recorded.batch->closes_all;
+    }
     times_advance(&c->times, &d->pool, &d->input.read, elapsed_ms, closes_all);
     recording_end_input(&c->recording, elapsed_ms, closes_all);
     if (d->input.handed_blocks > 0 || d->epoch.stage > 0) {

@@ -135,7 +135,7 @@ static void add_script(struct recording *r, struct past_batch *b)
 {
     if (r->script == 0 || !past_use_blob(past_of(r), NULL, r->script)) {
         OWNED_BUFFER bytes = {.max = PAST_RECORD_BYTES_MAX};
-        b->sections.failed |= past_script_encode(&r->job->options, &bytes) != 0;
+        b->sections.failed |= past_script_encode(r->job, &bytes) != 0;
         r->script = past_put_blob(past_of(r), NULL, buffer_slice(&bytes));
     }
     b->script = r->script;

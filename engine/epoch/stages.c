@@ -50,6 +50,7 @@ int stages_open(struct stages *s, struct error *e)
         struct stage_server_options options = {
             .label = g->operators[g->stages[i].operator_id].label,
             .once = s->job->options.once,
+            .is_recorded = s->job->options.recorded != NULL,
             .is_trial = s->job->options.capture && !s->job->options.asks_all,
         };
         rc = ops->open == NULL ? 0 : ops->open(&g->stages[i], &options, &s->servers[i], e);

@@ -25,11 +25,7 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
-#include "flow/graph.h"
-#include "flow/identity.h"
-#include "flow/rows.h"
-#include "fork/span.h"
-#include "script/source_text.h"
+#include "fork/frame.h"
 
 /** All is copied by fork_start. */
 struct fork_options {
@@ -43,56 +39,6 @@ struct fork_options {
     bool has_consent;               /**< scripts that allow io, os or ffi may run */
     bool keeps_past;                /**< it records its own batches, for a takeover */
     struct slice key;               /**< to trace, as the user gave it; empty: none */
-};
-
-enum fork_frame_kind {
-    FORK_SCRIPT,   /**< `script` runs the batches that follow */
-    FORK_BATCH,    /**< `batch` begins */
-    FORK_ROWS,     /**< `bytes`: whole rows of `output`, in its framing and in order */
-    FORK_FAILED,   /**< the same of the dead letters: lines of JSON */
-    FORK_LATE,     /**< the same of the late records */
-    FORK_TRACE,    /**< `bytes`: what has happened to the traced key */
-    FORK_END,      /**< `batch` is committed; it has read `records` */
-    FORK_NOTE,     /**< `bytes`: a sentence for the user */
-    FORK_PROGRESS, /**< `batch`, which is before the span's first, was run for its state */
-    FORK_REACHED   /**< it has run all that it was told to, and waits */
-};
-
-struct fork_output {
-    struct graph_output graph; /**< kind, label, format, target, settings... */
-    const char *identity;      /**< the same in both forks, if it is the same output */
-    uint16_t number;           /**< in the fork's store */
-    enum rows_framing framing;
-};
-
-/** An operator with state that the new script does not take over from the old one. */
-struct fork_empty {
-    const char *identity;
-    const char *label;
-    bool is_new; /**< else it has changed, so that its state does not fit */
-    bool has_windows;
-    int64_t size_ms; /**< of its windows; 0: they have no fixed size */
-};
-
-/** Lives until the next FORK_SCRIPT, or fork_close. */
-struct fork_script {
-    struct source_text text;
-    struct identity_set identities;
-    struct fork_output *outputs; /**< the script's own */
-    uint32_t output_count;
-    bool is_new;                /**< it is that of fork_options.request */
-    struct fork_empty *empties; /**< of a new one: they start empty at span.first */
-    uint32_t empty_count;
-};
-
-struct fork_frame {
-    enum fork_frame_kind kind;
-    struct span_batch batch;          /**< the running one, or the last */
-    const struct fork_script *script; /**< that runs; NULL before the first FORK_SCRIPT */
-    uint32_t output;                  /**< index in script->outputs */
-    struct slice bytes;               /**< borrowed until the next fork_next */
-    uint64_t row_count;               /**< in `bytes` */
-    uint64_t records;
 };
 
 struct fork;

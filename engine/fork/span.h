@@ -22,14 +22,14 @@
 #include <stdint.h>
 
 #include "base/error.h"
+#include "past/folder.h"
 
 enum since_kind {
-    SINCE_ALL,    /**< as far back as the past goes */
-    SINCE_AGO,    /**< `value` milliseconds before now; on a virtual clock, before the last batch */
-    SINCE_TIME,   /**< `value` is a time, in milliseconds */
-    SINCE_BATCH,  /**< `value` is the number of a batch */
-    SINCE_SCRIPT, /**< the first batch of the newest script, or of its newest values of --set */
-    SINCE_NOW     /**< the batch after the newest one: the span is empty until the job goes on */
+    SINCE_ALL,   /**< as far back as the past goes */
+    SINCE_AGO,   /**< `value` milliseconds before now; on a virtual clock, before the last batch */
+    SINCE_TIME,  /**< `value` is a time, in milliseconds */
+    SINCE_BATCH, /**< `value` is the number of a batch */
+    SINCE_NOW    /**< the batch after the newest one: the span is empty until the job goes on */
 };
 
 struct since {
@@ -44,8 +44,6 @@ struct span_batch {
     int64_t time_ms;
 };
 
-struct span_files;
-
 struct span {
     char *data;              /**< the job's data directory; absolute */
     char *folder;            /**< the command's own, for any of its files; removed by span_close */
@@ -54,7 +52,9 @@ struct span {
     struct span_batch last;  /**< the newest that is committed; before `first` if it is empty */
     bool is_from_start;      /**< `first` is the first batch that the job ever ran */
     bool is_running;         /**< at the last look */
-    struct span_files *files;
+    char *working_folder;    /**< of the job, in its newest run */
+    uint64_t linked;         /**< index: up to here, `folder` has the past */
+    struct past_fork_folder own;
 };
 
 /** Read what a user gave to --since: "2h", "2026-03-01 14:00", "batch:17", "all".

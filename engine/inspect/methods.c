@@ -6,6 +6,7 @@
 #include "base/memory.h"
 #include "control/backup.h"
 #include "control/history.h"
+#include "control/past_request.h"
 #include "data/pack.h"
 #include "epoch/rejects_pack.h"
 #include "epoch/times_text.h"
@@ -45,6 +46,12 @@ static int history(void *context, struct slice request, struct buffer *answer, s
 {
     const struct runner *r = context;
     return history_answer(&r->data, request, answer, e);
+}
+
+static int past(void *context, struct slice request, struct buffer *answer, struct error *e)
+{
+    const struct runner *r = context;
+    return past_request_answer(&r->data, request, answer, e);
 }
 
 static int stats(void *context, struct slice request, struct buffer *answer, struct error *e)
@@ -252,20 +259,13 @@ static void cluster(void *context, struct control_call *call, struct slice reque
 }
 
 const struct control_method inspect_methods[] = {
-    {"alerts", alerts, NULL},
-    {"backup", NULL, backup},
-    {"cluster", NULL, cluster},
-    {"errors", errors, NULL},
-    {"history", history, NULL},
-    {"pause", pause_job, NULL},
-    {"profile", inspect_profile, NULL},
-    {"reload", NULL, reload},
-    {"resume", resume, NULL},
-    {"state", state, NULL},
-    {"stats", stats, NULL},
-    {"status", status, NULL},
-    {"steps", NULL, steps},
-    {"stop", NULL, stop},
-    {"why", why, NULL},
+    {"alerts", alerts, NULL},   {"backup", NULL, backup},
+    {"cluster", NULL, cluster}, {"errors", errors, NULL},
+    {"history", history, NULL}, {"past", past, NULL},
+    {"pause", pause_job, NULL}, {"profile", inspect_profile, NULL},
+    {"reload", NULL, reload},   {"resume", resume, NULL},
+    {"state", state, NULL},     {"stats", stats, NULL},
+    {"status", status, NULL},   {"steps", NULL, steps},
+    {"stop", NULL, stop},       {"why", why, NULL},
     {NULL, NULL, NULL},
 };

@@ -31,7 +31,8 @@ enum past_section_kind {
     PAST_OVERRIDE = 8,  /**< each one that the script's first batch took: "--drop-state\0name\0" */
     PAST_MIGRATION = 9, /**< how far a migration of state came */
     PAST_REPAIR = 10,   /**< a fork took over */
-    PAST_BLOB = 11      /**< u64: a blob that other sections name; past.h adds these */
+    PAST_BLOB = 11,     /**< u64: a blob that other sections name; past.h adds these */
+    PAST_REMARK = 13    /**< words for `history` about the sections whose kind is its member */
 };
 
 struct past_batch {

@@ -9,8 +9,10 @@
 
 enum { IS_ONCE = 1, KEEPS_OPEN = 2, IS_VIRTUAL = 4, HAS_JIT_OFF = 8 };
 
-int past_script_encode(const struct job_options *o, struct buffer *into)
+int past_script_encode(const struct job *job, struct buffer *into)
 {
+    const struct job_options *o = &job->options;
+    OWNED_BUFFER identities = {.max = into->max};
     char path[PATH_MAX];
     const char *folder = getcwd(path, sizeof path) != NULL ? path : "";
     int flags = (o->once ? IS_ONCE : 0) | (o->keep_open ? KEEPS_OPEN : 0) |
@@ -18,6 +20,9 @@ int past_script_encode(const struct job_options *o, struct buffer *into)
     int rc = bytes_add_u8(into, (uint8_t)flags);
     rc = rc == 0 ? bytes_add_string(into, folder, strlen(folder)) : rc;
     rc = rc == 0 ? bytes_add_string(into, o->source->path, strlen(o->source->path)) : rc;
+    rc = rc == 0 ? bytes_add_string(into, TIDEMILL_VERSION, strlen(TIDEMILL_VERSION)) : rc;
+    rc = rc == 0 ? identity_set_encode(&job->identities, &identities) : rc;
+    rc = rc == 0 ? bytes_add_string(into, identities.data, identities.size) : rc;
     return rc == 0 ? source_text_encode(o->source, into) : rc;
 }
 
@@ -34,8 +39,13 @@ int past_script_read(const char *data_path, uint64_t name, struct past_script *s
     uint8_t flags = reader_u8(&in);
     struct slice folder = reader_string(&in);
     struct slice path = reader_string(&in);
-    rc = source_text_decode(reader_bytes(&in, reader_left(&in)), &s->text, e);
-    if (rc == 0) {
+    struct slice version = reader_string(&in);
+    rc = identity_set_decode(reader_string(&in), &s->identities, e);
+    rc = rc == 0 ? source_text_decode(reader_bytes(&in, reader_left(&in)), &s->text, e) : rc;
+    if (rc != 0) {
+        identity_set_deinit(&s->identities);
+    } else {
+        s->version = memory_copy(version.data, version.size);
         memory_free(s->text.path);
         s->text.path = memory_copy(path.data, path.size);
         s->folder = memory_copy(folder.data, folder.size);
@@ -51,5 +61,7 @@ void past_script_deinit(struct past_script *s)
 {
     source_text_deinit(&s->text);
     memory_free(s->folder);
-    s->folder = NULL;
+    memory_free(s->version);
+    identity_set_deinit(&s->identities);
+    *s = (struct past_script){.folder = NULL};
 }

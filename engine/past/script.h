@@ -1,7 +1,8 @@
 /*
  * The blob of a script: its text, modules and values, and how the job was started.
  *
- * Format: flags u8, the working folder and the path as strings, then source_text_encode.
+ * Format: flags u8, then as strings the working folder, the path, the program's version and
+ * identity_set_encode, then source_text_encode.
  *
  * @thread any
  */
@@ -12,14 +13,16 @@
 struct past_script {
     struct source_text text; /**< with `path` as the user gave it */
     char *folder;            /**< the job's working folder */
-    bool once;               /**< these four as in struct job_options */
+    char *version;           /**< of the program */
+    struct identity_set identities;
+    bool once; /**< these four as in struct job_options */
     bool keep_open;
     bool virtual_clock;
     bool jit_off;
 };
 
 /** Append the blob of a job that runs in this process. @return 0, MILL_ELIMIT */
-int past_script_encode(const struct job_options *options, struct buffer *into)
+int past_script_encode(const struct job *job, struct buffer *into)
     __attribute__((warn_unused_result));
 /** @param name  past_batch.script  @param s  out, after 0: past_script_deinit is needed
  *  @return as blob_read */

@@ -420,8 +420,8 @@ int side_tables_read_now(struct side_tables *t, uint32_t index, struct error *e)
         return error_prefix(e, "%s: ", g->label);
     }
     table->was_read_now = true;
-    log_warn_once(g->label, "%s: the rows of %s were not recorded, so they are read now", g->label,
-                  g->path);
+    log_warn_once(g->label, "fork: %s: the rows of %s were not recorded, so they are read now",
+                  g->label, g->path);
     return 0;
 }
 

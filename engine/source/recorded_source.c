@@ -118,10 +118,11 @@ static void cut_anew(struct recorded_source *s)
 {
     section_join_blocks(&s->section);
     if (graph_joins_lines(s->finder->graph)) {
-        log_warn_once(s->label,
-                      "%s: its lines were joined otherwise when they were read; a record that has "
-                      "lines in two batches counts as two",
-                      s->label);
+        log_warn_once(
+            s->label,
+            "fork: %s: its lines were joined otherwise when they were read; a record that has "
+            "lines in two batches counts as two",
+            s->label);
     }
 }
 

@@ -9,6 +9,7 @@
 #include "output/output.h"
 #include "output/remote_notes.h"
 #include "stage/migration.h"
+#include "start/recorded_match.h"
 #include "start/removed.h"
 #include "start/script_link.h"
 #include "start/versions.h"
@@ -104,7 +105,8 @@ static int compare_script(struct job *job, struct error *e)
     bool has_moved = strcmp(newest.path, source->canonical) != 0;
     enum script_link link = SCRIPT_LINK_NONE;
     rc = script_link_find(job->data->store, source, &link, e);
-    if (rc == 0 && has_moved && link != SCRIPT_LINK_KNOWN && !job->options.is_agreed) {
+    bool is_decided = job->options.is_agreed || job->options.recorded != NULL;
+    if (rc == 0 && has_moved && link != SCRIPT_LINK_KNOWN && !is_decided) {
         rc = check_path(job, &newest, e);
     }
     rc = rc == 0 && job->options.shuns_withdrawn ? check_withdrawn(job, e) : rc;
@@ -228,7 +230,10 @@ static int match(struct job *job, struct error *e)
     const struct identity_set *before = &job->changes.before;
     int rc = identity_set_of_graph(job->graph, &job->identities, e);
     rc = rc == 0 ? rename_members(job, e) : rc;
-    rc = rc == 0 ? identity_match(before, &job->identities, e) : rc;
+    if (rc == 0) {
+        rc = job->options.recorded != NULL ? recorded_match(job, e)
+                                           : identity_match(before, &job->identities, e);
+    }
     rc = rc == 0 ? state_versions_match(before, &job->identities, e) : rc;
     rc = rc == 0 ? match_initials(job, e) : rc;
     return rc == 0 ? rollback_script_find(&job->rollback_script, job->data->store, before,
@@ -312,6 +317,16 @@ static int compare_members(struct job *job, struct error *e)
     return rc;
 }
 
+/* A fork has neither the job's logs nor its outputs, so it cannot tell what may be forgotten. */
+static int compare_recorded_members(struct job *job, struct error *e)
+{
+    int rc = load_identities(job, e);
+    check_migrations(job);
+    rc = rc == 0 ? match(job, e) : rc;
+    job->changes.has_graph = rc == 0 && !same_graph(&job->changes.before, &job->identities);
+    return rc;
+}
+
 /* --- watermarks that are taken back --- */
 
 static bool is_meant(const struct job *job, enum identity_category category, uint32_t index,
@@ -329,7 +344,8 @@ static int find_reset(struct job *job, struct override *c, struct error *e)
 {
     const struct graph *g = job->graph;
     OWNED_BUFFER names = {.max = OVERRIDE_NAMES_BYTES_MAX};
-    c->is_taken = false;
+    bool is_recorded = job->options.recorded != NULL && c->is_taken; /* maybe for another script */
+    c->is_taken = is_recorded;
     for (uint32_t i = 0; i < g->event_count; i++) {
         bool is_named = is_meant(job, IDENTITY_EVENT, i, c->name);
         for (uint32_t k = 0; k < g->stage_count && !is_named; k++) {
@@ -366,9 +382,12 @@ static int find_resets(struct job *job, struct error *e)
 int compare_with_store(struct job *job, struct error *e)
 {
     job->script_hash = source_text_hash(job->options.source);
-    int rc = check_overrides(job, OVERRIDE_ADOPT, e);
+    bool is_fork = job->options.recorded != NULL;
+    int rc = is_fork ? 0 : check_overrides(job, OVERRIDE_ADOPT, e);
     rc = rc == 0 ? compare_script(job, e) : rc;
-    rc = rc == 0 ? compare_members(job, e) : rc;
+    if (rc == 0) {
+        rc = is_fork ? compare_recorded_members(job, e) : compare_members(job, e);
+    }
     return rc == 0 ? find_resets(job, e) : rc;
 }
 

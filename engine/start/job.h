@@ -62,6 +62,10 @@ struct job_options {
     const struct share *share;          /**< of a cluster; NULL: the job runs alone */
     const struct committer *committer;  /**< epoch/commit.h; NULL: that of the local store */
     const struct exchange_ops *exchange_ops; /**< epoch/exchange.h; set if `share` is */
+    const struct source_recorded *recorded;  /**< in a fork: it runs recorded batches, and opens no
+                                                  outputs (epoch/recorded.h). Else NULL */
+    const struct identity_set *known; /**< with that: the members that the job had for them */
+    bool is_as_recorded;              /**< with that: it is the script that ran them */
     bool is_agreed;       /**< by its cluster, and so is the loss of the states that it lacks */
     bool shuns_withdrawn; /**< a text that the job went back from is refused (start/withdrawn.h) */
     bool goes_back;       /**< the script that ran last is withdrawn... */

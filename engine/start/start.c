@@ -34,6 +34,7 @@ static struct source_options source_options_of(struct job *job, uint32_t index)
             failpoint_limit("TIDEMILL_TEST_SEGMENT_BYTES", LIMIT_RECEIVED_SEGMENT_BYTES),
         .key = job->data->store_id,
         .batch_ms = job->graph->options.batch_ms,
+        .recorded = job->options.recorded,
         .rejects = job->options.capture ? NULL : &job->unread, /* else nobody prints it */
         .batches = queue == NULL ? NULL : queue->batches,
         .batch_count = queue == NULL ? 0 : queue->count,
@@ -70,12 +71,18 @@ int job_prepare(struct job *job, struct data_folder *data, const struct job_opti
                 struct error *e)
 {
     job_init(job, data, options);
-    return side_tables_open(job->graph, &job->sides, e);
+    return options->recorded != NULL ? side_tables_open_empty(job->graph, &job->sides, e)
+                                     : side_tables_open(job->graph, &job->sides, e);
+}
+
+static bool has_outputs(const struct job *job)
+{
+    return !job->options.capture && job->options.recorded == NULL;
 }
 
 static int open_outputs(struct job *job, struct error *e)
 {
-    return job->options.capture ? 0 : outputs_open(job, e);
+    return has_outputs(job) ? outputs_open(job, e) : 0;
 }
 
 int job_take_over(struct job *job, struct job *before, struct error *e)
@@ -88,8 +95,8 @@ int job_take_over(struct job *job, struct job *before, struct error *e)
     for (uint32_t i = 0; i < job->graph->source_count && rc == 0; i++) {
         rc = open_source(job, i, before, e);
     }
-    rc = rc == 0 && !job->options.capture ? outputs_find_env(job, e) : rc;
-    rc = rc == 0 ? apply_overrides(job, e) : rc;
+    rc = rc == 0 && has_outputs(job) ? outputs_find_env(job, e) : rc;
+    rc = rc == 0 && job->options.recorded == NULL ? apply_overrides(job, e) : rc;
     rc = rc == 0 ? open_outputs(job, e) : rc;
     if (rc == 0) {
         report_unused_overrides(job);

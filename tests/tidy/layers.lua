@@ -15,7 +15,7 @@ end
 -- command/ is the engine as the command line sees it. The others load a script or call its job:on.
 local LOAD_SCRIPTS = {
    "^engine/main%.c$", "^engine/command/", "^engine/run/launch%.", "^engine/run/events%.c$",
-   "^engine/reload/reload%.c$", "^engine/reload/candidate%.c$",
+   "^engine/reload/reload%.c$", "^engine/reload/candidate%.c$", "^engine/fork/forked_script%.c$",
 }
 local LUA_HOMES = "only script/, command/ and the files that load a script speak to Lua"
 

@@ -438,9 +438,9 @@ static int ask_now(struct work *w, struct error *e)
 {
     struct asking *a = w->a;
     OWNED char *topic = text_format("%s: now", a->options.label);
-    log_warn_once(topic,
-                  "%s: the answers for some keys were not recorded, so they are looked up now",
-                  a->options.label);
+    log_warn_once(
+        topic, "fork: %s: the answers for some keys were not recorded, so they are looked up now",
+        a->options.label);
     int rc = a->asker == NULL ? open_asker(a, e) : 0;
     return rc == 0 ? ask_server(w, e) : rc;
 }

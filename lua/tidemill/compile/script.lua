@@ -107,6 +107,7 @@ end
 ---   call       function like xpcall that also stops an endless script, or nil
 ---   steps      string, operators whose records are to be seen, or nil
 ---   is_foreign boolean, whether it is from another instance; then it cannot add to `allow`
+---   on_allow   function(name), which may raise an error when the script allows itself a part
 ---   is_offline boolean, whether mill.table and lookup take their sample, and ask no server
 ---   answers    table?, what a test gives to lookups, by their nodes' numbers
 ---   is_tested  boolean, whether its functions are to be tried (compile/rules.lua)
@@ -131,6 +132,7 @@ function M.load(spec)
             error(("a script from another instance cannot allow itself %s; start this instance "
                .. "with --allow %s"):format(name, name), 0)
          end
+         if spec.on_allow then spec.on_allow(name) end
          spec.allowed[name] = true
       end
    end

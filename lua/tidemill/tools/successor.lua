@@ -1,6 +1,7 @@
 --- Loads the script that is to take over in a running job, in a Lua state beside it.
 local engine = require "tidemill.engine"
 local evaluation = require "tidemill.tools.evaluation"
+local forked = require "tidemill.tools.forked"
 local launch = require "tidemill.tools.launch"
 
 local M = {}
@@ -42,10 +43,15 @@ function M.prepare(request, known)
       spec.text, err = launch.read_file(spec.path)
       if not spec.text then error(err, 0) end
    end
+   if request.fork then forked.adapt(spec, request.fork, known) end
    local ok, made, plan = pcall(launch.prepare, spec)
+   if spec.refusal then error(spec.refusal, 0) end
    if not ok then error(evaluation.point_into(tostring(made), M.texts()), 0) end
    if spec.missing_secret then error(spec.missing_secret, 0) end
    planned = plan
+   if request.fork then
+      return made, { doubt = forked.doubt(plan, spec), choices = request.choices }
+   end
    return made, { warnings = launch.warnings(plan, spec), choices = request.choices }
 end
 
@@ -53,6 +59,9 @@ end
 function M.add_findings(said)
    said.findings = require("tidemill.tools.lint").lines(spec, planned)
 end
+
+--- Whether the script was not loaded for want of consent.
+function M.is_refused() return spec ~= nil and spec.refusal ~= nil end
 
 --- The texts by their paths that the script consists of, as far as it came when it was loaded.
 function M.texts()

@@ -367,10 +367,11 @@ int file_past_take(struct source_finder *base, const struct recorded_block *b,
         return error_set_system(e, errno, "cannot read %s", block->partition_name);
     }
     if (!b->block.is_summed && (file->is_unpacked ? file->mtime_ns : now.mtime_ns) != w.mtime_ns) {
-        log_warn_once(block->partition_name,
-                      "%s was written to after the job had read it; only samples show that the "
-                      "part which it read is the same",
-                      block->partition_name);
+        log_warn_once(
+            block->partition_name,
+            "fork: %s was written to after the job had read it; only samples show that the "
+            "part which it read is the same",
+            block->partition_name);
     }
     struct input_file *input = block->input = memory_alloc(sizeof *input);
     *input = (struct input_file){

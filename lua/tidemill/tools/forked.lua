@@ -1,0 +1,57 @@
+--- What is different when a fork loads a script (engine/fork/forked_script.h).
+local engine = require "tidemill.engine"
+local upvalues = require "tidemill.api.upvalues"
+
+local M = {}
+
+-- What reaches outside the engine. `require` gives a script the other three.
+local OUTSIDE = { "io", "os", "ffi", "require" }
+
+local function find_outside(allowed)
+   for _, name in ipairs(OUTSIDE) do
+      if allowed[name] then return name end
+   end
+end
+
+local function refuse(spec, name)
+   spec.refusal = ("%s allows %s, so running its batches again may act outside the job a second "
+      .. "time. If that does no harm, add --run-unsafe"):format(spec.path, name)
+   error(spec.refusal, 0)
+end
+
+--- Error messages have the path, and they may end up in rows. So a script is called as the job
+--- would call it.
+local function path_in_job(path, job_path)
+   if path == engine.real_path(job_path) then return job_path end
+   local here = (engine.real_path(".") or "") .. "/"
+   return path:sub(1, #here) == here and path:sub(#here + 1) or path
+end
+
+--- Change a spec of tidemill.compile.script before it is loaded. It gets the field `refusal` if
+--- the script needs consent.
+---@param fork table {is_again=, has_consent=, job_path=}
+---@param known table the script as it ran
+function M.adapt(spec, fork, known)
+   if fork.is_again then
+      spec.time_ms = known.time_ms
+   else
+      spec.path = path_in_job(spec.path, fork.job_path)
+   end
+   if fork.has_consent then return end
+   local given = find_outside(spec.allow or {})
+   if given then refuse(spec, given) end
+   function spec.on_allow(name)
+      if find_outside { [name] = true } then refuse(spec, name) end
+   end
+end
+
+--- Why a script's batches may give other rows when they run again. @return string?
+function M.doubt(plan, spec)
+   local changed = upvalues.check(plan)[1]
+   if changed then return changed end
+   local name = find_outside(spec.allowed)
+   return name and ("%s allows %s, and what it gets from there is not recorded")
+      :format(spec.path, name)
+end
+
+return M
