@@ -6,8 +6,8 @@
  *                                   again, whether that is the job's first batch, and the list of
  *                                   fork/timeline.h
  *     engine.check_past(data, since, has_consent)
- *                                -> {batch=, time=, batches=, records=, rows=}: a fork has run these
- *                                   batches again, and all their rows are as recorded
+ *                                -> {batch=, time=, batches=, records=, rows=}: a fork has run
+ * these batches again, and all their rows are as recorded
  *
  * @thread the main thread
  */

@@ -19,6 +19,7 @@
 #include "command/ask.h"
 #include "command/folder.h"
 #include "command/job_list.h"
+#include "command/past_history.h"
 #include "command/supervised.h"
 #include "control/backup.h"
 #include "control/stop.h"
@@ -228,6 +229,8 @@ void tools_register(lua_State *L)
         {"now_ms", now_ms},
         {"wait_for_save", wait_for_save},
         {"ask", ask_from_lua},
+        {"past", past_history_list},
+        {"check_past", past_history_check},
         {"failpoints", failpoints},
         {"dismiss_doubts", dismiss_doubts},
         {"log_as", log_as},

@@ -1,5 +1,9 @@
 #include "control/history.h"
 
+#include <inttypes.h>
+
+#include "base/memory.h"
+#include "base/text.h"
 #include "data/cell.h"
 #include "data/pack.h"
 #include "start/versions.h"
@@ -42,10 +46,12 @@ static void add_modules(struct buffer *b, const struct named_texts *list)
 static void add_version(struct buffer *b, const struct source_text *s, bool with_text,
                         uint64_t repair_from)
 {
-    uint32_t count = 1 + (s->time_ms > 0 ? 1u : 0) + (s->first_epoch > 0 ? 1u : 0);
+    OWNED char *hash = text_format("%016" PRIx64, source_text_hash(s));
+    uint32_t count = 2 + (s->time_ms > 0 ? 1u : 0) + (s->first_epoch > 0 ? 1u : 0);
     mill_pack_map(b, count + (s->lacks_values ? 0 : 3) + (with_text ? 2 : 0) +
                          (repair_from > 0 ? 1 : 0));
     pack_text(b, "path", s->path);
+    pack_text(b, "hash", hash);
     if (s->time_ms > 0) {
         pack_number(b, "time", s->time_ms);
     }

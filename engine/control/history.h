@@ -5,7 +5,7 @@
  * since an answer of the control socket has a maximum. What a store of the first released version
  * lacks is not there.
  *
- *     {path=, time=, epoch=, set={name = value}, option={...}, allow={name, ...},
+ *     {path=, hash=, time=, epoch=, set={name = value}, option={...}, allow={name, ...},
  *      text=, modules={name = {path=, text=}}}
  */
 #pragma once

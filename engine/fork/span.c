@@ -12,6 +12,7 @@
 #include "control/past_request.h"
 #include "fork/reach.h"
 #include "past/journal.h"
+#include "past/repaired.h"
 #include "past/script.h"
 
 #define TRIES_MAX 5 /* the job may drop a checkpoint while it is being chosen */
@@ -219,6 +220,7 @@ int span_open(struct span *s, const char *data, struct since since, struct error
     if (rc == 0 && realpath(data, path) == NULL) {
         rc = error_set_system(e, errno, "cannot find %s", data);
     }
+    rc = rc == 0 ? repaired_finish_stopped(data, e) : rc;
     rc = rc == 0 ? past_request(data, &s->is_running, e) : rc;
     if (rc != 0) {
         return rc;

@@ -114,7 +114,8 @@ static void add_events(struct timeline *t, const struct past_batch *b)
         } else if (kind != NULL && (said & 1u << s.kind) == 0) {
             OWNED char *plain = describe(&s);
             struct slice remark = past_find(b, PAST_REMARK, s.kind);
-            add_event(t, b, kind, remark.data != NULL ? remark : (struct slice){plain, strlen(plain)});
+            add_event(t, b, kind,
+                      remark.data != NULL ? remark : (struct slice){plain, strlen(plain)});
             said |= 1u << s.kind;
         }
     }

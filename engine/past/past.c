@@ -218,7 +218,7 @@ struct past *past_open(struct data_folder *data, uint64_t index)
     if (is_kept(p)) {
         p->usage = past_usage_measure(data->path);
         p->base_bytes = p->usage.bytes;
-    } else if (p->index < data->last.number) {
+    } else if (p->index == 0) {
         p->index = data->last.number;
     }
     data->past = p;

@@ -1,4 +1,5 @@
---- `tidemill history JOB` lists the versions of a job's script, and shows what changed in the text.
+--- `tidemill history JOB` lists the versions of a job's script and what has happened in its past,
+--- shows what changed in the text, and checks that the past is repeatable.
 local engine = require "tidemill.engine"
 local diff = require "tidemill.tools.diff"
 local printing = require "tidemill.tools.printing"
@@ -54,6 +55,41 @@ local function print_version(number, version, before)
    print_allowed(version.allow, before.allow or {})
 end
 
+local function describe_script(entry)
+   local words = { entry.version and "version " .. entry.version
+      or "a version that is no longer stored", printing.short_path(entry.path) }
+   for _, name in ipairs(sorted_names(entry.set)) do
+      words[#words + 1] = ("--set %s=%s"):format(name, entry.set[name])
+   end
+   return table.concat(words, "  ")
+end
+
+local function describe_batches(entry)
+   if entry.kind == "script" and not entry.to then return ("from batch %d"):format(entry.batch) end
+   return entry.to and entry.to > entry.batch and ("batches %d to %d"):format(entry.batch, entry.to)
+      or ("batch %d"):format(entry.batch)
+end
+
+local function print_past(past)
+   printing.line(("The past goes back to %s, %s:"):format(printing.time(past.time),
+      past.is_whole and "the job's first batch" or ("batch %d"):format(past.batch)))
+   local rows = {}
+   for i, entry in ipairs(past.entries) do
+      rows[i] = { "  ", printing.time(entry.time), describe_batches(entry),
+         entry.text or describe_script(entry) }
+   end
+   printing.columns(rows)
+end
+
+--- The past, with the numbers of the versions that ran. @return table? past, string? why not
+local function read_past(data, versions)
+   local past, err = engine.past(data)
+   local numbers = {}
+   for number, version in ipairs(versions) do numbers[version.hash or ""] = number end
+   for _, entry in ipairs(past and past.entries or {}) do entry.version = numbers[entry.hash] end
+   return past, err
+end
+
 local function list(data, options)
    local versions, err, code = engine.ask(data, "history", {})
    if not versions then return code, err end
@@ -61,13 +97,28 @@ local function list(data, options)
       table.sort(version.allow or {})
       version.number = number
    end
+   local past, why_not = read_past(data, versions)
    for number, version in ipairs(versions) do
       if options.json then
+         version.past = number == 1 and past or nil
          printing.json(version)
       else
          print_version(number, version, versions[number + 1] or {})
       end
    end
+   if options.json or not versions[1] then return end
+   printing.line("")
+   if past then print_past(past) else printing.line(why_not) end
+end
+
+-- The check
+
+local function check(data, options)
+   local done, err, code = engine.check_past(data, options.since, options.run_unsafe)
+   if not done then return code, err end
+   if options.json then return printing.json(done) end
+   printing.line(("The past is repeatable from %s, batch %d, on: %.0f records give the same %.0f "
+      .. "rows."):format(printing.time(done.time), done.batch, done.records, done.rows))
 end
 
 -- The difference
@@ -124,10 +175,14 @@ local function show_difference(data, options)
    end
 end
 
---- @param options table data, and diff = N or nil, json
+--- @param options table data, and diff = N or nil, check, since, run_unsafe, json
 --- @return integer? exit code, string? message
 function M.main(options)
-   return (options.diff and show_difference or list)(options.data, options)
+   if options.check and options.diff then return 2, "history: give --check or --diff, not both" end
+   if not options.check and (options.since or options.run_unsafe) then
+      return 2, "history: --since and --run-unsafe go with --check"
+   end
+   return (options.check and check or options.diff and show_difference or list)(options.data, options)
 end
 
 return M

@@ -210,9 +210,13 @@ function M.make(has_failpoints)
       "Stop a running job, as SIGTERM does, and wait until it exits."))
 
    local history = add_job_command(parser, "history",
-      "List the stored versions of a job's script.")
+      "List the stored versions of a job's script, and which batches of its past they ran.")
    history:option("--diff", "Show how version N (default: 1, the newest) and its modules differ "
       .. "from the previous version."):argname("[N]"):convert(tonumber)
+   history:flag("--check", "Run the past again, and check that it gives the same rows.")
+   history:option("--since", "With --check: begin at 2h, 14:30 or batch:17 (default: all).")
+      :argname("WHEN")
+   history:flag("--run-unsafe", "With --check: also run scripts that allow io, os, ffi or require.")
    history:flag("--json", "Print a JSON object for each version.")
 
    local reload = add_job_command(parser, "reload", "Reload a running job's script. The job keeps "
