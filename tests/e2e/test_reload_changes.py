@@ -4,7 +4,7 @@ import collections
 import jobs
 import oracle
 import reloading
-from harness import check, check_equal, test
+from harness import DEBUG, check, check_equal, test
 from reloading import COUNTED, STATES, Live, check_totals, check_windows, totals
 
 
@@ -88,12 +88,15 @@ def a_source_goes_and_comes_back(place):
 
 @test
 def a_script_that_fails_later_ends_the_job_as_it_would_without_a_reload(place):
-    """After its first batch there is no way back; the next start is right."""
+    """After its first minute there is no way back; the next start is right."""
     late = STATES + """
     job:text_file_stream("late"):map(function() error("no tide") end):to_files("late_out")"""
     (place / "late").mkdir()
-    with Live(place, STATES, feed=reloading.File) as job:
+    short_minute = {"program": DEBUG, "env": {"TIDEMILL_TEST_FALLBACK_MS": "1"}}
+    with Live(place, STATES, feed=reloading.File, **short_minute) as job:
         job.reload(late, options="on_error = 'fail'")
+        job.goes_on()
+        job.goes_on()
         place.write("late/1", "1\n")
         job.running.wait().exits(1).says("no tide")
         job.flow.end()
