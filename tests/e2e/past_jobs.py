@@ -26,7 +26,8 @@ class Job:
         self.place.write(path, f'local mill = require "tidemill"\n'
                                f'local job = mill.job("{self.name}", '
                                f'{{{self.options if options is None else options}}})\n'
-                               f'local events = job:json_file_stream("in")\n{body}\nreturn job\n')
+                               f'local events = job:file_stream("in", {{format = "json"}})\n'
+                               f'{body}\nreturn job\n')
         return path
 
     def write(self, records):
@@ -48,19 +49,19 @@ class Job:
         self.wait_for_batches(1)
         return self
 
-    def stats(self):
+    def tell(self, method):
         with control.Client(self.data) as client:
-            return client.ask("stats")
+            return client.ask(method)
 
     def feed(self, records):
         """Give the running job input, and wait until it has committed all since its start."""
         self.write(records)
-        wait_until(lambda: self.stats()["records"] >= self.given, "the input is committed")
+        wait_until(lambda: self.tell("status")["records"] >= self.given, "the input is committed")
 
     def wait_for_batches(self, count):
         """Until the running job has run so many more batches, also idle ones."""
-        wanted = self.stats()["epochs"] + count
-        wait_until(lambda: self.stats()["epochs"] >= wanted, f"{count} more batches have run")
+        wanted = self.tell("stats")["batches"] + count
+        wait_until(lambda: self.tell("stats")["batches"] >= wanted, f"{count} more batches ran")
 
     def ask(self, command, *words, **more):
         """Run `tidemill COMMAND JOB WORDS`."""

@@ -182,7 +182,8 @@ function M.main(options)
    if not options.check and (options.since or options.run_unsafe) then
       return 2, "history: --since and --run-unsafe go with --check"
    end
-   return (options.check and check or options.diff and show_difference or list)(options.data, options)
+   local command = options.check and check or options.diff and show_difference or list
+   return command(options.data, options)
 end
 
 return M
