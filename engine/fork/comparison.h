@@ -14,11 +14,11 @@
 #include <stdint.h>
 
 #include "base/text.h"
+#include "fork/compared_rows.h"
 #include "fork/difference.h"
 #include "fork/fork.h"
 #include "fork/span.h"
 #include "fork/state_difference.h"
-#include "output/row_view.h"
 
 struct comparison_progress {
     enum { COMPARING_EARLIER, COMPARING_ROWS, COMPARING_STATES } step;
@@ -41,33 +41,11 @@ struct comparison_options {
     void *context;
 };
 
-struct compared_output {
-    char *identity;
-    char *name; /**< for people: "to_postgres alerts" */
-    enum compared_presence presence;
-    /** Another one has its identity, but not its row_view.meaning: one is added, one removed. */
-    bool is_changed;
-    struct row_view *view; /**< reads its rows, of both sides */
-    /** In the new script; NULL: it is removed. It lives as long as the comparison. */
-    const struct fork_output *after;
-    struct difference_counts counts; /**< set by comparison_result */
-};
-
-/** Records that failed, or were late. */
-struct compared_rejects {
-    uint64_t before;
-    uint64_t after;
-    struct difference_counts counts; /**< of the records, whatever the reason; as above */
-};
-
-/** Numbers in the difference: these two, then the outputs. A row is a line of the dead letters. */
-enum { COMPARED_FAILED, COMPARED_LATE, COMPARED_FIRST_OUTPUT };
-
 struct comparison_result {
     struct span_batch first; /**< of those that were compared */
     struct span_batch last;
-    uint64_t batch_count; /**< 0: the span is empty so far */
-    uint64_t record_count;
+    uint64_t batch_count;             /**< 0: the span is empty so far */
+    uint64_t record_count;            /**< that they have read */
     const struct fork_script *script; /**< the new one; NULL: no batch has run */
     struct difference *rows;          /**< outputs[i] has the number COMPARED_FIRST_OUTPUT + i */
     struct compared_output *outputs;
@@ -76,7 +54,7 @@ struct comparison_result {
     const struct compared_state *states; /**< at the last comparison_compare_states */
     uint32_t state_count;
     struct texts notes; /**< of both forks, each once */
-    bool differs;       /**< in a row, a key of a state, or a rejected record */
+    bool differs;       /**< in a row or its shape, a key of a state, or a rejected record */
 };
 
 struct comparison;

@@ -178,6 +178,8 @@ int fork_next(struct fork *f, struct fork_frame *frame, struct error *e)
         .bytes = bytes,
         .row_count = has_records ? 0 : head.count,
         .records = has_records ? head.count : 0,
+        .failed = head.failed,
+        .late = head.late,
     };
     return 0;
 }

@@ -336,7 +336,11 @@ static int run_batch(struct forked *f, const struct past_batch *b, struct error 
     note_fault(f, b);
     rc = f->now->is_new ? 0 : forked_check(f->now, e);
     rc = rc == 0 && is_wanted ? forked_send_rows(&f->out, c, e) : rc;
-    return rc == 0 ? send_mark(f, is_wanted ? FORK_END : FORK_PROGRESS, c->record.records, e) : rc;
+    struct wire_head end = {.kind = is_wanted ? FORK_END : FORK_PROGRESS,
+                            .count = c->record.records,
+                            .failed = c->totals.errors,
+                            .late = c->totals.late};
+    return rc == 0 ? forked_send(&f->out, end, (struct slice){NULL, 0}, e) : rc;
 }
 
 /* A record that only marks a repair. What comes before it in the job's journal is another past

@@ -57,4 +57,6 @@ struct fork_frame {
     struct slice bytes;               /**< borrowed until the next fork_next */
     uint64_t row_count;               /**< in `bytes` */
     uint64_t records;
+    uint64_t failed; /**< of FORK_END: also the records that the job does not keep */
+    uint64_t late;
 };

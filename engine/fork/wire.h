@@ -29,8 +29,10 @@ struct wire_head {
     uint32_t kind;
     uint32_t output;
     struct span_batch batch;
-    uint64_t count; /**< of rows, or of records */
-    uint64_t size;  /**< of the bytes that follow; wire_add sets it */
+    uint64_t count;  /**< of rows, or of records */
+    uint64_t failed; /**< as in struct fork_frame */
+    uint64_t late;
+    uint64_t size; /**< of the bytes that follow; wire_add sets it */
 };
 
 /** Messages are gathered in a buffer, and written together. */
