@@ -15,6 +15,12 @@
 struct comparison_watcher comparing_begin(bool shows_progress);
 /** @return 0, or MILL_ESTOPPED: a signal has come */
 int comparing_check(struct error *e);
+/** Whether it is time for another line of progress. */
+bool comparing_is_due(void);
+/** Then show one of the caller's own. @param text  ASCII */
+void comparing_show(struct slice text);
+/** Append a duration as such a line has it: "40 s", "3 min". */
+void comparing_add_time(struct buffer *b, int64_t ms);
 /** Remove the line of progress, before something else is printed. */
 void comparing_clear(void);
 /** Print the report. @return as report_write; MILL_EPIPE, MILL_ESTOPPED */

@@ -17,6 +17,7 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "command/ask.h"
+#include "command/diff.h"
 #include "command/folder.h"
 #include "command/job_list.h"
 #include "command/past_history.h"
@@ -229,6 +230,7 @@ void tools_register(lua_State *L)
         {"now_ms", now_ms},
         {"wait_for_save", wait_for_save},
         {"ask", ask_from_lua},
+        {"diff", diff_from_lua},
         {"past", past_history_list},
         {"check_past", past_history_check},
         {"failpoints", failpoints},

@@ -21,6 +21,7 @@
  *     engine.is_terminal()           -> whether standard output is one
  *     engine.ask(data, method, fields, on_progress)
  *                                    the answer of a running job (command/ask.h)
+ *     engine.diff(data, options)     compares another script with the past (command/diff.h)
  *     engine.now_ms()                -> the machine's time
  *     engine.wait_for_save(paths, read_ms)   -> true, or false: a signal came (reload/watch.h)
  *     engine.failpoints()            -> their names; none but in test builds

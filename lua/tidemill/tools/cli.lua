@@ -329,7 +329,7 @@ local function reload_request(options)
 end
 
 --- A script may stand for its job.
-function commands.reload(options)
+local function with_request(name, module, options)
    if options.job and not options.script and options.job:match("%.lua$") then
       local data, err = stored_data { script = options.job, data = options.data, set = options.set,
          option = options.option, allow = {} }
@@ -339,12 +339,16 @@ function commands.reload(options)
       end
       options.script, options.data = options.job, data
    end
-   return with_data("reload", function()
+   return with_data(name, function()
       local request, err = reload_request(options)
       if not request then return 2, err end
-      return require("tidemill.tools.reload").main(options, request)
+      return require("tidemill.tools." .. module).main(options, request)
    end)(options)
 end
+
+function commands.reload(options) return with_request("reload", "reload", options) end
+
+function commands.diff(options) return with_request("diff", "comparison", options) end
 
 --- With --data, the only word is the number.
 function commands.undo(options)

@@ -68,7 +68,7 @@ end
 function M.choices_of(options)
    local list = {}
    for _, choice in ipairs(CHOICES) do
-      for _, name in ipairs(options[choice[1]:sub(3):gsub("-", "_")]) do
+      for _, name in ipairs(options[choice[1]:sub(3):gsub("-", "_")] or {}) do
          list[#list + 1] = { choice[1], name }
       end
    end
@@ -89,6 +89,29 @@ local function add_job_command(parser, name, text)
    command:argument("job", "The job's name."):args("?")
    command:option("--data", "The data directory (default: .tidemill/<job>).")
    return command
+end
+
+local function live_ms_of(text)
+   local ms = units.duration(text)
+   if ms and ms > 0 then return ms end
+   return nil, ("--live takes a duration, such as 30s or 10m, not '%s'"):format(text)
+end
+
+local function add_diff(parser)
+   local diff = add_job_command(parser, "diff", "Show what another script would have made of a "
+      .. "job's batches. Nothing is changed.")
+   diff:argument("script", "The script (default: the job's, as its file is now). It may also be "
+      .. "given in place of JOB."):args("?")
+   diff:mutex(
+      diff:option("--since", "The first batch: 2h, a time, batch:17 or all (default: that of the "
+         .. "job's newest script)."):argname("WHEN"),
+      diff:option("--live", "Compare the batches that the job runs from now on, for so long: 10m.")
+         :argname("DURATION"):convert(live_ms_of))
+   add_values(diff, " (default: the current values)")
+   diff:flag("--all", "Show all rows, keys and records that differ, in full.")
+   diff:flag("--json", "Print the difference as a JSON object.")
+   diff:flag("--run-unsafe", "Run scripts that allow io, os or ffi: what they do is done again.")
+   add_log_options(diff)
 end
 
 --- @param has_failpoints boolean a test build
@@ -218,6 +241,8 @@ function M.make(has_failpoints)
       :argname("WHEN")
    history:flag("--run-unsafe", "With --check: also run scripts that allow io, os, ffi or require.")
    history:flag("--json", "Print a JSON object for each version.")
+
+   add_diff(parser)
 
    local reload = add_job_command(parser, "reload", "Reload a running job's script. The job keeps "
       .. "its state.")

@@ -1,0 +1,183 @@
+#include "command/comparing.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <signal.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/ioctl.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "fork/report.h"
+#include "run/log_queue.h"
+#include "run/log_writer.h"
+#include "run/terminal.h"
+
+#define CLEAR_LINE    "\r\033[K"
+#define LINE_BYTES    200
+#define FIRST_LINE_US ((int64_t)300 * 1000) /* what is done sooner shows none */
+#define NEXT_LINE_US  ((int64_t)100 * 1000)
+#define ESTIMATE_US   ((int64_t)2 * 1000 * 1000) /* of a step, before the rest is estimated */
+
+static const int signals[] = {SIGINT, SIGTERM, SIGHUP};
+
+/* A process has one terminal, and one set of signal handlers. */
+static atomic_int received;
+static struct {
+    bool is_wanted;
+    bool is_shown;
+    int64_t due_us;
+    struct comparison_progress first; /* of the current step */
+    int64_t first_us;
+} line;
+
+static void on_signal(int number)
+{
+    atomic_store(&received, number);
+}
+
+int comparing_check(struct error *e)
+{
+    return atomic_load(&received) == 0 ? 0 : error_set(e, MILL_ESTOPPED, "interrupted");
+}
+
+void comparing_end(void)
+{
+    comparing_clear();
+    int number = atomic_load(&received);
+    if (number != 0) {
+        (void)signal(number, SIG_DFL);
+        (void)raise(number);
+    }
+}
+
+/* --- progress --- */
+
+void comparing_clear(void)
+{
+    if (line.is_shown) {
+        log_queue_write((struct slice){CLEAR_LINE, sizeof CLEAR_LINE - 1}, false);
+        log_write_over(false);
+        line.is_shown = false;
+    }
+}
+
+bool comparing_is_due(void)
+{
+    return line.is_wanted && clock_elapsed_us() >= line.due_us;
+}
+
+/* A line that takes two rows cannot be written over. The terminal itself may add "^C". */
+void comparing_show(struct slice text)
+{
+    struct winsize window = {0};
+    size_t margin = sizeof "^C";
+    if (ioctl(STDERR_FILENO, TIOCGWINSZ, &window) == 0 && window.ws_col > margin &&
+        text.size > window.ws_col - margin) {
+        text.size = window.ws_col - margin;
+    }
+    OWNED_BUFFER whole = {.max = SIZE_MAX / 2};
+    (void)!buffer_printf(&whole, CLEAR_LINE "%.*s", (int)text.size, text.data);
+    log_write_over(true);
+    log_queue_write(buffer_slice(&whole), false);
+    line.is_shown = true;
+    line.due_us = clock_elapsed_us() + NEXT_LINE_US;
+}
+
+void comparing_add_time(struct buffer *b, int64_t ms)
+{
+    int64_t seconds = (ms + 999) / 1000;
+    bool is_short = seconds < 100;
+    (void)!buffer_printf(b, is_short ? "%" PRId64 " s" : "%" PRId64 " min",
+                         is_short ? seconds : (seconds + 30) / 60);
+}
+
+static void add_rest(struct buffer *b, const struct comparison_progress *p)
+{
+    int64_t taken_us = clock_elapsed_us() - line.first_us;
+    (void)!buffer_printf(b, "  %" PRIu64 " %%", p->done * 100 / p->all);
+    if (taken_us >= ESTIMATE_US && p->done > line.first.done && p->all > p->done) {
+        double share = (double)(p->all - p->done) / (double)(p->done - line.first.done);
+        (void)!buffer_append_text(b, "  about ");
+        comparing_add_time(b, (int64_t)(share * (double)taken_us / 1000));
+        (void)!buffer_append_text(b, " left");
+    }
+}
+
+static int on_progress(void *context, const struct comparison_progress *p, struct error *e)
+{
+    static const char *const steps[] = {
+        "restoring the state: ", "comparing: ", "comparing states: "};
+    (void)context;
+    if (line.first_us == 0 || p->step != line.first.step) {
+        line.first = *p;
+        line.first_us = clock_elapsed_us();
+    }
+    if (comparing_is_due()) {
+        OWNED_BUFFER text = {.max = LINE_BYTES};
+        (void)!buffer_append_text(&text, steps[p->step]);
+        report_add_count(&text, p->done);
+        if (p->all > 0) {
+            (void)!buffer_append_text(&text, " of ");
+            report_add_count(&text, p->all);
+        }
+        (void)!buffer_append_text(&text, p->step == COMPARING_STATES ? " keys" : " batches");
+        if (p->all > 0) {
+            add_rest(&text, p);
+        }
+        comparing_show(buffer_slice(&text));
+    }
+    return comparing_check(e);
+}
+
+/* A signal that was ignored at the start stays so, as nohup expects. */
+struct comparison_watcher comparing_begin(bool shows_progress)
+{
+    struct sigaction action = {.sa_handler = on_signal};
+    for (size_t i = 0; i < sizeof signals / sizeof *signals; i++) {
+        struct sigaction before;
+        if (sigaction(signals[i], NULL, &before) == 0 && before.sa_handler != SIG_IGN) {
+            (void)sigaction(signals[i], &action, NULL);
+        }
+    }
+    line.is_wanted = shows_progress && isatty(STDERR_FILENO) == 1;
+    line.due_us = clock_elapsed_us() + FIRST_LINE_US;
+    return (struct comparison_watcher){.progress = on_progress};
+}
+
+/* --- the report --- */
+
+static int check_written(bool is_written, struct error *e)
+{
+    int why = errno;
+    int rc = comparing_check(e);
+    if (rc != 0 || is_written) {
+        return rc;
+    }
+    return why == EPIPE ? error_set(e, MILL_EPIPE, "%s", error_text(MILL_EPIPE))
+                        : error_set_system(e, why, "cannot write to standard output");
+}
+
+static int write_out(void *context, int colour, struct slice text, struct error *e)
+{
+    bool is_coloured = colour != 0 && *(const bool *)context;
+    if (is_coloured) {
+        terminal_set_colour(STDOUT_FILENO, colour);
+    }
+    bool is_written = text.size == 0 || fwrite(text.data, 1, text.size, stdout) == text.size;
+    if (is_coloured) {
+        terminal_set_colour(STDOUT_FILENO, 0);
+    }
+    return check_written(is_written, e);
+}
+
+int comparing_print(struct comparison *c, bool is_json, bool has_all, struct error *e)
+{
+    bool has_colours = getenv("NO_COLOR") == NULL;
+    comparing_clear();
+    int rc =
+        report_write(c, &(struct report_options){is_json, has_all, write_out, &has_colours}, e);
+    return rc == 0 ? check_written(fflush(stdout) == 0, e) : rc;
+}

@@ -1,0 +1,38 @@
+-- Goal: `tidemill diff` hands the engine the script by its whole path, and the batch at which the
+-- job's newest script began. Method: an engine that answers for the job.
+local engine = require "fake_engine"
+require("tidemill.values.values").unpack = require "msgpack_reader"
+local comparison = require "tidemill.tools.comparison"
+local msgpack = require("tidemill.values.records").msgpack
+
+describe("a comparison", function()
+   local given
+
+   before_each(function()
+      engine.answers = { history = { [0] = { { epoch = 7 }, { epoch = 1 } } } }
+      function engine.diff(_, options)
+         given = options
+         return 1
+      end
+   end)
+
+   after_each(function() engine.diff = nil end)
+
+   it("begins with the job's newest script", function()
+      assert.equal(1, comparison.main({ data = "d" }, { script = "new.lua" }))
+      assert.equal(7, given.script_batch)
+      assert.same({ script = "/real/new.lua" }, msgpack.decode(given.request))
+   end)
+
+   it("begins where --since says", function()
+      comparison.main({ data = "d", since = "2h" }, { set = { limit = "5" } })
+      assert.equal("2h", given.since)
+      assert.is_nil(given.script_batch)
+   end)
+
+   it("leaves it to the engine to say why there is no history", function()
+      engine.answers.history = nil
+      assert.equal(1, comparison.main({ data = "d" }, {}))
+      assert.is_nil(given.script_batch)
+   end)
+end)
