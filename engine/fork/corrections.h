@@ -12,7 +12,7 @@
  * Nothing is sent to a target that the new script does not have; its rows are listed.
  *
  *     corrections_create ─► corrections_preview ─► (the job holds) ─► corrections_withdraw
- *                                                                     ─► corrections_write
+ *                                                                     ─► corrections_finish
  *
  * @thread the main thread
  */
@@ -49,8 +49,8 @@ struct corrections *corrections_create(struct comparison *comparison, const stru
 void corrections_destroy(struct corrections *c);
 
 /**
- * Tell what corrections_write would do now. If keys need their earlier rows, it first runs the kept
- * past before the span, once; so call it before the job holds, also if nobody is asked.
+ * Tell what corrections_finish would do now. If keys need their earlier rows, it first runs the
+ * kept past before the span, once; so call it before the job holds, also if nobody is asked.
  * @param result  out: without paths; borrowed until the next call
  * @return 0; MILL_EINVAL: --resend names no webhook; the watcher's error; what the store says
  */
@@ -73,5 +73,5 @@ int corrections_withdraw(struct corrections *c, uint16_t number, const char *pat
  *                and synced
  * @param result  out: borrowed until the next call
  */
-int corrections_write(struct corrections *c, const char *folder, const char *list,
-                      const struct corrections_result **result, struct error *e);
+int corrections_finish(struct corrections *c, const char *folder, const char *list,
+                       const struct corrections_result **result, struct error *e);
