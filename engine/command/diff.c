@@ -38,18 +38,13 @@ struct diff {
  * difference. @param which  out: in words */
 static int open_default_span(struct diff *d, const char **which, struct error *e)
 {
-    if (d->script_batch > 0) {
-        int rc = span_open(&d->span, d->data, (struct since){SINCE_BATCH, d->script_batch}, e);
-        *which = d->span.is_from_start ? ": all that the job has run"
-                                       : ": those of its newest script (--since takes others)";
-        if (rc != MILL_EREFUSED) {
-            return rc;
-        }
-        span_close(&d->span);
-        d->span = (struct span){0};
-    }
-    *which = ": all that are kept (--since takes fewer)";
-    return span_open(&d->span, d->data, (struct since){SINCE_ALL, 0}, e);
+    bool has_changed = d->script_batch > 0;
+    struct since since = {has_changed ? SINCE_BATCH : SINCE_ALL, d->script_batch};
+    int rc = span_open(&d->span, d->data, since, e);
+    *which = has_changed             ? ": those of its newest script (--since takes others)"
+             : d->span.is_from_start ? ": all that the job has run"
+                                     : ": all that are kept (--since takes fewer)";
+    return rc;
 }
 
 static void say_span(const struct span *s, const char *which)

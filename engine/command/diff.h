@@ -8,7 +8,7 @@
  *     request        the new script: a msgpack map, as in fork/fork.h
  *     since          what the user gave to --since; or
  *     live_ms        how long to follow the job; or else
- *     script_batch   the first batch of the job's newest script, if that is known
+ *     script_batch   the first batch of the job's newest script; nil: it has run all the past
  *     json, all, run_unsafe, shows_status
  *
  * It prints the report. A signal ends the program, once the forks and their files are gone.

@@ -92,7 +92,9 @@ static int each_output(struct report *r, int (*fn)(struct report *, uint32_t, st
     for (uint32_t k = 0; k <= count; k++) {
         const struct fork_output *after = k < count ? &x->script->outputs[k] : NULL;
         for (uint32_t i = 0; i < x->output_count && rc == 0; i++) {
-            rc = x->outputs[i].after == after ? fn(r, i, e) : 0;
+            const struct compared_output *o = &x->outputs[i];
+            bool matters = after != NULL || o->before != NULL || o->counts.gone > 0;
+            rc = o->after == after && matters ? fn(r, i, e) : 0;
         }
     }
     return rc;

@@ -5,10 +5,14 @@ local M = {}
 
 local TROUBLE = 2 -- the exit code of diff(1) for all that goes wrong
 
---- The first batch of the job's newest script. Why it is not known, the comparison says itself.
+--- The batch at which the job's script or its values last changed; nil if that is not in its past.
+--- If there is no past, the comparison says why.
 local function script_batch(data)
-   local versions = engine.ask(data, "history", {})
-   return versions and versions[1] and versions[1].epoch
+   local past, batch = engine.past(data), nil
+   for i, entry in ipairs(past and past.entries or {}) do
+      if i > 1 and entry.kind == "script" then batch = entry.batch end
+   end
+   return batch
 end
 
 ---@param options table of the command line: data, since, live, json, all, run_unsafe

@@ -6,17 +6,19 @@ local comparison = require "tidemill.tools.comparison"
 local msgpack = require("tidemill.values.records").msgpack
 
 describe("a comparison", function()
-   local given
+   local given, entries
 
    before_each(function()
-      engine.answers = { history = { [0] = { { epoch = 7 }, { epoch = 1 } } } }
+      entries = { { kind = "script", batch = 1 }, { kind = "script", batch = 7 },
+         { kind = "edit", batch = 9 } }
+      function engine.past() return entries and { entries = entries } end
       function engine.diff(_, options)
          given = options
          return 1
       end
    end)
 
-   after_each(function() engine.diff = nil end)
+   after_each(function() engine.diff, engine.past = nil, nil end)
 
    it("begins with the job's newest script", function()
       assert.equal(1, comparison.main({ data = "d" }, { script = "new.lua" }))
@@ -30,8 +32,14 @@ describe("a comparison", function()
       assert.is_nil(given.script_batch)
    end)
 
-   it("leaves it to the engine to say why there is no history", function()
-      engine.answers.history = nil
+   it("takes all the past if one script has run it", function()
+      table.remove(entries, 2)
+      comparison.main({ data = "d" }, {})
+      assert.is_nil(given.script_batch)
+   end)
+
+   it("leaves it to the engine to say why there is no past", function()
+      entries = nil
       assert.equal(1, comparison.main({ data = "d" }, {}))
       assert.is_nil(given.script_batch)
    end)
