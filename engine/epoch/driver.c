@@ -38,7 +38,8 @@ static void check_states(const struct driver *d)
     check(!driver_is_in_background(d) || is_running_or_ended(d));
     check(d->background != DRIVER_BACKGROUND_PREPARING || phase == EPOCH_PREPARING);
     check(d->background != DRIVER_BACKGROUND_COMMITTING || phase == EPOCH_COMMITTING);
-    check(d->epoch.kind != EPOCH_BEFORE_STOP || d->goal == DRIVER_GOAL_STOP);
+    check(d->epoch.kind != EPOCH_BEFORE_STOP || d->goal == DRIVER_GOAL_STOP ||
+          d->job->options.recorded != NULL);
     check(d->ahead.state != AHEAD_FILLING ||
           (phase >= EPOCH_PREPARING && (d->status == DRIVER_RUNNING || d->status == DRIVER_IDLE)));
     check(d->ahead.state != AHEAD_BLOCKING ||
