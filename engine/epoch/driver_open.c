@@ -42,6 +42,7 @@ int driver_take_over(struct driver *d, const struct driver *before, struct error
     if (rc != 0) {
         return rc;
     }
+    d->commit.recording.stages = &d->stages;
     if (before != NULL) {
         times_follow(&d->commit.times, &before->commit.times);
         d->commit.clock = before->commit.clock;
@@ -83,7 +84,6 @@ int driver_reassign(struct driver *d, struct error *e)
     driver_hold_sources(d);
     skips_clear(&d->commit.skips); /* they belong to an epoch that will not run again */
     d->stages.exchange = d->commit.exchange;
-    d->commit.recording.stages = &d->stages;
     int rc = d->commit.exchange->ops->reassign(d->commit.exchange, e);
     for (uint32_t i = 0; i < d->job->graph->source_count && rc == 0; i++) {
         struct source *s = d->job->sources[i];
