@@ -347,7 +347,7 @@ static int run_batch(struct forked *f, const struct past_batch *b, struct error 
  * than the one that this fork has begun to read. */
 static int pass_note(struct forked *f, const struct past_batch *b, struct error *e)
 {
-    if (b->index > f->start.linked) {
+    if (b->index > f->start.linked && past_find(b, PAST_REPAIR, 0).data != NULL) {
         return error_set(e, MILL_EREFUSED, "the job was repaired meanwhile; try again");
     }
     if (f->data.past != NULL) {

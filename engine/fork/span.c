@@ -66,22 +66,16 @@ static int link_checkpoint(const struct span *s, struct error *e)
 /* --- which batch is the first --- */
 
 struct choice {
-    struct since since; /* the value of SINCE_AGO is a time on the job's steady scale */
+    struct since since; /* the value of SINCE_AGO is a time, too */
     const struct checkpoints *list;
     const struct past_batch *last;
 };
-
-static int64_t steady_time_ago(const struct past_batch *last, int64_t ago_ms)
-{
-    return last->is_virtual ? last->clock_ms - ago_ms + 1
-                            : clock_now_ms(&clock_machine) - last->offset_ms - ago_ms;
-}
 
 static bool is_wanted(const struct choice *c, const struct past_batch *b)
 {
     switch (c->since.kind) {
     case SINCE_AGO:
-        return b->clock_ms >= c->since.value;
+        return b->machine_ms >= c->since.value;
     case SINCE_TIME:
         return b->time_ms >= c->since.value;
     case SINCE_BATCH:
@@ -100,8 +94,8 @@ static bool is_early_enough(const struct choice *c, const struct checkpoint *k)
 {
     switch (c->since.kind) {
     case SINCE_AGO:
-        return k->number == 0 || k->clock_ms < c->since.value ||
-               k->time_ms - c->last->shift_ms < c->since.value;
+        return k->number == 0 || k->time_ms < c->since.value ||
+               k->clock_ms + c->last->offset_ms < c->since.value;
     case SINCE_TIME:
         return k->number == 0 || k->time_ms < c->since.value;
     case SINCE_BATCH:
@@ -204,7 +198,11 @@ static int try_open(struct span *s, struct since since, struct error *e)
     }
     s->last = place_of(&last);
     struct choice c = {since, &list, &last};
-    c.since.value = since.kind == SINCE_AGO ? steady_time_ago(&last, since.value) : since.value;
+    if (since.kind == SINCE_AGO && last.is_virtual) {
+        c.since = (struct since){SINCE_TIME, last.time_ms - since.value + 1};
+    } else if (since.kind == SINCE_AGO) {
+        c.since.value = clock_now_ms(&clock_machine) - since.value;
+    }
     rc = rc == 0 ? link_journal(s, e) : rc;
     rc = rc == 0 ? read_working_folder(s, &last, e) : rc;
     rc = rc == 0 ? choose(s, &c, e) : rc;

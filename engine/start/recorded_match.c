@@ -280,7 +280,8 @@ static int match_new(struct job *job, struct error *e)
         return rc;
     }
     follow_names(job, &old);
-    if (identity_match(&old, set, e) != 0 || !all_states_fit(job, &old)) {
+    struct error refusal;
+    if (identity_match(&old, set, &refusal) != 0 || !all_states_fit(job, &old)) {
         while (set->count > count) {
             identity_set_remove(set, set->count - 1);
         }

@@ -3,7 +3,7 @@ import json
 
 import control
 import jobs
-from harness import wait_until
+from harness import check, wait_until
 
 
 def lines_of(records):
@@ -37,31 +37,35 @@ class Job:
         path = self.place.write(".new", lines_of(records))
         return path.rename(self.place / "in" / f"{self.files:04}.jsonl")
 
-    def once(self, records, *words):
+    def once(self, records, *words, **more):
         """One batch with these records, in a run of its own."""
         self.write(records)
-        return self.place.run("run", "--once", *words, "job.lua").exits(0)
+        return self.place.run("run", "--once", *words, "job.lua", **more).exits(0)
 
     def start(self, *words, **more):
         self.given = 0
         self.running = self.place.start("run", *words, "job.lua", **more)
+        wait_until(lambda: control.socket_of(self.data).exists() or not self.running.is_running(),
+                   "the job starts")
+        check(self.running.is_running(), "the job has ended: {}", self.running.err())
         control.wait_for_job(self.data)
         self.wait_for_batches(1)
         return self
 
-    def tell(self, method):
+    def status(self):
         with control.Client(self.data) as client:
-            return client.ask(method)
+            return client.ask("status")
 
     def feed(self, records):
         """Give the running job input, and wait until it has committed all since its start."""
         self.write(records)
-        wait_until(lambda: self.tell("status")["records"] >= self.given, "the input is committed")
+        wait_until(lambda: self.status()["records"] >= self.given, "the input is committed")
 
     def wait_for_batches(self, count):
         """Until the running job has run so many more batches, also idle ones."""
-        wanted = self.tell("stats")["batches"] + count
-        wait_until(lambda: self.tell("stats")["batches"] >= wanted, f"{count} more batches ran")
+        seen = {self.status()["batch_time"]}
+        wait_until(lambda: seen.add(self.status()["batch_time"]) or len(seen) > count,
+                   f"{count} more batches have run")
 
     def ask(self, command, *words, **more):
         """Run `tidemill COMMAND JOB WORDS`."""

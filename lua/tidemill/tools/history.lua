@@ -71,6 +71,7 @@ local function describe_batches(entry)
 end
 
 local function print_past(past)
+   printing.line("")
    printing.line(("The past goes back to %s, %s:"):format(printing.time(past.time),
       past.is_whole and "the job's first batch" or ("batch %d"):format(past.batch)))
    local rows = {}
@@ -107,8 +108,7 @@ local function list(data, options)
       end
    end
    if options.json or not versions[1] then return end
-   printing.line("")
-   if past then print_past(past) else printing.line(why_not) end
+   if past then print_past(past) else engine.log("info", why_not) end
 end
 
 -- The check

@@ -57,6 +57,23 @@ describe("the list", function()
          .. '{"number":2,"path":"/old\\u001b.lua"}\n', run { json = true })
    end)
 
+   it("ends with what has happened in the past", function()
+      engine.answers.history = { [0] = { version(nil, { epoch = 9, hash = "b" }) } }
+      engine.answers.past = { batch = 3, time = 0, entries = {
+         { kind = "script", batch = 3, to = 8, time = 0, hash = "a", path = "/a.lua", set = {} },
+         { kind = "edit", batch = 5, time = 0, text = "3 keys set" },
+         { kind = "script", batch = 9, time = 0, hash = "b", path = "/job.lua", set = { n = "1" } },
+      } }
+      assert.equal([[
+1   time not known       from batch 9  /job.lua
+
+The past goes back to T, batch 3:
+    T  batches 3 to 8  a version that is no longer stored  /a.lua
+    T  batch 5         3 keys set
+    T  from batch 9    version 1  /job.lua  --set n=1
+]], (run({}):gsub("%d+%-%d+%-%d+ [%d:]+", "T")))
+   end)
+
    it("ends with the engine's message and code", function()
       assert.same({ 2, "there is no version 0" }, { history.main { data = "d" } })
    end)
