@@ -213,7 +213,7 @@ static int take_rows(struct compared_rows *r, enum difference_side side,
     struct slice rows = frame->bytes;
     struct slice held = held_of(t);
     uint64_t count = frame->row_count;
-    if (r->outputs[output].view->effect == ROW_REPLACES) {
+    if (row_view_has_keys(r->outputs[output].view)) {
         return compared_rows_add(r, output, side, rows, &frame->batch, e);
     }
     if (held.size > 0 && t->side != side) {

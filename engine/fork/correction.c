@@ -212,10 +212,15 @@ static int add_rows(struct making *m, const struct difference_entry *entry, stru
 
 /* --- the walks. What is gone comes first: it may hold a value that a column has only once --- */
 
+static bool is_left_alone(const struct making *m, const struct difference_entry *entry)
+{
+    return m->in->view->effect == ROW_SHOWS && !entry->has_key;
+}
+
 static int take_gone(void *context, const struct difference_entry *entry, struct error *e)
 {
     struct making *m = context;
-    if (entry->kind != DIFFERENCE_GONE) {
+    if (entry->kind != DIFFERENCE_GONE || is_left_alone(m, entry)) {
         return 0;
     }
     if (entry->has_key) {
@@ -238,7 +243,7 @@ static int take_same(void *context, const struct difference_entry *entry, struct
 static int take_right(void *context, const struct difference_entry *entry, struct error *e)
 {
     struct making *m = context;
-    if (entry->kind == DIFFERENCE_GONE || m->in->is_removed) {
+    if (entry->kind == DIFFERENCE_GONE || m->in->is_removed || is_left_alone(m, entry)) {
         return 0;
     }
     return entry->has_key ? correct_key(m, entry, e) : add_rows(m, entry, e);
@@ -250,7 +255,7 @@ int correction_make(const struct correction_input *in, struct correction_counts 
     *counts = (struct correction_counts){0};
     struct difference_counts all;
     int rc = difference_count(in->difference, in->number, &all, e);
-    if (rc != 0 || in->view->effect == ROW_SHOWS) {
+    if (rc != 0 || (in->view->effect == ROW_SHOWS && (in->is_removed || in->is_stopped))) {
         return rc;
     }
     struct making m = {in, counts, .rows.max = 2 * ROW_VIEW_BYTES_MAX,

@@ -26,6 +26,7 @@ struct correction_input {
     const char *name;
     bool is_removed;  /**< the new script does not write there */
     bool is_reshaped; /**< equal rows are written differently */
+    bool is_stopped;  /**< the job is, so it has no charts */
     bool resends;
     bool trusts_earlier; /**< a key's row of DIFFERENCE_EARLIER is the last before the span */
     bool knows_all;      /**< and a key without one had none */
@@ -50,4 +51,4 @@ int correction_make(const struct correction_input *in, struct correction_counts 
                     struct error *e);
 
 /** Say what the output gets, and what is listed. @return NULL: nothing. @owns the caller */
-char *correction_describe(const struct correction_counts *counts);
+char *correction_describe(const struct correction_counts *c);

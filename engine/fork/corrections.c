@@ -108,7 +108,7 @@ static void take_script(void *context, const struct fork_script *script)
         struct row_view *v = row_view_create(&script->outputs[i].graph);
         note_writer(c, v);
         c->earlier_outputs[i] = NO_OUTPUT;
-        for (uint32_t k = 0; k < c->compared->output_count && v->effect == ROW_REPLACES; k++) {
+        for (uint32_t k = 0; k < c->compared->output_count && row_view_has_keys(v); k++) {
             const struct compared_output *o = &c->compared->outputs[k];
             if (o->after != NULL && o->view->meaning == v->meaning) {
                 c->earlier_outputs[i] = k;
@@ -281,6 +281,7 @@ static struct correction_input input_of(const struct corrections *c, uint32_t in
         .name = o->name,
         .is_removed = o->after == NULL,
         .is_reshaped = o->is_reshaped && o->after != NULL,
+        .is_stopped = !c->span->is_running,
         .resends = resends(c, o),
         .trusts_earlier = is_alone && c->trusts_earlier,
         .knows_all = is_alone && c->reach.is_whole,

@@ -7,7 +7,7 @@
  *                its earlier row, is deleted if it is provably new, and is listed otherwise
  *     appends    it gets the missing rows. Those that should not have been are listed
  *     acts       the same with --resend. Without, it gets only what it was about to get anyway
- *     shows      it gets nothing
+ *     shows      as for `replaces`, but rows without a key are left alone
  *
  * Nothing is sent to a target that the new script does not have; its rows are listed.
  *

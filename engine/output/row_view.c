@@ -153,7 +153,7 @@ void row_view_packed_json(struct row_view *v, struct slice row, struct buffer *i
 
 bool row_view_key(struct row_view *v, struct slice row, struct buffer *into)
 {
-    return v->effect == ROW_REPLACES && v->ops->key(v, row, into);
+    return row_view_has_keys(v) && v->ops->key(v, row, into);
 }
 
 bool row_view_window(struct row_view *v, struct slice row, int64_t *start_ms)
@@ -223,5 +223,79 @@ const struct row_view_ops row_view_of_print = {
     .size = sizeof(struct row_view), .effect = ROW_APPENDS, .json = printed_json};
 const struct row_view_ops row_view_of_function = {
     .size = sizeof(struct row_view), .effect = ROW_ACTS, .json = row_view_packed_json};
+
+/* --- pairs --- */
+
+bool row_view_pair_window(struct row_view *v, struct slice row, int64_t *start_ms)
+{
+    (void)v;
+    return row_parts_window(row, start_ms);
+}
+
+bool row_view_pair_deletes(struct row_view *v, struct slice row)
+{
+    (void)v;
+    return row_parts_read(row, true).value.kind == MILL_EMPTY;
+}
+
+void row_view_pair_deletion(struct row_view *v, struct slice row, struct buffer *into)
+{
+    (void)v;
+    row_parts_with_value(row, (struct slice){"\xc0", 1}, into);
+}
+
+/* --- charts and metrics --- */
+
+static bool says(const struct row_view *v, const char *name, const char *word)
+{
+    const char *text = settings_text(&v->output.settings, name);
+    return text != NULL && (word == NULL || strcmp(text, word) == 0);
+}
+
+static void shown_key_json(struct row_view *v, struct slice row, struct buffer *into)
+{
+    (void)v;
+    struct row_parts parts = row_parts_read(row, true);
+    json_add_text(into, "[");
+    cell_add_json(&parts.key, into);
+    if (parts.window[0].kind != MILL_EMPTY) {
+        json_add_text(into, ",");
+        cell_add_json(&parts.window[0], into);
+    }
+    json_add_text(into, "]");
+}
+
+/* A row has a key only if it can come late without harm. The rows of one batch would pass for the
+ * newest whole result, and a chart that keeps each key does not look at its window. */
+static bool shown_key(struct row_view *v, struct slice row, struct buffer *into)
+{
+    int64_t start_ms = 0;
+    bool keeps_each = says(v, "keep", "each");
+    bool minds_windows = !keeps_each || !says(v, "kind", NULL) || says(v, "kind", "line");
+    bool has_one = !says(v, "key", NULL) && !says(v, "time", NULL) &&
+                   (row_parts_window(row, &start_ms) ? minds_windows : keeps_each);
+    if (has_one) {
+        shown_key_json(v, row, into);
+    }
+    return has_one;
+}
+
+static void open_chart(struct row_view *v)
+{
+    v->meaning += v->output.is_keyed;
+}
+
 const struct row_view_ops row_view_of_chart = {
-    .size = sizeof(struct row_view), .effect = ROW_SHOWS, .json = row_view_packed_json};
+    .size = sizeof(struct row_view),
+    .effect = ROW_SHOWS,
+    .open = open_chart,
+    /* With others, a reload empties the chart. */
+    .of_shape =
+        (const char *const[]){"kind", "value", "unit", "keep", "rows", "points", "shape", NULL},
+    .json = row_view_packed_json,
+    .key = shown_key,
+    .key_json = shown_key_json,
+    .window = row_view_pair_window,
+    .deletes = row_view_pair_deletes,
+    .deletion = row_view_pair_deletion,
+};

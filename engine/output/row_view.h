@@ -21,7 +21,7 @@ enum row_effect {
     ROW_APPENDS,  /**< it is added to the others */
     ROW_REPLACES, /**< it takes the place of the row with its key; one without a key is added */
     ROW_ACTS,     /**< it may ring a pager or run anything: webhooks, functions of the script */
-    ROW_SHOWS     /**< a chart or a metric shows it, until newer rows come */
+    ROW_SHOWS     /**< a chart or a metric shows it; only one with a key can be corrected */
 };
 
 /** What is known of a key that is to be corrected: rows as row_view_merge gives them, or empty. */
@@ -46,7 +46,7 @@ struct row_view_ops {
     const char *const *of_meaning; /**< names of settings, up to a NULL */
     const char *const *of_shape;   /**< likewise */
     void (*json)(struct row_view *v, struct slice row, struct buffer *into);
-    /* Only for ROW_REPLACES; as the functions below. `deletion` appends a row that deletes the key
+    /* For rows with keys; as the functions below. `deletion` appends a row that deletes the key
      * of this one. The last two are for views that merge. */
     bool (*key)(struct row_view *v, struct slice row, struct buffer *into);
     void (*key_json)(struct row_view *v, struct slice row, struct buffer *into);
@@ -92,8 +92,14 @@ void row_view_frame(const struct row_view *v, struct slice row, struct buffer *i
 /** Append a row as JSON: valid UTF-8 in one line, without a line end. */
 void row_view_json(struct row_view *v, struct slice row, struct buffer *into);
 
+/** Whether any of its rows may have a key. */
+static inline bool row_view_has_keys(const struct row_view *v)
+{
+    return v->effect == ROW_REPLACES || (v->effect == ROW_SHOWS && v->output.is_keyed);
+}
+
 /** Append a row's key: bytes that are equal for the rows that replace each other.
- *  @return false: it has none, so it is appended. Always so unless the effect is ROW_REPLACES */
+ *  @return false: it has none, so it is appended. */
 bool row_view_key(struct row_view *v, struct slice row, struct buffer *into);
 
 /* --- only for rows that have a key --- */
@@ -124,5 +130,9 @@ uint64_t row_view_hash_setting(const struct row_view *v, const char *name, uint6
 void row_view_add_text(struct slice text, struct buffer *into);
 /** The `json` of the format "rows". */
 void row_view_packed_json(struct row_view *v, struct slice row, struct buffer *into);
+/** The `window`, `deletes` and `deletion` of its pairs. */
+bool row_view_pair_window(struct row_view *v, struct slice row, int64_t *start_ms);
+bool row_view_pair_deletes(struct row_view *v, struct slice row);
+void row_view_pair_deletion(struct row_view *v, struct slice row, struct buffer *into);
 /** Set up a view whose `ops` and `framing` are set. */
 void row_view_open(struct row_view *v, const struct graph_output *output);

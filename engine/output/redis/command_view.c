@@ -1,7 +1,6 @@
 /* The row view of to_redis. Hashes, sorted sets and strings have keys; lists and streams append. */
 #include "base/hash.h"
 #include "output/redis/commands.h"
-#include "output/row_parts.h"
 #include "output/row_view.h"
 
 struct command_view {
@@ -48,24 +47,6 @@ static void key_json(struct row_view *v, struct slice row, struct buffer *into)
     row_view_add_text(name_of(v, row), into);
 }
 
-static bool window(struct row_view *v, struct slice row, int64_t *start_ms)
-{
-    (void)v;
-    return row_parts_window(row, start_ms);
-}
-
-static bool deletes(struct row_view *v, struct slice row)
-{
-    (void)v;
-    return row_parts_read(row, true).value.kind == MILL_EMPTY;
-}
-
-static void deletion(struct row_view *v, struct slice row, struct buffer *into)
-{
-    (void)v;
-    row_parts_with_value(row, (struct slice){"\xc0", 1}, into);
-}
-
 const struct row_view_ops row_view_of_redis = {
     .size = sizeof(struct command_view),
     .open = open_view,
@@ -75,7 +56,7 @@ const struct row_view_ops row_view_of_redis = {
     .json = row_view_packed_json,
     .key = key,
     .key_json = key_json,
-    .window = window,
-    .deletes = deletes,
-    .deletion = deletion,
+    .window = row_view_pair_window,
+    .deletes = row_view_pair_deletes,
+    .deletion = row_view_pair_deletion,
 };
