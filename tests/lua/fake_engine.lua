@@ -71,7 +71,7 @@ end
 
 function M.is_regular_file(path) return path ~= "/dev/zero" end
 function M.real_path(path) return "/real/" .. path end
-function M.past() return M.answers.past, "it keeps no past" end
+function M.past() return M.answers.past end
 
 local PREFIX = { error = "", warn = "warning: ", info = "", debug = "debug: " }
 local RANK = { error = 1, warn = 2, info = 3, debug = 4 }

@@ -108,7 +108,8 @@ local function list(data, options)
       end
    end
    if options.json or not versions[1] then return end
-   if past then print_past(past) else engine.log("info", why_not) end
+   if past then print_past(past) end
+   if why_not then engine.log("info", why_not) end
 end
 
 -- The check

@@ -20,17 +20,7 @@ local function path_of(request, known)
    return is_other and request.script or known.path
 end
 
----@param request table what the client asked for: see engine/reload/reload.h
----@param known table the script that runs, or a stored version, as tidemill.compile.script takes it
----@return userdata launch, table said {warnings = list of texts, choices = list of {option, name}}
-function M.prepare(request, known)
-   spec = {
-      path = path_of(request, known),
-      args = request.set or known.args,
-      overrides = request.option or known.overrides,
-      allow = request.allow and set_of(request.allow) or known.allow,
-      time_ms = os.time() * 1000, modules = {}, is_foreign = request.foreign,
-   }
+local function find_text(request, known)
    if request.steps then -- of the script that runs
       spec.text, spec.modules, spec.steps = known.text, known.modules, request.steps
    elseif request.stored then
@@ -43,6 +33,20 @@ function M.prepare(request, known)
       spec.text, err = launch.read_file(spec.path)
       if not spec.text then error(err, 0) end
    end
+end
+
+---@param request table what the client asked for: see engine/reload/reload.h
+---@param known table the script that runs, or a stored version, as tidemill.compile.script takes it
+---@return userdata launch, table said {warnings = list of texts, choices = list of {option, name}}
+function M.prepare(request, known)
+   spec = {
+      path = path_of(request, known),
+      args = request.set or known.args,
+      overrides = request.option or known.overrides,
+      allow = request.allow and set_of(request.allow) or known.allow,
+      time_ms = os.time() * 1000, modules = {}, is_foreign = request.foreign,
+   }
+   find_text(request, known)
    if request.fork then forked.adapt(spec, request.fork, known) end
    local ok, made, plan = pcall(launch.prepare, spec)
    if spec.refusal then error(spec.refusal, 0) end
