@@ -26,7 +26,8 @@ def a_kill_leaves_the_past_whole(place, failpoint):
     scenario.check()
 
 
-@test(each=["past_write:eio@3", "past_write:enospc@1+", "past_after_copy:eio@2",
+@test(sample=0,
+      each=["past_write:eio@3", "past_write:enospc@1+", "past_after_copy:eio@2",
             "past_after_copy:enospc@1+", "past_after_drop:eio@1"])
 def a_fault_of_the_past_fails_no_batch(place, failpoint):
     scenario = Forgetting(place)

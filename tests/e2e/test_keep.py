@@ -7,6 +7,7 @@ import shutil
 import jobs
 import kept_past
 import oracle
+import past_jobs
 from harness import DEBUG, check, check_equal, test, wait_until
 from test_space import MIB, fill, small_disk
 
@@ -65,6 +66,20 @@ def a_reload_takes_a_checkpoint_and_can_end_the_past(place):
     place.run("reload", "job").exits(0)
     running.signal(15).wait().exits(0).says_not("the past")
     check(kept_past.check_whole(data)[0].number > 3, "it does not begin with the last reload")
+
+
+@test(sample=0)
+def a_checkpoint_knows_how_long_the_input_has_been_silent(place):
+    """The store does not. A fork must close the window in the same batch."""
+    body = ('events:event_time("t", {unit = "ms", max_delay = "0s", idle = "1500ms"}):key_by("k")'
+            ':tumbling("100ms"):count():to_files("out")')
+    job = past_jobs.Job(place, body).start()
+    job.feed([{"k": "a", "t": 1_700_000_000_000}])
+    job.wait_for_batches(15)
+    job.reload(body + " -- other")
+    wait_until(lambda: oracle.part_bytes(place / "out"), "the window closes")
+    job.stop()
+    job.ask("diff", "job.lua").exits(0).says_not("repeatable")
 
 
 @test(sample=0)
