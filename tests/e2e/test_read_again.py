@@ -98,6 +98,23 @@ def a_fork_joins_lines_that_the_job_has_not_joined(place):
     check_says(job.gives(TRACES, new), "lines in two batches counts as two")
 
 
+@test(sample=0)
+def a_fork_has_the_silence_that_has_closed_a_window(place):
+    def counting(idle):
+        return ('file_stream("in", {format = "json"})'
+                f':event_time("t", {{max_delay = "0s", idle = "{idle}"}})'
+                ':map_to_pair(function() return "all", 1 end):tumbling("10m"):count()'
+                ':map(function(_, count) return count end)')
+    job = Job(place, counting("200ms"))
+    place.write("in/silent", '{"t": 1000}\n')
+    place.write("in/busy", '{"t": 2000}\n{"t": 601000}\n')
+    job.start()
+    job.wait_for(1)
+    job.stop()
+    job.repeats([2])
+    job.gives([], job.write("new.lua", source=counting("1h")))
+
+
 # --- other sources ---
 
 @test(sample=0)
@@ -197,6 +214,22 @@ def a_fork_has_each_version_of_a_table_and_reads_a_new_one_now(place):
     place.write("other.csv", "id,price\na,9\n")
     other = job.write("new.lua", before='local t = mill.table("other.csv", {key = "id"})')
     check_says(job.gives(["9", "9"], other), "other.csv were not recorded, so they are read now")
+
+
+@test(sample=0)
+def a_fork_has_a_table_change_in_the_batch_in_which_it_did(place):
+    job = Job(place, 'text_file_stream("in")', "t[r].price",
+              'local t = mill.table("prices.csv", {key = "id"})')
+    place.write("prices.csv", "id,price\na,1\n")
+    place.write("in/log", "a\n")
+    job.start()
+    job.wait_for(1)
+    place.write("next", "id,price\na,2\n").rename(place / "prices.csv")
+    job.running.wait_for_text("read prices.csv again")
+    place.append("in/log", "a\n")
+    job.wait_for(2)
+    job.stop()
+    job.repeats(["1", "2"])
 
 
 @test(sample=0)
