@@ -509,7 +509,7 @@ int difference_find(struct difference *d, uint32_t output, struct slice key, dif
                     void *context, struct error *e)
 {
     char bytes[ITEM_KEY_BYTES];
-    struct item item;
+    struct item item = {0};
     int rc = flush(d, e);
     rc = rc == 0 ? item_read(d, item_key(bytes, output, hash_of(key, true)), &item, e) : rc;
     if (rc != 1) {

@@ -81,6 +81,7 @@ static void describe(struct compared_state *s)
 {
     const struct identity *after = s->members[DIFFERENCE_AFTER];
     const struct identity *m = after != NULL ? after : s->members[DIFFERENCE_BEFORE];
+    check(m != NULL);
     s->identity = m->identity;
     s->label = m->line;
     s->name = text_format("state \"%s\"", m->identity);
