@@ -15,6 +15,22 @@ local function script_batch(data)
    return batch
 end
 
+--- One --set takes the place of all that the job has, as in the reload that may follow.
+local function warn_about_values(data, request)
+   local versions = (request.set or request.option) and engine.ask(data, "history", {})
+   for _, option in ipairs { "set", "option" } do
+      local given, lost = request[option], {}
+      for name, value in pairs(given and versions and versions[1] and versions[1][option] or {}) do
+         if not given[name] then lost[#lost + 1] = ("--%s %s=%s"):format(option, name, value) end
+      end
+      table.sort(lost)
+      if lost[1] then
+         engine.log("warn", ("--%s replaces all of the job's values, as in a reload; to keep the "
+            .. "others, add %s"):format(option, table.concat(lost, " ")))
+      end
+   end
+end
+
 ---@param options table of the command line: data, since, live, json, all, run_unsafe
 ---@param request table the new script, see engine/fork/fork.h
 ---@return integer exit code, string? message
@@ -24,6 +40,7 @@ function M.main(options, request)
       if not path then return TROUBLE, ("%s: No such file or directory"):format(request.script) end
       request.script = path
    end
+   warn_about_values(options.data, request)
    return engine.diff(options.data, {
       request = require("tidemill.values.records").msgpack.encode(request),
       since = options.since, live_ms = options.live,

@@ -1,5 +1,6 @@
 -- Goal: `tidemill diff` hands the engine the script by its whole path, and the batch at which the
 -- job's newest script began. Method: an engine that answers for the job.
+local half = require "half"
 local engine = require "fake_engine"
 require("tidemill.values.values").unpack = require "msgpack_reader"
 local comparison = require "tidemill.tools.comparison"
@@ -30,6 +31,12 @@ describe("a comparison", function()
       comparison.main({ data = "d", since = "2h" }, { set = { limit = "5" } })
       assert.equal("2h", given.since)
       assert.is_nil(given.script_batch)
+   end)
+
+   it("names the values of the job that --set leaves out", function()
+      engine.answers.history = { [0] = { { set = { limit = "1", input = "in" }, option = {} } } }
+      local _, _, err = half.capture(comparison.main, { data = "d" }, { set = { limit = "5" } })
+      assert.matches("to keep the others, add %-%-set input=in\n$", err)
    end)
 
    it("takes all the past if one script has run it", function()
