@@ -118,12 +118,14 @@ end)
 describe("run", function()
    it("goes on in the job's folder, by the machine's clock", function()
       assert.same({ data = ".tidemill/test", cut_by_time = false, virtual_clock = false,
-         jit_off = false, show_status = true, choices = {} }, options_of("PATH"))
+         jit_off = false, show_status = true, shuns_withdrawn = true, choices = {} },
+         options_of("PATH"))
    end)
 
    it("tells the engine what was asked for", function()
       assert.same({ data = "d", once = true, fresh = true, cut_by_time = true,
-         virtual_clock = true, jit_off = true, show_status = false, choices = {} },
+         virtual_clock = true, jit_off = true, show_status = false, shuns_withdrawn = true,
+         choices = {} },
          options_of("--data", "d", "--once", "--fresh", "--cut", "time", "--clock", "virtual",
             "--jit", "off", "-q", "PATH"))
    end)
