@@ -113,7 +113,7 @@ static int keep_local_rows(struct commit *c, const struct store_batch *batch)
     struct epoch_record record = c->record;
     record.redo_parts = 0;
     store_batch_each(batch, copy_local, local);
-    int rc = commit_put_record(c, &record, local, &c->error);
+    int rc = commit_put_record(c->job->data, &record, local, &c->error);
     return rc == 0 ? store_write(c->job->data->store, local, true, &c->error) : rc;
 }
 

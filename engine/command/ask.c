@@ -10,6 +10,7 @@
 #include "control/job_request.h"
 #include "data/msgpack.h"
 #include "inspect/alerts.h"
+#include "inspect/state.h"
 #include "script/values.h"
 
 #define ANSWER_BYTES_MAX ((size_t)1 << 30) /* of a data directory; a job's are smaller */
@@ -52,6 +53,7 @@ int ask_from_lua(lua_State *L)
     const char *method = luaL_checkstring(L, 2);
     job_request_reader read = strcmp(method, "history") == 0  ? history_answer
                               : strcmp(method, "alerts") == 0 ? inspect_alerts_stored
+                              : strcmp(method, "state") == 0  ? inspect_state_stored
                                                               : NULL;
     luaL_checktype(L, 3, LUA_TTABLE);
     lua_settop(L, 4);

@@ -21,6 +21,7 @@
 #include "command/folder.h"
 #include "command/job_list.h"
 #include "command/past_history.h"
+#include "command/state_command.h"
 #include "command/supervised.h"
 #include "control/backup.h"
 #include "control/stop.h"
@@ -239,6 +240,8 @@ void tools_register(lua_State *L)
         {"log", log_message},
         {"stop", stop},
         {"backup", backup},
+        {"edit_state", state_command_edit},
+        {"export_state", state_command_export},
         {"stored", stored},
         {NULL, NULL},
     };

@@ -240,7 +240,7 @@ static void trim_history(uint64_t before, uint64_t number, struct store_batch *b
     }
 }
 
-int commit_put_record(const struct commit *c, const struct epoch_record *record,
+int commit_put_record(const struct data_folder *data, const struct epoch_record *record,
                       struct store_batch *batch, struct error *e)
 {
     uint64_t number = record->number;
@@ -249,7 +249,7 @@ int commit_put_record(const struct commit *c, const struct epoch_record *record,
     if (rc == 0) {
         meta_put(batch, store_key_text("epoch"), buffer_slice(&value));
         meta_put(batch, store_key_history(number), buffer_slice(&value));
-        trim_history(c->job->data->last.number, number, batch);
+        trim_history(data->last.number, number, batch);
     }
     return rc == 0 ? 0 : error_set(e, rc, "the record of the batch is too large");
 }
@@ -288,7 +288,7 @@ static int add_epoch(struct commit *c, struct store_batch *batch, struct error *
     if (!c->is_unstored) {
         rc = times_commit_into(&c->times, batch);
         rc = rc == 0 ? job_values_into(c->job, batch, e) : rc;
-        rc = rc == 0 ? commit_put_record(c, &c->record, batch, e) : rc;
+        rc = rc == 0 ? commit_put_record(c->job->data, &c->record, batch, e) : rc;
         batch_ids_commit_into(c->job->env.ids, c->job->data->last.number, batch);
         add_manifests(c, batch);
     }

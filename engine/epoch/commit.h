@@ -122,8 +122,8 @@ int commit_sum_up(struct commit *c, const struct epoch *epoch, const struct rang
 /** Write the batch. Afterwards c->result and c->error have the outcome. @thread any */
 void commit_write(struct commit *c, const struct epoch *epoch);
 
-/** Add the record of the running epoch to a batch. @return 0, MILL_ELIMIT */
-int commit_put_record(const struct commit *c, const struct epoch_record *record,
+/** Add the record of the next epoch to a batch. @return 0, MILL_ELIMIT */
+int commit_put_record(const struct data_folder *data, const struct epoch_record *record,
                       struct store_batch *batch, struct error *e);
 
 /** If the outcome of the write is unknown, find it out and set c->result.

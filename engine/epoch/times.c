@@ -104,6 +104,19 @@ void times_follow(struct times *t, const struct times *before)
     }
 }
 
+int times_take_stored(struct times *t, struct error *e)
+{
+    int rc = load_gone(t, e);
+    for (uint32_t i = 0; i < t->count && rc == 0; i++) {
+        OWNED_BUFFER record = {.max = RECORD_BYTES_MAX};
+        if (t->marks[i].largest_ms == WATERMARK_NONE && t->marks[i].now_ms == WATERMARK_NONE) {
+            rc = meta_find(t->job->data->store, store_key_watermark(t->numbers[i]), &record, e);
+            rc = rc == 1 ? watermark_decode(&t->marks[i], buffer_slice(&record), e) : rc;
+        }
+    }
+    return rc;
+}
+
 int times_reassign(struct times *t, struct exchange *x, struct error *e)
 {
     int rc = 0;

@@ -45,6 +45,9 @@ int times_open(struct times *t, const struct job *job, struct error *e);
 /** Continue from the previous script's watermarks. They know more than the store: how long each
  * partition has been idle, and how far the clock has moved them since the last stored epoch. */
 void times_follow(struct times *t, const struct times *before);
+/** Between two epochs: an edit of state may have stored a watermark for an event_time() that has
+ *  seen no time, and later panes. @return as times_open */
+int times_take_stored(struct times *t, struct error *e);
 /** In a cluster: discard the watermarks, and load those of the instance's current shards. */
 int times_reassign(struct times *t, struct exchange *x, struct error *e);
 void times_close(struct times *t);

@@ -5,8 +5,8 @@
 #include "data/cell.h"
 #include "data/json/json.h"
 #include "data/pack.h"
-#include "inspect/state.h"
 #include "stage/stage.h"
+#include "stage/state_view.h"
 #include "state/keys.h"
 
 #define KEYS_DEFAULT    10
@@ -194,31 +194,36 @@ int inspect_alerts_for_page(const struct job *job, struct buffer *into, struct e
     return pack_alerts(&q, into, e);
 }
 
-static bool is_other(const struct job *job, const struct identity *i)
+static bool is_other(const struct identity *i)
 {
-    return inspect_state_shows(job, i) && !is_alert(i);
+    return state_view_has(i) && !is_alert(i);
 }
 
-int inspect_alerts(const struct job *job, struct slice request, struct buffer *into,
-                   struct error *e)
+static int pack_all(const struct query *q, struct buffer *into, struct error *e)
 {
-    const struct identity_set *set = &job->identities;
-    struct query q = query_of_request(request);
-    look_at_job(&q, job);
+    const struct identity_set *set = q->identities;
     uint32_t count = 0;
     for (uint32_t k = 0; k < set->count; k++) {
-        count += is_other(job, &set->items[k]);
+        count += is_other(&set->items[k]);
     }
     mill_pack_map(into, 2);
     pack_name(into, "others");
     mill_pack_array(into, count);
     for (uint32_t k = 0; k < set->count; k++) {
-        if (is_other(job, &set->items[k])) {
+        if (is_other(&set->items[k])) {
             pack_name(into, set->items[k].identity);
         }
     }
     pack_name(into, "alerts");
-    return pack_alerts(&q, into, e);
+    return pack_alerts(q, into, e);
+}
+
+int inspect_alerts(const struct job *job, struct slice request, struct buffer *into,
+                   struct error *e)
+{
+    struct query q = query_of_request(request);
+    look_at_job(&q, job);
+    return pack_all(&q, into, e);
 }
 
 int inspect_alerts_stored(const struct data_folder *d, struct slice request, struct buffer *into,
@@ -226,21 +231,15 @@ int inspect_alerts_stored(const struct data_folder *d, struct slice request, str
 {
     struct identity_set set = {.count = 0};
     struct query q = query_of_request(request);
-    OWNED_BUFFER graph = {.max = LIMIT_CONTROL_ANSWER_BYTES};
     OWNED_BUFFER cluster = {.max = LIMIT_CONTROL_ANSWER_BYTES};
     q.store = d->store;
     q.identities = &set;
-    int rc = meta_find(d->store, store_key_text("graph"), &graph, e);
-    rc = rc == 1 ? identity_set_decode(buffer_slice(&graph), &set, e) : rc;
+    int rc = state_view_identities(d->store, &set, e);
     /* An instance that has stopped has no keys: others have taken them. */
     if (rc == 0 && meta_find(d->store, store_key_text("cluster"), &cluster, NULL) == 1) {
         q.store = NULL;
     }
-    if (rc == 0) {
-        mill_pack_map(into, 1);
-        pack_name(into, "alerts");
-        rc = pack_alerts(&q, into, e);
-    }
+    rc = rc == 0 ? pack_all(&q, into, e) : rc;
     identity_set_deinit(&set);
     return rc;
 }

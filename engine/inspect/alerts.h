@@ -21,6 +21,6 @@ int inspect_alerts_for_page(const struct job *job, struct buffer *into, struct e
  *  @param request  {operator = the name of one, limit = keys of each}; both may be missing */
 int inspect_alerts(const struct job *job, struct slice request, struct buffer *into,
                    struct error *e);
-/** The same where no job runs, without others. A job_request_reader. */
+/** The same where no job runs. A job_request_reader. */
 int inspect_alerts_stored(const struct data_folder *d, struct slice request, struct buffer *into,
                           struct error *e);

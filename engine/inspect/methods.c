@@ -242,6 +242,13 @@ static void backup(void *context, struct control_call *call, struct slice reques
     }
 }
 
+static void state_call(void *context, struct control_call *call, struct slice request)
+{
+    struct runner *r = context;
+    state_call_begin(&r->state_call, &r->now->driver, call, request);
+    loop_notify(&r->loop);
+}
+
 static void answer_inspection(void *context, const struct buffer *answer, const struct error *e)
 {
     control_answer(context, answer, e);
@@ -264,8 +271,8 @@ const struct control_method inspect_methods[] = {
     {"history", history, NULL}, {"past", past, NULL},
     {"pause", pause_job, NULL}, {"profile", inspect_profile, NULL},
     {"reload", NULL, reload},   {"resume", resume, NULL},
-    {"state", state, NULL},     {"stats", stats, NULL},
-    {"status", status, NULL},   {"steps", NULL, steps},
-    {"stop", NULL, stop},       {"why", why, NULL},
-    {NULL, NULL, NULL},
+    {"state", state, NULL},     {"state_call", NULL, state_call},
+    {"stats", stats, NULL},     {"status", status, NULL},
+    {"steps", NULL, steps},     {"stop", NULL, stop},
+    {"why", why, NULL},         {NULL, NULL, NULL},
 };

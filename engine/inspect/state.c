@@ -1,204 +1,137 @@
 #include "inspect/state.h"
 
-#include "base/hash.h"
 #include "data/cell.h"
 #include "data/json/json.h"
-#include "data/key.h"
-#include "data/msgpack.h"
+#include "data/key_value.h"
 #include "data/pack.h"
-#include "stage/stage.h"
 #include "state/keys.h"
-#include "state/value_version.h"
 
 #define LIMIT_DEFAULT 10
 #define LIMIT_MAX     10000
 
-/* --- the key that a client means --- */
-
-static bool add_part(struct slice value, bool in_array, struct buffer *key)
+int state_look_open(struct state_look *l, struct store *store, const struct identity_set *members,
+                    struct slice name, struct error *e)
 {
-    struct mill_cell cell = cell_of_scalar(value);
-    return key_add_cell(key, &cell, in_array);
+    *l = (struct state_look){.subject.store = NULL};
+    const struct identity *member = state_form_find(members, name, e);
+    if (member == NULL) {
+        return MILL_EINVAL;
+    }
+    if (store == NULL) {
+        return error_set(e, MILL_ENOSPC, "the data directory is closed until the disk has room");
+    }
+    int rc = state_subject_init(&l->subject, store, member, e);
+    l->subject.is_brief = true;
+    key_reader_init(&l->reader, store, member->number, l->subject.form->areas);
+    state_shown_init(&l->shown);
+    return rc;
 }
 
-static bool add_key(struct slice value, struct buffer *key)
+void state_look_close(struct state_look *l)
 {
-    uint32_t count = 0;
-    size_t at = msgpack_array_header(value.data, value.size, &count);
-    if (at == 0) {
-        return add_part(value, false, key);
-    }
-    bool is_key = true;
-    mill_key_array_begin(key);
-    for (uint32_t i = 0; i < count && is_key; i++) {
-        is_key = add_part(msgpack_next(value, &at), true, key);
-    }
-    mill_key_array_end(key);
-    return is_key;
+    state_subject_deinit(&l->subject);
+    key_reader_deinit(&l->reader);
+    state_shown_deinit(&l->shown);
 }
 
-/* --- the operator --- */
+/* --- a list of states --- */
 
-bool inspect_state_shows(const struct job *job, const struct identity *i)
-{
-    return i->category == IDENTITY_STATE && i->is_present &&
-           stage_ops_of(&job->graph->stages[i->index])->has_values;
-}
+struct list {
+    struct state_look look;
+    bool is_whole;
+    struct buffer states;
+    uint32_t count;
+};
 
-static bool hides_windows(const struct job *job)
+static int add_state(struct list *l, const struct key_state *k, struct error *e)
 {
-    for (uint32_t k = 0; k < job->identities.count; k++) {
-        const struct identity *i = &job->identities.items[k];
-        if (i->category == IDENTITY_STATE && i->is_present && !inspect_state_shows(job, i) &&
-            job->graph->stages[i->index].has_windows) {
-            return true;
-        }
+    const struct state_shown *shown = &l->look.shown;
+    int rc = state_subject_show(&l->look.subject, k, &l->look.shown, e);
+    if (rc != 1 || (shown->value.size == 0 && !l->is_whole)) {
+        return rc < 0 ? rc : 0;
     }
-    return false;
-}
-
-const struct identity *inspect_state_operator(const struct job *job, struct slice name,
-                                              struct error *e)
-{
-    const struct identity *found = NULL;
-    uint32_t count = 0;
-    OWNED_BUFFER names = {.max = OVERRIDE_NAMES_BYTES_MAX};
-    for (uint32_t k = 0; k < job->identities.count; k++) {
-        const struct identity *i = &job->identities.items[k];
-        if (!inspect_state_shows(job, i)) {
-            continue;
-        }
-        override_add_name(&names, i->identity);
-        count++;
-        found = name.size == 0 || slice_is(name, i->identity) ? i : found;
-    }
-    if (found == NULL || (name.size == 0 && count > 1)) {
-        const char *hint =
-            found == NULL && hides_windows(job)
-                ? ". Open windows cannot be shown: `stats` counts their keys, `why` says what "
-                  "keeps them open, and with emit = \"update\" they give their results so far"
-                : "";
-        error_set(e, MILL_EINVAL,
-                  count == 0 ? "no operator of the job has a state for each key%.*s%s"
-                             : "name an operator with a state for each key: %.*s%s",
-                  (int)names.size, names.size == 0 ? "" : names.data, hint);
-        found = NULL;
-    }
-    return found;
-}
-
-/* --- states --- */
-
-void inspect_state_value(const struct stage_ops *ops, const struct stage_shown *shown,
-                         struct buffer *into)
-{
-    struct slice value = shown->value;
-    if (ops->show != NULL) {
-        ops->show(shown, into);
-        return;
-    }
-    value.data += ops->value_header;
-    value.size -= ops->value_header;
-    (void)value_version_take(&value);
-    (void)!buffer_append(into, value.data, value.size);
-}
-
-static void pack_state(const struct stage_ops *ops, const struct stage_shown *shown,
-                       struct buffer *into)
-{
+    bool has_more = l->is_whole && shown->more_count > 0;
     OWNED_BUFFER text = {.max = (size_t)LIMIT_KEY_BYTES_MAX * 8};
-    (void)!json_add_key(&text, shown->key.data, shown->key.size);
-    mill_pack_map(into, 2);
-    pack_name(into, "key");
-    mill_pack_string(into, text.data, text.size);
-    pack_name(into, "value");
-    inspect_state_value(ops, shown, into);
-}
-
-/* The key in the store of what a client sent. @return 0; MILL_EINVAL: it is no key */
-static int stored_key(uint16_t number, struct slice wanted, struct buffer *key, struct error *e)
-{
-    char head[STATE_KEY_HEADER_BYTES] = {0};
-    if (buffer_append(key, head, sizeof head) != 0 || !add_key(wanted, key)) {
-        return error_set(e, MILL_EINVAL,
-                         "this is not a key; a key is text, a number, true, false or a list");
+    (void)!json_add_key(&text, k->key.data, k->key.size);
+    mill_pack_map(&l->states, 1u + (shown->value.size > 0) + has_more);
+    pack_name(&l->states, "key");
+    mill_pack_string(&l->states, text.data, text.size);
+    if (shown->value.size > 0) {
+        pack_name(&l->states, "value");
+        (void)!buffer_append(&l->states, shown->value.data, shown->value.size);
     }
-    uint64_t hash = hash_key(key->data + sizeof head, key->size - sizeof head);
-    store_state_header(key->data, number, (uint16_t)key_group_of(hash));
+    if (has_more) {
+        pack_name(&l->states, "more");
+        mill_pack_map(&l->states, shown->more_count);
+        (void)!buffer_append(&l->states, shown->more.data, shown->more.size);
+    }
+    l->count++;
     return 0;
 }
 
-/* Of the store: the first ones from a key up to another one. */
-struct range {
-    struct slice from;
-    struct slice to;
-    uint32_t limit;
-};
-
-/* A list has its length first, so they are packed into another buffer. */
-static int pack_range(const struct job *job, const struct stage_ops *ops, const struct range *r,
-                      struct buffer *into, struct error *e)
+/* That of a key, or those after one; or, without either, the first of the operator. */
+static int add_states(struct list *l, struct slice request, struct error *e)
 {
-    struct slice key;
-    struct slice value;
-    uint32_t count = 0;
-    OWNED_BUFFER states = {.max = (size_t)LIMIT_CONTROL_ANSWER_BYTES};
-    struct store_iterator *i = store_iterate(job->data->store, STORE_STATE, r->from, r->to);
-    int rc = 1;
-    while (count < r->limit && (rc = store_next(i, &key, &value, e)) == 1) {
-        const struct stage_shown shown = {
-            .store = job->data->store,
-            .operator_number = bytes_get_u16(key.data),
-            .key = {key.data + STATE_KEY_HEADER_BYTES, key.size - STATE_KEY_HEADER_BYTES},
-            .value = value,
-        };
-        pack_state(ops, &shown, &states);
-        count++;
+    struct slice one = cell_find(request, "key");
+    struct slice given = one.size > 0 ? one : cell_find(request, "after");
+    struct mill_cell limit = cell_of_msgpack(cell_find(request, "limit"));
+    bool is_limited = limit.kind == MILL_NUMBER && limit.num >= 0 && limit.num <= LIMIT_MAX;
+    uint32_t count_max = is_limited ? (uint32_t)limit.num : LIMIT_DEFAULT;
+    OWNED_BUFFER key = {.max = LIMIT_KEY_BYTES_MAX};
+    struct key_state k;
+    int rc = 0;
+    if (given.size > 0) {
+        if (!key_of_msgpack(given, &key) || key.failed) {
+            return error_set(e, MILL_EINVAL,
+                             "this is not a key; a key is text, a number, true, false or a list");
+        }
+        k = key_state_of(buffer_slice(&key));
+        rc = (one.size > 0 ? key_reader_find : key_reader_advance)(&l->look.reader, &k, e);
     }
-    store_iterate_end(i);
-    mill_pack_array(into, count);
-    int added = buffer_append(into, states.data, states.size);
-    into->failed = into->failed || states.failed || added != 0;
-    return rc < 0 ? rc : 0;
+    if (one.size > 0) {
+        return rc == 0 ? add_state(l, &k, e) : rc;
+    }
+    while (rc == 0 && l->count < count_max && !l->states.failed &&
+           (rc = key_reader_next(&l->look.reader, &k, e)) == 1) {
+        rc = add_state(l, &k, e);
+    }
+    return rc;
 }
 
-/* That of a key, or those after one; or, without either, the first of the operator. */
-static int pack_states(const struct job *job, const struct identity *i, struct slice request,
-                       uint32_t limit, struct buffer *into, struct error *e)
+static int answer(struct store *store, const struct identity_set *members, struct slice request,
+                  struct buffer *into, struct error *e)
 {
-    const struct stage_ops *ops = stage_ops_of(&job->graph->stages[i->index]);
-    struct slice one = cell_find(request, "key");
-    struct slice after = cell_find(request, "after");
-    char first[STATE_KEY_HEADER_BYTES];
-    char end[STATE_KEY_HEADER_BYTES];
-    store_state_header(first, i->number, 0);
-    store_state_header(end, i->number, STORE_MIGRATION_GROUP);
-    struct range range = {{first, sizeof first}, {end, sizeof end}, limit};
-    OWNED_BUFFER key = {.max = LIMIT_KEY_BYTES_MAX + sizeof first + 1};
-    int rc = 0;
-    if (one.size > 0 || after.size > 0) {
-        rc = stored_key(i->number, one.size > 0 ? one : after, &key, e);
-        rc = rc == 0 ? buffer_append(&key, "", 1) : rc; /* the next that there can be */
-        range.from = (struct slice){key.data, key.size};
-        if (one.size > 0) {
-            range = (struct range){{key.data, key.size - 1}, range.from, 1};
-        }
+    struct mill_cell name = cell_of_msgpack(cell_find(request, "operator"));
+    struct list l = {.is_whole = cell_find(request, "whole").size > 0, .states.max = into->max};
+    int rc = state_look_open(&l.look, store, members,
+                             (struct slice){name.ptr, name.kind == MILL_STRING ? name.len : 0}, e);
+    rc = rc == 0 ? add_states(&l, request, e) : rc;
+    if (rc == 0) {
+        state_form_add_list(&l.states, l.count, into);
     }
-    return rc == 0 ? pack_range(job, ops, &range, into, e) : rc;
+    state_look_close(&l.look);
+    buffer_deinit(&l.states);
+    return rc;
 }
 
 int inspect_state(const struct job *job, struct slice request, struct buffer *into, struct error *e)
 {
-    struct mill_cell name = cell_of_msgpack(cell_find(request, "operator"));
-    struct mill_cell limit = cell_of_msgpack(cell_find(request, "limit"));
-    struct slice given = {name.ptr, name.kind == MILL_STRING ? name.len : 0};
-    const struct identity *i = inspect_state_operator(job, given, e);
-    if (i == NULL) {
-        return MILL_EINVAL;
+    return answer(job->data->store, &job->identities, request, into, e);
+}
+
+int inspect_state_stored(const struct data_folder *d, struct slice request, struct buffer *into,
+                         struct error *e)
+{
+    OWNED_BUFFER cluster = {.max = LIMIT_CONTROL_ANSWER_BYTES};
+    struct identity_set members;
+    if (meta_find(d->store, store_key_text("cluster"), &cluster, NULL) == 1) {
+        return error_set(e, MILL_ENOENT,
+                         "no job runs in %s, and other instances of its cluster have taken its "
+                         "keys; ask one of them",
+                         d->path);
     }
-    if (job->data->store == NULL) {
-        return error_set(e, MILL_ENOSPC, "the data directory is closed until the disk has room");
-    }
-    bool is_limited = limit.kind == MILL_NUMBER && limit.num >= 0 && limit.num <= LIMIT_MAX;
-    return pack_states(job, i, request, is_limited ? (uint32_t)limit.num : LIMIT_DEFAULT, into, e);
+    int rc = state_subject_identities(d->store, &members, e);
+    rc = rc == 0 ? answer(d->store, &members, request, into, e) : rc;
+    identity_set_deinit(&members);
+    return rc;
 }

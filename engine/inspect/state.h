@@ -1,27 +1,35 @@
 /*
- * Looks up states of a running job, for `tidemill state`: that of a key, or the first ones in the
- * order of the store. They are those of the newest committed epoch.
+ * Looks up states for `tidemill state` and /state: that of a key, or the first ones in the order of
+ * the store. They are those of the newest committed epoch.
  *
- * @thread the coordinator
+ * @thread the coordinator, unless a function says otherwise
  */
 #pragma once
 
 #include "base/buffer.h"
+#include "stage/state_form.h"
 #include "start/job.h"
 
-/** @param request  {operator = its name, key = value, after = value, limit = number}; names may be
- *      missing. `after` is the last key of a list: those that follow it come
- *  @param into  gets a list of {key = JSON text, value = the state}
+/** @param request  {operator = its name, key = value, after = value, limit = number, whole = true};
+ *      names may be missing. `after` is the last key of a list: those that follow it come
+ *  @param into  gets a list of {key = JSON text, value = the state}. With `whole`, also `more`:
+ * what else the key has, such as timers; and keys that have only such
  *  @return 0; MILL_EINVAL: there is no such operator; what the store says */
 int inspect_state(const struct job *job, struct slice request, struct buffer *into,
                   struct error *e);
+/** The same where no job runs. A job_request_reader. */
+int inspect_state_stored(const struct data_folder *d, struct slice request, struct buffer *into,
+                         struct error *e);
 
-/** Whether a member of the job is an operator with one state for each key. */
-bool inspect_state_shows(const struct job *job, const struct identity *i);
-/** Find such an operator. @param name  empty: the only one  @return NULL, and which ones there are
- */
-const struct identity *inspect_state_operator(const struct job *job, struct slice name,
-                                              struct error *e);
-/** Append a stored state as the msgpack value that a person sees. @thread any */
-void inspect_state_value(const struct stage_ops *ops, const struct stage_shown *shown,
-                         struct buffer *into);
+/** Show each key of an operator as a person sees it. @thread any, but for opening */
+struct state_look {
+    struct state_subject subject;
+    struct key_reader reader;
+    struct state_shown shown;
+};
+
+/** @param name  as state_form_find takes it
+ *  @return 0, MILL_EINVAL, what the store says. state_look_close is needed in any case */
+int state_look_open(struct state_look *l, struct store *store, const struct identity_set *members,
+                    struct slice name, struct error *e);
+void state_look_close(struct state_look *l);

@@ -430,6 +430,19 @@ bool past_tend(struct past *p, const struct past_moment *now)
     return p->is_recorded;
 }
 
+/* Without a script the limits are not known; its next start applies them. */
+void past_begin_note(struct past *p, struct past_batch *b)
+{
+    LOCKED(&p->lock);
+    if (p->keep.bytes_max == 0) {
+        p->keep = (struct retention){INT64_MAX / 4, INT64_MAX / 4};
+    }
+    p->offer.is_open = false;
+    p->is_recorded = is_kept(p);
+    b->is_note = b->is_stored = true;
+    b->script = p->script;
+}
+
 /* --- records --- */
 
 static void name_blob(struct past_batch *b, uint64_t name)

@@ -46,6 +46,10 @@ struct past_moment {
  *  @return whether it is to be recorded. @thread the store's owner */
 bool past_tend(struct past *p, const struct past_moment *now);
 
+/** In place of past_tend, before a batch that runs nothing: make its record a note. No script need
+ *  be running. past_offer and past_confirm follow. */
+void past_begin_note(struct past *p, struct past_batch *b);
+
 /** Name a blob in a record. @param b  NULL: it is the record's script
  *  @return false: it is not kept; use past_put_blob */
 bool past_use_blob(struct past *p, struct past_batch *b, uint64_t name);

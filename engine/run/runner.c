@@ -243,6 +243,20 @@ static void drive_new_epoch(struct runner *r)
     }
 }
 
+/* @return false: the job has failed */
+static bool serve_state_call(struct runner *r)
+{
+    struct error e;
+    bool may_edit = r->ending.end == RUNNER_RUNS && !runner_is_held(r) &&
+                    !handover_is_on_probation(&r->handover);
+    int rc = state_call_serve(&r->state_call, &r->now->driver, may_edit, &e);
+    if (rc != 0) {
+        r->waits_to_begin = false;
+        fail_job(r, &e);
+    }
+    return rc == 0;
+}
+
 /* Begin the next epoch, or wait until it may begin. */
 static void begin_next_epoch(struct runner *r)
 {
@@ -250,6 +264,9 @@ static void begin_next_epoch(struct runner *r)
     r->waits_to_begin = false;
     rejects_print_due(&r->now->driver.commit.rejects, r->begun_us);
     output_figures_warn(r->now);
+    if (!serve_state_call(r)) {
+        return;
+    }
     if (r->handover.next != NULL && !r->ending.stop_wanted && !handover(r)) {
         return;
     }
@@ -315,7 +332,7 @@ static bool may_fill_ahead(void *context)
     struct runner *r = context;
     const struct driver *d = &r->now->driver;
     stats_look_at_code(&r->now->stats, d);
-    return !r->is_stepping && !r->is_paused && !is_awaited(r) &&
+    return !r->is_stepping && !r->is_paused && r->state_call.call == NULL && !is_awaited(r) &&
            !handover_is_on_probation(&r->handover) &&
            !publishing_holds_input(&r->publishing, d->epoch.number);
 }
@@ -467,6 +484,7 @@ static void on_news(void *context)
         set_on_down(r);
         driver_on(&r->now->driver);
         update_receivers(r);
+        (void)serve_state_call(r);
     }
     if (r->cluster != NULL && r->ending.end == RUNNER_RUNS && !handover_has_failed(&r->handover)) {
         hear_cluster(r);
@@ -742,6 +760,7 @@ void runner_close(struct runner *r)
     handover_close(&r->handover, &ended);
     agreement_close(r->agreement);
     control_server_stop(r->control);
+    state_call_clear(&r->state_call);
     driver_close(&r->now->driver); /* before the loop, which workers wake when they end a task */
     cluster_leave(r->cluster);
     loop_close(&r->loop);

@@ -30,6 +30,7 @@
 #include "run/loop.h"
 #include "run/publishing.h"
 #include "run/script_run.h"
+#include "run/state_call.h"
 #include "run/trials.h"
 #include "run/trouble_notes.h"
 #include "start/data_folder.h"
@@ -79,7 +80,8 @@ struct runner {
     struct trouble_notes notes;
     struct control_server *control; /**< NULL: no other program can ask the job */
     struct control_call *backup;    /**< waits for a copy of the data directory; or NULL */
-    uint32_t cluster_status_count;  /**< that are being taken (inspect/cluster.h) */
+    struct state_call state_call;
+    uint32_t cluster_status_count; /**< that are being taken (inspect/cluster.h) */
 
     struct loop loop;
     uv_timer_t tick_timer; /**< on_tick */

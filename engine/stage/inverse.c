@@ -323,8 +323,5 @@ static bool is_idle(const struct graph_stage *stage, const struct stage_task *t)
     return !t->is_due || (!state_scan_finds_any(t) && !shard_has_due(t, UINT64_MAX));
 }
 
-const struct stage_ops stage_inverse = {.name = "inverse",
-                                        .has_values = true,
-                                        .value_header = VALUE_HEADER_BYTES,
-                                        .run = run,
-                                        .is_idle = is_idle};
+const struct stage_ops stage_inverse = {
+    .name = "inverse", .has_values = true, .run = run, .is_idle = is_idle};

@@ -26,7 +26,6 @@
 #include "stage/join_index.h"
 #include "stage/join_keep.h"
 #include "stage/join_kept.h"
-#include "stage/join_show.h"
 #include "stage/join_times.h"
 #include "stage/shard.h"
 #include "stage/stage_chunk.h"
@@ -486,4 +485,4 @@ static bool is_idle(const struct graph_stage *stage, const struct stage_task *t)
 }
 
 const struct stage_ops stage_joins = {
-    .name = "joins", .has_values = true, .show = join_show, .run = run, .is_idle = is_idle};
+    .name = "joins", .has_values = true, .run = run, .is_idle = is_idle};

@@ -28,7 +28,7 @@ static int set_update(const struct state_subject *s, const struct key_state *k, 
 const struct state_form form_of_update = {
     .areas = AREA_BIT(AREA_VALUE), .has_values = true, .show = show_update, .set = set_update};
 
-/* --- windows over batches with an inverse --- */
+/* --- windows over batches that reduce, with an inverse or without --- */
 
 static bool is_part(struct slice part)
 {
@@ -70,7 +70,20 @@ static int show_inverse(const struct state_subject *s, const struct key_state *k
     return is_sound ? 0 : state_form_damaged(s, e);
 }
 
-const struct state_form form_of_inverse = {.areas = AREA_BIT(AREA_VALUE) | AREA_BIT(AREA_PANE),
-                                           .has_values = true,
-                                           .needs_same_time = true,
-                                           .show = show_inverse};
+extern const struct state_form form_of_windows;
+
+/* The identity does not say whether there is an inverse. A part begins with the zeros of a length,
+ * which no value of a pane does. */
+static int show_folds(const struct state_subject *s, const struct key_state *k,
+                      struct state_shown *into, struct error *e)
+{
+    const struct key_piece *first = &k->pieces[0];
+    bool has_inverse =
+        first->area == AREA_VALUE || is_part(first->value) ||
+        (first->time_ms == 0 && first->value.size == sizeof(uint64_t) && first->value.data[0] == 0);
+    return has_inverse ? show_inverse(s, k, into, e) : form_of_windows.show(s, k, into, e);
+}
+
+const struct state_form form_of_folds = {.areas = AREA_BIT(AREA_VALUE) | AREA_BIT(AREA_PANE),
+                                         .needs_same_time = true,
+                                         .show = show_folds};

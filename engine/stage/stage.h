@@ -143,13 +143,12 @@ struct stage_alert_visitor {
 
 /** A kind of stage. */
 struct stage_ops {
-    const char *name;      /**< in the plan */
-    bool visits_keys;      /**< calls its function for each key with state in each epoch */
-    bool follows_owner;    /**< it gets the results of state_owner, and goes by its times */
-    bool follows_changes;  /**< its tasks have script_hash and tables_hash */
-    bool has_values;       /**< the store has one msgpack value for each key of STATE, after... */
-    uint32_t value_header; /**< ...so many bytes of the stage's own */
-    bool has_one_task;     /**< it runs all shards that are not ignored, whatever its own is */
+    const char *name;     /**< in the plan */
+    bool visits_keys;     /**< calls its function for each key with state in each epoch */
+    bool follows_owner;   /**< it gets the results of state_owner, and goes by its times */
+    bool follows_changes; /**< its tasks have script_hash and tables_hash */
+    bool has_values;      /**< the store has a value for each key of STATE */
+    bool has_one_task;    /**< it runs all shards that are not ignored, whatever its own is */
 
     /** Make what the stage keeps to ask a server: stage/server.h. NULL: it asks none
      *  @param result  out, also after a failure; for `close`. @thread any */
@@ -162,9 +161,6 @@ struct stage_ops {
     /** Whether states of an old version stay until they are read, so that no epoch is run to
      * migrate them. NULL: they do not */
     bool (*migrates_lazily)(const struct graph_stage *stage);
-
-    /** Append what people see of a value of STATE that is no such one, as msgpack. NULL: none is */
-    void (*show)(const struct stage_shown *shown, struct buffer *into);
 
     /**
      * Run a shard through the segments that begin at the stage. @thread the host's worker;

@@ -1,5 +1,6 @@
 #include "stage/state_form.h"
 
+#include "base/overrides.h"
 #include "base/text.h"
 #include "data/msgpack.h"
 #include "data/pack.h"
@@ -13,7 +14,7 @@
 
 /* --- which form --- */
 
-extern const struct state_form form_of_alerts, form_of_calls, form_of_inverse, form_of_joins,
+extern const struct state_form form_of_alerts, form_of_calls, form_of_folds, form_of_joins,
     form_of_latest, form_of_lookups, form_of_patterns, form_of_running, form_of_sessions,
     form_of_time_order, form_of_update, form_of_windows;
 
@@ -49,10 +50,44 @@ const struct state_form *state_form_of(const struct identity *member)
             return forms[i].form;
         }
     }
-    if (text_ends_with(member->kind, "window")) { /* with an inverse, the size is no detail */
-        return *member->detail == '\0' ? &form_of_inverse : &form_of_windows;
+    if (text_ends_with(member->kind, "window")) {
+        return text_starts_with(member->kind, "reduce_") ? &form_of_folds : &form_of_windows;
     }
     return text_ends_with(member->kind, "join") ? &form_of_joins : NULL;
+}
+
+const struct identity *state_form_find(const struct identity_set *set, struct slice name,
+                                       struct error *e)
+{
+    const struct identity *last[3] = {NULL, NULL, NULL}; /* by how likely it is meant */
+    uint32_t counts[3] = {0, 0, 0};
+    OWNED_BUFFER names = {.max = OVERRIDE_NAMES_BYTES_MAX};
+    for (uint32_t k = 0; k < set->count; k++) {
+        const struct identity *i = &set->items[k];
+        const struct state_form *form = i->is_present ? state_form_of(i) : NULL;
+        if (form != NULL && name.size > 0 && slice_is(name, i->identity)) {
+            return i;
+        }
+        if (form != NULL) {
+            int rank = form->has_values ? 2 : form == &form_of_folds;
+            last[rank] = i;
+            counts[rank]++;
+        }
+    }
+    int best = counts[2] > 0 ? 2 : counts[1] > 0;
+    if (name.size == 0 && counts[best] == 1) {
+        return last[best];
+    }
+    for (uint32_t k = 0; k < set->count; k++) {
+        if (set->items[k].is_present && state_form_of(&set->items[k]) != NULL) {
+            override_add_name(&names, set->items[k].identity);
+        }
+    }
+    error_set(e, MILL_EINVAL,
+              names.size == 0 ? "no operator of the job has a state for each key%.*s"
+                              : "name an operator with a state for each key: %.*s",
+              (int)names.size, names.size == 0 ? "" : names.data);
+    return NULL;
 }
 
 /* --- the operator --- */
@@ -190,6 +225,22 @@ int state_subject_show(const struct state_subject *s, const struct key_state *k,
 int state_form_damaged(const struct state_subject *s, struct error *e)
 {
     return error_set(e, MILL_ECORRUPT, "%s: the state of a key is damaged", s->name);
+}
+
+int state_form_refuse_value(const struct state_subject *s, struct error *e)
+{
+    return error_set(e, MILL_EINVAL,
+                     "the value of %s does not tell all that it keeps, so it cannot be set. Its "
+                     "keys can be deleted, and imported as they were exported",
+                     s->kind);
+}
+
+int state_form_refuse_cache(const char *name, struct error *e)
+{
+    return error_set(e, MILL_EINVAL,
+                     "%s only keeps the answers of its server until their ttl is over; they cannot "
+                     "be changed or moved",
+                     name);
 }
 
 struct buffer *state_shown_more(struct state_shown *shown, const char *name)

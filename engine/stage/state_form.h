@@ -28,7 +28,7 @@ struct state_subject {
     int64_t watermark_ms; /**< its own is at least here; WATERMARK_NONE */
     int64_t time_ms;      /**< of the newest batch, as windows over batches have it */
     int64_t clock_ms;     /**< of that batch, as timeouts have it */
-    bool is_brief;        /**< for a person's glance: `value` is as stage_ops.show gives it */
+    bool is_brief;        /**< for a person's glance: `value` may be shorter, or as it is stored */
 };
 
 /** What a key has, as msgpack. */
@@ -51,7 +51,7 @@ struct state_change {
 /** Functions return 0, MILL_ECORRUPT or MILL_EIO; with MILL_EINVAL they refuse what a user gave. */
 struct state_form {
     uint32_t areas;
-    bool has_values; /**< each key that the script knows has AREA_VALUE: stage_ops.has_values */
+    bool has_values; /**< each key that the script knows has AREA_VALUE */
     bool is_cache;
     bool
         needs_same_time; /**< its pieces are right only at the batch time at which they were read */
@@ -67,6 +67,8 @@ struct state_form {
      *  NULL: no value tells enough. @param value  msgpack, as `show` gives it */
     int (*set)(const struct state_subject *s, const struct key_state *k, struct slice value,
                struct key_pieces *into, struct error *e);
+    /** Refuse detached pieces that this store cannot go on with. NULL: it can with all */
+    int (*admit)(const struct state_subject *s, const struct key_state *k, struct error *e);
     /** The pieces of a key are put into the store, or removed: do the same with what follows from
      *  them. NULL: nothing does */
     int (*follow)(struct state_change *c, const struct key_state *k, bool is_put, struct error *e);
@@ -76,6 +78,12 @@ struct state_form {
 
 /** @return NULL: the member has no state */
 const struct state_form *state_form_of(const struct identity *member);
+
+/** Find an operator that has a state.
+ *  @param name  empty: the only one; or else the only one whose form has_values
+ *  @return NULL, and MILL_EINVAL with the names that there are */
+const struct identity *state_form_find(const struct identity_set *set, struct slice name,
+                                       struct error *e);
 
 /** The members of the job that wrote a store; none if no batch was committed.
  *  @param set  out, also after a failure */
@@ -95,6 +103,9 @@ void state_shown_deinit(struct state_shown *shown);
 /* --- for the forms --- */
 
 int state_form_damaged(const struct state_subject *s, struct error *e);
+/* These two return MILL_EINVAL. */
+int state_form_refuse_value(const struct state_subject *s, struct error *e);
+int state_form_refuse_cache(const char *name, struct error *e);
 /** Begin a member of `more`. @return where its value goes */
 struct buffer *state_shown_more(struct state_shown *shown, const char *name);
 /** Append a stored value. @return false: it is no msgpack */

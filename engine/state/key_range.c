@@ -76,6 +76,16 @@ int key_range_find(struct key_range *r, struct store *store, struct error *e)
     return next < 0 ? next : 0;
 }
 
+void key_range_offer(struct key_range *r, struct slice key)
+{
+    if (r->keys == NULL) {
+        r->keys = memory_zero(r->limit, sizeof *r->keys);
+    }
+    if ((r->from.size == 0 || !is_before(key, r->from)) && is_wanted(r, key)) {
+        insert(r, key);
+    }
+}
+
 void key_range_deinit(struct key_range *r)
 {
     for (uint32_t i = 0; i < r->count; i++) {

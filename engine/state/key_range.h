@@ -20,4 +20,6 @@ struct key_range {
 
 /** Call key_range_deinit in any case. @return 0, MILL_ECORRUPT, MILL_EIO */
 int key_range_find(struct key_range *r, struct store *store, struct error *e);
+/** In place of that, for a state whose keys are elsewhere: tell each of them. */
+void key_range_offer(struct key_range *r, struct slice key);
 void key_range_deinit(struct key_range *r);

@@ -1,7 +1,6 @@
 #include "web/state_route.h"
 
 #include "base/check.h"
-#include "base/hash.h"
 #include "data/cell.h"
 #include "data/json/json.h"
 #include "data/key.h"
@@ -9,8 +8,9 @@
 #include "data/url_text.h"
 #include "inspect/state.h"
 #include "run/background.h"
+#include "stage/state_view.h"
+#include "stage/with_state/held.h"
 #include "state/key_range.h"
-#include "state/keys.h"
 #include "web/answer.h"
 
 #define PATH_HEAD     "/state/"
@@ -20,9 +20,7 @@
 /* It borrows nothing from the script, which a reload may replace meanwhile. */
 struct lookup {
     struct state_route *route;
-    struct store *store;
-    const struct stage_ops *ops;
-    uint16_t number;
+    struct state_look look;
 
     struct buffer keys[2]; /* of one state: the key as JSON, and as a string */
     struct buffer from;    /* of a range */
@@ -35,46 +33,48 @@ struct lookup {
 
 /* --- on a thread of the pool --- */
 
-static int get(struct lookup *l, struct slice key, struct buffer *value)
-{
-    char head[STATE_KEY_HEADER_BYTES];
-    OWNED_BUFFER stored = {.max = sizeof head + key.size};
-    store_state_header(head, l->number, (uint16_t)key_group_of(hash_key(key.data, key.size)));
-    (void)!buffer_append(&stored, head, sizeof head);
-    (void)!buffer_append(&stored, key.data, key.size);
-    return store_get(l->store, STORE_STATE, buffer_slice(&stored), value, &l->error);
-}
-
 /* @return 1; 0 if the key has no state; or an error code */
-static int write_state(struct lookup *l, struct slice key, const char *separator)
+static int write_shown(struct lookup *l, const struct key_state *k, struct buffer *json)
 {
-    OWNED_BUFFER stored = {.max = 2 * LIMIT_CONTROL_ANSWER_BYTES};
-    OWNED_BUFFER value = {.max = 2 * LIMIT_CONTROL_ANSWER_BYTES};
-    int rc = get(l, key, &stored);
-    if (rc != 0) {
-        return rc == MILL_ENOENT ? 0 : rc;
+    struct state_shown *shown = &l->look.shown;
+    int rc = state_subject_show(&l->look.subject, k, shown, &l->error);
+    if (rc != 1) {
+        return rc;
     }
-    struct stage_shown shown = {.store = l->store,
-                                .operator_number = l->number,
-                                .key = key,
-                                .value = buffer_slice(&stored)};
-    inspect_state_value(l->ops, &shown, &value);
-    if (value.failed) {
+    json_add_text(json, "{\"key\":");
+    (void)!json_add_key(json, k->key.data, k->key.size);
+    json_add_text(json, ",\"value\":");
+    if (shown->value.size == 0) {
+        mill_pack_nil(&shown->value);
+    }
+    cell_scanned_to_json(buffer_slice(&shown->value), json);
+    OWNED_BUFFER more = {.max = shown->more.size + KIB};
+    size_t brace = json->size;
+    mill_pack_map(&more, shown->more_count);
+    (void)!buffer_append(&more, shown->more.data, shown->more.size);
+    if (shown->more_count == 0) {
+        json_add_text(json, "}");
+    } else {
+        cell_scanned_to_json(buffer_slice(&more), json);
+    }
+    if (json->failed) {
         return error_set(&l->error, MILL_EIO, "a state is too large, or changed while it was read");
     }
-    (void)!buffer_printf(&l->json, "%s{\"key\":", separator);
-    (void)!json_add_key(&l->json, key.data, key.size);
-    (void)!buffer_append_text(&l->json, ",\"value\":");
-    size_t used = 0;
-    rc = cell_msgpack_to_json(buffer_slice(&value), &used, &l->json);
-    (void)!buffer_append_text(&l->json, "}");
-    return rc == 0 ? 1 : error_set(&l->error, rc, "a state cannot be shown");
+    json->data[brace] = shown->more_count > 0 ? ',' : '}';
+    return 1;
+}
+
+static int write_state(struct lookup *l, struct slice key, struct buffer *json)
+{
+    struct key_state k = key_state_of(key);
+    int rc = key_reader_find(&l->look.reader, &k, &l->error);
+    return rc == 0 ? write_shown(l, &k, json) : rc;
 }
 
 static int write_one(struct lookup *l)
 {
-    int rc = write_state(l, buffer_slice(&l->keys[0]), "");
-    rc = rc == 0 ? write_state(l, buffer_slice(&l->keys[1]), "") : rc;
+    int rc = write_state(l, buffer_slice(&l->keys[0]), &l->json);
+    rc = rc == 0 ? write_state(l, buffer_slice(&l->keys[1]), &l->json) : rc;
     return rc == 0 ? error_set(&l->error, MILL_ENOENT, "this key has no state") : rc;
 }
 
@@ -87,19 +87,37 @@ static void write_next(struct buffer *json, const struct buffer *key)
     (void)!buffer_append_text(json, "\"");
 }
 
+/* The store has most kinds of state by time, and held records too. Then all keys are read. */
+static int find_keys(struct lookup *l, struct key_range *range)
+{
+    const struct state_subject *s = &l->look.subject;
+    bool holds = (s->form->areas & AREA_BIT(AREA_HELD)) != 0;
+    if (s->form->has_values && (!holds || held_count(s->store, s->number).records == 0)) {
+        return key_range_find(range, s->store, &l->error);
+    }
+    struct key_state k;
+    int rc = 0;
+    while ((rc = key_reader_next(&l->look.reader, &k, &l->error)) == 1) {
+        key_range_offer(range, k.key);
+    }
+    return rc;
+}
+
 static int write_range(struct lookup *l)
 {
-    struct key_range range = {.operator_number = l->number,
+    struct key_range range = {.operator_number = l->look.subject.number,
                               .from = buffer_slice(&l->from),
                               .to = buffer_slice(&l->to),
                               .limit = l->limit + 1};
-    int rc = key_range_find(&range, l->store, &l->error);
-    const char *separator = "";
+    int rc = find_keys(l, &range);
     uint32_t at = 0;
     (void)!buffer_append_text(&l->json, "{\"states\":[");
+    size_t first = l->json.size;
     while (rc >= 0 && at < range.count && at < l->limit && l->json.size < PAGE_BYTES) {
-        rc = write_state(l, buffer_slice(&range.keys[at++]), separator);
-        separator = rc > 0 ? "," : separator;
+        size_t before = l->json.size;
+        json_add_text(&l->json, before > first ? "," : "");
+        rc = write_state(l, buffer_slice(&range.keys[at++]), &l->json);
+        l->json.size = rc > 0 ? l->json.size : before;
     }
     (void)!buffer_append_text(&l->json, "]");
     if (at < range.count) {
@@ -176,19 +194,12 @@ static int read_range(struct lookup *l, const struct http_call *call)
 static int find_operator(struct lookup *l, struct slice name)
 {
     const struct job *job = &l->route->runner->now->job;
-    const struct identity *found = inspect_state_operator(job, name, &l->error);
-    if (found == NULL) {
-        return l->error.code = MILL_ENOENT;
-    }
-    l->ops = stage_ops_of(&job->graph->stages[found->index]);
-    l->number = found->number;
-    l->store = job->data->store;
     /* A job that waits for space must open its store again, which lookups would prevent. */
-    bool is_open =
-        l->store != NULL && l->route->runner->now->driver.status != DRIVER_WAITS_FOR_SPACE;
-    return is_open ? 0
-                   : error_set(&l->error, MILL_ENOSPC,
-                               "the data directory is closed until the disk has room");
+    bool waits = l->route->runner->now->driver.status == DRIVER_WAITS_FOR_SPACE;
+    int rc = state_look_open(&l->look, waits ? NULL : job->data->store, &job->identities, name,
+                             &l->error);
+    l->error.code = rc == MILL_EINVAL ? MILL_ENOENT : rc;
+    return l->error.code;
 }
 
 static int read_request(struct lookup *l, const struct http_call *call)
@@ -218,6 +229,7 @@ static void finish(struct lookup *l)
         }
         memmove(s->calls, s->calls + 1, --s->count * sizeof(struct http_call *));
     }
+    state_look_close(&l->look);
     buffer_deinit(&l->keys[0]);
     buffer_deinit(&l->keys[1]);
     buffer_deinit(&l->from);
@@ -260,7 +272,7 @@ static void list_operators(const struct job *job, struct http_call *call)
     (void)!buffer_append_text(&json, "{\"operators\":[");
     for (uint32_t i = 0; i < job->identities.count; i++) {
         const struct identity *member = &job->identities.items[i];
-        if (inspect_state_shows(job, member)) {
+        if (state_view_has(member)) {
             (void)!buffer_append_text(&json, separator);
             mill_json_string(&json, member->identity, strlen(member->identity));
             separator = ",";

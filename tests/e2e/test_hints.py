@@ -70,13 +70,11 @@ keyed:tumbling("1m"):summarize { a = mill.percentile("t", 0.9), b = mill.percent
 
 
 @test(sample=0)
-def state_says_that_it_cannot_show_windows(place):
+def state_shows_windows(place):
     write(place, 'keyed:tumbling("1m"):count():named("minutes"):to_stdout()')
-    running = place.start("run", "job.lua")
-    jobs.wait_until_published(place)
-    end = place.run("state", "job", "minutes")
-    check("Open windows cannot be shown" in end.err, "{}", end.describe())
-    running.signal(signal.SIGTERM).wait().exits(0)
+    place.run("run", "--once", "--keep-open", "job.lua").exits(0)
+    check_equal(json.loads(place.run("state", "job", "minutes", "--json").exits(0).out),
+                {"key": "k", "value": [{"start": 0, "end": 60000, "value": 3}]}, "the state")
 
 
 @test(sample=0)

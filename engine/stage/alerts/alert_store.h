@@ -35,7 +35,7 @@ struct alert_state {
 int alert_state_read(struct slice bytes, struct alert_state *s, struct error *e);
 /** @param into  is cleared; it must have room for ALERT_STATE_BYTES_MAX */
 void alert_state_write(const struct alert_state *s, struct buffer *into);
-/** As stage_ops.show: {status, since, last, value}. */
+/** Append what people see: {status, since, last, value}. */
 void alert_state_show(const struct stage_shown *shown, struct buffer *into);
 
 struct alert_note {

@@ -610,7 +610,6 @@ const struct stage_ops stage_alerts = {
     .name = "alerts",
     .has_values = true,
     .follows_changes = true,
-    .show = alert_state_show,
     .run = run,
     .is_idle = is_idle,
     .waits_for_end = waits_for_end,

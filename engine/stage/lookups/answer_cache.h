@@ -49,5 +49,5 @@ bool answer_cache_has_expired(const struct answer_cache *c);
 /** Call it before the epoch's first answer_cache_put. */
 int answer_cache_remove_expired(const struct answer_cache *c, struct error *e);
 
-/** See stage_ops.show. */
+/** Append what people see of a state, as msgpack. */
 void answer_cache_show(const struct stage_shown *shown, struct buffer *into);

@@ -491,7 +491,6 @@ const struct stage_ops stage_lookups = {
     .has_one_task = true,
     .open = open_lookup,
     .close = close_lookup,
-    .show = answer_cache_show,
     .run = run,
     .is_idle = is_idle,
 };

@@ -130,41 +130,31 @@ static int add_pane(const struct state_subject *s, const struct key_state *k, ui
 
 /* --- tumbling and sliding windows, and those over batches --- */
 
-static bool add_result(const struct scale *scale, uint64_t end_ms, struct slice value,
-                       struct window_list *list)
-{
-    if (end_ms >= TIME_MAX) {
-        return false;
-    }
-    mill_pack_map(&list->items, 2);
-    pack_number(&list->items, "end", time_of(scale, (int64_t)end_ms));
-    pack_name(&list->items, "value");
-    list->count++;
-    return state_form_add_value(value, &list->items);
-}
-
-/* What fill keeps. */
-static bool show_results(const struct scale *scale, const struct key_state *k,
-                         struct state_shown *into)
+/* What fill keeps. Earlier results leave a batch after they are last needed, so when they do
+ * depends on the batches, and they are not shown. */
+static bool show_result(const struct scale *scale, const struct key_state *k,
+                        struct state_shown *into)
 {
     struct key_state earlier = key_state_in(k, AREA_EARLIER);
     struct key_state latest = key_state_in(k, AREA_FILLED);
-    struct window_list list = {.items.max = BYTES_MAX};
-    bool is_sound = true;
-    for (uint32_t i = 0; i < earlier.count && is_sound; i++) {
-        is_sound = add_result(scale, earlier.pieces[i].time_ms, earlier.pieces[i].value, &list);
+    OWNED_BUFFER unshown = {.max = BYTES_MAX};
+    for (uint32_t i = 0; i < earlier.count; i++) {
+        if (earlier.pieces[i].time_ms >= TIME_MAX ||
+            !state_form_add_value(earlier.pieces[i].value, &unshown)) {
+            return false;
+        }
     }
-    if (latest.count > 0 && is_sound) {
-        struct reader in;
-        reader_init(&in, latest.pieces[0].value.data, latest.pieces[0].value.size);
-        uint64_t end_ms = reader_u64(&in);
-        is_sound = add_result(scale, end_ms, reader_bytes(&in, reader_left(&in)), &list);
+    if (latest.count == 0) {
+        return true;
     }
-    if (list.count > 0) {
-        state_form_add_list(&list.items, list.count, state_shown_more(into, "results"));
-    }
-    buffer_deinit(&list.items);
-    return is_sound;
+    struct reader in;
+    reader_init(&in, latest.pieces[0].value.data, latest.pieces[0].value.size);
+    uint64_t end_ms = reader_u64(&in);
+    mill_pack_map(state_shown_more(into, "result"), 2);
+    pack_number(&into->more, "end", end_ms < TIME_MAX ? time_of(scale, (int64_t)end_ms) : 0);
+    pack_name(&into->more, "value");
+    return end_ms < TIME_MAX &&
+           state_form_add_value(reader_bytes(&in, reader_left(&in)), &into->more);
 }
 
 static int show_windows(const struct state_subject *s, const struct key_state *k,
@@ -186,9 +176,11 @@ static int show_windows(const struct state_subject *s, const struct key_state *k
                  : add_window(s, &v, time_of(&scale, (int64_t)time_ms),
                               time_of(&scale, (int64_t)time_ms + scale.shape.pane_ms), &list, e);
     }
-    state_form_add_list(&list.items, list.count, &into->value);
+    if (list.count > 0) {
+        state_form_add_list(&list.items, list.count, &into->value);
+    }
     buffer_deinit(&list.items);
-    return rc != 0 || show_results(&scale, k, into) ? rc : state_form_damaged(s, e);
+    return rc != 0 || show_result(&scale, k, into) ? rc : state_form_damaged(s, e);
 }
 
 static bool has_pane(const struct key_piece *pieces, uint32_t count, uint64_t time_ms)
@@ -237,7 +229,7 @@ static int set_windows(const struct state_subject *s, const struct key_state *k,
     size_t at = msgpack_array_header(value.data, value.size, &count);
     enum window_aggregate aggregate = window_aggregate_of(s);
     if (aggregate != AGGREGATE_NUMBER && aggregate != AGGREGATE_FUNCTIONS) {
-        return error_set(e, MILL_EINVAL, "the value of %s cannot be set", s->kind);
+        return state_form_refuse_value(s, e);
     }
     int rc = read_scale(s, &scale, e);
     rc = rc == 0 && at == 0 ? set_window(s, k, &scale, (struct slice){"\xc0", 1}, into, e) : rc;
@@ -249,25 +241,36 @@ static int set_windows(const struct state_subject *s, const struct key_state *k,
     return rc;
 }
 
+/* The start of the key's latest pane, or the end of its latest result. */
+static int find_latest(const struct state_subject *s, const struct key_state *k, int64_t *latest_ms,
+                       struct error *e)
+{
+    struct scale scale;
+    int rc = read_scale(s, &scale, e);
+    for (uint32_t i = 0; i < k->count && rc == 0; i++) {
+        int64_t start_ms = (int64_t)time_of(&scale, (int64_t)k->pieces[i].time_ms);
+        *latest_ms = start_ms > *latest_ms ? start_ms : *latest_ms;
+    }
+    return rc;
+}
+
 /* A stage does not look for panes that are later than all it has seen. */
+static int admit_windows(const struct state_subject *s, const struct key_state *k, struct error *e)
+{
+    int64_t latest_ms = 0;
+    int rc = text_ends_with(s->kind, "window") ? find_latest(s, k, &latest_ms, e) : 0;
+    return rc != 0 || latest_ms <= s->time_ms
+               ? rc
+               : error_set(e, MILL_EINVAL,
+                           "its window has batches that are later than the job's last one; import "
+                           "it into a new data directory");
+}
+
 static int follow_windows(struct state_change *c, const struct key_state *k, bool is_put,
                           struct error *e)
 {
-    const struct state_subject *s = c->subject;
-    struct scale scale;
-    int rc = read_scale(s, &scale, e);
-    for (uint32_t i = 0; i < k->count && is_put && rc == 0; i++) {
-        const struct key_piece *p = &k->pieces[i];
-        int64_t start_ms = (int64_t)time_of(&scale, (int64_t)p->time_ms);
-        if (!text_ends_with(s->kind, "window")) {
-            c->latest_ms = start_ms > c->latest_ms ? start_ms : c->latest_ms;
-        } else if (start_ms > s->time_ms) {
-            rc = error_set(e, MILL_EINVAL,
-                           "its window has batches that are later than the job's last one; "
-                           "import it into a new data directory");
-        }
-    }
-    return rc;
+    bool is_by_batch = text_ends_with(c->subject->kind, "window");
+    return is_put && !is_by_batch ? find_latest(c->subject, k, &c->latest_ms, e) : 0;
 }
 
 const struct state_form form_of_windows = {
@@ -276,6 +279,7 @@ const struct state_form form_of_windows = {
     .show = show_windows,
     .detach = window_places_detach,
     .set = set_windows,
+    .admit = admit_windows,
     .follow = follow_windows,
 };
 

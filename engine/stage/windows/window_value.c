@@ -421,7 +421,7 @@ int window_value_write(const struct state_subject *s, struct slice value, struct
         return 0;
     }
     if (aggregate != AGGREGATE_NUMBER) {
-        return error_set(e, MILL_EINVAL, "the value of %s cannot be set", s->kind);
+        return state_form_refuse_value(s, e);
     }
     struct mill_cell number = cell_of_scalar(value);
     bool is_extreme = text_ends_with(s->kind, "_min") || text_ends_with(s->kind, "_max");

@@ -74,7 +74,7 @@ static int set_calls(const struct state_subject *s, const struct key_state *k, s
     struct state_value v = {.times.named = {"", 0}};
     OWNED_BUFFER stored = {.max = SIZE_MAX / 2};
     if (strcmp(s->kind, "map_with_state") != 0) {
-        return error_set(e, MILL_EINVAL, "the value of %s cannot be set", s->kind);
+        return state_form_refuse_value(s, e);
     }
     bool exists = k->count > 0 && k->pieces[0].area == AREA_VALUE;
     int rc = exists ? state_value_read(k->pieces[0].value, &v, e) : 0;

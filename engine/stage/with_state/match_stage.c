@@ -211,10 +211,3 @@ bool match_stage_pack(struct slice stored, bool is_brief, struct buffer *into)
     matches_deinit(&m);
     return is_read;
 }
-
-void match_stage_show(const struct stage_shown *shown, struct buffer *into)
-{
-    if (!match_stage_pack(shown->value, true, into)) {
-        mill_pack_nil(into);
-    }
-}

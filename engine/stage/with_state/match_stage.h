@@ -14,5 +14,3 @@ void match_stage_report(const struct stage_chunk *c, const struct mill_match *m,
 /** Append a list with a map for each open match. @param is_brief  only the first ones
  *  @return false: the state is damaged */
 bool match_stage_pack(struct slice stored, bool is_brief, struct buffer *into);
-/** As stage_ops.show. */
-void match_stage_show(const struct stage_shown *shown, struct buffer *into);

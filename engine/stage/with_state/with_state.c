@@ -627,21 +627,9 @@ static bool has_expired(const struct graph_stage *stage, const struct stage_task
     return !is_by_event && uses_time(stage) && shard_has_due(t, due_of(stage, t));
 }
 
-static void show_value(const struct stage_shown *shown, struct buffer *into)
-{
-    struct state_value value;
-    if (state_value_read(shown->value, &value, NULL) != 0) {
-        mill_pack_nil(into);
-        return;
-    }
-    (void)value_version_take(&value.state);
-    (void)!buffer_append(into, value.state.data, value.state.size);
-}
-
 const struct stage_ops stage_with_state = {
     .name = "with_state",
     .has_values = true,
-    .show = show_value,
     .run = run,
     .is_idle = is_idle,
     .waits_for_end = waits_for_end,
@@ -653,7 +641,6 @@ const struct stage_ops stage_with_state = {
 const struct stage_ops stage_patterns = {
     .name = "patterns",
     .has_values = true,
-    .show = match_stage_show,
     .run = run,
     .is_idle = is_idle,
     .waits_for_end = waits_for_end,

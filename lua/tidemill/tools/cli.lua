@@ -272,11 +272,17 @@ function commands.jobs(options)
    return code
 end
 
-for _, name in ipairs { "stats", "errors", "why", "state", "peek", "trace" } do
+for _, name in ipairs { "stats", "errors", "why", "peek", "trace" } do
    commands[name] = with_data(name, function(options)
       return require("tidemill.tools.looking")[name](options)
    end)
 end
+
+commands.state = with_data("state", function(options)
+   local edits = require "tidemill.tools.state_edits"
+   if edits.actions(options)[1] then return edits.main(options, message) end
+   return require("tidemill.tools.looking").state(options)
+end)
 
 --- Their answers are news of what went well.
 for _, name in ipairs { "pause", "resume" } do

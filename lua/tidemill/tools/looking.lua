@@ -272,7 +272,7 @@ end
 --- Ask for a key as it was typed, and, if there is none, for what it is as JSON.
 local function ask_state(options)
    local request = { operator = options.operator, limit = options.limit, key = options.key,
-      after = options.after and printed_key(options.after) }
+      after = options.after and printed_key(options.after), whole = true }
    local answer, err, code = engine.ask(options.data, "state", request)
    if answer and #answer == 0 and options.key then
       request.key = printed_key(options.key)
@@ -290,6 +290,21 @@ local function print_alerts(options)
    return true
 end
 
+--- What a key has beside its value, such as timers, is a third column.
+local function show_states(states, as_json)
+   local rows = {}
+   for i, s in ipairs(states) do
+      rows[i] = { s.key, s.value == nil and "-" or json.encode(s.value),
+         s.more and json.encode(s.more) }
+      if as_json then
+         local all = s.more or {}
+         all.key, all.value = json.decode(s.key), s.value
+         printing.json(all)
+      end
+   end
+   if not as_json then printing.columns(rows) end
+end
+
 local function print_states(options)
    local answer, err, code = ask_state(options)
    if not answer then return code, err end
@@ -297,12 +312,7 @@ local function print_states(options)
       return options.key and 1 or 0, options.key and "there is no state of " .. options.key
          or options.after and "there are no more" or "there is no state yet"
    end
-   local rows = {}
-   for i, s in ipairs(answer) do
-      rows[i] = { s.key, json.encode(s.value) }
-      if options.json then printing.json { key = json.decode(s.key), value = s.value } end
-   end
-   if not options.json then printing.columns(rows) end
+   show_states(answer, options.json)
    return 0
 end
 

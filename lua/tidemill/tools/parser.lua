@@ -216,14 +216,20 @@ function M.make(has_failpoints)
    trace:flag("--json", "Print the answer as JSON.")
 
    local state = add_job_command(parser, "state",
-      "Show an operator's state in a running job, for one key or for the first keys. "
-      .. "Of alerts, show what fires, also in a job that has stopped.")
+      "Show, change or move an operator's state, in a job that runs or has stopped. "
+      .. "Of alerts, show what fires.")
    state:argument("operator", "Its name (default: the only one with states)."):args("?")
    state:argument("key", "The key, as text or JSON."):args("?")
    state:option("--limit", "How many states to show if no key is given (default: 10).", "10")
       :convert(tonumber)
    state:option("--after", "Start after this key, such as the last key of the previous page.")
       :argname("KEY")
+   state:option("--set", "Give the key this value, as JSON. Its timers stay."):argname("VALUE")
+   state:flag("--delete", "Remove all that the operator keeps of the key.")
+   state:option("--export", "Write all states, or the operator's, to a file as JSON lines "
+      .. "(-: standard output)."):argname("FILE")
+   state:option("--import", "Give keys the states in such a file, all or none (-: standard input).")
+      :argname("FILE")
    state:flag("--json", "Print a JSON object for each state.")
 
    add_log_options(add_job_command(parser, "pause",

@@ -1,0 +1,299 @@
+#include "command/state_command.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <lauxlib.h>
+
+#include "base/text.h"
+#include "base/tree.h"
+#include "control/frame.h"
+#include "control/job_request.h"
+#include "data/pack.h"
+#include "epoch/edit_batch.h"
+#include "past/folder.h"
+#include "past/past.h"
+#include "run/state_call.h"
+#include "script/values.h"
+#include "stage/edit/state_export.h"
+#include "start/data_open.h"
+
+#define READ_BYTES MIB
+
+static int refuse(lua_State *L, const struct error *e)
+{
+    lua_pushnil(L);
+    lua_pushstring(L, e->message);
+    lua_pushinteger(L, error_exit_code(e->code));
+    return 3;
+}
+
+static struct slice text_at(lua_State *L, int index)
+{
+    struct slice text = {NULL, 0};
+    text.data = lua_tolstring(L, index, &text.size);
+    return text;
+}
+
+/* @param edit  NULL: copy the store. @return MILL_ENOENT: no job runs */
+static int ask_job(const char *data, const struct past_fork_folder *folder,
+                   const struct state_edit *edit, struct buffer *answer, struct error *e)
+{
+    OWNED_BUFFER request = {.max = LIMIT_CONTROL_REQUEST_BYTES};
+    struct control_watcher nobody = {0};
+    control_request_begin(&request, "state_call", edit == NULL ? 1 : 3);
+    pack_text(&request, "folder", strrchr(folder->path, '/') + 1);
+    if (edit != NULL) {
+        pack_name(&request, "edit");
+        mill_pack_boolean(&request, true);
+        pack_name(&request, "operator");
+        mill_pack_string(&request, edit->operator_name.size == 0 ? "" : edit->operator_name.data,
+                         edit->operator_name.size);
+    }
+    return job_request(data, &request, &nobody, NULL, answer, e);
+}
+
+/* --- edits --- */
+
+/* It may be a pipe. */
+static int read_all(int fd, const char *name, struct buffer *into, struct error *e)
+{
+    for (;;) {
+        int rc = buffer_reserve(into, READ_BYTES);
+        check(rc == 0);
+        ssize_t got = read(fd, into->data + into->size, READ_BYTES);
+        if (got == 0 || (got < 0 && errno != EINTR)) {
+            return got == 0 ? 0 : error_set_system(e, errno, "cannot read %s", name);
+        }
+        into->size += got > 0 ? (size_t)got : 0;
+        if (into->size > STATE_EDIT_BYTES_MAX) {
+            return error_set(e, MILL_ELIMIT,
+                             "%s has more than 256 MiB, the most that one import takes. Cut it "
+                             "with `split -C 200M`, and import the parts in their order",
+                             name);
+        }
+    }
+}
+
+static int read_file(const char *path, struct buffer *into, struct error *e)
+{
+    if (strcmp(path, "-") == 0) {
+        return read_all(STDIN_FILENO, "standard input", into, e);
+    }
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0) {
+        return error_set_system(e, errno, "cannot read %s", path);
+    }
+    int rc = read_all(fd, path, into, e);
+    close(fd);
+    return rc;
+}
+
+static int edit_running(const char *data, const struct state_edit *edit, struct buffer *answer,
+                        struct error *e)
+{
+    struct past_fork_folder folder;
+    int rc = past_fork_folder_open(&folder, data, e);
+    if (rc != 0) {
+        return rc;
+    }
+    OWNED char *path = text_path(folder.path, "edit");
+    rc = past_write_file(path, edit->text.data, edit->text.size, e);
+    rc = rc == 0 ? ask_job(data, &folder, edit, answer, e) : rc;
+    past_fork_folder_close(&folder);
+    return rc == MILL_ESTOPPED
+               ? error_prefix(e, "`tidemill history` shows whether the edit was made: ")
+               : rc;
+}
+
+static int edit_stopped(const char *path, const struct state_edit *edit, struct buffer *answer,
+                        struct error *e)
+{
+    struct data_folder data;
+    struct state_edit_result result;
+    int rc = data_folder_open(&data, path, NULL, false, e);
+    if (rc != 0) {
+        return rc;
+    }
+    state_edit_result_init(&result);
+    rc = edit_batch_check_alone(data.store, e);
+    if (rc == 0) {
+        (void)past_open(&data, 0);
+        rc = edit_batch_commit(&data, NULL, edit, &result, e);
+        past_close(data.past);
+    }
+    state_call_pack(&result, data.last.number, answer);
+    state_edit_result_deinit(&result);
+    data_folder_close(&data);
+    return rc;
+}
+
+/* Only a file makes a data directory, and one that is wrong leaves none. */
+static int edit_job(const char *data, const struct state_edit *edit, bool may_make,
+                    struct buffer *answer, struct error *e)
+{
+    int rc = data_folder_check(data, e);
+    if (rc == MILL_EINVAL && may_make) {
+        bool is_missing = access(data, F_OK) != 0;
+        rc = edit_stopped(data, edit, answer, e);
+        if (is_missing && rc == MILL_EINVAL) {
+            (void)tree_remove(data, NULL);
+        }
+        return rc;
+    }
+    if (rc != 0) {
+        return rc;
+    }
+    rc = edit_running(data, edit, answer, e);
+    return rc == MILL_ENOENT ? edit_stopped(data, edit, answer, e) : rc;
+}
+
+int state_command_edit(lua_State *L)
+{
+    struct error e = {0};
+    const char *data = luaL_checkstring(L, 1);
+    lua_settop(L, 2);
+    lua_getfield(L, 2, "text");
+    lua_getfield(L, 2, "file");
+    lua_getfield(L, 2, "operator");
+    OWNED_BUFFER text = {.max = STATE_EDIT_BYTES_MAX + 2 * READ_BYTES};
+    OWNED_BUFFER answer = {.max = LIMIT_CONTROL_ANSWER_BYTES};
+    const char *file = lua_tostring(L, 4);
+    int rc = file != NULL ? read_file(file, &text, &e) : 0;
+    struct state_edit edit = {file != NULL ? buffer_slice(&text) : text_at(L, 3), text_at(L, 5),
+                              NULL};
+    if (rc == 0 && edit.text.size == 0) {
+        rc = error_set(&e, MILL_EINVAL, "there are no lines to import");
+    }
+    rc = rc == 0 ? edit_job(data, &edit, file != NULL, &answer, &e) : rc;
+    if (rc == 0 && values_push_msgpack(L, buffer_slice(&answer), NULL) != 0) {
+        rc = error_set(&e, MILL_ECORRUPT, "the job sent an invalid answer");
+    }
+    e.code = rc;
+    return rc == 0 ? 1 : refuse(L, &e);
+}
+
+/* --- exports --- */
+
+/* A regular file gets its name when it is whole. */
+struct target {
+    const char *path;
+    char *temporary; /* NULL: it is written in place */
+    int fd;
+};
+
+static int write_lines(void *context, struct slice lines, struct error *e)
+{
+    const struct target *t = context;
+    while (lines.size > 0) {
+        ssize_t done = write(t->fd, lines.data, lines.size);
+        if (done < 0 && errno != EINTR) {
+            return errno == EPIPE ? error_set(e, MILL_EPIPE, "%s", error_text(MILL_EPIPE))
+                                  : error_set_system(e, errno, "cannot write %s", t->path);
+        }
+        lines.data += done > 0 ? done : 0;
+        lines.size -= done > 0 ? (size_t)done : 0;
+    }
+    return 0;
+}
+
+static int open_target(struct target *t, struct error *e)
+{
+    struct stat entry;
+    if (strcmp(t->path, "-") == 0) {
+        t->path = "standard output";
+        t->fd = dup(STDOUT_FILENO);
+    } else if (lstat(t->path, &entry) == 0 && !S_ISREG(entry.st_mode)) {
+        t->fd = open(t->path, O_WRONLY | O_TRUNC | O_CLOEXEC);
+    } else {
+        t->temporary = text_format("%s.%d.tmp", t->path, (int)getpid());
+        t->fd = open(t->temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0666);
+    }
+    return t->fd >= 0 ? 0 : error_set_system(e, errno, "cannot write %s", t->path);
+}
+
+static int close_target(struct target *t, int rc, struct error *e)
+{
+    if (t->temporary != NULL && rc == 0) {
+        rc = fsync(t->fd) != 0 ? error_set_system(e, errno, "cannot write %s", t->path)
+                               : disk_rename(&disk_real, t->temporary, t->path, e);
+    }
+    if (t->temporary != NULL && rc != 0) {
+        (void)disk_remove(&disk_real, t->temporary, NULL);
+    }
+    if (t->fd >= 0) {
+        close(t->fd);
+    }
+    memory_free(t->temporary);
+    return rc;
+}
+
+static int export_store(struct state_export *x, struct store *store, const char *file,
+                        struct error *e)
+{
+    struct target target = {file, NULL, -1};
+    x->store = store;
+    x->write = write_lines;
+    x->context = &target;
+    int rc = edit_batch_check_alone(store, e);
+    rc = rc == 0 ? open_target(&target, e) : rc;
+    rc = close_target(&target, rc == 0 ? state_export_run(x, e) : rc, e);
+    x->context = NULL;
+    return rc;
+}
+
+/* Also a stopped job's store is copied, so that the job can start meanwhile, and so that an export
+ * can be piped into an import. */
+static int copy_store(const char *path, const struct past_fork_folder *folder, const char *to,
+                      struct error *e)
+{
+    OWNED_BUFFER answer = {.max = LIMIT_CONTROL_ANSWER_BYTES};
+    struct data_folder data;
+    int rc = ask_job(path, folder, NULL, &answer, e);
+    if (rc != MILL_ENOENT) {
+        return rc;
+    }
+    rc = data_folder_open_existing(&data, path, e);
+    if (rc == 0) {
+        rc = store_copy(data.store, to, e);
+        data_folder_close(&data);
+    }
+    return rc;
+}
+
+static int export_job(const char *data, struct state_export *x, const char *file, struct error *e)
+{
+    struct past_fork_folder folder;
+    struct store *store = NULL;
+    int rc = data_folder_check(data, e);
+    rc = rc == 0 ? past_fork_folder_open(&folder, data, e) : rc;
+    if (rc != 0) {
+        return rc;
+    }
+    OWNED char *copy = text_path(folder.path, "store");
+    rc = copy_store(data, &folder, copy, e);
+    rc = rc == 0 ? store_open_rocksdb(copy, false, &store, e) : rc;
+    if (rc == 0) {
+        rc = export_store(x, store, file, e);
+        store_close(store);
+    }
+    past_fork_folder_close(&folder);
+    return rc;
+}
+
+int state_command_export(lua_State *L)
+{
+    struct error e = {0};
+    const char *data = luaL_checkstring(L, 1);
+    const char *file = luaL_checkstring(L, 2);
+    struct state_export x = {.operator_name = text_at(L, 3)};
+    e.code = export_job(data, &x, file, &e);
+    if (e.code != 0) {
+        return refuse(L, &e);
+    }
+    lua_pushnumber(L, (double)x.key_count);
+    lua_pushnumber(L, (double)x.batch);
+    return 2;
+}

@@ -1,0 +1,15 @@
+/*
+ * The half in C of `tidemill state --set, --delete, --import, --export`. Each works on a running
+ * job (run/state_call.h), or on its data directory where none runs.
+ *
+ *     engine.edit_state(data, {text = or file =, operator =})  -> what state_call_pack says
+ *     engine.export_state(data, file, operator)                -> keys, batch
+ *
+ * The file "-" is standard input or output. After a failure: nil, message, exit code.
+ */
+#pragma once
+
+#include <lua.h>
+
+int state_command_edit(lua_State *L);
+int state_command_export(lua_State *L);
