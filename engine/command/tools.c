@@ -21,6 +21,7 @@
 #include "command/folder.h"
 #include "command/job_list.h"
 #include "command/past_history.h"
+#include "command/repairing.h"
 #include "command/state_command.h"
 #include "command/supervised.h"
 #include "control/backup.h"
@@ -234,6 +235,7 @@ void tools_register(lua_State *L)
         {"diff", diff_from_lua},
         {"past", past_history_list},
         {"check_past", past_history_check},
+        {"repair", repairing_from_lua},
         {"failpoints", failpoints},
         {"dismiss_doubts", dismiss_doubts},
         {"log_as", log_as},

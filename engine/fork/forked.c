@@ -12,6 +12,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/tree.h"
+#include "epoch/edit_batch.h"
 #include "fork/forked_rows.h"
 #include "fork/priority.h"
 #include "fork/reach.h"
@@ -169,6 +170,23 @@ static int collect_known(struct forked *f, struct error *e)
     return rc;
 }
 
+/* The data directory and the marks in targets go by the job's name. */
+static int check_name(const struct forked *f, struct error *e)
+{
+    struct forked_script *ran = NULL;
+    struct forked_loading how = {
+        .modules = f->modules, .text = &f->ran.text, .has_consent = f->start.has_consent};
+    int rc = forked_script_load(&ran, &how, e);
+    const char *new = f->next->options.graph->name;
+    if (rc == 0 && strcmp(ran->options.graph->name, new) != 0) {
+        rc = error_set(e, MILL_EREFUSED,
+                       "the script calls its job \"%s\", but this is \"%s\": keep that name", new,
+                       ran->options.graph->name);
+    }
+    forked_script_destroy(ran);
+    return rc;
+}
+
 /* At once, so that nobody waits for the batches before the span to hear of a mistake in it. */
 static int load_new_script(struct forked *f, struct error *e)
 {
@@ -184,7 +202,7 @@ static int load_new_script(struct forked *f, struct error *e)
     };
     rc = rc == 0 ? forked_script_load(&f->next, &how, e) : rc;
     source_text_deinit(&given);
-    return rc;
+    return rc == 0 && f->start.keeps_past ? check_name(f, e) : rc;
 }
 
 static bool is_for_new_script(const struct forked *f, const struct past_batch *b)
@@ -248,6 +266,7 @@ static int change_script(struct forked *f, const struct recorded *first, struct 
     rc = rc == 0 ? forked_script_open(s, &how, e) : rc;
     if (rc == 0 && before == NULL && !b->is_first_of_run) {
         rc = recording_restore(&s->driver.commit.recording, f->start.memory, e);
+        rc = rc == 0 ? times_take_stored(&s->driver.commit.times, e) : rc; /* after an edit */
     }
     rc = rc == 0 && before == NULL ? check_topics(f, &s->job, e) : rc;
     f->is_script_sent = f->is_script_sent && was_new;
@@ -308,11 +327,22 @@ static int send_mark(struct forked *f, uint32_t kind, uint64_t count, struct err
     return forked_send(&f->out, head, (struct slice){NULL, 0}, e);
 }
 
+/* Checkpoints name the store that they belong to. A fork that began empty has made its own id. */
+static int take_store_id(struct forked *f, struct error *e)
+{
+    struct checkpoints list = {NULL, 0};
+    int rc = checkpoints_read(f->start.links, &list, e);
+    f->data.store_id = list.count > 0 ? list.items[0].store_id : f->data.store_id;
+    checkpoints_clear(&list);
+    return rc;
+}
+
 static int begin_frames(struct forked *f, struct error *e)
 {
     int rc = f->is_script_sent ? 0 : forked_send_script(&f->out, f->now, e);
     f->is_script_sent = true;
     if (f->start.keeps_past && f->data.past == NULL) {
+        rc = rc == 0 ? take_store_id(f, e) : rc;
         (void)past_open(&f->data, f->start.first - 1);
     }
     return rc == 0 ? send_mark(f, FORK_BATCH, 0, e) : rc;
@@ -334,6 +364,9 @@ static int run_batch(struct forked *f, const struct past_batch *b, struct error 
         return explain_failure(f, b, e);
     }
     note_fault(f, b);
+    if (f->data.past != NULL) { /* its dead letters go by the numbers in its own past */
+        f->out.batch.number = c->record.number;
+    }
     rc = f->now->is_new ? 0 : forked_check(f->now, e);
     rc = rc == 0 && is_wanted ? forked_send_rows(&f->out, c, e) : rc;
     struct wire_head end = {.kind = is_wanted ? FORK_END : FORK_PROGRESS,
@@ -341,6 +374,21 @@ static int run_batch(struct forked *f, const struct past_batch *b, struct error 
                             .failed = c->totals.errors,
                             .late = c->totals.late};
     return rc == 0 ? forked_send(&f->out, end, (struct slice){NULL, 0}, e) : rc;
+}
+
+static int repeat_edit(struct forked *f, const struct past_batch *b, struct error *e)
+{
+    struct state_edit_result result;
+    state_edit_result_init(&result);
+    int rc = edit_batch_repeat(&f->data, f->now == NULL ? NULL : &f->now->driver, b,
+                               past_of(f, b->index), &result, e);
+    if (rc == 0 && result.unfit != NULL) {
+        forked_note(&f->out, text_format("batch %" PRIu64 " was an edit of state, of which %s",
+                                         b->number, result.unfit));
+    }
+    state_edit_result_deinit(&result);
+    rc = rc == 0 && f->is_script_sent ? send_mark(f, FORK_BATCH, 0, e) : rc;
+    return rc == 0 && f->is_script_sent ? send_mark(f, FORK_END, 0, e) : rc;
 }
 
 /* A record that only marks a repair. What comes before it in the job's journal is another past
@@ -385,7 +433,9 @@ static int run_to(struct forked *f, uint64_t index, struct error *e)
     int rc = 0;
     while (rc == 0 && f->journal.next <= index && (rc = next_batch(f, &b, e)) == 1) {
         f->out.batch = (struct span_batch){b->index, b->number, b->time_ms};
-        rc = b->is_note ? pass_note(f, b, e) : run_batch(f, b, e);
+        rc = past_find(b, PAST_EDIT, 0).data != NULL ? repeat_edit(f, b, e)
+             : b->is_note                            ? pass_note(f, b, e)
+                                                     : run_batch(f, b, e);
         if (rc == 0 && clock_elapsed_us() - f->flushed_us >= FLUSH_EVERY_US) {
             f->flushed_us = clock_elapsed_us();
             rc = forked_flush(&f->out, e);

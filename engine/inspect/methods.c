@@ -17,6 +17,7 @@
 #include "inspect/steps.h"
 #include "inspect/troubles.h"
 #include "reload/reload.h"
+#include "reload/repair/running.h"
 #include "run/status.h"
 
 #define ANSWER_BYTES ((size_t)16)
@@ -266,13 +267,23 @@ static void cluster(void *context, struct control_call *call, struct slice reque
 }
 
 const struct control_method inspect_methods[] = {
-    {"alerts", alerts, NULL},   {"backup", NULL, backup},
-    {"cluster", NULL, cluster}, {"errors", errors, NULL},
-    {"history", history, NULL}, {"past", past, NULL},
-    {"pause", pause_job, NULL}, {"profile", inspect_profile, NULL},
-    {"reload", NULL, reload},   {"resume", resume, NULL},
-    {"state", state, NULL},     {"state_call", NULL, state_call},
-    {"stats", stats, NULL},     {"status", status, NULL},
-    {"steps", NULL, steps},     {"stop", NULL, stop},
-    {"why", why, NULL},         {NULL, NULL, NULL},
+    {"alerts", alerts, NULL},
+    {"backup", NULL, backup},
+    {"cluster", NULL, cluster},
+    {"errors", errors, NULL},
+    {"history", history, NULL},
+    {"past", past, NULL},
+    {"pause", pause_job, NULL},
+    {"profile", inspect_profile, NULL},
+    {"reload", NULL, reload},
+    {"repair", NULL, running_repair},
+    {"resume", resume, NULL},
+    {"state", state, NULL},
+    {"state_call", NULL, state_call},
+    {"stats", stats, NULL},
+    {"status", status, NULL},
+    {"steps", NULL, steps},
+    {"stop", NULL, stop},
+    {"why", why, NULL},
+    {NULL, NULL, NULL},
 };

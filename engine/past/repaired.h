@@ -7,7 +7,7 @@
  *
  * They replace the job's once the repair is decided. The store says from which batch on:
  *
- *     META "repair"   of the newest repair: its own batch u64, the span's first batch u64
+ *     META "last_repair"   of the newest repair: its own batch u64, the span's first batch u64
  *
  * Owner: whoever has opened the data folder. Its past is closed.
  */

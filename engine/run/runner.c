@@ -15,17 +15,22 @@
 #include "run/rejects_print.h"
 #include "start/data_open.h"
 
+void runner_exit(const struct error *e)
+{
+    log_error("%s; exiting at once, because the state on disk is unknown. Start again to "
+              "continue from the last committed batch",
+              e->message);
+    log_queue_hurry();
+    log_queue_end();
+    _exit(1);
+}
+
 /* Whatever script runs. */
 static void fail_job(void *context, const struct error *e)
 {
     struct runner *r = context;
     if (error_is_fatal(e->code)) {
-        log_error("%s; exiting at once, because the state on disk is unknown. Start again to "
-                  "continue from the last committed batch",
-                  e->message);
-        log_queue_hurry();
-        log_queue_end();
-        _exit(1);
+        runner_exit(e);
     }
     driver_drop(&r->now->driver);
     if (r->ending.end == RUNNER_RUNS) {
@@ -538,11 +543,6 @@ void runner_update_hold(struct runner *r)
         publishing_resume(&r->publishing);
         runner_pause(r, r->is_paused);
     }
-}
-
-void runner_fail(struct runner *r, const struct error *e)
-{
-    fail_job(r, e);
 }
 
 void runner_stop(struct runner *r)

@@ -125,8 +125,8 @@ void runner_stop(struct runner *r);
 void runner_pause(struct runner *r, bool is_paused);
 /** Call this when runner_is_held may have changed. */
 void runner_update_hold(struct runner *r);
-/** End the job with an error. */
-void runner_fail(struct runner *r, const struct error *e);
+/** End the process at once, with an error. A start goes on from what is committed. */
+_Noreturn void runner_exit(const struct error *e);
 /** Run exactly one epoch (with job.capture). */
 int runner_step(struct runner *r, struct error *e);
 void runner_close(struct runner *r);

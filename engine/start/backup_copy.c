@@ -50,8 +50,8 @@ static int take_waiting(const struct data_folder *d, const char *into, struct er
  * alone is written over. */
 int backup_take(const struct data_folder *d, struct error *e)
 {
-    static const char *const folders[] = {"outbox", "dead_letters", "late",
-                                          RECEIVED, "given_up",     "refused"};
+    static const char *const folders[] = {"outbox",   "dead_letters", "late",   RECEIVED,
+                                          "given_up", "refused",      "repairs"};
     if (d->store == NULL) {
         return error_set(e, MILL_ENOSPC,
                          "the data directory in %s is closed until the disk has room", d->path);

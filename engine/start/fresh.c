@@ -243,7 +243,7 @@ static int remove_rejected(struct data_folder *d, const char *folder, struct err
 static int remove_store(struct data_folder *d, struct error *e)
 {
     static const char *const parts[] = {"past",    "store",        PUBLISHED_EPOCH, "given_up",
-                                        "refused", WAITING_FOLDER, "received"};
+                                        "refused", WAITING_FOLDER, "received",      "repairs"};
     int rc = 0;
     for (size_t i = 0; i < sizeof parts / sizeof *parts && rc == 0; i++) {
         OWNED char *path = text_path(d->path, parts[i]);

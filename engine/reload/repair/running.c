@@ -182,6 +182,13 @@ static int read_plan(const struct running *x, struct takeover_plan *plan, struct
     return rc;
 }
 
+/* Neither script has all that it needs to end in good order. This does not return. */
+static void abandon(struct running *x, const struct error *e)
+{
+    answer(x, 0, e);
+    runner_exit(e);
+}
+
 static void take(struct running *x)
 {
     struct runner *r = x->runner;
@@ -191,25 +198,24 @@ static void take(struct running *x)
     struct error e;
     if (read_plan(x, &plan, &e) != 0) {
         end(x, 0, &e);
-    } else if (commit(x, &plan, &number) != 0) {
+        return;
+    }
+    if (commit(x, &plan, &number) != 0) {
         if (go_back(x, &e) != 0) {
-            runner_fail(r, &e);
+            abandon(x, &e);
         }
         end(x, 0, &x->error);
-    } else {
-        int rc = start_script(r, &x->script->run, folder, &e);
-        x->script = r->now == &x->script->run ? NULL : x->script;
-        if (rc == 0) {
-            log_info("repaired as if %s had run since batch %" PRIu64
-                     "; the job was held for %" PRId64 " ms",
-                     r->now->job.options.source->path, plan.first,
-                     (clock_elapsed_us() - x->held_us) / 1000);
-        } else {
-            error_prefix(&e, "the repair has taken effect, but the job must be started again: ");
-            runner_fail(r, &e);
-        }
-        end(x, number, rc == 0 ? NULL : &e);
+        return;
     }
+    if (start_script(r, &x->script->run, folder, &e) != 0) {
+        error_prefix(&e, "the repair has taken effect, but the job must be started again: ");
+        abandon(x, &e);
+    }
+    x->script = NULL;
+    log_info(
+        "repaired as if %s had run since batch %" PRIu64 "; the job was held for %" PRId64 " ms",
+        r->now->job.options.source->path, plan.first, (clock_elapsed_us() - x->held_us) / 1000);
+    end(x, number, NULL);
 }
 
 /* --- holding --- */

@@ -14,15 +14,10 @@
 
 static const struct slice no_bound = {"", 0};
 
-static bool is_partition(struct slice key)
-{
-    return key.size == PARTITION_KEY_BYTES && key.data[0] == 'w';
-}
-
 /* Of META: watermarks, and the scripts that bring states back. */
 static bool is_computed(struct slice key)
 {
-    return is_partition(key) ||
+    return (key.size == PARTITION_KEY_BYTES && key.data[0] == 'w') ||
            (key.size == NUMBERED_KEY_BYTES && (key.data[0] == 'w' || key.data[0] == 'b'));
 }
 
@@ -91,8 +86,7 @@ static bool is_outside(const struct identity *i)
     return i->category == IDENTITY_SOURCE || i->category == IDENTITY_OUTPUT;
 }
 
-/* Both have numbered new members by themselves. The numbers of different categories never meet in
- * a key, so they may be the same. */
+/* A fork gives sources the numbers that the job has, so its watermarks name the right ones. */
 static int put_graph(const struct identity_set *job, const struct identity_set *fork,
                      struct store_batch *batch, struct error *e)
 {
@@ -113,47 +107,6 @@ static int put_graph(const struct identity_set *job, const struct identity_set *
     return rc == 0 ? 0 : too_large(e);
 }
 
-/* The job's number of a source of the fork; 0: it has none. */
-static uint16_t renumber(const struct identity_set *job, const struct identity_set *fork,
-                         uint16_t number)
-{
-    const struct identity *i = identity_numbered(fork, IDENTITY_SOURCE, number);
-    const struct identity *same =
-        i == NULL ? NULL : identity_named(job, IDENTITY_SOURCE, i->identity);
-    if (same == NULL && i != NULL) { /* one of them has given it another name */
-        same = identity_numbered(job, IDENTITY_SOURCE, number);
-    }
-    return same == NULL ? 0 : same->number;
-}
-
-/* Watermarks name the sources of their partitions. All removals come first, because two sources may
- * have swapped their numbers. */
-static int move_partitions(struct store *store, const struct identity_set *job,
-                           const struct identity_set *fork, struct store_batch *batch,
-                           struct error *e)
-{
-    OWNED_BATCH *puts = store_batch_create();
-    OWNED_ITERATOR *i =
-        store_iterate(store, STORE_META, (struct slice){"w", 1}, (struct slice){"x", 1});
-    struct slice key;
-    struct slice value;
-    int rc = 0;
-    while ((rc = store_next(i, &key, &value, e)) == 1) {
-        uint16_t old = is_partition(key) ? bytes_get_u16(key.data + 3) : 0;
-        uint16_t new = old == 0 ? 0 : renumber(job, fork, old);
-        if (new != old) {
-            store_batch_remove(batch, STORE_META, key);
-        }
-        if (new != old &&new != 0) {
-            uint16_t event = bytes_get_u16(key.data + 1);
-            meta_put(puts, store_key_watermark_partition(event, new, bytes_get_u64(key.data + 5)),
-                     value);
-        }
-    }
-    store_batch_move(batch, puts);
-    return rc;
-}
-
 static int merge_graph(struct store *store, struct slice of_job, struct store_batch *batch,
                        struct error *e)
 {
@@ -164,7 +117,6 @@ static int merge_graph(struct store *store, struct slice of_job, struct store_ba
     rc = rc == 1 ? identity_set_decode(buffer_slice(&value), &fork, e) : rc;
     rc = rc == 0 ? identity_set_decode(of_job, &job, e) : rc;
     rc = rc == 0 ? put_graph(&job, &fork, batch, e) : rc;
-    rc = rc == 0 ? move_partitions(store, &job, &fork, batch, e) : rc;
     identity_set_deinit(&job);
     identity_set_deinit(&fork);
     return rc;

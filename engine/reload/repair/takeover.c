@@ -92,31 +92,35 @@ static void make_note(struct past_batch *b, const struct takeover_plan *plan, ui
     past_add(b, PAST_REPAIR, 0, (struct slice){section, sizeof section});
 }
 
-/* @param record  in: its number; out: its times */
-static int add_note(const char *folder, const struct takeover_plan *plan,
-                    struct epoch_record *record, struct error *e)
+/* A fork that could not keep all of the span leaves the job without a past, which the job says. */
+static int add_note(const char *folder, const struct takeover_plan *plan, uint64_t number,
+                    struct error *e)
 {
     struct journal_writer w;
     struct past_batch b;
     journal_writer_init(&w, folder);
     past_batch_init(&b);
     int rc = journal_recover(&w, is_committed, NULL, &b, e);
-    if (rc == 0 || (rc == 1 && b.index != plan->index)) {
-        rc = error_set(e, MILL_EREFUSED,
-                       "the repaired batches could not be kept; free disk space, or raise the "
-                       "option keep_max");
-    }
-    if (rc == 1) {
-        record->time_ms = b.time_ms;
-        record->clock_ms = b.clock_ms;
-        record->seed = b.seed;
-        make_note(&b, plan, record->number);
+    if (rc == 1 && b.index == plan->index) {
+        make_note(&b, plan, number);
         rc = journal_add(&w, &b, e);
         rc = rc == 0 ? journal_flush(&w, e) : rc;
     }
     past_batch_deinit(&b);
     journal_writer_deinit(&w);
-    return rc;
+    return rc < 0 ? rc : 0;
+}
+
+/* The store lacks the times of batches that were not stored. */
+static int take_times(const struct data_folder *d, struct epoch_record *record, struct error *e)
+{
+    struct past_batch last;
+    past_batch_init(&last);
+    int rc = journal_last(d->path, &last, e);
+    record->time_ms = rc == 1 ? last.time_ms : d->last.time_ms;
+    record->clock_ms = rc == 1 ? last.clock_ms : d->last.clock_ms;
+    past_batch_deinit(&last);
+    return rc < 0 ? rc : 0;
 }
 
 /* --- the corrections --- */
@@ -243,7 +247,8 @@ int takeover_commit(struct job *job, const struct takeover_plan *plan, uint64_t 
         .interval_ms = job->graph->options.batch_ms,
         .script_hash = job->script_hash,
     };
-    int rc = add_note(folder, plan, &record, e);
+    int rc = take_times(d, &record, e);
+    rc = rc == 0 ? add_note(folder, plan, number, e) : rc;
     rc = rc == 0 ? outputs_find_env(job, e) : rc;
     rc = rc == 0 ? outputs_open(job, e) : rc;
     rc = rc == 0 ? write_batch(job, plan, &record, e) : rc;

@@ -352,7 +352,14 @@ local function with_request(name, module, options)
    end)(options)
 end
 
-function commands.reload(options) return with_request("reload", "reload", options) end
+function commands.reload(options)
+   local stray = not options.since and require("tidemill.tools.repair").stray(options, "--since")
+   if stray then
+      message(stray)
+      return 2
+   end
+   return with_request("reload", options.since and "repair" or "reload", options)
+end
 
 function commands.diff(options) return with_request("diff", "comparison", options) end
 
@@ -362,6 +369,10 @@ function commands.undo(options)
       options.number = options.number or tonumber(options.job)
    end
    return with_data("undo", function()
+      local repair = require "tidemill.tools.repair"
+      if options.repair then return repair.undo(options, parser.choices_of(options)) end
+      local err = repair.stray(options, "--repair")
+      if err then return 2, err end
       return require("tidemill.tools.reload").main(options,
          { stored = options.number or 2, check = options.check,
             choices = parser.choices_of(options) })

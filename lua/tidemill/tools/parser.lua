@@ -58,6 +58,13 @@ local CHOICES = {
       .. "messages or was recreated." },
 }
 
+local function add_repair_options(command)
+   command:flag("--yes", "Repair without asking.")
+   command:option("--resend", "In a repair, send this webhook or function the rows that it has "
+      .. "missed."):argname("OUTPUT"):count("*")
+   command:flag("--run-unsafe", "In a repair, run scripts that allow io, os or ffi again.")
+end
+
 local function add_choices(command)
    for _, choice in ipairs(CHOICES) do
       command:option(choice[1], choice[3]):count("*"):argname(choice[2])
@@ -256,6 +263,9 @@ function M.make(has_failpoints)
       .. "in place of JOB."):args("?")
    reload:flag("--check", "Only print what would change.")
    reload:flag("--test", "Run the script's tests first, and reload it if they pass.")
+   reload:option("--since", "Go on as if the script had run since then: 2h, a time, batch:N or "
+      .. "all. It prints the difference, and asks."):argname("WHEN")
+   add_repair_options(reload)
    add_values(reload, " (default: the current values)")
    add_choices(reload)
    add_log_options(reload)
@@ -265,6 +275,9 @@ function M.make(has_failpoints)
    undo:argument("number", "Its number in `tidemill history` (default: 2, the previous version).")
       :args("?"):convert(tonumber)
    undo:flag("--check", "Only print what would change.")
+   undo:flag("--repair", "Go on as if the versions after it had never run. It prints the "
+      .. "difference, and asks.")
+   add_repair_options(undo)
    add_choices(undo)
    add_log_options(undo)
 

@@ -1,0 +1,165 @@
+#include "command/repairing.h"
+
+#include <inttypes.h>
+#include <string.h>
+#include <strings.h>
+#include <unistd.h>
+
+#include <lauxlib.h>
+
+#include "base/log.h"
+#include "base/memory.h"
+#include "command/comparing.h"
+#include "fork/reach.h"
+#include "fork/repair/repair.h"
+#include "past/repaired.h"
+#include "run/launch.h"
+#include "script/lua_state.h"
+
+#define ANSWER_BYTES 64
+
+/* --- the arguments; their table holds the texts --- */
+
+static struct slice get_slice(lua_State *L, int table, const char *field)
+{
+    struct slice s = {NULL, 0};
+    lua_getfield(L, table, field);
+    s.data = lua_tolstring(L, -1, &s.size);
+    lua_pop(L, 1);
+    return s;
+}
+
+static bool get_flag(lua_State *L, const char *field)
+{
+    lua_getfield(L, 1, field);
+    bool flag = lua_toboolean(L, -1);
+    lua_pop(L, 1);
+    return flag;
+}
+
+static void get_list(lua_State *L, const char *field, struct texts *list)
+{
+    lua_getfield(L, 1, field);
+    for (int i = 1; i <= (int)lua_objlen(L, -1); i++) {
+        lua_rawgeti(L, -1, i);
+        texts_add(list, memory_text(lua_tostring(L, -1)));
+        lua_pop(L, 1);
+    }
+    lua_pop(L, 1);
+}
+
+/* --- what a person sees --- */
+
+static void say_corrections(const struct corrections_result *corrected)
+{
+    for (uint32_t i = 0; i < corrected->lines.count; i++) {
+        log_info("%s", corrected->lines.items[i]);
+    }
+}
+
+static int say_partial(const struct repair *r, struct error *e)
+{
+    const struct comparison_result *compared = NULL;
+    int rc = comparison_result(r->comparison, &compared, e);
+    for (uint32_t i = 0; rc == 0 && i < compared->script->empty_count; i++) {
+        const struct fork_empty *empty = &compared->script->empties[i];
+        char time[REACH_TIME_BYTES];
+        if (empty->has_windows && !r->span.is_from_start) {
+            log_warn("%s: windows that began before batch %" PRIu64 " (%s) are partial, because "
+                     "they lack the records before it. For whole ones, repair since earlier",
+                     empty->label, r->span.first.number, reach_time(r->span.first.time_ms, time));
+        }
+    }
+    return rc;
+}
+
+static int ask_person(const struct repair *r, struct error *e)
+{
+    if (!isatty(STDIN_FILENO)) {
+        return error_set(e, MILL_EINVAL,
+                         "nothing was changed, because there is no terminal to ask on; add --yes "
+                         "to repair the job");
+    }
+    OWNED char *question = text_format(
+        "Go on as if this script had run since batch %" PRIu64 "? [y/N] ", r->span.first.number);
+    char answer[ANSWER_BYTES] = {0};
+    (void)!write(STDERR_FILENO, question, strlen(question));
+    int rc = comparing_check(e);
+    if (rc == 0 && read(STDIN_FILENO, answer, sizeof answer - 1) <= 0) {
+        (void)!write(STDERR_FILENO, "\n", 1);
+    }
+    answer[strcspn(answer, " \r\n")] = '\0';
+    rc = rc == 0 ? comparing_check(e) : rc;
+    bool agrees = strcasecmp(answer, "y") == 0 || strcasecmp(answer, "yes") == 0;
+    return rc != 0 || agrees ? rc : error_set(e, MILL_ESTOPPED, "nothing was changed");
+}
+
+static void say_done(const struct repair *r)
+{
+    uint64_t listed = r->corrected->listed;
+    log_info("repaired in batch %" PRIu64 ", as if the script had run since batch %" PRIu64,
+             r->batch, r->span.first.number);
+    if (listed > 0) {
+        OWNED char *path = repaired_list_path(r->options.data, r->batch);
+        log_warn("%" PRIu64 " %s not be corrected, and %s listed in %s", listed,
+                 listed == 1 ? "row could" : "rows could", listed == 1 ? "is" : "are", path);
+    }
+}
+
+static int run(lua_State *L, struct repair *r, struct error *e)
+{
+    int rc = comparing_print(r->comparison, false, false, e);
+    rc = rc == 0 ? say_partial(r, e) : rc;
+    if (rc == 0) {
+        say_corrections(r->corrected);
+    }
+    if (rc != 0 || get_flag(L, "check")) {
+        return rc;
+    }
+    rc = get_flag(L, "yes") ? 0 : ask_person(r, e);
+    rc = rc == 0 ? repair_take_over(r, e) : rc;
+    comparing_clear();
+    if (rc == 0) {
+        say_done(r);
+    }
+    return rc;
+}
+
+int repairing_from_lua(lua_State *L)
+{
+    luaL_checktype(L, 1, LUA_TTABLE);
+    lua_settop(L, 1);
+    lua_getfield(L, 1, "version");
+    struct error e = {0};
+    struct texts resend = {0};
+    struct source_text version = {0};
+    if (lua_istable(L, 2)) {
+        launch_read_source(L, &version);
+    }
+    get_list(L, "resend", &resend);
+    struct repair_options options = {
+        .data = get_slice(L, 1, "data").data,
+        .modules = embedded_modules,
+        .request = get_slice(L, 1, "request"),
+        .text = lua_istable(L, 2) ? &version : NULL,
+        .choices = get_slice(L, 1, "choices"),
+        .resend = &resend,
+        .is_undo = get_flag(L, "is_undo"),
+        .has_consent = get_flag(L, "consent"),
+    };
+    int rc = since_parse(get_slice(L, 1, "since").data, &options.since, &e);
+    if (rc == 0) {
+        struct repair r;
+        options.watcher = comparing_begin(get_flag(L, "shows_status"));
+        rc = repair_open(&r, &options, &e);
+        rc = rc == 0 ? run(L, &r, &e) : rc;
+        comparing_clear();
+        repair_close(&r);
+        comparing_end();
+    }
+    source_text_deinit(&version);
+    texts_clear(&resend);
+    lua_pushinteger(L, rc == 0 ? 0 : error_exit_code(rc));
+    lua_pushstring(L, rc == 0 ? NULL : e.message);
+    return 2;
+}
