@@ -1,5 +1,6 @@
 """A fork runs recorded batches again, and gets the rows that the job got. `history --check` is the
 command that does nothing else."""
+import json
 import os
 import random
 import shutil
@@ -85,6 +86,7 @@ def every_operator_repeats_over_runs_with_once(place):
     came = job.check()
     check_equal((came["records"], came["rows"]), (180, rows_written(place, "timeouts")),
                 "records and rows")
+    job.ask("diff", "--since", "all").exits(0)
 
 
 @test(sample=0)
@@ -103,6 +105,7 @@ def every_operator_repeats_over_kills_reloads_and_silence(place):
     job.stop()
     came = job.check()
     check_equal((came["records"], came["rows"]), (240, rows_written(place)), "records and rows")
+    job.ask("diff").exits(0)
 
 
 @test(sample=0)
@@ -125,6 +128,36 @@ def a_record_that_ran_past_its_deadline_is_left_out_again(place):
               'deadline = "200ms"')
     job.once(numbered(6)).says("the batch is run again without it")
     check_equal(job.check()["rows"], 5, "rows")
+    job.ask("diff").exits(0)
+
+
+@test(sample=0)
+def idle_batches_with_rows_and_a_jump_of_the_clock_repeat(place):
+    """The job does not store batches that only print."""
+    clock = Clock(place)
+    job = Job(place, 'events:count():map(function(n) return {n, os.time(), math.random(99)} end)'
+                     ':to_stdout()').start(env=clock.env)
+    job.feed(numbered(2))
+    clock.set("+2h")
+    job.wait_for_batches(5)
+    job.stop()
+    came = job.check()
+    check_equal(came["rows"], job.running.out().count(b"\n"), "rows")
+    check_equal(came["rows"], came["batches"], "a row for each batch")
+
+
+@test(sample=0)
+def a_migration_of_state_repeats(place):
+    body = ('events:key_by("n"):map_with_state(function(_, _, state) state:update({})\n'
+            'return state:get() end, {{{}}}):to_files("out")')
+    job = Job(place, body.format("(state:get() or 0) + 1", "")).start()
+    job.feed(numbered(50))
+    job.reload(body.format("{n = (state:get() or {n = 0}).n + 1}",
+                           "version = 2, migrate = function(n) return {n = n} end"))
+    job.feed(numbered(20))
+    job.stop()
+    check_equal(job.check()["rows"], 70, "rows")
+    job.ask("diff").exits(0)
 
 
 @test(sample=0)
@@ -151,11 +184,72 @@ def a_fork_finds_the_job_from_another_folder_without_its_script(place):
     (place / "job.lua").unlink()
     (place / "elsewhere").mkdir()
     ran = Place(place / "elsewhere").run("history", "--check", "--data", job.data).exits(0)
-    check(ran.out.endswith(b"3 records give the same 3 rows.\n") and not ran.err, ran.describe())
+    check(ran.out.endswith(b"3 records give the same 3 rows.\n") and not ran.err, "{}",
+          ran.describe())
     check_equal(list((job.data / "past" / "forks").iterdir()), [], "what it leaves")
 
 
-# --- a past that does not ---
+# --- a new script ---
+
+def difference(job, *words):
+    return json.loads(job.ask("diff", "--json", *words).exits(1).out)
+
+
+@test(sample=0)
+def a_window_of_another_size_starts_empty_and_the_other_one_keeps_its_state(place):
+    body = ('local keyed = events:event_time("t"):key_by("k")\n'
+            'keyed:tumbling("{}"):count():to_files("a") keyed:tumbling("1h"):count():to_files("b")')
+    job = Job(place, body.format("1m"))
+    job.once([{"k": "x", "t": 1_700_000_000_000}] * 3, "--keep-open")
+    job.once([{"k": "x", "t": 1_700_000_001_000}] * 2)
+    job.save(body.format("2m"))
+    found = difference(job, "--since", "batch:2")
+    changed, kept = found["outputs"]
+    check_equal((changed["new"], changed["gone"], kept["same"], kept["new"]), (1, 1, 1, 0), "rows")
+    check_equal([s["name"] for s in found["states"] if s["starts_empty"]], ["tumbling_count"],
+                "what starts empty")
+
+
+@test(sample=0)
+def a_new_script_has_timeouts_in_batches_that_the_job_did_not_store(place):
+    job = Job(place, COPY).start()
+    for first in (0, 10):
+        job.feed(numbered(3, first))
+        job.wait_for_batches(10)
+    job.stop()
+    job.save(COPY + ' events:key_by("n"):map_with_state(function(n, _, state)\n'
+                    'if state.timing_out then return n end state:update(true)\n'
+                    'end, {timeout = "40ms"}):to_files("left")')
+    check_equal([o["new"] for o in difference(job)["outputs"]], [0, 6], "new rows")
+
+
+@test(sample=0)
+def a_source_that_came_within_the_span_has_its_input_and_a_new_one_is_refused(place):
+    more = COPY + ' job:text_file_stream("{}"):to_files("more")'
+    job = Job(place, COPY)
+    job.once(numbered(1))
+    job.save(more.format("lines"))
+    place.write("lines/1", "a\nb\n")
+    job.once(numbered(1))
+    job.ask("diff", "--since", "all").exits(0)
+    job.save(more.format("others"))
+    job.ask("diff", "--since", "all").exits(2).says("job.lua:4: this source is new", "others")
+
+
+@test(sample=0)
+def a_new_script_goes_on_where_it_would_have_stopped_the_job(place):
+    job = Job(place, COPY)
+    for _ in range(2):
+        job.once(numbered(200))
+    job.save('events:map(function() error("no") end):to_files("out")')
+    ran = job.ask("diff").exits(1)
+    for words in ("400 now", "would have stopped the job after batch 1"):
+        check(words in ran.out.decode() + ran.err, "{}", ran.describe())
+    job.ask("diff", "--option", "on_error=fail").exits(2).says(
+        "the new script would have stopped the job in batch 1 ", "job.lua:4: no")
+
+
+# --- a past that does not repeat ---
 
 @test(sample=0)
 def a_script_that_reaches_outside_needs_consent_and_is_named_as_the_cause(place):

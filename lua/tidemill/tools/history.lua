@@ -82,12 +82,14 @@ local function print_past(past)
    printing.columns(rows)
 end
 
---- The past, with the numbers of the versions that ran. @return table? past, string? why not
+--- Give the newest version the past, with the numbers of the versions that ran.
+--- @return table? past, string? why not
 local function read_past(data, versions)
    local past, err = engine.past(data)
    local numbers = {}
    for number, version in ipairs(versions) do numbers[version.hash or ""] = number end
    for _, entry in ipairs(past and past.entries or {}) do entry.version = numbers[entry.hash] end
+   if versions[1] then versions[1].past = past end
    return past, err
 end
 
@@ -101,13 +103,12 @@ local function list(data, options)
    local past, why_not = read_past(data, versions)
    for number, version in ipairs(versions) do
       if options.json then
-         version.past = number == 1 and past or nil
          printing.json(version)
       else
          print_version(number, version, versions[number + 1] or {})
       end
    end
-   if options.json or not versions[1] then return end
+   if options.json then return end
    if past then print_past(past) end
    if why_not then engine.log("info", why_not) end
 end

@@ -106,7 +106,7 @@ static void what_an_old_store_lacks_is_not_there(void **state)
     assert_int_equal(history_answer(&d, (struct slice){"\x81\xa6number\1", 9}, &answer, NULL), 0);
     uint32_t count = 0;
     assert_true(msgpack_map_header(answer.data, answer.size, &count) > 0);
-    assert_int_equal(count, 3); /* path, text, modules */
+    assert_int_equal(count, 4); /* path, hash, text, modules */
     expect((struct slice){answer.data, answer.size}, "path", "/job.lua");
     buffer_deinit(&answer);
     store_batch_destroy(batch);
