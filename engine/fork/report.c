@@ -173,6 +173,21 @@ static int begin_line(struct report *r, const char *name, bool differs, struct e
     return rc;
 }
 
+/* Lines of text are shown as they are, without the quotes of JSON. */
+static void add_row(struct report *r, const struct difference_row *row)
+{
+    struct slice json = json_of(r, row);
+    const char *format = r->view == NULL ? "json" : r->view->output.format;
+    struct arena arena;
+    arena_init(&arena);
+    if (strcmp(format, "text") == 0 || strcmp(format, "print") == 0) {
+        struct mill_cell text = json_cell(json, &arena);
+        json = text.kind == MILL_STRING ? (struct slice){text.ptr, text.len} : json;
+    }
+    add_outside(r, json, true);
+    arena_deinit(&arena);
+}
+
 static int write_row(struct report *r, const struct difference_entry *entry, bool is_after,
                      struct error *e)
 {
@@ -182,7 +197,7 @@ static int write_row(struct report *r, const struct difference_entry *entry, boo
         add_outside(r, entry->key, true);
         json_add_text(&r->text, ": ");
     }
-    add_outside(r, json_of(r, is_after ? &entry->after : &entry->before), true);
+    add_row(r, is_after ? &entry->after : &entry->before);
     if (entry->count > 1) {
         add_count(r, "  (", entry->count, " times)");
     }

@@ -232,6 +232,36 @@ def a_state_with_a_new_name_is_compared_with_what_it_was(place):
     check_equal((state["name"], state["presence"]), ("sums", "both"), "the state")
 
 
+WINDOWS = """large:event_time(function(p) return p.amount * 1000 end, {max_delay = "DELAY"})
+   :map_to_pair(function(p) return p.card, 1 end):tumbling("10s"):count():named("windows"):print()"""
+
+
+@test(sample=0)
+def late_records_other_columns_and_states_that_start_empty_are_told(place):
+    save(place, WINDOWS.replace("DELAY", "1s") + "\n" + TOTALS)
+    for name, amount in (("a", 1000), ("b", 800)):
+        place.write(f"in/{name}", json.dumps({"card": name, "amount": amount}) + "\n")
+        run(place, "--keep-open", "--set", f"limit={amount // 2}")
+    save(place, WINDOWS.replace("DELAY", "1s").replace("10s", "20s").replace("* 1000", "* 2000")
+         + "\n" + TOTALS.replace("true", 'true, columns = {card = "string", total = "integer"}'),
+         "new.lua")
+    check_equal(text(place, "new.lua"), """\
+print                no rows
+to_sqlite totals     1 same (written with other settings, such as columns)
+state "windows"      2 of 2 keys differ (it starts empty in the first of these batches)
+state "cards"        2 keys, all the same
+late records         1 before, 0 now
+""", "the report")
+
+
+@test(sample=0)
+def lines_of_text_are_shown_without_quotes(place):
+    save(place, """large:map(function(p) return '"' .. p.card end):to_stdout{format = "text"}""")
+    place.write("in/a", '{"card": "a", "amount": 1}\n')
+    run(place)
+    check_equal(text(place, "--set", "limit=0"), 'to_stdout            1 new\n  + "a\n', "the report")
+
+
 FAILING = 'large:filter(function(p) assert(p.amount ~= 900, "bad amount") end):to_files("alerts")'
 
 
@@ -296,10 +326,12 @@ def live_ends_after_its_time_also_if_the_job_is_paused(place):
     first = pay(place, "a")
     place.start("run", "pay.lua")
     wait_for_alerts(place, len(above(700, first)))
+
+    def live():
+        return place.run("diff", "pay", "--live", "100ms").exits(0, 2)
+    wait_until(lambda: live().code == 0, "a batch falls into the time")
     place.run("pause", "pay").exits(0)
-    wait_until(lambda: place.run("diff", "pay", "--live", "100ms").exits(0, 2).code == 2,
-               "the last batch before the pause")
-    place.run("diff", "pay", "--live", "100ms").exits(2).says("nothing to compare")
+    wait_until(lambda: "nothing to compare" in live().err, "no batch falls into the time")
 
 
 @test(sample=0)
