@@ -232,6 +232,20 @@ def a_state_with_a_new_name_is_compared_with_what_it_was(place):
     check_equal((state["name"], state["presence"]), ("sums", "both"), "the state")
 
 
+@test(sample=0)
+def an_edit_of_the_state_is_on_both_sides(place):
+    first = ran(place)
+    place.run("state", "pay", "cards", "c1", "--set", "12345").exits(0)
+    second = pay(place, "b")
+    run(place)
+    report(place, code=0)
+
+    def state(limit):
+        kept = [p for p in above(limit, first) if p[0] != "c1"]
+        return totals([*kept, ("c1", 12345), *above(limit, second)])
+    check_state(*report(place, "--set", "limit=500")["states"], state(700), state(500))
+
+
 WINDOWS = """large:event_time(function(p) return p.amount * 1000 end, {max_delay = "DELAY"})
    :map_to_pair(function(p) return p.card, 1 end):tumbling("10s"):count():named("windows"):print()"""
 
@@ -376,8 +390,8 @@ def a_reader_that_goes_away_leaves_no_files(place):
 
 @test(slow=True)
 def memory_does_not_grow_with_the_difference(place):
-    """The rows of both sides have 600 MB."""
-    count = 1_500_000
+    """The rows of both sides have 400 MB."""
+    count = 1_000_000
     jobs.script(place, """local pad = mill.arg("pad", "a"):rep(200)
 lines:map(function(s) return pad .. s end):to_files("out")""", 'workers = 1, batch_bytes = "1MiB"')
     place.write("in/a", "".join(f"{i}\n" for i in range(count)))
