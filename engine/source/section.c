@@ -114,6 +114,7 @@ static void add_block(struct section *s, struct recorded_block b, struct slice n
     b.block.graph = NULL;
     b.details.data =
         b.details.size > 0 ? arena_copy(&s->arena, b.details.data, b.details.size) : "";
+    b.first_details = b.details;
     s->blocks = memory_room(s->blocks, s->block_count, &s->block_capacity, sizeof b);
     s->blocks[s->block_count++] = b;
 }

@@ -27,7 +27,8 @@ struct recorded_block {
     struct source_block block;
     uint64_t next; /**< as its reader has said, like the sum */
     uint64_t sum;
-    struct slice details; /**< the kind's own: how the bytes are found and recognized */
+    struct slice details;       /**< the kind's own: how the bytes are found and recognized */
+    struct slice first_details; /**< of blocks that were joined, `details` are the last one's */
 };
 
 /** All zero: it is empty. */

@@ -30,7 +30,8 @@ void source_block_done(struct source *s, const struct source_block *block,
         struct source_notes *n = s->notes;
         buffer_trim(&n->details, LIMIT_CHUNK_BYTES);
         s->ops->past->describe(s, block, done, &n->details);
-        struct recorded_block b = {*block, done->next, done->sum, buffer_slice(&n->details)};
+        struct recorded_block b = {*block, done->next, done->sum,
+                                   .details = buffer_slice(&n->details)};
         section_add_block(&n->section, &b);
         n->section.reading = block->graph == NULL ? 0 : section_reading(block->graph);
         n->has_places = false;

@@ -128,6 +128,17 @@ def a_fork_reads_standard_input_from_segments_that_were_moved(place):
     job.repeats(numbered(0, 9000))
 
 
+@test(sample=0)
+def a_fork_reads_all_blocks_of_a_batch_that_was_received(place):
+    """A script that reads them in another format gets them as one."""
+    job = Job(place, "stdin()", "#r")
+    texts = [json.dumps({"n": n, "pad": "x" * 30_000}) for n in range(300)]
+    with open(place.write("input", lines(texts)), "rb") as given:
+        job.once(stdin=given)
+    job.repeats([len(text) for text in texts])
+    job.gives(range(300), job.write("json.lua", source="stdin{format = 'json'}", value="r.n"))
+
+
 def by_tcp(port, text):
     with socket.create_connection(("127.0.0.1", port)) as peer:
         peer.sendall(f"{text}\n".encode())

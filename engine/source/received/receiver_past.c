@@ -76,11 +76,14 @@ static int find(struct receiver_finder *f, const struct recorded_block *b, struc
                 struct error *e)
 {
     struct reader in;
-    reader_init(&in, b->details.data, b->details.size);
+    reader_init(&in, b->first_details.data, b->first_details.size);
     w->number = reader_u16(&in);
     w->key = reader_u64(&in);
     w->at = reader_u64(&in);
     w->end = reader_u64(&in);
+    if (!in.failed && b->details.size == b->first_details.size) {
+        w->end = bytes_get_u64(b->details.data + b->details.size - sizeof w->end);
+    }
     if (in.failed || w->at >= w->end || b->block.start == b->block.end) {
         return section_fail(e);
     }

@@ -111,7 +111,6 @@ static int end_at_record(struct receiver_source *s, struct source_block *block, 
         return 0;
     }
     block->reader = &joined_receiver_reader;
-    block->graph = s->graph;
     block->limit = limit;
     block->starts_a_record = true;
     block->takes_unfinished = is_complete;
@@ -154,6 +153,7 @@ static int next_block(struct source *base, struct source_block *block, struct er
         .partition_name = s->name,
         .reader = &receiver_reader,
         .input = s->log,
+        .graph = s->graph,
         .start = s->at,
         .end = end,
         .limit = end,
