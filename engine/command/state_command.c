@@ -60,7 +60,9 @@ static int ask_job(const char *data, const struct past_fork_folder *folder,
 /* It may be a pipe. */
 static int read_all(int fd, const char *name, struct buffer *into, struct error *e)
 {
-    for (;;) {
+    struct stat entry;
+    bool is_too_large = fstat(fd, &entry) == 0 && (uint64_t)entry.st_size > STATE_EDIT_BYTES_MAX;
+    while (!is_too_large) {
         int rc = buffer_reserve(into, READ_BYTES);
         check(rc == 0);
         ssize_t got = read(fd, into->data + into->size, READ_BYTES);
@@ -68,13 +70,12 @@ static int read_all(int fd, const char *name, struct buffer *into, struct error 
             return got == 0 ? 0 : error_set_system(e, errno, "cannot read %s", name);
         }
         into->size += got > 0 ? (size_t)got : 0;
-        if (into->size > STATE_EDIT_BYTES_MAX) {
-            return error_set(e, MILL_ELIMIT,
-                             "%s has more than 256 MiB, the most that one import takes. Cut it "
-                             "with `split -C 200M`, and import the parts in their order",
-                             name);
-        }
+        is_too_large = into->size > STATE_EDIT_BYTES_MAX;
     }
+    return error_set(e, MILL_ELIMIT,
+                     "%s has more than 256 MiB, the most that one import takes. Cut it with `split "
+                     "-C 200M`, and import the parts in their order",
+                     name);
 }
 
 static int read_file(const char *path, struct buffer *into, struct error *e)
@@ -162,8 +163,8 @@ int state_command_edit(lua_State *L)
     OWNED_BUFFER answer = {.max = LIMIT_CONTROL_ANSWER_BYTES};
     const char *file = lua_tostring(L, 4);
     int rc = file != NULL ? read_file(file, &text, &e) : 0;
-    struct state_edit edit = {file != NULL ? buffer_slice(&text) : text_at(L, 3), text_at(L, 5),
-                              NULL};
+    struct state_edit edit = {.text = file != NULL ? buffer_slice(&text) : text_at(L, 3),
+                              .operator_name = text_at(L, 5)};
     if (rc == 0 && edit.text.size == 0) {
         rc = error_set(&e, MILL_EINVAL, "there are no lines to import");
     }

@@ -99,10 +99,10 @@ static int add_states(struct list *l, struct slice request, struct error *e)
 }
 
 static int answer(struct store *store, const struct identity_set *members, struct slice request,
-                  struct buffer *into, struct error *e)
+                  bool is_whole, struct buffer *into, struct error *e)
 {
     struct mill_cell name = cell_of_msgpack(cell_find(request, "operator"));
-    struct list l = {.is_whole = cell_find(request, "whole").size > 0, .states.max = into->max};
+    struct list l = {.is_whole = is_whole, .states.max = into->max};
     int rc = state_look_open(&l.look, store, members,
                              (struct slice){name.ptr, name.kind == MILL_STRING ? name.len : 0}, e);
     rc = rc == 0 ? add_states(&l, request, e) : rc;
@@ -116,7 +116,13 @@ static int answer(struct store *store, const struct identity_set *members, struc
 
 int inspect_state(const struct job *job, struct slice request, struct buffer *into, struct error *e)
 {
-    return answer(job->data->store, &job->identities, request, into, e);
+    return answer(job->data->store, &job->identities, request, true, into, e);
+}
+
+int inspect_state_values(const struct job *job, struct slice request, struct buffer *into,
+                         struct error *e)
+{
+    return answer(job->data->store, &job->identities, request, false, into, e);
 }
 
 int inspect_state_stored(const struct data_folder *d, struct slice request, struct buffer *into,
@@ -131,7 +137,7 @@ int inspect_state_stored(const struct data_folder *d, struct slice request, stru
                          d->path);
     }
     int rc = state_subject_identities(d->store, &members, e);
-    rc = rc == 0 ? answer(d->store, &members, request, into, e) : rc;
+    rc = rc == 0 ? answer(d->store, &members, request, true, into, e) : rc;
     identity_set_deinit(&members);
     return rc;
 }

@@ -10,14 +10,17 @@
 #include "stage/state_form.h"
 #include "start/job.h"
 
-/** @param request  {operator = its name, key = value, after = value, limit = number, whole = true};
- *      names may be missing. `after` is the last key of a list: those that follow it come
- *  @param into  gets a list of {key = JSON text, value = the state}. With `whole`, also `more`:
- * what else the key has, such as timers; and keys that have only such
+/** @param request  {operator = its name, key = value, after = value, limit = number}; names may be
+ *      missing. `after` is the last key of a list: those that follow it come
+ *  @param into  gets a list of {key = JSON text, value = the state, more = what else the key has,
+ *      such as timers}; one of the last two may be missing
  *  @return 0; MILL_EINVAL: there is no such operator; what the store says */
 int inspect_state(const struct job *job, struct slice request, struct buffer *into,
                   struct error *e);
-/** The same where no job runs. A job_request_reader. */
+/** The same without `more`, and without keys that have no value: for tests of scripts. */
+int inspect_state_values(const struct job *job, struct slice request, struct buffer *into,
+                         struct error *e);
+/** As inspect_state, where no job runs. A job_request_reader. */
 int inspect_state_stored(const struct data_folder *d, struct slice request, struct buffer *into,
                          struct error *e);
 

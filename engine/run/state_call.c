@@ -52,7 +52,8 @@ static int edit(const struct state_call *c, struct driver *d, struct buffer *ans
     struct state_edit_result result;
     past_fork_folders_sweep(data->path); /* a command that has ended wants nothing */
     int rc = disk_read(&disk_real, path, &text, e);
-    struct state_edit given = {buffer_slice(&text), text_of(c, "operator"), NULL};
+    struct state_edit given = {.text = buffer_slice(&text),
+                               .operator_name = text_of(c, "operator")};
     state_edit_result_init(&result);
     rc = rc == 0 ? edit_batch_commit(data, d, &given, &result, e) : rc;
     if (rc == 0 && result.summary.size > 0) {

@@ -8,7 +8,7 @@ import urllib.parse
 from prometheus_client.parser import text_string_to_metric_families
 
 from harness import REPOSITORY, check, check_equal, test, wait_until
-from served import SHOP, Served, sell, shop
+from served import NOON_MS, SHOP, Served, sell, shop
 
 OPEN = ["/", "/health", "/metrics"]
 PRIVATE = [("GET", "/state"), ("GET", "/state/sums/tea"), ("GET", "/script"), ("POST", "/reload")]
@@ -141,3 +141,16 @@ def the_example_draws_its_sample(place):
     paths = re.findall(r'"\w+ ([^ ?]+)\S* HTTP\S+" [23]', (logs / "access.log").read_text())
     job = Served(place, REPOSITORY / "scripts/web_dashboard.lua", "--set", f"input={logs}")
     check_equal(dict(wait_for_chart(job, "Top pages")), {p: paths.count(p) for p in paths}, "views")
+
+
+@test
+def open_windows_come_by_key_and_by_range(place):
+    job = shop(place, [(0, "tea", 4), (0, "jam", 1), (0, "egg", 2)])
+    job.wait_for_records(3)
+    check_equal(job.ask("/state"), {"operators": ["tumbling_sum", "sums"]}, "the operators")
+    jam = {"key": "jam", "value": [{"start": NOON_MS, "end": NOON_MS + 60000, "value": 1}]}
+    check_equal(job.ask("/state/tumbling_sum/jam"), jam, "one key")
+    page = job.ask("/state/tumbling_sum?from=f&limit=1")
+    check_equal(page["states"], [jam], "a range")
+    check_equal([s["key"] for s in job.ask("/state/tumbling_sum?next=" + page["next"])["states"]],
+                ["tea"], "its rest")

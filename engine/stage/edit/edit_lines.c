@@ -45,15 +45,30 @@ static const char *name_of(struct edit_lines *l, struct slice json, struct buffe
     return is_name && name.len > 0 ? into->data : NULL;
 }
 
-/* A fork's script may have renamed it. */
+/* A fork's script may have renamed it. Then it has the number, unless the fork began before the job
+ * had it; in that case it is the only one with another name in its place. */
 static const struct identity *find_recorded(const struct edit_lines *l,
                                             enum identity_category category, const char *name)
 {
-    const struct identity *was =
-        l->edit->recorded == NULL ? NULL : identity_named(l->edit->recorded, category, name);
-    const struct identity *now =
-        was == NULL ? NULL : identity_numbered(&l->members, category, was->number);
-    return now != NULL && now->is_present && strcmp(now->kind, was->kind) == 0 ? now : NULL;
+    const struct identity_set *recorded = l->edit->recorded;
+    const struct identity *was = recorded == NULL ? NULL : identity_named(recorded, category, name);
+    const struct identity *in_place = NULL;
+    uint32_t count = 0;
+    for (uint32_t i = 0; was != NULL && i < l->members.count; i++) {
+        const struct identity *own = &l->members.items[i];
+        if (own->category != category || !own->is_present || strcmp(own->kind, was->kind) != 0) {
+            continue;
+        }
+        if (own->number == was->number) {
+            return own;
+        }
+        if (strcmp(own->place, was->place) == 0 &&
+            identity_named(recorded, category, own->identity) == NULL) {
+            in_place = own;
+            count++;
+        }
+    }
+    return count == 1 && identity_named(&l->members, category, name) == NULL ? in_place : NULL;
 }
 
 static const struct identity *find_operator(const struct edit_lines *l, struct slice name,

@@ -272,7 +272,7 @@ end
 --- Ask for a key as it was typed, and, if there is none, for what it is as JSON.
 local function ask_state(options)
    local request = { operator = options.operator, limit = options.limit, key = options.key,
-      after = options.after and printed_key(options.after), whole = true }
+      after = options.after and printed_key(options.after) }
    local answer, err, code = engine.ask(options.data, "state", request)
    if answer and #answer == 0 and options.key then
       request.key = printed_key(options.key)

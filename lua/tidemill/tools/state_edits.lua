@@ -31,7 +31,7 @@ local function find_key(options)
    local as_text = json.encode(options.key)
    if not is_json(options.key) or options.key == "null" then return as_text end
    local found, err, code = engine.ask(options.data, "state",
-      { operator = options.operator, key = options.key, whole = true })
+      { operator = options.operator, key = options.key })
    if not found then return nil, err, code end
    return found[1] and as_text or on_one_line(options.key)
 end
