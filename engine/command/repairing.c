@@ -50,10 +50,10 @@ static void get_list(lua_State *L, const char *field, struct texts *list)
 
 /* --- what a person sees --- */
 
-static void say_corrections(const struct corrections_result *corrected)
+static void say_corrections(const struct texts *lines)
 {
-    for (uint32_t i = 0; i < corrected->lines.count; i++) {
-        log_info("%s", corrected->lines.items[i]);
+    for (uint32_t i = 0; i < lines->count; i++) {
+        log_info("%s", lines->items[i]);
     }
 }
 
@@ -97,6 +97,7 @@ static int ask_person(const struct repair *r, struct error *e)
 static void say_done(const struct repair *r)
 {
     uint64_t listed = r->corrected->listed;
+    say_corrections(&r->corrected->revised);
     log_info("repaired in batch %" PRIu64 ", as if the script had run since batch %" PRIu64,
              r->batch, r->span.first.number);
     if (listed > 0) {
@@ -111,7 +112,7 @@ static int run(lua_State *L, struct repair *r, struct error *e)
     int rc = comparing_print(r->comparison, false, false, e);
     rc = rc == 0 ? say_partial(r, e) : rc;
     if (rc == 0) {
-        say_corrections(r->corrected);
+        say_corrections(&r->corrected->lines);
     }
     if (rc != 0 || get_flag(L, "check")) {
         return rc;

@@ -3,9 +3,9 @@
 #include <inttypes.h>
 
 #include "base/hash.h"
-#include "base/text.h"
 #include "data/json/json.h"
 #include "data/keyset.h"
+#include "fork/report.h"
 
 #define OUTER_KEYS_BYTES_MAX (256 * MIB)
 
@@ -249,6 +249,11 @@ static int take_right(void *context, const struct difference_entry *entry, struc
     return entry->has_key ? correct_key(m, entry, e) : add_rows(m, entry, e);
 }
 
+static int take_any(void *context, const struct difference_entry *entry, struct error *e)
+{
+    return (entry->kind == DIFFERENCE_GONE ? take_gone : take_right)(context, entry, e);
+}
+
 int correction_make(const struct correction_input *in, struct correction_counts *counts,
                     struct error *e)
 {
@@ -261,11 +266,14 @@ int correction_make(const struct correction_input *in, struct correction_counts 
     struct making m = {in, counts, .rows.max = 2 * ROW_VIEW_BYTES_MAX,
                        .text.max = 2 * ROW_VIEW_BYTES_MAX};
     keyset_init(&m.outer_names, INT32_MAX, OUTER_KEYS_BYTES_MAX);
-    rc = all.gone > 0 ? difference_each(in->difference, in->number, take_gone, &m, e) : 0;
+    bool walks_twice = all.gone > 0 && row_view_has_keys(in->view);
+    rc = walks_twice ? difference_each(in->difference, in->number, take_gone, &m, e) : 0;
     if (rc == 0 && in->is_reshaped) {
         rc = difference_each_key(in->difference, in->number, take_same, &m, e);
     }
-    rc = rc == 0 ? difference_each(in->difference, in->number, take_right, &m, e) : rc;
+    rc = rc == 0 ? difference_each(in->difference, in->number, walks_twice ? take_right : take_any,
+                                   &m, e)
+                 : rc;
     rc = rc == 0 && m.outer_names.count > 0 ? end_outer_keys(&m, e) : rc;
     for (uint32_t i = 0; i < m.outer_names.count; i++) {
         memory_free(m.outer_keys[i].row);
@@ -294,14 +302,13 @@ char *correction_describe(const struct correction_counts *c)
         {c->stale, "wrong key stays", "wrong keys stay"},
         {c->extra, "wrong row stays", "wrong rows stay"},
     };
-    char *text = NULL;
+    OWNED_BUFFER text = {.max = 1024};
     for (size_t i = 0; i < sizeof parts / sizeof *parts; i++) {
         if (parts[i].count > 0) {
-            OWNED char *before = text;
-            text = text_format("%s%s%" PRIu64 " %s", before == NULL ? "" : before,
-                               before == NULL ? "" : ", ", parts[i].count,
-                               parts[i].count == 1 ? parts[i].one : parts[i].many);
+            json_add_text(&text, text.size > 0 ? ", " : "");
+            report_add_count(&text, parts[i].count);
+            (void)!buffer_printf(&text, " %s", parts[i].count == 1 ? parts[i].one : parts[i].many);
         }
     }
-    return text;
+    return text.size == 0 ? NULL : memory_copy(text.data, text.size);
 }

@@ -57,6 +57,7 @@ static void clear_result(struct corrections_result *r)
     }
     memory_free(r->outputs);
     texts_clear(&r->lines);
+    texts_clear(&r->revised);
     *r = (struct corrections_result){0};
 }
 
@@ -315,8 +316,8 @@ static char *reason_of(const struct corrections *c, const struct compared_output
 static void describe(struct corrections *c, uint32_t index, const struct correction_counts *counts)
 {
     const struct compared_output *o = &c->compared->outputs[index];
-    struct texts *lines = &c->result.lines;
     uint64_t withdrawn = c->withdrawn == NULL ? 0 : c->withdrawn[index];
+    struct texts *lines = withdrawn > 0 ? &c->result.revised : &c->result.lines;
     if (withdrawn > 0) {
         texts_add(lines, text_format("%s: %" PRIu64 " %s withdrawn from its backlog", o->name,
                                      withdrawn, withdrawn == 1 ? "row is" : "rows are"));

@@ -38,6 +38,8 @@ struct corrections_result {
     uint32_t output_count;
     uint64_t listed;    /**< rows and keys that stay wrong; 0: there is no list */
     struct texts lines; /**< for a person: one for each output that has differences */
+    struct texts
+        revised; /**< the same for those with withdrawn rows, which a preview cannot know */
 };
 
 struct corrections;
