@@ -32,7 +32,8 @@ static int link_part(const char *data_path, const char *fork_path, const char *p
 {
     OWNED char *from = text_format("%s/past/%s", fork_path, part);
     OWNED char *to = text_format("%s/past/%s", data_path, part);
-    return tree_link(from, to, e);
+    int rc = tree_link(from, to, e);
+    return rc == 0 ? tree_sync(to, e) : rc;
 }
 
 /* The job's blobs of the same name go first: a link does not replace. */
@@ -52,7 +53,6 @@ static int link_blobs(const char *data_path, const char *fork_path, struct error
 int past_splice(const char *data_path, const char *fork_path, struct error *e)
 {
     struct checkpoints own = {.count = 0};
-    OWNED char *folder = text_path(data_path, "past");
     int rc = checkpoints_sweep(fork_path, e);
     rc = rc == 0 ? checkpoints_read(fork_path, &own, e) : rc;
     if (rc == 0 && own.count == 0) {
@@ -63,7 +63,6 @@ int past_splice(const char *data_path, const char *fork_path, struct error *e)
     rc = rc == 0 ? link_blobs(data_path, fork_path, e) : rc;
     rc = rc == 0 ? link_part(data_path, fork_path, "batches", e) : rc;
     rc = rc == 0 ? link_part(data_path, fork_path, "checkpoints", e) : rc;
-    rc = rc == 0 ? tree_sync(folder, e) : rc;
     if (rc != 0) {
         (void)past_remove(data_path, NULL);
     }

@@ -96,6 +96,16 @@ def a_job_that_cannot_finish_a_takeover_ends_and_a_start_does_it(place):
 
 
 @test(sample=0)
+def an_output_of_a_repair_that_failed_can_be_opened_again(place):
+    job, since = spoil(place)
+    job.save(more="events:to_files('new')")
+    job.repair(since, failpoint="swap_before_decision:kill@1", may_die=True).exits(-9, 137)
+    job.repair(since).exits(0)
+    check_equal([row[b"time"] for row in oracle.part_rows(place / "new")],
+                [time for _, time, _ in job.events[30:]], "the times of its rows")
+
+
+@test(sample=0)
 def a_power_cut_after_a_takeover_costs_only_the_past(place):
     """Records of batches and corrections in the command's folder are not synced."""
     job, since = spoil(place)

@@ -109,7 +109,7 @@ def a_window_that_began_before_the_span_is_named_as_partial(place):
     check_windows(job, 2, first=30)
 
 
-@test(each=[reloading.Files, reloading.Client], sample=0)
+@test(each=[reloading.Files, reloading.Client], slow=True)
 def input_that_flows_during_takeovers_counts_once(place, feed):
     with reloading.Live(place, reloading.COUNTED, feed=feed, lines_s=500) as live:
         for since in ("all", "batch:2"):
@@ -119,6 +119,61 @@ def input_that_flows_during_takeovers_counts_once(place, feed):
         live.stop().says(r"held for \d+ ms")
     reloading.check_totals(place, live.check())
     place.run("history", "job", "--check").exits(0)
+
+
+@test(sample=0)
+def a_repair_has_the_late_records_of_the_new_script(place):
+    job = Ledger(place, more=windows(2))
+    job.step(60)
+    since = job.change()
+    place.append("in/lines.txt", "k1 100 1\n")
+    job.run_once()
+    check_equal(len(oracle.part_rows(job.data / "late")), 1, "late records")
+    job.save(more=windows(2).replace("e.time end", "e.time end, {max_delay = '1h'}"))
+    job.repair("all").exits(0)
+    check_equal(oracle.part_rows(job.data / "late"), [], "late records after the repair")
+    job.save(more=windows(2))
+    job.repair("all").exits(0)
+    check_equal([f"batch:{batch}" for batch, _ in oracle.parts_of(job.data / "late")], [since],
+                "batches with late records after the second one")
+
+
+@test(sample=0)
+def batch_numbers_go_forward_if_the_new_script_stores_idle_batches(place):
+    """Its fork then counts further than the job has, and a second repair goes by that."""
+    ticks = """events:map_to_pair(function() return "all", 1 end)
+       :update_state_by_key(function(_, n) return (n or 0) + 1 end):to_files("ticks")"""
+    job = Ledger(place).start()
+    job.spoil(REJECTS)
+    job.stop()
+    job.save(REJECTS, ticks)
+    job.repair("all").exits(0)
+    job.step()
+    letters = oracle.parts_of(job.data / "dead_letters")
+    job.repair(f"batch:{letters[1][0]}").exits(0)
+    check_equal(sorted(letter["record"].decode() for letter in oracle.dead_letters(job.data)),
+                sorted("%s %d %d" % e for e in job.events if e[2] % 5 == 0), "the dead letters")
+    counts = [count for _, count in oracle.part_rows(place / "ticks")]
+    check_equal(counts, list(range(1, len(counts) + 1)), "the ticks")
+
+
+@test(sample=0)
+def a_repair_continues_a_rolling_file(place):
+    job = Ledger(place, "events:to_files('rolled', {roll = '1h'})").start()
+    job.repair(job.spoil(REJECTS)).exits(0)
+    job.step()
+    job.stop()
+    check_equal(sorted(row[b"time"] for row in oracle.part_rows(place / "rolled")),
+                [time for _, time, _ in job.events], "the times of the rows")
+
+
+@test(sample=0)
+def a_script_that_keeps_no_past_can_repair_once(place):
+    job = Ledger(place).start()
+    job.repair(job.spoil(), "--option", "keep=false").exits(0)
+    job.step()
+    job.check()
+    job.repair("all").exits(3).says("keeps no past")
 
 
 # --- versions -------------------------------------------------------------------------------------
@@ -232,6 +287,19 @@ def a_reload_that_comes_meanwhile_is_not_undone(place):
     job.change(REJECTS)
     check_equal(asking.type("y\n").shows("another script meanwhile").ends(), 3, "the exit code")
     check_is_spoiled(job)
+
+
+@test(sample=0)
+def an_edit_of_state_that_comes_meanwhile_is_kept(place):
+    job = Ledger(place).start()
+    asking = Terminal(place, "reload", "job", "--since", job.spoil()).shows("[y/N]")
+    job.ask("state", "job", "totals", "k1", "--set", "1000000").exits(0)
+    check_equal(asking.type("y\n").shows("repaired in batch").ends(), 0, "the exit code")
+    first = len(job.events)
+    job.step()
+    wanted = {**dict(job.rows()), "k1": 1000000 + sum(v for k, _, v in job.events[first:] if k == "k1")}
+    job.wait(lambda: job.table() == wanted, "the right table")
+    job.check_past()
 
 
 @test(each=["stops", "starts"], sample=0)

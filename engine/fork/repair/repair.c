@@ -204,7 +204,8 @@ static int gather(struct repair *r, struct error *e)
     for (size_t i = 0; i < sizeof parts / sizeof *parts && rc == 0; i++) {
         OWNED char *from = text_path(fork, parts[i]);
         OWNED char *to = text_path(r->folder, parts[i]);
-        rc = disk_rename(&disk_real, from, to, e);
+        bool is_unkept = i > 0 && access(from, F_OK) != 0; /* keep = false */
+        rc = is_unkept ? 0 : disk_rename(&disk_real, from, to, e);
     }
     rc = rc == 0 ? reject_files_sync(&r->rejects, e) : rc;
     return rc == 0 ? disk_sync_folder(&disk_real, r->folder, e) : rc;
