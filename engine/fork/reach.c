@@ -62,6 +62,7 @@ static int check_batch(struct search *s, const struct past_batch *b, struct erro
     if (rc == MILL_ENOENT) {
         s->reach->gone = b->index;
         s->reach->why = *e;
+        error_clear(e);
     }
     return rc == MILL_ENOENT ? 0 : rc;
 }

@@ -194,7 +194,8 @@ static int try_open(struct span *s, struct since since, struct error *e)
     int rc = journal_last(s->data, &last, e);
     rc = rc == 1 ? checkpoints_read(s->data, &list, e) : rc;
     if (rc == 0 && list.count == 0) {
-        rc = refuse_none(s, e);
+        checkpoints_clear(&list);
+        return refuse_none(s, e);
     }
     s->last = place_of(&last);
     struct choice c = {since, &list, &last};
