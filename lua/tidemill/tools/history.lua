@@ -87,7 +87,9 @@ end
 local function read_past(data, versions)
    local past, err = engine.past(data)
    local numbers = {}
-   for number, version in ipairs(versions) do numbers[version.hash or ""] = number end
+   for number, version in ipairs(versions) do
+      numbers[version.hash or ""], version.hash = number, nil
+   end
    for _, entry in ipairs(past and past.entries or {}) do entry.version = numbers[entry.hash] end
    if versions[1] then versions[1].past = past end
    return past, err
