@@ -140,7 +140,7 @@ int repairing_from_lua(lua_State *L)
     get_list(L, "resend", &resend);
     struct repair_options options = {
         .data = get_slice(L, 1, "data").data,
-        .modules = embedded_modules,
+        .modules = launch_modules(L),
         .request = get_slice(L, 1, "request"),
         .text = lua_istable(L, 2) ? &version : NULL,
         .choices = get_slice(L, 1, "choices"),

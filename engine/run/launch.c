@@ -12,7 +12,8 @@
 #include "data/key.h"
 #include "script/plan_read.h"
 
-#define LAUNCH "tidemill.launch"
+#define LAUNCH  "tidemill.launch"
+#define MODULES "tidemill.modules"
 
 struct launch *launch_check(lua_State *L, int index)
 {
@@ -324,6 +325,8 @@ static void push_pointer(lua_State *L, const void *in)
 void launch_preload(lua_State *L, const struct embedded_module *modules,
                     const struct launch_additions *additions)
 {
+    push_pointer(L, modules);
+    lua_setfield(L, LUA_REGISTRYINDEX, MODULES);
     lua_getglobal(L, "package");
     lua_getfield(L, -1, "preload");
     push_pointer(L, modules);
@@ -331,4 +334,12 @@ void launch_preload(lua_State *L, const struct embedded_module *modules,
     lua_pushcclosure(L, open_module, 2);
     lua_setfield(L, -2, "tidemill.engine");
     lua_pop(L, 2);
+}
+
+const struct embedded_module *launch_modules(lua_State *L)
+{
+    lua_getfield(L, LUA_REGISTRYINDEX, MODULES);
+    const struct embedded_module *modules = lua_touserdata(L, -1);
+    lua_pop(L, 1);
+    return modules;
 }

@@ -57,6 +57,8 @@ struct launch_additions {
  *  @param additions  borrowed while the state lives; or NULL */
 void launch_preload(lua_State *L, const struct embedded_module *modules,
                     const struct launch_additions *additions);
+/** @return what launch_preload was given */
+const struct embedded_module *launch_modules(lua_State *L);
 /** @return the launch at an index; anything else raises an error */
 struct launch *launch_check(lua_State *L, int index);
 
