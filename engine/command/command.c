@@ -300,7 +300,7 @@ static int launch_state(lua_State *L)
     const struct command_run *run = check_run(l, L);
     struct error e = {0};
     OWNED_BUFFER answer = {.max = LIMIT_CONTROL_ANSWER_BYTES};
-    if (inspect_state_values(&run->runner.now->job, buffer_slice(&l->value), &answer, &e) != 0) {
+    if (inspect_state(&run->runner.now->job, buffer_slice(&l->value), &answer, &e) != 0) {
         lua_pushnil(L);
         lua_pushstring(L, e.message);
         return 2;

@@ -34,11 +34,16 @@ void state_look_close(struct state_look *l)
     state_shown_deinit(&l->shown);
 }
 
+int state_look_show(struct state_look *l, const struct key_state *k, struct error *e)
+{
+    bool has_none = l->subject.form->has_values && key_state_in(k, AREA_VALUE).count == 0;
+    return has_none ? 0 : state_subject_show(&l->subject, k, &l->shown, e);
+}
+
 /* --- a list of states --- */
 
 struct list {
     struct state_look look;
-    bool is_whole;
     struct buffer states;
     uint32_t count;
 };
@@ -46,11 +51,11 @@ struct list {
 static int add_state(struct list *l, const struct key_state *k, struct error *e)
 {
     const struct state_shown *shown = &l->look.shown;
-    int rc = state_subject_show(&l->look.subject, k, &l->look.shown, e);
-    if (rc != 1 || (shown->value.size == 0 && !l->is_whole)) {
-        return rc < 0 ? rc : 0;
+    int rc = state_look_show(&l->look, k, e);
+    if (rc != 1) {
+        return rc;
     }
-    bool has_more = l->is_whole && shown->more_count > 0;
+    bool has_more = shown->more_count > 0;
     OWNED_BUFFER text = {.max = (size_t)LIMIT_KEY_BYTES_MAX * 8};
     (void)!json_add_key(&text, k->key.data, k->key.size);
     mill_pack_map(&l->states, 1u + (shown->value.size > 0) + has_more);
@@ -99,10 +104,10 @@ static int add_states(struct list *l, struct slice request, struct error *e)
 }
 
 static int answer(struct store *store, const struct identity_set *members, struct slice request,
-                  bool is_whole, struct buffer *into, struct error *e)
+                  struct buffer *into, struct error *e)
 {
     struct mill_cell name = cell_of_msgpack(cell_find(request, "operator"));
-    struct list l = {.is_whole = is_whole, .states.max = into->max};
+    struct list l = {.states.max = into->max};
     int rc = state_look_open(&l.look, store, members,
                              (struct slice){name.ptr, name.kind == MILL_STRING ? name.len : 0}, e);
     rc = rc == 0 ? add_states(&l, request, e) : rc;
@@ -116,13 +121,7 @@ static int answer(struct store *store, const struct identity_set *members, struc
 
 int inspect_state(const struct job *job, struct slice request, struct buffer *into, struct error *e)
 {
-    return answer(job->data->store, &job->identities, request, true, into, e);
-}
-
-int inspect_state_values(const struct job *job, struct slice request, struct buffer *into,
-                         struct error *e)
-{
-    return answer(job->data->store, &job->identities, request, false, into, e);
+    return answer(job->data->store, &job->identities, request, into, e);
 }
 
 int inspect_state_stored(const struct data_folder *d, struct slice request, struct buffer *into,
@@ -137,7 +136,7 @@ int inspect_state_stored(const struct data_folder *d, struct slice request, stru
                          d->path);
     }
     int rc = state_subject_identities(d->store, &members, e);
-    rc = rc == 0 ? answer(d->store, &members, request, true, into, e) : rc;
+    rc = rc == 0 ? answer(d->store, &members, request, into, e) : rc;
     identity_set_deinit(&members);
     return rc;
 }

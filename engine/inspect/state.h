@@ -17,10 +17,7 @@
  *  @return 0; MILL_EINVAL: there is no such operator; what the store says */
 int inspect_state(const struct job *job, struct slice request, struct buffer *into,
                   struct error *e);
-/** The same without `more`, and without keys that have no value: for tests of scripts. */
-int inspect_state_values(const struct job *job, struct slice request, struct buffer *into,
-                         struct error *e);
-/** As inspect_state, where no job runs. A job_request_reader. */
+/** The same where no job runs. A job_request_reader. */
 int inspect_state_stored(const struct data_folder *d, struct slice request, struct buffer *into,
                          struct error *e);
 
@@ -36,3 +33,6 @@ struct state_look {
 int state_look_open(struct state_look *l, struct store *store, const struct identity_set *members,
                     struct slice name, struct error *e);
 void state_look_close(struct state_look *l);
+/** As state_subject_show, into l->shown. Where each key that the script knows has a value, one that
+ *  has only held records has no state yet. */
+int state_look_show(struct state_look *l, const struct key_state *k, struct error *e);

@@ -9,7 +9,6 @@
 #include "inspect/state.h"
 #include "run/background.h"
 #include "stage/state_view.h"
-#include "stage/with_state/held.h"
 #include "state/key_range.h"
 #include "web/answer.h"
 
@@ -37,7 +36,7 @@ struct lookup {
 static int write_shown(struct lookup *l, const struct key_state *k, struct buffer *json)
 {
     struct state_shown *shown = &l->look.shown;
-    int rc = state_subject_show(&l->look.subject, k, shown, &l->error);
+    int rc = state_look_show(&l->look, k, &l->error);
     if (rc != 1) {
         return rc;
     }
@@ -87,12 +86,11 @@ static void write_next(struct buffer *json, const struct buffer *key)
     (void)!buffer_append_text(json, "\"");
 }
 
-/* The store has most kinds of state by time, and held records too. Then all keys are read. */
+/* The store has most kinds of state by time. Then all keys are read. */
 static int find_keys(struct lookup *l, struct key_range *range)
 {
     const struct state_subject *s = &l->look.subject;
-    bool holds = (s->form->areas & AREA_BIT(AREA_HELD)) != 0;
-    if (s->form->has_values && (!holds || held_count(s->store, s->number).records == 0)) {
+    if (s->form->has_values) {
         return key_range_find(range, s->store, &l->error);
     }
     struct key_state k;

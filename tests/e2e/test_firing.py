@@ -56,7 +56,7 @@ def state_lists_what_fires_in_a_running_and_a_stopped_job(place):
             check("states: last" in out, "the other operator is not named: {}", out)
             check(b'"firing"' in place.run("state", "job", "hot", wanted[0][0]).out, "one key")
             running.signal(signal.SIGTERM).wait().exits(0)
-    place.run("state", "job", "last").exits(1, 2).says("runs|running")
+    check(place.run("state", "job", "last").exits(0).out, "a stopped job shows no other state")
 
 
 def seconds(text):
