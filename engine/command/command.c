@@ -3,6 +3,7 @@
 #include <lauxlib.h>
 
 #include "base/memory.h"
+#include "command/attach.h"
 #include "command/cluster_instance.h"
 #include "command/profiling.h"
 #include "command/prompt.h"
@@ -240,6 +241,12 @@ static void take_rows(void *context, uint32_t output, struct slice rows)
     lua_rawseti(L, -2, (int)output + 1);
 }
 
+static void on_step_tick(void *context)
+{
+    struct command_run *run = context;
+    status_show_progress(&run->status, &run->runner);
+}
+
 static int launch_open(lua_State *L)
 {
     struct launch *l = launch_check(L, 1);
@@ -250,6 +257,8 @@ static int launch_open(lua_State *L)
     struct command_run *run = begin(l, &options);
     options.on_rows = take_rows;
     options.on_epoch = NULL;
+    status_open(&run->status, get_flag(L, "show_status"));
+    options.on_tick = run->status.is_live ? on_step_tick : NULL;
     if (runner_open(&run->runner, &options, &e) != 0) {
         end(l);
         return luaL_error(L, "%s", e.message);
@@ -272,7 +281,9 @@ static int launch_step(lua_State *L)
     struct error e = {0};
     lua_newtable(L);
     run->L = L;
-    if (runner_step(&run->runner, &e) != 0) {
+    int rc = runner_step(&run->runner, &e);
+    status_close(&run->status);
+    if (rc != 0) {
         lua_pushnil(L);
         lua_pushstring(L, e.message);
         return 2;
@@ -365,6 +376,7 @@ static void add_functions(lua_State *L)
 {
     tools_register(L);
     prompt_register(L);
+    attach_register(L);
     profiling_register(L);
 }
 

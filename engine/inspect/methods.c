@@ -30,7 +30,9 @@ static int status(void *context, struct slice request, struct buffer *answer, st
     const char *held_by = status_held_by(r);
     (void)request;
     (void)e;
-    mill_pack_map(answer, held_by == NULL ? 6 : 7);
+    char folder[PATH_MAX];
+    mill_pack_map(answer, held_by == NULL ? 7 : 8);
+    pack_text(answer, "folder", getcwd(folder, sizeof folder) == NULL ? "" : folder);
     pack_number(answer, "pid", getpid());
     pack_text(answer, "job", r->now->job.graph->name);
     pack_text(answer, "script", r->now->job.options.source->canonical);

@@ -734,6 +734,10 @@ int runner_run(struct runner *r, struct error *e)
 int runner_step(struct runner *r, struct error *e)
 {
     r->is_stepping = true;
+    if (r->options.on_tick != NULL) {
+        uv_update_time(&r->loop.uv);
+        uv_timer_start(&r->tick_timer, on_tick, TICK_MS, TICK_MS);
+    }
     begin_next_epoch(r);
     if (r->ending.end == RUNNER_RUNS) {
         uv_run(&r->loop.uv, UV_RUN_DEFAULT);

@@ -173,6 +173,17 @@ void status_show(struct status *s, const struct runner *r)
     s->is_shown = true;
 }
 
+void status_show_progress(struct status *s, const struct runner *r)
+{
+    int share = read_so_far(s, r);
+    OWNED char *line = share < 0 || share == 100
+                           ? memory_text(CLEAR_LINE "computing  (Ctrl-C stops)")
+                           : text_format(CLEAR_LINE "reading: %d %%  (Ctrl-C stops)", share);
+    log_write_over(true);
+    write_line(line, fit(strlen(line)));
+    s->is_shown = true;
+}
+
 /* The engine's own outputs are not counted, nor those that the terminal shows. */
 static const char *find_folder(const struct graph *g, uint32_t *count)
 {

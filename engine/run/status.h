@@ -37,6 +37,8 @@ void status_greet(struct status *s, const struct runner *r);
 /** Write the line anew: what the last epoch took, how fast input is read now, with --once how much
  * of it is read, and why it is not read while it is not. */
 void status_show(struct status *s, const struct runner *r);
+/** The same for the prompt, whose one batch reads all input: only how far it has come. */
+void status_show_progress(struct status *s, const struct runner *r);
 /** Why no input is taken. @return NULL: it is */
 const char *status_held_by(const struct runner *r);
 /** At the end of a run that went well: an error that says what it has left, or (none) perhaps that

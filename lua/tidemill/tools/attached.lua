@@ -1,14 +1,25 @@
---- What can be typed at the prompt of `tidemill attach`: looks into a running job, and changes of
---- its script. The prompt's Lua runs here; the job only answers requests, so nothing that is typed
---- can harm it.
+--- What can be typed at the prompt of `tidemill attach`: all of `tidemill repl` with the script
+--- that runs, looks into the job and its past, and changes of its script. The prompt's Lua runs
+--- here; the job only answers requests, so nothing that is typed can harm it.
 local engine = require "tidemill.engine"
+local forked = require "tidemill.tools.forked"
+local job_answers = require "tidemill.tools.job_answers"
 local json = require("tidemill.values.records").json
 local looking = require "tidemill.tools.looking"
+local msgpack = require("tidemill.values.records").msgpack
+local playground = require "tidemill.tools.playground"
+local public_names = require("tidemill.tools.completion").public_names
 local reload = require "tidemill.tools.reload"
+local session_commands = require "tidemill.tools.session_commands"
+local steps = require "tidemill.compile.steps"
 
 local M = {}
 
 local HELP = {
+   { "past", 'past("map", "10m")', "what a step gave in that time, as a stream to go on from" },
+   { "describe", "describe(stream)", "its fields, with their types, nulls and examples" },
+   { "diff", 'diff("new.lua", "1h")', "what a script would have changed; diff() takes the file" },
+   { "replay", 'replay("ann", "1h")', "a key's records, states and rows" },
    { "stats", "stats()", "what each operator does with its records, and the last batch" },
    { "errors", "errors()", "why records failed or were late" },
    { "why", "why()", "why windows stay open or batches are slow" },
@@ -25,10 +36,8 @@ local HELP = {
    { "reload", "reload()", 'reloads the script; reload("other.lua") loads another one' },
    { "undo", "undo()", "goes back to the previous version of the script; undo(3) to version 3" },
    { "history", "history()", "the versions of the script" },
+   { "mill", "mill.stream{1, 2}", "streams and the script's variables work as in tidemill repl" },
 }
-
-local Attached = {}
-Attached.__index = Attached
 
 --- Run a command that prints its answer. @return nothing, so that the prompt shows nothing more
 local function print_answer(f, options, ...)
@@ -38,7 +47,7 @@ local function print_answer(f, options, ...)
 end
 
 --- The functions by their names.
-local function make_functions(data)
+local function make_functions(data, answers)
    local function ask(method, request)
       local answer, err = engine.ask(data, method, request)
       if answer == nil then error(err, 0) end
@@ -60,11 +69,14 @@ local function make_functions(data)
    end
    function f.state(operator, key, limit)
       if key == nil then
+         answers:add("state", {})
          return print_answer(looking.state, { data = data, operator = operator,
             limit = limit or 10 })
       end
       local found = ask("state", { operator = operator, key = key })
-      return found[1] and found[1].value
+      local value = found[1] and found[1].value
+      answers:add("state", { value = msgpack.decode(msgpack.encode { value })[1] }) -- a copy
+      return value
    end
    function f.scan(operator, after, limit)
       print_answer(looking.state, { data = data, operator = operator,
@@ -88,77 +100,211 @@ local function make_functions(data)
    return f
 end
 
-local LIBRARIES = { "assert", "error", "ipairs", "math", "next", "pairs", "pcall", "select",
-   "string", "table", "tonumber", "tostring", "type", "unpack" }
-
---- @param data string the job's data directory
---- @return table the world of tools/prompt.lua
-function M.new(data)
-   local self = setmetatable({ name = "prompt", line = 1, env = {}, commands = {} }, Attached)
-   for _, name in ipairs(LIBRARIES) do self.env[name] = _G[name] end
-   self.env.print = print
-   for name, f in pairs(make_functions(data)) do
-      self.env[name], self.commands[f] = f, true
+--- The options of a command, from a table: {since = "1h", all = true, set = {limit = 5}}.
+local function add_options(words, name, given)
+   if given ~= nil and type(given) ~= "table" then
+      error(('%s: its options are a table, such as { since = "10m" }'):format(name), 0)
    end
-   return self
-end
-
-function Attached.keep() end
-function Attached.answer() return {} end
-function Attached.is_stream() return false end
-
-function Attached.line_of(_, number, current)
-   for line in (current .. "\n"):gmatch("([^\n]*)\n") do
-      number = number - 1
-      if number == 0 then return line end
+   for _, option in ipairs(public_names(given or {})) do
+      local value, word = given[option], "--" .. option:gsub("_", "-")
+      if type(value) == "table" then
+         for _, inner in ipairs(public_names(value)) do
+            words[#words + 1] = ("%s=%s=%s"):format(word, inner, tostring(value[inner]))
+         end
+      elseif value then
+         words[#words + 1] = value == true and word or word .. "=" .. tostring(value)
+      end
    end
 end
 
---- The name of a function alone calls it: stats.
-function Attached:show(value)
-   if not self.commands[value] then return nil end
-   value()
-   return {}
+local INTERRUPTED = 130
+
+--- diff and replay are the commands, in a process of their own.
+local function add_commands(f, data, run_unsafe)
+   local function run(name, given, code_max, ...)
+      local words = { name, "--data=" .. data, run_unsafe and "--run-unsafe" or nil }
+      add_options(words, name, type(given) == "string" and { since = given } or given)
+      for _, word in ipairs { ... } do words[#words + 1] = word end
+      local code = engine.run_command(words)
+      if code == INTERRUPTED then error("stopped", 0) end
+      if code > code_max then error(("%s has ended with exit code %d"):format(name, code), 0) end
+   end
+   function f.diff(script, given)
+      if type(script) == "table" then script, given = nil, script end
+      run("diff", given, 1, script and "--", script and tostring(script))
+   end
+   function f.replay(key, given)
+      if key == nil then error('replay: write replay("ann"), or replay("ann", "10m")', 0) end
+      run("replay", given, 0, "--key=" .. (type(key) == "string" and key or json.encode(key)))
+   end
 end
 
-function Attached.help(name)
-   local lines = {}
+local function has_other_script(world, data)
+   local versions = engine.ask(data, "history", {})
+   return versions and versions[1] and versions[1].hash ~= world.attached.hash
+end
+
+--- What compile/steps.lua takes for a name, or for a stream of the script.
+local function step_of(world, data, operator)
+   local variable = type(operator) == "string" and world.attached.streams[operator]
+   local node = world:is_stream(operator) and operator.node or variable
+   if not node then
+      if type(operator) == "string" and operator ~= "" then return operator end
+      error('past: write past("operator", "10m"), with a step\'s name or a stream of the script', 0)
+   end
+   if node.id > world.attached.node_count then
+      error("past: the job does not have this stream; begin with one of the script's, and add "
+         .. "the other steps after past(...)", 0)
+   end
+   if has_other_script(world, data) then
+      if variable then return operator end
+      error("past: the job has another script than this prompt; attach again, or write the "
+         .. "step's name", 0)
+   end
+   return "#" .. (node.output and node.input or node).id
+end
+
+local function warn_about_reloads(data, first_batch)
+   local past, changed = engine.past(data), nil
+   for i, entry in ipairs(past and past.entries or {}) do
+      if i > 1 and entry.kind == "script" and entry.batch > first_batch then
+         changed = entry.batch
+      end
+   end
+   if changed then
+      engine.log("warn", ("past: these rows are what the present script gives for those batches; "
+         .. 'the job has run it since "batch:%.0f"'):format(changed))
+   end
+end
+
+local function read_past(data, step, since, run_unsafe)
+   local found, err = engine.past_rows(data, { since = since, run_unsafe = run_unsafe,
+      request = msgpack.encode { steps = steps.ONE .. step } })
+   if not found then error(err == "stopped" and err or "past: " .. err, 0) end
+   warn_about_reloads(data, found.batch)
+   return { files = found.files, value = { folder = found.folder, is_wrapped = found.wrapped > 0,
+      shape = (found.step or ""):sub(#steps.PREFIX + 1) } }
+end
+
+local function make_past(world, data, run_unsafe)
+   local answers, open = world.attached.answers, world.attached.open
+   local stream_of = assert(load("return " .. job_answers.PAST_STREAM, "=past", "t", world.env))()
+   return function(operator, since)
+      if since ~= nil and type(since) ~= "string" then
+         error('past: the time is a string, such as "10m" or "2026-03-01 14:00"', 0)
+      end
+      local step = step_of(world, data, operator)
+      local question = step .. "\n" .. (since or "all")
+      collectgarbage() -- removes the files of rows that nothing needs
+      local answer = answers:find_past(question) or read_past(data, step, since, run_unsafe)
+      answer.question, open[answer.files] = question, true
+      answers:add("past", answer)
+      return stream_of(world.job, answer.value)
+   end
+end
+
+--- The script that runs, as tools/playground.lua takes it. @return table? spec, string hash or why
+local function running_script(data, run_unsafe)
+   local now, err = engine.ask(data, "history", { number = 1 })
+   if not now then return nil, err end
+   local spec = { path = now.path, text = now.text, modules = now.modules, args = now.set or {},
+      overrides = now.option or {}, allow = {} }
+   for name in pairs(playground.OVERRIDES) do spec.overrides[name] = nil end
+   for _, name in ipairs(now.allow or {}) do spec.allow[name] = true end
+   forked.adapt(spec, { is_again = true, has_consent = run_unsafe }, { time_ms = now.time })
+   return spec, now.hash
+end
+
+--- Without the script, all else is still there.
+local function open_world(data, run_unsafe, attached)
+   local ok, world = pcall(function()
+      local spec, hash = running_script(data, run_unsafe)
+      if not spec then error(hash, 0) end
+      attached.hash = hash
+      return playground.new(spec, nil, nil, attached)
+   end)
+   if ok then return world end
+   engine.log("info", "the script's variables are not here: " .. tostring(world))
+   return playground.new(nil, nil, nil, attached)
+end
+
+--- The script's variables whose streams past() takes by name. A step of that name comes first.
+local function find_streams(world)
+   local streams = {}
+   for name, value in next, world.env do
+      streams[name] = world:is_stream(value) and value.node or nil
+   end
+   for _, node in ipairs(world.job.nodes) do
+      if node.name then streams[node.name] = nil end
+   end
+   return streams
+end
+
+--- A variable of the script that has a function's name gets a `_` after it.
+---@return string Lua text that does the same
+local function make_room(world, names)
+   local text = ""
+   for _, name in ipairs(names) do
+      local value = rawget(world.env, name)
+      if value ~= nil and not world.commands[value] then
+         world.env[name .. "_"], text = value, ("%s%s_ = %s "):format(text, name, name)
+         engine.log("info", ("the script's %s is %s_ here"):format(name, name))
+      end
+   end
+   return text
+end
+
+local function help(name)
+   local lines, is_all = {}, name == nil or name == ""
    for _, topic in ipairs(HELP) do
-      if name == nil or name == "" or name == topic[1] then
+      if is_all or name == topic[1] then
          lines[#lines + 1] = ("%-24s%s"):format(topic[2], topic[3])
       end
    end
-   if #lines == 0 then return { ("there is no %s here; ? lists the commands"):format(name) } end
-   return lines
+   return (is_all or lines[1]) and lines or session_commands.help(name)
 end
 
---- The next five are for completion.lua.
-function Attached.topics()
-   local names = {}
-   for i, topic in ipairs(HELP) do names[i] = topic[1] end
-   return names
-end
-
-function Attached.paths() return {} end
-function Attached.options() return {} end
-function Attached.fields() return {} end
-
-function Attached.methods(_, value)
-   local names = {}
-   for name in pairs(type(value) == "string" and string or {}) do names[#names + 1] = name end
-   table.sort(names)
-   return names
+--- @param data string the job's data directory
+--- @param how table? {folder = the job's working folder, run_unsafe =}
+--- @return table the world of tools/prompt.lua
+function M.new(data, how)
+   how = how or {}
+   local is_elsewhere = how.folder and how.folder ~= "" and how.folder ~= engine.real_path(".")
+   local attached = { answers = job_answers.new(), folder = is_elsewhere and how.folder or nil,
+      open = setmetatable({}, { __mode = "k" }) }
+   local world = open_world(data, how.run_unsafe, attached)
+   attached.streams, attached.node_count = find_streams(world), #world.job.nodes
+   local f = make_functions(data, attached.answers)
+   add_commands(f, data, how.run_unsafe)
+   f.past = make_past(world, data, how.run_unsafe)
+   local names = public_names(f)
+   local renaming = make_room(world, names)
+   function attached.text() return renaming .. attached.answers:text(names) end
+   for _, name in ipairs(names) do world.env[name], world.commands[f[name]] = f[name], true end
+   world.help = help
+   world:add_command("help", function(_, about) return help(about) end)
+   world:add_command("run", function() error("the job runs already; reload() changes it", 0) end)
+   local reference_topics = world.topics
+   function world.topics()
+      local topics = reference_topics()
+      for _, topic in ipairs(HELP) do topics[#topics + 1] = topic[1] end
+      return topics
+   end
+   return world
 end
 
 --- `tidemill attach JOB`
----@param options table data, execute, plain
+---@param options table data, execute, plain, run_unsafe
 ---@return integer exit code, string? message
 function M.main(options)
    local status, err, code = engine.ask(options.data, "status", {})
    if not status then return code, err end
    engine.log("info", ("%s runs %s, at batch %.0f. ? lists the commands"):format(status.job,
       status.script, status.epoch))
-   return require("tidemill.tools.repl").converse(M.new(options.data), options)
+   local world = M.new(options.data, { folder = status.folder, run_unsafe = options.run_unsafe })
+   code = require("tidemill.tools.repl").converse(world, options)
+   for files in pairs(world.attached.open) do files:close() end
+   return code
 end
 
 return M

@@ -5,7 +5,8 @@
 ---
 ---     methods(value, text)   names after "value:"; the value is nil if it is not known, but only
 ---                            the text that gives it
----     fields(expression)     names of the fields of the records of a stream
+---     fields(expression, path)   names of the fields of the records of a stream; with a list of
+---                            names and numbers, of what is there in each record
 ---     options(expression)    names of the options of a call that ends where its options begin
 ---     paths(start)           files and folders whose paths begin with a text
 ---     topics()               names for `?name`
@@ -106,12 +107,37 @@ local function stream_of_parameter(text, list, name)
    end
 end
 
+--- The names and numbers that follow a variable, as in `e.user["home town"][1]`.
+---@return string? variable, table path; nothing if the text is more than that
+local function split_path(text)
+   local list, path, i = tokens.of(text), {}, 2
+   while list[i] do
+      local t, closing = list[i + 1] or {}, list[i + 2] or {}
+      if list[i].text == "." and t.kind == "name" then
+         path[#path + 1], i = t.text, i + 2
+      elseif list[i].text == "[" and closing.text == "]" and t.kind ~= "name" then
+         local chunk = load("return " .. t.text, "=key", "t", {})
+         path[#path + 1], i = chunk and chunk(), i + 3
+      else
+         return nil
+      end
+   end
+   return list[1].text, path
+end
+
+--- The fields of what a chain gives that begins with a function's record. @return table? names
+local function fields_of_chain(world, text, list, chain)
+   local variable, path = split_path(chain)
+   local stream = variable and stream_of_parameter(text, list, variable)
+   return stream and world:fields(stream, path)
+end
+
 --- The names that can follow "value.". @return table names, boolean? whether they are fields
 local function members(world, text, list)
    local path = chain_text(text, list, #list - 1)
    if not path then return {} end
-   local stream = stream_of_parameter(text, list, path)
-   if stream then return world:fields(stream), true end
+   local fields = fields_of_chain(world, text, list, path)
+   if fields then return fields, true end
    return names_of(value_of(world.env, path))
 end
 
@@ -190,13 +216,15 @@ end
 --- What the text in quotes at the end names: a field, as in `e["pri` and `s:event_time("ti`, or a
 --- path.
 local function quoted_names(world, text, list, start)
-   local i, stream = #list - 1, nil
+   local i, fields = #list - 1, nil
    if i > 1 and list[i].text == "[" then
-      stream = stream_of_parameter(text, list, chain_text(text, list, i - 1))
+      local chain = chain_text(text, list, i - 1)
+      fields = chain and fields_of_chain(world, text, list, chain)
    elseif i > 3 and list[i].text == "(" and list[i - 1].text == "event_time" then
-      stream = chain_text(text, list, i - 3)
+      local stream = chain_text(text, list, i - 3)
+      fields = stream and world:fields(stream)
    end
-   return stream and world:fields(stream) or world:paths(start)
+   return fields or world:paths(start)
 end
 
 --- What a word can become, in order, each once.

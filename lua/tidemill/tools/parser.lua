@@ -206,6 +206,7 @@ function M.make(has_failpoints)
       "Inspect a running job at a prompt, and change its script.")
    attach:option("-e --execute", "Run this code and exit."):argname("CODE")
    attach:flag("--plain", "Turn off colours and line editing.")
+   attach:flag("--run-unsafe", "Run scripts that allow io, os or ffi: what they do is done again.")
    add_log_options(attach)
 
    local peek = add_job_command(parser, "peek",

@@ -41,7 +41,8 @@ local HELPERS = [[
 do
    local mill, returned, files = require "tidemill", (JOB), FILES
    job = job or returned
-   mill.say, print = print, function() end
+   mill.say, mill.shown_job, print = print, returned, function() end
+   describe = describe or function(s) return { described = s } end
    function mill.stream(...)
       local is_list = select("#", ...) == 1 and type(...) == "table"
       return returned:queue_stream { is_list and ... or { ... } }
@@ -128,9 +129,31 @@ local function add_functions(self, mill)
    function mill.file(path, given)
       local file = look_at(path, given)
       read_columns.drop_given(file.options.types, given)
+      if self.folder then file.folder = engine.real_path(file.folder) end
       self.files[path] = file
       return self.job:file_stream(file.folder, saving.merge_options(file.options, given))
    end
+end
+
+local Description = {} -- the metatable of what describe() gives
+
+local function add_describe(self)
+   self.env.describe = self.env.describe or function(value)
+      if not self:is_stream(value) then
+         options.fail("describe: it takes a stream, not %s", options.show(value))
+      end
+      return setmetatable({ described = value }, Description)
+   end
+end
+
+--- Call a function in the folder from which the script's paths begin.
+local function in_folder(self, f, ...)
+   local here = self.folder and engine.real_path(".")
+   if not (here and engine.change_folder(self.folder)) then return f(...) end
+   local ok, result = pcall(f, ...)
+   engine.change_folder(here)
+   if not ok then error(result, 0) end
+   return result
 end
 
 local function write_words(...)
@@ -145,10 +168,11 @@ local function load_script(self, spec)
    spec.text = self.begin .. "\ndo (...)() end return (" .. self.returned .. "\n)"
    spec.call = function(chunk, handler)
       env = getfenv(chunk)
-      env.print = write_words
+      env.print = self.attached and function() end or write_words
       return engine.call_loader(function() return chunk(evaluation.keep_locals(env)) end, handler)
    end
    self.job, self.env = script.load(spec), env
+   env.print = write_words
    env.job, env.mill = env.job or self.job, env.require "tidemill"
    for _, node in ipairs(self.job.nodes) do
       if node.name and node.name:find("^[%a_][%w_]*$") and env[node.name] == nil then
@@ -157,32 +181,38 @@ local function load_script(self, spec)
       end
    end
    add_functions(self, env.mill)
+   add_describe(self)
 end
 
 Playground.help = session_commands.help
+
+--- The options that the prompt sets, unless its command line does.
+M.OVERRIDES = OVERRIDES
 
 local function count_line_ends(text) return select(2, text:gsub("\n", "")) end
 
 --- @param given table? the spec of a script (cli.make_spec) whose streams are there to go on from
 ---@param jit_off boolean? interpret everything
 ---@param allow table? {[name] = true}: what is open where no script says it
-function M.new(given, jit_off, allow)
+---@param attached table? for a running job: {folder = its working folder, if that is another one,
+--- answers = of tools/job_answers.lua, text = function(world) -> Lua text before the entries}
+function M.new(given, jit_off, allow, attached)
    local spec = given
       or { path = "prompt", text = EMPTY, args = {}, overrides = {}, allow = allow or {} }
    for name, value in pairs(OVERRIDES) do spec.overrides[name] = spec.overrides[name] or value end
-   spec.modules, spec.read_file = {}, launch_module.read_file
-   spec.time_ms = os.time() * 1000
+   spec.modules, spec.read_file = spec.modules or {}, launch_module.read_file
+   spec.time_ms = spec.time_ms or os.time() * 1000
    local begin, returned = tokens.split_return(spec.text)
    if not returned then
       error(("%s: the script must end with `return job`"):format(spec.path), 0)
    end
    local self = setmetatable({
       name = spec.path, spec = spec, begin = begin, returned = returned, entries = {}, files = {},
-      warned = {},
+      warned = {}, attached = attached, folder = attached and attached.folder,
       named = {}, asked = {}, commands = {}, is_script = given ~= nil, jit_off = jit_off,
       line = count_line_ends(begin) + 3,
    }, Playground)
-   load_script(self, spec)
+   in_folder(self, load_script, self, spec)
    session_commands.add(self)
    return self
 end
@@ -214,13 +244,23 @@ function Playground:is_stream(value)
       or type(value) == "table" and getmetatable(value) == getmetatable(stream.new({}))
 end
 
+local function is_description(value)
+   return type(value) == "table" and getmetatable(value) == Description
+end
+
+function Playground:begin_entry(goes_on)
+   if self.attached then self.attached.answers:begin_entry(goes_on) end
+end
+
 --- Keep an entry that succeeded, if it did more than to give a value.
 function Playground:keep(text, result)
    if #self.asked > 0 then return end
+   local value = result.values[1]
    if result.kind == "expression"
-      and (not loadstring(text) or self:is_stream(result.values[1])) then
+      and (not loadstring(text) or self:is_stream(value) or is_description(value)) then
       return
    end
+   if self.attached then self.attached.answers:keep() end
    text = tokens.split_return(text)
    self.entries[#self.entries + 1] = text
    self.line = self.line + count_line_ends(text) + 1
@@ -246,7 +286,9 @@ function Playground:script_of(expression, files)
       JOB = self.returned, FILES = literal.write(files or self.files),
       NAMED = literal.write(self.named),
    }
-   local parts = { self.begin, (HELPERS:gsub("%u%u%u+", holes):gsub("\n%s*", " ")) }
+   local helpers = HELPERS:gsub("%u%u%u+", holes)
+      .. (self.attached and " " .. self.attached.text(self) or "")
+   local parts = { self.begin, (helpers:gsub("\n%s*", " ")) }
    for _, entry in ipairs(self.entries) do parts[#parts + 1] = entry end
    parts[#parts + 1] = SHOW:gsub("\n%s*", " ") .. expression .. "\n)"
    return table.concat(parts, "\n")
@@ -293,32 +335,40 @@ function Playground:options(call)
 end
 
 --- The last answer is kept, because Tab is pressed more than once.
-function Playground:fields(expression)
+function Playground:fields(expression, path)
    local text = self:script_of(expression)
    if self.fields_text ~= text then
-      local ok, names = pcall(function() return sample.fields(self:run_sample(text)) end)
-      self.fields_text, self.fields_found = text, ok and names or {}
+      local ok, found = pcall(self.run_sample, self, text)
+      self.fields_text, self.fields_found = text, ok and found or { rows = {} }
    end
-   return self.fields_found
+   return sample.fields(self.fields_found, path)
 end
 
---- Run a script up to the first rows of its output.
-function Playground:run_sample(text)
+local function run_sample(self, text, wanted)
    local spec = {}
    for name, part in pairs(self.spec) do spec[name] = part end
    spec.text, spec.fingerprint, spec.is_running = text, nil, nil
    local launch, plan = launch_module.prepare(spec)
-   if #plan.stages > 0 and spec.overrides.batch_bytes == sample.BATCH then
-      spec.overrides = { batch_bytes = sample.COLLECTED_BATCH }
+   local is_whole = false
+   if (#plan.stages > 0 or wanted.rows) and spec.overrides.batch_bytes == sample.BATCH then
+      is_whole = wanted.is_exact and sample.needs_whole(plan)
+      spec.overrides = { batch_bytes = is_whole and sample.WHOLE_BATCH or sample.COLLECTED_BATCH }
       for name, value in pairs(self.spec.overrides) do
          spec.overrides[name] = spec.overrides[name] or value
       end
       spec.fingerprint, spec.is_running = nil, nil
       launch, plan = launch_module.prepare(spec)
    end
-   local found = sample.take(launch, plan, self.jit_off)
+   local found = sample.take(launch, plan, self.jit_off,
+      { rows = wanted.rows, is_whole = is_whole })
    found.warnings = mistakes.warnings(plan, spec)
    return found
+end
+
+--- Run a script up to the first rows of its output.
+---@param wanted table? {rows = how many, is_exact = whether aggregates must be of all input}
+function Playground:run_sample(text, wanted)
+   return in_folder(self, run_sample, self, text, wanted or {})
 end
 
 --- The first records of a source of another script.
@@ -331,15 +381,16 @@ function Playground:source_rows(text, name, id)
 end
 
 --- The first rows of a stream. The guessed type of a column that it does not read costs it no rows.
-local function sample_of(self, expression)
-   local found = self:run_sample(self:script_of(expression))
+local function sample_of(self, expression, rows)
+   local wanted = { rows = rows, is_exact = true }
+   local found = self:run_sample(self:script_of(expression), wanted)
    if #found.letters == 0 then return found end
    local files, unread = saving.files_for({
       entries = self.entries, files = self.files, begin = self.begin, modules = self.spec.modules,
    }, expression)
    for _, letter in ipairs(found.letters) do
       if unread[records.json.decode(letter).reason:match('^(.-): "') or ""] then
-         return self:run_sample(self:script_of(expression, files))
+         return self:run_sample(self:script_of(expression, files), wanted)
       end
    end
    return found
@@ -354,6 +405,17 @@ local function warn(self, warnings)
    end
 end
 
+--- @param lines_of function as sample.lines; rows: how many it wants, if not the first few
+local function show_rows(self, expression, width, lines_of, rows)
+   local found = sample_of(self, expression, rows)
+   warn(self, found.warnings)
+   return lines_of(found, width, function(message)
+      return evaluation.describe_error({ err = message }, "", self.name, function(number)
+         return self:line_of(number, expression)
+      end)
+   end)
+end
+
 --- The lines that show a value; nil if it is neither a stream nor a job.
 ---@param expression string the text that gave it
 ---@param width integer of the terminal
@@ -363,18 +425,17 @@ function Playground:show(value, expression, width)
       value()
       return {}
    end
-   if is_windows(value) then
+   local is_described = is_description(value)
+   if is_windows(is_described and value.described or value) then
       return { "(windows: add what to compute, such as :count() or :sum(); Tab lists it)" }
+   end
+   if is_described then
+      return show_rows(self, "(" .. expression .. "\n).described", width, sample.summary_lines,
+         sample.DESCRIBED_ROWS)
    end
    if not self:is_stream(value) then return nil end
    self.last = { value = value, expression = expression }
-   local found = sample_of(self, expression)
-   warn(self, found.warnings)
-   return sample.lines(found, width, function(message)
-      return evaluation.describe_error({ err = message }, "", self.name, function(number)
-         return self:line_of(number, expression)
-      end)
-   end)
+   return show_rows(self, expression, width, sample.lines)
 end
 
 return M

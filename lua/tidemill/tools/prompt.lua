@@ -4,6 +4,7 @@
 ---
 ---     env, name, line                 as evaluation.run wants them
 ---     line_of(number, current)        the text of a line of the session, or of the current entry
+---     begin_entry(goes_on)            an entry begins, perhaps with the last stream; optional
 ---     keep(text, result)              an entry has succeeded
 ---     is_stream(value)                whether the value is shown when a variable gets it
 ---     show(value, expression, width)  -> lines; nil: the value is shown as any other
@@ -104,6 +105,7 @@ end
 --- Run one entry and show its values. @return boolean whether it succeeded
 function Prompt:run_entry(text, is_last)
    local world = self.world
+   if world.begin_entry then world:begin_entry(self.goes_on) end
    local result = evaluation.run(world, text)
    if result.err then
       local full_width = not result.is_stopped and script_text.find_full_width(text)
@@ -121,8 +123,9 @@ function Prompt:with_stream(text)
    return self.last and text:find("^%s*:%f[^:]") and self.last .. text or text
 end
 
-function Prompt:run_entries(text)
-   text = self:with_stream(text)
+function Prompt:run_entries(typed)
+   local text = self:with_stream(typed)
+   self.goes_on = text ~= typed
    local head, tail = tokens.split_last(text)
    local ok = not head or self:run_entry(head, false)
    return ok and self:run_entry(tail or text, true)

@@ -1,5 +1,6 @@
---- Runs a job on the first part of its input, and shows the first rows of its first output.
+--- Runs a job on as much of its input as the first rows of its first output need, and shows them.
 local engine = require "tidemill.engine"
+local field_summary = require "tidemill.tools.field_summary"
 local grid = require "tidemill.tools.grid"
 local inspect = require "tidemill.tools.inspect"
 local records = require "tidemill.values.records"
@@ -8,12 +9,29 @@ local M = {}
 
 local ROWS_MAX = 10
 local LOOK_S = 0.5 -- so long it looks for rows, if few records give any
+local DESCRIBE_S = 3 -- the same for all the rows of `describe`
+local FIELDS_ROWS_MAX = 200 -- in which Tab looks: few records may have an inner field
 local SORT_MAX = 10000
 local ROWS_BYTES_MAX = 4 * 2 ^ 20 -- of a batch; a function may emit without end
 
 --- How much a batch reads: a stream's first rows come from little. Operators that collect a batch
---- get more.
-M.BATCH, M.COLLECTED_BATCH = "64KiB", "1MiB"
+--- get more, and all of a file if their results are shown.
+M.BATCH, M.COLLECTED_BATCH, M.WHOLE_BATCH = "64KiB", "1MiB", "1048576GiB"
+
+--- How many rows `describe` looks at.
+M.DESCRIBED_ROWS = SORT_MAX
+
+--- Whether a job's rows are only right if it reads all of its files in one batch. Other input has
+--- no end, and a lookup gives the same for a part.
+function M.needs_whole(plan)
+   for _, source in ipairs(plan.sources) do
+      if source.node.source ~= "files" and source.node.source ~= "queue" then return false end
+   end
+   for _, stage in ipairs(plan.stages) do
+      if stage.node.kind ~= "lookup" then return true end
+   end
+   return false
+end
 
 local function split_lines(text, list)
    for line in (text or ""):gmatch("([^\n]*)\n") do
@@ -45,17 +63,19 @@ local function run_batch(launch, found, batches_max)
       split_lines(rows[1], found.rows)
       split_lines(rows[2], found.letters)
       found.shown = found.batches
+      found.is_cut = found.is_cut or #(rows[1] or "") > ROWS_BYTES_MAX
    end
    return found.has_ended or found.batches == batches_max
 end
 
 --- Run batches until there are rows enough. Operators such as reduce_by_key give results for each
 --- batch: of these the first batch is shown, and the second only tells whether it was all.
-local function run_batches(launch, plan, found)
-   local begin = engine.clock()
+local function run_batches(launch, plan, found, wanted)
+   local until_s = engine.clock() + (wanted > ROWS_MAX and DESCRIBE_S or LOOK_S)
    local batches_max = #plan.stages > 0 and not has_windows(plan) and 2 or math.huge
    while not run_batch(launch, found, batches_max) do
-      if #found.rows > ROWS_MAX or engine.clock() - begin > LOOK_S then break end
+      local is_late = found.batches > 1 and engine.clock() > until_s
+      if #found.rows > wanted or is_late then break end
    end
 end
 
@@ -85,10 +105,12 @@ local function find_received(plan)
 end
 
 --- Run a job that was prepared (tools/launch.lua).
+---@param how table? {rows = how many are wanted, is_whole = whether a batch has all of its files}
 ---@return table {rows = list of JSON, letters = the same, of records that failed,
 --- shape = as in grid.lua, has_ended = whether this was all input, batches =, is_lazy =,
 --- received = a source for which there are no rows, because only a running job gets its records}
-function M.take(launch, plan, jit_off)
+function M.take(launch, plan, jit_off, how)
+   how = how or {}
    local received = find_received(plan)
    if received then return { rows = {}, letters = {}, received = received } end
    local node = plan.outputs[1].node.input
@@ -96,13 +118,14 @@ function M.take(launch, plan, jit_off)
       rows = {}, letters = {}, batches = 0, shown = 0, is_lazy = #plan.stages == 0,
       shape = node.windowed and "windows" or node.keyed and "pairs" or "records",
       batch_bytes = plan.options.batch_bytes, has_files = plan.sources[1].node.source == "files",
+      is_whole = how.is_whole,
    }
    -- Called by pcall itself, so that a message does not begin with a line of this file.
    local ok, err = pcall(launch.open, launch, {
       capture = true, once = true, virtual_clock = true, hear_signals = true, jit_off = jit_off,
-      rows_max = ROWS_BYTES_MAX,
+      rows_max = ROWS_BYTES_MAX, show_status = how.is_whole,
    })
-   if ok then ok, err = pcall(run_batches, launch, plan, found) end
+   if ok then ok, err = pcall(run_batches, launch, plan, found, how.rows or ROWS_MAX) end
    launch:close()
    if not ok then error(err, 0) end
    if has_key_order(node) then sort_by_key(found.rows) end
@@ -110,11 +133,13 @@ function M.take(launch, plan, jit_off)
 end
 
 --- The names of the fields that the first rows have; of pairs, the values.
-function M.fields(found)
+---@param path table? list of names and numbers: the fields of what is there in each row
+function M.fields(found, path)
    local names, seen = {}, {}
-   for i = 1, math.min(#found.rows, ROWS_MAX) do
+   for i = 1, math.min(#found.rows, FIELDS_ROWS_MAX) do
       local row = records.json.decode(found.rows[i])
       if found.shape ~= "records" then row = row[2] end
+      for _, step in ipairs(path or {}) do row = type(row) == "table" and row[step] end
       for name in next, type(row) == "table" and row or {} do
          if type(name) == "string" and not seen[name] then
             seen[name] = true
@@ -128,6 +153,7 @@ end
 --- How much of the input was read.
 local function part_text(found)
    if not found.has_files then return " so far" end
+   if found.is_whole then return ", from what the source's own limit lets a batch read" end
    local kib = found.shown * found.batch_bytes / 1024
    return kib < 1024 and (", from the first %d KiB of the input"):format(kib)
       or (", from the first %d MiB of the input"):format(kib / 1024)
@@ -212,6 +238,20 @@ function M.lines(found, width, describe)
       lines[#lines + 1] = "no room for: " .. inspect.clean(table.concat(left_out, ", "))
    end
    if has_other_encoding(found.rows, #rows) then lines[#lines + 1] = OTHER_ENCODING end
+   add_letters(lines, found.letters, describe)
+   return lines
+end
+
+--- The same for `describe`: the fields of the rows.
+function M.summary_lines(found, width, describe)
+   if found.received then return M.lines(found, width, describe) end
+   local has_more = #found.rows > M.DESCRIBED_ROWS
+   found.rows[M.DESCRIBED_ROWS + 1] = nil
+   local count = #found.rows
+   local lines = field_summary.lines(found.rows, found.shape, width)
+   local is_all = found.has_ended and not has_more and not found.is_cut
+   lines[#lines + 1] = count == 0 and "(" .. count_text(found) .. ")"
+      or ("(of %s%d row%s)"):format(is_all and "" or "the first ", count, count == 1 and "" or "s")
    add_letters(lines, found.letters, describe)
    return lines
 end

@@ -173,8 +173,21 @@ function M.files_for(session, expression)
    return read_columns.narrow(session.files, texts)
 end
 
+--- A script cannot ask a running job. A parameter or a local variable may have such a name, too.
+local function check_calls(texts, names)
+   for _, text in ipairs(texts) do
+      for _, name in ipairs(names or {}) do
+         if (" " .. text):find("[^%w_.:]" .. name .. "%s*[(\"']") then
+            error(("this stream needs %s(), which only this prompt has; go on from a variable of "
+               .. "the script instead"):format(name), 0)
+         end
+      end
+   end
+end
+
 --- @param session table {begin = text of a script or nil, job = its variable, name = of a new job,
---- entries =, modules = those that it loaded, files = by path (tools/playground.lua)}
+--- entries =, modules = those that it loaded, files = by path (tools/playground.lua),
+--- prompt_only = list of functions that a script lacks}
 --- @param expression string the stream that the script is to put out
 --- @param is_output boolean whether it ends in an output already
 --- @return string text without the end, `return job`
@@ -182,6 +195,7 @@ function M.write(session, expression, is_output)
    local entries, seen = {}, {}
    local wanted = needed_entries(session.entries, expression)
    local files = M.files_for(session, expression)
+   check_calls({ expression, unpack(wanted) }, session.prompt_only)
    for i, entry in ipairs(wanted) do
       entries[i] = translate(add_local(entry, seen), session.job, files)
    end

@@ -15,6 +15,7 @@ mill.stream{1, 2, 3}       a stream of values
 mill.file("orders.csv")    the records of a file, or of the files in a folder
 mill.file("a.csv", {       options follow: Tab lists them, and ?types tells of one
 orders:filter(f)           each step shows its first rows; Tab lists steps and fields
+describe(orders)           its fields, with their types, nulls and examples
 ?filter                    what the reference says of a name, also of one that Spark has
 
 Windows need a time, then a key and a value:
@@ -62,7 +63,7 @@ local function script_of(world, name)
    return saving.write({
       begin = world.is_script and world.begin:gsub("%s*$", "\n") or nil, job = job,
       name = name or "playground", entries = world.entries, files = world.files,
-      modules = world.spec.modules,
+      modules = world.spec.modules, prompt_only = world.attached and { "past", "state" },
    }, world.last.expression, world.last.value.node.output), job
 end
 

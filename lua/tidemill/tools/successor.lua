@@ -24,7 +24,7 @@ local function find_text(request, known)
    if request.steps then -- of the script that runs
       spec.text, spec.modules, spec.steps = known.text, known.modules, request.steps
    elseif request.stored then
-      spec.text, spec.modules = known.text, known.modules
+      spec.text, spec.modules, spec.steps = known.text, known.modules, known.steps
    else
       local err
       if not engine.is_regular_file(spec.path) then

@@ -4,9 +4,13 @@ local half = require "half"
 local engine = require "fake_engine"
 local attached = require "tidemill.tools.attached"
 
+local function new()
+   return (half.capture(half.with_own_strings, function() return attached.new("d") end))
+end
+
 local function call(name, answer, ...)
    engine.answers = { ask = answer }
-   return half.capture(attached.new("d").env[name], ...)
+   return half.capture(new().env[name], ...)
 end
 
 describe("the functions of a running job", function()
@@ -45,19 +49,49 @@ describe("the functions of a running job", function()
    end)
 end)
 
+describe("the commands", function()
+   local function words_of(name, code, ...)
+      local given
+      function engine.run_command(words)
+         given = table.concat(words, " ")
+         return code
+      end
+      new().env[name](...)
+      return given
+   end
+
+   it("get their options from a table, or a time alone", function()
+      assert.equal("diff --data=d", words_of("diff", 1))
+      assert.equal("diff --data=d --since=1h -- -a.lua", words_of("diff", 0, "-a.lua", "1h"))
+      assert.equal("diff --data=d --all --set=n=5",
+         words_of("diff", 0, { all = true, json = false, set = { n = 5 } }))
+      assert.equal("replay --data=d --since=1h --key=ann", words_of("replay", 0, "ann", "1h"))
+      assert.equal('replay --data=d --save-test=t.lua --key=["a",1]',
+         words_of("replay", 0, { "a", 1 }, { save_test = "t.lua" }))
+   end)
+
+   it("fail the entry if they fail", function()
+      assert.matches("exit code 2", half.failure(words_of, "diff", 2))
+      assert.equal("stopped", half.failure(words_of, "replay", 130, "ann"))
+   end)
+end)
+
 describe("the prompt", function()
    it("calls a function by its name alone", function()
       engine.answers = { ask = { {} } }
-      local world = attached.new("d")
+      local world = new()
       assert.same({}, (half.capture(world.show, world, world.env.errors)))
       assert.is_nil(world:show(5))
    end)
 
    it("helps", function()
-      assert.equal(#attached.new("d").topics(), #attached.new("d").help())
-      assert.matches("^undo%(%)", attached.new("d").help("undo")[1])
-      assert.matches("no nope here", attached.new("d").help("nope")[1])
-      assert.matches("without a key, the first states$", attached.new("d").help("state")[1])
-      assert.equal("two", attached.new("d"):line_of(2, "one\ntwo"))
+      package.loaded["tidemill.reference"] = {}
+      finally(function() package.loaded["tidemill.reference"] = nil end)
+      assert.equal(#new().topics(), #new().help())
+      assert.matches("^undo%(%)", new().help("undo")[1])
+      assert.matches("the reference has no nope", new().help("nope")[1])
+      assert.matches("without a key, the first states$", new().help("state")[1])
+      local world = new()
+      assert.equal("two", world:line_of(world.line + 1, "one\ntwo"))
    end)
 end)

@@ -85,3 +85,17 @@ it("at the beginning of a word Tab makes room", function()
    inserts("   ", "for i = 1, 2 do\n")
    inserts(nil, "zzz")
 end)
+
+it("fields of fields", function()
+   local asked
+   local nested = { env = {}, fields = function(_, stream, path)
+      asked = { stream, path }
+      return { "city" }
+   end }
+   local begin = "orders:map(function(e) return "
+   assert.equal("ity", completion.complete(nested, begin .. 'e.user["a b"][1].c', 80))
+   assert.same({ "orders", { "user", "a b", 1 } }, asked)
+   assert.equal("ity", completion.complete(nested, begin .. 'e.user["c', 80))
+   assert.same({ "orders", { "user" } }, asked)
+   assert.is_nil(completion.complete(nested, begin .. "e.f().c", 80))
+end)

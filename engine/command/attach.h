@@ -1,0 +1,22 @@
+/*
+ * What the prompt of `tidemill attach` needs beside the job's answers. It adds to tidemill.engine:
+ *
+ *     past_rows(data, {request =, since =, run_unsafe =})  ->  found, or nil and a message
+ *         A fork runs a span with the script of `request` (fork/fork.h), which has one step that is
+ *         to be seen (compile/steps.lua). That step's rows go into a file of JSON lines; one that
+ *         is no object is the field "tidemill.row" of one. Ctrl-C ends it.
+ *         found: {folder =, step = the name of the output, wrapped = how many were no objects,
+ *         batch = the number of the first, files = a value that holds the folder until it is
+ *         collected, or until files:close()}
+ *     run_command(words)  ->  exit code
+ *         This program as a child, on the same terminal. Ctrl-C ends only the child.
+ *     change_folder(path)  ->  whether that is the working folder
+ *
+ * @thread the main thread
+ */
+#pragma once
+
+#include <lua.h>
+
+/** Add the functions to the table on top of the stack. */
+void attach_register(lua_State *L);

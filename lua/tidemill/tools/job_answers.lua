@@ -1,0 +1,96 @@
+--- What a running job has answered in a session of `tidemill attach`.
+---
+--- To show a stream, the session runs again in other Lua states (tools/playground.lua). They must
+--- not ask the job, let alone reload it. There, its functions do nothing, and `state` and `past`
+--- give what they gave at the prompt, in the same order.
+local literal = require "tidemill.tools.literal"
+
+local M = {}
+
+--- Makes the stream of what `past` has found. Both the prompt and those states run it.
+M.PAST_STREAM = [[
+function(job, found)
+   local rows = job:file_stream(found.folder, { format = "json" })
+   if found.shape == "pairs" then
+      return rows:map_to_pair(function(e) local r = e["tidemill.row"] return r[1], r[2] end)
+   elseif found.shape == "windows" then
+      return rows:map(function(e)
+         local r = e["tidemill.row"]
+         return { key = r[1], value = r[2], window = r[3] }
+      end)
+   elseif found.is_wrapped then
+      return rows:map(function(e)
+         local r = e["tidemill.row"]
+         if r == nil then return e end
+         return r
+      end)
+   end
+   return rows
+end]]
+
+local AGAIN = [[
+do
+   local function again(name, list)
+      local i = 0
+      return function()
+         i = i + 1
+         if list[i] then return list[i].value end
+         error(name .. "() asks the job, which a stream's function cannot; call it before, and "
+            .. "keep its result in a variable", 2)
+      end
+   end
+   local found, stream, returned = again("past", %s), %s, require("tidemill").shown_job
+   state, past = again("state", %s), function() return stream(returned, found()) end
+end]]
+
+local Answers = {}
+Answers.__index = Answers
+
+--- An answer is {value =, question =, files = what must be kept open for it}.
+function M.new()
+   return setmetatable({ kept = { state = {}, past = {} }, now = { state = {}, past = {} },
+      shown = {}, earlier = {} }, Answers)
+end
+
+--- @param goes_on boolean whether the entry begins with the stream that was shown last
+function Answers:begin_entry(goes_on)
+   if self.now.past[1] then self.shown = self.now.past end
+   self.earlier = goes_on and self.shown or {}
+   self.now = { state = {}, past = {} }
+end
+
+--- The entry stays in the session.
+function Answers:keep()
+   for name, list in pairs(self.now) do
+      for _, answer in ipairs(list) do table.insert(self.kept[name], answer) end
+      self.now[name] = {}
+   end
+end
+
+function Answers:add(name, answer) table.insert(self.now[name], answer) end
+
+--- A line that goes on with a stream gets the same past. @return table? answer
+function Answers:find_past(question)
+   local answer = self.earlier[#self.now.past + 1]
+   return answer and answer.question == question and answer or nil
+end
+
+local function write_list(kept, now)
+   local parts = {}
+   for _, list in ipairs { kept, now } do
+      for _, answer in ipairs(list) do
+         parts[#parts + 1] = literal.write { value = answer.value }
+      end
+   end
+   return "{ " .. table.concat(parts, ", ") .. " }"
+end
+
+--- Lua text that defines the functions in those states.
+---@param names table list of all of them
+function Answers:text(names)
+   return ("local %s = %s "):format(table.concat(names, ", "), ("function() end"):rep(#names, ", "))
+      .. AGAIN:format(write_list(self.kept.past, self.now.past), M.PAST_STREAM,
+         write_list(self.kept.state, self.now.state))
+end
+
+return M
