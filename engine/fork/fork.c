@@ -206,6 +206,11 @@ int fork_copy_state(struct fork *f, const char **folder, struct error *e)
                (struct slice){f->copy, strlen(f->copy) + 1}, e);
 }
 
+int fork_settle(struct fork *f, struct error *e)
+{
+    return ask(f, (struct wire_head){.kind = WIRE_SETTLE}, (struct slice){NULL, 0}, e);
+}
+
 int fork_finish(struct fork *f, bool is_durable, const char **folder, struct error *e)
 {
     struct wire_head head = {.kind = WIRE_FINISH, .count = is_durable ? 1 : 0};

@@ -63,6 +63,8 @@ bool fork_is_ready(struct fork *f, int wait_ms);
 /** After FORK_REACHED: copy its store, while it stays able to go on.
  *  @param folder  out: a data directory that nobody uses, until the next call or fork_close */
 int fork_copy_state(struct fork *f, const char **folder, struct error *e);
+/** After FORK_REACHED: make its store quick to open (store_folder_settle). It can go on. */
+int fork_settle(struct fork *f, struct error *e);
 /** After FORK_REACHED: let it close its store, and wait for its end.
  *  @param is_durable  sync the store first, for a takeover
  *  @param folder  out: its data directory, which stays until span_close */

@@ -23,6 +23,7 @@
 #include "source/source_past.h"
 #include "start/recorded_match.h"
 #include "state/keys.h"
+#include "state/store_folder.h"
 
 #define FLUSH_EVERY_US 20000
 #define NOTE_START     "fork: " /* of warnings that the user must see */
@@ -453,6 +454,12 @@ static int copy_state(struct forked *f, const char *folder, struct error *e)
     return rc == 0 ? send_mark(f, WIRE_DONE, 0, e) : rc;
 }
 
+static int settle(struct forked *f, struct error *e)
+{
+    int rc = store_folder_settle(f->data.store, e);
+    return rc == 0 ? send_mark(f, WIRE_DONE, 0, e) : rc;
+}
+
 static void close_data(struct forked *f)
 {
     if (f->data.path != NULL) {
@@ -504,6 +511,7 @@ static int serve(struct forked *f, struct error *e)
         rc = head.kind == WIRE_START    ? open_fork(f, bytes, e)
              : head.kind == WIRE_RUN_TO ? run_to(f, head.batch.index, e)
              : head.kind == WIRE_COPY   ? copy_state(f, bytes.data, e)
+             : head.kind == WIRE_SETTLE ? settle(f, e)
                                         : finish(f, head.count == 1, e);
         rc = rc == 0 ? forked_flush(&f->out, e) : rc;
     }

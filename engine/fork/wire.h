@@ -20,8 +20,9 @@ enum wire_kind {
     WIRE_START = 100, /**< to the fork: struct wire_start */
     WIRE_RUN_TO,      /**< to the fork: batch.index */
     WIRE_COPY,        /**< to the fork: the bytes are a folder */
+    WIRE_SETTLE,      /**< to the fork */
     WIRE_FINISH,      /**< to the fork: `count` is 1 if its store must be synced */
-    WIRE_DONE,        /**< the answer to the last two */
+    WIRE_DONE,        /**< the answer to the last three */
     WIRE_ERROR        /**< the fork's last message: `count` is the code, without its sign */
 };
 

@@ -9,6 +9,8 @@
 
 #include "base/error.h"
 
+struct store;
+
 /**
  * See that there is a database, or that there can be one.
  * @param create  true: make the folder, and those above it, when there is none
@@ -23,6 +25,10 @@ void store_folder_remove_notes(const char *path);
 
 /** Make safe what RocksDB has read from its logs. @return 0, MILL_EIO, MILL_ESYNC */
 int store_folder_sync_logs(const char *path, struct error *e);
+
+/** Move all that an open RocksDB has in its logs into its tables, so that the next opening has
+ *  little to read. Nobody else writes meanwhile. @return as store_write */
+int store_folder_settle(struct store *base, struct error *e);
 
 /** Whether the disk has so much room that the store's tables may take several times their size. */
 bool store_folder_has_room(const char *path);

@@ -444,6 +444,22 @@ static void rocksdb_store_set_cache(struct store *base, size_t bytes)
     rocksdb_cache_set_capacity(((struct rocksdb_store *)base)->cache, bytes);
 }
 
+/* The removal of a range comes after all recent changes. This one has no keys: it is that of the
+ * deadlines of operator 0. */
+int store_folder_settle(struct store *base, struct error *e)
+{
+    struct rocksdb_store *s = (struct rocksdb_store *)base;
+    OWNED_BATCH *batch = store_batch_create();
+    store_batch_remove_range(batch, STORE_STATE, (struct slice){"\x80\x00", 2},
+                             (struct slice){"\x80\x01", 2});
+    int rc = store_write(base, batch, true, e);
+    char *text = NULL;
+    for (int i = 0; i < STORE_HANDLE_COUNT && rc == 0 && text == NULL; i++) {
+        rocksdb_flush_cf(s->db, s->flush, s->handles[i], &text);
+    }
+    return rc == 0 ? store_result_of_write(s, text, e) : rc;
+}
+
 /* Nothing is flushed for it: the copy has the log. */
 static int rocksdb_store_copy(struct store *base, const char *path, struct error *e)
 {

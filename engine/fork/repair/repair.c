@@ -221,7 +221,10 @@ int repair_take_over(struct repair *r, struct error *e)
     };
     int rc = catch_up(r, e); /* the person may have taken long */
     rc = rc == 0 ? open_job(r, e) : rc;
-    rc = rc == 0 && r->job.is_running ? catch_up(r, e) : rc;
+    if (rc == 0 && r->job.is_running) {
+        rc = fork_settle(comparison_fork(r->comparison, DIFFERENCE_AFTER), e);
+        rc = rc == 0 ? catch_up(r, e) : rc;
+    }
     rc = rc == 0 ? hold(r, &plan, e) : rc;
     rc = rc == 0 ? write_corrections(r, &plan, e) : rc;
     rc = rc == 0 ? gather(r, e) : rc;

@@ -146,9 +146,34 @@ static void a_path_may_be_relative_or_at_the_root(void **state)
 
 #define TEST(f) cmocka_unit_test_setup_teardown(f, begin, end)
 
+static void a_store_that_has_settled_has_no_recent_changes(void **state)
+{
+    (void)state;
+    static char large[2 << 20];
+    char *folder = folder_create();
+    OWNED char *changes = text_path(folder, "changes-1");
+    struct slice key = {"\0\1\0\0key", 7};
+    struct store *store = NULL;
+    OWNED_BATCH *batch = store_batch_create();
+    OWNED_BUFFER value = {.max = sizeof large};
+    store_batch_put(batch, STORE_STATE, key, (struct slice){large, sizeof large});
+    assert_int_equal(store_open_rocksdb(folder, true, &store, NULL), 0);
+    assert_int_equal(store_write(store, batch, true, NULL), 0);
+    assert_int_equal(access(changes, F_OK), 0);
+    assert_int_equal(store_folder_settle(store, NULL), 0);
+    store_close(store);
+    assert_int_not_equal(access(changes, F_OK), 0);
+    assert_int_equal(store_open_rocksdb(folder, false, &store, NULL), 0);
+    assert_int_equal(store_get(store, STORE_STATE, key, &value, NULL), 0);
+    assert_int_equal(value.size, sizeof large);
+    store_close(store);
+    folder_remove(folder);
+}
+
 TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_store_that_has_settled_has_no_recent_changes),
         TEST(a_store_that_is_not_there_is_not_made_unasked),
         TEST(an_empty_folder_is_no_store),
         TEST(a_new_store_makes_the_folders_above_it),
