@@ -67,7 +67,7 @@ def a_kill_while_a_takeover_is_taken_back_does_no_harm(place):
 
 
 @test(each=["repair_while_held:kill", "repair_after_hold:enospc", "swap_between_stores:eio",
-            "repair_after_merge:enospc", "swap_before_decision:eio"], sample=0)
+            "repair_after_merge:enospc", "swap_before_decision:eio"], slow=True)
 def a_job_goes_on_after_a_takeover_that_fails(place, failpoint):
     job, since = spoil(place)
     job.save(REJECTS)
@@ -83,7 +83,7 @@ def a_job_goes_on_after_a_takeover_that_fails(place, failpoint):
     job.check_past()
 
 
-@test(sample=0)
+@test(slow=True)
 def a_job_that_cannot_finish_a_takeover_ends_and_a_start_does_it(place):
     job, since = spoil(place)
     job.save(REJECTS)
@@ -95,7 +95,7 @@ def a_job_that_cannot_finish_a_takeover_ends_and_a_start_does_it(place):
     finish(job, since, True)
 
 
-@test(sample=0)
+@test(slow=True)
 def an_output_of_a_repair_that_failed_can_be_opened_again(place):
     job, since = spoil(place)
     job.save(more="events:to_files('new')")

@@ -121,7 +121,7 @@ def input_that_flows_during_takeovers_counts_once(place, feed):
     place.run("history", "job", "--check").exits(0)
 
 
-@test(sample=0)
+@test(slow=True)
 def a_repair_has_the_late_records_of_the_new_script(place):
     job = Ledger(place, more=windows(2))
     job.step(60)
@@ -138,7 +138,7 @@ def a_repair_has_the_late_records_of_the_new_script(place):
                 "batches with late records after the second one")
 
 
-@test(sample=0)
+@test(slow=True)
 def batch_numbers_go_forward_if_the_new_script_stores_idle_batches(place):
     """Its fork then counts further than the job has, and a second repair goes by that."""
     ticks = """events:map_to_pair(function() return "all", 1 end)
@@ -157,7 +157,7 @@ def batch_numbers_go_forward_if_the_new_script_stores_idle_batches(place):
     check_equal(counts, list(range(1, len(counts) + 1)), "the ticks")
 
 
-@test(sample=0)
+@test(slow=True)
 def a_repair_continues_a_rolling_file(place):
     job = Ledger(place, "events:to_files('rolled', {roll = '1h'})").start()
     job.repair(job.spoil(REJECTS)).exits(0)
@@ -167,7 +167,7 @@ def a_repair_continues_a_rolling_file(place):
                 [time for _, time, _ in job.events], "the times of the rows")
 
 
-@test(sample=0)
+@test(slow=True)
 def a_script_that_keeps_no_past_can_repair_once(place):
     job = Ledger(place).start()
     job.repair(job.spoil(), "--option", "keep=false").exits(0)
@@ -195,7 +195,7 @@ def undo_repair_goes_back_to_when_the_script_began(place, how):
     job.check()
 
 
-@test(sample=0)
+@test(slow=True)
 def undo_repair_after_an_undo_only_repairs(place):
     job = Ledger(place).start()
     job.spoil()
@@ -289,7 +289,7 @@ def a_reload_that_comes_meanwhile_is_not_undone(place):
     check_is_spoiled(job)
 
 
-@test(sample=0)
+@test(slow=True)
 def an_edit_of_state_that_comes_meanwhile_is_kept(place):
     job = Ledger(place).start()
     asking = Terminal(place, "reload", "job", "--since", job.spoil()).shows("[y/N]")
@@ -302,7 +302,7 @@ def an_edit_of_state_that_comes_meanwhile_is_kept(place):
     job.check_past()
 
 
-@test(each=["stops", "starts"], sample=0)
+@test(each=["stops", "starts"], slow=True)
 def a_job_is_repaired_that_meanwhile(place, what):
     job = ledger(place, "running" if what == "stops" else "stopped")
     asking = Terminal(place, "reload", "job", "--since", job.spoil()).shows("[y/N]")
@@ -340,7 +340,7 @@ def a_repair_refuses_what_it_cannot_do(place):
     check_is_spoiled(job)
 
 
-@test(sample=0)
+@test(slow=True)
 def a_job_does_not_wait_for_ever_for_a_repair(place):
     job = Ledger(place, program=DEBUG).start(env={"TIDEMILL_TEST_HOLD_MS": "1"})
     command = job.begin("reload", "job", "--since", job.spoil(), "--yes",
@@ -350,7 +350,7 @@ def a_job_does_not_wait_for_ever_for_a_repair(place):
     check_is_spoiled(job)
 
 
-@test(sample=0)
+@test(slow=True)
 def a_paused_job_is_repaired_and_stays_paused(place):
     job = Ledger(place).start()
     since = job.spoil()
