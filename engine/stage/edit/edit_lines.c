@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "base/check.h"
 #include "base/limits.h"
 #include "base/text.h"
 #include "data/json/json_exact.h"
@@ -155,6 +156,7 @@ static int read_identity(const struct state_line *line, enum identity_category c
 static int adopt(struct edit_lines *l, struct identity_set *one, const char *name, struct error *e)
 {
     struct identity *member = one->items;
+    check(member != NULL);
     if (!l->is_new || identity_named(&l->members, member->category, name) != NULL) {
         return 0;
     }
