@@ -396,6 +396,30 @@ static int give_numbers(struct identity_set *set, struct error *e)
     return rc;
 }
 
+bool identity_inverse_differs(const struct identity *old, const struct identity *now)
+{
+    return old->aggregates != NULL && now->aggregates != NULL &&
+           text_ends_with(old->aggregates, " an inverse\tthe value\n") &&
+           !same(old->aggregates, now->aggregates);
+}
+
+static int check_inverses(const struct identity_set *old, const struct identity_set *set,
+                          struct error *e)
+{
+    for (uint32_t k = 0; k < set->count; k++) {
+        const struct identity *i = &set->items[k];
+        const struct identity *o = identity_numbered(old, IDENTITY_STATE, i->number);
+        if (o != NULL && identity_inverse_differs(o, i)) {
+            return error_set(e, MILL_EREFUSED,
+                             "%s: \"%s\" has got or lost its inverse function, so the windows in "
+                             "the data directory cannot be used. Give the new ones another name, "
+                             "and drop the old ones' state with --drop-state %s",
+                             i->line, o->identity, o->identity);
+        }
+    }
+    return 0;
+}
+
 int identity_match(const struct identity_set *old, struct identity_set *set, struct error *e)
 {
     set->next_number = old->next_number > 0 ? old->next_number : 1;
@@ -411,6 +435,7 @@ int identity_match(const struct identity_set *old, struct identity_set *set, str
         rc = rc == 0 ? check_taken_once(set, e) : rc;
         rc = rc == 0 ? check_renamed(old, set, e) : rc;
     }
+    rc = rc == 0 ? check_inverses(old, set, e) : rc;
     rc = rc == 0 ? keep_removed(old, set, e) : rc;
     return rc == 0 ? give_numbers(set, e) : rc;
 }

@@ -7,7 +7,7 @@
  *   - unnamed ones of a kind (of sources and outputs: of a kind and target) that occurs more than
  *     once, when their number or order changed, as far as their details, places and contents tell.
  * Not print and to_stdout: what they prepare says all that publishing it needs;
- *   - a kind that changed under one identity;
+ *   - a kind that changed under one identity, or a window that got or lost its inverse;
  *   - a source that got another name together with other changes;
  *   - a new one when all numbers are given.
  * A script that differs by names alone is accepted, and the names are taken over by place.
@@ -26,3 +26,6 @@
  * @return 0, or MILL_EREFUSED with what to write into the script
  */
 int identity_match(const struct identity_set *old, struct identity_set *set, struct error *e);
+
+/** Whether a window over batches has got or lost its inverse function. A store may not know. */
+bool identity_inverse_differs(const struct identity *old, const struct identity *now);

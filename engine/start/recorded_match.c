@@ -148,7 +148,8 @@ static bool fits(const struct job *job, const struct identity *o, const struct i
 {
     struct identity probe = *x;
     struct error ignored;
-    return same(o->kind, x->kind) && same(o->detail, x->detail) && !is_told_to_drop(job, o) &&
+    return same(o->kind, x->kind) && same(o->detail, x->detail) &&
+           !identity_inverse_differs(o, x) && !is_told_to_drop(job, o) &&
            state_version_match(o, &probe, &ignored) == 0;
 }
 

@@ -81,6 +81,10 @@ end
 
 --- @return string? nil for an operator without such aggregates
 function M.of(node)
+   if node.kind == "reduce_by_window" or node.kind == "reduce_by_key_and_window" then
+      -- The two forms keep different state (flow/identity_match.h).
+      return ("\t%s an inverse\tthe value\n"):format(node.inverse and "with" or "without")
+   end
    if not node.window or node.window.is_by_batch then return nil end
    local lines = {}
    for i, part in ipairs(node.parts or {}) do
