@@ -87,6 +87,16 @@ function thresholdLines(thresholds, y, show) {
         `${name} ${show(value)}`.trim())));
 }
 
+/** Only the newest has a label, so that close ones do not overlap. */
+function reloadMarks(times, x) {
+  const shown = (page.report?.reloads ?? [])
+    .filter(({ time }) => times.length > 1 && time >= times[0] && time <= times.at(-1));
+  return shown.map(({ batch, time }, i) =>
+    h("div.reload", { style: `--x: ${x(time)}%`,
+      title: `Reloaded in batch ${batch}, at ${format.time(time)}` },
+    i === shown.length - 1 && h("span", {}, "reload")));
+}
+
 /** @param all  [{ name, points: [[time, value], ...] }], oldest points first */
 function lines(title, all, { show, tick = show, fromZero = false, thresholds = [] }) {
   const series = all.filter(({ points }) => points.length > 0);
@@ -108,7 +118,7 @@ function lines(title, all, { show, tick = show, fromZero = false, thresholds = [
         series.map((one, i) => curve(one, i, x, y, at))),
       ticks.map((value) =>
         h("span.y", { style: `top: ${y(value)}%` }, isDistinct ? tick(value) : show(value))),
-      thresholdLines(thresholds, y, show),
+      thresholdLines(thresholds, y, show), reloadMarks(times, x),
       timeTicks(times[0], times.at(-1)).map(([time, text]) =>
         h("span.x", { style: `--x: ${x(time)}%` }, text)),
       at !== undefined

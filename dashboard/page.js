@@ -8,7 +8,7 @@ const TABS = [
   { id: "graph", title: "Graph", view: graphView },
   { id: "errors", title: "Errors", view: errorsView, count: countErrors },
   { id: "state", title: "State", view: stateView, load: loadState },
-  { id: "script", title: "Script", view: scriptView, load: loadScript },
+  { id: "script", title: "Script", view: scriptView, load: loadScriptTab },
 ];
 
 const page = { report: null, error: null, isDrawDue: false };
@@ -134,6 +134,7 @@ function followTheme() {
 }
 
 addEventListener("hashchange", enterTab);
+addEventListener("focus", () => openTab().id === "script" && loadChanges()); // back from an editor
 addEventListener("keydown", onKey);
 document.addEventListener("visibilitychange", () => follow(onEvent));
 followTheme();

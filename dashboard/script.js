@@ -1,4 +1,5 @@
-// The tab with the script: its versions, and the buttons that reload it or go back to a version.
+// The tab with the script: its versions, what has changed in its file, and the buttons that reload
+// it or go back to a version.
 "use strict";
 
 const LUA_TOKENS = Object.entries({
@@ -36,6 +37,11 @@ async function loadScript(number = script.number) {
   if (turn === script.loads) Object.assign(script, { versions, files });
 }
 
+function loadScriptTab() {
+  loadChanges();
+  return loadScript();
+}
+
 async function reloadScript(query) {
   if (script.isReloading) return;
   Object.assign(script, { isReloading: true, outcome: h("pre.faint", {}, "Reloading…") });
@@ -47,6 +53,7 @@ async function reloadScript(query) {
     script.outcome = h("pre.problem", {}, error.message);
   }
   script.isReloading = false;
+  loadChanges();
   await loadScript(1);
 }
 
@@ -63,9 +70,13 @@ function scriptView() {
     h(kind, { onclick: () => attempt(() => reloadScript(query)) }, text);
   return versions && h("div.beside", {},
     card("wide", "Versions", "", h("div.stack", {}, versions.map(versionButton)),
-      button("button.primary", "Reload from the file", ""),
       h("div.stack", {},
-        number > 1 && button("button", `Go back to ${number}`, `?version=${number}`)),
-      h("div", { role: "status" }, outcome)),
-    h("div.stack", {}, files.length > 0 ? files : empty("The first batch will store the script.")));
+        number > 1 && button("button", `Go back to ${number}`, `?version=${number}`))),
+    h("div.stack", {},
+      card("wide", "Changes", "",
+        h("div.stack", { id: "changes", "aria-busy": String(isComparing()) }, changesView()),
+        h("div.buttons", {}, button("button.primary", "Reload from the file", ""),
+          h("button", { onclick: () => loadChanges(true) }, "Compare again")),
+        h("div", { role: "status" }, outcome)),
+      files.length > 0 ? files : empty("The first batch will store the script.")));
 }

@@ -181,7 +181,7 @@ void report_pack(struct runner *r, const struct time_series *time_series, bool w
     struct script_run *now = r->now;
     OWNED_TROUBLES troubles;
     troubles_find(&troubles, r);
-    mill_pack_map(into, 8u + with_alerts);
+    mill_pack_map(into, 9u + with_alerts);
     pack_name(into, "job");
     pack_job(&troubles, into);
     pack_name(into, "process");
@@ -199,6 +199,8 @@ void report_pack(struct runner *r, const struct time_series *time_series, bool w
     pack_charts(now->job.graph, into);
     pack_name(into, "samples");
     time_series_pack(time_series, into);
+    pack_name(into, "reloads");
+    time_series_pack_reloads(time_series, into);
     if (with_alerts) {
         struct error e;
         pack_name(into, "alerts");

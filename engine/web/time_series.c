@@ -78,3 +78,26 @@ void time_series_pack(const struct time_series *p, struct buffer *into)
         }
     }
 }
+
+void time_series_follow_script(struct time_series *p, const struct epoch_report *report,
+                               uint64_t hash, uint64_t batches)
+{
+    if (p->script_hash != 0 && (hash != p->script_hash || batches <= p->script_batches)) {
+        p->reloads[p->reload_count++ % TIME_SERIES_RELOADS] =
+            (struct time_series_reload){report->epoch, report->time_ms};
+    }
+    p->script_hash = hash;
+    p->script_batches = batches;
+}
+
+void time_series_pack_reloads(const struct time_series *p, struct buffer *into)
+{
+    uint64_t count = p->reload_count < TIME_SERIES_RELOADS ? p->reload_count : TIME_SERIES_RELOADS;
+    mill_pack_array(into, (uint32_t)count);
+    for (uint64_t i = p->reload_count - count; i < p->reload_count; i++) {
+        const struct time_series_reload *one = &p->reloads[i % TIME_SERIES_RELOADS];
+        mill_pack_map(into, 2);
+        pack_number(into, "batch", (double)one->batch);
+        pack_number(into, "time", (double)one->time_ms);
+    }
+}

@@ -6,6 +6,7 @@
 #include "inspect/series_sets.h"
 #include "receive/http_guard.h"
 #include "web/answer.h"
+#include "web/command_route.h"
 #include "web/event_stream.h"
 #include "web/metrics.h"
 #include "web/report.h"
@@ -45,6 +46,7 @@ struct web {
     struct event_stream event_stream;
     struct state_route states;
     struct script_route script;
+    struct command_route changes, diff;
 };
 
 /* --- routes --- */
@@ -117,6 +119,16 @@ static void reload(struct web *w, struct http_call *call)
     script_route_reload(&w->script, call);
 }
 
+static void changes(struct web *w, struct http_call *call)
+{
+    command_route_serve(&w->changes, call);
+}
+
+static void diff(struct web *w, struct http_call *call)
+{
+    command_route_serve(&w->diff, call);
+}
+
 static const struct route {
     const char *method;
     const char *path;
@@ -125,6 +137,8 @@ static const struct route {
     bool is_prefix;
 } routes[] = {
     {"GET", "/", page, .is_open = true},
+    {"GET", "/changes", changes, .is_open = false},
+    {"POST", "/diff", diff, .is_open = false},
     {"GET", "/events", events, .is_open = true},
     {"GET", "/health", health, .is_open = true},
     {"GET", "/metrics", metrics, .is_open = true},
@@ -248,6 +262,8 @@ int web_start(struct web *w, struct runner *r, struct error *e)
         return error_prefix(e, "--http: ");
     }
     w->runner = w->states.runner = w->script.runner = r;
+    w->changes = (struct command_route){.runner = r, .command = ROUTE_CHANGES};
+    w->diff = (struct command_route){.runner = r, .command = ROUTE_DIFF};
     r->notes.series = &w->series;
     series_sets_prune(&w->series, r->now->job.graph);
     event_stream_start(&w->event_stream, r, &w->charts);
@@ -277,6 +293,8 @@ void web_stop(struct web *w)
         http_listener_stop(w->listener);
         w->states.count = 0;
         w->script.call = NULL;
+        command_route_stop(&w->changes);
+        command_route_stop(&w->diff);
         save_shown(w);
     }
 }
@@ -299,6 +317,9 @@ void web_count_epoch(struct web *w, const struct epoch_report *report)
         time_series_add(&w->event_stream.time_series, report, clock_elapsed_us());
     }
     if (w != NULL && w->runner != NULL) {
+        const struct script_run *now = w->runner->now;
+        time_series_follow_script(&w->event_stream.time_series, report, now->job.script_hash,
+                                  now->stats.epochs);
         series_sets_prune(&w->series, w->runner->now->job.graph);
     }
 }

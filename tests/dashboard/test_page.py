@@ -59,6 +59,9 @@ def unlock(browser, token):
 def look_up_states(browser, job):
     browser.click("nav a", "State")
     unlock(browser, job.token)
+    browser.wait("document.querySelector('#lookup select').focus() ?? true")
+    browser.press("s")  # the operator "sums"; the windows come first
+    browser.reads("tbody tr:first-child", ['"<img src=x onerror=alert(1)></script>" 615'])
     browser.click("button", "Next page")
     browser.reads("tbody tr:first-child", ['"item 49" 1'])
     browser.click("#lookup input")
@@ -69,10 +72,14 @@ def look_up_states(browser, job):
 def reload_script(place, browser):
     browser.click("nav a", "Script")
     browser.reads(".listing", 'unit = "EUR"')
+    browser.reads("#changes", "has the text of the script that runs")
     place.write("shop.lua", "return nothing(")
     browser.click("button", "Reload")
-    browser.reads(".problem", "shop.lua:1")
+    browser.reads("[role=status] .problem", "shop.lua:1")
+    browser.reads("#changes .problem", "shop.lua:1")
     place.write("shop.lua", SHOP.replace("EUR", "DKK"))
+    browser.click("button", "Compare again")
+    browser.reads(".verdict", "The results")
     browser.click("button", "Reload")
     browser.reads(".success", "Reloaded")
     browser.reads(".listing", 'unit = "DKK"')
@@ -160,6 +167,30 @@ def thresholds_are_in_the_scale_of_their_chart(place):
         place.run("reload", "--data", "data").exits(0)
         browser.reads(".threshold span", ["dear 40 EUR", "<b>too</b> dear 60 EUR"])
         browser.reads(f"{card('line')} .legend b", ["25 EUR"])
+    job.stop()
+
+
+@test
+def a_change_is_shown_before_its_reload_and_marked_after_it(place):
+    job = shop(place, [(0, "tea", 4), (0, MARKUP, 9)])
+    job.wait_for_records(2)
+    line = f"   state:update((state:get() or 0) + math.min(price, 5)) -- {MARKUP}"
+    place.write("shop.lua", SHOP.replace("   state:update((state:get() or 0) + price)", line))
+    with Browser(place) as browser:
+        browser.open(f"{job.url}#token={job.token}")
+        browser.reads("#status", ["live"])
+        browser.press("6")
+        browser.reads(".marked.text .c0", [" ".join(f"+{line}".split())])
+        browser.reads(".verdict", "The results differ for the 2 records")
+        browser.reads("#changes tr", 'state "sums" 1 0 0 1')
+        browser.reads(".examples .c0", MARKUP)
+        check_equal(browser.value("document.images.length"), 0, "elements made of text")
+        browser.click("button", "Reload")
+        browser.reads("#changes", "has the text of the script that runs")
+        [mark] = job.wait_for("job", lambda report: report["reloads"])["reloads"]
+        check_equal(mark["batch"], job.ask("/script")[0]["epoch"], "the batch of the mark")
+        browser.press("2")
+        browser.reads(f"{card('Delays')} .reload", ["reload"])
     job.stop()
 
 

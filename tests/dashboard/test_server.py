@@ -1,5 +1,7 @@
 """What --http answers, and to whom. Expected values are computed here from the input."""
 import concurrent.futures
+import contextlib
+import http.client
 import json
 import random
 import re
@@ -11,7 +13,8 @@ from harness import REPOSITORY, check, check_equal, test, wait_until
 from served import NOON_MS, SHOP, Served, sell, shop
 
 OPEN = ["/", "/health", "/metrics"]
-PRIVATE = [("GET", "/state"), ("GET", "/state/sums/tea"), ("GET", "/script"), ("POST", "/reload")]
+PRIVATE = [("GET", "/state"), ("GET", "/state/sums/tea"), ("GET", "/script"), ("POST", "/reload"),
+           ("GET", "/changes"), ("POST", "/diff")]
 TEA = [(0, "tea", 4)]
 
 
@@ -34,6 +37,48 @@ def on_loopback_state_and_script_need_the_token(place):
         job.ask(path, 403, method=method, Host="other.example")
         job.ask(path, method=method)
     job.stop().says_not(job.token)
+
+
+@test
+def a_changed_file_is_compared_but_not_loaded(place):
+    job = shop(place, TEA + [(0, "salt", 9)])
+    job.wait_for_records(2)
+    check_equal(job.ask("/changes")["diff"], "", "changes of the same text")
+    place.write("shop.lua", SHOP.replace("or 0) + price", "or 0) + math.min(price, 5)"))
+    check("\n+   state:update((state:get() or 0) + math.min" in job.ask("/changes")["diff"], "text")
+    found = job.ask("/diff", method="POST")
+    check_equal([(s["same"], s["changed"]) for s in found["states"] if "sums" in s["name"]],
+                [(1, 1)], "keys")
+    job.ask("/diff", 405)
+    place.write("shop.lua", "return nothing(")
+    check("shop.lua:1" in job.ask("/diff", 422, method="POST")["error"], "no reason")
+    (place / "shop.lua").unlink()
+    check("shop.lua" in job.ask("/changes", 422)["error"], "no reason")
+    check_equal(job.wait_for("job", bool)["reloads"], [], "reloads")
+    job.stop()
+
+
+@test
+def a_comparison_without_end_holds_up_neither_the_next_nor_a_stop(place):
+    job = shop(place, TEA)
+    job.wait_for_records(1)
+    endless = SHOP.replace("workers = 1", 'workers = 1, deadline = "10m"').replace(
+        "return item, state", "while true do end return item, state")
+
+    def begin():
+        place.write("shop.lua", endless)
+        connection = http.client.HTTPConnection("127.0.0.1", int(job.port))
+        connection.request("POST", "/diff", headers={"Authorization": f"Bearer {job.token}"})
+        wait_until(lambda: list(place.folder.glob("data/past/forks/*/after-input")), "it runs")
+        return connection
+
+    with contextlib.closing(begin()) as first:
+        place.write("shop.lua", SHOP)
+        check_equal(job.ask("/diff", method="POST")["differs"], False, "the newer answer")
+        check_equal(first.getresponse().status, 409, "the older answer")
+    with contextlib.closing(begin()):
+        job.stop()
+    wait_until(lambda: not list(place.folder.glob("data/past/forks/*")), "the comparison ends")
 
 
 @test

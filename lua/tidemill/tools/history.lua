@@ -142,12 +142,14 @@ local function texts_of(version)
    return texts
 end
 
+local function name_of(number) return number == 0 and "the file" or "version " .. number end
+
 --- Add the lines of a file's difference. @param old, new its texts; nil: there is none
 local function add_file(lines, path, old, new, number)
    local hunks = diff.unified(old or "", new or "")
    if #hunks == 0 and old and new then return end
    lines[#lines + 1] = old and ("--- %s\tversion %d"):format(path, number + 1) or "--- /dev/null"
-   lines[#lines + 1] = new and ("+++ %s\tversion %d"):format(path, number) or "+++ /dev/null"
+   lines[#lines + 1] = new and ("+++ %s\t%s"):format(path, name_of(number)) or "+++ /dev/null"
    for _, line in ipairs(hunks) do lines[#lines + 1] = line end
 end
 
@@ -160,9 +162,33 @@ local function print_lines(lines)
    end
 end
 
+--- Version 0: the files of the newest version as they are now, which a reload would read.
+local function read_files(data)
+   local version, err, code = engine.ask(data, "history", { number = 1 })
+   if not version then return nil, err, code end
+   local folder = (engine.ask(data, "status", {}) or {}).folder
+   local function read(path)
+      local is_from_job = folder and folder ~= "" and not path:find("^/")
+      path = is_from_job and folder .. "/" .. path or path
+      if not engine.is_regular_file(path) then return nil end
+      return (require("tidemill.tools.launch").read_file(path))
+   end
+   local files = { path = version.path, text = read(version.path), modules = {} }
+   if not files.text then return nil, ("cannot read %s"):format(version.path), 2 end
+   for name, module in pairs(version.modules) do
+      files.modules[name] = { path = module.path, text = read(module.path) }
+   end
+   return files
+end
+
 local function show_difference(data, options)
    local number, lines = options.diff, {}
-   local new, err, code = engine.ask(data, "history", { number = number })
+   local new, err, code
+   if number == 0 then
+      new, err, code = read_files(data)
+   else
+      new, err, code = engine.ask(data, "history", { number = number })
+   end
    if not new then return code, err end
    local old
    old, err, code = engine.ask(data, "history", { number = number + 1 })
