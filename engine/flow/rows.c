@@ -4,10 +4,10 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "base/hash.h"
 #include "base/limits.h"
 #include "base/memory.h"
 #include "data/json/json.h"
+#include "flow/row_hash.h"
 
 #define READ_BYTES ((size_t)256 * 1024)
 /* After a row that was much larger than others, memory beyond this is given back. */
@@ -164,7 +164,7 @@ int mill_row_end(struct mill_rows *r, const struct buffer *key)
     }
     extend_piece(r, r->data.size - r->row_start);
     if (r->is_hashed) {
-        r->hash += hash_bytes(r->data.data + r->row_start, r->data.size - r->row_start);
+        r->hash += row_hash(r->data.data + r->row_start, r->data.size - r->row_start);
     }
     r->row_start = r->data.size;
     bool is_full =

@@ -44,7 +44,7 @@ struct mill_rows {
     enum rows_framing framing;
     bool is_json;   /**< they leave the engine as JSON, and are made valid; set after rows_init */
     bool is_hashed; /**< set after rows_init */
-    uint64_t hash;  /**< then: the sum of hash_bytes of each row with its framing, in any order */
+    uint64_t hash;  /**< then: the sum of row_hash of each row with its framing, in any order */
     struct buffer data; /**< rows since the last spill, and the one being written */
     size_t row_start;   /**< of the row being written, in data: where the last whole one ends */
     size_t bytes_max;   /**< of data; then it is spilled */
