@@ -46,6 +46,13 @@ void batch_inputs_begin(struct job *job, struct stages *stages, struct past_batc
     }
 }
 
+void batch_inputs_end(struct job *job)
+{
+    for (uint32_t i = 0; i < job->graph->source_count; i++) {
+        source_end_run(job->sources[i]);
+    }
+}
+
 void batch_inputs_add(struct job *job, const struct stages *stages, struct past_batch *b)
 {
     OWNED_BUFFER section = {.max = PAST_RECORD_BYTES_MAX};

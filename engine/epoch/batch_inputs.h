@@ -18,6 +18,8 @@
 
 /** A run of a batch begins. @param stages  may be NULL  @param b  NULL: it is not recorded */
 void batch_inputs_begin(struct job *job, struct stages *stages, struct past_batch *b);
+/** All its input was read. */
+void batch_inputs_end(struct job *job);
 /** The batch is about to take effect. */
 void batch_inputs_add(struct job *job, const struct stages *stages, struct past_batch *b);
 

@@ -23,6 +23,12 @@ static struct past *past_of(const struct recording *r)
     return r->job->options.capture ? NULL : r->job->data->past;
 }
 
+/* The record of the running epoch. @return NULL: it is not recorded */
+static struct past_batch *batch_of(struct recording *r)
+{
+    return r->is_on ? &r->batch : NULL;
+}
+
 /* --- what a checkpoint needs besides the store ---
  *
  * The watermarks know how long each partition has been idle, and how far the clock has come. For
@@ -109,7 +115,7 @@ void recording_tend(struct recording *r, const struct epoch *epoch, bool is_firs
 void recording_begin(struct recording *r)
 {
     past_batch_clear(&r->batch);
-    batch_inputs_begin(r->job, r->stages, recording_batch(r));
+    batch_inputs_begin(r->job, r->stages, batch_of(r));
     r->has_input_ended = false;
 }
 
@@ -119,6 +125,7 @@ void recording_end_input(struct recording *r, int64_t elapsed_ms, bool closes_al
         r->batch.elapsed_ms = elapsed_ms;
         r->batch.closes_all = closes_all;
     }
+    batch_inputs_end(r->job);
     r->has_input_ended = true;
 }
 
@@ -168,7 +175,7 @@ static void add_sections(struct recording *r, struct past_batch *b)
 
 void recording_offer(struct recording *r, const struct epoch *epoch, bool is_stored)
 {
-    struct past_batch *b = recording_batch(r);
+    struct past_batch *b = batch_of(r);
     if (b == NULL) {
         return;
     }

@@ -36,12 +36,6 @@ struct recording {
 void recording_open(struct recording *r);
 void recording_close(struct recording *r);
 
-/** The record of the running epoch, to add sections to. @return NULL: it is not recorded */
-static inline struct past_batch *recording_batch(struct recording *r)
-{
-    return r->is_on ? &r->batch : NULL;
-}
-
 /** An epoch has its times, and is about to run for the first time.
  *  @param is_first_of_run  no epoch has run since the job was started */
 void recording_tend(struct recording *r, const struct epoch *epoch, bool is_first_of_run);

@@ -1,6 +1,7 @@
 /* The job's half of source_past.h. recorded_source.c has the fork's. */
 #include "source/source_past.h"
 
+#include "base/check.h"
 #include "source/past_kind.h"
 
 struct source_notes {
@@ -39,13 +40,13 @@ void source_block_done(struct source *s, const struct source_block *block,
     s->ops->block_done(s, block, done);
 }
 
-static void find_places(struct source *s)
+void source_end_run(struct source *s)
 {
-    const struct source_past_ops *ops = s->ops->past;
-    struct section *section = &s->notes->section;
-    if (s->notes->has_places) {
+    if (!s->is_noted || s->notes->has_places) {
         return;
     }
+    const struct source_past_ops *ops = s->ops->past;
+    struct section *section = &s->notes->section;
     if (ops->each_moved == NULL || !ops->each_moved(s, section_move_partition, section)) {
         section->run_count = 0;
         s->ops->each_partition(s, section_add_partition, section);
@@ -76,7 +77,7 @@ int source_record(struct source *s, struct buffer *section)
     if (!s->is_noted) {
         return 0;
     }
-    find_places(s);
+    check(s->notes->has_places);
     return section_encode(&s->notes->section, section);
 }
 

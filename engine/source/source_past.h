@@ -1,13 +1,14 @@
 /*
  * Input again: a source notes what a batch has read, and a fork reads the same from that note.
  *
- *     the job   source_begin_run ─► source_block_done* ─► source_record ──► a *section*
+ *     the job   source_begin_run ─► source_block_done* ─► source_end_run ─► source_record
  *     a fork    source_feed(section) ─► plan ─► next_block* ─► ...  as with any source
  *
- * A section has the blocks with their boundaries, where each partition stood afterwards, and how
- * the bytes are found and recognized. It does not have the bytes: files and topics are read where
- * they are, and receiver logs are moved to the past in place of being deleted. It stands alone:
- * no earlier section is needed to read it. While a source is silent, its sections are equal.
+ * That gives a *section*. It has the blocks with their boundaries, where each partition stood
+ * afterwards, and how the bytes are found and recognized. It does not have the bytes: files and
+ * topics are read where they are, and receiver logs are moved to the past in place of being
+ * deleted. It stands alone: no earlier section is needed to read it. While a source is silent, its
+ * sections are equal.
  *
  * A *recorded source* is opened by source_open with `source_options.recorded`. It touches nothing
  * of the job that runs: it has no listener, starts no program, reports to no group, and neither
@@ -23,8 +24,8 @@
 
 /* --- in the job --- */
 
-/** Append the section of the running batch. Every block handed out is done, and the batch is not
- *  committed yet. A recorded source gives what it was fed.
+/** Append the section of the running batch. It only reads the notes, since the source itself may
+ *  hear news meanwhile. A recorded source gives what it was fed.
  *  @return 0, MILL_ELIMIT  @thread as source_ops.commit_into, too */
 int source_record(struct source *s, struct buffer *section);
 
@@ -33,6 +34,9 @@ void source_begin_run(struct source *s, bool is_noted);
 /** In place of source_ops.block_done. */
 void source_block_done(struct source *s, const struct source_block *block,
                        const struct source_done *done);
+/** Every block that was handed out is done: note where the partitions stand, unless that is known.
+ */
+void source_end_run(struct source *s);
 /** In place of source_ops.each_partition. The first answer in a run is the one that is recorded,
  * and is given again. */
 void source_each_partition(struct source *s, source_partition_fn fn, void *context);

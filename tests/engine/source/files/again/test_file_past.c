@@ -61,7 +61,11 @@ static const char *record(struct past *p, uint64_t bytes_max)
         source_block_done(f->source, &f->blocks[f->block_count], &f->dones[f->block_count]);
     }
     buffer_init(&p->sections[p->count], 1 << 20);
+    source_end_run(f->source);
+    const struct source_ops *ops = f->source->ops;
+    f->source->ops = NULL; /* the commit's thread must not ask the source */
     assert_int_equal(source_record(f->source, &p->sections[p->count]), 0);
+    f->source->ops = ops;
     f->source->ops->each_partition(f->source, note_place, p->places[p->count]);
     commit(f);
     p->texts[p->count++] = memory_text(f->text);
