@@ -24,5 +24,5 @@ int blob_write(const char *data_path, uint64_t name, struct slice bytes, struct 
     struct disk_entry entry;
     int rc = disk_stat(&disk_real, path, &entry, e);
     bool is_there = rc == 0 && entry.exists && entry.size == bytes.size;
-    return rc != 0 || is_there ? rc : past_write_file(path, bytes.data, bytes.size, e);
+    return rc != 0 || is_there ? rc : past_write_private_file(path, bytes.data, bytes.size, e);
 }

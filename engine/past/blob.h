@@ -1,6 +1,7 @@
 /*
  * Blobs: bytes that many records name, or that are too large for one. A blob's name is hash_bytes
  * of its bytes. The job writes them (past_put_blob), and keeps each as long as a record names it.
+ * Only the job's user may read them, for one may be a copy of a file that others cannot.
  *
  * @thread any
  */

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/disk.h"
+#include "base/file.h"
 #include "base/memory.h"
 #include "base/text.h"
 #include "base/tree.h"
@@ -87,16 +88,30 @@ int past_list(const char *data_path, const char *part, const char *ending,
     return rc == MILL_ENOENT ? 0 : rc;
 }
 
-int past_write_file(const char *path, const void *bytes, size_t size, struct error *e)
+static int write_file(const char *path, mode_t mode, const void *bytes, size_t size,
+                      struct error *e)
 {
     OWNED char *folder = text_folder_of(path);
     OWNED char *temporary = text_path(folder, "new");
-    struct disk_file f = {.fd = -1};
     int rc = disk_make_folder(&disk_real, folder, e);
-    rc = rc == 0 ? disk_open(&disk_real, temporary, DISK_CREATE, &f, e) : rc;
-    rc = rc == 0 && size > 0 ? disk_write(&disk_real, &f, bytes, size, 0, e) : rc;
-    disk_close(&disk_real, &f);
+    int fd = rc == 0 ? open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode) : -1;
+    if (rc == 0 && (fd < 0 || (size > 0 && file_write(fd, bytes, size, 0) != 0))) {
+        rc = error_set_system(e, errno, "cannot write %s", temporary);
+    }
+    if (fd >= 0) {
+        close(fd);
+    }
     return rc == 0 ? disk_rename(&disk_real, temporary, path, e) : rc;
+}
+
+int past_write_file(const char *path, const void *bytes, size_t size, struct error *e)
+{
+    return write_file(path, 0666, bytes, size, e);
+}
+
+int past_write_private_file(const char *path, const void *bytes, size_t size, struct error *e)
+{
+    return write_file(path, 0600, bytes, size, e);
 }
 
 /* Without its journal the rest is of no use, so a start removes what a kill leaves here. */
@@ -151,10 +166,13 @@ int past_fork_folder_open(struct past_fork_folder *f, const char *data_path, str
     return 0;
 }
 
+/* The folder above goes with the last one: if root has made it, the job's user cannot use it. */
 void past_fork_folder_close(struct past_fork_folder *f)
 {
     if (f->path != NULL && f->lock >= 0) {
+        OWNED char *forks = text_folder_of(f->path);
         (void)tree_remove(f->path, NULL); /* else the next sweep does */
+        (void)rmdir(forks);
         close(f->lock);
     }
     memory_free(f->path);

@@ -37,6 +37,8 @@ int past_list(const char *data_path, const char *part, const char *ending,
               struct past_numbers *list, struct error *e);
 /** Write a file that is whole or absent after a kill. It is not synced. */
 int past_write_file(const char *path, const void *bytes, size_t size, struct error *e);
+/** The same, but only its owner may read it. */
+int past_write_private_file(const char *path, const void *bytes, size_t size, struct error *e);
 
 /** Remove all but forks/. */
 int past_remove(const char *data_path, struct error *e);

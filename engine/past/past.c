@@ -375,6 +375,7 @@ static void take_checkpoint(struct past *p, const struct past_moment *now,
                             enum checkpoint_cause cause)
 {
     struct error e;
+    past_fork_folders_sweep(p->data->path);
     measure(p);
     uint64_t more = p->data->last.number > 0 ? p->usage.copy_bytes : 0;
     enum shortage why = cut(p, more);

@@ -104,6 +104,30 @@ def a_past_that_others_have_outdated_begins_anew(place):
     check_equal([b.records for b in kept_past.check_whole(data)], [40], "after --fresh")
 
 
+@test(sample=0)
+def the_copy_of_a_table_is_only_for_the_jobs_user(place):
+    """Its file may be that, too."""
+    place.write("tokens.csv", "name,token\nann,abracadabra\n").chmod(0o600)
+    jobs.script(place, 'local tokens = mill.table("tokens.csv", {key = "name"}) '
+                       'lines:filter(function(name) return tokens[name] end):to_files("out")')
+    add_lines(place, "a", 1)
+    jobs.run_once(place, umask=0o022).exits(0)
+    files = [path for path in jobs.data_of(place).rglob("*") if path.is_file()]
+    check_equal([oct(path.stat().st_mode) for path in files if b"abracadabra" in path.read_bytes()],
+                ["0o100600"], "modes")
+
+
+@test(sample=0)
+def no_folder_of_a_command_stays(place):
+    """One that root has made would keep the job's user from making his own in it."""
+    forks = jobs.data_of(place) / "past/forks"
+    jobs.script(place, TOTALS)
+    add_lines(place, "a", 1)
+    jobs.run_once(place).exits(0)
+    place.run("history", "job").exits(0)
+    check(not forks.exists(), "the folder of history is left")
+
+
 def size_of(folder):
     files = (os.lstat(path) for path in folder.rglob("*"))
     return sum({s.st_ino: s.st_size for s in files}.values())

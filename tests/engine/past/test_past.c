@@ -320,6 +320,21 @@ static void the_folder_of_a_command_stays_while_it_is_held(void **state)
     folder_remove(folder);
 }
 
+/* The job may run for months without another command or a start. */
+static void what_a_killed_command_has_left_goes_with_the_next_checkpoint(void **state)
+{
+    struct world w;
+    (void)state;
+    open_world(&w, folder_create(), 0);
+    run(&w, 1);
+    OWNED char *left = text_path(w.folder, "past/forks/1-abcdef/store/1.sst");
+    assert_int_equal(past_write_file(left, "x", 1, NULL), 0);
+    w.now.is_new_script = true;
+    run(&w, 1);
+    assert_int_equal(access(left, F_OK), -1);
+    close_world(&w);
+}
+
 TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
@@ -330,6 +345,7 @@ TEST_SUITE()
         cmocka_unit_test(blobs_and_received_input_go_with_the_last_batch_that_needs_them),
         cmocka_unit_test(a_script_lowers_keep_only_when_it_has_committed),
         cmocka_unit_test(the_folder_of_a_command_stays_while_it_is_held),
+        cmocka_unit_test(what_a_killed_command_has_left_goes_with_the_next_checkpoint),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
