@@ -277,6 +277,16 @@ def a_variable_that_a_function_changes_is_named_as_the_cause(place):
     job.ask("history", "--check").exits(3).says("not repeatable", 'captured variable "n"')
 
 
+@test(sample=0)
+def another_value_of_a_secret_is_named_as_the_cause(place):
+    job = Job(place, 'local sign = mill.hmac(mill.secret("SALT")) '
+                     'events:map(function(e) return sign("" .. e.n) end):to_files("out")')
+    job.once(numbered(2), env={"SALT": "sea"})
+    job.ask("history", "--check", env={"SALT": "sea"}).exits(0)
+    job.ask("history", "--check", env={"SALT": "rock"}).exits(3).says(
+        "not repeatable", "SALT.* another value")
+
+
 # --- spans ---
 
 @test(sample=0)

@@ -114,6 +114,7 @@ end
 ---   time_ms    number, the time of os.time() while the script runs; 0 by default
 ---   env        out: table, the script's globals
 ---   missing_secret  out: string, why mill.hmac has no key; such a script must not run
+---   signing_secret  out: string, the name of the first secret that mill.hmac was given
 ---@return table job
 function M.load(spec)
    check_bytecode(spec)

@@ -50,8 +50,11 @@ function M.doubt(plan, spec)
    local changed = upvalues.check(plan)[1]
    if changed then return changed end
    local name = find_outside(spec.allowed)
-   return name and ("%s allows %s, and what it gets from there is not recorded")
-      :format(spec.path, name)
+   if name then
+      return ("%s allows %s, and what it gets from there is not recorded"):format(spec.path, name)
+   end
+   return spec.signing_secret and ("the secret %s of mill.hmac has another value here than the "
+      .. "job had"):format(spec.signing_secret)
 end
 
 return M

@@ -49,6 +49,7 @@ local function signer_of_secret(spec, key)
    elseif key:find("%z") then
       options.fail("mill.hmac: a key with a secret cannot contain a NUL byte")
    end
+   spec.signing_secret = spec.signing_secret or key:match("%${secret:([%w_]+)}")
    local signer = make_signer(key, true)
    if signer then return signer end
    if spec.is_tested or spec.is_offline then return make_signer(key, false) end
