@@ -1,6 +1,7 @@
 /* Goal: a fork lowers all its threads, but not before it has used its share of the processor.
  * Method: a child process with a second thread, for the lowest priority cannot be given back. */
 #include <sched.h>
+#include <stdlib.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -21,6 +22,7 @@ static void *sleep_for_ever(void *context)
 static int child(void)
 {
     pthread_t thread;
+    setenv("TIDEMILL_TEST_SHARE_MS", "250", 1);
     if (priority_lower_when_due()) {
         return 1;
     }
