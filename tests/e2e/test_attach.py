@@ -63,6 +63,13 @@ def the_prompt_has_mill_and_the_scripts_variables(place):
 
 
 @test(sample=0)
+def a_script_need_not_have_a_variable_mill(place):
+    place.write("j.lua", 'local j = require("tidemill").job("j")\nj:stdin():print()\nreturn j')
+    check_equal(cells(place.run("repl", "j.lua", "-e", "mill.stream{1, 2}:count()").exits(0)),
+                [["2"]], "count")
+
+
+@test(sample=0)
 def the_past_of_a_step_is_a_stream(place):
     job = Job(place, BODY)
     job.once(sales(0, 20))
@@ -166,6 +173,8 @@ def aggregates_are_of_the_whole_file(place):
     end = place.run("repl", "-e", file + ':event_time("t"):map_to_pair(function() return 1, 1 end)'
                     ':tumbling("1d"):count()').exits(0)
     check_equal(cells(end)[0][-1], "15000", "the count of the window")
+    end = place.run("repl", "-e", file + ":map(function(e) return e.t end):count_by_value()")
+    check(end.exits(0).out.endswith(b"(the first 10 rows)\n"), "it shows {}", end.out)
     end = place.run("repl", "-e", f"describe({file})").exits(0)
     check(b"(of the first " in end.out, "it shows {}", end.out)
 

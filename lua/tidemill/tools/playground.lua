@@ -40,7 +40,7 @@ local EMPTY = 'local mill = require "tidemill" local job = mill.job("playground"
 local HELPERS = [[
 do
    local mill, returned, files = require "tidemill", (JOB), FILES
-   job = job or returned
+   job, _G.mill = job or returned, mill
    mill.say, mill.shown_job, print = print, returned, function() end
    describe = describe or function(s) return { described = s } end
    function mill.stream(...)

@@ -75,7 +75,8 @@ local function run_batches(launch, plan, found, wanted)
    local batches_max = #plan.stages > 0 and not has_windows(plan) and 2 or math.huge
    while not run_batch(launch, found, batches_max) do
       local is_late = found.batches > 1 and engine.clock() > until_s
-      if #found.rows > wanted or is_late then break end
+      local may_be_all = found.is_whole and batches_max == 2 -- the second batch tells
+      if not may_be_all and (#found.rows > wanted or is_late) then break end
    end
 end
 
@@ -118,7 +119,7 @@ function M.take(launch, plan, jit_off, how)
       rows = {}, letters = {}, batches = 0, shown = 0, is_lazy = #plan.stages == 0,
       shape = node.windowed and "windows" or node.keyed and "pairs" or "records",
       batch_bytes = plan.options.batch_bytes, has_files = plan.sources[1].node.source == "files",
-      is_whole = how.is_whole,
+      is_whole = how.is_whole, has_whole_windows = how.is_whole and has_windows(plan),
    }
    -- Called by pcall itself, so that a message does not begin with a line of this file.
    local ok, err = pcall(launch.open, launch, {
@@ -164,7 +165,7 @@ local function count_text(found)
    local has_more = count > ROWS_MAX
    local text = has_more and ("the first %d rows"):format(ROWS_MAX)
       or count == 1 and "1 row" or ("%s rows"):format(count == 0 and "no" or count)
-   local is_all = found.has_ended or has_more and found.is_lazy
+   local is_all = found.has_ended or has_more and (found.is_lazy or found.has_whole_windows)
    return is_all and text or text .. part_text(found)
 end
 
@@ -223,7 +224,7 @@ function M.lines(found, width, describe)
       return {
          ("(no rows: %s gets records only while the job runs)"):format(found.received),
          'Try the steps on a sample: mill.stream{...} or mill.file("sample.csv").',
-         "Or start the job, and look at its rows with `tidemill attach NAME`, with peek().",
+         'In `tidemill attach NAME`, past(stream, "10m") has the rows of the running job.',
       }
    end
    local rows, lines, left_out = {}, {}, {}
