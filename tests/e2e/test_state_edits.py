@@ -115,6 +115,18 @@ def timers_are_shown_and_stay_when_a_value_is_changed(place):
                 "the timers' rows")
 
 
+@test(each=["left first", "right first"], sample=0)
+def a_join_shows_the_same_whichever_side_came_first(place, order):
+    """Only a side that is given without a partner needs to know that it has one."""
+    job = Job(place, """local timed = events:event_time("t", { unit = "ms", max_delay = "1s" })
+local function side(name) return timed:filter(function(e) return e.side == name end):key_by("k") end
+side("left"):left_outer_join(side("right"), { within = "1m" }):to_files("out")""")
+    for side in sorted(["left", "right"], reverse=order == "right first"):
+        job.once([{"k": "a", "t": 5000, "side": side}], "--keep-open")
+    check_equal({side: record.get("matched") for side, (record,) in values(job)["a"].items()},
+                {"left": True, "right": None}, "which records are shown as matched")
+
+
 @test(sample=0)
 def a_window_is_set_and_then_counts_on(place):
     job = Job(place, 'events:event_time("t", { unit = "ms" }):key_by("k"):tumbling("1m"):count()'
