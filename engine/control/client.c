@@ -182,13 +182,14 @@ static void show_progress(const struct asking *a, struct slice map)
 static struct asking ask(struct control_client *c, const struct control_watcher *watcher,
                          struct error *e)
 {
-    return (struct asking){c, watcher, clock_elapsed_us() + c->wait_ms * 1000, e};
+    static const struct control_watcher nobody;
+    return (struct asking){c, watcher == NULL ? &nobody : watcher,
+                           clock_elapsed_us() + c->wait_ms * 1000, e};
 }
 
 int control_client_send(struct control_client *c, struct buffer *request, struct error *e)
 {
-    static const struct control_watcher nobody;
-    struct asking a = ask(c, &nobody, e);
+    struct asking a = ask(c, NULL, e);
     int rc = control_frame_end(request);
     check(rc == 0);
     return send_all(&a, request);

@@ -23,7 +23,7 @@ struct control_client {
     int64_t wait_ms; /**< for the first word; LIMIT_CONTROL_WAIT_MS, but in tests */
 };
 
-/** What a person sees meanwhile. Functions may be NULL. */
+/** What a person sees meanwhile. It may be NULL, and so may its functions. */
 struct control_watcher {
     void (*progress)(void *context, struct slice text);
     void (*waits)(void *context); /**< some times a second while nothing comes */

@@ -168,6 +168,8 @@ static void a_job_that_says_nothing_is_not_waited_for(void **state)
     c.wait_ms = 100;
     assert_int_equal(control_client_ask(&c, &request, &watcher, &answer, &e), MILL_EDEADLINE);
     assert_non_null(strstr(e.message, "has not answered for"));
+    c.wait_ms = 300; /* so long that a watcher would be called */
+    assert_int_equal(control_client_receive(&c, NULL, &answer, &e), MILL_EDEADLINE);
     control_client_close(&c);
     buffer_deinit(&request);
     close(s.fd);
