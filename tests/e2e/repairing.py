@@ -121,9 +121,9 @@ class Ledger:
             rows.append((key, sums[key]))
         return rows
 
-    def table(self):
+    def table(self, name="totals"):
         with contextlib.closing(sqlite3.connect(self.place / "db" / "job.db", timeout=20)) as db:
-            return dict(db.execute("SELECT key, sum FROM totals"))
+            return dict(db.execute(f"SELECT key, sum FROM {name}"))
 
     def listed(self):
         return [json.loads(line) for path in sorted(self.data.glob("repairs/*.jsonl"))

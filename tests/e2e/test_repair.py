@@ -87,6 +87,21 @@ def a_repair_fills_a_new_aggregate(place, how):
 
 
 @test(each=BOTH, sample=0)
+def a_repair_fills_a_new_table(place, how):
+    """It has no mark of the job yet, and its first rows are corrections."""
+    job = ledger(place, how)
+    job.step()
+    job.step()
+    job.save(more="totals:to_sqlite{file = 'db/job.db', table = 'new', key = 'key', create = true}")
+    job.repair("all").exits(0)
+    job.step()
+    if job.running:
+        job.stop()
+    job.run_once()
+    check_equal(job.table("new"), dict(job.rows()), "the new table")
+
+
+@test(each=BOTH, sample=0)
 def a_repair_changes_the_size_of_a_window(place, how):
     job = ledger(place, how, more=windows(2))
     job.step()

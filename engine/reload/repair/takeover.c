@@ -8,6 +8,7 @@
 #include "base/failpoint.h"
 #include "base/file.h"
 #include "base/memory.h"
+#include "output/remote.h"
 #include "past/journal.h"
 #include "past/repaired.h"
 #include "reload/repair/store_merge.h"
@@ -221,6 +222,19 @@ static int add_record(const struct data_folder *d, const struct epoch_record *re
     return rc;
 }
 
+/* A start gives a new target its mark before any batch has rows for it. Here nobody has asked it
+ * yet, and its missing mark must not count as lost. */
+static void note_unused_targets(const struct publisher *p, struct store_batch *batch)
+{
+    for (uint32_t i = 0; i < p->lane_count; i++) {
+        struct lane *l = p->lanes[i];
+        if (l->remote != NULL && l->remote->preparing > 0 && l->remote->stored.prepared == 0) {
+            l->notes.sent_max = 0;
+            lane_commit_into(l, batch);
+        }
+    }
+}
+
 static int write_batch(struct job *job, const struct takeover_plan *plan,
                        const struct epoch_record *record, struct error *e)
 {
@@ -232,6 +246,7 @@ static int write_batch(struct job *job, const struct takeover_plan *plan,
     rc = rc == 0 ? add_script(job, plan, batch, e) : rc;
     rc = rc == 0 ? add_record(d, record, batch) : rc;
     batch_ids_commit_into(job->env.ids, d->last.number, batch);
+    note_unused_targets(&job->publisher, batch);
     remotes_commit_into(&job->publisher.remotes, batch);
     repaired_put(batch, (struct repaired){record->number, plan->first});
     return rc == 0 ? store_write(d->store, batch, true, e) : rc;
