@@ -12,6 +12,7 @@
 #include "past/blob.h"
 #include "past/journal.h"
 #include "past/usage.h"
+#include "state/store_folder.h"
 
 #define RETRY_MS        60000 /* from a loss to the next beginning; twice as long after each */
 #define RETRY_MS_MAX    3600000
@@ -20,6 +21,8 @@
 #define LOOK_MS         1000 /* at the disk's free space */
 /* With so much free, a full disk that does not name the data directory is another one. */
 #define ROOMY_BYTES GIB
+/* A checkpoint would copy a longer log of the store, and the next one would copy it again. */
+#define COPY_BYTES_MAX MIB
 
 #define DROPPED "the past is dropped, so diff, replay and reload --since cannot reach it: "
 
@@ -363,6 +366,9 @@ static int write_checkpoint(struct past *p, const struct past_moment *now,
     now->save(now->context, &memory);
     int rc = journal_roll(&p->journal, e);
     rc = rc == 0 ? make_received(p, e) : rc;
+    if (rc == 0 && same == NULL && c.number > 0 && p->usage.copy_bytes > COPY_BYTES_MAX) {
+        rc = store_folder_begin_log(d->store, e);
+    }
     rc = rc == 0 ? checkpoint_take(d->path, &c, d->store, same, buffer_slice(&memory), e) : rc;
     if (rc == 0) {
         list->items = memory_grow(list->items, (list->count + 1) * sizeof *list->items);

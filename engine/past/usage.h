@@ -10,7 +10,7 @@
 
 struct past_usage {
     uint64_t bytes;
-    uint64_t copy_bytes; /**< that a new checkpoint would add: the store's files that still grow */
+    uint64_t copy_bytes; /**< that a new checkpoint adds at most: the store's growing files */
 };
 
 struct past_usage past_usage_measure(const char *data_path);

@@ -30,5 +30,9 @@ int store_folder_sync_logs(const char *path, struct error *e);
  *  little to read. Nobody else writes meanwhile. @return as store_write */
 int store_folder_settle(struct store *base, struct error *e);
 
+/** Let an open RocksDB begin another log, so that store_copy links all that it has written. That
+ *  works if STORE_META was written since its last flush. @return as store_write */
+int store_folder_begin_log(struct store *base, struct error *e);
+
 /** Whether the disk has so much room that the store's tables may take several times their size. */
 bool store_folder_has_room(const char *path);

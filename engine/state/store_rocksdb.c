@@ -460,6 +460,22 @@ int store_folder_settle(struct store *base, struct error *e)
     return rc == 0 ? store_result_of_write(s, text, e) : rc;
 }
 
+/* A flush begins a log at once, and goes on in the background. RocksDB takes the last log that is
+ * not empty for the newest, so this one gets the removal of a key that nobody has. */
+int store_folder_begin_log(struct store *base, struct error *e)
+{
+    struct rocksdb_store *s = (struct rocksdb_store *)base;
+    rocksdb_flushoptions_t *options = rocksdb_flushoptions_create();
+    char *text = NULL;
+    rocksdb_flushoptions_set_wait(options, 0);
+    rocksdb_flush_cf(s->db, options, store_handle(s, STORE_META), &text);
+    rocksdb_flushoptions_destroy(options);
+    OWNED_BATCH *batch = store_batch_create();
+    store_batch_remove(batch, STORE_META, (struct slice){"none", 4});
+    int rc = store_result_of_write(s, text, e);
+    return rc == 0 ? store_write(base, batch, false, e) : rc;
+}
+
 /* Nothing is flushed for it: the copy has the log. */
 static int rocksdb_store_copy(struct store *base, const char *path, struct error *e)
 {

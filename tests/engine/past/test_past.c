@@ -3,6 +3,7 @@
  * number of the last batch. */
 #include <unistd.h>
 
+#include "base/limits.h"
 #include "base/memory.h"
 #include "base/text.h"
 #include "past/blob.h"
@@ -68,6 +69,7 @@ static void commit(struct world *w)
     const struct past_batch *b = &w->batch;
     OWNED_BATCH *changes = store_batch_create();
     store_batch_put(changes, STORE_STATE, KEY, (struct slice){(const char *)&b->number, 8});
+    store_batch_put(changes, STORE_META, KEY, KEY);
     assert_int_equal(store_write(w->data.store, changes, true, NULL), 0);
     w->data.last = (struct epoch_record){b->number, b->time_ms, b->clock_ms, .seed = b->seed};
 }
@@ -320,6 +322,34 @@ static void the_folder_of_a_command_stays_while_it_is_held(void **state)
     folder_remove(folder);
 }
 
+/* Else each checkpoint would copy all of it again, however little was added. */
+static void a_long_log_of_the_store_is_not_copied(void **state)
+{
+    static const char value[64 * KIB];
+    struct world w;
+    struct world fork;
+    (void)state;
+    open_world(&w, folder_create(), 0);
+    for (char i = 'a'; i <= 'z'; i++) {
+        OWNED_BATCH *changes = store_batch_create();
+        store_batch_put(changes, STORE_STATE, (struct slice){&i, 1},
+                        (struct slice){value, sizeof value});
+        assert_int_equal(store_write(w.data.store, changes, false, NULL), 0);
+    }
+    for (int i = 0; i < 3; i++) {
+        run(&w, 1);
+        w.now.is_new_script = true;
+    }
+    assert_int_equal(past_figures(w.data.past).checkpoints, 3);
+    assert_true(past_figures(w.data.past).bytes < MIB / 2);
+    open_fork(&fork, &w, 1);
+    OWNED_BUFFER found = {.max = sizeof value};
+    assert_int_equal(store_get(fork.data.store, STORE_STATE, (struct slice){"z", 1}, &found, NULL),
+                     0);
+    close_world(&fork);
+    close_world(&w);
+}
+
 /* The job may run for months without another command or a start. */
 static void what_a_killed_command_has_left_goes_with_the_next_checkpoint(void **state)
 {
@@ -345,6 +375,7 @@ TEST_SUITE()
         cmocka_unit_test(blobs_and_received_input_go_with_the_last_batch_that_needs_them),
         cmocka_unit_test(a_script_lowers_keep_only_when_it_has_committed),
         cmocka_unit_test(the_folder_of_a_command_stays_while_it_is_held),
+        cmocka_unit_test(a_long_log_of_the_store_is_not_copied),
         cmocka_unit_test(what_a_killed_command_has_left_goes_with_the_next_checkpoint),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
