@@ -22,6 +22,7 @@
 #include "command/job_list.h"
 #include "command/past_history.h"
 #include "command/repairing.h"
+#include "command/replay.h"
 #include "command/state_command.h"
 #include "command/supervised.h"
 #include "control/backup.h"
@@ -233,6 +234,7 @@ void tools_register(lua_State *L)
         {"wait_for_save", wait_for_save},
         {"ask", ask_from_lua},
         {"diff", diff_from_lua},
+        {"replay", replay_from_lua},
         {"past", past_history_list},
         {"check_past", past_history_check},
         {"repair", repairing_from_lua},

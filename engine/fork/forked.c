@@ -14,12 +14,15 @@
 #include "base/tree.h"
 #include "epoch/edit_batch.h"
 #include "fork/forked_rows.h"
+#include "fork/forked_story.h"
 #include "fork/priority.h"
 #include "fork/reach.h"
 #include "past/journal.h"
 #include "past/past.h"
 #include "receive/process.h"
 #include "run/log_writer.h"
+#include "script/story/story_events.h"
+#include "script/story/story_log.h"
 #include "source/source_past.h"
 #include "start/recorded_match.h"
 #include "state/keys.h"
@@ -48,6 +51,7 @@ struct forked {
     struct forked_script *next; /* the new script, until its first batch */
     bool is_script_sent;
     bool is_fault_said;
+    struct forked_story story;
 
     /* Of the running batch. */
     struct driver_callbacks callbacks;
@@ -356,6 +360,7 @@ static int run_batch(struct forked *f, const struct past_batch *b, struct error 
     int rc = follow_recorded_script(f, b, e);
     rc = rc == 0 && needs_other_script(f, b) ? change_script(f, &recorded, e) : rc;
     rc = rc == 0 && is_wanted ? begin_frames(f, e) : rc;
+    rc = rc == 0 && is_wanted ? forked_story_begin(&f->story, &f->out, &f->now->job, e) : rc;
     if (rc != 0) {
         return rc;
     }
@@ -370,6 +375,7 @@ static int run_batch(struct forked *f, const struct past_batch *b, struct error 
     }
     rc = f->now->is_new ? 0 : forked_check(f->now, e);
     rc = rc == 0 && is_wanted ? forked_send_rows(&f->out, c, e) : rc;
+    rc = rc == 0 ? forked_story_end(&f->story, &f->out, &f->now->job, e) : rc;
     struct wire_head end = {.kind = is_wanted ? FORK_END : FORK_PROGRESS,
                             .count = c->record.records,
                             .failed = c->totals.errors,
@@ -389,6 +395,7 @@ static int repeat_edit(struct forked *f, const struct past_batch *b, struct erro
     }
     state_edit_result_deinit(&result);
     rc = rc == 0 && f->is_script_sent ? send_mark(f, FORK_BATCH, 0, e) : rc;
+    rc = rc == 0 && f->is_script_sent ? forked_story_end(&f->story, &f->out, &f->now->job, e) : rc;
     return rc == 0 && f->is_script_sent ? send_mark(f, FORK_END, 0, e) : rc;
 }
 
@@ -496,7 +503,12 @@ static int open_fork(struct forked *f, struct slice bytes, struct error *e)
     f->gives_way = !start->is_job_running;
     journal_reader_open(&f->journal, start->links, start->checkpoint + 1);
     data_folder_init(&f->data, start->own);
+    OWNED char *story = text_format("%s-story", start->own);
     int rc = start->request.size > 0 ? load_new_script(f, e) : 0;
+    if (rc == 0 && start->key.size > 0) {
+        story_events_observe();
+        rc = story_log_open(story, start->key, e);
+    }
     rc = rc == 0 ? disk_make_folder(&disk_real, scratch, e) : rc;
     return rc == 0 ? data_folder_open_store(&f->data, e) : rc;
 }

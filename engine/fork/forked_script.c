@@ -3,6 +3,7 @@
 #include <lua.h>
 
 #include "run/launch.h"
+#include "script/story/story_log.h"
 #include "script/values.h"
 #include "start/start.h"
 
@@ -40,6 +41,15 @@ static bool is_refused(struct script_state *lua)
            script_call(lua, 0, 1, NULL) == 0 && lua_toboolean(lua->L, -1);
 }
 
+/* One worker tells all in order, and only loops in Lua tell anything. */
+static void prepare_for_story(struct graph *g)
+{
+    g->options.workers = 1;
+    for (uint32_t i = 0; i < g->segment_count; i++) {
+        g->segments[i].is_native = false;
+    }
+}
+
 int forked_script_load(struct forked_script **result, const struct forked_loading *how,
                        struct error *e)
 {
@@ -57,6 +67,9 @@ int forked_script_load(struct forked_script **result, const struct forked_loadin
     lua_getfield(L, -1, "doubt");
     s->doubt = memory_text(lua_tostring(L, -1));
     lua_pop(L, 1);
+    if (story_log_is_open()) {
+        prepare_for_story(&launch_check(L, -2)->graph);
+    }
     if (how->request.size == 0) { /* its file may have moved since */
         struct source_text *text = &launch_check(L, -2)->source;
         memory_free(text->canonical);

@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "data/cell.h"
 #include "data/json/json.h"
+#include "script/host_lua.h"
 #include "script/record_location.h"
 
 #define FRAME_START "\n\tat "
@@ -323,6 +324,9 @@ int dead_letter_of_late(struct host *h, uint32_t segment, struct error *e)
     uint32_t root = record_location_root(h, segment);
     struct record_location place = record_location_find(h, root);
     h->counts.operators[at.operator_id].late++;
+    if (host_observer != NULL) {
+        host_observer->element_lost(h, segment, &at, "late", why);
+    }
     record_location_count(h, REASON_LATE, at.operator_id, why, &place);
     if (h->graph->options.late == LATE_DROP) {
         return 0;
@@ -344,6 +348,9 @@ int dead_letter_of_segment(struct host *h, uint32_t segment, const char *message
         return fail_trial(h, at.operator_id, place.key, message, e);
     }
     count_unread(h, s, &at);
+    if (host_observer != NULL) {
+        host_observer->element_lost(h, segment, &at, "failed", without_segment(message));
+    }
     int rc = decide(h, at.operator_id, message, e);
     if (s->input == INPUT_GROUPS && keeps_old_version(h, s, root)) {
         h->counts.unmigrated++;
@@ -382,6 +389,9 @@ int dead_letter_of_key(struct host *h, uint32_t stage, struct slice key, const c
     int rc = decide_for_key(h, stage, message, e);
     uint32_t operator_id = h->graph->stages[stage].operator_id;
     count_reason(h, operator_id, message, &(struct record_location){.key = key});
+    if (host_observer != NULL) {
+        host_observer->key_lost(h, operator_id, key, without_segment(message));
+    }
     if (rc <= 0) {
         return rc;
     }

@@ -11,6 +11,7 @@
 
 const char host_lua_skipped;
 const char host_lua_late;
+const struct host_observer *host_observer;
 
 static void set_pointer(lua_State *L, const char *field, const void *p)
 {
@@ -171,6 +172,9 @@ static void push_host(lua_State *L, struct host *h)
     set_function(L, "suspect", suspect, h);
     set_function(L, "dismiss_doubt", dismiss_doubt, h);
     set_function(L, "refuse_view", refuse_view, h);
+    if (host_observer != NULL) {
+        host_observer->link(L, h);
+    }
     if (h->options.capture) {
         lua_pushliteral(L, "json");
         lua_setfield(L, -2, "format");

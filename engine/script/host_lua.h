@@ -49,3 +49,19 @@ enum call_outcome call_function(struct host *h, int function, int *lua_rc);
 /** After CALL_FAILED. @return 0; else no more is called: MILL_ESTOPPED, or the code of
  * h->failure.fatal */
 int call_goes_on(struct host *h, struct error *e);
+
+/** Who is told what all hosts of the process do: script/story/story_events.h. */
+struct host_observer {
+    /** Add to the table on top of the stack, which segments.link calls `host`. */
+    void (*link)(lua_State *L, struct host *h);
+    /** A stage runs another chunk. */
+    void (*next_chunk)(void);
+    /** The element at h->control is lost. @param kind  "failed" or "late" */
+    void (*element_lost)(struct host *h, uint32_t segment, const struct graph_location *at,
+                         const char *kind, const char *reason);
+    /** All that the epoch has of a key has failed. @param key  encoded */
+    void (*key_lost)(struct host *h, uint32_t operator_id, struct slice key, const char *reason);
+};
+
+/** NULL: nobody is. It is set before the first host is created. */
+extern const struct host_observer *host_observer;

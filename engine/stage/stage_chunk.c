@@ -6,6 +6,7 @@
 #include "data/cell.h"
 #include "data/json/json.h"
 #include "script/dead_letter.h"
+#include "script/host_lua.h"
 #include "script/record_location.h"
 #include "script/segment.h"
 #include "state/keys.h"
@@ -198,6 +199,9 @@ static void begin_run(const struct stage_chunk *c)
     struct host *h = c->h;
     h->input.groups = h->chunk.groups;
     h->input.cells = h->chunk.cells;
+    if (host_observer != NULL) {
+        host_observer->next_chunk();
+    }
     host_set_origin(h, &(struct shuffle_origin){.base = c->groups_run});
     host_seed(h, (uint64_t)c->task->stage << 32 | c->task->shard, c->groups_run);
 }

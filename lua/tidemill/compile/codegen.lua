@@ -187,6 +187,10 @@ function terminal.tee(w, _, ending)
    w:add("if c + 1 == %d then return 1 end", TEE_RECORDS)
 end
 
+local function mark_for_story(w)
+   if w.story then w.story.write_mark(w) end
+end
+
 local function write_operator(w, segment, i)
    local operator = segment.operators[i]
    local write = operators.of(operator.node).write
@@ -205,12 +209,14 @@ local function write_operators(w, segment)
    input[segment.input.kind](w, segment)
    local key_format = segment.input.messages and segment.input.messages.key
    if key_format then add_message_key(w, key_format) end
+   mark_for_story(w)
    for i, operator in ipairs(segment.operators) do
       w:follow(operator.node.input)
       if w.after.changed and w.after.changed.first == i then
          return changed.write(w, w.after.changed)
       end
       write_operator(w, segment, i)
+      mark_for_story(w)
       if operator.is_flat then
          flat_left = flat_left - 1
          if flat_left > 0 then w:begin_element() end
@@ -265,7 +271,7 @@ function M.generate(plan, segment, checked)
    w:upvalue("cnt", { kind = "counters" })
    w:upvalue("C", { kind = "abi" })
    w:upvalue("type", { kind = "runtime" })
-   w.origin = "i"
+   w.origin, w.story = "i", plan.story
    if segment.input.kind == "tee" then
       w.origin = tee_part(w, segment.input.from, "pointer") .. ".origin[i]"
    end
@@ -275,6 +281,7 @@ function M.generate(plan, segment, checked)
    if not bytes.write_lists(w, segment) then write_operators(w, segment) end
    w.key_of_two = makes_keys_of_two(segment) and w.key
    if segment.terminal.node then w:follow(segment.terminal.node) end
+   if w.story then w.story.write_end(w, plan, segment) end
    terminal[segment.terminal.kind](w, plan, segment.terminal)
    return assemble(w)
 end

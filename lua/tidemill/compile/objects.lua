@@ -285,6 +285,15 @@ function M.write_operator(w, segment, i)
    return node.kind == "map" and write_map(w, segment, i)
 end
 
+--- An expression: the object in hand as a table.
+function M.table_of(w)
+   local object = w.object
+   local made = ("%s(%s)"):format(part(w, object, "make"),
+      table.concat({ object.of_view and "i, generation" or "0, 0", unpack(object.variables) },
+         ", "))
+   return ("(%s or %s)"):format(object.table or "nil", made)
+end
+
 --- Write the object in hand to an output.
 function M.write_output(w, output)
    local object = w.object

@@ -81,6 +81,8 @@ function writers.rows_pair(b, v, k, first, last, filled)
    end
 end
 
+M.pack_pair = writers.rows_pair
+
 --- Tests and the prompt have one format for all outputs.
 local function find_writer(linker, node, what, rows)
    if node.make_writer and not linker.host.format then

@@ -188,6 +188,7 @@ function Linker:compile(segment, checked)
 end
 
 local function new_linker(plan, host)
+   plan.story = host.story and require "tidemill.compile.story"
    local self = setmetatable({
       plan = plan, host = host, splitters = {}, tables = {}, tees = {}, saved = {}, made = {},
       objects = {},
@@ -244,6 +245,8 @@ local function set_migrations(linker)
    end
 end
 
+local function needs_loop(plan, segment) return plan.story or not segment.native end
+
 --- Link a plan to a worker.
 ---@return table linked what C calls (script/host_lua.c):
 ---   plan
@@ -260,7 +263,7 @@ function M.link(plan, host)
    tables.bind(host.sides, host.side_count)
    local linked = { plan = plan, segments = {}, seals = {}, calls = {} }
    for i, segment in ipairs(plan.segments) do
-      linked.segments[i] = not segment.native and linker:compile(segment, false)
+      linked.segments[i] = needs_loop(plan, segment) and linker:compile(segment, false)
    end
    for i, stage in ipairs(plan.stages) do
       local make_call = stages.of(stage.node).make_call

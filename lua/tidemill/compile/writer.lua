@@ -14,6 +14,7 @@
 ---     new_view     an expression that makes a new view of the input record; nil if it has none
 ---     own_view     the variable that holds a view of the input record, if there is one
 ---     has_slices   key and value are not strings, but each a struct mill_slice, or nil
+---     story        compile/story.lua, if the loop is to tell the story of a key; else nil
 ---     depth        how many lists the loop is in
 ---     after        {operators =, node =, takes_bytes =}: what comes after the input; the node is a
 ---                  stage or an output, or nil

@@ -363,6 +363,10 @@ end
 
 function commands.diff(options) return with_request("diff", "comparison", options) end
 
+commands.replay = with_data("replay", function(options)
+   return require("tidemill.tools.replay").main(options)
+end)
+
 --- With --data, the only word is the number.
 function commands.undo(options)
    if options.data then

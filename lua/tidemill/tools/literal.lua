@@ -1,6 +1,7 @@
 --- Writes plain values as Lua text, as a person would.
 local inspect = require "tidemill.tools.inspect"
 local integers = require "tidemill.values.integers"
+local json = require("tidemill.values.records").json
 local values = require "tidemill.values.values"
 
 local M = {}
@@ -26,27 +27,33 @@ local function write_key(key)
    return is_name and key or "[" .. M.write(key) .. "]"
 end
 
-local function write_table(t)
+local function is_empty_object(value)
+   return type(value) == "table" and next(value) == nil and json.encode(value) == "{}"
+end
+
+local function write_table(t, is_exact)
    if t == values.null then return "mill.null" end
    local parts, names = {}, {}
-   for i, value in ipairs(t) do parts[i] = M.write(value) end
+   for i, value in ipairs(t) do parts[i] = M.write(value, is_exact) end
    for name in pairs(t) do
       local is_element = type(name) == "number" and name % 1 == 0 and name >= 1 and name <= #parts
       if not is_element then names[#names + 1] = name end
    end
    table.sort(names, function(a, b) return tostring(a) < tostring(b) end)
    for _, name in ipairs(names) do
-      parts[#parts + 1] = write_key(name) .. " = " .. M.write(t[name])
+      parts[#parts + 1] = write_key(name) .. " = " .. M.write(t[name], is_exact)
    end
    return #parts == 0 and "{}" or "{ " .. table.concat(parts, ", ") .. " }"
 end
 
 --- @param value any text, number, boolean, int64, mill.null or a table of these
-function M.write(value)
+--- @param is_exact boolean? an empty object stays different from an empty list
+function M.write(value, is_exact)
    if type(value) == "string" then return write_string(value) end
    if type(value) == "number" then return write_number(value) end
    if integers.is_one(value) then return integers.literal(value) end
-   return type(value) == "table" and write_table(value) or tostring(value)
+   if is_exact and is_empty_object(value) then return "mill.object()" end
+   return type(value) == "table" and write_table(value, is_exact) or tostring(value)
 end
 
 return M

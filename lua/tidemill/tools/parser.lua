@@ -104,6 +104,18 @@ local function live_ms_of(text)
    return nil, ("--live takes a duration, such as 30s or 10m, not '%s'"):format(text)
 end
 
+local function add_replay(parser)
+   local replay = add_job_command(parser, "replay", "Tell the story of a key: its records, its "
+      .. "states, and the rows that came of them. Nothing is changed.")
+   replay:option("--key", "The key: a text, or JSON such as 17 or [\"a\",1]."):argname("KEY")
+   replay:option("--since", "The first batch: 2h, a time, batch:17 or all (default: all).")
+      :argname("WHEN")
+   replay:option("--save-test", "Also write the story to a new file, as a test."):argname("FILE")
+   replay:flag("--json", "Print a JSON object for each event.")
+   replay:flag("--run-unsafe", "Run scripts that allow io, os or ffi: what they do is done again.")
+   add_log_options(replay)
+end
+
 local function add_diff(parser)
    local diff = add_job_command(parser, "diff", "Show what another script would have made of a "
       .. "job's batches. Nothing is changed.")
@@ -257,6 +269,7 @@ function M.make(has_failpoints)
    history:flag("--json", "Print a JSON object for each version.")
 
    add_diff(parser)
+   add_replay(parser)
 
    local reload = add_job_command(parser, "reload", "Reload a running job's script. The job keeps "
       .. "its state.")

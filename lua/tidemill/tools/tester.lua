@@ -17,6 +17,7 @@ local json = require("tidemill.values.records").json
 local rows_module = require "tidemill.tools.tester.rows"
 local rules = require "tidemill.compile.rules"
 local steps_module = require "tidemill.tools.tester.steps"
+local test_file = require "tidemill.tools.tester.test_file"
 local values = require "tidemill.values.values"
 
 local ffi, C = abi.ffi, abi.C
@@ -24,6 +25,7 @@ local ffi, C = abi.ffi, abi.C
 local M = {}
 
 M.find_state, M.difference = steps_module.find_state, rows_module.difference
+M.name_of, M.load_tests, M.write_head = steps_module.name_of, test_file.load, test_file.write_head
 
 --- @param before integer how many records the source's earlier batches have
 local function pack_batch(b, source, batch, before)
@@ -83,6 +85,11 @@ end
 local function run_step(launch, step, came, output_count)
    if step.batch then return run_batch(launch, came, output_count + 1) end
    if step.restart then return launch:restart() end
+   if step.take then
+      local rows = {}
+      for output = 1, output_count do rows[output], came[output] = came[output], nil end
+      return step.take(rows)
+   end
    local check = step.expect and checks.rows or step.letters and checks.letters or checks.state
    return check(launch, step, came, output_count)
 end
@@ -105,28 +112,33 @@ end
 M.run_steps = run_steps
 
 --- Prepare the job of a test, and let the test note its steps.
+---@param test integer|table its number in the script, or a test of another file
 ---@return userdata launch, table plan, table t
-local function begin_test(spec, index)
+local function begin_test(spec, test)
    spec.fingerprint, spec.is_running = nil, nil
    local launch, plan = launch_module.prepare(spec)
    local t = steps_module.new(plan, plan.options.batch)
-   local ok, err = engine.call_loader(function() plan.job.tests[index].run(t) end, tostring)
+   test = plan.job.tests[test] or test
+   local ok, err = engine.call_loader(function() test.run(t) end, tostring)
    if not ok then error(err, 0) end
    for _, given in ipairs(t.states) do launch_module.add_initial(launch, given.stage, given) end
    return launch, plan, t
 end
 
---- Run one test of a script. @return string? what went wrong
-local function run_test(spec, index, run_options)
-   local launch, plan, t = begin_test(spec, index)
+--- Run one test of a script.
+---@param change_steps function? gets the steps before they run
+---@return string? what went wrong
+local function run_test(spec, test, run_options, change_steps)
+   local launch, plan, t = begin_test(spec, test)
    local skips_errors = plan.options.on_error == "skip"
    if t.breaks_rules or skips_errors or next(t.given_answers) then
       spec.answers = t.given_answers
       -- A function that breaks a rule says so in a dead letter.
       spec.is_tested = not t.breaks_rules
       spec.overrides.on_error = skips_errors and "dead_letter" or nil
-      launch, plan, t = begin_test(spec, index)
+      launch, plan, t = begin_test(spec, test)
    end
+   if change_steps then change_steps(t.steps) end
    run_options.once = not t.is_live
    local err = run_steps(launch, plan, t.steps, run_options, skips_errors)
    run_options.once = true
@@ -135,6 +147,20 @@ local function run_test(spec, index, run_options)
          :format(t.unread_line))
    end
    return err
+end
+
+M.run_test = run_test
+
+function M.run_options()
+   return { capture = true, queues_only = true, once = true, virtual_clock = true }
+end
+
+--- The options of a job in a test: those that are given, and the number of workers.
+function M.overrides_of(given, workers)
+   local overrides = {}
+   for name, value in pairs(given) do overrides[name] = value end
+   overrides.workers = tostring(workers)
+   return overrides
 end
 
 local function spec_of(path, text, settings)
@@ -181,6 +207,25 @@ local function run_script(path, text, settings)
    end
 end
 
+--- Run the tests of a file that names its script. The command's --set wins over the file's.
+local function run_test_file(path, text, head, settings)
+   local script, err = launch_module.read_file(head.script)
+   if not script then return refuse(settings, path, err) end
+   local ok, tests = pcall(test_file.load, path, text)
+   if not ok then return refuse(settings, path, tests) end
+   if #tests == 0 and not settings.if_any and #settings.filters == 0 then
+      refuse(settings, path, "the file has no tests (job:test)")
+   end
+   for name, value in pairs(settings.args) do head.args[name] = value end
+   for _, test in ipairs(tests) do
+      check(settings, path, test.name, ("%s: %s"):format(path, test.name), function()
+         local spec = spec_of(head.script, script, settings)
+         spec.args, spec.overrides = head.args, M.overrides_of(head.overrides, settings.workers)
+         return run_test(spec, test, settings.run)
+      end)
+   end
+end
+
 local function run_cases(path, text, settings)
    local list, err = cases.parse(path, text)
    if not list then return refuse(settings, path, err) end
@@ -200,6 +245,8 @@ local function run_file(path, settings)
    end
    local text, err = launch_module.read_file(path)
    if not text then return refuse(settings, path, err) end
+   local head = test_file.read_head(path, text)
+   if head then return run_test_file(path, text, head, settings) end
    return (path:match("%.case$") and run_cases or run_script)(path, text, settings)
 end
 
@@ -213,12 +260,12 @@ local function read_settings(given)
       junit, err = io.open(given.junit, "wb") -- before the tests, which may take long
       if not junit then return nil, "--junit " .. err end
    end
+   local run = M.run_options()
+   run.jit_off = given.jit == "off"
    return {
       args = command.args, allow = command.allow, junit = junit,
       workers = given.workers, if_any = given.if_any, filters = given.filter or {}, found = 0,
-      reports = reports_module.new(given),
-      run = { capture = true, queues_only = true, once = true, virtual_clock = true,
-         jit_off = given.jit == "off" },
+      reports = reports_module.new(given), run = run,
    }
 end
 

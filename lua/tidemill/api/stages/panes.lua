@@ -140,7 +140,7 @@ end
 function M.refuse_late(w, node, late)
    w:upvalue("is_late", { kind = "runtime" })
    w:add("if %s then", late)
-   if node.job.options.late == "drop" then
+   if node.job.options.late == "drop" and not w.story then
       w:add("if cnt[%d].late == 0 then is_late(%s) end", node.id, w.time)
       w:add("cnt[%d].late = cnt[%d].late + 1 %s end", node.id, node.id, w:next_element())
    else

@@ -50,7 +50,7 @@ end
 --- @return table begin(): comes before each call; keep(v): what waits for a record or a value
 function M.make(linker, node)
    local index, ending = find_end(linker.plan, node)
-   local write = ending and writer_of(linker, ending)
+   local write = ending and not linker.plan.story and writer_of(linker, ending)
    if not write then return { begin = function() end, keep = copy } end
    local tee = ffi.cast("struct mill_tee *", linker.host.tees[index])
    local b = ffi.gc(C.mill_buffer_create(BYTES_MAX), C.mill_buffer_destroy)

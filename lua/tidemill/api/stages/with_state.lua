@@ -165,6 +165,7 @@ local HEAD = {
       w.before_loop = w.before_loop .. " local last = -1"
       w:add("local tm, k, r = %s(i) if not tm then return end",
          w:made("next_call", node, make_steps, "next_call"))
+      if w.story then w.story.write_call_begin(w) end
       if node.migration then
          w:enter(node)
          w:add("local s = with_state(groups, i, last, k)")
@@ -176,6 +177,7 @@ local HEAD = {
       call(w, node)
       copy_result(w, node)
       w:add("if save_state(i) then last = i end")
+      if w.story then w.story.write_call_end(w, node) end
       if node.emits then w:add("v = emit%d_take()", node.id) end
       w:add("if v == nil then %s() goto next0 end",
          w:made("count_filtered", node, make_steps, "count_filtered"))

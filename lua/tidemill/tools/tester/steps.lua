@@ -2,6 +2,7 @@
 ---
 ---     {batch = records by source}                  one batch
 ---     {restart = true}                             the job stops, and starts on its store
+---     {take = function(came)}                      gets the rows so far, by output
 ---     {expect = "expect", rows, output, ...}       rows of an output; or "expect_in_order"
 ---     {state = operator, key, value, ...}          the state of a key
 ---     {letters = "dead" or "late", list, ...}      records that were left out
@@ -39,6 +40,8 @@ local function name_of(node)
    return node.name or node.target ~= "" and node.target or node.messages and node.detail
       or node.kind
 end
+
+M.name_of = name_of
 
 local function names_of(list)
    local names = {}

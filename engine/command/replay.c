@@ -1,0 +1,142 @@
+#include "command/replay.h"
+
+#include <inttypes.h>
+
+#include <lauxlib.h>
+
+#include "base/log.h"
+#include "command/comparing.h"
+#include "data/pack.h"
+#include "fork/fork.h"
+#include "fork/report.h"
+#include "fork/timeline.h"
+#include "run/standard_output.h"
+#include "script/values.h"
+
+#define OPTIONS    2 /* on the stack */
+#define WAIT_MS    100
+#define LINE_BYTES 200
+#define SPAN_BYTES ((size_t)256 << 20)
+
+/* The function and its arguments are on the stack. */
+static int call(lua_State *L, int count, struct error *e)
+{
+    int rc = 0;
+    if (lua_pcall(L, count, 1, 0) != 0) {
+        rc = error_set(e, MILL_EFAILED, "%s", lua_tostring(L, -1));
+    } else if (lua_toboolean(L, -1)) {
+        rc = error_set(e, MILL_EPIPE, "cannot write to standard output");
+    }
+    lua_pop(L, 1);
+    return rc;
+}
+
+static int give_span(lua_State *L, const struct span *s, struct error *e)
+{
+    OWNED_BUFFER b = {.max = SPAN_BYTES};
+    mill_pack_map(&b, 5);
+    pack_number(&b, "first", (double)s->first.number);
+    pack_number(&b, "time", (double)s->first.time_ms);
+    pack_number(&b, "last", (double)s->last.number);
+    pack_text(&b, "folder", s->working_folder);
+    pack_name(&b, "entries");
+    int rc = timeline_write(s, &b, e);
+    if (rc != 0) {
+        return rc;
+    }
+    lua_getfield(L, OPTIONS, "on_span");
+    return b.failed || values_push_msgpack(L, buffer_slice(&b), NULL) != 0
+               ? error_set(e, MILL_ELIMIT, "the job's history is too long to be listed")
+               : call(L, 1, e);
+}
+
+static int give_frame(lua_State *L, const struct fork_frame *frame, struct error *e)
+{
+    if (frame->kind == FORK_NOTE) {
+        log_warn("%.*s", (int)frame->bytes.size, frame->bytes.data);
+    } else if (frame->kind == FORK_SCRIPT) {
+        lua_getfield(L, OPTIONS, "on_script");
+        source_text_push(L, &frame->script->text);
+        return call(L, 1, e);
+    } else if (frame->kind == FORK_TRACE) {
+        comparing_clear();
+        lua_getfield(L, OPTIONS, "on_event");
+        lua_pushnumber(L, (double)frame->batch.number);
+        lua_pushnumber(L, (double)frame->batch.time_ms);
+        lua_pushlstring(L, frame->bytes.data, frame->bytes.size);
+        return call(L, 3, e);
+    }
+    return 0;
+}
+
+/* @param index  of the batch that runs */
+static void show_progress(const struct span *s, uint64_t index)
+{
+    OWNED_BUFFER text = {.max = LINE_BYTES};
+    bool is_before = index + 1 < s->first.index;
+    uint64_t from = is_before ? s->checkpoint : s->first.index - 1;
+    uint64_t all = (is_before ? s->first.index - 1 : s->last.index) - from;
+    (void)!buffer_append_text(&text, is_before ? "restoring the state: " : "replaying: ");
+    report_add_count(&text, index - from);
+    (void)!buffer_append_text(&text, " of ");
+    report_add_count(&text, all);
+    (void)!buffer_printf(&text, " batches  %" PRIu64 " %%", (index - from) * 100 / all);
+    comparing_show(buffer_slice(&text));
+}
+
+static int follow(lua_State *L, struct fork *f, const struct span *s, struct error *e)
+{
+    struct fork_frame frame = {.kind = FORK_NOTE};
+    uint64_t index = s->checkpoint;
+    int rc = fork_run_to(f, s->last.index, e);
+    while (rc == 0 && frame.kind != FORK_REACHED && (rc = comparing_check(e)) == 0) {
+        if (comparing_is_due()) {
+            show_progress(s, index);
+        }
+        if (fork_is_ready(f, WAIT_MS) && (rc = fork_next(f, &frame, e)) == 0) {
+            index = frame.batch.index > index ? frame.batch.index : index;
+            rc = give_frame(L, &frame, e);
+        }
+    }
+    return rc;
+}
+
+/* The value stays on the stack. @return its index */
+static int field(lua_State *L, const char *name)
+{
+    lua_getfield(L, OPTIONS, name);
+    return lua_gettop(L);
+}
+
+int replay_from_lua(lua_State *L)
+{
+    struct error e = {0};
+    struct span span = {.data = NULL};
+    struct since since;
+    struct fork *f = NULL;
+    struct fork_options options = {.name = "story"};
+    const char *data = luaL_checkstring(L, 1);
+    luaL_checktype(L, OPTIONS, LUA_TTABLE);
+    options.key.data = luaL_checklstring(L, field(L, "keys"), &options.key.size);
+    options.has_consent = lua_toboolean(L, field(L, "run_unsafe")) != 0;
+    (void)comparing_begin(lua_toboolean(L, field(L, "shows_status")) != 0);
+
+    int rc = since_parse(lua_tostring(L, field(L, "since")), &since, &e);
+    rc = rc == 0 ? span_open(&span, data, since, &e) : rc;
+    if (rc == 0 && span.last.index < span.first.index) {
+        rc = error_set(&e, MILL_EREFUSED, "the job has run no batch in that time");
+    }
+    rc = rc == 0 ? give_span(L, &span, &e) : rc;
+    rc = rc == 0 ? fork_start(&f, &span, &options, &e) : rc;
+    rc = rc == 0 ? follow(L, f, &span, &e) : rc;
+    fork_close(f);
+    span_close(&span);
+    comparing_end();
+    if (rc == MILL_EPIPE && standard_output_ends_quietly()) {
+        lua_pushinteger(L, standard_output_end_code());
+        return 1;
+    }
+    lua_pushinteger(L, rc == 0 ? 0 : error_exit_code(rc));
+    lua_pushstring(L, rc == 0 ? NULL : e.message);
+    return 2;
+}

@@ -1,0 +1,20 @@
+/*
+ * `tidemill replay`: runs a fork that traces a key, and gives what it tells to
+ * tidemill.tools.replay.
+ *
+ * @thread the main thread
+ */
+#pragma once
+
+#include <lua.h>
+
+/**
+ * engine.replay(data, {keys =, since =, run_unsafe =, shows_status =, on_span =, on_script =,
+ * on_event =}) -> exit code, message or nil
+ *
+ *     keys                       as story_log_open takes them
+ *     on_span(span)              {first =, time =, last =, folder =, entries = fork/timeline.h}
+ *     on_script(text)            as tidemill.compile.script takes it
+ *     on_event(batch, time, members)     returns true if nobody reads the story any more
+ */
+int replay_from_lua(lua_State *L);

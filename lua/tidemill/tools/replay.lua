@@ -1,0 +1,131 @@
+--- `tidemill replay`: the story of one key, from a fork.
+local engine = require "tidemill.engine"
+local printing = require "tidemill.tools.printing"
+local records = require "tidemill.values.records"
+local saved_test = require "tidemill.tools.replay.saved_test"
+local telling = require "tidemill.tools.replay.telling"
+
+local json = records.json
+
+local M = {}
+
+local function framed(key)
+   local bytes = records.msgpack.encode(key)
+   local n = #bytes
+   return string.char(bit.rshift(n, 24), bit.band(bit.rshift(n, 16), 255),
+      bit.band(bit.rshift(n, 8), 255), bit.band(n, 255)) .. bytes
+end
+
+--- The word as it was typed, and what it is as JSON.
+local function keys_of(word)
+   local is_json, value = pcall(json.decode, word)
+   return framed(word) .. (is_json and framed(value) or "")
+end
+
+local function describe_script(entry)
+   local words = {}
+   for name, value in pairs(entry.set) do
+      words[#words + 1] = ("--set %s=%s"):format(name, value)
+   end
+   table.sort(words)
+   table.insert(words, 1, printing.short_path(entry.path))
+   return table.concat(words, " ")
+end
+
+--- What was done to the job within the span, as events.
+local function changes_of(span)
+   local list = {}
+   for i, entry in ipairs(span.entries) do
+      local is_script = entry.kind == "script"
+      if entry.batch >= span.first and entry.time >= span.time and (i > 1 or not is_script) then
+         list[#list + 1] = { batch = entry.batch, time = entry.time,
+            kind = is_script and "reload" or entry.kind,
+            text = is_script and describe_script(entry) or entry.text }
+      end
+   end
+   return list
+end
+
+local function print_json(batch, time, members)
+   return io.stdout:write(('{"batch":%.0f,"time":%.0f,%s}\n'):format(batch, time, members))
+end
+
+local function nothing_happened(options, span)
+   return ("no keyed operator got the key %s in %s, and none has a state for it. "
+      .. "`tidemill state` lists keys%s"):format(options.key,
+      span.last > span.first and ("batches %.0f to %.0f"):format(span.first, span.last)
+         or ("batch %.0f"):format(span.first),
+      options.since and options.since ~= "all" and "; --since all goes further back" or "")
+end
+
+--- Takes the events of the fork, and puts the changes of the job between them.
+local function new_listener(options, test)
+   local teller = not options.json and telling.new(options.key)
+   local changes, next_change = {}, 1
+   local listener = { count = 0 }
+
+   local function tell_changes(batch)
+      while changes[next_change] and changes[next_change].batch <= batch do
+         local change = changes[next_change]
+         next_change = next_change + 1
+         if test then test.add(change) end
+         if teller then
+            teller.tell(change)
+         else
+            print_json(change.batch, change.time,
+               ('"kind":"%s","text":%s'):format(change.kind, json.encode(change.text)))
+         end
+      end
+   end
+
+   function listener.on_span(span) listener.span, changes = span, changes_of(span) end
+
+   function listener.on_script(text) listener.script = text end
+
+   function listener.on_event(batch, time, members)
+      listener.count = listener.count + 1
+      if not members:find('^"kind":"start"') then tell_changes(batch) end
+      if teller or test then
+         local event = json.decode("{" .. members .. "}")
+         event.batch, event.time = batch, time
+         if test then test.add(event) end
+         if teller then teller.tell(event) end
+      end
+      if not teller then print_json(batch, time, members) end
+      return not io.stdout:flush()
+   end
+
+   function listener.finish()
+      tell_changes(math.huge)
+      if teller then teller.finish() end
+      io.stdout:flush()
+   end
+   return listener
+end
+
+---@param options table of the command line: data, key, since, json, save_test, run_unsafe
+---@return integer exit code, string? message
+function M.main(options)
+   if not options.key then return 2, "replay: name a key with --key" end
+   if options.save_test and engine.real_path(options.save_test) then
+      return 2, ("--save-test: %s exists; remove it, or name another file")
+         :format(options.save_test)
+   end
+   local test = options.save_test and saved_test.new(options.key)
+   local listener = new_listener(options, test)
+   local code, text = engine.replay(options.data, {
+      keys = keys_of(options.key), since = options.since, run_unsafe = options.run_unsafe,
+      shows_status = options.shows_status, on_span = listener.on_span,
+      on_script = listener.on_script, on_event = listener.on_event,
+   })
+   if code ~= 0 then return code, text end
+   if listener.count == 0 then return 1, nothing_happened(options, listener.span) end
+   listener.finish()
+   if not test then return 0 end
+   local err = test.save(options.save_test, listener.script, listener.span)
+   if err then return 1, "no test was saved: " .. err end
+   engine.log("info", "the test is saved; run it with: tidemill test " .. options.save_test)
+   return 0
+end
+
+return M

@@ -1,0 +1,66 @@
+--- A file that has only tests, of a script in another file. Its first lines say which:
+---
+---     -- tests of ../job.lua
+---     -- with --set limit=500
+---     job:test("...", function(t) ... end)
+local engine = require "tidemill.engine"
+local marks = require "tidemill.values.marks"
+local options = require "tidemill.api.options"
+
+local M = {}
+
+local FIELDS = { set = "args", option = "overrides" }
+
+---@return table? {script = its path, args =, overrides =}; nil: it is no such file
+function M.read_head(path, text)
+   local script, rest = text:match("^%-%- tests of ([^\r\n]-%.lua)\r?\n(.*)$")
+   if not script then return nil end
+   local head = { args = {}, overrides = {},
+      script = script:find("^/") and script or (path:match("^(.*/)") or "") .. script }
+   for line in rest:gmatch("([^\r\n]*)\r?\n") do
+      local option, name, value = line:match("^%-%- with %-%-(%l+) ([^=]+)=(.*)$")
+      if not FIELDS[option] then break end
+      head[FIELDS[option]][name] = value
+   end
+   return head
+end
+
+--- The first lines of such a file. @param script string its path, from the file's folder
+function M.write_head(script, args, overrides)
+   local lines = {}
+   for option, given in pairs { set = args, option = overrides } do
+      for name, value in pairs(given) do
+         lines[#lines + 1] = ("-- with --%s %s=%s\n"):format(option, name, value)
+      end
+   end
+   table.sort(lines)
+   return ("-- tests of %s\n%s"):format(script, table.concat(lines))
+end
+
+--- Run the file's text. Like a script, it reaches nothing outside.
+---@return table list of {name =, run =}
+function M.load(path, text)
+   local tests, job = {}, {}
+   function job.test(_, name, f)
+      if type(name) ~= "string" or type(f) ~= "function" then
+         options.fail("job:test: needs a name and a function")
+      end
+      tests[#tests + 1] = { name = name, run = f }
+   end
+   local env = { job = job, mill = { null = marks.null, object = function()
+      return (marks.object {})
+   end } }
+   for name in ("assert error ipairs pairs select tonumber tostring type unpack"):gmatch("%a+") do
+      env[name] = _G[name]
+   end
+   for _, name in ipairs { "math", "string", "table" } do
+      env[name] = setmetatable({}, { __index = _G[name] })
+   end
+   local chunk, err = load(text, "@" .. path, "t", env)
+   local ok = chunk ~= nil
+   if ok then ok, err = engine.call_loader(chunk, tostring) end
+   if not ok then error(err, 0) end
+   return tests
+end
+
+return M
