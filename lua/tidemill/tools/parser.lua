@@ -261,7 +261,8 @@ function M.make(has_failpoints)
    local history = add_job_command(parser, "history",
       "List the stored versions of a job's script, and which batches of its past they ran.")
    history:option("--diff", "Show how version N (default: 1, the newest) and its modules differ "
-      .. "from the previous version."):argname("[N]"):convert(tonumber)
+      .. "from the previous version; 0 is the files as they are now."):argname("[N]")
+      :convert(tonumber)
    history:flag("--check", "Run the past again, and check that it gives the same rows.")
    history:option("--since", "With --check: begin at 2h, 14:30 or batch:17 (default: all).")
       :argname("WHEN")
