@@ -196,12 +196,21 @@ static struct mark mark_up_to(const struct remote *r, uint64_t epoch)
     return (struct mark){env->store_id, lacks_id ? r->without_id : epoch, MARK_ALL_ROWS, id};
 }
 
+int remote_note_used(const struct remote *r, bool has_rows, struct error *e)
+{
+    const struct output_env *env = r->base.env;
+    int rc = remote_notes_put_used(env->disk, env->data_folder, r->base.graph->target, has_rows, e);
+    return rc == 0 ? 0 : (e->code = MILL_EDOWN);
+}
+
 static int replace_mark(struct remote *r, struct error *e)
 {
     enum override_kind override = find_override(r);
     uint64_t epoch = override == OVERRIDE_ASSUME_PUBLISHED ? r->sent : r->published;
     struct mark ours = mark_up_to(r, epoch);
-    int rc = r->base.ops->remote->put_mark(r, &ours, e);
+    bool has_others = verdict_of(r) == MARK_FOREIGN && r->mark.epoch > 0;
+    int rc = has_others ? remote_note_used(r, true, e) : 0;
+    rc = rc == 0 ? r->base.ops->remote->put_mark(r, &ours, e) : rc;
     if (rc != 0) {
         return rc;
     }

@@ -103,6 +103,9 @@ int remote_prepare(struct output *o, const struct output_epoch *epoch, struct ro
 bool remote_is_idle(const struct output *o, int64_t clock_ms);
 int remote_publish(const struct publication *p, struct error *e);
 
+/** The store's first rows are about to go out. @return 0, MILL_EDOWN */
+int remote_note_used(const struct remote *r, bool has_rows, struct error *e);
+
 /** The mark of a target that has so many of a manifest's rows, or MARK_ALL_ROWS. */
 struct mark remote_mark_after(const struct remote *r, const struct manifest *m, uint64_t rows);
 

@@ -1,7 +1,9 @@
 #include "output/remote_notes.h"
 
+#include <inttypes.h>
 #include <string.h>
 
+#include "base/hash.h"
 #include "base/memory.h"
 #include "base/overrides.h"
 #include "base/text.h"
@@ -107,4 +109,33 @@ bool remote_notes_is_former(const struct disk *disk, const char *data_folder, ui
         }
     }
     return false;
+}
+
+/* --- targets that had rows --- */
+
+static char *used_path(const char *data_folder, const char *target)
+{
+    return text_format("%s/used/%016" PRIx64, data_folder, hash_bytes(target, strlen(target)));
+}
+
+int remote_notes_put_used(const struct disk *disk, const char *data_folder, const char *target,
+                          bool is_used, struct error *e)
+{
+    OWNED char *path = used_path(data_folder, target);
+    OWNED char *folder = text_folder_of(path);
+    if (is_used == remote_notes_was_used(disk, data_folder, target)) {
+        return 0;
+    }
+    if (!is_used) {
+        return disk_remove(disk, path, e);
+    }
+    int rc = disk_make_folder_safe(disk, folder, e);
+    return rc == 0 ? disk_replace(disk, path, "", 0, e) : rc;
+}
+
+bool remote_notes_was_used(const struct disk *disk, const char *data_folder, const char *target)
+{
+    struct disk_entry entry;
+    OWNED char *path = used_path(data_folder, target);
+    return disk_stat(disk, path, &entry, NULL) != 0 || entry.exists;
 }

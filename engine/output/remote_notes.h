@@ -4,6 +4,8 @@
  *     META "o" target   struct remote_notes, u64 each. Releases without ids wrote the first two
  *     FORMER            a file with the ids of stores that --fresh has removed, u64 each. Their
  *                       marks are still in the targets, and the new store may replace them
+ *     used/HASH         an empty file for a target that had rows before the store's first. So a
+ *                       repair cannot prove that a key is new there
  *
  * @thread the coordinator
  */
@@ -35,3 +37,9 @@ int remote_notes_retire(const struct disk *disk, const char *data_folder, struct
                         uint64_t store_id, struct error *e);
 /** Whether --fresh has removed this store from the data directory. @thread any */
 bool remote_notes_is_former(const struct disk *disk, const char *data_folder, uint64_t store_id);
+
+/** Before the store's first rows go to a target: note whether it has some. @thread any */
+int remote_notes_put_used(const struct disk *disk, const char *data_folder, const char *target,
+                          bool is_used, struct error *e);
+/** @thread any */
+bool remote_notes_was_used(const struct disk *disk, const char *data_folder, const char *target);

@@ -65,6 +65,30 @@ def a_repair_puts_each_column_right_of_rows_that_merge(place, kind):
     target.holds(*((k, *rows[k], "theirs") for k in sorted(rows)))
 
 
+@test(each=SQL, sample=0)
+def a_repair_deletes_nothing_in_a_table_that_had_rows_before_the_job(place, kind):
+    target = kind(place)
+    target.sql("CREATE TABLE t (k text PRIMARY KEY, v integer, own text)")
+    target.sql("INSERT INTO t VALUES " + ", ".join(f"('x{k}', 0, 'theirs')" for k in "abcdefgh"))
+    job = Mistaken(place, "records:" + target.to('key = "k"')).go_wrong()
+    check("there were rows before the job" in job.repair(), "the reason is not given")
+    check_equal(len(target.sql("SELECT k FROM t WHERE own = 'theirs'")), 8, "the rows of others")
+    check_equal({line["key"]["k"] for line in job.listed("stale")},
+                {k for k, _ in log_of(job.made) if k[0] == "x"}, "the list")
+
+
+@test(each=ALL, sample=0)
+def a_repair_deletes_no_key_that_may_be_from_before_fresh(place, kind):
+    target = kind(place)
+    job = Mistaken(place, "pairs:" + target.to_totals()).add()
+    job.once()
+    next((place / "in").iterdir()).unlink()
+    job.script(True).add().start("--once", "--fresh").wait().exits(0)
+    job.repair()
+    check("old" in target.totals(), "the key is gone")
+    check("'old'" in str(job.listed("stale")), "it is not listed")
+
+
 @test(each=SQL)
 def a_repair_writes_equal_rows_again_for_other_columns(place, kind):
     target = kind(place)

@@ -10,6 +10,7 @@
 #include "output/outbox_rows.h"
 #include "output/sql/column_notes.h"
 #include "output/sql/schema.h"
+#include "output/sql/statement.h"
 
 #define REFUSALS_BYTES MIB /* for one statement */
 #define TRIAL_EPOCHS   32  /* new ones that an attempt tries, behind one whose rows all fail */
@@ -290,6 +291,15 @@ static int write_epochs(struct transaction *t, const struct publication *p, stru
     return rc;
 }
 
+/* An upsert needs the right to read its key, and that is enough for this. */
+static int note_used(struct transaction *t, struct error *e)
+{
+    OWNED_TEXTS found = {0};
+    OWNED char *statement = statement_build(&t->columns, "SELECT 1 FROM %t LIMIT 1");
+    int rc = t->columns.has_table ? dialect_run(t->output, statement, NULL, &found, e) : 0;
+    return rc == 0 ? remote_note_used(&t->output->database.remote, found.count > 0, e) : rc;
+}
+
 /* The mark remembers the written columns. Otherwise it would depend on the other rows of an epoch
  * whether a row without a field clears the column. */
 static int write_rows(struct transaction *t, const struct publication *p, const char *written,
@@ -299,6 +309,7 @@ static int write_rows(struct transaction *t, const struct publication *p, const 
     const struct remote *r = &o->database.remote;
     columns_init(&t->columns, &r->base.graph->settings);
     int rc = schema_read(o, &t->columns, written, e);
+    rc = rc == 0 && t->is_first && t->columns.key_count > 0 ? note_used(t, e) : rc;
     rc = rc == 0 ? write_epochs(t, p, e) : rc;
     OWNED char *now = columns_written(&t->columns);
     columns_deinit(&t->columns);
