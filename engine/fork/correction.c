@@ -17,25 +17,39 @@ struct outer_key {
     size_t size;
 };
 
-struct making {
+struct corrector {
     const struct correction_input *in;
-    struct correction_counts *counts;
+    struct correction_counts given;
+    struct correction_counts taken_back;
+    struct correction_counts *counts; /* one of them */
+    bool has_run;
     struct buffer rows;
     struct buffer text;
     struct keyset outer_names; /* of which the correction has rows */
     struct outer_key *outer_keys;
     uint32_t outer_capacity;
+    uint32_t outer_found; /* so many have their last rows */
 };
 
-static int give(const struct correction_sink *sink, const struct buffer *bytes, struct error *e)
+static bool takes_back(const struct corrector *m)
+{
+    return m->counts == &m->taken_back;
+}
+
+static int give(const struct corrector *m, const struct correction_sink *sink,
+                const struct buffer *bytes, struct error *e)
 {
     check(!bytes->failed);
+    if (sink->write != NULL && takes_back(m)) {
+        sink->take_back(sink->context, buffer_slice(bytes));
+        return 0;
+    }
     return sink->write == NULL ? 0 : sink->write(sink->context, buffer_slice(bytes), e);
 }
 
 /* --- the list --- */
 
-static int list(struct making *m, const char *problem, const struct difference_row *row,
+static int list(struct corrector *m, const char *problem, const struct difference_row *row,
                 bool has_key, struct error *e)
 {
     const struct correction_input *in = m->in;
@@ -54,13 +68,13 @@ static int list(struct making *m, const char *problem, const struct difference_r
     json_add_text(&m->text, ",\"row\":");
     row_view_json(in->view, row->bytes, &m->text);
     json_add_text(&m->text, "}\n");
-    return give(&in->list, &m->text, e);
+    return give(m, &in->list, &m->text, e);
 }
 
 /* --- keys that a compacted topic does not tell apart --- */
 
 /* @return its number; 0: the row has none, or it is not known */
-static uint32_t find_outer(struct making *m, struct slice row, bool adds)
+static uint32_t find_outer(struct corrector *m, struct slice row, bool adds)
 {
     buffer_clear(&m->text);
     if (!row_view_outer_key(m->in->view, row, &m->text)) {
@@ -71,7 +85,7 @@ static uint32_t find_outer(struct making *m, struct slice row, bool adds)
                 : keyset_find(&m->outer_names, hash, 0, m->text.data, m->text.size);
 }
 
-static int note_outer(struct making *m, struct slice row, struct error *e)
+static int note_outer(struct corrector *m, struct slice row, struct error *e)
 {
     uint32_t known = m->outer_names.count;
     uint32_t number = find_outer(m, row, true);
@@ -102,8 +116,9 @@ static void keep_as_last(struct outer_key *k, const struct difference_row *row)
 static int offer_after(void *context, const struct difference_entry *entry, struct error *e)
 {
     (void)e;
-    struct making *m = context;
-    uint32_t number = entry->after.exists ? find_outer(m, entry->after.bytes, false) : 0;
+    struct corrector *m = context;
+    uint32_t number =
+        entry->has_key && entry->after.exists ? find_outer(m, entry->after.bytes, false) : 0;
     struct outer_key *k = number == 0 ? NULL : &m->outer_keys[number - 1];
     if (k != NULL && (k->row == NULL || entry->after.place > k->place)) {
         keep_as_last(k, &entry->after);
@@ -118,11 +133,21 @@ static int offer_earlier(void *context, const struct difference_entry *entry, st
     return 0;
 }
 
-/* The correction of an older window must not be the last word on its key. */
-static int end_outer_keys(struct making *m, struct error *e)
+static int find_last_rows(struct corrector *m, struct error *e)
 {
     const struct correction_input *in = m->in;
-    int rc = difference_each_key(in->difference, in->number, offer_after, m, e);
+    bool has_new = m->outer_found < m->outer_names.count;
+    m->outer_found = m->outer_names.count;
+    return m->outer_found == 0 ? 0
+                               : (has_new ? difference_each_key : difference_each_changed)(
+                                     in->difference, in->number, offer_after, m, e);
+}
+
+/* The correction of an older window must not be the last word on its key. */
+static int end_outer_keys(struct corrector *m, struct error *e)
+{
+    const struct correction_input *in = m->in;
+    int rc = 0;
     for (uint32_t i = 0; i < m->outer_names.count && rc >= 0; i++) {
         struct outer_key *k = &m->outer_keys[i];
         const struct keyset_key *tagged = &m->outer_names.keys[i + 1];
@@ -138,7 +163,7 @@ static int end_outer_keys(struct making *m, struct error *e)
         row_view_frame(in->view, (struct slice){k->row, k->size}, &m->rows);
         if (hash_bytes(m->rows.data, m->rows.size) != k->sent_hash) {
             m->counts->rows++;
-            rc = give(&in->rows, &m->rows, e);
+            rc = give(m, &in->rows, &m->rows, e);
         }
     }
     return rc < 0 ? rc : 0;
@@ -161,7 +186,7 @@ static struct row_repair repair_of(const struct correction_input *in,
     return r;
 }
 
-static int correct_key(struct making *m, const struct difference_entry *entry, struct error *e)
+static int correct_key(struct corrector *m, const struct difference_entry *entry, struct error *e)
 {
     const struct correction_input *in = m->in;
     struct correction_counts *counts = m->counts;
@@ -178,20 +203,23 @@ static int correct_key(struct making *m, const struct difference_entry *entry, s
     if (rc != 0 || m->rows.size == 0) {
         return rc;
     }
-    for (struct slice rest = buffer_slice(&m->rows), row; row_view_next(in->view, &rest, &row);) {
-        counts->rows++;
-    }
     struct slice wanted = r.right.size > 0 ? r.right : r.earlier;
     *(wanted.size == 0 || row_view_deletes(in->view, wanted) ? &counts->deleted_keys
       : r.right.size > 0                                     ? &counts->right_keys
                                                              : &counts->earlier_keys) += 1;
+    if (takes_back(m)) { /* the key's next row replaces these */
+        return 0;
+    }
+    for (struct slice rest = buffer_slice(&m->rows), row; row_view_next(in->view, &rest, &row);) {
+        counts->rows++;
+    }
     rc = note_outer(m, r.right.size > 0 ? r.right : r.sent, e);
-    return rc == 0 ? give(&in->rows, &m->rows, e) : rc;
+    return rc == 0 ? give(m, &in->rows, &m->rows, e) : rc;
 }
 
 /* --- rows without a key --- */
 
-static int add_rows(struct making *m, const struct difference_entry *entry, struct error *e)
+static int add_rows(struct corrector *m, const struct difference_entry *entry, struct error *e)
 {
     const struct correction_input *in = m->in;
     uint64_t count = entry->count;
@@ -205,21 +233,22 @@ static int add_rows(struct making *m, const struct difference_entry *entry, stru
     row_view_frame(in->view, entry->after.bytes, &m->rows);
     int rc = 0;
     for (uint64_t i = 0; i < entry->count && rc == 0; i++) {
-        rc = i < count ? give(&in->rows, &m->rows, e) : list(m, "missing", &entry->after, false, e);
+        rc = i < count ? give(m, &in->rows, &m->rows, e)
+                       : list(m, "missing", &entry->after, false, e);
     }
     return rc;
 }
 
 /* --- the walks. What is gone comes first: it may hold a value that a column has only once --- */
 
-static bool is_left_alone(const struct making *m, const struct difference_entry *entry)
+static bool is_left_alone(const struct corrector *m, const struct difference_entry *entry)
 {
     return m->in->view->effect == ROW_SHOWS && !entry->has_key;
 }
 
 static int take_gone(void *context, const struct difference_entry *entry, struct error *e)
 {
-    struct making *m = context;
+    struct corrector *m = context;
     if (entry->kind != DIFFERENCE_GONE || is_left_alone(m, entry)) {
         return 0;
     }
@@ -240,10 +269,15 @@ static int take_same(void *context, const struct difference_entry *entry, struct
     return was_left_out ? correct_key(context, entry, e) : 0;
 }
 
+/* The job's own rows go out before all corrections. So a key that has one needs another when it
+ * changes, even if both scripts agree on it by now. */
 static int take_right(void *context, const struct difference_entry *entry, struct error *e)
 {
-    struct making *m = context;
-    if (entry->kind == DIFFERENCE_GONE || m->in->is_removed || is_left_alone(m, entry)) {
+    struct corrector *m = context;
+    bool is_needless = entry->kind == DIFFERENCE_SAME && entry->unsent == 0 &&
+                       !entry->has_differed && !m->in->is_reshaped;
+    if (entry->kind == DIFFERENCE_GONE || is_needless || m->in->is_removed ||
+        is_left_alone(m, entry)) {
         return 0;
     }
     return entry->has_key ? correct_key(m, entry, e) : add_rows(m, entry, e);
@@ -254,34 +288,78 @@ static int take_any(void *context, const struct difference_entry *entry, struct 
     return (entry->kind == DIFFERENCE_GONE ? take_gone : take_right)(context, entry, e);
 }
 
-int correction_make(const struct correction_input *in, struct correction_counts *counts,
-                    struct error *e)
+static int walk_all(struct corrector *m, struct error *e)
 {
-    *counts = (struct correction_counts){0};
+    const struct correction_input *in = m->in;
     struct difference_counts all;
     int rc = difference_count(in->difference, in->number, &all, e);
-    if (rc != 0 || (in->view->effect == ROW_SHOWS && (in->is_removed || in->is_stopped))) {
-        return rc;
-    }
-    struct making m = {in, counts, .rows.max = 2 * ROW_VIEW_BYTES_MAX,
-                       .text.max = 2 * ROW_VIEW_BYTES_MAX};
-    keyset_init(&m.outer_names, INT32_MAX, OUTER_KEYS_BYTES_MAX);
-    bool walks_twice = all.gone > 0 && row_view_has_keys(in->view);
-    rc = walks_twice ? difference_each(in->difference, in->number, take_gone, &m, e) : 0;
+    bool walks_twice = rc == 0 && all.gone > 0 && row_view_has_keys(in->view);
+    rc = walks_twice ? difference_each(in->difference, in->number, take_gone, m, e) : rc;
     if (rc == 0 && in->is_reshaped) {
-        rc = difference_each_key(in->difference, in->number, take_same, &m, e);
+        rc = difference_each_key(in->difference, in->number, take_same, m, e);
     }
-    rc = rc == 0 ? difference_each(in->difference, in->number, walks_twice ? take_right : take_any,
-                                   &m, e)
-                 : rc;
-    rc = rc == 0 && m.outer_names.count > 0 ? end_outer_keys(&m, e) : rc;
-    for (uint32_t i = 0; i < m.outer_names.count; i++) {
-        memory_free(m.outer_keys[i].row);
+    difference_fn rest = walks_twice ? take_right : take_any;
+    return rc == 0 ? difference_each(in->difference, in->number, rest, m, e) : rc;
+}
+
+static int walk_changes(struct corrector *m, struct error *e)
+{
+    const struct correction_input *in = m->in;
+    m->counts = &m->taken_back;
+    int rc = difference_each_former(in->difference, in->number, take_any, m, e);
+    m->counts = &m->given;
+    rc = rc == 0 ? difference_each_changed(in->difference, in->number, take_gone, m, e) : rc;
+    return rc == 0 ? difference_each_changed(in->difference, in->number, take_right, m, e) : rc;
+}
+
+struct corrector *corrector_create(void)
+{
+    struct corrector *m = memory_zero(1, sizeof *m);
+    m->counts = &m->given;
+    m->rows.max = m->text.max = 2 * ROW_VIEW_BYTES_MAX;
+    keyset_init(&m->outer_names, INT32_MAX, OUTER_KEYS_BYTES_MAX);
+    return m;
+}
+
+void corrector_destroy(struct corrector *m)
+{
+    if (m == NULL) {
+        return;
     }
-    memory_free(m.outer_keys);
-    keyset_deinit(&m.outer_names);
-    buffer_deinit(&m.rows);
-    buffer_deinit(&m.text);
+    for (uint32_t i = 0; i < m->outer_names.count; i++) {
+        memory_free(m->outer_keys[i].row);
+    }
+    memory_free(m->outer_keys);
+    keyset_deinit(&m->outer_names);
+    buffer_deinit(&m->rows);
+    buffer_deinit(&m->text);
+    memory_free(m);
+}
+
+int corrector_run(struct corrector *m, const struct correction_input *in, bool is_last,
+                  struct correction_counts *counts, struct error *e)
+{
+    *counts = (struct correction_counts){0};
+    if (in->view->effect == ROW_SHOWS && (in->is_removed || in->is_stopped)) {
+        return 0;
+    }
+    m->in = in;
+    int rc = m->has_run ? walk_changes(m, e) : walk_all(m, e);
+    m->has_run = true;
+    rc = rc == 0 ? find_last_rows(m, e) : rc;
+    rc = rc == 0 && is_last ? end_outer_keys(m, e) : rc;
+    const struct correction_counts *a = &m->given;
+    const struct correction_counts *b = &m->taken_back;
+    *counts = (struct correction_counts){
+        .rows = a->rows - b->rows,
+        .right_keys = a->right_keys - b->right_keys,
+        .earlier_keys = a->earlier_keys - b->earlier_keys,
+        .deleted_keys = a->deleted_keys - b->deleted_keys,
+        .added = a->added - b->added,
+        .stale = a->stale - b->stale,
+        .extra = a->extra - b->extra,
+        .missing = a->missing - b->missing,
+    };
     return rc;
 }
 

@@ -6,6 +6,9 @@
  * row should not have been sent), "stale" (the key keeps a wrong row) or "missing" (a webhook did
  * not get the row).
  *
+ * It can follow a difference that grows. A key that has changed then gets one more row, which
+ * replaces the one before. Other rows, and lines, are taken back if they are not due any more.
+ *
  * It knows no file and no fork. @thread one
  */
 #pragma once
@@ -17,6 +20,8 @@
 struct correction_sink {
     int (*write)(void *context, struct slice bytes, struct error *e); /**< NULL: nobody */
     void *context;
+    /** One row or line that it has got. */
+    void (*take_back)(void *context, struct slice bytes);
 };
 
 struct correction_input {
@@ -46,9 +51,21 @@ struct correction_counts {
     uint64_t missing; /**< likewise */
 };
 
-/** @return 0, or the error of the difference or of a sink */
-int correction_make(const struct correction_input *in, struct correction_counts *counts,
-                    struct error *e);
+struct corrector;
+
+struct corrector *corrector_create(void);
+/** NULL is fine. */
+void corrector_destroy(struct corrector *m);
+
+/**
+ * Give the sinks what is due. The first call walks the whole difference. A later one walks its
+ * changes: call difference_mark in between, add no DIFFERENCE_UNSENT, and keep the input the same.
+ * @param is_last  no call follows. Before that one, the rows are not complete
+ * @param counts   out: of all calls
+ * @return 0, or the error of the difference or of a sink
+ */
+int corrector_run(struct corrector *m, const struct correction_input *in, bool is_last,
+                  struct correction_counts *counts, struct error *e);
 
 /** Say what the output gets, and what is listed. @return NULL: nothing. @owns the caller */
 char *correction_describe(const struct correction_counts *c);

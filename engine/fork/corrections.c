@@ -5,7 +5,9 @@
 #include "base/check.h"
 #include "base/disk.h"
 #include "fork/correction.h"
+#include "fork/draft_file.h"
 #include "fork/earlier_rows.h"
+#include "output/remote_notes.h"
 
 #define CHUNK_BYTES ((size_t)256 * 1024)
 #define NO_OUTPUT   UINT32_MAX
@@ -16,6 +18,12 @@ struct writer {
     uint64_t meaning;
 };
 
+/* What is written so far for a compared output. */
+struct draft {
+    struct corrector *corrector;
+    struct draft_file rows; /* all zero in a preview */
+};
+
 struct corrections {
     struct comparison *comparison;
     const struct span *span;
@@ -23,6 +31,11 @@ struct corrections {
     const struct comparison_result *compared;
     struct corrections_result result;
     uint64_t *withdrawn; /* rows, by compared output; NULL: none */
+
+    struct draft *drafts;
+    uint32_t draft_count;
+    uint64_t basis; /* of the drafts */
+    struct draft_file list;
 
     bool has_looked_back;
     bool trusts_earlier;
@@ -61,12 +74,25 @@ static void clear_result(struct corrections_result *r)
     *r = (struct corrections_result){0};
 }
 
+static void forget_drafts(struct corrections *c)
+{
+    for (uint32_t i = 0; i < c->draft_count; i++) {
+        corrector_destroy(c->drafts[i].corrector);
+        draft_file_deinit(&c->drafts[i].rows);
+    }
+    memory_free(c->drafts);
+    c->drafts = NULL;
+    c->draft_count = 0;
+    draft_file_deinit(&c->list);
+}
+
 void corrections_destroy(struct corrections *c)
 {
     if (c == NULL) {
         return;
     }
     clear_result(&c->result);
+    forget_drafts(c);
     memory_free(c->withdrawn);
     memory_free(c->why_unknown);
     memory_free(c->writers);
@@ -96,6 +122,11 @@ static bool is_shared(const struct corrections *c, const struct row_view *v)
         has_other = has_other || (w->place == v->place && w->meaning != v->meaning);
     }
     return has_other;
+}
+
+static bool was_used(const struct corrections *c, const struct row_view *v)
+{
+    return remote_notes_was_used(&disk_real, c->span->data, v->output.target);
 }
 
 /* --- the rows before the span --- */
@@ -208,65 +239,52 @@ static int check_word(const struct corrections *c, const char *word, struct erro
                            names);
 }
 
-/* --- files --- */
+/* --- drafts --- */
 
-/* It is made with its first bytes. */
-struct new_file {
-    const char *path;
-    struct disk_file file;
-    uint64_t size;
-    struct buffer waiting;
-};
-
-static struct new_file file_begin(const char *path)
+static int write_to(void *file, struct slice bytes, struct error *e)
 {
-    return (struct new_file){.path = path, .file.fd = -1, .waiting.max = SIZE_MAX / 2};
+    return draft_file_write(file, bytes, e);
 }
 
-static int file_flush(struct new_file *f, struct error *e)
+static void take_back_from(void *file, struct slice bytes)
 {
-    int rc = 0;
-    if (f->waiting.size == 0) {
-        return 0;
-    }
-    if (f->file.fd < 0) {
-        OWNED char *folder = text_folder_of(f->path);
-        rc = disk_make_folder(&disk_real, folder, e);
-        rc = rc == 0 ? disk_open(&disk_real, f->path, DISK_CREATE, &f->file, e) : rc;
-    }
-    if (rc == 0) {
-        rc = disk_write(&disk_real, &f->file, f->waiting.data, f->waiting.size, f->size, e);
-    }
-    f->size += f->waiting.size;
-    buffer_clear(&f->waiting);
-    return rc;
+    draft_file_take_back(file, bytes);
 }
 
-static int file_write(void *context, struct slice bytes, struct error *e)
+static struct correction_sink sink_of(struct draft_file *f)
 {
-    struct new_file *f = context;
-    check(buffer_append(&f->waiting, bytes.data, bytes.size) == 0);
-    return f->waiting.size < CHUNK_BYTES ? 0 : file_flush(f, e);
+    return (struct correction_sink){f->path == NULL ? NULL : write_to, f, take_back_from};
 }
 
-/* @param rc  so far */
-static int file_end(struct new_file *f, bool syncs, int rc, struct error *e)
+/* It changes with all that changes the rules for rows that are drafted. A draft may delete a key
+ * whose wrong row turns out never to have been sent. */
+static uint64_t basis_of(const struct corrections *c)
 {
-    rc = rc == 0 ? file_flush(f, e) : rc;
-    if (rc == 0 && syncs && f->size > 0) {
-        OWNED char *folder = text_folder_of(f->path);
-        rc = disk_sync(&disk_real, &f->file, e);
-        rc = rc == 0 ? disk_make_folder_safe(&disk_real, folder, e) : rc;
-        rc = rc == 0 ? disk_sync_folder(&disk_real, folder, e) : rc;
+    uint64_t sum = c->compared->output_count + c->writer_count + (c->withdrawn != NULL);
+    for (uint32_t i = 0; i < c->compared->output_count; i++) {
+        const struct compared_output *o = &c->compared->outputs[i];
+        sum += (uint64_t)o->is_reshaped + was_used(c, o->view);
     }
-    disk_close(&disk_real, &f->file);
-    buffer_deinit(&f->waiting);
-    return rc;
+    return sum;
 }
 
-static struct correction_sink sink_of(struct new_file *f)
+/* @param folder  NULL: only count */
+static void begin_drafts(struct corrections *c, const char *folder, const char *list)
 {
-    return (struct correction_sink){f->path == NULL ? NULL : file_write, f};
+    forget_drafts(c);
+    c->basis = basis_of(c);
+    c->draft_count = c->compared->output_count;
+    c->drafts = memory_zero(c->draft_count + 1, sizeof *c->drafts);
+    for (uint32_t i = 0; i < c->draft_count; i++) {
+        c->drafts[i].corrector = corrector_create();
+        if (folder != NULL) {
+            OWNED char *path = text_format("%s/%" PRIu32 ".rows", folder, i);
+            draft_file_init(&c->drafts[i].rows, path, c->compared->outputs[i].view->framing);
+        }
+    }
+    if (folder != NULL) {
+        draft_file_init(&c->list, list, ROWS_LINES);
+    }
 }
 
 /* --- all outputs --- */
@@ -285,7 +303,7 @@ static struct correction_input input_of(const struct corrections *c, uint32_t in
         .is_stopped = !c->span->is_running,
         .resends = resends(c, o),
         .trusts_earlier = is_alone && c->trusts_earlier,
-        .knows_all = is_alone && c->reach.is_whole,
+        .knows_all = is_alone && c->reach.is_whole && !was_used(c, o->view),
         .newest_ms = is_alone ? c->reach.newest_ms : INT64_MAX,
     };
 }
@@ -307,6 +325,9 @@ static char *reason_of(const struct corrections *c, const struct compared_output
     }
     if (is_shared(c, o->view)) {
         return memory_text("another output has written there too");
+    }
+    if (was_used(c, o->view)) {
+        return memory_text("there were rows before the job wrote its first");
     }
     return c->why_unknown != NULL
                ? text_format("the past before --since cannot be run again: %s", c->why_unknown)
@@ -333,18 +354,19 @@ static void describe(struct corrections *c, uint32_t index, const struct correct
     }
 }
 
-/* @param folder  NULL: only count. @param needs_earlier  out: set if a look back may help */
-static int correct_output(struct corrections *c, uint32_t index, const char *folder,
-                          struct new_file *list, bool *needs_earlier, struct error *e)
+/* @param needs_earlier  out: set if a look back may help */
+static int correct_output(struct corrections *c, uint32_t index, bool is_last, bool *needs_earlier,
+                          struct error *e)
 {
     const struct compared_output *o = &c->compared->outputs[index];
-    OWNED char *path = folder == NULL ? NULL : text_format("%s/%" PRIu32 ".rows", folder, index);
-    struct new_file rows = file_begin(path);
+    struct draft *d = &c->drafts[index];
+    const char *path = d->rows.path;
     struct correction_input in = input_of(c, index);
     struct correction_counts counts;
-    in.rows = sink_of(&rows);
-    in.list = sink_of(list);
-    int rc = file_end(&rows, false, correction_make(&in, &counts, e), e);
+    in.rows = sink_of(&d->rows);
+    in.list = sink_of(&c->list);
+    int rc = corrector_run(d->corrector, &in, is_last, &counts, e);
+    rc = rc == 0 && path != NULL ? draft_file_settle(&d->rows, false, e) : rc;
     if (rc == 0 && counts.rows > 0) {
         struct correction *own = &c->result.outputs[o->after - c->compared->script->outputs];
         own->row_count = counts.rows;
@@ -357,7 +379,7 @@ static int correct_output(struct corrections *c, uint32_t index, const char *fol
     return rc;
 }
 
-static int correct_all(struct corrections *c, const char *folder, const char *list_path,
+static int correct_all(struct corrections *c, const char *folder, const char *list, bool is_last,
                        bool *needs_earlier, struct error *e)
 {
     clear_result(&c->result);
@@ -378,31 +400,39 @@ static int correct_all(struct corrections *c, const char *folder, const char *li
          i++) {
         rc = check_word(c, c->options.resend->items[i], e);
     }
-    struct new_file list = file_begin(list_path);
-    for (uint32_t i = 0; i < c->compared->output_count && rc == 0; i++) {
-        rc = correct_output(c, i, folder, &list, needs_earlier, e);
+    if (folder == NULL || c->list.path == NULL || c->basis != basis_of(c)) {
+        begin_drafts(c, folder, list);
     }
-    return file_end(&list, true, rc, e);
+    for (uint32_t i = 0; i < c->draft_count && rc == 0; i++) {
+        rc = correct_output(c, i, is_last, needs_earlier, e);
+    }
+    return rc == 0 && folder != NULL ? draft_file_settle(&c->list, true, e) : rc;
 }
 
 int corrections_preview(struct corrections *c, const struct corrections_result **result,
                         struct error *e)
 {
     bool needs_earlier = false;
-    int rc = correct_all(c, NULL, NULL, &needs_earlier, e);
+    int rc = correct_all(c, NULL, NULL, true, &needs_earlier, e);
     if (rc == 0 && needs_earlier && !c->has_looked_back) {
         rc = look_back(c, e);
-        rc = rc == 0 ? correct_all(c, NULL, NULL, &needs_earlier, e) : rc;
+        rc = rc == 0 ? correct_all(c, NULL, NULL, true, &needs_earlier, e) : rc;
     }
     *result = &c->result;
     return rc;
+}
+
+int corrections_draft(struct corrections *c, const char *folder, const char *list, struct error *e)
+{
+    int rc = correct_all(c, folder, list, false, &(bool){false}, e);
+    return rc == 0 ? difference_mark(c->compared->rows, e) : rc;
 }
 
 int corrections_finish(struct corrections *c, const char *folder, const char *list,
                        const struct corrections_result **result, struct error *e)
 {
     *result = &c->result;
-    return correct_all(c, folder, list, &(bool){false}, e);
+    return correct_all(c, folder, list, true, &(bool){false}, e);
 }
 
 /* --- rows that were never sent --- */

@@ -11,8 +11,8 @@
  *
  * Nothing is sent to a target that the new script does not have; its rows are listed.
  *
- *     corrections_create ─► corrections_preview ─► (the job holds) ─► corrections_withdraw
- *                                                                     ─► corrections_finish
+ *     corrections_create ─► corrections_preview ─► corrections_draft, again and again
+ *         ─► (the job holds) ─► corrections_withdraw ─► corrections_finish
  *
  * @thread the main thread
  */
@@ -69,7 +69,14 @@ int corrections_preview(struct corrections *c, const struct corrections_result *
 int corrections_withdraw(struct corrections *c, uint16_t number, const char *path, struct error *e);
 
 /**
- * Write the rows, and the list of what stays wrong. It costs by the size of the difference.
+ * Write the rows and the list as far as the comparison has come, so that little is left for
+ * corrections_finish. Parameters are as there, and the same each time.
+ */
+int corrections_draft(struct corrections *c, const char *folder, const char *list, struct error *e);
+
+/**
+ * Write the rows, and the list of what stays wrong. It costs by what has changed since the last
+ * draft; without one, or if rows were withdrawn, by the size of the difference.
  * @param folder  for the files of rows, which are not synced
  * @param list    path of a file of JSON lines. It and its folder are made if anything is listed,
  *                and synced

@@ -41,6 +41,8 @@ struct waiting {
 /* What the store has under a hash. */
 struct item {
     bool is_key;
+    bool has_differed;
+    uint32_t marks; /* that there had been at its last change */
     uint64_t unsent;
     uint64_t before_count; /* of a key */
     int64_t surplus; /* without a key: how often after has the row, less how often before has */
@@ -48,6 +50,14 @@ struct item {
     uint64_t first_batch;
     struct slice key;
     struct difference_row rows[KEPT_SIDES];
+};
+
+/* An item has changed since the mark. If it moves to another place, it gets one more of these. */
+struct change {
+    XXH128_hash_t hash;
+    uint64_t place;
+    struct slice former; /* the item as it was stored; empty: another change has it, or it is new */
+    uint16_t output;
 };
 
 struct tally {
@@ -66,6 +76,12 @@ struct difference {
     uint32_t capacity;
     struct arena arena;
 
+    uint32_t marks;
+    struct change *changes;
+    uint32_t change_count;
+    uint32_t change_capacity;
+    struct arena formers;
+
     struct store_batch *batch;
     struct buffer stored; /* an item as it was read */
     struct buffer value;  /* and as it is written */
@@ -78,6 +94,7 @@ struct difference *difference_create(const struct difference_options *options)
     d->options = *options;
     d->batch = store_batch_create();
     arena_init(&d->arena);
+    arena_init(&d->formers);
     buffer_init(&d->stored, UNBOUNDED);
     buffer_init(&d->value, UNBOUNDED);
     for (uint32_t i = 0; i < KEPT_SIDES; i++) {
@@ -97,6 +114,8 @@ void difference_destroy(struct difference *d)
     buffer_deinit(&d->value);
     buffer_deinit(&d->stored);
     arena_deinit(&d->arena);
+    arena_deinit(&d->formers);
+    memory_free(d->changes);
     store_batch_destroy(d->batch);
     memory_free(d->waiting);
     memory_free(d->tallies);
@@ -148,6 +167,8 @@ static void item_encode(const struct item *item, struct buffer *b)
 {
     buffer_clear(b);
     (void)!bytes_add_u8(b, item->is_key);
+    (void)!bytes_add_u8(b, item->has_differed);
+    (void)!bytes_add_u32(b, item->marks);
     (void)!bytes_add_u64(b, item->unsent);
     (void)!bytes_add_u64(b, item->before_count);
     (void)!bytes_add_u64(b, (uint64_t)item->surplus);
@@ -177,6 +198,8 @@ static int item_decode(struct slice bytes, struct item *item, struct error *e)
     *item = (struct item){0};
     reader_init(&r, bytes.data, bytes.size);
     item->is_key = reader_u8(&r) != 0;
+    item->has_differed = reader_u8(&r) != 0;
+    item->marks = reader_u32(&r);
     item->unsent = reader_u64(&r);
     item->before_count = reader_u64(&r);
     item->surplus = (int64_t)reader_u64(&r);
@@ -222,6 +245,7 @@ static struct difference_entry entry_of(const struct item *item)
         return entry;
     }
     entry.key = item->key;
+    entry.has_differed = item->has_differed;
     entry.before = *before;
     entry.after = *after;
     entry.earlier = item->rows[DIFFERENCE_EARLIER];
@@ -323,6 +347,21 @@ static bool cancel_out(const struct waiting *rows, uint32_t count)
     return !rows->is_key && surplus == 0;
 }
 
+/* d->stored has the item as it was. */
+static void note_change(struct difference *d, const struct waiting *row, struct item *item,
+                        bool was_listed)
+{
+    struct change c = {.hash = row->hash, .place = item->place, .output = row->output};
+    if (item->marks != d->marks && d->stored.size > 0) {
+        c.former.data = arena_copy(&d->formers, d->stored.data, d->stored.size);
+        c.former.size = d->stored.size;
+        item->has_differed = item->has_differed || was_listed;
+    }
+    item->marks = d->marks;
+    d->changes = memory_room(d->changes, d->change_count, &d->change_capacity, sizeof c);
+    d->changes[d->change_count++] = c;
+}
+
 /* Take in the rows that have one hash. */
 static int update_item(struct difference *d, const struct waiting *rows, uint32_t count,
                        struct error *e)
@@ -343,6 +382,9 @@ static int update_item(struct difference *d, const struct waiting *rows, uint32_
         } else {
             take_row(&item, &rows[i]);
         }
+    }
+    if (d->marks > 0 && (item.marks != d->marks || item.place != old_place)) {
+        note_change(d, rows, &item, is_listed(&old));
     }
     struct difference_entry entry = entry_of(&item);
     struct tally *tally = tally_of(d, rows->output);
@@ -518,4 +560,64 @@ int difference_find(struct difference *d, uint32_t output, struct slice key, dif
     struct difference_entry entry = entry_of(&item);
     rc = fn(context, &entry, e);
     return rc < 0 ? rc : 1;
+}
+
+/* --- changes --- */
+
+int difference_mark(struct difference *d, struct error *e)
+{
+    int rc = flush(d, e);
+    d->marks++;
+    d->change_count = 0;
+    arena_reset(&d->formers);
+    return rc;
+}
+
+static int compare_changes(const void *first, const void *second)
+{
+    const struct change *a = first;
+    const struct change *b = second;
+    return compare_numbers(a->place, b->place);
+}
+
+/* @return 1; 0: the item is gone, or has moved; an error */
+static int read_changed(struct difference *d, const struct change *c, struct item *item,
+                        struct error *e)
+{
+    char key[ITEM_KEY_BYTES];
+    int rc = item_read(d, item_key(key, c->output, c->hash), item, e);
+    return rc == 1 ? item->place == c->place : rc;
+}
+
+static int each_change(struct difference *d, uint32_t output, bool as_it_was, difference_fn fn,
+                       void *context, struct error *e)
+{
+    int rc = flush(d, e);
+    if (d->change_count > 1) {
+        qsort(d->changes, d->change_count, sizeof *d->changes, compare_changes);
+    }
+    for (uint32_t i = 0; i < d->change_count && rc == 0; i++) {
+        const struct change *c = &d->changes[i];
+        struct item item = {0};
+        if (c->output == output && (!as_it_was || c->former.size > 0)) {
+            rc = as_it_was ? item_decode(c->former, &item, e) : read_changed(d, c, &item, e);
+        }
+        if (rc == 1) {
+            struct difference_entry entry = entry_of(&item);
+            rc = entry.count > 0 ? fn(context, &entry, e) : 0;
+        }
+    }
+    return rc < 0 ? rc : 0;
+}
+
+int difference_each_changed(struct difference *d, uint32_t output, difference_fn fn, void *context,
+                            struct error *e)
+{
+    return each_change(d, output, false, fn, context, e);
+}
+
+int difference_each_former(struct difference *d, uint32_t output, difference_fn fn, void *context,
+                           struct error *e)
+{
+    return each_change(d, output, true, fn, context, e);
 }

@@ -57,8 +57,9 @@ struct difference_entry {
     enum difference_kind kind; /**< in a walk, DIFFERENCE_SAME comes only with `unsent` */
     uint64_t count;            /**< how many such rows are new or gone; of a key: 1 */
     bool has_key;
-    uint64_t unsent; /**< how many rows of DIFFERENCE_UNSENT it had */
-    uint64_t sent;   /**< of a key: its rows of DIFFERENCE_BEFORE, less those */
+    bool has_differed; /**< of a key: at a difference_mark before its last row */
+    uint64_t unsent;   /**< how many rows of DIFFERENCE_UNSENT it had */
+    uint64_t sent;     /**< of a key: its rows of DIFFERENCE_BEFORE, less those */
     struct slice key;
     struct difference_row before;  /**< of what is gone or changed */
     struct difference_row after;   /**< of what is new or changed */
@@ -133,3 +134,14 @@ int difference_each_key(struct difference *d, uint32_t output, difference_fn fn,
  *  @return 1; 0: no row has the key; the error of the function or the store */
 int difference_find(struct difference *d, uint32_t output, struct slice key, difference_fn fn,
                     void *context, struct error *e);
+
+/* --- for who has read the difference, and follows it. The changes are held in memory --- */
+
+/** From here on, note what rows change. @return 0, or what the store says */
+int difference_mark(struct difference *d, struct error *e);
+/** As difference_each, for what rows have come for since the mark, also keys that are the same. */
+int difference_each_changed(struct difference *d, uint32_t output, difference_fn fn, void *context,
+                            struct error *e);
+/** The same, as it was at the mark. */
+int difference_each_former(struct difference *d, uint32_t output, difference_fn fn, void *context,
+                           struct error *e);

@@ -15,9 +15,8 @@
 #include "reload/repair/script.h"
 #include "reload/repair/unsent.h"
 
-#define CAUGHT_UP_US                                                                               \
-    20000 /* a round that is so short leaves little to do while the job is held                    \
-           */
+/* A round that is so short leaves little to do while the job is held. */
+#define CAUGHT_UP_US 20000
 
 /* --- comparing --- */
 
@@ -125,6 +124,13 @@ static int follow(struct repair *r, struct error *e)
     return rc == 0 ? comparison_run_to(r->comparison, r->span.last.index, e) : rc;
 }
 
+/* Only a job that runs has a pause to keep short. */
+static int draft(struct repair *r, struct error *e)
+{
+    OWNED char *list = text_path(r->folder, REPAIRED_LIST);
+    return r->job.is_running ? corrections_draft(r->corrections, r->span.folder, list, e) : 0;
+}
+
 /* Forks that are no faster than the job catch up only while it is held. */
 static int catch_up(struct repair *r, struct error *e)
 {
@@ -134,6 +140,7 @@ static int catch_up(struct repair *r, struct error *e)
         rc = span_follow(&r->span, e);
         rc = rc == 0 ? follow(r, e) : rc;
         rc = rc == 0 ? reject_files_sync(&r->rejects, e) : rc;
+        rc = rc == 0 ? draft(r, e) : rc;
         int64_t took_us = clock_elapsed_us() - begun_us;
         if (took_us < CAUGHT_UP_US || took_us >= before_us) {
             break;
@@ -222,7 +229,8 @@ int repair_take_over(struct repair *r, struct error *e)
     int rc = catch_up(r, e); /* the person may have taken long */
     rc = rc == 0 ? open_job(r, e) : rc;
     if (rc == 0 && r->job.is_running) {
-        rc = fork_settle(comparison_fork(r->comparison, DIFFERENCE_AFTER), e);
+        rc = draft(r, e);
+        rc = rc == 0 ? fork_settle(comparison_fork(r->comparison, DIFFERENCE_AFTER), e) : rc;
         rc = rc == 0 ? catch_up(r, e) : rc;
     }
     rc = rc == 0 ? hold(r, &plan, e) : rc;

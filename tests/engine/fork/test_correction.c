@@ -8,12 +8,22 @@ struct world {
     struct correction_input in;
     struct buffer rows;
     struct buffer list;
+    struct corrector *draft; /* NULL: there is none */
 };
 
 static int collect(void *context, struct slice bytes, struct error *e)
 {
     (void)e;
     return buffer_append(context, bytes.data, bytes.size);
+}
+
+static void take_back(void *context, struct slice bytes)
+{
+    struct buffer *all = context;
+    char *at = memmem(all->data, all->size, bytes.data, bytes.size);
+    assert_non_null(at);
+    all->size -= bytes.size;
+    memmove(at, at + bytes.size, all->size - (size_t)(at - all->data));
 }
 
 static void merge(void *context, uint32_t output, struct slice earlier, struct slice later,
@@ -34,8 +44,8 @@ static void begin(struct world *w, const char *kind, const struct settings *sett
         .name = "o",
         .trusts_earlier = true,
         .newest_ms = INT64_MAX,
-        .rows = {collect, &w->rows},
-        .list = {collect, &w->list},
+        .rows = {collect, &w->rows, take_back},
+        .list = {collect, &w->list, take_back},
     };
 }
 
@@ -74,12 +84,30 @@ static void assert_text(struct buffer *came, const char *wanted)
     assert_slice(buffer_slice(came), wanted);
 }
 
+static void draft(struct world *w)
+{
+    struct correction_counts counts;
+    w->draft = w->draft == NULL ? corrector_create() : w->draft;
+    assert_int_equal(corrector_run(w->draft, &w->in, false, &counts, NULL), 0);
+    assert_int_equal(difference_mark(w->in.difference, NULL), 0);
+}
+
 static void make(struct world *w)
 {
     struct correction_counts counts;
-    buffer_clear(&w->rows);
-    buffer_clear(&w->list);
-    assert_int_equal(correction_make(&w->in, &counts, NULL), 0);
+    if (w->draft == NULL) {
+        w->draft = corrector_create();
+        buffer_clear(&w->rows);
+        buffer_clear(&w->list);
+    }
+    assert_int_equal(corrector_run(w->draft, &w->in, true, &counts, NULL), 0);
+    corrector_destroy(w->draft);
+    w->draft = NULL;
+    uint64_t listed = counts.stale + counts.extra + counts.missing;
+    for (size_t i = 0; i < w->list.size; i++) {
+        listed -= w->list.data[i] == '\n';
+    }
+    assert_int_equal(listed, 0);
     for (struct slice rest = buffer_slice(&w->rows), row; row_view_next(w->in.view, &rest, &row);) {
         counts.rows--;
     }
@@ -174,6 +202,77 @@ static void a_topic_ends_on_the_last_window_of_a_key(void **state)
     end(&w);
 }
 
+/* --- drafts --- */
+
+static void a_drafted_key_gets_a_row_whenever_it_changes(void **state)
+{
+    (void)state;
+    struct world w;
+    begin(&w, "to_redis", SETTINGS(TEXT("key", "h")));
+    add(&w, DIFFERENCE_BEFORE, "['a',9] ['odd',9] ['quiet',9] ['same',1]");
+    add(&w, DIFFERENCE_AFTER, "['a',1] ['quiet',1] ['same',1]");
+    draft(&w);
+    add(&w, DIFFERENCE_BEFORE, "['a',2] ['same',2]");
+    add(&w, DIFFERENCE_AFTER, "['a',2] ['odd',2] ['same',2]");
+    draft(&w);
+    add(&w, DIFFERENCE_BEFORE, "['a',3] ['late',9]");
+    add(&w, DIFFERENCE_AFTER, "['a',3]");
+    expect(&w, "['a',1] ['quiet',1] ['a',2] ['odd',2] ['a',3]",
+           LISTED("stale", "'key':'late','row':['late',9]"));
+    end(&w);
+}
+
+static void a_drafted_window_is_not_the_last_word_in_a_topic(void **state)
+{
+    (void)state;
+    struct world w;
+    begin(&w, "to_kafka", SETTINGS(TEXT("topic", "t")));
+    add_message(&w, DIFFERENCE_BEFORE, "91");
+    add_message(&w, DIFFERENCE_AFTER, "41");
+    draft(&w);
+    add_message(&w, DIFFERENCE_BEFORE, "52");
+    add_message(&w, DIFFERENCE_AFTER, "52");
+    expect(&w,
+           "{'key':'k','window_start_ms':'1','window_end_ms':'2','value':4} "
+           "{'key':'k','window_start_ms':'2','window_end_ms':'3','value':5}",
+           "");
+    end(&w);
+}
+
+static void drafted_rows_without_a_key_count_over_the_whole_span(void **state)
+{
+    (void)state;
+    for (uint64_t round = 1; round <= 300; round++) {
+        struct chance seed = {round};
+        struct world w;
+        int surplus[4] = {0};
+        begin(&w, "for_each_batch", SETTINGS(TEXT("", "")));
+        w.in.resends = true;
+        for (int i = 0; i < 60; i++) {
+            uint64_t value = chance_below(&seed, 4);
+            bool is_right = chance_below(&seed, 2) == 0;
+            add(&w, is_right ? DIFFERENCE_AFTER : DIFFERENCE_BEFORE,
+                (char[]){(char)('5' + value), 0});
+            surplus[value] += is_right ? 1 : -1;
+            if (chance_below(&seed, 12) == 0) {
+                draft(&w);
+            }
+        }
+        make(&w);
+        int wrong = 0;
+        for (int i = 0; i < 4; i++) {
+            int sent = 0;
+            for (size_t at = 0; at < w.rows.size; at++) {
+                sent += w.rows.data[at] == 5 + i;
+            }
+            assert_int_equal(sent, surplus[i] > 0 ? surplus[i] : 0);
+            wrong += surplus[i] < 0 ? -surplus[i] : 0;
+        }
+        assert_int_equal(w.list.size, (size_t)wrong * strlen(LISTED("extra", "'row':5")));
+        end(&w);
+    }
+}
+
 /* --- a table with missing = "keep": for each key whether it exists, and three columns --- */
 
 #define KEYS 4
@@ -219,7 +318,7 @@ static void run(struct world *w, enum difference_side side, struct model *t, str
 static void a_table_that_merges_ends_as_if_it_had_got_the_right_rows(void **state)
 {
     (void)state;
-    for (uint64_t round = 1; round <= 1000; round++) {
+    for (uint64_t round = 1; round <= 1500; round++) {
         struct chance seed = {round};
         struct world w;
         struct model got = {0};
@@ -232,6 +331,11 @@ static void a_table_that_merges_ends_as_if_it_had_got_the_right_rows(void **stat
         }
         run(&w, DIFFERENCE_AFTER, &right, &seed);
         w.in.knows_all = true;
+        for (uint64_t left = round % 2 == 0 ? 0 : round % 3; left > 0; left--) {
+            draft(&w);
+            run(&w, DIFFERENCE_BEFORE, &got, &seed);
+            run(&w, DIFFERENCE_AFTER, &right, &seed);
+        }
         make(&w);
         for (struct slice rest = buffer_slice(&w.rows), row;
              row_view_next(w.in.view, &rest, &row);) {
@@ -250,6 +354,9 @@ TEST_SUITE()
         cmocka_unit_test(a_webhook_gets_only_what_it_was_about_to_get),
         cmocka_unit_test(a_target_that_the_script_has_left_gets_nothing),
         cmocka_unit_test(a_topic_ends_on_the_last_window_of_a_key),
+        cmocka_unit_test(a_drafted_key_gets_a_row_whenever_it_changes),
+        cmocka_unit_test(a_drafted_window_is_not_the_last_word_in_a_topic),
+        cmocka_unit_test(drafted_rows_without_a_key_count_over_the_whole_span),
         cmocka_unit_test(a_table_that_merges_ends_as_if_it_had_got_the_right_rows),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
