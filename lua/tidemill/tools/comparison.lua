@@ -16,7 +16,7 @@ local function script_batch(data)
 end
 
 --- One --set takes the place of all that the job has, as in the reload that may follow.
-local function warn_about_values(data, request)
+function M.warn_about_values(data, request)
    local versions = (request.set or request.option) and engine.ask(data, "history", {})
    for _, option in ipairs { "set", "option" } do
       local given, lost = request[option], {}
@@ -40,7 +40,7 @@ function M.main(options, request)
       if not path then return TROUBLE, ("%s: No such file or directory"):format(request.script) end
       request.script = path
    end
-   warn_about_values(options.data, request)
+   M.warn_about_values(options.data, request)
    return engine.diff(options.data, {
       request = require("tidemill.values.records").msgpack.encode(request),
       since = options.since, live_ms = options.live,

@@ -1,5 +1,6 @@
 --- `tidemill reload --since` and `tidemill undo --repair`: the job goes on as if another script had
 --- run since some time. engine/command/repairing.h does the work.
+local comparison = require "tidemill.tools.comparison"
 local engine = require "tidemill.engine"
 local msgpack = require("tidemill.values.records").msgpack
 
@@ -47,6 +48,7 @@ function M.main(options, request)
       return 2, ("%s: No such file or directory"):format(request.script)
    end
    request.script, request.check = path, nil
+   comparison.warn_about_values(options.data, request)
    return run(options, request, { since = options.since })
 end
 
