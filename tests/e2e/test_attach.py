@@ -112,6 +112,9 @@ def diff_and_replay_are_functions(place):
     job.save(BODY.replace("e.price > limit", "false"), "new.lua")
     check(b"2 gone" in typed(job, 'diff("new.lua", "1h")').exits(0).out, "no difference")
     typed(job, 'diff("none.lua")').exits(1).says("none.lua: No such file")
+    story = typed(job, 'replay("u1", "1h")').exits(0).out
+    check(b"22" in story, "the last total is not in {}", story)
+    check_equal(story, job.ask("replay", "--key", "u1", "--since", "1h").exits(0).out, "replay")
     typed(job, "replay()").exits(1).says("write replay")
 
 
