@@ -89,7 +89,7 @@ def the_past_of_a_step_is_a_stream(place):
     check_equal(shows('past("total", "batch:2"):reduce_by_key(math.max)'), totals, "with state")
     check_equal(shows('a = past("users")\nb = past("users", "batch:2")\na:union(b):count()'),
                 [[str(len(large) + 30)]], "two pasts")
-    check_equal(list((job.data / "past/forks").iterdir()), [], "files that are left")
+    check_equal(list(job.data.glob("past/forks/*")), [], "files that are left")
 
     typed(job, 'past("nope")').exits(1).says('no step "nope"; it has: .*total')
     typed(job, 'past("users", "soon")').exits(1).says("soon")
@@ -205,4 +205,4 @@ def ctrl_c_ends_a_past_that_takes_long(place):
     running = place.start("attach", "job", "--run-unsafe", "-e", 'past("all")')
     wait_until(lambda: list(job.data.glob("past/forks/*/rows.jsonl")), "the past is being run")
     running.signal(signal.SIGINT).wait().exits(1).says("error: stopped")
-    check_equal(list((job.data / "past/forks").iterdir()), [], "files that are left")
+    check_equal(list(job.data.glob("past/forks/*")), [], "files that are left")
