@@ -1,6 +1,5 @@
 #include "fork/forked.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <semaphore.h>
@@ -14,6 +13,7 @@
 #include "base/tree.h"
 #include "epoch/edit_batch.h"
 #include "fork/forked_rows.h"
+#include "fork/forked_state.h"
 #include "fork/forked_story.h"
 #include "fork/priority.h"
 #include "fork/reach.h"
@@ -146,9 +146,7 @@ static int follow_recorded_script(struct forked *f, const struct past_batch *b, 
     past_script_deinit(&f->ran);
     f->ran_name = b->script;
     int rc = past_script_read(past_of(f, b->index), b->script, &f->ran, e);
-    return rc == 0 && chdir(f->ran.folder) != 0
-               ? error_set_system(e, errno, "cannot go to the job's folder %s", f->ran.folder)
-               : rc;
+    return rc == 0 ? past_script_enter(&f->ran, e) : rc;
 }
 
 /* Leaves the job's newest script in f->ran. */
@@ -373,7 +371,10 @@ static int run_batch(struct forked *f, const struct past_batch *b, struct error 
     if (f->data.past != NULL) { /* its dead letters go by the numbers in its own past */
         f->out.batch.number = c->record.number;
     }
-    rc = f->now->is_new ? 0 : forked_check(f->now, e);
+    if (!f->now->is_new) {
+        rc = forked_check(f->now, e);
+        rc = rc == 0 ? forked_state_check(f->now, f->start.data, e) : rc;
+    }
     rc = rc == 0 && is_wanted ? forked_send_rows(&f->out, c, e) : rc;
     rc = rc == 0 ? forked_story_end(&f->story, &f->out, &f->now->job, e) : rc;
     struct wire_head end = {.kind = is_wanted ? FORK_END : FORK_PROGRESS,

@@ -1,13 +1,16 @@
 #include "past/script.h"
 
+#include <errno.h>
 #include <limits.h>
+#include <stdlib.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "base/memory.h"
 #include "past/batch_record.h"
 #include "past/blob.h"
 
-enum { IS_ONCE = 1, KEEPS_OPEN = 2, IS_VIRTUAL = 4, HAS_JIT_OFF = 8 };
+enum { IS_ONCE = 1, KEEPS_OPEN = 2, IS_VIRTUAL = 4, HAS_JIT_OFF = 8, HAS_ZONE = 16 };
 
 int past_script_encode(const struct job *job, struct buffer *into)
 {
@@ -15,10 +18,13 @@ int past_script_encode(const struct job *job, struct buffer *into)
     OWNED_BUFFER identities = {.max = into->max};
     char path[PATH_MAX];
     const char *folder = getcwd(path, sizeof path) != NULL ? path : "";
-    int flags = (o->once ? IS_ONCE : 0) | (o->keep_open ? KEEPS_OPEN : 0) |
-                (o->virtual_clock ? IS_VIRTUAL : 0) | (o->jit_off ? HAS_JIT_OFF : 0);
+    const char *zone = getenv("TZ");
+    int flags = (zone != NULL ? HAS_ZONE : 0) | (o->once ? IS_ONCE : 0) |
+                (o->keep_open ? KEEPS_OPEN : 0) | (o->virtual_clock ? IS_VIRTUAL : 0) |
+                (o->jit_off ? HAS_JIT_OFF : 0);
     int rc = bytes_add_u8(into, (uint8_t)flags);
     rc = rc == 0 ? bytes_add_string(into, folder, strlen(folder)) : rc;
+    rc = rc == 0 && zone != NULL ? bytes_add_string(into, zone, strlen(zone)) : rc;
     rc = rc == 0 ? bytes_add_string(into, o->source->path, strlen(o->source->path)) : rc;
     rc = rc == 0 ? bytes_add_string(into, TIDEMILL_VERSION, strlen(TIDEMILL_VERSION)) : rc;
     rc = rc == 0 ? identity_set_encode(&job->identities, &identities) : rc;
@@ -38,6 +44,7 @@ int past_script_read(const char *data_path, uint64_t name, struct past_script *s
     reader_init(&in, bytes.data, bytes.size);
     uint8_t flags = reader_u8(&in);
     struct slice folder = reader_string(&in);
+    struct slice zone = (flags & HAS_ZONE) != 0 ? reader_string(&in) : (struct slice){NULL, 0};
     struct slice path = reader_string(&in);
     struct slice version = reader_string(&in);
     rc = identity_set_decode(reader_string(&in), &s->identities, e);
@@ -49,6 +56,7 @@ int past_script_read(const char *data_path, uint64_t name, struct past_script *s
         memory_free(s->text.path);
         s->text.path = memory_copy(path.data, path.size);
         s->folder = memory_copy(folder.data, folder.size);
+        s->zone = zone.data == NULL ? NULL : memory_copy(zone.data, zone.size);
         s->once = (flags & IS_ONCE) != 0;
         s->keep_open = (flags & KEEPS_OPEN) != 0;
         s->virtual_clock = (flags & IS_VIRTUAL) != 0;
@@ -57,10 +65,23 @@ int past_script_read(const char *data_path, uint64_t name, struct past_script *s
     return rc;
 }
 
+int past_script_enter(const struct past_script *s, struct error *e)
+{
+    const char *zone = getenv("TZ");
+    if (zone == NULL || s->zone == NULL ? zone != s->zone : strcmp(zone, s->zone) != 0) {
+        (void)(s->zone == NULL ? unsetenv("TZ") : setenv("TZ", s->zone, 1));
+        tzset();
+    }
+    return chdir(s->folder) == 0
+               ? 0
+               : error_set_system(e, errno, "cannot go to the job's folder %s", s->folder);
+}
+
 void past_script_deinit(struct past_script *s)
 {
     source_text_deinit(&s->text);
     memory_free(s->folder);
+    memory_free(s->zone);
     memory_free(s->version);
     identity_set_deinit(&s->identities);
     *s = (struct past_script){.folder = NULL};

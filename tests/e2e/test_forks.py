@@ -109,6 +109,19 @@ def every_operator_repeats_over_kills_reloads_and_silence(place):
 
 
 @test(sample=0)
+def the_state_of_every_operator_is_that_of_the_checkpoints(place):
+    """Only a script that is in doubt is checked so."""
+    job = Job(place, EVERY_OPERATOR, 'batch = "20ms", allow = {"os"}').start()
+    events = Events(4)
+    for version in range(3):
+        job.feed(events.take(30))
+        job.wait_for_batches(3 * version)
+        job.reload(f"{EVERY_OPERATOR} -- {version}")
+    job.stop()
+    check_equal(job.check("--run-unsafe")["records"], 90, "records")
+
+
+@test(sample=0)
 def a_fork_can_begin_at_any_checkpoint(place):
     """Also in a silence, of which the store knows nothing."""
     job, events = Job(place, EVERY_OPERATOR, 'batch = "20ms", keep = "1s"').start(), Events(3)
@@ -285,6 +298,34 @@ def another_value_of_a_secret_is_named_as_the_cause(place):
     job.ask("history", "--check", env={"SALT": "sea"}).exits(0)
     job.ask("history", "--check", env={"SALT": "rock"}).exits(3).says(
         "not repeatable", "SALT.* another value")
+
+
+@test(sample=0)
+def a_state_that_does_not_repeat_is_named_though_it_gives_no_row(place):
+    """It is compared with the checkpoint that the second script has caused."""
+    body = ('events:key_by("n"):map_with_state(function(_, _, s) '
+            's:update(io.open("word"):read("*a")) end):named("words"):to_files("out")')
+    job = Job(place, body, 'allow = {"io"}')
+    place.write("word", "ebb")
+    job.once(numbered(2))
+    job.save(body + " -- other")
+    job.once(numbered(1, 2))
+    job.check("--run-unsafe")
+    place.write("word", "flood")
+    job.ask("history", "--check", "--run-unsafe").exits(3).says(
+        "not repeatable: when batch 1 ", '2 of 2 keys of state "words" are not as they were',
+        "job.lua allows io")
+
+
+@test(sample=0)
+def a_fork_has_the_time_zone_that_the_job_had(place):
+    """A service and the shell of whoever asks often have different ones."""
+    job = Job(place, 'local at_load = os.date("%H", 0) '
+                     'events:map(function() return {at_load, os.date("%H", 0)} end):to_files("out")')
+    for zone in ({"TZ": "EST5"}, {}, {"TZ": "JST-9"}):
+        job.once(numbered(1), env=zone)
+    for zone in ({}, {"TZ": "IST-2"}):
+        job.ask("diff", "--since", "batch:3", env=zone).exits(0)
 
 
 # --- spans ---
