@@ -1,13 +1,13 @@
 """`tidemill replay` tells of a key what Python makes of its records, and what the job wrote."""
 import json
-import os
 import random
 import re
 import signal
+import subprocess
 
 import oracle
 import state_kinds
-from harness import check, check_equal, test, wait_until
+from harness import RELEASE, check, check_equal, test, wait_until
 from past_jobs import Job
 from terminal import Terminal
 
@@ -247,7 +247,7 @@ end):count_by_key():to_files("out")""", 'deadline = "1h", allow = {"io"}')
     place.write("slow", "")
     terminal = Terminal(place, "replay", "job", "--key", "a", "--run-unsafe").shows("replaying: ")
     check_equal(terminal.type("\x03").ends(), -signal.SIGINT, "the end")
-    check_equal(os.listdir(job.data / "past" / "forks"), [], "files of forks")
+    check_equal(list(job.data.glob("past/forks/*")), [], "files of forks")
 
 
 def check_test(place, job, body, changed, *words):
@@ -314,3 +314,25 @@ def a_saved_test_has_timeouts_and_reads_csv(place):
     check_equal([e["cause"] for e in only(story(job, "a"), "call")],
                 ["record", "record", "timeout"], "calls")
     check('{ "a", "3" }' in check_test(place, job, body, body.replace("e.n", "e.k")), "no row")
+
+
+@test(sample=0)
+def a_saved_test_has_records_that_are_not_text(place):
+    body = """job:file_stream("packed", {format = "msgpack"}):key_by("k"):running():sum("n")
+   :to_files("out")"""
+    job = Job(place, body)
+    (place / "packed").mkdir()
+    (place / "packed" / "1").write_bytes(b"\x82\xa1k\xa1a\xa1n\xcc\xc8" * 2)
+    job.once([])
+    check('{ "a", 400 }' in check_test(place, job, body, body.replace("sum", "max")), "no row")
+
+
+@test(sample=0)
+def a_story_that_cannot_be_written_says_so(place):
+    job = Job(place, ONCE)
+    job.once([{"card": "a", "n": 1}])
+    for words in [], ["--json"]:
+        with open("/dev/full", "wb") as full:
+            end = subprocess.run([RELEASE, "replay", "--data", job.data, "--key", "a", *words],
+                                 stdout=full, stderr=subprocess.PIPE, check=False)
+        check(end.returncode > 0 and b"cannot write to standard output" in end.stderr, "{}", end)

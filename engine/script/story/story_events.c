@@ -2,6 +2,7 @@
 
 #include <lauxlib.h>
 
+#include "base/text.h"
 #include "data/cell.h"
 #include "data/json/json.h"
 #include "script/dead_letter.h"
@@ -56,6 +57,17 @@ void story_event_begin(struct buffer *b, const char *kind, const char *label, st
     add_key(b, "key", key);
 }
 
+static void add_record(struct buffer *b, struct slice record)
+{
+    if (record.size == 0 || text_is_utf8(record.data, record.size)) {
+        add_name(b, "record");
+        mill_json_string(b, record.data, record.size);
+    } else {
+        add_name(b, "record_base64");
+        json_add_base64(b, record.data, record.size);
+    }
+}
+
 /* Of a record that has not been through a stage. */
 static void add_input(struct buffer *b, const struct host *h, uint32_t segment)
 {
@@ -74,8 +86,7 @@ static void add_input(struct buffer *b, const struct host *h, uint32_t segment)
         add_cell(b, "record", &h->chunk.cells[index]);
     } else {
         add_number(b, "offset", (double)place.offset);
-        add_name(b, "record");
-        mill_json_string(b, place.record.data, place.record.size);
+        add_record(b, place.record);
     }
     json_add_text(b, "}");
 }

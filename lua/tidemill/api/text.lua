@@ -5,7 +5,7 @@ local networks = require "tidemill.api.text.networks"
 local regex = require "tidemill.api.text.regex"
 local utf8 = require "tidemill.api.text.utf8"
 
-local M = { utf8 = utf8, regex = regex.new, network = networks.new }
+local M = { base64 = codings.base64, utf8 = utf8, regex = regex.new, network = networks.new }
 
 local function copy(functions)
    local result = {}

@@ -9,6 +9,8 @@ local json = records.json
 
 local M = {}
 
+local EPIPE = 32
+
 local function framed(key)
    local bytes = records.msgpack.encode(key)
    local n = #bytes
@@ -48,6 +50,13 @@ end
 
 local function print_json(batch, time, members)
    return io.stdout:write(('{"batch":%.0f,"time":%.0f,%s}\n'):format(batch, time, members))
+end
+
+--- @return boolean whether the reader of standard output has gone
+local function is_unread()
+   local is_written, why, number = io.stdout:flush()
+   if is_written or number == EPIPE then return not is_written end
+   error("cannot write to standard output: " .. why, 0)
 end
 
 local function nothing_happened(options, span)
@@ -92,7 +101,7 @@ local function new_listener(options, test)
          if teller then teller.tell(event) end
       end
       if not teller then print_json(batch, time, members) end
-      return not io.stdout:flush()
+      return is_unread()
    end
 
    function listener.finish()

@@ -2,6 +2,7 @@
 ---
 --- The test has only the input of that key. So it is tried first, and saved only if it gives the
 --- rows and states of the story. What it expects is what it gave then.
+local base64 = require("tidemill.api.text").base64
 local engine = require "tidemill.engine"
 local launch_module = require "tidemill.tools.launch"
 local literal = require "tidemill.tools.literal"
@@ -39,8 +40,9 @@ local function add_input(batch, event)
    local input = event.input
    local place = ("%d %s %.0f"):format(input.source, input.partition, input.offset)
    if not batch.places[place] then
-      batch.places[place] = { source = input.source, record = input.record,
-         partition = input.partition }
+      local bytes = input.record_base64 and base64.decode(input.record_base64)
+      batch.places[place] = { source = input.source, record = bytes or input.record,
+         partition = input.partition, is_binary = bytes ~= nil }
       table.insert(batch.inputs, batch.places[place])
    end
    if event.kind == "late" then batch.places[place].is_late = true end
@@ -82,7 +84,10 @@ local function header_of(node, input, folder)
    return header and (header:gsub("\r$", ""))
 end
 
-local function write_record(record)
+local function escape(byte) return ("\\x%02x"):format(byte:byte()) end
+
+local function write_record(record, is_binary)
+   if is_binary then return '"' .. record:gsub("[^%w ]", escape) .. '"' end
    local is_readable = type(record) == "string" and record:find('"')
       and not record:find("[%c\127-\255'\\]")
    return is_readable and "'" .. record .. "'" or literal.write(record)
@@ -98,7 +103,7 @@ local function write_inputs(lines, batch, plan, folder)
       has_header[node] = true
       if header then lines[#lines + 1] = ("   %s%s)"):format(call, write_record(header)) end
       lines[#lines + 1] = ("   %s%s%s)"):format(input.is_late and "-- came late: " or "", call,
-         write_record(input.record))
+         write_record(input.record, input.is_binary))
    end
 end
 
