@@ -70,6 +70,8 @@
     X(repair_after_merge)                                                                          \
     X(repair_after_removal)                                                                        \
     X(repair_while_held)                                                                           \
+    X(retry_after_removal)                                                                         \
+    X(retry_before_removal)                                                                        \
     X(roll_after_close)                                                                            \
     X(roll_after_truncate)                                                                         \
     X(spill_write)                                                                                 \

@@ -21,6 +21,7 @@
 #include "run/standard_output.h"
 #include "run/status.h"
 #include "script/host_lua.h"
+#include "script/values.h"
 #include "web/web.h"
 
 /* A launch that runs, or that is run epoch by epoch. */
@@ -220,6 +221,72 @@ static int launch_run(lua_State *L)
     return 4;
 }
 
+/* Of a run that only retries. */
+struct retry_outcome {
+    lua_State *L;
+    struct buffer answer;
+    struct error error;
+};
+
+static void tell_progress(void *context, const char *text)
+{
+    lua_State *L = ((struct retry_outcome *)context)->L;
+    lua_pushvalue(L, 3);
+    lua_pushstring(L, text);
+    if (lua_pcall(L, 1, 0, 0) != 0) {
+        lua_pop(L, 1);
+    }
+}
+
+static void keep_outcome(void *context, const struct buffer *answer, const struct error *e)
+{
+    struct retry_outcome *outcome = context;
+    (void)!buffer_append(&outcome->answer, answer->data, answer->size);
+    if (e != NULL) {
+        outcome->error = *e;
+    }
+}
+
+/* (options, on_progress) -> the answer of epoch/retry/retry_run.h; or nil, message, exit code,
+ * whether the script was refused because it is withdrawn */
+static int launch_retry(lua_State *L)
+{
+    struct launch *l = launch_check(L, 1);
+    struct runner_options options;
+    struct error e = {0};
+    struct retry_outcome only = {.L = L, .answer = {.max = LIMIT_CONTROL_ANSWER_BYTES}};
+    struct retry_client client = {.is_check = get_flag(L, "check"),
+                                  .context = &only,
+                                  .progress = tell_progress,
+                                  .ended = keep_outcome};
+    read_options(L, l, &options);
+    options.retry = &client;
+    options.methods = NULL;
+    options.on_epoch = NULL;
+    struct command_run *run = begin(l, &options);
+    int rc = retry_run_check_alone(&l->graph, &e);
+    rc = rc == 0 ? runner_open(&run->runner, &options, &e) : rc;
+    rc = rc == 0 ? runner_run(&run->runner, &e) : rc;
+    bool is_withdrawn = run->runner.now != NULL && run->runner.now->job.changes.is_withdrawn;
+    end(l);
+    if (rc == 0 && only.error.code != 0) {
+        e = only.error;
+        rc = e.code;
+    }
+    if (rc == 0 && values_push_msgpack(L, buffer_slice(&only.answer), NULL) != 0) {
+        rc = error_set(&e, MILL_ELIMIT, "the answer is too large");
+    }
+    buffer_deinit(&only.answer);
+    if (rc == 0) {
+        return 1;
+    }
+    lua_pushnil(L);
+    lua_pushstring(L, e.message);
+    lua_pushinteger(L, error_exit_code(rc));
+    lua_pushboolean(L, is_withdrawn);
+    return 4;
+}
+
 /* --- epoch by epoch --- */
 
 /* The step's result is on top of the stack: a list of rows' bytes by output, in pieces. */
@@ -360,6 +427,7 @@ static void add_methods(lua_State *L)
 {
     static const luaL_Reg methods[] = {
         {"run", launch_run},
+        {"retry", launch_retry},
         {"open", launch_open},
         {"step", launch_step},
         {"restart", launch_restart},

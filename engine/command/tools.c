@@ -25,6 +25,7 @@
 #include "command/replay.h"
 #include "command/state_command.h"
 #include "command/supervised.h"
+#include "command/waiting_letters.h"
 #include "control/backup.h"
 #include "control/stop.h"
 #include "data/doubts.h"
@@ -32,6 +33,7 @@
 #include "run/log_writer.h"
 #include "run/standard_output.h"
 #include "run/terminal.h"
+#include "start/lock_file.h"
 #include "start/versions.h"
 
 static enum log_level check_level(lua_State *L, int index)
@@ -213,6 +215,15 @@ static int failpoints(lua_State *L)
     return 1;
 }
 
+/* Whether a job or a command has a data directory. */
+static int is_running(lua_State *L)
+{
+    pid_t pid = 0;
+    int rc = lock_file_holder(luaL_checkstring(L, 1), &pid, NULL);
+    lua_pushboolean(L, rc == MILL_EREFUSED || (rc == 0 && pid != 0));
+    return 1;
+}
+
 static int dismiss_doubts(lua_State *L)
 {
     (void)L;
@@ -247,6 +258,8 @@ void tools_register(lua_State *L)
         {"edit_state", state_command_edit},
         {"export_state", state_command_export},
         {"stored", stored},
+        {"is_running", is_running},
+        {"waiting_letters", waiting_letters_from_lua},
         {NULL, NULL},
     };
     luaL_register(L, NULL, functions);

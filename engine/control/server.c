@@ -153,6 +153,11 @@ static void send_error(struct control_call *c, const struct error *e)
     send_frame(c, x);
 }
 
+bool control_call_has_left(struct control_call *call)
+{
+    return !is_open(call);
+}
+
 void control_progress(struct control_call *call, const char *text)
 {
     struct sending *x = begin_frame(1, "progress");

@@ -50,6 +50,8 @@ void control_server_stop(struct control_server *s);
 /** After the loop was closed. */
 void control_server_destroy(struct control_server *s);
 
+/** Whether the client of a call has gone away. */
+bool control_call_has_left(struct control_call *call);
 /** Tell the client how far it is. */
 void control_progress(struct control_call *call, const char *text);
 /** The same for all clients that wait for an answer of a method. Nothing happens to NULL. */

@@ -22,10 +22,12 @@ int commit_open(struct commit *c, struct job *job, struct pool *pool, struct err
         buffer_init(&c->manifests[i], MANIFEST_BYTES_MAX);
     }
     results_open(&c->results, job->graph);
+    retry_open(&c->retry);
     c->recording = (struct recording){.job = job,
                                       .times = &c->times,
                                       .clock = &c->clock,
                                       .skips = &c->skips,
+                                      .retry = &c->retry,
                                       .results = &c->results};
     recording_open(&c->recording);
     delta_init(&c->delta, job->data->store, job->graph->stage_count,
@@ -51,6 +53,7 @@ void commit_close(struct commit *c)
         delta_deinit(&c->delta);
     }
     results_close(&c->results);
+    retry_close(&c->retry);
     recording_close(&c->recording);
     rejects_close(&c->rejects);
     skips_clear(&c->skips);
@@ -106,6 +109,8 @@ int commit_begin(struct commit *c, const struct epoch *epoch, struct error *e)
     c->of.skips = c->skips.now.items;
     c->of.skip_count = c->skips.now.count;
     c->of.is_trial = c->ratio.on_probation || c->job->changes.has_graph;
+    c->of.is_retry = c->retry.is_on;
+    c->retry.is_posted = false;
     c->of.outlets = c->outlets;
     if (c->exchange != NULL) {
         c->exchange->ops->begin(c->exchange, &c->of);
@@ -219,6 +224,10 @@ int commit_sum_up(struct commit *c, const struct epoch *epoch, const struct rang
         .range_count = ranges->count,
     };
     add_counts(c, &c->results.counts);
+    if (c->retry.is_on) { /* its records take single branches, and may all fail again */
+        error_ratio_add(&c->ratio, &c->record, 0, 0);
+        return 0;
+    }
     check_accounting(c);
     uint64_t arrived = c->exchange == NULL ? 0 : c->exchange->ops->count(c->exchange);
     error_ratio_add(&c->ratio, &c->record, arrived, c->totals.errors);
@@ -275,6 +284,7 @@ static int add_changes(struct commit *c, struct store_batch *batch, struct error
     }
     stored_clock_commit_into(&c->stored_clock, &c->clock, batch);
     skips_commit_into(&c->skips, batch);
+    retry_commit_into(&c->retry, batch);
     if (c->recorded.batch == NULL) { /* a fork prints none */
         rejects_commit_into(&c->rejects, batch);
     }
@@ -460,6 +470,9 @@ int commit_done(struct commit *c, struct error *e)
         publish(c);
     }
     c->result = COMMIT_NOT_DONE; /* of the next epoch */
+    if (c->retry.is_on) {
+        return 0;
+    }
     int rc = error_ratio_check(&c->record, c->totals.errors, c->job->graph->options.max_error_ratio,
                                c->job->data->dead_letters, has_received_input(c->job->graph), e);
     if (rc != 0) {

@@ -134,8 +134,11 @@ static void retry_without(struct driver *d, const struct task *t)
     uint32_t strikes_max = d->job->graph->options.max_strikes;
     struct error e;
     if (rerun_strike(&d->rerun, strikes_max, d->commit.ratio.on_probation, &t->error, &e) != 0) {
-        fail(d, &e);
-        return;
+        if (!d->commit.retry.is_on || d->job->options.recorded != NULL) {
+            fail(d, &e);
+            return;
+        }
+        d->commit.retry.error = e; /* only the retry ends */
     }
     abandon(d);
     const struct host_skip *expired = &d->pool.workers[t->worker].host->failure.expired;
@@ -147,11 +150,14 @@ static void retry_without(struct driver *d, const struct task *t)
     pool_pin(&d->pool, t->worker, pool_task(TASK_RENEW));
 }
 
-/* The only task that was out has stopped waiting for its server. */
+/* The only task that was out has stopped waiting for its server, or a retry is not to count. */
 static void give_way(struct driver *d)
 {
-    check(d->status == DRIVER_RUNNING && d->pool.out == 0);
+    check(has_epoch(d) && d->pool.out == 0);
     struct error e;
+    if (d->commit.retry.is_on) { /* they would hit records of the next epoch */
+        skips_clear(&d->commit.skips);
+    }
     input_abandon(&d->input);
     driver_hold_sources(d);
     if (delta_begin(&d->commit.delta, d->epoch.number, &e) != 0) { /* another driver may go on */
@@ -195,6 +201,10 @@ static void run_again(struct driver *d)
     }
     if (c->result == COMMIT_DONE) {
         on_committed(d);
+        return;
+    }
+    if (c->retry.is_on && c->retry.error.code != 0) {
+        give_way(d);
         return;
     }
     if (d->job->options.once && d->goal == DRIVER_GOAL_STOP) { /* it would run without its input */
@@ -292,15 +302,15 @@ static void say_news(struct driver *d)
 static bool ends(const struct driver *d)
 {
     const struct job *job = d->job;
-    return job->options.recorded == NULL &&
+    return job->options.recorded == NULL && !d->commit.retry.is_on &&
            (job->options.once || sources_have_ended(job->sources, job->graph->source_count));
 }
 
 static bool cuts_by_time(const struct driver *d)
 {
     const struct job_options *o = &d->job->options;
-    return o->recorded == NULL && !o->virtual_clock && (!o->once || o->cut_by_time) &&
-           d->epoch.run == EPOCH_FIRST_RUN;
+    return o->recorded == NULL && !d->commit.retry.is_on && !o->virtual_clock &&
+           (!o->once || o->cut_by_time) && d->epoch.run == EPOCH_FIRST_RUN;
 }
 
 /* Without input an epoch may still have rows to show, something to store, or windows to close.
@@ -432,10 +442,28 @@ static int take_input(struct driver *d, struct error *e)
     return input_hand_out(&d->input, &d->pool, &d->epoch, bytes_max, e);
 }
 
+/* The letters are one task, so they keep their order. */
+static void hand_out_letters(struct driver *d)
+{
+    struct retry *r = &d->commit.retry;
+    struct task *t = pool_task(TASK_FEED);
+    r->feed.text = buffer_slice(&r->text);
+    r->is_posted = true;
+    t->feed = &r->feed;
+    d->input.handed_blocks++;
+    epoch_block_handed(&d->epoch);
+    pool_post(&d->pool, t);
+    cut(d);
+}
+
 /* @return false: wait for a worker, a source or the clock */
 static bool hand_out(struct driver *d)
 {
     check(d->status == DRIVER_RUNNING && d->epoch.phase == EPOCH_FILLING);
+    if (d->commit.retry.is_on) {
+        hand_out_letters(d);
+        return true;
+    }
     struct error e;
     int rc = d->goal == DRIVER_GOAL_STOP ? INPUT_IS_FULL : take_input(d, &e);
     if (rc < 0) {
@@ -608,7 +636,7 @@ static void take_task(struct driver *d, struct task *t)
     if (t->kind == TASK_BLOCK && t->rc == 0 && d->status == DRIVER_RUNNING) {
         input_block_done(&d->input, &t->block, &t->done);
     }
-    if (t->kind == TASK_BLOCK) {
+    if (t->kind == TASK_BLOCK || t->kind == TASK_FEED) {
         epoch_block_done(&d->epoch);
     } else if (t->kind != TASK_RENEW) {
         epoch_task_done(&d->epoch);
@@ -647,6 +675,11 @@ static bool do_next(struct driver *d)
         }
         times_end_stages(&d->commit.times, &d->pool);
         commit_collect(&d->commit);
+        if (d->commit.retry.is_on && d->commit.retry.is_check) {
+            d->commit.retry.is_checked = true;
+            give_way(d);
+            return false;
+        }
         fill_ahead(d);
         d->callbacks.save_input(d->callbacks.context);
         run_in_background(d, DRIVER_BACKGROUND_PREPARING);

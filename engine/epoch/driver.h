@@ -205,5 +205,12 @@ static inline bool driver_is_between_epochs(const struct driver *d)
     return (d->status == DRIVER_IDLE || d->status == DRIVER_ENDED) && !driver_is_in_background(d);
 }
 
+/** Whether an epoch is committed is not known after some failures: only a start finds out. While a
+ * commit is written, its result belongs to the thread that writes it. */
+static inline bool driver_is_commit_unknown(const struct driver *d)
+{
+    return !driver_is_in_background(d) && d->commit.result == COMMIT_UNKNOWN;
+}
+
 /** For driver_open.c: let the job's clock see the machine's, and keep the news. */
 void driver_look_at_clock(struct driver *d);

@@ -9,6 +9,7 @@
 #include "script/block_run.h"
 #include "script/host_epoch.h"
 #include "script/host_lua.h"
+#include "script/letters/feed.h"
 
 struct task *pool_task(enum task_kind kind)
 {
@@ -31,6 +32,8 @@ static int run(struct pool_worker *w, struct task *t)
         return host_renew(w->host, &t->error);
     case TASK_BLOCK:
         return block_run(w->host, &t->block, &t->done, &t->error);
+    case TASK_FEED:
+        return feed_run(w->host, t->feed, &t->error);
     case TASK_SEAL:
         if (t->stage.is_second_pass) {
             host_seal_second_pass(w->host, t->stage.stage);

@@ -25,6 +25,7 @@
 enum task_kind {
     TASK_RENEW, /**< pinned: a fresh Lua state */
     TASK_BLOCK, /**< run a source's block */
+    TASK_FEED,  /**< run dead letters; it counts as a block */
     TASK_SEAL,  /**< pinned: make the worker's part of a stage ready */
     TASK_SHARD  /**< run a stage's shard */
 };
@@ -35,6 +36,7 @@ struct task {
     uint32_t worker;           /**< that ran it */
     struct source_block block; /**< TASK_BLOCK */
     struct source_done done;   /**< TASK_BLOCK, out */
+    struct feed *feed;         /**< TASK_FEED; borrowed */
     struct stage_task stage;   /**< TASK_SEAL (stage only), TASK_SHARD */
     int rc;                    /**< out */
     struct error error;        /**< out */

@@ -36,5 +36,6 @@ int recorded_begin(struct commit *c, struct stages *stages, struct epoch *epoch,
     if (job->script_hash == source_text_hash(&r->script->text)) { /* they name its operators */
         skips_take_recorded(&c->skips, r->batch);
     }
-    return batch_inputs_feed(job, stages, r->batch, r->blobs, e);
+    int rc = retry_take_recorded(&c->retry, job, r->batch, r->blobs, e);
+    return rc == 0 ? batch_inputs_feed(job, stages, r->batch, r->blobs, e) : rc;
 }

@@ -168,6 +168,9 @@ static void add_sections(struct recording *r, struct past_batch *b)
     }
     batch_inputs_add(r->job, r->stages, b);
     skips_record(r->skips, b);
+    if (r->retry != NULL) {
+        retry_record(r->retry, r->job, b);
+    }
     for (uint32_t i = 0; i < r->job->graph->output_count && !b->ended_early; i++) {
         past_add_rows(b, i, recording_rows(r, i));
     }

@@ -11,6 +11,7 @@
 
 #include "epoch/job_clock.h"
 #include "epoch/results.h"
+#include "epoch/retry/retry.h"
 #include "epoch/skips.h"
 #include "epoch/times.h"
 #include "past/batch_record.h"
@@ -22,7 +23,8 @@ struct recording {
     const struct job_clock *clock;
     const struct skips *skips;
     const struct results *results;
-    struct stages *stages; /**< the driver's; NULL: there is none */
+    const struct retry *retry; /**< or NULL */
+    struct stages *stages;     /**< the driver's; NULL: there is none */
 
     bool is_on; /**< for the running epoch */
     bool is_first_of_run;

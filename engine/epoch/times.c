@@ -376,6 +376,10 @@ static void take_seen(struct times *t, const struct chunk_times *chunk)
     const struct host_seen *s = chunk->seen;
     const struct host_time *times = s->count > 0 ? &chunk->of->each[s->first] : &s->largest;
     uint16_t source = t->job->sources[s->source]->store_id;
+    if (s->partition == FEEDING_PARTITION) {
+        watermark_saw_aside(&t->marks[s->event], s->largest.ms, source);
+        return;
+    }
     for (uint32_t i = 0; i < s->count || i == 0; i++) {
         watermark_saw(&t->marks[s->event], &(struct watermark_record){
                                                times[i].ms, source, s->partition, times[i].offset});

@@ -234,6 +234,15 @@ void watermark_saw(struct watermark *w, const struct watermark_record *r)
     }
 }
 
+void watermark_saw_aside(struct watermark *w, int64_t time_ms, uint16_t source)
+{
+    w->next_largest_ms = larger(w->next_largest_ms, time_ms);
+    if (time_ms <= w->punctual_ms && w->options.max_jump_ms == 0) {
+        keep_larger(&w->next.believed,
+                    (struct watermark_record){time_ms, source, 0, WATERMARK_NO_OFFSET});
+    }
+}
+
 void watermark_count_ahead(struct watermark *w, uint64_t count)
 {
     w->ahead_count += count;

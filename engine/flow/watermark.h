@@ -171,6 +171,8 @@ void watermark_begin(struct watermark *w, int64_t machine_ms, int64_t batch_ms);
 /** A time in the running epoch. With max_jump: each, in the order of the input. Else it is enough
  * to tell the largest ones up to punctual_ms and beyond it. */
 void watermark_saw(struct watermark *w, const struct watermark_record *r);
+/** The time of a record that comes from no partition, as a dead letter does: it moves none. */
+void watermark_saw_aside(struct watermark *w, int64_t time_ms, uint16_t source);
 /** So many records of the running epoch were beyond punctual_ms. */
 void watermark_count_ahead(struct watermark *w, uint64_t count);
 /** Something was read of a partition in the running epoch, times or not. */

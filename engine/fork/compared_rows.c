@@ -294,6 +294,7 @@ int compared_rows_take(struct compared_rows *r, enum difference_side side,
         count_rejects(&r->rejects[COMPARED_LATE], side, frame->late);
         return 0;
     case FORK_BATCH:
+    case FORK_RETRIED:
     case FORK_TRACE:
     case FORK_NOTE:
     case FORK_PROGRESS:

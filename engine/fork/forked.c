@@ -272,6 +272,9 @@ static int change_script(struct forked *f, const struct recorded *first, struct 
         rc = rc == 0 ? times_take_stored(&s->driver.commit.times, e) : rc; /* after an edit */
     }
     rc = rc == 0 && before == NULL ? check_topics(f, &s->job, e) : rc;
+    if (rc == 0 && was_new) {
+        retry_take_over(&s->driver.commit.retry, &s->job, &before->driver.commit.retry);
+    }
     f->is_script_sent = f->is_script_sent && was_new;
     f->now = s;
     forked_script_destroy(before);

@@ -140,24 +140,26 @@ static size_t row_size(enum rows_framing framing, const char *bytes, size_t size
 }
 
 /* Send the whole rows that `held` begins with. */
-static int send_whole(struct forked_out *out, struct wire_head head, enum rows_framing framing,
+static int send_whole(struct forked_out *out, struct commit *c, struct wire_head head,
                       struct buffer *held, struct error *e)
 {
+    enum rows_framing framing = output_ops_of(&c->job->graph->outputs[head.output])->framing;
     size_t at = 0;
     for (size_t size = 0; (size = row_size(framing, held->data + at, held->size - at)) > 0;) {
         at += size;
         head.count++;
     }
     int rc = at > 0 ? forked_send(out, head, (struct slice){held->data, at}, e) : 0;
+    if (head.kind == FORK_FAILED) { /* a later retry may use them up */
+        retry_note_own(&c->retry, c->job, out->batch.number, (struct slice){held->data, at});
+    }
     buffer_drop(held, at);
     return rc;
 }
 
-static int send_output(struct forked_out *out, const struct commit *c, uint32_t output,
-                       struct error *e)
+static int send_output(struct forked_out *out, struct commit *c, uint32_t output, struct error *e)
 {
     const struct graph *g = c->job->graph;
-    enum rows_framing framing = output_ops_of(&g->outputs[output])->framing;
     struct wire_head head = {.kind = FORK_ROWS, .output = output};
     if (g->outputs[output].operator_id == 0) {
         head.kind = output == g->dead_letters ? FORK_FAILED : FORK_LATE;
@@ -172,16 +174,18 @@ static int send_output(struct forked_out *out, const struct commit *c, uint32_t 
                  ? 0
                  : error_set(e, MILL_ELIMIT, "a row is too large for a fork");
         if (rc == 0 && held.size >= WAITING_BYTES) {
-            rc = send_whole(out, head, framing, &held, e);
+            rc = send_whole(out, c, head, &held, e);
         }
     }
     rows_reader_close(&reader);
-    return rc == 0 && held.size > 0 ? send_whole(out, head, framing, &held, e) : rc;
+    return rc == 0 && held.size > 0 ? send_whole(out, c, head, &held, e) : rc;
 }
 
-int forked_send_rows(struct forked_out *out, const struct commit *c, struct error *e)
+int forked_send_rows(struct forked_out *out, struct commit *c, struct error *e)
 {
-    int rc = 0;
+    struct slice used = buffer_slice(&c->retry.used);
+    int rc =
+        used.size > 0 ? forked_send(out, (struct wire_head){.kind = FORK_RETRIED}, used, e) : 0;
     for (uint32_t i = 0; i < c->job->graph->output_count && rc == 0; i++) {
         rc = send_output(out, c, i, e);
     }

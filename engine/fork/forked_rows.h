@@ -30,7 +30,7 @@ void forked_note(struct forked_out *out, char *text);
 /** Send FORK_SCRIPT. The script is open, and has committed nothing if it is new. */
 int forked_send_script(struct forked_out *out, const struct forked_script *s, struct error *e);
 /** The batch is committed: send its rows. */
-int forked_send_rows(struct forked_out *out, const struct commit *c, struct error *e);
+int forked_send_rows(struct forked_out *out, struct commit *c, struct error *e);
 
 /** The batch is committed by the script that ran it. @return 0, or MILL_EREFUSED: it differs */
 int forked_check(const struct forked_script *s, struct error *e);

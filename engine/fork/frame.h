@@ -15,6 +15,7 @@ enum fork_frame_kind {
     FORK_ROWS,     /**< `bytes`: whole rows of `output`, in its framing and in order */
     FORK_FAILED,   /**< the same of the dead letters: lines of JSON */
     FORK_LATE,     /**< the same of the late records */
+    FORK_RETRIED,  /**< `bytes`: struct retry_letter, its own earlier letters that it has fed in */
     FORK_TRACE,    /**< `bytes`: what has happened to the traced key */
     FORK_END,      /**< `batch` is committed; it has read `records` */
     FORK_NOTE,     /**< `bytes`: a sentence for the user */

@@ -7,6 +7,7 @@
 #include "control/backup.h"
 #include "control/history.h"
 #include "control/past_request.h"
+#include "data/cell.h"
 #include "data/pack.h"
 #include "epoch/rejects_pack.h"
 #include "epoch/times_text.h"
@@ -74,7 +75,9 @@ static bool is_told(const struct troubles *all, const struct trouble *one)
 {
     const struct reasons *reasons = &all->runner->now->driver.commit.rejects.run;
     uint64_t count = 0;
-    for (uint32_t i = 0; i < reasons->count && one->kind == TROUBLE_DEAD_LETTERS; i++) {
+    bool counts_letters =
+        one->kind == TROUBLE_DEAD_LETTERS && all->runner->notes.retried_letters == 0;
+    for (uint32_t i = 0; i < reasons->count && counts_letters; i++) {
         count += reasons->items[i].kind == REASON_DEAD_LETTER ? reasons->items[i].count : 0;
     }
     for (uint32_t i = 0; i < all->count && one->kind == TROUBLE_REFUSED_KEPT; i++) {
@@ -257,6 +260,49 @@ static void answer_inspection(void *context, const struct buffer *answer, const 
     control_answer(context, answer, e);
 }
 
+static bool has_left(void *call)
+{
+    return control_call_has_left(call);
+}
+
+static int check_retry(const struct runner *r, struct error *e)
+{
+    const char *why = NULL;
+    if (r->retry != NULL) {
+        why = "another retry of this job is under way";
+    } else if (r->is_paused) {
+        why = "the job is paused, and a retry is a batch; `tidemill resume` lets it go on";
+    } else if (runner_is_ending(r) || r->now->job.options.once) {
+        why = "the job is ending, or runs with --once; try again when it has stopped";
+    } else if (r->repair != NULL) {
+        why = "the job is being repaired; try again afterwards";
+    }
+    return why == NULL ? retry_run_check_alone(r->now->job.graph, e)
+                       : error_set(e, MILL_EREFUSED, "%s", why);
+}
+
+static void retry(void *context, struct control_call *call, struct slice request)
+{
+    struct runner *r = context;
+    struct error e;
+    if (check_retry(r, &e) != 0) {
+        control_answer(call, NULL, &e);
+        return;
+    }
+    struct mill_cell check = cell_of_scalar(cell_find(request, "check"));
+    r->retry = retry_run_create(&(struct retry_client){
+        .is_check = check.kind == MILL_BOOLEAN && check.len != 0,
+        .context = call,
+        .progress = say,
+        .has_left = has_left,
+        .ended = answer_inspection,
+        .fed = &r->notes.retried_letters,
+        .failed = &r->notes.retried_failures,
+        .kept = &r->notes.dead_letters,
+    });
+    control_progress(call, "0 0"); /* the running batch may take long */
+}
+
 static void steps(void *context, struct control_call *call, struct slice request)
 {
     inspect_steps_begin(context, request, answer_inspection, call);
@@ -269,23 +315,14 @@ static void cluster(void *context, struct control_call *call, struct slice reque
 }
 
 const struct control_method inspect_methods[] = {
-    {"alerts", alerts, NULL},
-    {"backup", NULL, backup},
-    {"cluster", NULL, cluster},
-    {"errors", errors, NULL},
-    {"history", history, NULL},
-    {"past", past, NULL},
-    {"pause", pause_job, NULL},
-    {"profile", inspect_profile, NULL},
-    {"reload", NULL, reload},
-    {"repair", NULL, running_repair},
-    {"resume", resume, NULL},
-    {"state", state, NULL},
-    {"state_call", NULL, state_call},
-    {"stats", stats, NULL},
-    {"status", status, NULL},
-    {"steps", NULL, steps},
-    {"stop", NULL, stop},
-    {"why", why, NULL},
-    {NULL, NULL, NULL},
+    {"alerts", alerts, NULL},   {"backup", NULL, backup},
+    {"cluster", NULL, cluster}, {"errors", errors, NULL},
+    {"history", history, NULL}, {"past", past, NULL},
+    {"pause", pause_job, NULL}, {"profile", inspect_profile, NULL},
+    {"reload", NULL, reload},   {"repair", NULL, running_repair},
+    {"resume", resume, NULL},   {"retry", NULL, retry},
+    {"state", state, NULL},     {"state_call", NULL, state_call},
+    {"stats", stats, NULL},     {"status", status, NULL},
+    {"steps", NULL, steps},     {"stop", NULL, stop},
+    {"why", why, NULL},         {NULL, NULL, NULL},
 };

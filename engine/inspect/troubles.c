@@ -369,6 +369,8 @@ void troubles_pack_stats(const struct troubles *t, struct buffer *into)
     pack_metrics(t->runner, into);
     pack_kept("refused_rows", &notes->refused_rows, into);
     pack_kept("dead_letters", &notes->dead_letters, into);
+    pack_number(into, "retried_letters", (double)notes->retried_letters);
+    pack_number(into, "retried_failures", (double)notes->retried_failures);
     pack_number(into, "refused_reloads", (double)notes->refused_reloads);
     pack_number(into, "withdrawn_reloads", (double)notes->withdrawn_reloads);
     pack_number(into, "lost_log_lines", (double)log_queue_lost());

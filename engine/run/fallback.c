@@ -116,3 +116,16 @@ void fallback_expire(struct fallback **list)
     fallback_destroy(*list);
     *list = NULL;
 }
+
+int fallback_retire(struct driver *d, struct error *e)
+{
+    if (driver_is_in_background(d)) {
+        return 0;
+    }
+    driver_drop(d);
+    if (pool_stop(&d->pool)) {
+        return 0;
+    }
+    int rc = delta_begin(&d->commit.delta, d->job->data->last.number + 1, e);
+    return rc == 0 ? 1 : rc;
+}

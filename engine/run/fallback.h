@@ -6,7 +6,7 @@
  */
 #pragma once
 
-#include "start/job.h"
+#include "epoch/driver.h"
 
 struct fallback {
     struct fallback *earlier;
@@ -29,3 +29,7 @@ struct fallback *fallback_pop(struct fallback **list);
 /** An epoch has ended well: forget those whose minute is over. So an epoch that begins within the
  *  minute counts, however long it takes to fail. */
 void fallback_expire(struct fallback **list);
+
+/** A script with a fault never runs again, and its last epoch must leave nothing in the store.
+ *  @return 1: another one may take over; 0: its threads are not quiet yet; or an error */
+int fallback_retire(struct driver *d, struct error *e);

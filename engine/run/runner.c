@@ -14,6 +14,7 @@
 #include "run/publishing_failure.h"
 #include "run/rejects_print.h"
 #include "start/data_open.h"
+#include "start/letter_files.h"
 
 void runner_exit(const struct error *e)
 {
@@ -40,17 +41,10 @@ static void fail_job(void *context, const struct error *e)
     }
 }
 
-/* Whether an epoch is committed is not known after some failures: only a start finds out. While a
- * commit is written, its result belongs to the thread that writes it. */
-static bool is_commit_unknown(const struct driver *d)
-{
-    return !driver_is_in_background(d) && d->commit.result == COMMIT_UNKNOWN;
-}
-
 static void fail(void *context, const struct error *e)
 {
     struct runner *r = context;
-    bool is_known = !is_commit_unknown(&r->now->driver);
+    bool is_known = !driver_is_commit_unknown(&r->now->driver);
     if (handover_is_on_probation(&r->handover) && is_known && !error_is_fatal(e->code)) {
         driver_drop(&r->now->driver);
         handover_fail(&r->handover, e);
@@ -86,7 +80,7 @@ static void fail_epoch(void *context, const struct error *e)
     struct runner *r = context;
     struct driver *d = &r->now->driver;
     bool is_of_disk = error_is_fatal(e->code) || e->code == MILL_EIO || e->code == MILL_ENOSPC ||
-                      e->code == MILL_ECORRUPT || is_commit_unknown(d);
+                      e->code == MILL_ECORRUPT || driver_is_commit_unknown(d);
     if (is_of_disk || !may_withdraw(r)) {
         fail(r, e);
         return;
@@ -96,22 +90,6 @@ static void fail_epoch(void *context, const struct error *e)
     if (!withdraw(r)) {
         fail(r, e);
     }
-}
-
-/* A script with a fault never runs again, and its last epoch must leave nothing in the store.
- * @return 1: another one may take over; 0: its threads are not quiet yet; or an error */
-static int retire(struct runner *r, struct error *e)
-{
-    struct driver *d = &r->now->driver;
-    if (driver_is_in_background(d)) {
-        return 0;
-    }
-    driver_drop(d);
-    if (pool_stop(&d->pool)) {
-        return 0;
-    }
-    int rc = delta_begin(&d->commit.delta, r->data.last.number + 1, e);
-    return rc == 0 ? 1 : rc;
 }
 
 /* --- epochs, one after the other --- */
@@ -191,7 +169,7 @@ static bool is_awaited(const struct runner *r)
 static bool handover(struct runner *r)
 {
     struct error e;
-    int rc = ending_has_fault(&r->ending) ? retire(r, &e) : 1;
+    int rc = ending_has_fault(&r->ending) ? fallback_retire(&r->now->driver, &e) : 1;
     if (rc < 0) {
         fail(r, &e);
         return false;
@@ -262,6 +240,28 @@ static bool serve_state_call(struct runner *r)
     return rc == 0;
 }
 
+/* @return whether an epoch may begin */
+static bool step_retry(struct runner *r)
+{
+    struct error e;
+    enum retry_turn turn = handover_is_on_probation(&r->handover) ? TURN_LATER : TURN_GO;
+    turn = r->handover.next != NULL ? TURN_YIELD : turn;
+    turn = runner_is_held(r) || r->ending.stop_wanted ? TURN_END : turn;
+    int step = retry_run_step(&r->retry, &r->now->driver, turn, &e);
+    bool is_over = r->options.retry != NULL && r->retry == NULL && !r->ending.stop_wanted;
+    if (step < 0) {
+        fail_job(r, &e);
+    } else if (step == RETRY_WAIT) {
+        wait_to_begin(r);
+    } else if (is_over && r->options.retry->is_check) {
+        finish(r, RUNNER_STOPPED);
+    } else if (is_over) {
+        r->waits_to_begin = true;
+        runner_stop(r);
+    }
+    return step >= 0 && step != RETRY_WAIT && !is_over;
+}
+
 /* Begin the next epoch, or wait until it may begin. */
 static void begin_next_epoch(struct runner *r)
 {
@@ -269,7 +269,7 @@ static void begin_next_epoch(struct runner *r)
     r->waits_to_begin = false;
     rejects_print_due(&r->now->driver.commit.rejects, r->begun_us);
     output_figures_warn(r->now);
-    if (!serve_state_call(r)) {
+    if (!serve_state_call(r) || (is_awaited(r) && !step_retry(r))) {
         return;
     }
     if (r->handover.next != NULL && !r->ending.stop_wanted && !handover(r)) {
@@ -284,6 +284,9 @@ static void begin_next_epoch(struct runner *r)
     publishing_say_behind(&r->publishing, r->now->driver.last.number);
     if (must_wait(r)) {
         wait_to_begin(r);
+        return;
+    }
+    if (!step_retry(r)) {
         return;
     }
     set_on_down(r);
@@ -337,8 +340,8 @@ static bool may_fill_ahead(void *context)
     struct runner *r = context;
     const struct driver *d = &r->now->driver;
     stats_look_at_code(&r->now->stats, d);
-    return !r->is_stepping && !r->is_paused && r->state_call.call == NULL && !is_awaited(r) &&
-           !handover_is_on_probation(&r->handover) &&
+    return !r->is_stepping && !r->is_paused && r->state_call.call == NULL && r->retry == NULL &&
+           !is_awaited(r) && !handover_is_on_probation(&r->handover) &&
            !publishing_holds_input(&r->publishing, d->epoch.number);
 }
 
@@ -362,6 +365,7 @@ static void on_committed(void *context, const struct epoch_report *report)
 {
     struct runner *r = context;
     memory_give_back(&r->gave_back_us);
+    retry_run_count(r->retry, &r->now->driver, true);
     if (r->backup != NULL) {
         backup_serve(&r->data, r->backup);
         r->backup = NULL;
@@ -389,6 +393,7 @@ static void on_committed(void *context, const struct epoch_report *report)
 static void on_idle(void *context, enum driver_end why)
 {
     struct runner *r = context;
+    retry_run_count(r->retry, &r->now->driver, false);
     if (handover_is_on_probation(&r->handover) && ending_has_fault(&r->ending)) {
         fail(r, &r->now->driver.fault);
         return;
@@ -411,7 +416,8 @@ static void go_back(struct runner *r)
     if (publishing_yield(&r->publishing) != PUBLISHING_IDLE) { /* it still connects */
         return;
     }
-    if (is_commit_unknown(&r->now->driver)) { /* it was being written when the script failed */
+    if (driver_is_commit_unknown(
+            &r->now->driver)) { /* it was being written when the script failed */
         fail_job(r, &r->handover.error);
         return;
     }
@@ -660,10 +666,12 @@ int runner_open(struct runner *r, const struct runner_options *options, struct e
     struct driver_callbacks callbacks = runner_callbacks(r);
     struct job_options job = options->job;
     job.recent = job.once || job.capture ? NULL : &r->recent;
+    job.virtual_clock |= options->retry != NULL && retry_run_is_virtual(&r->data);
     struct source_wakeup wakeup = {notify, r};
     rc = rc == 0 ? cluster_open(&r->cluster, &r->data, &job, wakeup, e) : rc;
     if (rc == 0 && r->cluster == NULL && !r->data.in_memory && !job.capture) {
         rc = repaired_finish(&r->data, NULL, e);
+        rc = rc == 0 ? letter_files_settle(&r->data, e) : rc;
         r->data.past = rc == 0 ? past_open(&r->data, 0) : NULL;
     }
     if (rc == 0) {
@@ -720,9 +728,11 @@ int runner_run(struct runner *r, struct error *e)
         uv_timer_start(&r->tick_timer, on_tick, TICK_MS, TICK_MS);
     }
     publishing_start(&r->publishing);
-    if (events_prepare(&r->now->events, e) != 0 || receivers_start(&r->receivers, e) != 0) {
+    if (events_prepare(&r->now->events, e) != 0 ||
+        (r->options.retry == NULL && receivers_start(&r->receivers, e) != 0)) {
         return e->code;
     }
+    r->retry = r->options.retry == NULL ? NULL : retry_run_create(r->options.retry);
     begin_next_epoch(r);
     if (r->ending.end == RUNNER_RUNS) {
         uv_run(&r->loop.uv, UV_RUN_DEFAULT);
@@ -759,6 +769,7 @@ void runner_close(struct runner *r)
     }
     trials_stop(&r->trials);
     end_background_work(r);
+    retry_run_close(&r->retry, &r->now->driver);
     publishing_close(&r->publishing);
     receivers_stop(&r->receivers); /* before their sources go, with any script */
     handover_close(&r->handover, &ended);

@@ -22,6 +22,7 @@
 #include "cluster/agreement.h"
 #include "cluster/cluster.h"
 #include "control/server.h"
+#include "epoch/retry/retry_run.h"
 #include "receive/receiver.h"
 #include "run/capture.h"
 #include "run/ending.h"
@@ -43,7 +44,9 @@ struct runner_options {
     bool fresh;
     bool is_supervised; /**< signals after the first change nothing (command/supervised.h) */
     const struct control_method *methods; /**< of its control socket; NULL: it has none */
-    capture_fn on_rows;                   /**< with job.capture */
+    const struct retry_client
+        *retry;         /**< not NULL: it only retries its dead letters, and hears no peer */
+    capture_fn on_rows; /**< with job.capture */
     /** Opens a job that has a cluster (command/cluster_instance.h). */
     int (*open_instance)(struct runner *r, const struct job_options *options, struct error *e);
     /** The script has a fault: begin to reload another one (reload/withdrawal.h); or NULL.
@@ -73,6 +76,7 @@ struct runner {
     struct fallback *fallbacks;
     struct fallback *withdrawing; /**< the one that is being reloaded; or NULL */
     struct runner_repair *repair; /**< or NULL */
+    struct retry_run *retry;      /**< or NULL */
     struct trials trials;
     struct receivers receivers;
     struct publishing publishing;

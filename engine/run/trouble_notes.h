@@ -12,6 +12,8 @@
 struct trouble_notes {
     struct kept_files dead_letters;
     struct kept_files refused_rows;
+    uint64_t retried_letters;
+    uint64_t retried_failures; /**< dead letters that these have become again */
     uint64_t refused_reloads;
     int64_t reload_refused_us; /**< when the last reload was refused; 0: it was not */
     struct error reload_refusal;

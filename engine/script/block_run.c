@@ -13,6 +13,7 @@
 #include "format/json/json_cut.h"
 #include "script/dead_letter.h"
 #include "script/host_epoch.h"
+#include "script/letters/letter_routes.h"
 #include "script/native_count.h"
 #include "script/record_location.h"
 #include "script/segment.h"
@@ -112,7 +113,8 @@ static void take_times(struct host *h, uint32_t count)
 
 static int run_chunk(struct host *h, uint32_t segment, uint32_t count, struct error *e)
 {
-    if (count == 0) {
+    const struct feeding *f = &h->feeding;
+    if (count == 0 || (f->letter != NULL && !letter_routes_pass(f->routes, f->route, segment))) {
         return 0;
     }
     int rc = 0;
@@ -381,7 +383,7 @@ static int refuse(struct host *h, const struct source_piece *piece, struct error
     const char *fault =
         is_json ? json_advise(piece->text, piece->fault, reason, sizeof reason) : piece->fault;
     h->counts.records++;
-    return dead_letter_of_record(h, 0, piece->offset, piece->text, fault, e);
+    return dead_letter_of_fault(h, piece->offset, piece->text, fault, e);
 }
 
 /* @param left  how many values there are. @return how many became cells, or MILL_ECORRUPT */
@@ -437,7 +439,7 @@ static int list_messages(struct host *h, const struct messages *m, struct error 
         if (entry->has_fault) {
             struct message bad = messages_get(m, i);
             uint64_t at = h->position.text_offset + entry->at;
-            rc = dead_letter_of_record(h, 0, at, bad.value, bad.fault, e);
+            rc = dead_letter_of_fault(h, at, bad.value, bad.fault, e);
             h->counts.records++;
         } else if (entry->has_value || source->gives_pairs) {
             h->chunk.lines[count++] = (struct mill_slice){m->text.data + entry->at, entry->size,
@@ -507,6 +509,7 @@ static int give_header(struct host *h, struct source_reader *reader, uint64_t st
     struct decoder *d = r == NULL ? NULL : r->decoder;
     struct slice head = {NULL, 0};
     struct slice later = {NULL, 0};
+    buffer_clear(&h->feeding.header);
     if (d != NULL) {
         d->refusal[0] = '\0';
         d->is_file = reader->ops->head != NULL;
@@ -520,6 +523,9 @@ static int give_header(struct host *h, struct source_reader *reader, uint64_t st
         rc = reader->ops->head(reader, LIMIT_HEADER_BYTES, &head, e);
         (void)d->ops->head(d, head);
     }
+    if (rc == 0) { /* a dead letter needs the names, too */
+        (void)!buffer_append(&h->feeding.header, head.data, least_offset(d->head_size, head.size));
+    }
     if (rc == 0 && h->options.recent != NULL) {
         head.size = d->head_size < head.size ? d->head_size : head.size;
         recent_records_note_header(h->options.recent, h->position.source, head);
@@ -529,6 +535,8 @@ static int give_header(struct host *h, struct source_reader *reader, uint64_t st
     }
     if (rc == 0 && later.size > 0) {
         (void)d->ops->head(d, later);
+        buffer_clear(&h->feeding.header);
+        (void)!buffer_append(&h->feeding.header, later.data, later.size);
     }
     return rc == 0 ? check_refusal(h, later.size > 0 ? later : head, e) : rc;
 }

@@ -6,7 +6,9 @@
 #include "base/text.h"
 #include "data/cell.h"
 #include "data/json/json.h"
+#include "data/json/json_read.h"
 #include "script/host_lua.h"
+#include "script/letters/route_text.h"
 #include "script/record_location.h"
 
 #define FRAME_START "\n\tat "
@@ -24,6 +26,16 @@ const char *dead_letter_label(const struct host *h, uint32_t operator_id)
 static bool is_migrating(const struct host *h)
 {
     return (h->control.op & MILL_MIGRATING) != 0;
+}
+
+static enum on_error on_error_of(const struct host *h)
+{
+    return h->epoch.is_retry ? ON_ERROR_DEAD_LETTER : h->graph->options.on_error;
+}
+
+bool dead_letter_is_gathered(const struct host *h)
+{
+    return h->feeding.letter != NULL && h->feeding.route->kind == ROUTE_INTO_STAGE;
 }
 
 static void add_name(struct buffer *b, const char *name)
@@ -152,16 +164,21 @@ static void add_position(struct buffer *b, const struct host *h, uint32_t index)
     }
 }
 
+/* @param route  NULL: the letter says nothing of it */
 static struct buffer *begin(struct host *h, struct mill_rows *rows, uint32_t operator_id,
-                            const char *message)
+                            const struct route_failure *route, const char *message)
 {
+    OWNED char *reason = memory_text(message); /* it may be on the Lua stack */
     struct buffer *b = mill_row_begin(rows);
     const char *label = dead_letter_label(h, operator_id);
     json_add_text(b, "{");
     add_number(b, "epoch", h->epoch.number);
     add_name(b, "operator");
     mill_json_string(b, label, strlen(label));
-    add_message(b, message);
+    if (route != NULL && !h->options.capture) {
+        route_text_add(h, route, b);
+    }
+    add_message(b, reason);
     return b;
 }
 
@@ -199,23 +216,24 @@ static int fail_trial(struct host *h, uint32_t operator_id, struct slice key, co
 static void count_reason(struct host *h, uint32_t operator_id, const char *message,
                          const struct record_location *place)
 {
-    bool is_kept = h->graph->options.on_error == ON_ERROR_DEAD_LETTER;
-    if (h->graph->options.on_error == ON_ERROR_FAIL) {
+    bool is_kept = on_error_of(h) == ON_ERROR_DEAD_LETTER;
+    if (on_error_of(h) == ON_ERROR_FAIL) {
         record_location_keep(h, place);
     }
     record_location_count(h, is_kept ? REASON_DEAD_LETTER : REASON_SKIPPED, operator_id,
                           without_segment(message), place);
 }
 
-static struct buffer *begin_dead(struct host *h, uint32_t operator_id, const char *message)
+static struct buffer *begin_dead(struct host *h, uint32_t operator_id,
+                                 const struct route_failure *route, const char *message)
 {
-    return begin(h, &h->rows[h->graph->dead_letters], operator_id, message);
+    return begin(h, &h->rows[h->graph->dead_letters], operator_id, route, message);
 }
 
 /* @return 0, or MILL_ELIMIT: all dead letters together have become too many */
 static int end_dead(struct host *h, struct buffer *b, struct error *e)
 {
-    struct dead_letter_space *space = h->options.dead_letters;
+    struct dead_letter_space *space = h->epoch.is_retry ? NULL : h->options.dead_letters;
     struct mill_rows *rows = &h->rows[h->graph->dead_letters];
     uint64_t size = b->size - rows->row_start;
     if (space != NULL && atomic_fetch_add(&space->bytes, size) + size > space->max) {
@@ -239,7 +257,7 @@ static int decide(struct host *h, uint32_t operator_id, const char *message, str
     struct mill_counter *c = is_header(h, operator_id) ? &h->counts.heads[h->position.source]
                                                        : &h->counts.operators[operator_id];
     h->counts.errors++;
-    switch (h->graph->options.on_error) {
+    switch (on_error_of(h)) {
     case ON_ERROR_FAIL:
         return error_set(e, MILL_EFAILED, "%s: %s", dead_letter_label(h, operator_id), message);
     case ON_ERROR_SKIP:
@@ -284,7 +302,7 @@ static void count_unread(struct host *h, const struct graph_segment *s,
 
 static void add_element(struct buffer *b, const struct host *h, uint32_t depth)
 {
-    if (depth == 0) {
+    if (depth == 0 || dead_letter_is_gathered(h)) {
         return;
     }
     add_name(b, "element");
@@ -332,10 +350,48 @@ int dead_letter_of_late(struct host *h, uint32_t segment, struct error *e)
         return 0;
     }
     struct mill_rows *rows = &h->rows[h->graph->late_records];
-    struct buffer *b = begin(h, rows, at.operator_id, why);
+    struct buffer *b = begin(h, rows, at.operator_id, NULL, why);
     add_element(b, h, at.depth);
     add_position(b, h, root);
     return end(rows, b, e);
+}
+
+/* While a letter is fed, a failure before its operator writes no letter of that other operator:
+ * its retry would reach branches that have had the record. Operators are numbered in their order.
+ */
+static bool is_on_the_way(struct host *h, uint32_t operator_id, uint32_t segment,
+                          const char *message)
+{
+    struct feeding *f = &h->feeding;
+    if (f->letter == NULL || operator_id >= f->route->operator_id) {
+        return false;
+    }
+    if (f->failure.code == 0 && (!f->has_arrived || segment == f->route->segment)) {
+        error_set(&f->failure, MILL_EFAILED, "%s: %s", dead_letter_label(h, operator_id),
+                  without_segment(message));
+    }
+    return true;
+}
+
+int dead_letter_again(struct host *h, struct error *e)
+{
+    const struct feeding *f = &h->feeding;
+    const struct letter *l = f->letter;
+    struct mill_cursor c;
+    struct json_item item;
+    (void)decide(h, f->route->operator_id, f->failure.message, e);
+    count_reason(h, f->route->operator_id, f->failure.message,
+                 &(struct record_location){.offset = l->offset, .record = l->record});
+    struct buffer *b = begin_dead(h, f->route->operator_id, NULL, f->failure.message);
+    for (bool has_more = mill_json_begin(&c, l->line.data, l->line.size);
+         has_more && json_next_item(&c, &item);) {
+        if (!slice_is(item.name, "\"epoch\"") && !slice_is(item.name, "\"operator\"") &&
+            !slice_is(item.name, "\"reason\"") && !slice_is(item.name, "\"traceback\"")) {
+            (void)!buffer_printf(b, ",%.*s:", (int)item.name.size, item.name.data);
+            (void)!buffer_append(b, item.value.data, item.value.size);
+        }
+    }
+    return end_dead(h, b, e);
 }
 
 int dead_letter_of_segment(struct host *h, uint32_t segment, const char *message, struct error *e)
@@ -346,6 +402,9 @@ int dead_letter_of_segment(struct host *h, uint32_t segment, const char *message
     struct record_location place = record_location_find(h, root);
     if (h->epoch.is_trial && is_migrating(h)) {
         return fail_trial(h, at.operator_id, place.key, message, e);
+    }
+    if (is_on_the_way(h, at.operator_id, segment, message)) {
+        return 0;
     }
     count_unread(h, s, &at);
     if (host_observer != NULL) {
@@ -359,28 +418,47 @@ int dead_letter_of_segment(struct host *h, uint32_t segment, const char *message
     if (rc <= 0) {
         return rc;
     }
-    struct buffer *b = begin_dead(h, at.operator_id, message);
+    struct route_failure route = {.operator_id = at.operator_id, .segment = segment, .root = root};
+    struct buffer *b = begin_dead(h, at.operator_id, &route, message);
     add_element(b, h, at.depth);
     add_position(b, h, root);
     return end_dead(h, b, e);
 }
 
-int dead_letter_of_record(struct host *h, uint32_t operator_id, uint64_t offset,
-                          struct slice record, const char *message, struct error *e)
+static int reject_record(struct host *h, const struct route_failure *route, struct slice record,
+                         const char *message, struct error *e)
 {
-    offset = record_location_offset(h, offset);
+    uint32_t operator_id = route->operator_id;
+    uint64_t offset = record_location_offset(h, route->byte);
+    if (is_on_the_way(h, operator_id, ROUTE_NO_SEGMENT, message)) {
+        return 0;
+    }
     int rc = decide(h, operator_id, message, e);
     count_reason(h, operator_id, message,
                  &(struct record_location){.offset = offset, .record = record});
     if (rc <= 0) {
         return rc;
     }
-    struct buffer *b = begin_dead(h, operator_id, message);
+    struct buffer *b = begin_dead(h, operator_id, route, message);
     add_source(b, h);
     add_number(b, "offset", offset);
     add_bytes(b, "record", record);
     add_request(b, h, offset);
     return end_dead(h, b, e);
+}
+
+int dead_letter_of_record(struct host *h, uint32_t operator_id, uint64_t offset,
+                          struct slice record, const char *message, struct error *e)
+{
+    struct route_failure route = {operator_id, ROUTE_NO_SEGMENT, 0, offset, false};
+    return reject_record(h, &route, record, message, e);
+}
+
+int dead_letter_of_fault(struct host *h, uint64_t offset, struct slice bytes, const char *message,
+                         struct error *e)
+{
+    struct route_failure route = {0, ROUTE_NO_SEGMENT, 0, offset, true};
+    return reject_record(h, &route, bytes, message, e);
 }
 
 int dead_letter_of_key(struct host *h, uint32_t stage, struct slice key, const char *message,
@@ -395,7 +473,7 @@ int dead_letter_of_key(struct host *h, uint32_t stage, struct slice key, const c
     if (rc <= 0) {
         return rc;
     }
-    struct buffer *b = begin_dead(h, operator_id, message);
+    struct buffer *b = begin_dead(h, operator_id, NULL, message);
     add_name(b, "key");
     if (json_add_key(b, key.data, key.size) != 0) {
         json_add_text(b, "null");

@@ -8,6 +8,8 @@
  * Bytes that are not UTF-8 are in "record_base64" instead of "record". After a shuffle a record has
  * no position, so the letter has its "key" and "values".
  *
+ * The member "retry" has what it takes to feed the record in again (letters/route_text.h).
+ *
  * Late records are written in the same way to another file. They are not errors.
  *
  * on_error decides what a failed record becomes: a dead letter, a count only (skip), or the end of
@@ -36,6 +38,16 @@ int dead_letter_of_late(struct host *h, uint32_t segment, struct error *e);
 /** A record failed outside of Lua: at an operator that runs in C, or (0) before any saw it. */
 int dead_letter_of_record(struct host *h, uint32_t operator_id, uint64_t offset,
                           struct slice record, const char *message, struct error *e);
+
+/** A reader has found bytes that are no record, or only a part of one. */
+int dead_letter_of_fault(struct host *h, uint64_t offset, struct slice bytes, const char *message,
+                         struct error *e);
+
+/** The letter that is being fed has not come to its operator: write it again, with the reason in
+ *  h->feeding.failure. */
+int dead_letter_again(struct host *h, struct error *e);
+/** Whether a letter's values are being given straight to a stage. */
+bool dead_letter_is_gathered(const struct host *h);
 
 /** At the end of the epoch a key's values cannot be used. @param key  encoded */
 int dead_letter_of_key(struct host *h, uint32_t stage, struct slice key, const char *message,

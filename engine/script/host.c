@@ -6,6 +6,7 @@
 #include "flow/graph.h"
 #include "flow/ranks.h"
 #include "output/output.h"
+#include "script/letters/letter_routes.h"
 
 /* A record of NUL bytes grows sixfold as JSON. */
 #define LETTER_BYTES_MAX ((size_t)(7 * LIMIT_RECORD_BYTES_MAX))
@@ -103,6 +104,7 @@ struct host *host_alloc(const struct host_options *options)
     h->counts.heads = memory_zero(g->stage_count + 1, sizeof *h->counts.heads);
     h->counts.loops = memory_zero(g->segment_count + 1, sizeof *h->counts.loops);
     h->times.events = memory_zero(g->event_count + 1, sizeof *h->times.events);
+    buffer_init(&h->feeding.header, LIMIT_HEADER_BYTES);
     h->tees = memory_zero(g->tee_count + 1, sizeof *h->tees);
     buffer_init(&h->key, LIMIT_KEY_BYTES_MAX);
     buffer_init(&h->value, LIMIT_RECORD_BYTES_MAX + KIB);
@@ -148,6 +150,11 @@ static void free_elements(struct host *h)
 void host_free(struct host *h)
 {
     free_elements(h);
+    if (h->feeding.routes != NULL) {
+        letter_routes_deinit(h->feeding.routes);
+        memory_free(h->feeding.routes);
+    }
+    buffer_deinit(&h->feeding.header);
     batch_deinit(&h->batch);
     side_reader_deinit(&h->sides);
     source_readers_destroy(h->readers);

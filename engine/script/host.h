@@ -34,6 +34,7 @@
 #include "flow/top.h"
 #include "format/records.h"
 #include "script/batch_reader.h"
+#include "script/letters/feeding.h"
 #include "script/lua_state.h"
 #include "script/recent_records.h"
 #include "script/side_tables.h"
@@ -101,6 +102,7 @@ struct host_epoch {
     const int64_t *earned;     /**< likewise, by records alone: stage_task.earned_before_ms */
     int64_t latest_ms;         /**< later event times are errors; WATERMARK_END: none is */
     bool is_trial;             /**< the script's first epoch: an error in `migrate` ends it */
+    bool is_retry; /**< its input is dead letters: what fails is kept, whatever the options say */
     struct rows_outlet *const *outlets; /**< by output; borrowed like skips; NULL: none */
 };
 
@@ -246,6 +248,7 @@ struct host {
     struct host_times times;
     struct host_counts counts;
     struct host_failure failure;
+    struct feeding feeding;
     struct time_context time_context; /**< see host_context_begin */
     struct {
         int rc;

@@ -153,6 +153,7 @@ static void push_host(lua_State *L, struct host *h)
     set_pointer(L, "heads", h->counts.heads);
     set_pointer(L, "input", &h->input);
     set_pointer(L, "trial", &h->trial);
+    set_pointer(L, "only", &h->feeding.only);
     set_pointer(L, "key", &h->key);
     set_pointer(L, "value", &h->value);
     set_pointer(L, "arena", &h->arena);

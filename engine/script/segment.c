@@ -10,6 +10,7 @@
 #include "script/dead_letter.h"
 #include "script/host_epoch.h"
 #include "script/host_lua.h"
+#include "script/letters/letter_routes.h"
 #include "script/record_location.h"
 
 static int run(struct host *h, uint32_t segment, uint32_t from, uint32_t to, struct error *e);
@@ -214,11 +215,14 @@ static int handle_error(struct host *h, uint32_t segment, int lua_rc, struct err
 
 /* --- running --- */
 
-/* @return the segment's function, or its checked form while an element is to be skipped */
+/* @return the segment's function, or its checked form while elements are to be skipped */
 static int function_of(struct host *h, uint32_t segment)
 {
     struct host_segment *s = &h->segments[segment];
-    if (h->control.skip_op == 0) {
+    if (h->feeding.letter != NULL && h->feeding.route->start == segment) {
+        return h->feeding.start_function;
+    }
+    if (h->control.skip_op == 0 && h->feeding.only.segment != segment + 1) {
         return s->function;
     }
     if (s->checked == LUA_NOREF) {
@@ -254,6 +258,9 @@ static int run_loop(struct host *h, uint32_t segment, struct error *e)
         } else {
             rc = handle_error(h, segment, lua_rc, e);
         }
+        if (dead_letter_is_gathered(h) && h->control.depth > 0) { /* that loop has no lists */
+            break;
+        }
     }
     return rc;
 }
@@ -279,8 +286,44 @@ static int run_whole(struct host *h, uint32_t segment, uint32_t from, uint32_t t
     return rc;
 }
 
+static bool is_of_letter(const struct host *h, uint32_t segment, uint32_t index)
+{
+    const struct graph_segment *s = &h->graph->segments[segment];
+    const struct letter *l = h->feeding.letter;
+    return s->input == INPUT_WORDS ? record_location_find(h, index).ordinal == l->ordinal
+                                   : h->tees[s->from].end_ms[index] == l->place;
+}
+
+/* A dead letter is fed: leave of the records only its word, or its element.
+ * @return false: the segment is not on its route, or has nothing of it */
+static bool narrow(struct host *h, uint32_t segment, uint32_t *from, uint32_t *to)
+{
+    struct feeding *f = &h->feeding;
+    bool by_place = segment == f->route->segment && f->letter->has_place;
+    bool by_word = h->graph->segments[segment].input == INPUT_WORDS && f->letter->has_ordinal;
+    if (!by_place && !by_word) {
+        return letter_routes_pass(f->routes, f->route, segment);
+    }
+    while (*from < *to && !is_of_letter(h, segment, *from)) {
+        ++*from;
+    }
+    if (*from == *to) {
+        return false;
+    }
+    *to = *from + 1;
+    if (by_place) {
+        f->has_arrived = true;
+        error_clear(&f->failure); /* of other elements, which have letters of their own */
+    }
+    return true;
+}
+
 static int run(struct host *h, uint32_t segment, uint32_t from, uint32_t to, struct error *e)
 {
+    if (h->feeding.letter != NULL && !narrow(h, segment, &from, &to)) {
+        h->control.n = 0;
+        return 0;
+    }
     struct host_loop *loop = &h->counts.loops[segment];
     int64_t begun_us = clock_elapsed_us();
     int64_t outer_us = h->position.inner_us;

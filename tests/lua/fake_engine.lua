@@ -184,4 +184,6 @@ function M.failpoints() return M.answers.failpoints or {} end
 
 package.loaded["tidemill.engine"] = M
 
+function M.is_running() return true end
+
 return M

@@ -5,6 +5,8 @@ local abi = require "tidemill.abi"
 
 local ffi = abi.ffi
 
+local ONLY = require("tidemill.abi").ffi.new("uint32_t[5]") -- no dead letter is being fed
+
 local M = {}
 
 --- Behind `local s = STREAM` in a script: the stream ends in a tee.
@@ -39,6 +41,7 @@ function M.link(text, module)
    w.key, w.value = half.buffer(), half.buffer()
    w.linked = (module or require "tidemill.compile.segments").link(plan, {
       control = w.control, counters = w.counters, heads = w.heads, input = w.input,
+      only = ONLY,
       key = w.key.pointer, value = w.value.pointer,
       tables = w.tables, tees = w.tees, rows = { 0 }, tops = {}, shuffles = {}, splitters = {},
       lives = w.lives, records = {}, refuse_view = function(...) error({ ... }, 0) end,

@@ -84,10 +84,13 @@ end
 
 --- The sub-folders of these sort them by subject, and may use each other.
 local BY_SUBJECT = { data = true, format = true, state = true, cluster = true }
+--- So do these, in folders that also have kinds.
+local SUBJECTS = { ["script/letters"] = true, ["epoch/retry"] = true }
 
 --- Any other sub-folder holds one kind of what the outer folder is about.
 local function room_of(path)
-   return not BY_SUBJECT[path:match("^%w+")] and path:match("^(%w+/%w+)/") or nil
+   local room = path:match("^(%w+/%w+)/")
+   return not BY_SUBJECT[path:match("^%w+")] and not SUBJECTS[room] and room or nil
 end
 
 --- The kinds use what they share, and only the table of kinds names them.

@@ -13,6 +13,7 @@
 #include "past/repaired.h"
 #include "reload/repair/store_merge.h"
 #include "reload/repair/unsent.h"
+#include "start/letter_files.h"
 #include "start/outputs.h"
 #include "start/script_link.h"
 #include "start/store_swap.h"
@@ -55,7 +56,11 @@ int takeover_begin(struct data_folder *d, uint64_t *number, struct error *e)
     struct spill half;
     struct epoch_record last = d->last;
     uint64_t store_id = d->store_id;
-    int rc = store_merge_save(d->store, d->spill, &half, e);
+    int rc = letter_files_settle(d, e); /* the files of the span get the same names again */
+    if (rc != 0) {
+        return rc;
+    }
+    rc = store_merge_save(d->store, d->spill, &half, e);
     rc = rc == 0 ? store_swap_begin(d, e) : rc;
     rc = rc == 0 ? store_merge_load(d->store, &half, e) : rc;
     rc = rc == 0 ? FAILPOINT_RESULT(repair_after_merge, e) : rc;

@@ -14,6 +14,7 @@
 local bytes = require "tidemill.compile.bytes"
 local changed = require "tidemill.compile.changed"
 local constructors = require "tidemill.compile.constructors"
+local letters = require "tidemill.compile.letters"
 local messages = require "tidemill.values.messages"
 local objects = require "tidemill.compile.objects"
 local operators = require "tidemill.api.operators"
@@ -70,6 +71,8 @@ function input.cells(w)
    w:add("local r = c.num if c.kind ~= 1 then r = value_of(c) end")
    w.value = "r"
 end
+
+input.letter = letters.write_input
 
 --- Make a pair of a message's key and its record. A tombstone's value is nil.
 local function add_message_key(w, format)
@@ -166,7 +169,9 @@ end
 
 function terminal.state() end -- the head has kept the result
 
-function terminal.tee(w, _, ending)
+terminal.capture = letters.write_capture
+
+function terminal.tee(w, plan, ending)
    local index = ending.to
    local pointer = tee_part(w, index, "pointer")
    w:end_reading()
@@ -183,6 +188,9 @@ function terminal.tee(w, _, ending)
    elseif w.time then
       w:add("%s.time_ms[c] = %s", pointer, w.time)
    end
+   local place = letters.place(plan, w.segment, w.depth,
+      function() return tee_part(w, w.segment.input.from, "pointer") end)
+   if place then w:add("%s.end_ms[c] = %s", pointer, place) end
    w:add("%s.count = c + 1", pointer)
    w:add("if c + 1 == %d then return 1 end", TEE_RECORDS)
 end
@@ -263,7 +271,8 @@ end
 --- Write the text of one segment's function.
 ---@param plan table
 ---@param segment table
----@param checked boolean whether to skip the elements that ran past their deadline
+---@param checked boolean whether to skip the elements that ran past their deadline, and those that
+---   a dead letter is not about
 ---@return table {lines=, names=, wanted=}: a chunk that takes the upvalues and returns the loop
 function M.generate(plan, segment, checked)
    local w = writer.new(segment.input.keyed, checked)
@@ -271,7 +280,8 @@ function M.generate(plan, segment, checked)
    w:upvalue("cnt", { kind = "counters" })
    w:upvalue("C", { kind = "abi" })
    w:upvalue("type", { kind = "runtime" })
-   w.origin, w.story = "i", plan.story
+   w.story = segment.terminal.kind ~= "capture" and plan.story or nil
+   w.origin, w.segment = "i", segment
    if segment.input.kind == "tee" then
       w.origin = tee_part(w, segment.input.from, "pointer") .. ".origin[i]"
    end

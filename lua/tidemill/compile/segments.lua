@@ -5,6 +5,7 @@
 local abi = require "tidemill.abi"
 local values = require "tidemill.values.values"
 local codegen = require "tidemill.compile.codegen"
+local letters = require "tidemill.compile.letters"
 local objects = require "tidemill.compile.objects"
 local readers = require "tidemill.compile.readers"
 local row_writers = require "tidemill.compile.row_writers"
@@ -107,6 +108,18 @@ function link.counters(self) return self.counters end
 function link.heads(self) return self.heads end
 function link.abi() return C end
 function link.input(self) return self.input end
+function link.only(self) return ffi.cast("uint32_t *", self.host.only) end
+
+function link.capture(self)
+   local value, pack = self.value, values.pack
+   return function(first, last, k, v)
+      C.mill_buffer_clear(value)
+      C.mill_pack_number(value, first)
+      C.mill_pack_number(value, last)
+      pack(value, k, 1)
+      pack(value, v, 1)
+   end
+end
 
 --- The lists in which a segment's loop is. Each segment has its own: while one waits until a full
 --- tee is empty, the segments after the tee run.
@@ -187,11 +200,21 @@ function Linker:compile(segment, checked)
    return chunk(unpack(args, 1, #code.names))
 end
 
+--- The function of a segment's variant for dead letters (letters.lua); false if it has none.
+function Linker:variant(kind, id, operator_id)
+   local name = ("%s %d %d"):format(kind, id, operator_id)
+   if self.variants[name] == nil then
+      local segment, checked = letters.variant(kind, self.plan, self.plan.segments[id], operator_id)
+      self.variants[name] = segment and self:compile(segment, checked) or false
+   end
+   return self.variants[name]
+end
+
 local function new_linker(plan, host)
    plan.story = host.story and require "tidemill.compile.story"
    local self = setmetatable({
       plan = plan, host = host, splitters = {}, tables = {}, tees = {}, saved = {}, made = {},
-      objects = {},
+      objects = {}, variants = {},
       control = ffi.cast("struct mill_control *", host.control),
       counters = ffi.cast("struct mill_counter *", host.counters),
       heads = ffi.cast("struct mill_counter *", host.heads),
@@ -254,6 +277,7 @@ local function needs_loop(plan, segment) return plan.story or not segment.native
 ---   seals         by stage, functions that write the Lua values of a table as bytes; or false
 ---   calls         by stage, functions that call the script's function for a whole batch; or false
 ---   checked       function(segment): makes its checked function
+---   variant       as Linker:variant
 ---   forget_table, forget_words, forget_lists   functions(number) that free memory
 function M.link(plan, host)
    if plan.is_tested then rules.watch(plan) end
@@ -272,6 +296,7 @@ function M.link(plan, host)
       linked.calls[i] = make_call and make_call(linker, stage.node) or false
    end
    function linked.checked(id) return linker:compile(plan.segments[id], true) end
+   function linked.variant(...) return linker:variant(...) end
    for _, name in ipairs { "forget_table", "forget_lists", "forget_words" } do
       linked[name] = function(number) linker[name](linker, number) end
    end

@@ -15,6 +15,7 @@
 ---     own_view     the variable that holds a view of the input record, if there is one
 ---     has_slices   key and value are not strings, but each a struct mill_slice, or nil
 ---     story        compile/story.lua, if the loop is to tell the story of a key; else nil
+---     segment      that is written
 ---     depth        how many lists the loop is in
 ---     after        {operators =, node =, takes_bytes =}: what comes after the input; the node is a
 ---                  stage or an output, or nil
@@ -96,6 +97,16 @@ function Writer:check_skip(node)
    if self.checked then
       self:upvalue("skipped", { kind = "runtime" })
       self:add("if ctl.skip_op == %d then skipped(%d) end", node.id, self.depth)
+   end
+end
+
+--- In checked loops: of a list, run only the element of the dead letter that is being fed. `only`
+--- is a struct feeding_only.
+function Writer:check_only(d)
+   if self.checked then
+      self:upvalue("only", { kind = "only" })
+      self:add("if only[4] == %d and only[%d] ~= 0xffffffff and only[%d] ~= j then goto next%d end",
+         self.segment.id, d, d, d + 1)
    end
 end
 
@@ -208,6 +219,7 @@ function Writer:open_list(node, name, keeps_key)
    end
    self:add("for j = j%d, m%d - 1 do", d, d)
    self:add("ctl.j%d = j ctl.op = %d", d, self.in_list + READING)
+   self:check_only(d)
    self.open[#self.open + 1] = ("::next%d:: end"):format(d + 1)
    self.depth, self.key = d + 1, kept[1] or self.key
    self.window = kept[2] and { first = kept[2], last = kept[3] }

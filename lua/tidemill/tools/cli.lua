@@ -316,6 +316,20 @@ function commands.backup(options)
    end)(options)
 end
 
+--- A script may stand for its job.
+function commands.retry(options)
+   if options.job and options.job:match("%.lua$") then
+      local data, err = stored_data { script = options.job, data = options.data, set = {},
+         option = {}, allow = {} }
+      if not data then
+         message(err)
+         return 2
+      end
+      options.script, options.job, options.data = options.job, nil, data
+   end
+   return with_data("retry", require("tidemill.tools.retrying").main)(options)
+end
+
 commands.history = with_data("history", function(options)
    return require("tidemill.tools.history").main(options)
 end)

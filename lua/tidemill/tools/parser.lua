@@ -258,6 +258,12 @@ function M.make(has_failpoints)
    add_log_options(add_job_command(parser, "stop",
       "Stop a running job, as SIGTERM does, and wait until it exits."))
 
+   local retry = add_job_command(parser, "retry",
+      "Feed a job's dead letters to the operators that rejected them, each once.")
+   retry:flag("--check", "Only print what would happen.")
+   retry:flag("--json", "Print the outcome as a JSON object.")
+   add_log_options(retry)
+
    local history = add_job_command(parser, "history",
       "List the stored versions of a job's script, and which batches of its past they ran.")
    history:option("--diff", "Show how version N (default: 1, the newest) and its modules differ "

@@ -1,0 +1,14 @@
+/*
+ * What waits in a job's dead_letters/, by operator and reason. The files are read by this process,
+ * so the job may run or not.
+ *
+ *     engine.waiting_letters(data)   -> a list of {operator, reason, count, place};
+ *                                       or nil, message, exit code
+ *
+ * @thread the main thread
+ */
+#pragma once
+
+#include <lua.h>
+
+int waiting_letters_from_lua(lua_State *L);

@@ -1,0 +1,63 @@
+/*
+ * Reading a dead letter: a line of JSON as script/dead_letter.h writes it, or an earlier release.
+ *
+ * Pure. @thread any
+ */
+#pragma once
+
+#include "base/bytes.h"
+#include "base/memory.h"
+
+#define LETTER_DEPTH_MAX 4
+
+/** A text that the letter lacks is NULL, and so is the data of such a slice. */
+struct letter {
+    struct slice line; /**< without its end */
+    const char *label; /**< of the operator */
+    const char *reason;
+    bool has_traceback;
+    uint32_t element[LETTER_DEPTH_MAX];
+    uint32_t depth; /**< so many of these */
+
+    /* Before a shuffle. */
+    const char *source;
+    const char *partition;
+    uint64_t offset;
+    bool has_ordinal;
+    uint32_t ordinal;
+    struct slice record;      /**< its bytes, if it is a text */
+    struct slice record_json; /**< as it stands in the line, like the next three */
+    struct slice request;
+
+    /* After one. */
+    struct slice key;
+    struct slice values;
+    bool lacks_values;
+
+    /* Its member "retry". Letters of earlier releases have none. */
+    bool has_route;
+    const char *id;    /**< of the operator: script/letters/letter_routes.h, like the next three */
+    const char *to;    /**< what the operator leads to */
+    const char *from;  /**< the source or stage */
+    const char *after; /**< whose result `input` is; NULL: it is what the stage `id` got */
+    uint32_t branch;   /**< from 1, of several ways from there to the operator; else 0 */
+    uint32_t branches;
+    bool has_place;
+    double place; /**< of its element in the lists before the last tee */
+    bool is_cut;
+    struct slice header;  /**< of its file */
+    struct slice message; /**< topic, partition, time, has_value, has_key, key, headers */
+    struct slice input;   /**< msgpack: a window's start or the time, its end, the key, values */
+};
+
+/** @param arena  for its texts  @return false: the line is no dead letter */
+bool letter_read(struct slice line, struct arena *arena, struct letter *l);
+
+/** A hash of what it says of its record: the same whichever function failed for it, and why. */
+uint64_t letter_record_hash(const struct letter *l);
+
+/** Append a value of a letter as msgpack. @return false: it is nested too deeply */
+bool letter_pack_json(struct slice json, struct arena *arena, struct buffer *into);
+
+/** Take the next line off a text. @return false: there is none */
+bool letter_next_line(struct slice *text, struct slice *line);

@@ -1,0 +1,37 @@
+/*
+ * What a host keeps for dead letters: what they say of their routes, and the letter that is being
+ * fed in again (feed.h). segment.c and dead_letter.c go by it.
+ *
+ * Owner: the host.
+ */
+#pragma once
+
+#include "base/buffer.h"
+#include "base/error.h"
+
+#define FEEDING_DEPTH_MAX 4
+/** The partition of all letters: no source has it. */
+#define FEEDING_PARTITION UINT32_MAX
+
+struct letter;
+struct letter_route;
+struct letter_routes;
+
+/** Which elements run. Checked loops read this as an array
+ *  (lua/tidemill/compile/letters.lua). */
+struct feeding_only {
+    uint32_t element[FEEDING_DEPTH_MAX]; /**< of each list; UINT32_MAX: all */
+    uint32_t segment;                    /**< in which that holds, from 1; 0: none */
+};
+
+struct feeding {
+    struct letter_routes *routes; /**< NULL until they are needed */
+    struct buffer header;         /**< of the file of the running block */
+
+    const struct letter *letter;      /**< NULL: none is being fed */
+    const struct letter_route *route; /**< of that */
+    struct feeding_only only;
+    int start_function;   /**< in the registry: runs route->start on the letter's values */
+    bool has_arrived;     /**< its element has come to route->segment */
+    struct error failure; /**< before the letter's operator; code 0: none */
+};

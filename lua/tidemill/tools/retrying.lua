@@ -1,0 +1,127 @@
+--- `tidemill retry` feeds a job's dead letters in again. A running job does that itself. For a
+--- stopped one this process runs the job's script, on nothing but the letters.
+local engine = require "tidemill.engine"
+local printing = require "tidemill.tools.printing"
+
+local count = printing.count
+
+local M = {}
+
+local REPAIR = "`tidemill reload %s --since WHEN` runs their batches again, if the past is kept"
+
+--- Why letters are left, in the order in which it is said.
+local LEFT = {
+   { "gone", "the script does not have the operator or source that rejected them. " .. REPAIR },
+   { "ambiguous", "an earlier release wrote them, and several operators or branches may be "
+      .. "theirs. Put the operator on the line that they name" },
+   { "changed", "the lists or branches before their operator have changed. " .. REPAIR },
+   { "cut", "they have only a part of their record. Give the record to the job as new input" },
+   { "incomplete", "they do not have all that their operator got. " .. REPAIR },
+   { "passed", "their operator takes records in the order of time, and the watermark has passed "
+      .. "them. " .. REPAIR },
+   { "foreign", "these lines are no dead letters. Remove them" },
+}
+
+local function letters(n) return n == 1 and "1 dead letter" or count(n) .. " dead letters" end
+
+local function left_of(answer)
+   local left = 0
+   for _, why in ipairs(LEFT) do left = left + answer[why[1]] end
+   return left
+end
+
+local function print_outcome(answer, options)
+   local function say(n, did, would) return count(n) .. " " .. (options.check and would or did) end
+   if answer.failed > 0 then
+      printing.line(say(answer.failed, "failed again; see " .. options.data .. "/dead_letters",
+         "would fail again"))
+   end
+   for _, e in ipairs(answer.reasons) do
+      if e.kind == "dead_letter" then printing.line("   " .. printing.failure(e)) end
+   end
+   if answer.late > 0 then
+      local place = answer.keeps_late and "kept in " .. options.data .. "/late"
+         or 'dropped (late = "drop")'
+      printing.line(say(answer.late, "came too late, " .. place, "would come too late, " .. place)
+         .. ": the watermark has passed their time. " .. REPAIR:format(options.name))
+   end
+end
+
+local function print_answer(answer, options)
+   if answer.fed + left_of(answer) > 0 or not answer.is_whole then
+      local verb = options.check and "would be" or answer.fed == 1 and "was" or "were"
+      printing.line(("%s %s retried"):format(letters(answer.fed), verb))
+   else
+      printing.line("no dead letters wait")
+   end
+   print_outcome(answer, options)
+   for _, why in ipairs(LEFT) do
+      if answer[why[1]] > 0 then
+         printing.line(("%s left: %s"):format(count(answer[why[1]]), why[2]:format(options.name)))
+      end
+   end
+   if answer.other_files > 0 then
+      printing.line(("%s files part-* in %s/dead_letters are not named *.json, and were not "
+         .. "read; unpack them"):format(count(answer.other_files), options.data))
+   end
+   if not answer.is_whole then
+      printing.line("the retry ended early; the other letters wait for the next one")
+   end
+end
+
+--- @return function(text) that says how far it is, at most once a second
+local function progress_of(options)
+   local said_ms = engine.now_ms()
+   return function(text)
+      local done, all = text:match("^(%d+) (%d+)$")
+      if options.shows_status and done ~= all and engine.now_ms() >= said_ms + 1000 then
+         said_ms = engine.now_ms()
+         engine.log("info", ("%s of %s of dead letters; Ctrl-C leaves the rest")
+            :format(printing.size(tonumber(done)), printing.size(tonumber(all))))
+      end
+   end
+end
+
+--- The script that the next start would run, with the values of the last run.
+local function read_spec(options, is_withdrawn)
+   local spec, err, code = engine.stored(options.data, 1)
+   if not spec then return nil, err, code end
+   local path = options.script or printing.short_path(spec.canonical or spec.path)
+   local text = not is_withdrawn and require("tidemill.tools.launch").read_file(path)
+   return {
+      path = path, text = text or spec.text, modules = not text and spec.modules or nil,
+      args = spec.args, overrides = spec.overrides, allow = spec.allow, time_ms = os.time() * 1000,
+   }, not text
+end
+
+local function run_stopped(options, is_withdrawn)
+   local spec, is_stored, code = read_spec(options, is_withdrawn)
+   if not spec then return nil, is_stored, code end
+   local ok, launch, plan = pcall(require("tidemill.tools.launch").prepare, spec)
+   if not ok then return nil, tostring(launch), 2 end
+   if spec.missing_secret then return nil, spec.missing_secret, 2 end
+   local answer, err, shunned
+   answer, err, code, shunned = launch:retry({ data = options.data, check = options.check,
+      shuns_withdrawn = not is_stored and not plan.cluster }, progress_of(options))
+   if shunned and not is_withdrawn then return run_stopped(options, true) end
+   return answer, err, code
+end
+
+--- @param options table data, job, script, check, json
+--- @return integer exit code, string? message
+function M.main(options)
+   options.name = options.job or "--data " .. options.data
+   local answer, err, code
+   if engine.is_running(options.data) then
+      answer, err, code = engine.ask(options.data, "retry", { check = options.check or false },
+         progress_of(options))
+   else
+      answer, err, code = run_stopped(options)
+   end
+   if not answer then return code, err end
+   answer.left = left_of(answer)
+   if options.json then printing.json(answer) else print_answer(answer, options) end
+   return answer.is_whole and 0 or 1
+end
+
+return M
