@@ -2,13 +2,13 @@
 
 #include <inttypes.h>
 #include <poll.h>
-#include <time.h>
 
 #include <lauxlib.h>
 
 #include "base/clock.h"
 #include "base/log.h"
 #include "command/comparing.h"
+#include "fork/reach.h"
 #include "fork/report.h"
 #include "run/standard_output.h"
 
@@ -49,12 +49,8 @@ static int open_default_span(struct diff *d, const char **which, struct error *e
 
 static void say_span(const struct span *s, const char *which)
 {
-    char time[32] = "";
-    struct tm parts;
-    time_t seconds = (time_t)(s->first.time_ms / 1000);
-    if (localtime_r(&seconds, &parts) != NULL) {
-        (void)strftime(time, sizeof time, "%Y-%m-%d %H:%M:%S", &parts);
-    }
+    char time[REACH_TIME_BYTES];
+    (void)reach_time(s->first.time_ms, time);
     if (s->last.number <= s->first.number) {
         log_info("comparing batch %" PRIu64 ", since %s%s", s->first.number, time, which);
     } else {

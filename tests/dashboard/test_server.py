@@ -1,6 +1,7 @@
 """What --http answers, and to whom. Expected values are computed here from the input."""
 import concurrent.futures
 import contextlib
+import glob
 import http.client
 import json
 import random
@@ -23,6 +24,11 @@ def wait_for_chart(job, title, is_wanted=bool):
     def rows(charts):
         return [row[1:] for chart in charts if chart["title"] == title for row in chart["rows"]]
     return rows(job.wait_for("charts", lambda charts: is_wanted(rows(charts))))
+
+
+def in_forks(place, pattern):
+    """Path.glob fails if a folder goes meanwhile."""
+    return glob.glob("data/past/forks/" + pattern, root_dir=place.folder)
 
 
 @test
@@ -69,7 +75,7 @@ def a_comparison_without_end_holds_up_neither_the_next_nor_a_stop(place):
         place.write("shop.lua", endless)
         connection = http.client.HTTPConnection("127.0.0.1", int(job.port))
         connection.request("POST", "/diff", headers={"Authorization": f"Bearer {job.token}"})
-        wait_until(lambda: list(place.folder.glob("data/past/forks/*/after-input")), "it runs")
+        wait_until(lambda: in_forks(place, "*/after-input"), "it runs")
         return connection
 
     with contextlib.closing(begin()) as first:
@@ -78,7 +84,7 @@ def a_comparison_without_end_holds_up_neither_the_next_nor_a_stop(place):
         check_equal(first.getresponse().status, 409, "the older answer")
     with contextlib.closing(begin()):
         job.stop()
-    wait_until(lambda: not list(place.folder.glob("data/past/forks/*")), "the comparison ends")
+    wait_until(lambda: not in_forks(place, "*"), "the comparison ends")
 
 
 @test

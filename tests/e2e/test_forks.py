@@ -199,7 +199,7 @@ def a_fork_finds_the_job_from_another_folder_without_its_script(place):
     ran = Place(place / "elsewhere").run("history", "--check", "--data", job.data).exits(0)
     check(ran.out.endswith(b"3 records give the same 3 rows.\n") and not ran.err, "{}",
           ran.describe())
-    check_equal(list((job.data / "past" / "forks").iterdir()), [], "what it leaves")
+    check_equal(list(job.data.glob("past/forks/*")), [], "what it leaves")
 
 
 # --- a new script ---
