@@ -336,3 +336,17 @@ def a_story_that_cannot_be_written_says_so(place):
             end = subprocess.run([RELEASE, "replay", "--data", job.data, "--key", "a", *words],
                                  stdout=full, stderr=subprocess.PIPE, check=False)
         check(end.returncode > 0 and b"cannot write to standard output" in end.stderr, "{}", end)
+
+
+@test(sample=0)
+def a_retried_record_is_told_where_it_came_again(place):
+    job = Job(place, ONCE, LENIENT).start()
+    job.feed([{"card": "a", "n": 1}, {"card": "a", "n": 13}, {"card": "a", "n": 2}])
+    job.reload(ONCE.replace("n == 13", "n == 14"))
+    job.ask("retry").exits(0)
+    job.stop()
+    events = [e for e in story(job, "a") if e["kind"] in ("call", "failed", "reload", "retry")]
+    check_equal([(e["kind"], e.get("value"), e.get("after")) for e in events],
+                [("call", 1, {"sum": 1}), ("failed", 13, None), ("call", 2, {"sum": 3}),
+                 ("reload", None, None), ("retry", None, None), ("call", 13, {"sum": 16})],
+                "the story")
