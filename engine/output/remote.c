@@ -24,8 +24,7 @@ static void take_override(struct remote *r, enum override_kind kind)
     }
 }
 
-/* The target's name does not say on which server it is. */
-static uint64_t hash_address(const struct settings *settings)
+uint64_t remote_address(const struct settings *settings)
 {
     static const char *const names[] = {"url", "brokers", "file"};
     uint64_t hash = 0;
@@ -42,7 +41,7 @@ static int read_notes(struct remote *r, struct error *e)
     int rc = remote_notes_open(env->store, r->base.graph->target, &r->stored, e);
     uint64_t published = published_epoch_read(env->disk, env->data_folder);
     r->in_batch = r->stored;
-    r->address = hash_address(&r->base.graph->settings);
+    r->address = remote_address(&r->base.graph->settings);
     r->without_id = r->stored.without_id;
     /* Releases without ids noted no address, but began no epoch before the target had answered. */
     r->was_known = r->stored.address == 0 ? r->without_id > 0 : r->stored.address == r->address;
@@ -303,6 +302,16 @@ static int conclude(struct remote *r, int rc, bool will_wait, struct error *e)
 int remote_connect(struct remote *r, bool will_wait, struct error *e)
 {
     return conclude(r, ensure_connected(r, e), will_wait, e);
+}
+
+int remote_try(struct remote *r, bool may_adopt, struct error *e)
+{
+    r->is_connected = true;
+    int rc = r->base.ops->remote->connect(r, &r->mark, e);
+    if (rc == 0 && r->has_marks && !may_adopt && verdict_of(r) == MARK_FOREIGN) {
+        rc = check_mark(r, e);
+    }
+    return conclude(r, rc, false, e);
 }
 
 int remote_renew(struct remote *r, struct error *e)

@@ -129,6 +129,10 @@ void remote_commit_into(struct remote *r, struct store_batch *batch);
 
 /** Connect unless it is connected. @param will_wait  if the target is down, say so */
 int remote_connect(struct remote *r, bool will_wait, struct error *e);
+/** Only see whether the target answers, fits, and is no other store's. Close the output then. */
+int remote_try(struct remote *r, bool may_adopt, struct error *e);
+/** A hash of where the server is, which the target's name does not say. Never 0. */
+uint64_t remote_address(const struct settings *settings);
 /** Write the mark again. A target that is down is no error here: no rows wait for it. */
 int remote_renew(struct remote *r, struct error *e);
 /** Disconnect if it is connected. */

@@ -1,4 +1,5 @@
 """What goes on around the takeover of a job that runs."""
+import re
 import signal
 import threading
 
@@ -73,6 +74,41 @@ def an_edit_and_a_reload_that_come_while_the_job_is_held_do_no_harm(place):
         reloaded.says("a repair is taking over")
     edit.wait().exits(0)
     check_edit(job)
+
+
+@test(sample=0)
+def a_paused_job_takes_an_edit_after_its_repair(place):
+    job = Ledger(place).start()
+    since = job.spoil()
+    job.ask("pause", "job").exits(0)
+    job.repair(since).exits(0)
+    job.ask("state", "job", "totals", "k1", "--set", "1000000").exits(0)
+    job.ask("resume", "job").exits(0)
+    check_edit(job)
+
+
+@test(each=["unreachable", "another job's"], sample=0)
+def a_repair_is_refused_if_a_new_target_is(place, what):
+    table = "totals:to_sqlite{file = 'new/job.db', table = 'new', key = 'key', create = true}"
+    job = Ledger(place)
+    if what != "unreachable":
+        (place / "new").mkdir()
+        job.save(more=table, name="other.lua")
+        text = (place / "other.lua").read_text()
+        place.write("other.lua", re.sub(r'\S+:to_files.*|.*"db/job.db".*', "", text))
+        job.write()
+        job.ask("run", "--once", "--data", "other", "other.lua").exits(0)
+    else:
+        place.write("new", "a file, where the folder should be")
+    job.start().step()
+    job.save(more=table)
+    job.repair("all").exits(3).says("a new target cannot be used")
+    job.step()
+    job.check()
+    if what != "unreachable":
+        job.repair("all", "--adopt", "sqlite:new").exits(0)
+        job.step()
+        job.check()
 
 
 @test(sample=0)

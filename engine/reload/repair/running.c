@@ -12,6 +12,7 @@
 #include "reload/repair/lock.h"
 #include "reload/repair/script.h"
 #include "reload/repair/takeover.h"
+#include "reload/repair/targets.h"
 #include "reload/repair/unsent.h"
 #include "run/background.h"
 #include "start/compare.h"
@@ -39,6 +40,7 @@ struct running {
     struct control_call *call; /* waits for its answer; or NULL */
     struct buffer request;     /* of that call */
     struct loaded *script;     /* NULL: it is the runner's */
+    struct repair_targets targets;
     uv_timer_t timer;
     int64_t held_us; /* since when */
     struct error error;
@@ -128,6 +130,8 @@ static int start_script(struct runner *r, struct script_run *run, const char *tr
     if (rc != 0) {
         return rc;
     }
+    run->driver.epochs_run = before->driver.epochs_run;
+    run->driver.sources = before->driver.sources;
     run->driver.total_records = before->driver.total_records;
     run->driver.input.bytes_done = before->driver.input.bytes_done;
     r->now = run;
@@ -293,6 +297,7 @@ static void load(void *context)
     struct error *e = &x->error;
     int rc = repair_script_load(&s->candidate, path, buffer_slice(&x->request), &s->options, e);
     rc = rc == 0 ? job_prepare(&s->run.job, &x->runner->data, &s->options, e) : rc;
+    rc = rc == 0 ? repair_targets_try(&x->targets, &s->run.job, e) : rc;
     if (rc == 0) {
         error_clear(e);
     }
@@ -324,6 +329,7 @@ static struct running *create(struct runner *r)
     x->script->options.goes_back = x->script->options.shuns_withdrawn = false;
     x->script->run.closed = close_candidate;
     x->script->run.owner = x->script;
+    repair_targets_init(&x->targets, &r->now->job);
     uv_timer_init(&r->loop.uv, &x->timer);
     x->timer.data = x;
     r->repair = &x->base;

@@ -17,7 +17,8 @@ local function run(options, request, arguments)
          return 2, ("%s is about the job's present input or backlog, so it cannot be part of a "
             .. "repair; give it to a reload or a start first"):format(choice[1])
       end
-      local is_script = choice[1] == "--adopt" and engine.real_path(choice[2]) == request.script
+      local is_script = choice[1] == "--adopt" and request.script
+         and engine.real_path(choice[2]) == request.script
       if CHOICES[choice[1]] and not is_script then choices[#choices + 1] = choice end
    end
    -- Whoever names a script and agrees to its difference means it to be the job's.
