@@ -15,6 +15,7 @@
 #include "epoch/edit_batch.h"
 #include "past/folder.h"
 #include "past/past.h"
+#include "past/repaired.h"
 #include "run/state_call.h"
 #include "script/values.h"
 #include "stage/edit/state_export.h"
@@ -120,6 +121,7 @@ static int edit_stopped(const char *path, const struct state_edit *edit, struct 
     }
     state_edit_result_init(&result);
     rc = edit_batch_check_alone(data.store, e);
+    rc = rc == 0 ? repaired_finish(&data, NULL, e) : rc;
     if (rc == 0) {
         (void)past_open(&data, 0);
         rc = edit_batch_commit(&data, NULL, edit, &result, e);

@@ -4,6 +4,7 @@
 
 #include "base/clock.h"
 #include "control/frame.h"
+#include "past/repaired.h"
 #include "start/data_open.h"
 #include "start/lock_file.h"
 
@@ -29,7 +30,8 @@ static int ask_folder(const char *data_folder, const struct buffer *request,
     struct slice map = {request->data + CONTROL_HEADER_BYTES, request->size - CONTROL_HEADER_BYTES};
     int rc = data_folder_open_existing(&d, data_folder, e);
     if (rc == 0) {
-        rc = read(&d, map, answer, e);
+        rc = repaired_finish(&d, NULL, e);
+        rc = rc == 0 ? read(&d, map, answer, e) : rc;
         data_folder_close(&d);
     }
     return rc == 0 && answer->failed ? error_set(e, MILL_ELIMIT, "the answer is too large") : rc;
