@@ -20,5 +20,6 @@ struct trouble_notes {
     uint64_t withdrawn_reloads;
     int64_t withdrawn_us; /**< when the script that runs came back by itself; 0: it did not */
     struct error withdrawal;
+    uint64_t repairs;
     struct series_sets *series; /**< of to_metrics, borrowed; NULL: the job has no --http */
 };

@@ -51,6 +51,7 @@ static const struct metric of_job[] = {
      "Dead letters that retried records have become again.", AS_IS},
     {"tidemill_withdrawn_reloads_total", "stats.withdrawn_reloads",
      "Reloads that failed later, so that the job went back.", AS_IS},
+    {"tidemill_repairs_total", "stats.repairs", "Repairs that have taken over.", AS_IS},
     {"tidemill_lost_log_lines_total", "stats.lost_log_lines",
      "Lines that standard error did not take.", AS_IS},
     {"tidemill_uptime_seconds", "process.uptime", "Time since the job started.", MS},

@@ -1,4 +1,5 @@
 """What goes on around the takeover of a job that runs."""
+import json
 import re
 import signal
 import threading
@@ -84,6 +85,7 @@ def a_paused_job_takes_an_edit_after_its_repair(place):
     job.repair(since).exits(0)
     job.ask("state", "job", "totals", "k1", "--set", "1000000").exits(0)
     job.ask("resume", "job").exits(0)
+    check_equal(json.loads(job.ask("stats", "job", "--json").out)["repairs"], 1, "the count")
     check_edit(job)
 
 

@@ -136,6 +136,7 @@ static int start_script(struct runner *r, struct script_run *run, const char *tr
     run->driver.input.bytes_done = before->driver.input.bytes_done;
     r->now = run;
     recent_records_clear(&r->recent);
+    r->notes.repairs++;
     r->notes.reload_refused_us = r->notes.withdrawn_us = 0;
     fallback_destroy(r->fallbacks);
     r->fallbacks = NULL;

@@ -257,6 +257,16 @@ static int write_batch(struct job *job, const struct takeover_plan *plan,
     return rc == 0 ? store_write(d->store, batch, true, e) : rc;
 }
 
+/* Nobody has connected yet, so the output that is opened next needs it. */
+static void give_back_adoption(const struct job *job, const struct output *o)
+{
+    struct override *c =
+        overrides_find_path(job->options.overrides, OVERRIDE_ADOPT, o->graph->target);
+    if (c != NULL && o->ops->remote != NULL) {
+        c->is_taken = false;
+    }
+}
+
 int takeover_commit(struct job *job, const struct takeover_plan *plan, uint64_t number,
                     struct error *e)
 {
@@ -275,6 +285,7 @@ int takeover_commit(struct job *job, const struct takeover_plan *plan, uint64_t 
     rc = rc == 0 ? store_swap_decide(d, e) : rc;
     for (uint32_t i = 0; i < job->output_count && rc == 0; i++) {
         output_committed(job->outputs[i]);
+        give_back_adoption(job, job->outputs[i]);
     }
     outputs_close(job);
     if (rc == 0) {
