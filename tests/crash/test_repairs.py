@@ -59,6 +59,14 @@ def a_job_that_is_killed_in_a_takeover_is_repaired_whole_or_not(place, failpoint
 
 
 @test(sample=0)
+def a_stored_script_is_found_after_a_kill_between_the_stores(place):
+    job, since = spoil(place)
+    job.repair(since, failpoint="swap_between_stores:kill@1", may_die=True).exits(-9, 137)
+    job.ask("run", "--once", "--keep-open", "--stored", "1", "job").exits(0)
+    finish(job, since, False)
+
+
+@test(sample=0)
 def a_kill_while_a_takeover_is_taken_back_does_no_harm(place):
     job, since = spoil(place)
     job.repair(since, failpoint="swap_before_decision:eio@1,swap_going_back:kill@1", may_die=True)

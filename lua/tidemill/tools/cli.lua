@@ -52,7 +52,10 @@ M.make_spec = make_spec
 local function stored_data(options)
    if options.data then return options.data end
    local named = ".tidemill/" .. options.script
-   if engine.real_path(named .. "/store") then return named end
+   -- A kill in a repair can leave both stores in swap/ (start/store_swap.h).
+   if engine.real_path(named .. "/store") or engine.real_path(named .. "/swap") then
+      return named
+   end
    local spec, err = make_spec(options)
    if not spec then
       return nil, ("%s; with --stored give the job's name, or --data"):format(err)
