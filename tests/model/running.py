@@ -1,4 +1,4 @@
-"""What `run`, `law` and `flink` share: the programs, disorder, a kill, what was published, and the loop
+"""What `run`, `law`, `repair` and `flink` share: the programs, disorder, a kill, what was published, and the loop
 over seeds."""
 import collections
 import concurrent.futures
