@@ -228,11 +228,15 @@ static int cut_offer(struct journal_writer *w, struct error *e)
     return has_failed ? report_write(w, e) : 0;
 }
 
+static void put_head(char *frame, size_t size)
+{
+    bytes_put_u32(frame + 1, (uint32_t)size);
+    bytes_put_u64(frame + 5, hash_bytes(frame + HEAD_BYTES, size));
+}
+
 static int write_frame(struct journal_writer *w, struct error *e)
 {
-    size_t size = w->frame.size - HEAD_BYTES;
-    bytes_put_u32(w->frame.data + 1, (uint32_t)size);
-    bytes_put_u64(w->frame.data + 5, hash_bytes(w->frame.data + HEAD_BYTES, size));
+    put_head(w->frame.data, w->frame.size - HEAD_BYTES);
     int rc =
         w->fd < 0 ? open_for_writing(w, w->frame_first, O_CREAT | O_TRUNC, e) : cut_offer(w, e);
     rc = rc == 0 ? FAILPOINT_RESULT(past_write, e) : rc;
@@ -429,12 +433,50 @@ int journal_drop(struct journal_writer *w, uint64_t index, uint64_t kept, struct
     return rc == 0 && are_known ? drop_blobs(w, &named, e) : rc;
 }
 
+/* The reader has given the last record that stays. It may be in the middle of a frame. */
+static int write_shorter(const struct journal_reader *r, struct error *e)
+{
+    OWNED char *path = past_path(r->data_path, PART, r->file, ".log");
+    OWNED_BUFFER all = {.max = SIZE_MAX / 2};
+    size_t left = reader_left(&r->rest);
+    size_t size = (size_t)((const char *)r->rest.at - r->frame.data);
+    size_t end = (size_t)r->offset - left;
+    int rc = disk_read(&disk_real, path, &all, e);
+    if (rc != 0 || all.size <= end) {
+        return rc;
+    }
+    put_head(all.data + end - size - HEAD_BYTES, size);
+    return disk_replace(&disk_real, path, all.data, end, e);
+}
+
+static int cut_file(const char *data_path, uint64_t first, uint64_t index, struct error *e)
+{
+    struct journal_reader r;
+    struct journal_writer w;
+    const struct past_batch *b = NULL;
+    journal_reader_open(&r, data_path, first);
+    journal_writer_init(&w, data_path);
+    w.first = first;
+    int rc = 1;
+    while (r.next <= index && (rc = journal_next(&r, &b, e)) == 1) {
+        note_blobs(&w, b);
+    }
+    if (rc == 1) {
+        rc = write_shorter(&r, e);
+        rc = rc == 0 ? write_blob_list(&w, e) : rc;
+    }
+    journal_writer_deinit(&w);
+    journal_reader_close(&r);
+    return rc;
+}
+
 int journal_cut(const char *data_path, uint64_t index, struct error *e)
 {
     OWNED_NUMBERS files = {.count = 0};
     int rc = past_list(data_path, PART, ".log", &files, e);
-    for (uint32_t i = files.count; i > 0 && files.items[i - 1] > index && rc == 0; i--) {
-        rc = remove_file(data_path, files.items[i - 1], e);
+    uint32_t count = files.count;
+    for (; count > 0 && files.items[count - 1] > index && rc == 0; count--) {
+        rc = remove_file(data_path, files.items[count - 1], e);
     }
-    return rc;
+    return rc == 0 && count > 0 ? cut_file(data_path, files.items[count - 1], index, e) : rc;
 }

@@ -77,5 +77,5 @@ int journal_roll(struct journal_writer *w, struct error *e);
 /** Remove the files that have no batch after `index`, and the blobs that only they name.
  *  @param kept  a blob that stays in any case */
 int journal_drop(struct journal_writer *w, uint64_t index, uint64_t kept, struct error *e);
-/** Remove the files that begin after `index`. No writer is open. */
+/** Remove the records after `index`. No writer is open; links to the files keep all. */
 int journal_cut(const char *data_path, uint64_t index, struct error *e);
