@@ -27,20 +27,26 @@ static void begin_entry(struct buffer *b, const char *kind, struct span_batch at
     pack_number(b, "time", (double)at.time_ms);
 }
 
+static void pack_values(struct buffer *b, const char *name, const struct named_texts *values)
+{
+    pack_name(b, name);
+    mill_pack_map(b, values->count);
+    for (uint32_t i = 0; i < values->count; i++) {
+        pack_text(b, values->items[i].name, values->items[i].text);
+    }
+}
+
 /* @param to  its last batch; 0: it still runs */
 static void end_script(struct timeline *t, uint64_t to)
 {
     const struct source_text *text = &t->script.text;
     struct buffer *b = &t->entries;
     OWNED char *hash = text_format("%016" PRIx64, source_text_hash(text));
-    begin_entry(b, "script", t->from, to > 0 ? 4 : 3);
+    begin_entry(b, "script", t->from, to > 0 ? 5 : 4);
     pack_text(b, "path", text->canonical);
     pack_text(b, "hash", hash);
-    pack_name(b, "set");
-    mill_pack_map(b, text->args.count);
-    for (uint32_t i = 0; i < text->args.count; i++) {
-        pack_text(b, text->args.items[i].name, text->args.items[i].text);
-    }
+    pack_values(b, "set", &text->args);
+    pack_values(b, "option", &text->overrides);
     if (to > 0) {
         pack_number(b, "to", (double)to);
     }

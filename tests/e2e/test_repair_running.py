@@ -136,6 +136,38 @@ def undo_repair_processes_what_a_withdrawn_script_has_rejected(place):
 
 
 @test(sample=0)
+def undo_repair_takes_back_values(place):
+    """An older text is there, and must not run."""
+    job = Ledger(place)
+    job.save(REJECTS)
+    job.run_once()
+    job.save("value = value * FACTOR")
+    text = (place / "job.lua").read_text().replace("FACTOR", "factor")
+    place.write("job.lua", text.replace("local lines", 'local factor = mill.arg("f", "1") local lines'))
+    job.start().step()
+    job.ask("reload", "job", "--set", "f=2").exits(0)
+    job.step()
+    job.ask("undo", "job", "--repair", "--yes").exits(0)
+    job.step()
+    job.check()
+
+
+@test(sample=0)
+def a_repair_keeps_the_past_before_it_so_that_another_can_go_further(place):
+    """There is no checkpoint where the first one begins."""
+    job = Ledger(place)
+    job.save(REJECTS)
+    job.step()
+    job.step()
+    job.save()
+    job.repair("batch:2").exits(0)
+    job.step()
+    job.repair("all").exits(0).says("since batch 1")
+    job.check()
+    job.check_past()
+
+
+@test(sample=0)
 def a_repair_names_the_values_that_it_leaves_out(place):
     job = Ledger(place)
     job.save(more='mill.arg("a", "0"); mill.arg("b", "0")')

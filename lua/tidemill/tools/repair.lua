@@ -71,16 +71,32 @@ local function spec_of(version)
       modules = version.modules, args = version.set, overrides = version.option, allow = allow }
 end
 
+--- Other values make no new version, so only the past knows those that the newest text had before.
+--- @return table? its entry with them, integer? the first batch with the present ones
+local function earlier_values(data)
+   local past, before, last = engine.past(data), nil, nil
+   for _, entry in ipairs(past and past.entries or {}) do
+      if entry.kind == "script" then before, last = last, entry end
+   end
+   if before and before.hash == last.hash then return before, last.batch end
+end
+
 --- If the job has gone back already, only the repair is left to do.
 ---@return integer exit code, string? message
 function M.undo(options, choices)
    local versions, err, code = engine.ask(options.data, "history", {})
    if not versions then return code, err end
-   local number = options.number or (versions[1] and versions[1].repair_from and 1) or 2
+   local number = options.number or (versions[1] and versions[1].repair_from and 1)
+   local values, first
+   if not number then
+      values, first = earlier_values(options.data)
+      number = values and 1 or 2
+   end
    local version
    version, err, code = engine.ask(options.data, "history", { number = math.max(number, 0.5) })
    if not version then return code, err end
-   local first = first_after(versions, number)
+   if values then version.set, version.option = values.set, values.option end
+   first = first or first_after(versions, number)
    if not first then
       return 2, "no script was withdrawn since the last repair; to run version 1 on the past, use "
          .. "`tidemill reload --since`"

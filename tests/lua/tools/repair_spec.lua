@@ -10,13 +10,14 @@ local ask = engine.ask
 before_each(function()
    versions = { { epoch = 30, text = "c" }, { epoch = 20, text = "b" }, { epoch = 1, text = "a" } }
    function engine.ask(_, _, request) return versions[request.number] or versions end
+   function engine.past() return nil end
    function engine.repair(arguments)
       asked = arguments
       return 0
    end
 end)
 
-after_each(function() engine.ask, engine.repair = ask, nil end)
+after_each(function() engine.ask, engine.repair, engine.past = ask, nil, nil end)
 
 local function undo(number)
    local code = repair.undo({ data = "d", number = number }, {})
