@@ -11,6 +11,18 @@ local M = {}
 
 local FIELDS = { set = "args", option = "overrides" }
 
+--- A value that would not stay in its line is written as a Lua string, in quotes.
+local function write_value(value)
+   if not (value:find("%c") or value:find('^"')) then return value end
+   return '"' .. value:gsub('[%c"\\]', function(c) return ("\\%03d"):format(c:byte()) end) .. '"'
+end
+
+local function read_value(text)
+   local quoted = text:match('^"(.*)"$')
+   if not quoted then return text end
+   return (quoted:gsub("\\([01]%d%d)", function(code) return string.char(tonumber(code)) end))
+end
+
 ---@return table? {script = its path, args =, overrides =}; nil: it is no such file
 function M.read_head(path, text)
    local script, rest = text:match("^%-%- tests of ([^\r\n]-%.lua)\r?\n(.*)$")
@@ -20,7 +32,7 @@ function M.read_head(path, text)
    for line in rest:gmatch("([^\r\n]*)\r?\n") do
       local option, name, value = line:match("^%-%- with %-%-(%l+) ([^=]+)=(.*)$")
       if not FIELDS[option] then break end
-      head[FIELDS[option]][name] = value
+      head[FIELDS[option]][name] = read_value(value)
    end
    return head
 end
@@ -30,7 +42,8 @@ function M.write_head(script, args, overrides)
    local lines = {}
    for option, given in pairs { set = args, option = overrides } do
       for name, value in pairs(given) do
-         lines[#lines + 1] = ("-- with --%s %s=%s\n"):format(option, name, value)
+         lines[#lines + 1] = ("-- with --%s %s=%s\n"):format(option, name,
+            write_value(tostring(value)))
       end
    end
    table.sort(lines)

@@ -13,3 +13,10 @@ it("a script is no such file", function()
    assert.is_nil(test_file.read_head("a.lua", "-- tests of the pumps\nreturn job\n"))
    assert.is_nil(test_file.read_head("a.lua", "return job\n-- tests of job.lua\n"))
 end)
+
+it("a value with line ends stays in its comment", function()
+   local args = { a = "x\nerror('code')", b = "y\r", c = '"quoted"', d = "\\n" }
+   local text = test_file.write_head("job.lua", args, {})
+   assert.same({}, test_file.load("a.lua", text))
+   assert.same(args, test_file.read_head("a.lua", text).args)
+end)
