@@ -260,6 +260,7 @@ void tools_register(lua_State *L)
         {"stored", stored},
         {"is_running", is_running},
         {"waiting_letters", waiting_letters_from_lua},
+        {"job_folder", waiting_letters_job_folder},
         {NULL, NULL},
     };
     luaL_register(L, NULL, functions);

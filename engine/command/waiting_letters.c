@@ -8,17 +8,19 @@
 #include "base/limits.h"
 #include "flow/reasons.h"
 #include "format/letters/letter.h"
+#include "past/journal.h"
+#include "past/script.h"
 #include "start/letter_files.h"
 
 #define LABELS_MAX 200 /* further operators count as one */
 
-struct summary {
+struct tally {
     struct arena arena;
     struct texts labels; /* a reason's operator_id is an index into these */
     struct reasons reasons;
 };
 
-static uint32_t number_of(struct summary *s, const char *label)
+static uint32_t number_of(struct tally *s, const char *label)
 {
     label = s->labels.count >= LABELS_MAX ? "other operators" : label;
     for (uint32_t i = 0; i < s->labels.count; i++) {
@@ -30,7 +32,7 @@ static uint32_t number_of(struct summary *s, const char *label)
     return s->labels.count - 1;
 }
 
-static void count_line(struct summary *s, struct slice line)
+static void count_line(struct tally *s, struct slice line)
 {
     struct letter l;
     arena_reset(&s->arena);
@@ -47,7 +49,7 @@ static void count_line(struct summary *s, struct slice line)
     }
 }
 
-static int count_file(struct summary *s, const char *path, struct error *e)
+static int count_file(struct tally *s, const char *path, struct error *e)
 {
     OWNED_BUFFER lines = {.max = (size_t)4 * LIMIT_RECORD_BYTES_MAX};
     uint64_t offset = 0;
@@ -69,7 +71,7 @@ static void set_text(lua_State *L, const char *field, const char *text)
     lua_setfield(L, -2, field);
 }
 
-static void push_summary(lua_State *L, const struct summary *s)
+static void push_summary(lua_State *L, const struct tally *s)
 {
     lua_createtable(L, (int)s->reasons.count, 0);
     for (uint32_t i = 0; i < s->reasons.count; i++) {
@@ -89,7 +91,7 @@ int waiting_letters_from_lua(lua_State *L)
     const char *data = luaL_checkstring(L, 1);
     OWNED char *folder = text_path(data, "dead_letters");
     struct data_folder d = {.disk = disk_real, .dead_letters = folder};
-    struct summary s = {.labels = {0}};
+    struct tally s = {.labels = {0}};
     struct texts names = {0};
     struct error e = {0};
     uint32_t others = 0;
@@ -112,4 +114,22 @@ int waiting_letters_from_lua(lua_State *L)
     reasons_deinit(&s.reasons);
     arena_deinit(&s.arena);
     return rc == 0 ? 1 : 3;
+}
+
+int waiting_letters_job_folder(lua_State *L)
+{
+    const char *data = luaL_checkstring(L, 1);
+    struct error e = {0};
+    struct past_script script;
+    struct past_batch last;
+    past_batch_init(&last);
+    bool is_known =
+        journal_last(data, &last, &e) == 1 && past_script_read(data, last.script, &script, &e) == 0;
+    past_batch_deinit(&last);
+    if (!is_known) {
+        return 0;
+    }
+    lua_pushstring(L, script.folder);
+    past_script_deinit(&script);
+    return 1;
 }

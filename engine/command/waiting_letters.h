@@ -4,6 +4,8 @@
  *
  *     engine.waiting_letters(data)   -> a list of {operator, reason, count, place};
  *                                       or nil, message, exit code
+ *     engine.job_folder(data)        -> the working folder in which a retry must run the stopped
+ *                                       job; nil if it keeps no past, which has that
  *
  * @thread the main thread
  */
@@ -12,3 +14,4 @@
 #include <lua.h>
 
 int waiting_letters_from_lua(lua_State *L);
+int waiting_letters_job_folder(lua_State *L);

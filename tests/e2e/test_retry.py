@@ -5,7 +5,7 @@ import json
 import control
 import jobs
 import retrying
-from harness import DEBUG, check, check_equal, test, wait_until
+from harness import DEBUG, RELEASE, check, check_equal, test, wait_until
 from past_jobs import Job
 from retrying import PLACES, rows, waiting
 
@@ -272,3 +272,49 @@ def errors_shows_what_waits_after_a_reload_and_a_stop(place):
         entry = json.loads(job.ask("errors", "--json").exits(0).out)[0]
         check_equal((entry["kind"], entry["letters"][0]["count"]), ("dead_letters_kept", 2), "JSON")
         end()
+
+
+FAILS, WORKS = "events:map(function(e) return e.n + 1 end)", "events:map(function(e) return e.m end)"
+OTHERS = {  # the script that rejects a record, the next one, why its letter is left, all rows
+    "its branch has gone": (f'{FAILS}:to_files("a")\n{WORKS}:to_files("b")',
+                            f'{WORKS}:to_files("b")', "gone", {"b": [5]}),
+    "its branch of a union has gone": (f'{FAILS}:union({WORKS}):to_files("b")',
+                                       f'{WORKS}:to_files("b")', "changed", {"b": [5]}),
+    "two may be its own": (f'{FAILS}:to_files("a")',
+                           f'{WORKS}:to_files("b")\n{WORKS}:to_files("c")', "changed",
+                           {"b": [], "c": []}),
+    "it has another output": (f'{FAILS}:to_files("a")\n{WORKS}:to_files("b")',
+                              f'{WORKS}:to_files("c")\n{WORKS}:to_files("b")', None,
+                              {"b": [5], "c": [5]}),
+}
+
+
+@test(each=tuple(OTHERS), sample=0)
+def a_letter_does_not_go_to_another_operator_in_its_place(place, change):
+    before, after, why, outputs = OTHERS[change]
+    job = Job(place, before, LAX)
+    job.once([{"m": 5}])
+    job.save(after)
+    answer = retry(place)
+    check_equal({name: rows(place, name) for name in outputs}, outputs, "the rows")
+    check_equal(answer[why or "fed"], 1, f"letters that are {why or 'fed'}")
+
+
+@test(sample=0)
+def a_stopped_job_is_retried_in_its_own_folder(place):
+    job = Job(place, f'{FAILS}:to_files("out")', LAX)
+    job.once([{"n": 1}, {"m": 5}])
+    job.save(f'{WORKS}:to_files("out")')
+    (place / "elsewhere").mkdir()
+    place.run("-C", "elsewhere", RELEASE, "retry", "--data", "../.tidemill/job",
+              program="env").exits(0)
+    check_equal((rows(place, "out"), list((place / "elsewhere").iterdir())), ([2, 5], []), "rows")
+
+
+@test(sample=0)
+def a_letter_does_not_repeat_a_very_long_header(place):
+    place.write("in/1.csv", "a" * 100000 + ",b\n" + "1,2\n" * 20)
+    jobs.script(place, 'job:file_stream("in", {format = "csv"}):map(function() error("no") end)'
+                       ':to_files("out")', LAX + ', dead_letters_max = "1MiB"')
+    once(place)
+    check_equal(outcome(retry(place), "fed", "cut"), (0, 20), "the retry")

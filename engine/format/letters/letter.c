@@ -70,6 +70,8 @@ static void read_route(struct slice object, struct arena *arena, struct letter *
     l->to = text_of(json_member_text(object, "to"), arena);
     l->from = text_of(json_member_text(object, "from"), arena);
     l->after = text_of(json_member_text(object, "after"), arena);
+    l->others = text_of(json_member_text(object, "others"), arena);
+    l->twins = (uint32_t)number_of(json_member_text(object, "twins"), arena);
     l->branch = branch[0];
     l->branches = branch[1];
     l->has_place = place.size > 0;

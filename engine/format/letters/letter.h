@@ -36,11 +36,13 @@ struct letter {
 
     /* Its member "retry". Letters of earlier releases have none. */
     bool has_route;
-    const char *id;    /**< of the operator: script/letters/letter_routes.h, like the next three */
-    const char *to;    /**< what the operator leads to */
-    const char *from;  /**< the source or stage */
-    const char *after; /**< whose result `input` is; NULL: it is what the stage `id` got */
-    uint32_t branch;   /**< from 1, of several ways from there to the operator; else 0 */
+    const char *id;     /**< of the operator: script/letters/letter_routes.h, like the next five */
+    const char *to;     /**< what the operator leads to */
+    const char *from;   /**< the source or stage */
+    const char *after;  /**< whose result `input` is; NULL: it is what the stage `id` got */
+    const char *others; /**< the outputs that the operator does not lead to */
+    uint32_t twins;
+    uint32_t branch; /**< from 1, of several ways from there to the operator; else 0 */
     uint32_t branches;
     bool has_place;
     double place; /**< of its element in the lists before the last tee */

@@ -1,12 +1,14 @@
 #include "script/letters/letter_routes.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "base/hash.h"
 #include "flow/operator_ids.h"
 
-#define CUT_BYTES 4096 /* are kept of a record that is too long */
+#define CUT_BYTES  4096 /* are kept of a record that is too long */
+#define MARK_BYTES 4    /* of an output, in the text `others` */
 
 /* --- the graph --- */
 
@@ -34,6 +36,42 @@ static void find_ends(struct letter_routes *r)
     }
 }
 
+static void write_mark(const struct letter_routes *r, uint32_t output, char mark[MARK_BYTES + 1])
+{
+    const char *id = r->ids.items[r->graph->outputs[output].operator_id];
+    (void)snprintf(mark, MARK_BYTES + 1, "%04x", (uint16_t)hash_bytes(id, strlen(id)));
+}
+
+static bool has_output(const struct letter_routes *r, uint32_t id, uint32_t output)
+{
+    return r->reaches[(size_t)id * r->graph->output_count + output];
+}
+
+static void find_outputs(struct letter_routes *r)
+{
+    const struct graph *g = r->graph;
+    size_t count = g->output_count;
+    r->reaches = memory_zero((g->operator_count + 1) * count + 1, sizeof *r->reaches);
+    for (uint32_t output = 0; output < count; output++) {
+        r->reaches[g->outputs[output].operator_id * count + output] = true;
+        for (uint32_t id = g->outputs[output].operator_id; id > 0; id--) {
+            const struct graph_operator *o = &g->operators[id];
+            for (uint32_t i = 0; i < o->input_count && has_output(r, id, output); i++) {
+                r->reaches[o->inputs[i] * count + output] = true;
+            }
+        }
+    }
+    for (uint32_t id = 0; id <= g->operator_count; id++) {
+        char *marks = memory_zero(count * MARK_BYTES + 1, 1);
+        for (uint32_t output = 0; output < count; output++) {
+            if (g->outputs[output].operator_id != 0 && !has_output(r, id, output)) {
+                write_mark(r, output, marks + strlen(marks));
+            }
+        }
+        texts_add(&r->others, marks);
+    }
+}
+
 void letter_routes_init(struct letter_routes *r, const struct graph *g)
 {
     struct identity_set identities = {0};
@@ -43,6 +81,7 @@ void letter_routes_init(struct letter_routes *r, const struct graph *g)
     operator_ids_make(g, &identities, &r->ids);
     identity_set_deinit(&identities);
     find_ends(r);
+    find_outputs(r);
     r->parents = memory_zero(g->segment_count + 1, sizeof *r->parents);
     for (uint32_t s = 0; s < g->segment_count; s++) {
         r->parents[s] = ROUTE_NO_SEGMENT;
@@ -58,6 +97,8 @@ void letter_routes_deinit(struct letter_routes *r)
 {
     texts_clear(&r->ids);
     texts_clear(&r->leads_to);
+    texts_clear(&r->others);
+    memory_free(r->reaches);
     memory_free(r->parents);
     *r = (struct letter_routes){.graph = NULL};
 }
@@ -174,6 +215,50 @@ static bool has_name(const struct graph_operator *o, const char *label)
     return quoted != NULL && strstr(label, quoted) != NULL;
 }
 
+/* Whether an operator leads to an output that the letter's own did not lead to. */
+static bool leads_to_others(const struct letter_routes *r, const struct letter *l, uint32_t id)
+{
+    size_t size = l->others == NULL ? 0 : strlen(l->others);
+    bool found = false;
+    for (uint32_t output = 0; output < r->graph->output_count && size > 0; output++) {
+        char mark[MARK_BYTES + 1];
+        write_mark(r, output, mark);
+        for (size_t at = 0; at + MARK_BYTES <= size && has_output(r, id, output);
+             at += MARK_BYTES) {
+            found = found || memcmp(l->others + at, mark, MARK_BYTES) == 0;
+        }
+    }
+    return found;
+}
+
+/* @param l  NULL: count only those that lead where the operator does. Otherwise all that the
+ * letter does not rule out */
+static uint32_t count_twins(const struct letter_routes *r, uint32_t segment, uint32_t operator_id,
+                            const struct letter *l)
+{
+    const struct graph *g = r->graph;
+    uint32_t count = 0;
+    for (uint32_t s = 0; s < g->segment_count && g->operators[operator_id].name == NULL; s++) {
+        bool is_beside = !is_below(r, s, segment) && !is_below(r, segment, s) &&
+                         root_of(r, s) == root_of(r, segment);
+        bool has_twin = false;
+        for (uint32_t i = 0; i < g->segments[s].operator_count && is_beside && !has_twin; i++) {
+            uint32_t id = g->segments[s].operators[i];
+            has_twin = id != operator_id &&
+                       is_same(g->operators[id].kind, g->operators[operator_id].kind) &&
+                       (l == NULL ? is_same(r->leads_to.items[id], r->leads_to.items[operator_id])
+                                  : !leads_to_others(r, l, id));
+        }
+        count += has_twin;
+    }
+    return count;
+}
+
+uint32_t letter_routes_twins(const struct letter_routes *r, uint32_t segment, uint32_t operator_id)
+{
+    return count_twins(r, segment, operator_id, NULL);
+}
+
 /* @return how surely an operator is the letter's; 0: it is not */
 static int rank_operator(const struct letter_routes *r, const struct letter *l, uint32_t id)
 {
@@ -183,7 +268,7 @@ static int rank_operator(const struct letter_routes *r, const struct letter *l, 
     }
     bool leads_there = is_same(r->leads_to.items[id], l->to);
     if (has_id(r, id, l->id)) {
-        return leads_there || o->name != NULL ? 3 : 1;
+        return leads_there || o->name != NULL ? 3 : !leads_to_others(r, l, id);
     }
     return leads_there && has_kind(o, l->label) ? 2 : 0;
 }
@@ -274,6 +359,11 @@ static enum letter_verdict find_operator(const struct letter_routes *r, const st
     }
     if (search.rank == 0) {
         return search.has_misfit ? LETTER_CHANGED : LETTER_GONE;
+    }
+    bool is_unnamed = l->has_route && g->operators[route->operator_id].name == NULL;
+    if (is_unnamed && count_twins(r, route->segment, route->operator_id,
+                                  search.rank == 1 ? l : NULL) != l->twins) {
+        return LETTER_CHANGED;
     }
     return search.is_ambiguous ? LETTER_AMBIGUOUS : LETTER_FED;
 }

@@ -7,6 +7,8 @@
  *
  * An operator is known by its id (flow/operator_ids.h) and by a hash of the stages and outputs that
  * it leads to. The ids of unnamed operators shift when a script is edited; then the hash decides.
+ * If both have changed, the id may be another branch's, which has had the record. So a letter also
+ * names the outputs that its operator did not lead to, and counts that operator's twins.
  * Letters of earlier releases have only a label.
  *
  * Pure. Owner: one thread.
@@ -50,6 +52,8 @@ struct letter_routes {
     const struct graph *graph; /**< borrowed */
     struct texts ids;          /**< by operator */
     struct texts leads_to;     /**< likewise */
+    struct texts others;       /**< likewise: short hashes of the outputs that it does not reach */
+    bool *reaches;             /**< by operator, and within that by output */
     uint32_t *parents;         /**< by segment: the one that fills its tee, or ROUTE_NO_SEGMENT */
 };
 
@@ -74,5 +78,7 @@ bool letter_routes_has_places(const struct letter_routes *r, uint32_t segment);
  *  @param count  out: of them */
 uint32_t letter_routes_branch(const struct letter_routes *r, uint32_t segment, uint32_t operator_id,
                               uint32_t *count);
+/** How many other branches have an operator that only its place tells from this unnamed one. */
+uint32_t letter_routes_twins(const struct letter_routes *r, uint32_t segment, uint32_t operator_id);
 /** Whether the values of a stage's groups are records as the stage takes them. */
 bool letter_routes_takes_values(const struct graph *g, uint32_t stage);

@@ -11,7 +11,8 @@
 
 /* A letter that is too large would be dropped. */
 #define INPUT_BYTES_MAX  (2 * MIB)
-#define LOOKUP_LACKS_KEY 2 /* in mill_group.left: stage/lookups/lookups.c */
+#define HEADER_BYTES_MAX (64 * KIB) /* each letter of a file repeats it */
+#define LOOKUP_LACKS_KEY 2          /* in mill_group.left: stage/lookups/lookups.c */
 
 const struct letter_routes *route_text_routes(struct host *h)
 {
@@ -74,7 +75,7 @@ static void add_message(struct buffer *b, const struct host *h, const struct rou
 
 static void add_input_of_source(struct host *h, const struct route_failure *at, struct buffer *b)
 {
-    if (at->is_cut) {
+    if (at->is_cut || h->feeding.header.size > HEADER_BYTES_MAX) {
         json_add_text(b, ",\"cut\":true");
         return;
     }
@@ -184,9 +185,14 @@ void route_text_add(struct host *h, const struct route_failure *at, struct buffe
         add_text(b, "id", r->ids.items[at->operator_id]);
         add_text(b, "to", r->leads_to.items[at->operator_id]);
     }
+    if (at->operator_id != 0 && r->others.items[at->operator_id][0] != '\0') {
+        add_text(b, "others", r->others.items[at->operator_id]);
+    }
     if (is_in_segment && at->operator_id != root) {
         uint32_t branch = letter_routes_branch(r, at->segment, at->operator_id, &count);
         (void)!(count > 1 ? buffer_printf(b, ",\"branch\":[%u,%u]", branch, count) : 0);
+        uint32_t twins = letter_routes_twins(r, at->segment, at->operator_id);
+        (void)!(twins > 0 ? buffer_printf(b, ",\"twins\":%u", twins) : 0);
     }
     if (is_shuffled) {
         add_input_of_stage(h, at, b);

@@ -14,7 +14,7 @@ local LEFT = {
    { "gone", "the script does not have the operator or source that rejected them. " .. REPAIR },
    { "ambiguous", "an earlier release wrote them, and several operators or branches may be "
       .. "theirs. Put the operator on the line that they name" },
-   { "changed", "the lists or branches before their operator have changed. " .. REPAIR },
+   { "changed", "the lists or branches before or beside their operator have changed. " .. REPAIR },
    { "cut", "they have only a part of their record. Give the record to the job as new input" },
    { "incomplete", "they do not have all that their operator got. " .. REPAIR },
    { "passed", "their operator takes records in the order of time, and the watermark has passed "
@@ -107,6 +107,17 @@ local function run_stopped(options, is_withdrawn)
    return answer, err, code
 end
 
+--- The script's paths begin at the job's working folder. A data directory in .tidemill of this
+--- folder is in the right place, also if both were moved or copied here.
+local function go_to_job(options)
+   local data = engine.real_path(options.data)
+   local is_here = options.data:gsub("^%./", ""):find("^%.tidemill/")
+   local folder = data and not is_here and engine.job_folder(data)
+   if not folder or folder == engine.real_path(".") then return end
+   local script = options.script and engine.real_path(options.script)
+   if engine.change_folder(folder) then options.data, options.script = data, script end
+end
+
 --- @param options table data, job, script, check, json
 --- @return integer exit code, string? message
 function M.main(options)
@@ -116,6 +127,7 @@ function M.main(options)
       answer, err, code = engine.ask(options.data, "retry", { check = options.check or false },
          progress_of(options))
    else
+      go_to_job(options)
       answer, err, code = run_stopped(options)
    end
    if not answer then return code, err end
