@@ -68,12 +68,13 @@ int error_ratio_check(const struct epoch_record *record, uint64_t errors, double
     if (errors == 0 || record->window_errors < ERRORS_MIN || !is_above) {
         return 0;
     }
-    const char *advice = is_received ? ", to go on after this batch. The job cannot read its input "
-                                       "again, so the dead letters are "
-                                       "the only copy of these records: send them again, and do "
-                                       "not use --fresh, which deletes them"
-                                     : ": with --fresh to read the input from its beginning, "
-                                       "without it to go on after this batch";
+    const char *advice =
+        is_received ? ", to go on after this batch. The job cannot read its input "
+                      "again, so the dead letters are "
+                      "the only copy of these records: `tidemill retry` feeds them in again; do "
+                      "not use --fresh, which deletes them"
+                    : ": with --fresh to read the input from its beginning, "
+                      "without it to go on after this batch";
     return error_set(
         e, MILL_EFAILED,
         "%" PRIu64 " of the last %" PRIu64

@@ -61,7 +61,7 @@ def newer_rows_of_an_open_file_are_set_aside(place):
 @test(sample=0)
 def too_many_errors_of_received_input_do_not_recommend_fresh(place):
     write(place, ':map(function(line) return line + 1 end):to_files("out")')
-    feed(place, "x\n" * 100).exits(1).says("max_error_ratio.*the only copy.*do not use --fresh") \
+    feed(place, "x\n" * 100).exits(1).says("max_error_ratio.*the only copy.*retry.*do not use --fresh") \
         .says_not("from its beginning")
     place.write(".tidemill/job/late/1.json", "{}\n")
     place.write(".tidemill/job/refused/1.json", "{}\n{}\n")
