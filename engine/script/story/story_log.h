@@ -1,7 +1,7 @@
 /*
  * What happens to one key while a fork runs batches for `tidemill replay`. Loops tell it
  * (compile/story.lua), and so do dead letters. Each event is the members of a JSON object, without
- * its braces; docs/reference/past.md lists them.
+ * its braces; docs/reference/replay.md lists them.
  *
  *     story_log_open ─► story_log_begin ─► a batch ─► story_log_read ─┐
  *                              ▲──────────────────────────────────────┘
