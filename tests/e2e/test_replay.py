@@ -350,3 +350,14 @@ def a_retried_record_is_told_where_it_came_again(place):
                 [("call", 1, {"sum": 1}), ("failed", 13, None), ("call", 2, {"sum": 3}),
                  ("reload", None, None), ("retry", None, None), ("call", 13, {"sum": 16})],
                 "the story")
+
+
+@test(sample=0)
+def a_retry_after_the_operator_gives_a_row_of_the_story(place):
+    body = ONCE.replace(':to_files', ':map(function(r) assert(%s) return r end):to_files')
+    job = Job(place, body % "r.sum > 1", LENIENT)
+    job.once([{"card": "a", "n": 1}, {"card": "b", "n": 1}, {"card": "a", "n": 2}])
+    job.save(body % "true")
+    job.ask("retry").exits(0)
+    check_equal([e["row"] for e in only(story(job, "a"), "row")],
+                [{"card": "a", "sum": 3}, {"card": "a", "sum": 1}], "the rows")

@@ -79,7 +79,8 @@ end
 
 --- The segment, on what a letter has captured.
 function variants.result(_, segment)
-   return with(segment, { input = { kind = "letter", keyed = segment.input.keyed,
+   return with(segment, { input = { kind = "letter", stands_for = segment.input,
+      keyed = segment.input.keyed,
       windowed = segment.input.windowed or segment.input.node and segment.input.node.windowed },
    }), true
 end

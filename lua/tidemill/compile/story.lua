@@ -84,7 +84,7 @@ end
 
 --- The stage whose groups a segment's records come from; nil if they come from a source.
 local function stage_before(plan, segment)
-   local input = segment.input
+   local input = segment.input.stands_for or segment.input -- of a dead letter: letters.lua
    if input.kind ~= "tee" then return input.kind == "groups" and input.node or nil end
    for _, other in ipairs(plan.segments) do
       if other.terminal.kind == "tee" and other.terminal.to == input.from then
