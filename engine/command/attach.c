@@ -214,6 +214,7 @@ static int past_rows(lua_State *L)
 
     struct sigaction before = hear_interrupts();
     rc = rc == 0 ? span_open(&t.span, data, since, &e) : rc;
+    span_warn_of_gone(&t.span);
     rc = rc == 0 ? past_fork_folder_open(files, t.span.data, &e) : rc;
     rc = rc == 0 ? fill_folder(&t, &options, files->path, &e) : rc;
     int count = rc == 0 ? push_found(L, &t, files->path) : 2;

@@ -73,6 +73,7 @@ static int open_span(struct diff *d, struct error *e)
                          "--live needs a job that runs; --since compares the batches that it ran");
     }
     if (rc == 0 && d->span.last.index >= d->span.first.index) {
+        span_warn_of_gone(&d->span);
         say_span(&d->span, which);
     }
     return rc;

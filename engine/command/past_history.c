@@ -38,7 +38,10 @@ int past_history_list(lua_State *L)
     int rc = span_open(&span, luaL_checkstring(L, 1), (struct since){SINCE_ALL, 0}, &e);
     OWNED_BUFFER answer = {.max = ANSWER_BYTES_MAX};
     if (rc == 0) {
-        begin_answer(&answer, &span, 2);
+        begin_answer(&answer, &span, span.gone == NULL ? 2 : 3);
+        if (span.gone != NULL) {
+            pack_text(&answer, "gone", span.gone);
+        }
         pack_name(&answer, "is_whole");
         mill_pack_boolean(&answer, span.is_from_start);
         pack_name(&answer, "entries");
@@ -84,6 +87,7 @@ int past_history_check(lua_State *L)
     int rc = since_parse(luaL_optstring(L, 2, NULL), &since, &e);
     OWNED_BUFFER answer = {.max = KIB};
     rc = rc == 0 ? span_open(&span, data, since, &e) : rc;
+    span_warn_of_gone(&span);
     rc = rc == 0 ? run_again(&span, lua_toboolean(L, 3), &answer, &e) : rc;
     span_close(&span);
     return push_answer(L, rc, &answer, &e);

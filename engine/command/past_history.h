@@ -2,9 +2,9 @@
  * What `tidemill history` asks about a job's past, as functions of tidemill.engine. Each gives nil,
  * a message and an exit code if it fails.
  *
- *     engine.past(data)          -> {batch=, time=, is_whole=, entries=}: from where it can be run
- *                                   again, whether that is the job's first batch, and the list of
- *                                   fork/timeline.h
+ *     engine.past(data)          -> {batch=, time=, is_whole=, gone=, entries=}: from where it can
+ *                                   be run again, whether that is the job's first batch, which
+ *                                   input before it is gone, and the list of fork/timeline.h
  *     engine.check_past(data, since, has_consent)
  *                                -> {batch=, time=, batches=, records=, rows=}: a fork has run
  * these batches again, and all their rows are as recorded

@@ -17,6 +17,7 @@
 #include "script/lua_state.h"
 
 #define ANSWER_BYTES 64
+#define EDITS_NAMED  5
 
 /* --- the arguments; their table holds the texts --- */
 
@@ -73,6 +74,31 @@ static int say_partial(const struct repair *r, struct error *e)
     return rc;
 }
 
+static void say_edits(const struct repair *r)
+{
+    const char *fate = r->options.skips_edits
+                           ? "that is left out"
+                           : "that is repeated with the same values, also if they came from "
+                             "spoiled state. To leave edits out, add --skip-edits";
+    for (uint32_t i = 0; i < r->edits.count && i < EDITS_NAMED; i++) {
+        log_warn("state was edited %s: %s", r->edits.items[i], fate);
+    }
+    if (r->edits.count > EDITS_NAMED) {
+        log_warn("the same holds for the later edits, which `tidemill history` lists");
+    }
+}
+
+static void say_reach(const struct repair *r)
+{
+    char time[REACH_TIME_BYTES];
+    const struct span *s = &r->span;
+    span_warn_of_gone(s);
+    if (r->options.since.kind == SINCE_ALL && !s->is_from_start && s->gone == NULL) {
+        log_info("--since all is batch %" PRIu64 " (%s): earlier ones are no longer kept",
+                 s->first.number, reach_time(s->first.time_ms, time));
+    }
+}
+
 static int ask_person(const struct repair *r, struct error *e)
 {
     if (!isatty(STDIN_FILENO)) {
@@ -110,8 +136,11 @@ static void say_done(const struct repair *r)
 static int run(lua_State *L, struct repair *r, struct error *e)
 {
     int rc = comparing_print(r->comparison, false, false, e);
+    rc = rc == 0 ? repair_judge(r, e) : rc;
     rc = rc == 0 ? say_partial(r, e) : rc;
     if (rc == 0) {
+        say_reach(r);
+        say_edits(r);
         say_corrections(&r->corrected->lines);
     }
     if (rc != 0 || get_flag(L, "check")) {
@@ -146,6 +175,7 @@ int repairing_from_lua(lua_State *L)
         .choices = get_slice(L, 1, "choices"),
         .resend = &resend,
         .is_undo = get_flag(L, "is_undo"),
+        .skips_edits = get_flag(L, "skips_edits"),
         .has_consent = get_flag(L, "consent"),
     };
     int rc = since_parse(get_slice(L, 1, "since").data, &options.since, &e);

@@ -3,7 +3,7 @@
  * (fork/repair/repair.h).
  *
  *     engine.repair{data, since, request, choices, version, resend, is_undo, consent, yes, check,
- *                   shows_status}
+ *                   skips_edits, shows_status}
  *
  * `request` and `choices` are msgpack. `version` is an answer of the method "history", with its
  * text. It returns the exit code, and a message after a failure.

@@ -123,6 +123,7 @@ int replay_from_lua(lua_State *L)
 
     int rc = since_parse(lua_tostring(L, field(L, "since")), &since, &e);
     rc = rc == 0 ? span_open(&span, data, since, &e) : rc;
+    span_warn_of_gone(&span);
     if (rc == 0 && span.last.index < span.first.index) {
         rc = error_set(&e, MILL_EREFUSED, "the job has run no batch in that time");
     }

@@ -143,6 +143,9 @@ static int take_frame(struct comparison *c, enum difference_side side, struct er
         c->result.record_count += frame.kind == FORK_END ? frame.records : 0;
     } else {
         c->result.script = frame.script;
+        if (frame.stops && c->result.stops_after == 0) {
+            c->result.stops_after = frame.batch.number;
+        }
         rc = c->options.on_frame == NULL ? 0 : c->options.on_frame(c->options.context, &frame, e);
     }
     return rc == 0 ? compared_rows_take(&c->rows, side, &frame, e) : rc;

@@ -53,8 +53,9 @@ struct comparison_result {
     struct compared_rejects rejects[COMPARED_FIRST_OUTPUT];
     const struct compared_state *states; /**< at the last comparison_compare_states */
     uint32_t state_count;
-    struct texts notes; /**< of both forks, each once */
-    bool differs;       /**< in a row or its shape, a key of a state, or a rejected record */
+    uint64_t stops_after; /**< the first batch after which the new script stops the job; or 0 */
+    struct texts notes;   /**< of both forks, each once */
+    bool differs;         /**< in a row or its shape, a key of a state, or a rejected record */
 };
 
 struct comparison;

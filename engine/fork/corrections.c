@@ -7,6 +7,7 @@
 #include "fork/correction.h"
 #include "fork/draft_file.h"
 #include "fork/earlier_rows.h"
+#include "output/output.h"
 #include "output/remote_notes.h"
 
 #define CHUNK_BYTES ((size_t)256 * 1024)
@@ -334,6 +335,14 @@ static char *reason_of(const struct corrections *c, const struct compared_output
                : memory_text("the kept past does not tell what was there before");
 }
 
+/* Which rows wait is known only once the job is held. */
+static bool may_be_withdrawn(const struct corrections *c, const struct compared_output *o,
+                             const struct correction_counts *counts)
+{
+    return c->list.path == NULL && o->before != NULL && counts->extra + counts->stale > 0 &&
+           (o->view->effect == ROW_ACTS || output_ops_of(&o->view->output)->remote != NULL);
+}
+
 static void describe(struct corrections *c, uint32_t index, const struct correction_counts *counts)
 {
     const struct compared_output *o = &c->compared->outputs[index];
@@ -344,6 +353,10 @@ static void describe(struct corrections *c, uint32_t index, const struct correct
                                      withdrawn, withdrawn == 1 ? "row is" : "rows are"));
     }
     OWNED char *what = correction_describe(counts);
+    if (may_be_withdrawn(c, o, counts)) { /* `what` ends with those that stay */
+        OWNED char *sure = what;
+        what = text_format("%s, unless still in its backlog", sure);
+    }
     if (what != NULL) {
         OWNED char *why = reason_of(c, o, counts);
         texts_add(lines, text_format("%s: %s%s%s", o->name, what, why == NULL ? "" : "; ",

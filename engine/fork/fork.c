@@ -112,6 +112,7 @@ int fork_start(struct fork **result, const struct span *span, const struct fork_
         .parent = getpid(),
         .has_consent = options->has_consent,
         .keeps_past = options->keeps_past,
+        .skips_edits = options->skips_edits,
         .is_job_running = span->is_running,
     };
     OWNED_BUFFER bytes = {.max = WIRE_BYTES_MAX};
@@ -180,6 +181,7 @@ int fork_next(struct fork *f, struct fork_frame *frame, struct error *e)
         .records = has_records ? head.count : 0,
         .failed = head.failed,
         .late = head.late,
+        .stops = head.stops != 0,
     };
     return 0;
 }

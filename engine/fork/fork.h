@@ -38,6 +38,7 @@ struct fork_options {
     const struct source_text *text; /**< with `request`: in place of the job's script; or NULL */
     bool has_consent;               /**< scripts that allow io, os or ffi may run */
     bool keeps_past;                /**< it records its own batches, for a takeover */
+    bool skips_edits;               /**< of state, from span.first to span.linked */
     struct slice key;               /**< to trace, as story_log_open takes it; empty: none */
 };
 

@@ -370,6 +370,7 @@ static int run_batch(struct forked *f, const struct past_batch *b, struct error 
     if (drive(f, e) != 0) {
         return explain_failure(f, b, e);
     }
+    bool stops = f->now->driver.fault.code != 0;
     note_fault(f, b);
     if (f->data.past != NULL) { /* its dead letters go by the numbers in its own past */
         f->out.batch.number = c->record.number;
@@ -383,7 +384,8 @@ static int run_batch(struct forked *f, const struct past_batch *b, struct error 
     struct wire_head end = {.kind = is_wanted ? FORK_END : FORK_PROGRESS,
                             .count = c->record.records,
                             .failed = c->totals.errors,
-                            .late = c->totals.late};
+                            .late = c->totals.late,
+                            .stops = stops};
     return rc == 0 ? forked_send(&f->out, end, (struct slice){NULL, 0}, e) : rc;
 }
 
@@ -403,8 +405,31 @@ static int repeat_edit(struct forked *f, const struct past_batch *b, struct erro
     return rc == 0 && f->is_script_sent ? send_mark(f, FORK_END, 0, e) : rc;
 }
 
-/* A record that only marks a repair. What comes before it in the job's journal is another past
- * than the one that this fork has begun to read. */
+static bool is_edit(const struct past_batch *b)
+{
+    return past_find(b, PAST_EDIT, 0).data != NULL;
+}
+
+/* Nobody has seen the edits that come while the command runs. */
+static bool is_skipped(const struct forked *f, const struct past_batch *b)
+{
+    return f->start.skips_edits && b->index >= f->start.first && b->index <= f->start.linked;
+}
+
+/* What `history` shows in the place of an edit. */
+static void mark_as_skipped(struct past_batch *copy, const struct past_batch *edit)
+{
+    struct slice remark = past_find(edit, PAST_REMARK, PAST_EDIT);
+    OWNED char *choice = text_format("--skip-edits (left out: %.*s)", (int)remark.size,
+                                     remark.data == NULL ? "" : remark.data);
+    size_t size = strlen(choice) + 1;
+    *strchr(choice, ' ') = '\0';
+    buffer_clear(&copy->sections);
+    past_add(copy, PAST_OVERRIDE, 0, (struct slice){choice, size});
+}
+
+/* A record that changes nothing: a skipped edit, or the mark of a repair. What comes before a new
+ * mark in the job's journal is another past than the one that this fork has begun to read. */
 static int pass_note(struct forked *f, const struct past_batch *b, struct error *e)
 {
     if (b->index > f->start.linked && past_find(b, PAST_REPAIR, 0).data != NULL) {
@@ -415,6 +440,9 @@ static int pass_note(struct forked *f, const struct past_batch *b, struct error 
         past_batch_init(&copy);
         past_batch_copy(&copy, b);
         copy.script = f->now->driver.commit.recording.script;
+        if (is_edit(b)) {
+            mark_as_skipped(&copy, b);
+        }
         copy.is_stored = false;
         copy.number = f->data.last.number + 1;
         past_add_committed(f->data.past, &copy);
@@ -445,9 +473,9 @@ static int run_to(struct forked *f, uint64_t index, struct error *e)
     int rc = 0;
     while (rc == 0 && f->journal.next <= index && (rc = next_batch(f, &b, e)) == 1) {
         f->out.batch = (struct span_batch){b->index, b->number, b->time_ms};
-        rc = past_find(b, PAST_EDIT, 0).data != NULL ? repeat_edit(f, b, e)
-             : b->is_note                            ? pass_note(f, b, e)
-                                                     : run_batch(f, b, e);
+        rc = is_edit(b) && !is_skipped(f, b) ? repeat_edit(f, b, e)
+             : b->is_note                    ? pass_note(f, b, e)
+                                             : run_batch(f, b, e);
         if (rc == 0 && clock_elapsed_us() - f->flushed_us >= FLUSH_EVERY_US) {
             f->flushed_us = clock_elapsed_us();
             rc = forked_flush(&f->out, e);

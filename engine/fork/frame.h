@@ -60,4 +60,5 @@ struct fork_frame {
     uint64_t records;
     uint64_t failed; /**< of FORK_END: also the records that the job does not keep */
     uint64_t late;
+    bool stops; /**< of FORK_END: so many records have failed that a job would stop after it */
 };

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/log.h"
 #include "base/text.h"
 #include "base/tree.h"
 #include "control/past_request.h"
@@ -166,6 +167,8 @@ static int choose(struct span *s, struct choice *c, struct error *e)
         return reach_refuse(&reach, reach.why.message, e);
     }
     s->checkpoint = k->index;
+    memory_free(s->gone);
+    s->gone = reach.gone > 0 ? memory_text(reach.why.message) : NULL;
     rc = find_first(s, c, e);
     s->is_from_start = k->number == 0 && s->first.index == k->index + 1;
     return rc;
@@ -232,6 +235,15 @@ int span_open(struct span *s, const char *data, struct since since, struct error
     return rc;
 }
 
+void span_warn_of_gone(const struct span *s)
+{
+    char time[REACH_TIME_BYTES];
+    if (s->gone != NULL) {
+        log_warn("the batches before batch %" PRIu64 " (%s) are left out: %s", s->first.number,
+                 reach_time(s->first.time_ms, time), s->gone);
+    }
+}
+
 int span_follow(struct span *s, struct error *e)
 {
     OWNED_PAST_BATCH last;
@@ -253,6 +265,7 @@ void span_close(struct span *s)
         past_fork_folder_close(&s->own);
     }
     memory_free(s->data);
+    memory_free(s->gone);
     memory_free(s->working_folder);
     *s = (struct span){.data = NULL};
 }

@@ -52,8 +52,9 @@ struct span {
     struct span_batch last;  /**< the newest that is committed; before `first` if it is empty */
     bool is_from_start;      /**< `first` is the first batch that the job ever ran */
     bool is_running;         /**< at the last look */
-    char *working_folder;    /**< of the job, in its newest run */
-    uint64_t linked;         /**< index: up to here, `folder` has the past */
+    char *gone;           /**< SINCE_ALL: why kept batches before `first` are left out; or NULL */
+    char *working_folder; /**< of the job, in its newest run */
+    uint64_t linked;      /**< index: up to here, `folder` has the past */
     struct past_fork_folder own;
 };
 
@@ -68,6 +69,8 @@ int since_parse(const char *text, struct since *since, struct error *e);
  *         when it can go. span_close is needed in any case
  */
 int span_open(struct span *s, const char *data, struct since since, struct error *e);
+/** Warn if it begins later than the kept past, because input is gone. */
+void span_warn_of_gone(const struct span *s);
 /** Look at the job again: sets `last` and `is_running`.
  *  @return 0; MILL_EREFUSED: the job has begun its past anew; MILL_EIO */
 int span_follow(struct span *s, struct error *e);

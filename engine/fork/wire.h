@@ -33,7 +33,8 @@ struct wire_head {
     uint64_t count;  /**< of rows, or of records */
     uint64_t failed; /**< as in struct fork_frame */
     uint64_t late;
-    uint64_t size; /**< of the bytes that follow; wire_add sets it */
+    uint64_t stops; /**< 1 or 0; likewise */
+    uint64_t size;  /**< of the bytes that follow; wire_add sets it */
 };
 
 /** Messages are gathered in a buffer, and written together. */
@@ -67,6 +68,7 @@ struct wire_start {
     int32_t parent;
     bool has_consent;
     bool keeps_past;
+    bool skips_edits;
     bool is_job_running;
 };
 

@@ -35,6 +35,29 @@ static int read_newest_script(struct repair *r, struct past_script *script, stru
     return rc;
 }
 
+static int find_edits(struct repair *r, struct error *e)
+{
+    struct journal_reader journal;
+    const struct past_batch *b = NULL;
+    journal_reader_open(&journal, r->span.folder, r->span.first.index);
+    int rc = 1;
+    while (journal.next <= r->span.linked && (rc = journal_next(&journal, &b, e)) == 1) {
+        struct slice remark = past_find(b, PAST_REMARK, PAST_EDIT);
+        if (remark.data != NULL) {
+            texts_add(&r->edits, text_format("in batch %" PRIu64 " (%.*s)", b->number,
+                                             (int)remark.size, remark.data));
+        }
+    }
+    journal_reader_close(&journal);
+    if (rc >= 0 && r->options.skips_edits && r->edits.count == 0) {
+        return error_set(e, MILL_EINVAL,
+                         "--skip-edits: state was not edited after batch %" PRIu64
+                         "; leave it out, or repair since a batch before the edit",
+                         r->span.first.number);
+    }
+    return rc < 0 ? rc : 0;
+}
+
 static int make_folder(struct repair *r, struct error *e)
 {
     struct checkpoints list = {0};
@@ -56,7 +79,8 @@ static int compare(struct repair *r, struct error *e)
         .after = {.request = o->request,
                   .text = o->text,
                   .has_consent = o->has_consent,
-                  .keeps_past = true},
+                  .keeps_past = true,
+                  .skips_edits = o->skips_edits},
         .watcher = o->watcher,
         .on_frame = reject_files_take,
         .context = &r->rejects,
@@ -79,8 +103,25 @@ int repair_open(struct repair *r, const struct repair_options *options, struct e
     rc = rc == 0 ? repair_lock_take(options->data, &r->lock, e) : rc;
     rc = rc == 0 ? span_open(&r->span, options->data, options->since, e) : rc;
     rc = rc == 0 ? read_newest_script(r, &r->ran, e) : rc;
+    rc = rc == 0 ? find_edits(r, e) : rc;
     rc = rc == 0 ? make_folder(r, e) : rc;
     return rc == 0 ? compare(r, e) : rc;
+}
+
+/* Input that was as bad for the scripts that ran is not held against the new one. */
+int repair_judge(const struct repair *r, struct error *e)
+{
+    const struct comparison_result *compared = NULL;
+    int rc = comparison_result(r->comparison, &compared, e);
+    const struct compared_rejects *failed = &compared->rejects[COMPARED_FAILED];
+    if (rc != 0 || compared->stops_after == 0 || failed->after <= failed->before) {
+        return rc;
+    }
+    return error_set(e, MILL_EREFUSED,
+                     "the job is not repaired: with this script %" PRIu64 " records fail, not "
+                     "%" PRIu64 ", and it would have stopped after batch %" PRIu64 ". Fix the "
+                     "script; if those records should fail, raise its max_error_ratio",
+                     failed->after, failed->before, compared->stops_after);
 }
 
 /* The job goes on first, if it is held. */
@@ -94,6 +135,7 @@ void repair_close(struct repair *r)
     comparison_close(r->comparison);
     reject_files_close(&r->rejects);
     past_script_deinit(&r->ran);
+    texts_clear(&r->edits);
     memory_free(r->folder);
     span_close(&r->span);
 }

@@ -26,6 +26,7 @@ struct repair_options {
     struct slice choices;       /**< those of the request that are about the job: a msgpack list */
     const struct texts *resend; /**< as in struct corrections_options */
     bool is_undo;
+    bool skips_edits; /**< those in repair.edits */
     bool has_consent;
     struct comparison_watcher watcher;
 };
@@ -35,6 +36,7 @@ struct repair {
     int lock;
     struct span span;
     struct past_script ran; /**< the job's script when the command began */
+    struct texts edits;     /**< of state in the span, when the command began: in words */
     char *folder;           /**< that the takeover gets */
     struct reject_files rejects;
     struct comparison *comparison;
@@ -46,9 +48,11 @@ struct repair {
     uint64_t batch; /**< the number of the takeover's */
 };
 
-/** @return 0; MILL_EREFUSED: another command repairs the job; as span_open and
- *          comparison_run_to. repair_close is needed in any case */
+/** @return 0; MILL_EREFUSED: another command repairs the job; MILL_EINVAL: there is no edit to
+ *          skip; as span_open and comparison_run_to. repair_close is needed in any case */
 int repair_open(struct repair *r, const struct repair_options *options, struct error *e);
+/** @return 0; MILL_EREFUSED: the new script fails for too many records */
+int repair_judge(const struct repair *r, struct error *e);
 /** @return 0; MILL_EREFUSED: the job has got another script meanwhile; as above; what the job says
  */
 int repair_take_over(struct repair *r, struct error *e);

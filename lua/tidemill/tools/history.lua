@@ -80,6 +80,7 @@ local function print_past(past)
          entry.text or describe_script(entry) }
    end
    printing.columns(rows)
+   if past.gone then printing.line("Earlier batches cannot be run again: " .. past.gone) end
 end
 
 --- Give the newest version the past, with the numbers of the versions that ran.

@@ -62,6 +62,7 @@ local function add_repair_options(command)
    command:flag("--yes", "Repair without asking.")
    command:option("--resend", "In a repair, send this webhook or function the rows that it has "
       .. "missed."):argname("OUTPUT"):count("*")
+   command:flag("--skip-edits", "In a repair, do not repeat the edits of state.")
    command:flag("--run-unsafe", "In a repair, run scripts that allow io, os or ffi again.")
 end
 

@@ -24,7 +24,7 @@ local function run(options, request, arguments)
    -- Whoever names a script and agrees to its difference means it to be the job's.
    if request.script then choices[#choices + 1] = { "--adopt", request.script } end
    arguments.data, arguments.resend = options.data, options.resend
-   arguments.shows_status = options.shows_status
+   arguments.shows_status, arguments.skips_edits = options.shows_status, options.skip_edits
    arguments.yes, arguments.check, arguments.consent = options.yes, options.check,
       options.run_unsafe
    arguments.request, arguments.choices = msgpack.encode(request), msgpack.encode(choices)
@@ -34,7 +34,7 @@ end
 --- The flags that mean nothing without a repair. @return string? message
 function M.stray(options, flag)
    local stray = options.yes and "--yes" or options.resend[1] and "--resend"
-      or options.run_unsafe and "--run-unsafe"
+      or options.run_unsafe and "--run-unsafe" or options.skip_edits and "--skip-edits"
    return stray and ("%s needs %s"):format(stray, flag)
 end
 
