@@ -46,12 +46,14 @@ struct list {
     struct state_look look;
     struct buffer states;
     uint32_t count;
+    bool has_held; /* keys that have only held records are in it */
 };
 
 static int add_state(struct list *l, const struct key_state *k, struct error *e)
 {
-    const struct state_shown *shown = &l->look.shown;
-    int rc = state_look_show(&l->look, k, e);
+    struct state_shown *shown = &l->look.shown;
+    int rc = l->has_held ? state_subject_show(&l->look.subject, k, shown, e)
+                         : state_look_show(&l->look, k, e);
     if (rc != 1) {
         return rc;
     }
@@ -103,11 +105,34 @@ static int add_states(struct list *l, struct slice request, struct error *e)
     return rc;
 }
 
+static void add_operators(const struct identity_set *members, struct buffer *into)
+{
+    struct error e;
+    const struct identity *meant = state_form_find(members, (struct slice){"", 0}, &e);
+    OWNED_BUFFER list = {.max = into->max};
+    uint32_t count = 0;
+    for (uint32_t k = 0; k < members->count; k++) {
+        const struct identity *i = &members->items[k];
+        if (i->is_present && state_form_of(i) != NULL) {
+            mill_pack_map(&list, 2);
+            pack_text(&list, "operator", i->identity);
+            pack_name(&list, "is_default");
+            mill_pack_boolean(&list, i == meant);
+            count++;
+        }
+    }
+    state_form_add_list(&list, count, into);
+}
+
 static int answer(struct store *store, const struct identity_set *members, struct slice request,
                   struct buffer *into, struct error *e)
 {
+    if (cell_find(request, "operators").size > 0) {
+        add_operators(members, into);
+        return 0;
+    }
     struct mill_cell name = cell_of_msgpack(cell_find(request, "operator"));
-    struct list l = {.states.max = into->max};
+    struct list l = {.states.max = into->max, .has_held = cell_find(request, "held").size > 0};
     int rc = state_look_open(&l.look, store, members,
                              (struct slice){name.ptr, name.kind == MILL_STRING ? name.len : 0}, e);
     rc = rc == 0 ? add_states(&l, request, e) : rc;

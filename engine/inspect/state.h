@@ -11,7 +11,9 @@
 #include "start/job.h"
 
 /** @param request  {operator = its name, key = value, after = value, limit = number}; names may be
- *      missing. `after` is the last key of a list: those that follow it come
+ *      missing. `after` is the last key of a list: those that follow it come. With `held`, so do
+ *      keys that have only held records. With `operators`, the answer is a list of {operator,
+ *      is_default} instead
  *  @param into  gets a list of {key = JSON text, value = the state, more = what else the key has,
  *      such as timers}; one of the last two may be missing
  *  @return 0; MILL_EINVAL: there is no such operator; what the store says */

@@ -284,7 +284,7 @@ end
 --- Ask for a key as it was typed, and, if there is none, for what it is as JSON.
 local function ask_state(options)
    local request = { operator = options.operator, limit = options.limit, key = options.key,
-      after = options.after and printed_key(options.after) }
+      held = true, after = options.after and printed_key(options.after) }
    local answer, err, code = engine.ask(options.data, "state", request)
    if answer and #answer == 0 and options.key then
       request.key = printed_key(options.key)
@@ -317,15 +317,31 @@ local function show_states(states, as_json)
    if not as_json then printing.columns(rows) end
 end
 
+--- Where no operator is named, the job chooses one of several.
+--- @return string? its name, string? a text about the others
+local function find_others(options)
+   local list = not options.operator and engine.ask(options.data, "state", { operators = true })
+   local chosen, others = nil, {}
+   for _, o in ipairs(list or {}) do
+      local name = o.operator and json.encode(o.operator)
+      if o.is_default then chosen = name else others[#others + 1] = name end
+   end
+   if not (chosen and others[1]) then return nil end
+   return chosen, "name another operator to see its state: " .. table.concat(others, ", ")
+end
+
 local function print_states(options)
+   local chosen, others = find_others(options)
    local answer, err, code = ask_state(options)
    if not answer then return code, err end
-   if #answer == 0 then
-      return options.key and 1 or 0, options.key and "there is no state of " .. options.key
-         or options.after and "there are no more" or "there is no state yet"
+   if #answer > 0 then
+      if chosen then engine.log("info", ("this is the state of %s; %s"):format(chosen, others)) end
+      show_states(answer, options.json)
+      return 0
    end
-   show_states(answer, options.json)
-   return 0
+   local text = options.key and "there is no state of " .. options.key
+      or options.after and "there are no more" or "there is no state yet"
+   return options.key and 1 or 0, chosen and ("%s in %s; %s"):format(text, chosen, others) or text
 end
 
 --- `tidemill state JOB [OPERATOR [KEY]]`
