@@ -50,7 +50,9 @@ static int give_span(lua_State *L, const struct span *s, struct error *e)
                : call(L, 1, e);
 }
 
-static int give_frame(lua_State *L, const struct fork_frame *frame, struct error *e)
+/* @param has_events  in and out: whether the running batch has had any */
+static int give_frame(lua_State *L, const struct fork_frame *frame, bool *has_events,
+                      struct error *e)
 {
     if (frame->kind == FORK_NOTE) {
         log_warn("%.*s", (int)frame->bytes.size, frame->bytes.data);
@@ -59,12 +61,18 @@ static int give_frame(lua_State *L, const struct fork_frame *frame, struct error
         source_text_push(L, &frame->script->text);
         return call(L, 1, e);
     } else if (frame->kind == FORK_TRACE) {
+        *has_events = true;
         comparing_clear();
         lua_getfield(L, OPTIONS, "on_event");
         lua_pushnumber(L, (double)frame->batch.number);
         lua_pushnumber(L, (double)frame->batch.time_ms);
         lua_pushlstring(L, frame->bytes.data, frame->bytes.size);
         return call(L, 3, e);
+    } else if (frame->kind == FORK_END && *has_events) {
+        *has_events = false;
+        comparing_clear();
+        lua_getfield(L, OPTIONS, "on_batch_end");
+        return call(L, 0, e);
     }
     return 0;
 }
@@ -88,6 +96,7 @@ static int follow(lua_State *L, struct fork *f, const struct span *s, struct err
 {
     struct fork_frame frame = {.kind = FORK_NOTE};
     uint64_t index = s->checkpoint;
+    bool has_events = false;
     int rc = fork_run_to(f, s->last.index, e);
     while (rc == 0 && frame.kind != FORK_REACHED && (rc = comparing_check(e)) == 0) {
         if (comparing_is_due()) {
@@ -95,7 +104,7 @@ static int follow(lua_State *L, struct fork *f, const struct span *s, struct err
         }
         if (fork_is_ready(f, WAIT_MS) && (rc = fork_next(f, &frame, e)) == 0) {
             index = frame.batch.index > index ? frame.batch.index : index;
-            rc = give_frame(L, &frame, e);
+            rc = give_frame(L, &frame, &has_events, e);
         }
     }
     return rc;

@@ -185,7 +185,7 @@ function M.capture(f, ...)
             for i = 1, select("#", ...) do parts[#parts + 1] = tostring((select(i, ...))) end
             return self
          end,
-         flush = function() end,
+         flush = function() return true end,
          text = function() return table.concat(parts) end,
       }
    end

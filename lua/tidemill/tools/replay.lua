@@ -67,11 +67,24 @@ local function nothing_happened(options, span)
       options.since and options.since ~= "all" and "; --since all goes further back" or "")
 end
 
+--- A label is `map "clean" at job.lua:7`, or has no name.
+local function is_meant(label, text)
+   return label == text or label:match("^%S+") == text or label:match('^%S+ "(.*)" at ') == text
+end
+
+local function others_got_it(options, passed_over)
+   local labels = {}
+   for label in pairs(passed_over) do labels[#labels + 1] = label end
+   table.sort(labels)
+   return ("no operator %s got the key %s; these did: %s")
+      :format(options.operator, options.key, table.concat(labels, ", "))
+end
+
 --- Takes the events of the fork, and puts the changes of the job between them.
 local function new_listener(options, test)
    local teller = not options.json and telling.new(options.key)
    local changes, next_change = {}, 1
-   local listener = { count = 0 }
+   local listener = { count = 0, passed_over = {} }
 
    local function tell_changes(batch)
       while changes[next_change] and changes[next_change].batch <= batch do
@@ -92,15 +105,21 @@ local function new_listener(options, test)
    function listener.on_script(text) listener.script = text end
 
    function listener.on_event(batch, time, members)
-      listener.count = listener.count + 1
+      local event = (teller or test or options.operator) and json.decode("{" .. members .. "}")
+      if event then event.batch, event.time = batch, time end
       if not members:find('^"kind":"start"') then tell_changes(batch) end
-      if teller or test then
-         local event = json.decode("{" .. members .. "}")
-         event.batch, event.time = batch, time
-         if test then test.add(event) end
-         if teller then teller.tell(event) end
+      if test then test.add(event) end
+      if options.operator and not is_meant(event.operator, options.operator) then
+         listener.passed_over[event.operator] = true
+         return false
       end
-      if not teller then print_json(batch, time, members) end
+      listener.count = listener.count + 1
+      if teller then teller.tell(event, #members) else print_json(batch, time, members) end
+      return is_unread()
+   end
+
+   function listener.on_batch_end()
+      if teller then teller.flush() end
       return is_unread()
    end
 
@@ -112,7 +131,7 @@ local function new_listener(options, test)
    return listener
 end
 
----@param options table of the command line: data, key, since, json, save_test, run_unsafe
+---@param options table data, key, operator, since, json, save_test, run_unsafe
 ---@return integer exit code, string? message
 function M.main(options)
    if not options.key then return 2, "replay: name a key with --key" end
@@ -126,9 +145,13 @@ function M.main(options)
       keys = keys_of(options.key), since = options.since, run_unsafe = options.run_unsafe,
       shows_status = options.shows_status, on_span = listener.on_span,
       on_script = listener.on_script, on_event = listener.on_event,
+      on_batch_end = listener.on_batch_end,
    })
    if code ~= 0 then return code, text end
-   if listener.count == 0 then return 1, nothing_happened(options, listener.span) end
+   if listener.count == 0 then
+      return 1, next(listener.passed_over) and others_got_it(options, listener.passed_over)
+         or nothing_happened(options, listener.span)
+   end
    listener.finish()
    if not test then return 0 end
    local err = test.save(options.save_test, listener.script, listener.span)

@@ -5,7 +5,10 @@ local printing = require "tidemill.tools.printing"
 local M = {}
 
 local SHOWN_MAX = 1000 -- bytes of a value
+local HELD_MAX = 2 ^ 20 -- bytes of the events that are sorted by operator at a time
 local BOLD, RED, GREEN, YELLOW = 1, 31, 32, 33
+local WINDOWS = { tumbling = true, sliding = true, session = true }
+local KEPT = { value = true, version = true, held = true, timers = true, timeout = true }
 
 --- A value in one line.
 local function show(value)
@@ -14,6 +17,37 @@ local function show(value)
    if #text <= SHOWN_MAX then return text end
    return ("%s... (%s; --json has all)"):format(
       (text:sub(1, SHOWN_MAX):gsub("[\192-\255][\128-\191]*$", "")), printing.size(#text))
+end
+
+--- @return any a copy of a list, with these fields of its items as times of day
+local function with_times(list, ...)
+   if type(list) ~= "table" or type(list[1]) ~= "table" then return list end
+   local copy = {}
+   for i, item in ipairs(list) do
+      if type(item) ~= "table" then return list end
+      copy[i] = {}
+      for name, value in pairs(item) do copy[i][name] = value end
+      for _, name in ipairs { ... } do
+         if type(item[name]) ~= "number" then return list end
+         copy[i][name] = printing.time(item[name])
+      end
+   end
+   return copy
+end
+
+--- All that an operator keeps of a key. The script's own values stay as they are.
+local function show_kept(kept, operator)
+   if WINDOWS[operator:match("^%l+")] then return show(with_times(kept, "start", "end")) end
+   if type(kept) ~= "table" or not (kept.timers or kept.held or kept.timeout) then
+      return show(kept)
+   end
+   for name in pairs(kept) do
+      if not KEPT[name] then return show(kept) end
+   end
+   local is_time = kept.value ~= nil and type(kept.timeout) == "number"
+   return show { value = kept.value, version = kept.version, held = with_times(kept.held, "time"),
+      timers = with_times(kept.timers, "at"),
+      timeout = is_time and printing.time(kept.timeout) or kept.timeout }
 end
 
 local function line(colour, text)
@@ -40,23 +74,24 @@ end
 local tell = {}
 
 local function tell_state(event, story)
-   local first, second = change(show(event.before), show(event.after))
+   local after = show_kept(event.after, event.operator)
+   local first, second = change(show_kept(event.before, event.operator), after)
    local told = story.states[event.operator]
-   story.states[event.operator] = show(event.after)
+   story.states[event.operator] = after
    if second and first == told then return step(nil, "state", "-> " .. second) end
    step(nil, "state", first)
    if second then step(nil, "", "-> " .. second) end
 end
 
 function tell.start(event, story)
-   story.states[event.operator] = show(event.after)
-   step(nil, "state", show(event.after))
+   story.states[event.operator] = show_kept(event.after, event.operator)
+   step(nil, "state", story.states[event.operator])
 end
 
 --- Calls have told the value. The end of their batch adds timers, and records that wait.
 function tell.state(event, story)
    if story.called[event.operator] ~= event.batch then return tell_state(event, story) end
-   step(nil, "keeps", show(event.after))
+   step(nil, "keeps", show_kept(event.after, event.operator))
 end
 
 function tell.record(event)
@@ -66,7 +101,8 @@ end
 function tell.call(event, story)
    local what = event.cause == "record" and show(event.value)
       or event.timer and show(event.timer) or ""
-   local word = event.cause == "record" and story.waits[event.operator] and "due" or event.cause
+   local is_due = event.cause == "record" and story.waits[event.operator] and not event.is_paired
+   local word = is_due and "due" or event.cause
    step(nil, word, ((what .. at(event)):gsub("^ +", "")))
    tell_state(event, story)
 end
@@ -85,9 +121,9 @@ function tell.late(event) step(YELLOW, "late", (event.reason:gsub("^late: ", "")
 
 --- Whether an event says nothing that the calls of its operator do not.
 local function is_needless(event, story)
-   return event.is_called
+   return event.is_called or event.kind == "record" and event.is_paired
       or event.kind == "state" and story.called[event.operator] == event.batch
-         and story.states[event.operator] == show(event.after)
+         and story.states[event.operator] == show_kept(event.after, event.operator)
 end
 
 local function begin_batch(event, story)
@@ -128,25 +164,68 @@ local function sum_up(counts)
    return table.concat(parts, ", ")
 end
 
+local function tell_event(event, story)
+   count(story, event)
+   if is_needless(event, story) then return end
+   begin_batch(event, story)
+   if not tell[event.kind] then
+      story.operator = nil
+      local says_kind = event.text:sub(1, #event.kind) == event.kind
+      return line(YELLOW, "  " .. (says_kind and "" or event.kind .. ": ") .. event.text)
+   end
+   begin_operator(event, story)
+   tell[event.kind](event, story)
+end
+
+--- A record whose time comes in its own batch is told once, by its call.
+local function pair_with_calls(events)
+   local waiting = {}
+   for _, event in ipairs(events) do
+      local waits = event.kind == "record" and not event.is_called
+      if event.event_time and (waits or event.cause == "record") then
+         local name = json.encode { event.event_time, event.value }
+         waiting[name] = waiting[name] or {}
+         local record = not waits and table.remove(waiting[name])
+         if waits then table.insert(waiting[name], event) end
+         if record then record.is_paired, event.is_paired = true, true end
+      end
+   end
+end
+
 ---@param key string as it was typed
----@return table {tell = function(event), finish = function()}
+---@return table {tell = function(event, its size), flush = function(), finish = function()}
 function M.new(key)
    local story = { key = key, counts = {}, states = {}, called = {}, waits = {} }
    local teller = {}
+   local groups, held_size, first = {}, 0, nil -- the events of a batch, by operator
 
-   function teller.tell(event)
-      count(story, event)
-      if is_needless(event, story) then return end
-      begin_batch(event, story)
-      if not tell[event.kind] then
-         story.operator = nil
-         return line(YELLOW, ("  %s: %s"):format(event.kind, event.text))
+   function teller.flush()
+      for _, events in ipairs(groups) do
+         pair_with_calls(events)
+         for _, event in ipairs(events) do tell_event(event, story) end
       end
-      begin_operator(event, story)
-      tell[event.kind](event, story)
+      groups, held_size, first = {}, 0, nil
    end
 
-   function teller.finish() line(nil, sum_up(story.counts)) end
+   function teller.tell(event, size)
+      local waits = tell[event.kind] and event.kind ~= "start"
+      if not waits or held_size > HELD_MAX or first and first.batch ~= event.batch then
+         teller.flush()
+      end
+      if not waits then return tell_event(event, story) end
+      local name = event.operator .. show(event.key)
+      if not groups[name] then
+         groups[name] = {}
+         groups[#groups + 1] = groups[name]
+      end
+      table.insert(groups[name], event)
+      held_size, first = held_size + (size or 0), first or event
+   end
+
+   function teller.finish()
+      teller.flush()
+      line(nil, sum_up(story.counts))
+   end
    return teller
 end
 

@@ -13,7 +13,7 @@ local function told(events)
       teller.finish()
       return 0
    end)
-   return (out:gsub("^[^\n]*batch 1, [^\n]*\n", ""))
+   return (out:gsub("^[^\n]*batch 1, [^\n]*\n", ""):gsub("\27%[%d+m", ""))
 end
 
 it("a call stands for its record, and for the state after the batch", function()
@@ -31,4 +31,15 @@ end)
 
 it("a long value is cut between two characters", function()
    assert.truthy(told { { kind = "record", value = ("ë"):rep(2000) } }:find("ë... (3.9", 1, true))
+end)
+
+it("a repair is named once", function()
+   assert.equal("  repaired: since 2\n  retry: 5 letters\n0 records, 0 rows\n",
+      told { { kind = "repair", text = "repaired: since 2" },
+         { kind = "retry", text = "5 letters" } })
+end)
+
+it("the script's own numbers are not shown as times", function()
+   local after = { timeout = 30, timers = { { at = 5 } }, name = "x" }
+   assert.truthy(told { { kind = "state", after = after } }:find('"at":5', 1, true))
 end)
