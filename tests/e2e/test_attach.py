@@ -92,6 +92,8 @@ def the_past_of_a_step_is_a_stream(place):
     check_equal(list(job.data.glob("past/forks/*")), [], "files that are left")
 
     typed(job, 'past("nope")').exits(1).says('no step "nope"; it has: .*total')
+    typed(job, 'past("nope")').exits(1).says("the script's variables: .*events")
+    typed(job, 'past("users"):describe()').exits(1).says(r"write describe\(stream\)")
     typed(job, 'past("users", "soon")').exits(1).says("soon")
     typed(job, "past(mill.stream{1})").exits(1).says("does not have this stream")
     typed(job, 'past("users")\nsave "x.lua"').exits(1).says(r"needs past\(\)")

@@ -46,9 +46,10 @@ local function running_nodes(job)
 end
 
 local function refuse(nodes, wanted)
-   local names = {}
+   local names, seen = {}, {}
    for _, node in ipairs(nodes) do
-      if not node.output then names[#names + 1] = node.name or node.kind end
+      local name = not node.output and (node.name or node.kind)
+      if name and not seen[name] then names[#names + 1], seen[name] = name, true end
    end
    error(("the job has no step %q; it has: %s"):format(wanted, table.concat(names, ", ")), 0)
 end

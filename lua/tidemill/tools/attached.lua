@@ -177,10 +177,17 @@ local function warn_about_reloads(data, first_batch)
    end
 end
 
-local function read_past(data, step, since, run_unsafe)
+local function add_variables(world, err)
+   local names = public_names(world.attached.streams)
+   if not (names[1] and err:find("the job has no step", 1, true)) then return err end
+   return ("%s; the script's variables: %s"):format(err, table.concat(names, ", "))
+end
+
+local function read_past(world, data, step, since, run_unsafe)
    local found, err = engine.past_rows(data, { since = since, run_unsafe = run_unsafe,
       request = msgpack.encode { steps = steps.ONE .. step } })
-   if not found then error(err == "stopped" and err or "past: " .. err, 0) end
+   if err == "stopped" then error(err, 0) end
+   if not found then error("past: " .. add_variables(world, err), 0) end
    warn_about_reloads(data, found.batch)
    return { files = found.files, value = { folder = found.folder, is_wrapped = found.wrapped > 0,
       shape = (found.step or ""):sub(#steps.PREFIX + 1) } }
@@ -196,7 +203,7 @@ local function make_past(world, data, run_unsafe)
       local step = step_of(world, data, operator)
       local question = step .. "\n" .. (since or "all")
       collectgarbage() -- removes the files of rows that nothing needs
-      local answer = answers:find_past(question) or read_past(data, step, since, run_unsafe)
+      local answer = answers:find_past(question) or read_past(world, data, step, since, run_unsafe)
       answer.question, open[answer.files] = question, true
       answers:add("past", answer)
       return stream_of(world.job, answer.value)

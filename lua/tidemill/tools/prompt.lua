@@ -41,6 +41,9 @@ local function add_guess(world, text)
    if first:find("; write ", 1, true) then return text end
    local word = first:match("has no [%l ]*\"([%w_]+)\"") or first:match("global '([%w_]+)'")
    if not word then return text end
+   if word == "describe" and first:find("a stream has no operator", 1, true) then
+      return ("%s; write describe(stream)%s"):format(first, rest)
+   end
    local guess = similar.find(word, completion.names_of(world.env))
       or similar.find(word, completion.names_of(rawget(world.env, "mill")))
       or similar.find(word, world:methods())
