@@ -639,6 +639,7 @@ static struct watermark_cause cause_of_late(const struct times *t, uint32_t stag
     return cause;
 }
 
+/* A retried letter is late because it has waited, whatever moved the watermark. */
 static void explain_late(const struct times *t, const struct pool *pool)
 {
     const struct graph *g = t->job->graph;
@@ -647,7 +648,7 @@ static void explain_late(const struct times *t, const struct pool *pool)
     for (uint32_t w = 0; w < host_count; w++) {
         for (uint32_t i = 0; i < hosts[w]->counts.reasons.count; i++) {
             struct reason *reason = &hosts[w]->counts.reasons.items[i];
-            if (reason->kind == REASON_LATE &&
+            if (reason->kind == REASON_LATE && !hosts[w]->epoch.is_retry &&
                 g->operators[reason->operator_id].role == ROLE_STAGE) {
                 reason->cause = cause_of_late(t, graph_stage_of(g, reason->operator_id));
             }

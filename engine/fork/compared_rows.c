@@ -1,10 +1,14 @@
 #include "fork/compared_rows.h"
 
+#include <stdlib.h>
+
 #include "base/check.h"
 #include "base/memory.h"
 #include "base/text.h"
 #include "data/json/json.h"
 #include "data/json/json_read.h"
+#include "format/letters/letter.h"
+#include "script/letters/feed.h"
 
 #define WAITING_BYTES_MAX (32 * MIB) /* in the difference; then they go to its store */
 #define HELD_BYTES_MAX    (8 * MIB)  /* of all outputs; then they go to the difference */
@@ -276,6 +280,30 @@ static void count_rejects(struct compared_rejects *c, enum difference_side side,
     *(side == DIFFERENCE_BEFORE ? &c->before : &c->after) += count;
 }
 
+/* A letter of the span cancels against itself on the other side. Those that the retry leaves are
+ * written again, though they do not fail. */
+static int take_fed(struct compared_rows *r, enum difference_side side,
+                    const struct fork_frame *frame, struct error *e)
+{
+    struct compared_rejects *c = &r->rejects[COMPARED_FAILED];
+    uint64_t *count = side == DIFFERENCE_BEFORE ? &c->before : &c->after;
+    enum difference_side other = side == DIFFERENCE_BEFORE ? DIFFERENCE_AFTER : DIFFERENCE_BEFORE;
+    struct slice rest = frame->bytes;
+    struct fork_frame one = *frame;
+    bool is_of_span = false;
+    int rc = 0;
+    *count += frame->row_count;
+    while (rc == 0 && letter_next_line(&rest, &one.bytes)) {
+        if (one.bytes.size > 0 && one.bytes.data[0] == FEED_MARK) { /* a line end follows */
+            is_of_span = strtoull(one.bytes.data + 1, NULL, 10) >= r->first_batch;
+        } else if (one.bytes.size > 0 && is_of_span && *count > 0) {
+            --*count;
+            rc = take_letters(r, COMPARED_FAILED, other, &one, e);
+        }
+    }
+    return rc;
+}
+
 int compared_rows_take(struct compared_rows *r, enum difference_side side,
                        const struct fork_frame *frame, struct error *e)
 {
@@ -293,7 +321,11 @@ int compared_rows_take(struct compared_rows *r, enum difference_side side,
         count_rejects(&r->rejects[COMPARED_FAILED], side, frame->failed);
         count_rejects(&r->rejects[COMPARED_LATE], side, frame->late);
         return 0;
+    case FORK_FED:
+        return take_fed(r, side, frame, e);
     case FORK_BATCH:
+        r->first_batch = r->first_batch == 0 ? frame->batch.number : r->first_batch;
+        return 0;
     case FORK_RETRIED:
     case FORK_TRACE:
     case FORK_NOTE:

@@ -4,7 +4,8 @@
  *
  * Mostly both sides give the same bytes. So rows without keys are held until the other side's come,
  * and cancel without being looked at. A record that failed or was late is compared without its
- * operator and its reason, whose line numbers move with each edit of the script.
+ * operator and its reason, whose line numbers move with each edit of the script. A dead letter that
+ * a retry takes is taken back, so a record counts once however often it fails.
  *
  * @thread one
  */
@@ -50,6 +51,7 @@ struct compared_rows {
 
     struct compared_track *tracks; /**< one for each output */
     uint32_t *of_script[2];        /**< by side: the index in `outputs` of each of its script's */
+    uint64_t first_batch;          /**< its number; 0: none has begun */
     size_t held_bytes;
     struct buffer name;
 };

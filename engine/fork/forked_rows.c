@@ -181,11 +181,21 @@ static int send_output(struct forked_out *out, struct commit *c, uint32_t output
     return rc == 0 && held.size > 0 ? send_whole(out, c, head, &held, e) : rc;
 }
 
+static int send_fed(struct forked_out *out, const struct retry *r, struct error *e)
+{
+    struct wire_head head = {.kind = FORK_FED};
+    for (uint32_t i = 0; i < LETTER_VERDICTS; i++) {
+        head.count += i == LETTER_FED ? 0 : r->feed.verdicts[i];
+    }
+    return r->text.size > 0 ? forked_send(out, head, buffer_slice(&r->text), e) : 0;
+}
+
 int forked_send_rows(struct forked_out *out, struct commit *c, struct error *e)
 {
     struct slice used = buffer_slice(&c->retry.used);
     int rc =
         used.size > 0 ? forked_send(out, (struct wire_head){.kind = FORK_RETRIED}, used, e) : 0;
+    rc = rc == 0 ? send_fed(out, &c->retry, e) : rc;
     for (uint32_t i = 0; i < c->job->graph->output_count && rc == 0; i++) {
         rc = send_output(out, c, i, e);
     }

@@ -16,6 +16,7 @@ enum fork_frame_kind {
     FORK_FAILED,   /**< the same of the dead letters: lines of JSON */
     FORK_LATE,     /**< the same of the late records */
     FORK_RETRIED,  /**< `bytes`: struct retry_letter, its own earlier letters that it has fed in */
+    FORK_FED,      /**< `bytes`: the text of a retry (epoch/retry/retry.h); it leaves `row_count` */
     FORK_TRACE,    /**< `bytes`: what has happened to the traced key */
     FORK_END,      /**< `batch` is committed; it has read `records` */
     FORK_NOTE,     /**< `bytes`: a sentence for the user */

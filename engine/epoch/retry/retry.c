@@ -31,6 +31,7 @@ struct retry_own {
     uint32_t capacity;
     struct own_slot *slots;
     size_t slot_count; /* a power of two */
+    uint64_t fed_then; /* how many letters the job fed in the running epoch */
 };
 
 void retry_open(struct retry *r)
@@ -54,15 +55,23 @@ void retry_close(struct retry *r)
     buffer_deinit(&r->used);
 }
 
+/* It begins with the job's own count, also in a repaired past. */
+static char *describe(const struct retry *r)
+{
+    uint64_t fed = r->feed.verdicts[LETTER_FED];
+    uint64_t then = r->own != NULL && r->own->fed_then > fed ? r->own->fed_then : fed;
+    OWNED char *spared = text_format("; after a repair, %" PRIu64 " needed no retry", then - fed);
+    return text_format("%" PRIu64 " dead %s retried%s", then,
+                       then == 1 ? "letter was" : "letters were", then > fed ? spared : "");
+}
+
 void retry_record(const struct retry *r, struct job *job, struct past_batch *b)
 {
     if (!r->is_posted) {
         return;
     }
     char name[sizeof(uint64_t)];
-    uint64_t fed = r->feed.verdicts[LETTER_FED];
-    OWNED char *remark =
-        text_format("%" PRIu64 " dead %s retried", fed, fed == 1 ? "letter was" : "letters were");
+    OWNED char *remark = describe(r);
     bytes_put_u64(name, past_put_blob(job->data->past, b, buffer_slice(&r->text)));
     past_add(b, PAST_RETRY, 0, (struct slice){name, sizeof name});
     past_add(b, PAST_REMARK, PAST_RETRY, (struct slice){remark, strlen(remark)});
@@ -197,6 +206,9 @@ int retry_take_recorded(struct retry *r, const struct job *job, const struct pas
     if (job->options.is_as_recorded) {
         return blob_read(blobs, bytes_get_u64(name.data), &r->text, e);
     }
+    struct slice remark = past_find(b, PAST_REMARK, PAST_RETRY);
+    OWNED char *said = text_format("%.*s", (int)remark.size, remark.size > 0 ? remark.data : "");
+    own_of(r, job)->fed_then = strtoull(said, NULL, 10);
     OWNED_BUFFER all = {.max = RETRY_TEXT_BYTES_MAX};
     int rc = blob_read(blobs, bytes_get_u64(name.data), &all, e);
     if (rc == 0) {

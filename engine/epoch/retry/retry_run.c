@@ -24,6 +24,8 @@ struct retry_run {
     struct arena arena;
     struct texts names;
     uint32_t other_files;
+    uint64_t oldest_batch; /* of the files */
+    uint64_t newest_batch;
     uint32_t next_file;
     uint64_t offset; /* in that file */
     uint64_t all_bytes;
@@ -70,6 +72,18 @@ static uint64_t size_of(const struct data_folder *d, const char *name)
     return entry.exists && !entry.is_folder ? entry.size : 0;
 }
 
+/* The batches of other stores are not in this one's past. */
+static uint64_t batch_of(const struct data_folder *d, const char *name)
+{
+    char store8[STORE8_BYTES + 1];
+    uint64_t batch = 0;
+    struct target target;
+    target_init(&target, &d->disk, d->dead_letters, d->store_id);
+    bool is_own = target_parse_part(name, store8, &batch) && strcmp(store8, target.store8) == 0;
+    target_deinit(&target);
+    return is_own ? batch : 0;
+}
+
 static int list_files(struct retry_run *x, struct driver *d, struct error *e)
 {
     x->has_list = true;
@@ -77,6 +91,9 @@ static int list_files(struct retry_run *x, struct driver *d, struct error *e)
     int rc = letter_files_settle(d->job->data, e);
     rc = rc == 0 ? letter_files_list(d->job->data, &x->names, &x->other_files, e) : rc;
     for (uint32_t i = 0; i < x->names.count; i++) {
+        uint64_t batch = batch_of(d->job->data, x->names.items[i]);
+        x->oldest_batch = i == 0 || batch < x->oldest_batch ? batch : x->oldest_batch;
+        x->newest_batch = batch > x->newest_batch ? batch : x->newest_batch;
         x->all_bytes += size_of(d->job->data, x->names.items[i]);
     }
     return rc;
@@ -101,18 +118,6 @@ static bool are_all_left(struct retry_run *x, struct slice lines)
         x->verdicts[i] += verdicts[i];
     }
     return verdicts[LETTER_FED] == 0;
-}
-
-/* The batches of other stores are not in this one's past. */
-static uint64_t batch_of(const struct data_folder *d, const char *name)
-{
-    char store8[STORE8_BYTES + 1];
-    uint64_t batch = 0;
-    struct target target;
-    target_init(&target, &d->disk, d->dead_letters, d->store_id);
-    bool is_own = target_parse_part(name, store8, &batch) && strcmp(store8, target.store8) == 0;
-    target_deinit(&target);
-    return is_own ? batch : 0;
 }
 
 /* A file with nothing to feed stays as it is. */
@@ -203,13 +208,15 @@ static void pack_answer(const struct retry_run *x, const struct job *job, struct
         [LETTER_FED] = "fed",         [LETTER_GONE] = "gone",      [LETTER_AMBIGUOUS] = "ambiguous",
         [LETTER_CHANGED] = "changed", [LETTER_CUT] = "cut",        [LETTER_LACKS] = "incomplete",
         [LETTER_PASSED] = "passed",   [LETTER_FOREIGN] = "foreign"};
-    mill_pack_map(into, 6 + LETTER_VERDICTS);
+    mill_pack_map(into, 8 + LETTER_VERDICTS);
     for (uint32_t i = 0; i < LETTER_VERDICTS; i++) {
         pack_number(into, names[i], (double)x->verdicts[i]);
     }
     pack_number(into, "failed", (double)x->failed);
     pack_number(into, "late", (double)x->late);
     pack_number(into, "other_files", x->other_files);
+    pack_number(into, "oldest_batch", (double)x->oldest_batch);
+    pack_number(into, "newest_batch", (double)x->newest_batch);
     pack_name(into, "is_whole");
     mill_pack_boolean(into, x->has_list && !x->is_over && x->next_file == x->names.count);
     pack_name(into, "keeps_late");

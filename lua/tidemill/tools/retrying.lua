@@ -7,18 +7,16 @@ local count = printing.count
 
 local M = {}
 
-local REPAIR = "`tidemill reload %s --since WHEN` runs their batches again, if the past is kept"
-
---- Why letters are left, in the order in which it is said.
+--- Why letters are left, in the order in which it is said. %s is what repair_of() says.
 local LEFT = {
-   { "gone", "the script does not have the operator or source that rejected them. " .. REPAIR },
+   { "gone", "the script does not have the operator or source that rejected them. %s" },
    { "ambiguous", "an earlier release wrote them, and several operators or branches may be "
       .. "theirs. Put the operator on the line that they name" },
-   { "changed", "the lists or branches before or beside their operator have changed. " .. REPAIR },
+   { "changed", "the lists or branches before or beside their operator have changed. %s" },
    { "cut", "they have only a part of their record. Give the record to the job as new input" },
-   { "incomplete", "they do not have all that their operator got. " .. REPAIR },
+   { "incomplete", "they do not have all that their operator got. %s" },
    { "passed", "their operator takes records in the order of time, and the watermark has passed "
-      .. "them. " .. REPAIR },
+      .. "them. %s" },
    { "foreign", "these lines are no dead letters. Remove them" },
 }
 
@@ -28,6 +26,27 @@ local function left_of(answer)
    local left = 0
    for _, why in ipairs(LEFT) do left = left + answer[why[1]] end
    return left
+end
+
+--- Letters that an earlier retry has written again are older than their file.
+--- @return string? a --since that reaches the letters' records, table? the past
+local function find_since(answer, data)
+   local past = engine.past(data)
+   if not past or answer.oldest_batch < past.batch then return nil, past end
+   for _, entry in ipairs(past.entries) do
+      if entry.kind == "retry" and entry.batch >= answer.oldest_batch
+         and entry.batch <= answer.newest_batch then
+         return past.is_whole and "all" or nil, past
+      end
+   end
+   return ("batch:%.0f"):format(answer.oldest_batch), past
+end
+
+local function repair_of(since, past, name)
+   if not past then return "No past is kept, so their batches cannot be run again" end
+   local command = ("`tidemill reload %s --since %s` runs"):format(name, since or "all")
+   return since and command .. " their batches again"
+      or ("%s the batches from %.0f on again; older ones are not kept"):format(command, past.batch)
 end
 
 local function print_outcome(answer, options)
@@ -43,7 +62,7 @@ local function print_outcome(answer, options)
       local place = answer.keeps_late and "kept in " .. options.data .. "/late"
          or 'dropped (late = "drop")'
       printing.line(say(answer.late, "came too late, " .. place, "would come too late, " .. place)
-         .. ": the watermark has passed their time. " .. REPAIR:format(options.name))
+         .. ": the watermark has passed their time. " .. options.repair)
    end
 end
 
@@ -57,7 +76,7 @@ local function print_answer(answer, options)
    print_outcome(answer, options)
    for _, why in ipairs(LEFT) do
       if answer[why[1]] > 0 then
-         printing.line(("%s left: %s"):format(count(answer[why[1]]), why[2]:format(options.name)))
+         printing.line(("%s left: %s"):format(count(answer[why[1]]), why[2]:format(options.repair)))
       end
    end
    if answer.other_files > 0 then
@@ -118,12 +137,31 @@ local function go_to_job(options)
    if engine.change_folder(folder) then options.data, options.script = data, script end
 end
 
+--- The job runs the texts that it has loaded, whatever their files have.
+local function warn_of_edits(options)
+   local now = engine.ask(options.data, "history", { number = 1 })
+   local folder = now and now.text and engine.job_folder(options.data)
+   if not folder then return end
+   local files = { now }
+   for _, module in pairs(now.modules or {}) do files[#files + 1] = module end
+   for _, file in ipairs(files) do
+      local path = file.path:find("^/") and file.path or folder .. "/" .. file.path
+      local text = require("tidemill.tools.launch").read_file(path)
+      if text and text ~= file.text then
+         return engine.log("warn", ("%s has changed, but the job retries with the script that it "
+            .. "runs; `tidemill reload %s` loads the file")
+            :format(printing.short_path(path), options.name))
+      end
+   end
+end
+
 --- @param options table data, job, script, check, json
 --- @return integer exit code, string? message
 function M.main(options)
    options.name = options.job or "--data " .. options.data
    local answer, err, code
    if engine.is_running(options.data) then
+      warn_of_edits(options)
       answer, err, code = engine.ask(options.data, "retry", { check = options.check or false },
          progress_of(options))
    else
@@ -132,6 +170,11 @@ function M.main(options)
    end
    if not answer then return code, err end
    answer.left = left_of(answer)
+   if answer.left + answer.late > 0 then
+      local since, past = find_since(answer, options.data)
+      answer.since, options.repair = since, repair_of(since, past, options.name)
+   end
+   answer.oldest_batch, answer.newest_batch = nil, nil
    if options.json then printing.json(answer) else print_answer(answer, options) end
    return answer.is_whole and 0 or 1
 end
