@@ -282,9 +282,10 @@ local function printed_key(text)
 end
 
 --- Ask for a key as it was typed, and, if there is none, for what it is as JSON.
-local function ask_state(options)
+--- @param with_held boolean? keys that have only held records count too
+local function ask_state(options, with_held)
    local request = { operator = options.operator, limit = options.limit, key = options.key,
-      held = true, after = options.after and printed_key(options.after) }
+      held = with_held, after = options.after and printed_key(options.after) }
    local answer, err, code = engine.ask(options.data, "state", request)
    if answer and #answer == 0 and options.key then
       request.key = printed_key(options.key)
@@ -330,9 +331,16 @@ local function find_others(options)
    return chosen, "name another operator to see its state: " .. table.concat(others, ", ")
 end
 
+--- Keys that have only held records are shown in place of nothing.
+local function find_states(options)
+   local answer, err, code = ask_state(options)
+   if answer and #answer == 0 and not options.after then return ask_state(options, true) end
+   return answer, err, code
+end
+
 local function print_states(options)
    local chosen, others = find_others(options)
-   local answer, err, code = ask_state(options)
+   local answer, err, code = find_states(options)
    if not answer then return code, err end
    if #answer > 0 then
       if chosen then engine.log("info", ("this is the state of %s; %s"):format(chosen, others)) end
