@@ -4,6 +4,7 @@
  * A join may keep records that have expired, until it next looks at their key. They are not shown.
  * A detached key has all its records in its header, since parts are known by the numbers of epochs.
  */
+#include "base/text.h"
 #include "data/pack.h"
 #include "stage/join_kept.h"
 #include "stage/join_show.h"
@@ -45,6 +46,9 @@ static int read_records(const struct state_subject *s, const struct key_state *k
 static int add_side(const struct state_subject *s, struct slice records, uint8_t side,
                     double closed_ms, struct buffer *into, struct error *e)
 {
+    /* On a side that is never given alone, the mark depends on which record came first. */
+    bool gives_lonely = text_starts_with(s->kind, "full_") ||
+                        text_starts_with(s->kind, side == 0 ? "left_" : "right_");
     OWNED_BUFFER list = {.max = into->max};
     struct join_record r;
     size_t at = 0;
@@ -55,8 +59,9 @@ static int add_side(const struct state_subject *s, struct slice records, uint8_t
             continue;
         }
         count++;
-        mill_pack_map(&list, 2u + r.is_matched);
-        if (r.is_matched) {
+        bool is_matched = r.is_matched && gives_lonely;
+        mill_pack_map(&list, 2u + is_matched);
+        if (is_matched) {
             pack_name(&list, "matched");
             mill_pack_boolean(&list, true);
         }

@@ -143,7 +143,7 @@ static int match(struct joins *w, struct slice key, struct join_record *r, bool 
         const struct join_record *sides[] = {r->side == 0 ? r : other, r->side == 0 ? other : r};
         if (meet(w, sides[0], sides[1])) {
             join_keep_match(&w->keep, other);
-            r->is_matched = w->keep.gives_lonely[r->side]; /* as for the other */
+            r->is_matched = true;
             rc = give(w, key, sides, e);
         }
     }
