@@ -235,11 +235,13 @@ static int match_by_identity(const struct identity_set *old, struct identity_set
                              i->line, o->identity, o->identity, i->detail, o->detail);
         }
         if (differs) {
-            return error_set(e, MILL_EREFUSED,
-                             "%s: the windows of \"%s\" are %s now, and were %s in the data "
-                             "directory; their contents cannot be used. Give the new ones another "
-                             "name, and drop the old ones' state with --drop-state %s",
-                             i->line, o->identity, i->detail, o->detail, o->identity);
+            return error_set(
+                e, MILL_EREFUSED,
+                "%s: the windows of \"%s\" are %s now, and were %s in the data "
+                "directory; their contents cannot be used. Give the new ones another "
+                "name, and drop the old ones' state with --drop-state %s\nOr fill them "
+                "from the job's past, if it keeps one: tidemill reload JOB --since WHEN",
+                i->line, o->identity, i->detail, o->detail, o->identity);
         }
         if (o != NULL) {
             take(i, o);

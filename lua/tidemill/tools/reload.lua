@@ -17,6 +17,15 @@ local function say(line)
    io.stdout:flush()
 end
 
+--- The way on for a job that has run, and is stopped.
+local function add_advice(err, data, request)
+   if not (err:find("^no job runs") and engine.real_path(data .. "/store")) then return err end
+   return err .. (request.stored
+      and ("; `tidemill run --stored %d` starts it with that version, and `undo --repair` also "
+         .. "works on a stopped job"):format(request.stored)
+      or "; a start runs the script as it is now, and `reload --since` also works on a stopped job")
+end
+
 ---@param options table of the command line: data, check
 ---@param request table see engine/reload/reload.h
 ---@return integer exit code, string? message
@@ -27,7 +36,7 @@ function M.main(options, request)
       name_script(request, path)
    end
    local epoch, err, code = engine.ask(options.data, "reload", request, say)
-   if not epoch then return code, err end
+   if not epoch then return code, err and add_advice(err, options.data, request) end
    if not options.check then engine.log("info", ("reloaded, from batch %.0f on"):format(epoch)) end
    return 0
 end
