@@ -42,14 +42,24 @@ static void add_modules(struct buffer *b, const struct named_texts *list)
     }
 }
 
-/* @param repair_from  the first epoch of what was withdrawn for it, and is not repaired; or 0 */
-static void add_version(struct buffer *b, const struct source_text *s, bool with_text,
-                        uint64_t repair_from)
+static void add_all_values(struct buffer *b, const struct source_text *s)
 {
+    add_values(b, "set", &s->args);
+    add_values(b, "option", &s->overrides);
+    add_names(b, "allow", &s->allow);
+}
+
+/* @param before  as versions_read_values_before gives it; or NULL */
+static void add_version(struct buffer *b, const struct source_text *s, uint32_t number,
+                        bool with_text, const struct withdrawn *w, const struct source_text *before)
+{
+    uint64_t repair_from = number == 1 ? w->since : 0;
+    bool is_withdrawn = withdrawn_has(w, source_text_hash(s));
     OWNED char *hash = text_format("%016" PRIx64, source_text_hash(s));
     uint32_t count = 2 + (s->time_ms > 0 ? 1u : 0) + (s->first_epoch > 0 ? 1u : 0);
     mill_pack_map(b, count + (s->lacks_values ? 0 : 3) + (with_text ? 2 : 0) +
-                         (repair_from > 0 ? 1 : 0));
+                         (repair_from > 0 ? 1 : 0) + (before != NULL ? 1 : 0) +
+                         (is_withdrawn ? 1 : 0));
     pack_text(b, "path", s->path);
     pack_text(b, "hash", hash);
     if (s->time_ms > 0) {
@@ -63,10 +73,19 @@ static void add_version(struct buffer *b, const struct source_text *s, bool with
         pack_name(b, "repair_from");
         mill_pack_uint64(b, repair_from);
     }
+    if (is_withdrawn) {
+        pack_name(b, "is_withdrawn");
+        mill_pack_boolean(b, true);
+    }
     if (!s->lacks_values) {
-        add_values(b, "set", &s->args);
-        add_values(b, "option", &s->overrides);
-        add_names(b, "allow", &s->allow);
+        add_all_values(b, s);
+    }
+    if (before != NULL) {
+        pack_name(b, "values_before");
+        mill_pack_map(b, 4);
+        pack_name(b, "replaced_in");
+        mill_pack_uint64(b, before->first_epoch);
+        add_all_values(b, before);
     }
     if (with_text) {
         pack_name(b, "text");
@@ -75,19 +94,27 @@ static void add_version(struct buffer *b, const struct source_text *s, bool with
     }
 }
 
-static int add_list(const struct data_folder *d, uint64_t repair_from, struct buffer *into,
+static int add_list(const struct data_folder *d, const struct withdrawn *w, struct buffer *into,
                     struct error *e)
 {
     struct source_text texts[VERSIONS_KEPT];
+    struct source_text before;
     uint8_t count = 0;
-    int rc = 0;
+    int rc = versions_read_values_before(d->store, &before, e);
+    if (rc != 0 && rc != MILL_ENOENT) {
+        return rc;
+    }
+    bool has_before = rc == 0;
     while (count < VERSIONS_KEPT && (rc = versions_read(d->store, count, &texts[count], e)) == 0) {
         count++;
     }
     mill_pack_array(into, count);
     for (uint8_t i = 0; i < count; i++) {
-        add_version(into, &texts[i], false, i == 0 ? repair_from : 0);
+        add_version(into, &texts[i], i + 1u, false, w, i == 0 && has_before ? &before : NULL);
         source_text_deinit(&texts[i]);
+    }
+    if (has_before) {
+        source_text_deinit(&before);
     }
     return rc == MILL_ENOENT ? 0 : rc;
 }
@@ -107,11 +134,11 @@ int history_answer(const struct data_folder *d, struct slice request, struct buf
         return rc;
     }
     if (number.kind != MILL_NUMBER || !(number.num > 0 && number.num <= UINT32_MAX)) {
-        return add_list(d, w.since, into, e);
+        return add_list(d, &w, into, e);
     }
     rc = versions_get(d, (uint32_t)number.num, &text, e);
     if (rc == 0) {
-        add_version(into, &text, true, (uint32_t)number.num == 1 ? w.since : 0);
+        add_version(into, &text, (uint32_t)number.num, true, &w, NULL);
         source_text_deinit(&text);
     }
     return rc;

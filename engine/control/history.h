@@ -7,6 +7,10 @@
  *
  *     {path=, hash=, time=, epoch=, set={name = value}, option={...}, allow={name, ...},
  *      text=, modules={name = {path=, text=}}}
+ *
+ * The newest one in the list may also have `repair_from` (start/withdrawn.h), and `values_before`:
+ * {set=, option=, allow=, replaced_in=}, if its values have changed since it came. One that the
+ * job has gone back from has `is_withdrawn`.
  */
 #pragma once
 

@@ -5,6 +5,7 @@
 
 #include "base/log.h"
 #include "start/aggregate_changes.h"
+#include "start/versions.h"
 
 #define WARNINGS_BYTES_MAX (256 * KIB)
 
@@ -104,9 +105,48 @@ static void describe_options(const struct graph_options *b, const struct graph_o
     }
 }
 
+static bool has_value(const struct named_texts *list, const struct named_text *value)
+{
+    for (uint32_t i = 0; i < list->count; i++) {
+        const struct named_text *t = &list->items[i];
+        if (strcmp(t->name, value->name) == 0 && strcmp(t->text, value->text) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void describe_lost(const char *option, const struct named_texts *before,
+                          const struct named_texts *now, struct buffer *into)
+{
+    for (uint32_t i = 0; i < before->count; i++) {
+        const struct named_text *t = &before->items[i];
+        if (!has_value(now, t)) {
+            ADD_LINE(into,
+                     "a reload gave the job %s %s=%s, but this start does not, so that ends here. "
+                     "To keep it, add it to the command, or start with --stored",
+                     option, t->name, t->text);
+        }
+    }
+}
+
+static void describe_lost_values(const struct job *job, struct buffer *into)
+{
+    const struct job_options *o = &job->options;
+    struct source_text newest;
+    if (job->changes.has_values && !o->capture && o->recorded == NULL && o->share == NULL &&
+        versions_has_reloaded_values(job->data->store) &&
+        versions_read(job->data->store, 0, &newest, NULL) == 0) {
+        describe_lost("--set", &newest.args, &o->source->args, into);
+        describe_lost("--option", &newest.overrides, &o->source->overrides, into);
+        source_text_deinit(&newest);
+    }
+}
+
 void changes_warn(const struct job *job)
 {
     OWNED_BUFFER lines = {.max = WARNINGS_BYTES_MAX};
+    describe_lost_values(job, &lines);
     for (uint32_t k = 0; k < job->identities.count; k++) {
         const struct identity *i = &job->identities.items[k];
         const struct identity *b = identity_numbered(&job->changes.before, i->category, i->number);

@@ -99,9 +99,18 @@ static int put_script(const struct job *job, struct store_batch *batch, struct e
 {
     script_link_commit_into(job->options.source, job->changes.is_adopted, batch);
     int rc = put_withdrawn(job, batch, e);
-    return rc != 0 ? rc
-                   : versions_commit_into(job->data->store, batch, job->options.source,
-                                          job->data->last.number + 1, e);
+    if (rc == 0) {
+        rc = versions_note_origin(job->data->store, batch, job->options.source,
+                                  job->changes.is_reloaded, e);
+    }
+    if (rc == 0) {
+        rc = versions_commit_into(job->data->store, batch, job->options.source,
+                                  job->data->last.number + 1, e);
+    }
+    if (job->options.goes_back) { /* the job has taken them back */
+        versions_forget_values(batch);
+    }
+    return rc;
 }
 
 static int changes_into(const struct job *job, struct store_batch *batch, struct error *e)

@@ -77,6 +77,7 @@ struct job_options {
     bool jit_off;
     bool capture;     /**< somebody takes the rows of each epoch; nothing else gets them */
     bool asks_all;    /**< with capture: lookups ask and wait as in a run, not as in a trial */
+    bool tries_held;  /**< with capture: stage_task.tries_held */
     bool queues_only; /**< every source reads from its queue; of files: lines of text (tests) */
     bool trace;       /**< hosts note what LuaJIT compiles (explain) */
     int (*write_stdout)(void *context, const void *bytes, size_t size, struct error *e);
@@ -91,6 +92,7 @@ struct job_changes {
     bool has_script;            /**< the text or path is not the store's newest */
     bool is_new_text;           /**< ...the text, and there was another: it is on probation */
     bool has_values;            /**< --set, --option or --allow are not the store's newest */
+    bool is_reloaded;           /**< it takes over from a script that runs */
     bool is_adopted;            /**< the data directory belonged to another script */
     bool is_withdrawn;          /**< it is refused, because of shuns_withdrawn */
     bool is_decided;            /**< an override waits for the commit, which is made for it */

@@ -89,7 +89,9 @@ int job_take_over(struct job *job, struct job *before, struct error *e)
 {
     int rc = compare_again(job, e);
     if (before != NULL) { /* it is on probation, and needs an epoch to end that */
-        job->changes.is_new_text = job->changes.is_decided = true;
+        job->changes.is_new_text = job->changes.is_decided = job->changes.is_reloaded = true;
+        /* Other values get a stored batch, as another text does: the reload names its number. */
+        job->changes.has_script = job->changes.has_script || job->changes.has_values;
     }
     rc = rc == 0 ? removed_logs_clean_up(job->data, &job->changes.before, e) : rc;
     for (uint32_t i = 0; i < job->graph->source_count && rc == 0; i++) {

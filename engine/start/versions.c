@@ -67,6 +67,16 @@ static int move_down(struct store *store, struct store_batch *batch, uint8_t slo
     return rc == 1 ? 0 : rc;
 }
 
+int versions_read_values_before(struct store *store, struct source_text *text, struct error *e)
+{
+    return version_read(store, store_key_text("values_before"), text, e);
+}
+
+void versions_forget_values(struct store_batch *batch)
+{
+    meta_remove(batch, store_key_text("values_before"));
+}
+
 int versions_commit_into(struct store *store, struct store_batch *batch,
                          const struct source_text *text, uint64_t epoch, struct error *e)
 {
@@ -80,12 +90,42 @@ int versions_commit_into(struct store *store, struct store_batch *batch,
         if (rc == 0) {
             entry.time_ms = newest.time_ms;
             entry.first_epoch = newest.first_epoch;
+            newest.first_epoch = epoch;
+            if (!newest.lacks_values && !source_text_has_values_of(&newest, text)) {
+                rc = version_put(batch, store_key_text("values_before"), &newest, e);
+            }
             source_text_deinit(&newest);
         }
+    } else {
+        versions_forget_values(batch);
     }
     uint8_t moved = slot < VERSIONS_KEPT ? slot : VERSIONS_KEPT - 1;
     rc = rc == 0 ? move_down(store, batch, moved, e) : rc;
     return rc == 0 ? version_put(batch, store_key_script(0), &entry, e) : rc;
+}
+
+int versions_note_origin(struct store *store, struct store_batch *batch,
+                         const struct source_text *text, bool is_reloaded, struct error *e)
+{
+    struct source_text newest;
+    int rc = versions_read(store, 0, &newest, e);
+    if (rc != 0) {
+        return rc == MILL_ENOENT ? 0 : rc;
+    }
+    bool differs = !source_text_has_values_of(&newest, text);
+    if (differs && is_reloaded) {
+        meta_put(batch, store_key_text("values_reloaded"), (struct slice){"", 0});
+    } else if (differs) {
+        meta_remove(batch, store_key_text("values_reloaded"));
+    }
+    source_text_deinit(&newest);
+    return 0;
+}
+
+bool versions_has_reloaded_values(struct store *store)
+{
+    OWNED_BUFFER value = {.max = TEXT_BYTES_MAX};
+    return meta_find(store, store_key_text("values_reloaded"), &value, NULL) == 1;
 }
 
 static int refuse(const struct data_folder *d, uint32_t number, struct error *e)
@@ -98,8 +138,8 @@ static int refuse(const struct data_folder *d, uint32_t number, struct error *e)
     }
     return error_set(e, MILL_EINVAL,
                      "there is no version %" PRIu32 ": %s keeps %" PRIu32
-                     " versions of the script; 1 is the newest",
-                     number, d->path, count);
+                     " version%s of the script; 1 is the newest",
+                     number, d->path, count, count == 1 ? "" : "s");
 }
 
 int versions_get(const struct data_folder *d, uint32_t number, struct source_text *text,

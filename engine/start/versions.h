@@ -4,7 +4,8 @@
  * script, whatever has become of its file.
  *
  * Texts with the same modules are one version. So a text that comes back (an undo) moves to the
- * front, and other values for the newest text replace its values.
+ * front, and other values for the newest text replace its values. The text with the replaced
+ * ones is kept aside, until another text comes.
  *
  * @thread the main thread
  */
@@ -40,6 +41,21 @@ int versions_find(struct store *store, uint64_t hash, uint8_t *slot, struct erro
  *  @return 0, MILL_ELIMIT, MILL_EIO */
 int versions_commit_into(struct store *store, struct store_batch *batch,
                          const struct source_text *text, uint64_t epoch, struct error *e);
+
+/** The newest text with the values that it had before they last changed.
+ *  @param text  out: initialised; its first_epoch is the first one that they did not run
+ *  @return as versions_read */
+int versions_read_values_before(struct store *store, struct source_text *text, struct error *e);
+/** Add to a batch, after versions_commit_into, that no change of values is left to take back. */
+void versions_forget_values(struct store_batch *batch);
+
+/** Add to a batch how a text's values came, if they are not the newest one's.
+ *  @param is_reloaded  by a reload or a repair, so that no command line of a start has them
+ *  @return 0, MILL_ECORRUPT, MILL_EIO */
+int versions_note_origin(struct store *store, struct store_batch *batch,
+                         const struct source_text *text, bool is_reloaded, struct error *e);
+/** Whether the newest text's values came so. false also if that cannot be read. */
+bool versions_has_reloaded_values(struct store *store);
 
 /** A text by its number, as users give it. @param number  1: the newest
  *  @return 0; MILL_EINVAL: there is no such version; MILL_ECORRUPT, MILL_EIO */

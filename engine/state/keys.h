@@ -6,6 +6,8 @@
  *     "job"                         name, path of the script
  *     "graph"                       identities and kinds of sources, operators, outputs
  *     "text" u8 slot                a script that ran, newest first (start/versions.h)
+ *     "values_before"               the newest one before its values changed (likewise)
+ *     "values_reloaded"             empty: its values came from a reload or a repair (likewise)
  *     "gone_back"                   the texts that the job went back from (start/withdrawn.h)
  *     "given_path"                  the script's path with its links (start/script_link.h)
  *     "cluster"                     the id of the cluster whose cache the store is

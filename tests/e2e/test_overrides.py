@@ -505,7 +505,7 @@ def a_stored_version_that_is_not_there_is_an_error(place):
     check(not (place / ".tidemill").exists(), "a data directory was made")
     jobs.run_once(place).exits(0)
     for number in ("0", "2", "9"):
-        jobs.run_once(place, "job", "--stored", number).exits(2).says("keeps 1 versions")
+        jobs.run_once(place, "job", "--stored", number).exits(2).says("keeps 1 version of")
     running = place.start("run", "job.lua")
     lock = jobs.data_of(place) / "LOCK"
     wait_until(lambda: lock.read_text().startswith(f"{running.pid}\n"), "the engine has the lock")

@@ -211,6 +211,7 @@ static int add_script(struct job *job, const struct takeover_plan *plan, struct 
     script_link_commit_into(text, job->changes.is_adopted, batch);
     int rc = job_commit_into(job, batch, e);
     rc = rc == 0 ? add_withdrawn(job, plan, batch, e) : rc;
+    rc = rc == 0 ? versions_note_origin(job->data->store, batch, text, true, e) : rc;
     return rc == 0 ? versions_commit_into(job->data->store, batch, text, plan->first, e) : rc;
 }
 

@@ -394,6 +394,7 @@ function commands.undo(options)
       if options.repair then return repair.undo(options, parser.choices_of(options)) end
       local err = repair.stray(options, "--repair")
       if err then return 2, err end
+      if not options.number then repair.warn_if_values_changed(options.data) end
       return require("tidemill.tools.reload").main(options,
          { stored = options.number or 2, check = options.check,
             choices = parser.choices_of(options) })

@@ -31,6 +31,28 @@ function M.warn_about_values(data, request)
    end
 end
 
+local function has_text(path, text)
+   return engine.is_regular_file(path) and require("tidemill.tools.launch").read_file(path) == text
+end
+
+--- After `undo`, the file is not what the job runs, although nobody has edited it.
+local function warn_if_withdrawn(data, script)
+   local versions = engine.ask(data, "history", {}) or {}
+   for number, listed in ipairs(versions) do
+      local version = listed.is_withdrawn and engine.ask(data, "history", { number = number })
+      local path = script or versions[1].path
+      local is_same = version and has_text(path, version.text)
+      for _, module in pairs(is_same and version.modules or {}) do
+         is_same = is_same and has_text(module.path, module.text)
+      end
+      if is_same then
+         engine.log("warn", ("%s still has the text that was withdrawn, version %d. The job does "
+            .. "not run it, so this shows what it would do again"):format(
+            require("tidemill.tools.printing").short_path(path), number))
+      end
+   end
+end
+
 ---@param options table of the command line: data, since, live, json, all, run_unsafe
 ---@param request table the new script, see engine/fork/fork.h
 ---@return integer exit code, string? message
@@ -41,6 +63,7 @@ function M.main(options, request)
       request.script = path
    end
    M.warn_about_values(options.data, request)
+   warn_if_withdrawn(options.data, request.script)
    return engine.diff(options.data, {
       request = require("tidemill.values.records").msgpack.encode(request),
       since = options.since, live_ms = options.live,

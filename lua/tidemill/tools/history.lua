@@ -53,6 +53,10 @@ local function print_version(number, version, before)
    print_values("--set", version.set, before.set or {})
    print_values("--option", version.option, before.option or {})
    print_allowed(version.allow, before.allow or {})
+   if version.values_before then
+      printing.line(("   it has these values from batch %d on"):format(
+         version.values_before.replaced_in))
+   end
 end
 
 local function describe_script(entry)

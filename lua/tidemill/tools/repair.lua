@@ -63,22 +63,51 @@ local function first_after(versions, number)
    return first
 end
 
---- A stored version, as tidemill.compile.script takes it.
-local function spec_of(version)
+--- A stored version, as tidemill.compile.script takes it. @param values has set, option and allow
+local function spec_of(version, values)
    local allow = {}
-   for _, name in ipairs(version.allow or {}) do allow[name] = true end
+   for _, name in ipairs(values.allow or {}) do allow[name] = true end
    return { path = version.path, canonical = version.path, text = version.text,
-      modules = version.modules, args = version.set, overrides = version.option, allow = allow }
+      modules = version.modules, args = values.set, overrides = values.option, allow = allow }
 end
 
---- Other values make no new version, so only the past knows those that the newest text had before.
---- @return table? its entry with them, integer? the first batch with the present ones
-local function earlier_values(data)
-   local past, before, last = engine.past(data), nil, nil
-   for _, entry in ipairs(past and past.entries or {}) do
-      if entry.kind == "script" then before, last = last, entry end
+--- As on a command line.
+local function describe(values)
+   local words = {}
+   for _, option in ipairs { "set", "option" } do
+      for name, value in pairs(values[option] or {}) do
+         words[#words + 1] = ("--%s %s=%s"):format(option, name, value)
+      end
    end
-   if before and before.hash == last.hash then return before, last.batch end
+   for _, name in ipairs(values.allow or {}) do words[#words + 1] = "--allow " .. name end
+   table.sort(words)
+   return words[1] and table.concat(words, " ") or "no values"
+end
+
+local function describe_change(newest)
+   return ("the last change was of values only, in batch %.0f: from %s to %s"):format(
+      newest.values_before.replaced_in, describe(newest.values_before), describe(newest))
+end
+
+--- A plain `undo` goes by texts, which somebody who has just changed a value does not expect.
+function M.warn_if_values_changed(data)
+   local newest = (engine.ask(data, "history", {}) or {})[1]
+   if not (newest and newest.values_before) then return end
+   engine.log("warn", describe_change(newest) .. ". `undo` does not take that back, but goes to "
+      .. "the previous text. For the values, use `undo --repair`, or reload with them")
+end
+
+local function undo_values(options, choices, newest)
+   local version, err, code = engine.ask(options.data, "history", { number = 1 })
+   if not version then return code, err end
+   local before = newest.values_before
+   engine.log("info", describe_change(newest) .. ". The repair takes that back")
+   if newest.repair_from and newest.repair_from < before.replaced_in then
+      engine.log("warn", ("it does not repair what the withdrawn script did from batch %.0f on; "
+         .. "`undo 1 --repair` does"):format(newest.repair_from))
+   end
+   return run(options, { stored = true, choices = choices },
+      { since = ("batch:%.0f"):format(before.replaced_in), version = spec_of(version, before) })
 end
 
 --- If the job has gone back already, only the repair is left to do.
@@ -86,23 +115,23 @@ end
 function M.undo(options, choices)
    local versions, err, code = engine.ask(options.data, "history", {})
    if not versions then return code, err end
-   local number = options.number or (versions[1] and versions[1].repair_from and 1)
-   local values, first
-   if not number then
-      values, first = earlier_values(options.data)
-      number = values and 1 or 2
+   local newest = versions[1] or {}
+   if newest.values_before and not options.number then
+      return undo_values(options, choices, newest)
    end
+   local number = options.number or (newest.repair_from and 1) or 2
    local version
    version, err, code = engine.ask(options.data, "history", { number = math.max(number, 0.5) })
    if not version then return code, err end
-   if values then version.set, version.option = values.set, values.option end
-   first = first or first_after(versions, number)
+   local first = first_after(versions, number)
    if not first then
       return 2, "no script was withdrawn since the last repair; to run version 1 on the past, use "
          .. "`tidemill reload --since`"
    end
+   engine.log("info", ("the repair runs version %d, with %s, from batch %.0f on"):format(number,
+      describe(version), first))
    return run(options, { stored = true, choices = choices },
-      { since = ("batch:%.0f"):format(first), version = spec_of(version), is_undo = true })
+      { since = ("batch:%.0f"):format(first), version = spec_of(version, version), is_undo = true })
 end
 
 return M

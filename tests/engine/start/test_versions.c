@@ -118,7 +118,7 @@ static void a_directory_gives_what_its_store_keeps(void **state)
     source_text_deinit(&source);
     for (uint32_t number = 0; number < 4; number += 2) {
         assert_int_equal(versions_read_stored(data, number, &source, &x->error), MILL_EINVAL);
-        assert_non_null(strstr(x->error.message, "keeps 1 versions"));
+        assert_non_null(strstr(x->error.message, "keeps 1 version of"));
     }
     const char *none = run_path(x, "none");
     assert_int_equal(versions_read_stored(none, 1, &source, &x->error), MILL_EINVAL);

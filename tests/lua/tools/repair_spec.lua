@@ -10,14 +10,13 @@ local ask = engine.ask
 before_each(function()
    versions = { { epoch = 30, text = "c" }, { epoch = 20, text = "b" }, { epoch = 1, text = "a" } }
    function engine.ask(_, _, request) return versions[request.number] or versions end
-   function engine.past() return nil end
    function engine.repair(arguments)
       asked = arguments
       return 0
    end
 end)
 
-after_each(function() engine.ask, engine.repair, engine.past = ask, nil, nil end)
+after_each(function() engine.ask, engine.repair = ask, nil end)
 
 local function undo(number)
    local code = repair.undo({ data = "d", number = number }, {})
@@ -34,6 +33,13 @@ describe("undo --repair", function()
       assert.equal(2, undo(1))
       versions[1].repair_from = 20
       assert.same({ "c", "batch:20" }, undo())
+   end)
+
+   it("takes back a change of values, unless a version is named", function()
+      versions[1].values_before = { replaced_in = 35, set = { limit = "5" } }
+      assert.same({ "c", "batch:35" }, undo())
+      assert.same({ limit = "5" }, asked.version.args)
+      assert.same({ "b", "batch:30" }, undo(2))
    end)
 end)
 
