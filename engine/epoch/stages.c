@@ -6,6 +6,7 @@
 #include "script/source_text.h"
 #include "stage/migration.h"
 #include "stage/stage.h"
+#include "stage/with_state/held.h"
 #include "state/keys.h"
 
 static void set_times(const struct stages *s, struct stage_task *t)
@@ -181,6 +182,20 @@ static void add_initial(const struct stages *s, struct stage_task *t)
 }
 
 /* In a cluster, each shard has its own watermark, and may be new while others are not. */
+/* The records of a trial were read before, so they move no watermark, and no function in the order
+ * of time would be called. It gets what it would get next, about a block for each shard. */
+static void try_held(const struct stages *s, struct stage_task *t)
+{
+    const struct graph_stage *g = &s->job->graph->stages[t->stage];
+    t->tries_held = s->job->options.tries_held && stage_ops_of(g)->count_held != NULL &&
+                    settings_flag(&g->settings, "is_by_time") && t->largest_ms >= 0;
+    if (t->tries_held) {
+        uint64_t end_ms = held_first_block_end(t);
+        int64_t until_ms = end_ms <= (uint64_t)t->largest_ms ? (int64_t)end_ms : t->largest_ms + 1;
+        t->watermark_ms = until_ms > t->watermark_ms ? until_ms : t->watermark_ms;
+    }
+}
+
 static struct stage_task task_of_shard(const struct stages *s, const struct stage_task *common,
                                        uint32_t shard)
 {
@@ -189,6 +204,7 @@ static struct stage_task task_of_shard(const struct stages *s, const struct stag
     t.clock_ms += s->clock->shards[shard].ahead_ms;
     t.clock_offset_ms -= s->clock->shards[shard].ahead_ms;
     set_times(s, &t);
+    try_held(s, &t);
     add_initial(s, &t);
     return t;
 }

@@ -107,9 +107,19 @@ static int open_run(struct trial *t, const struct job_options *o, const struct j
     return script_run_open(&t->run, &t->data, &options, &callbacks, e);
 }
 
+static bool is_by_time(const struct graph *g, uint32_t stage)
+{
+    return settings_flag(&g->stages[stage].settings, "is_by_time");
+}
+
 static int run_epoch(struct trial *t, struct error *e)
 {
     struct driver *d = &t->run.driver;
+    for (uint32_t i = 0; i < t->graph.stage_count; i++) {
+        if (d->job->options.tries_held && is_by_time(&t->graph, i)) {
+            d->commit.ratio.on_probation = false; /* it counts only the records that are read */
+        }
+    }
     int rc = driver_begin(d, e);
     if (rc <= 0) {
         return rc;
@@ -126,13 +136,24 @@ static int run_epoch(struct trial *t, struct error *e)
     return 0;
 }
 
+/* Functions in the order of time get held records, which may be more than were read. */
+static uint64_t count_records(const struct trial *t)
+{
+    uint64_t records = t->run.driver.commit.record.records;
+    for (uint32_t i = 0; i < t->graph.stage_count; i++) {
+        uint64_t calls = is_by_time(&t->graph, i) ? t->run.stats.heads[i].out : 0;
+        records = calls > records ? calls : records;
+    }
+    return records;
+}
+
 /* The previous script would have lost as many of these records, but for chance. */
 static bool fails_as_before(const struct trial *t, const struct epoch_record *last)
 {
     const struct commit *c = &t->run.driver.commit;
     struct error_ratio before;
     error_ratio_open(&before, last, true);
-    return !error_ratio_is_worse(&before, c->totals.errors, c->record.records);
+    return !error_ratio_is_worse(&before, c->totals.errors, count_records(t));
 }
 
 /* The functions of a stage may also get values that it has kept. */
@@ -140,6 +161,9 @@ static uint64_t count_tried(const struct graph *g, const struct accounting *c, u
 {
     bool is_stage = g->operators[id].role == ROLE_STAGE;
     uint64_t judged = is_stage ? c->heads[graph_stage_of(g, id)].elements : 0;
+    if (is_stage && is_by_time(g, graph_stage_of(g, id))) {
+        judged = c->heads[graph_stage_of(g, id)].out;
+    }
     return judged > c->in[id] ? judged : c->in[id];
 }
 
@@ -148,7 +172,7 @@ static int judge_all(const struct trial *t, double max, struct error *e)
 {
     const struct commit *c = &t->run.driver.commit;
     struct error_ratio allowed = {.before = max, .before_records = INFINITY};
-    uint64_t records = c->record.records;
+    uint64_t records = count_records(t);
     uint64_t errors = c->totals.errors < records ? c->totals.errors : records;
     if (!error_ratio_is_worse(&allowed, errors, records)) {
         return 0;
@@ -162,7 +186,22 @@ static int judge_all(const struct trial *t, double max, struct error *e)
 }
 
 /* A mistake in a function fails for nearly all records that come to it; a check of the input for
- * some of them. @param max  the script's max_error_ratio */
+ * some of them. */
+static int judge_operator(const struct trial *t, uint32_t id, struct mill_counter lost,
+                          uint64_t tried, double max, struct error *e)
+{
+    uint64_t failed = lost.dead + lost.skipped;
+    bool is_allowed = failed < tried && (double)failed <= max * (double)tried;
+    if (failed == 0 || failed * 2 <= tried || is_allowed) {
+        return 0;
+    }
+    error_set(e, MILL_EFAILED, "tried on the latest records, %s fails for %" PRIu64 " of %" PRIu64,
+              t->graph.operators[id].label, failed, tried);
+    rejects_add_main(&t->run.driver.commit.rejects, e);
+    return e->code;
+}
+
+/* @param max  the script's max_error_ratio */
 static int judge(const struct trial *t, const struct epoch_record *last, double max,
                  struct error *e)
 {
@@ -172,20 +211,18 @@ static int judge(const struct trial *t, const struct epoch_record *last, double 
         return 0;
     }
     accounting_follow(&t->graph, &c);
-    for (uint32_t id = 1; id <= t->graph.operator_count; id++) {
-        struct mill_counter lost = accounting_lost(&t->graph, &c, id);
-        uint64_t failed = lost.dead + lost.skipped;
-        uint64_t tried = count_tried(&t->graph, &c, id);
-        bool is_allowed = failed < tried && (double)failed <= max * (double)tried;
-        if (failed > 0 && failed * 2 > tried && !is_allowed) {
-            error_set(e, MILL_EFAILED,
-                      "tried on the latest records, %s fails for %" PRIu64 " of %" PRIu64,
-                      t->graph.operators[id].label, failed, tried);
-            rejects_add_main(&t->run.driver.commit.rejects, e);
-            return e->code;
+    int rc = 0;
+    for (uint32_t id = 1; id <= t->graph.operator_count && rc == 0; id++) {
+        rc = judge_operator(t, id, accounting_lost(&t->graph, &c, id),
+                            count_tried(&t->graph, &c, id), max, e);
+    }
+    for (uint32_t i = 0; i < t->graph.stage_count && rc == 0; i++) {
+        if (is_by_time(&t->graph, i)) { /* most of what comes to it is late */
+            rc = judge_operator(t, t->graph.stages[i].operator_id, s->heads[i], s->heads[i].out,
+                                max, e);
         }
     }
-    return judge_all(t, max, e);
+    return rc == 0 ? judge_all(t, max, e) : rc;
 }
 
 int trial_run(struct trials *all, const struct job_options *options,
@@ -195,7 +232,9 @@ int trial_run(struct trials *all, const struct job_options *options,
     struct trial t = {.data = *data};
     t.data.store = store_create_view(data->store);
     t.data.in_memory = true;
-    int rc = open_run(&t, options, records, e);
+    struct job_options tried = *options;
+    tried.tries_held = inspector == NULL;
+    int rc = open_run(&t, &tried, records, e);
     if (rc == 0) {
         rc = trials_add(all, &t.entry, &t.run.driver.pool) ? run_epoch(&t, e) : 0;
         rc = trials_remove(all, &t.entry) ? rc : error_set(e, MILL_ESTOPPED, "the job is ending");

@@ -62,6 +62,7 @@ struct stage_task {
                       */
     struct batch_times batch;
     bool is_second_pass; /**< its input is what the first one handed on: struct host_second_pass */
+    bool tries_held;     /**< a trial: the first held records are due, and stand for the new ones */
     struct stage_server *server; /**< what stage_ops.open has made; or NULL */
 
     /* Of stages with state. */

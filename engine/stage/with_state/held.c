@@ -30,6 +30,7 @@ struct sorting {
     struct stage_chunk *c;
     const struct held_release *release;
     struct note note;
+    bool takes_new;
     struct mill_shuffle later;            /* a key is the position, then the record's key */
     struct buffer bytes;                  /* a key of `later`; a block */
     struct merge own;                     /* of release->own */
@@ -353,7 +354,8 @@ static int give_due(struct sorting *s, struct error *e)
     shuffle_seal(s->release->own);
     int rc = merge_open(&s->own, &s->release->own, 1, t->shard, e);
     rc = rc == 0 ? pass_own(s, e) : rc;
-    rc = rc == 0 && !shard_has_spilled(t) ? shard_read(t, NULL, give_new, s, e) : rc;
+    rc =
+        rc == 0 && s->takes_new && !shard_has_spilled(t) ? shard_read(t, NULL, give_new, s, e) : rc;
     rc = rc == 0 ? give_own(s, NULL, e) : rc;
     merge_close(&s->own);
     return rc;
@@ -414,11 +416,12 @@ int held_release(struct stage_chunk *c, const struct held_release *r, struct err
     int rc = read_note(t->store, t->operator_number, t->shard, &s.note, e);
     bool had_note = rc == 0;
     struct note before = s.note;
+    s.takes_new = !(r->ignores_new && had_note);
     shuffle_init(&s.later, c->h->options.spill_folder, LATER_BYTES_MAX);
     buffer_init(&s.bytes, BLOCK_BYTES_MAX);
     rc = rc == MILL_ENOENT ? 0 : rc;
     rc = rc == 0 && before.first_ms < r->until_ms ? add_stored(&s, e) : rc;
-    rc = rc == 0 && shard_has_spilled(t) ? shard_read(t, NULL, add_new, &s, e) : rc;
+    rc = rc == 0 && s.takes_new && shard_has_spilled(t) ? shard_read(t, NULL, add_new, &s, e) : rc;
     rc = rc == 0 ? give_due(&s, e) : rc;
     rc = rc == 0 ? shard_read_own(t, &s.later, write_blocks, &s, e) : rc;
     bool is_changed = s.note.next != before.next || s.note.held.records != before.held.records;
@@ -442,6 +445,24 @@ static struct store_iterator *iterate_blocks(struct store *store, uint16_t opera
     store_idle_header(to, operator_number, shard, UINT64_MAX);
     return store_iterate(store, STORE_STATE, (struct slice){from, sizeof from},
                          (struct slice){to, sizeof to});
+}
+
+uint64_t held_first_block_end(const struct stage_task *t)
+{
+    struct note n;
+    if (read_note(t->store, t->operator_number, t->shard, &n, NULL) != 0 || n.held.records == 0) {
+        return UINT64_MAX;
+    }
+    OWNED_ITERATOR *i = iterate_blocks(t->store, t->operator_number, t->shard, &n);
+    struct slice key;
+    struct slice block;
+    while (store_next(i, &key, &block, NULL) == 1 && key.size == BLOCK_KEY_BYTES) {
+        uint64_t time_ms = bytes_get_u64(key.data + STATE_KEY_HEADER_BYTES);
+        if (time_ms > n.first_ms) {
+            return time_ms;
+        }
+    }
+    return UINT64_MAX;
 }
 
 /* @return 1, 0 at the end of the block */

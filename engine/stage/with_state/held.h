@@ -36,6 +36,7 @@ struct held_release {
     uint64_t untimed_ms;      /**< the time of new records that have none */
     bool has_times;           /**< new records come with one */
     bool is_last;             /**< all are due, and the shard's note is removed */
+    bool ignores_new;         /**< if the shard has had records before */
     struct mill_shuffle *own; /**< has the stage's marks, and is not sealed; it is used up */
     /** Gets the marks and the due records. @param entry  borrowed; its `order` is its time */
     int (*take)(void *context, const struct shuffle_entry *entry, struct error *e);
@@ -50,6 +51,8 @@ int held_release(struct stage_chunk *c, const struct held_release *r, struct err
 bool held_has_note(const struct stage_task *t, uint32_t shards);
 /** Whether a shard has a record before a time, or cannot be read. */
 bool held_has_due(const struct stage_task *t, uint64_t until_ms);
+/** The time up to which only a shard's first block has records. UINT64_MAX: it has no other. */
+uint64_t held_first_block_end(const struct stage_task *t);
 /** As stage_ops.count_held. */
 struct stage_held held_count(struct store *store, uint16_t operator_number);
 

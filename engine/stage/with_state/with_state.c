@@ -501,6 +501,7 @@ static int release(struct with_state *w, struct error *e)
         .untimed_ms = rules->has_event_time ? rules->earliest_ms : rules->now_ms,
         .has_times = rules->has_event_time,
         .is_last = is_last,
+        .ignores_new = w->c->task->tries_held,
         .own = &w->own,
         .take = add_entry,
         .context = w,
