@@ -82,7 +82,8 @@ return job
 """)
     jobs.run_once(place, "job.lua", "--fresh", *arguments).exits(0)
     rows = [oracle.part_bytes(place / "out" / str(i)).decode().splitlines() for i in range(len(streams))]
-    return rows, sorted(map(str, jobs.letters_of(place)))
+    # `retry` names a place in the graph, which `between` changes.
+    return rows, sorted(str({**letter, "retry": None}) for letter in jobs.letters_of(place))
 
 
 def write_lines(place, seed, count):

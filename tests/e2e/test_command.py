@@ -59,7 +59,7 @@ COMPLETE = {
 def shells_complete_commands_options_and_jobs(place, shell):
     place.write(".tidemill/words/store/x", "")
     place.write("script", place.run("completion", shell).exits(0).out)
-    for words, wanted in {"tidemill rep": ["repl"], "tidemill stats wo": ["words"],
+    for words, wanted in {"tidemill rep": ["repl", "replay"], "tidemill stats wo": ["words"],
                           "tidemill run --keep": ["--keep-open"], "tidemill run --superv": [],
                           "tidemill run --clock v": ["virtual"]}.items():
         ends = ["--"] if shell == "bash" else []

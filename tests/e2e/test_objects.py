@@ -72,7 +72,8 @@ return job
 """)
     jobs.run_once(place, "job.lua", "--fresh", "--jit", jit).exits(0)
     rows = [oracle.part_bytes(place / "out" / str(i)) for i in range(len(FUNCTIONS))]
-    return rows, [{**letter, "epoch": 0} for letter in jobs.letters_of(place)]
+    # `retry` names a place in the graph, which `after` changes.
+    return rows, [{**letter, "epoch": 0, "retry": None} for letter in jobs.letters_of(place)]
 
 
 def picked(e, *names):
