@@ -42,7 +42,7 @@ static void a_copy_has_all_but_what_belongs_to_a_run(void **state)
     assert_string_equal(run_list(x, "copy/new"),
                         "EPOCHS dead_letters given_up outbox received store waiting");
     assert_string_equal(run_list(x, "data"),
-                        "EPOCHS LOCK dead_letters given_up outbox received spill store");
+                        "EPOCHS LOCK dead_letters given_up outbox past received spill store");
     /* The job goes on writing to its log. */
     char *path = memory_text(run_path(x, "data/received/1/log"));
     assert_int_equal(truncate(path, 0), 0);
