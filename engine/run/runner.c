@@ -8,13 +8,11 @@
 #include "base/memory.h"
 #include "control/backup.h"
 #include "past/past.h"
-#include "past/repaired.h"
 #include "run/log_queue.h"
 #include "run/output_figures.h"
 #include "run/publishing_failure.h"
 #include "run/rejects_print.h"
 #include "start/data_open.h"
-#include "start/letter_files.h"
 
 void runner_exit(const struct error *e)
 {
@@ -670,11 +668,8 @@ int runner_open(struct runner *r, const struct runner_options *options, struct e
     struct source_wakeup wakeup = {notify, r};
     rc = rc == 0 ? cluster_open(&r->cluster, &r->data, &job, wakeup, e) : rc;
     if (rc == 0 && r->cluster == NULL && !r->data.in_memory && !job.capture) {
-        rc = repaired_finish(&r->data, NULL, e);
-        rc = rc == 0 ? letter_files_settle(&r->data, e) : rc;
-        r->data.past = rc == 0 ? past_open(&r->data, 0) : NULL;
-    }
-    if (rc == 0) {
+        rc = script_run_open_with_past(r->now, &r->data, &job, &callbacks, e);
+    } else if (rc == 0) {
         rc = r->cluster != NULL ? options->open_instance(r, &job, e)
                                 : script_run_open(r->now, &r->data, &job, &callbacks, e);
     }

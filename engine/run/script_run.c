@@ -1,5 +1,8 @@
 #include "run/script_run.h"
 
+#include "past/past.h"
+#include "past/repaired.h"
+#include "start/letter_files.h"
 #include "start/start.h"
 
 static struct clock clock_of(const struct job_options *options)
@@ -7,18 +10,37 @@ static struct clock clock_of(const struct job_options *options)
     return options->virtual_clock ? clock_virtual(0) : clock_machine;
 }
 
-int script_run_open(struct script_run *s, struct data_folder *data,
-                    const struct job_options *options, const struct driver_callbacks *callbacks,
-                    struct error *e)
+static int open_driver(struct script_run *s, const struct driver_callbacks *callbacks,
+                       struct error *e)
 {
-    struct clock clock = clock_of(options);
-    int rc = job_open(&s->job, data, options, e);
-    rc = rc == 0 ? driver_prepare(&s->driver, &s->job, &clock, callbacks, e) : rc;
+    struct clock clock = clock_of(&s->job.options);
+    int rc = driver_prepare(&s->driver, &s->job, &clock, callbacks, e);
     rc = rc == 0 ? driver_take_over(&s->driver, NULL, e) : rc;
     if (rc == 0) {
         events_open(&s->events, &s->job);
     }
     return rc;
+}
+
+int script_run_open(struct script_run *s, struct data_folder *data,
+                    const struct job_options *options, const struct driver_callbacks *callbacks,
+                    struct error *e)
+{
+    int rc = job_open(&s->job, data, options, e);
+    return rc == 0 ? open_driver(s, callbacks, e) : rc;
+}
+
+/* A past that does not fit the store is removed. So it is opened only when the start is accepted:
+ * the store may be the wrong one. */
+int script_run_open_with_past(struct script_run *s, struct data_folder *data,
+                              const struct job_options *options,
+                              const struct driver_callbacks *callbacks, struct error *e)
+{
+    int rc = repaired_finish(data, NULL, e);
+    rc = rc == 0 ? letter_files_settle(data, e) : rc;
+    rc = rc == 0 ? job_open(&s->job, data, options, e) : rc;
+    data->past = rc == 0 ? past_open(data, 0) : NULL;
+    return rc == 0 ? open_driver(s, callbacks, e) : rc;
 }
 
 int script_run_prepare(struct script_run *s, const struct driver_callbacks *callbacks,

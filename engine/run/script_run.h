@@ -30,6 +30,10 @@ struct script_run {
 int script_run_open(struct script_run *s, struct data_folder *data,
                     const struct job_options *options, const struct driver_callbacks *callbacks,
                     struct error *e);
+/** Likewise at the start of a job that keeps its past. The caller closes data->past. */
+int script_run_open_with_past(struct script_run *s, struct data_folder *data,
+                              const struct job_options *options,
+                              const struct driver_callbacks *callbacks, struct error *e);
 
 /** Its job was prepared (job_prepare) and compared with the store, while another script runs on the
  * data folder: start its workers, and load its handlers. @thread any */

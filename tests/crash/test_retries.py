@@ -2,6 +2,7 @@
 import signal
 
 import retrying
+import scenarios
 from harness import DEBUG, test
 
 FAILPOINTS = ("commit_before_write", "commit_after_write", "file_output_before_rename",
@@ -16,9 +17,10 @@ def a_killed_retry_feeds_each_letter_once(place, failpoint):
         events += retrying.write(place, str(i), range(30 * i + 1, 30 * i + 31))
         place.run("run", "--once", "job.lua").exits(0)
     retrying.save(place, retrying.PLACES[3:])
+    log = {"TIDEMILL_FAILPOINT_LOG": str(scenarios.REACHED)} if scenarios.REACHED else {}
     for count in (1, 3, 2):
         env = {"TIDEMILL_FAILPOINT": f"{failpoint}:kill@{count}",
-               "TIDEMILL_TEST_RETRY_BYTES": "4000"}
+               "TIDEMILL_TEST_RETRY_BYTES": "4000", **log}
         place.run("retry", "job", program=DEBUG, env=env, may_die=True).exits(-signal.SIGKILL)
     retrying.save(place)
     place.run("retry", "job").exits(0)

@@ -79,12 +79,16 @@ local function of_single(node)
    return (FOLDS[node.combine] or is_distinct) and ("\t\t%s\n"):format(reads(node.fn)) or nil
 end
 
+local MAY_INVERT = { reduce_by_window = true, reduce_by_key_and_window = true }
+
+--- The two forms keep different state (flow/identity_match.h).
+local function of_reducing(node)
+   return ("\t%s an inverse\tthe value\n"):format(node.inverse and "with" or "without")
+end
+
 --- @return string? nil for an operator without such aggregates
 function M.of(node)
-   if node.kind == "reduce_by_window" or node.kind == "reduce_by_key_and_window" then
-      -- The two forms keep different state (flow/identity_match.h).
-      return ("\t%s an inverse\tthe value\n"):format(node.inverse and "with" or "without")
-   end
+   if MAY_INVERT[node.kind] then return of_reducing(node) end
    if not node.window or node.window.is_by_batch then return nil end
    local lines = {}
    for i, part in ipairs(node.parts or {}) do
