@@ -190,3 +190,15 @@ def an_import_that_is_killed_is_there_whole_or_not_at_all(place, failpoint):
                 "the state")
     check_equal(job.check()["rows"], 2, "rows of the past")
     kept_past.check_whole(job.data)
+
+
+@test(sample=0)
+def top_keys_shows_the_keys_that_wait_for_their_window(place):
+    """Filled gaps come late, so top_keys holds the results that it has."""
+    job = Job(place, """events:event_time("t", { unit = "ms", max_delay = "0ms" }):key_by("k")
+   :tumbling("1s", { fill = 0, fill_for = "5s", fill_gaps_only = true }):count()
+   :top_keys(2):named("best"):to_files("out")""")
+    job.once([{"k": "b", "t": 100}, {"k": "a", "t": 200}, {"k": "a", "t": 300}, {"k": "c", "t": 1500}],
+             "--keep-open")
+    (line,) = exported(job, "best")
+    check_equal([window["value"] for window in line["value"]], [[["a", 2], ["b", 1]]], "keys and scores")
