@@ -189,46 +189,32 @@ static uint32_t count_best(const struct state_subject *s, const struct ranked *a
     return n < count ? (uint32_t)n : count;
 }
 
-/* Take the first `count` values off a sequence. @return the last of them; empty: there are fewer */
-static struct slice take_values(struct slice *rest, uint32_t count)
+/* The keys that it holds, with their scores: the fields SCORE and KEY of top_keys.lua. */
+static bool show_top_keys(struct slice entries, size_t at, uint32_t count, struct buffer *into)
 {
-    struct slice last = {rest->data, 0};
-    for (uint32_t i = 0; i < count; i++) {
-        size_t size = 0;
-        if (msgpack_scan(rest->data, rest->size, &size) != 0) {
-            return (struct slice){rest->data, 0};
-        }
-        last = (struct slice){rest->data, size};
-        *rest = (struct slice){rest->data + size, rest->size - size};
-    }
-    return last;
-}
-
-/* The keys that are in the running, with their scores: the fields SCORE and KEY of top_keys.lua. */
-static bool show_top_keys(struct slice entries, uint32_t count, struct buffer *into)
-{
-    enum { FIELDS_UP_TO_SCORE = 6 };
+    enum { SCORE_FIELD = 6, KEY_FIELD = 7 };
     OWNED_PIECES all = {.count = 0};
     for (uint32_t i = 0; i < count; i++) {
-        struct slice entry = take_values(&entries, 1);
+        struct slice entry = msgpack_next(entries, &at);
         uint32_t field_count = 0;
-        size_t at = msgpack_array_header(entry.data, entry.size, &field_count);
-        struct slice fields = {entry.data + at, entry.size - at};
-        struct slice score = take_values(&fields, FIELDS_UP_TO_SCORE);
-        struct slice key = take_values(&fields, 1);
-        if (at == 0 || score.size == 0 || key.size == 0) {
+        size_t in_entry = msgpack_array_header(entry.data, entry.size, &field_count);
+        if (in_entry == 0 || field_count < KEY_FIELD) {
             return false;
         }
-        gather(&all, key, score);
+        for (uint32_t field = 1; field < SCORE_FIELD; field++) {
+            (void)msgpack_next(entry, &in_entry);
+        }
+        struct slice score = msgpack_next(entry, &in_entry);
+        gather(&all, msgpack_next(entry, &in_entry), score);
     }
     number_in_order(&all);
     struct key_state list = key_pieces_sort(&all, &(struct key_state){0});
     bool is_sound = true;
     mill_pack_array(into, list.count);
     for (uint32_t i = 0; i < list.count && is_sound; i++) {
-        struct slice order = list.pieces[i].rest;
+        size_t start = 0;
         mill_pack_array(into, 2);
-        is_sound = state_form_add_value(take_values(&order, 1), into) &&
+        is_sound = state_form_add_value(msgpack_next(list.pieces[i].rest, &start), into) &&
                    state_form_add_value(list.pieces[i].value, into);
     }
     return is_sound;
@@ -244,7 +230,7 @@ static bool show_top(const struct state_subject *s, struct slice own, struct buf
         return false;
     }
     if (strcmp(s->kind, "top_keys") == 0) { /* its entries have a key where others have a number */
-        return show_top_keys((struct slice){own.data + at, size - at}, count, into);
+        return show_top_keys(own, at, count, into);
     }
     OWNED struct ranked *all = memory_zero((size_t)count + 1, sizeof *all);
     for (uint32_t i = 0; i < count; i++) {
