@@ -1,0 +1,59 @@
+# What `make install` puts where, and the Debian package of it. CMakeLists.txt includes this.
+
+# --- what is installed ------------------------------------------------------------------------
+include(GNUInstallDirs)
+install(TARGETS tidemill RUNTIME)
+# The page names where the examples are, which is known when they are installed.
+install(CODE "set(PROJECT_VERSION \"${PROJECT_VERSION}\")
+   set(DOCDIR \"${CMAKE_INSTALL_DOCDIR}\")
+   set(MANDIR \"${CMAKE_INSTALL_MANDIR}\")
+   cmake_path(ABSOLUTE_PATH DOCDIR BASE_DIRECTORY \"\${CMAKE_INSTALL_PREFIX}\")
+   cmake_path(ABSOLUTE_PATH MANDIR BASE_DIRECTORY \"\${CMAKE_INSTALL_PREFIX}\")
+   configure_file(\"${CMAKE_CURRENT_SOURCE_DIR}/docs/tidemill.1.in\"
+      \"\$ENV{DESTDIR}\${MANDIR}/man1/tidemill.1\"
+      @ONLY FILE_PERMISSIONS OWNER_READ OWNER_WRITE GROUP_READ WORLD_READ)")
+install(CODE "set(program \"${CMAKE_CROSSCOMPILING_EMULATOR}\")
+   list(APPEND program \"$<TARGET_FILE:tidemill>\")")
+# Shells complete what the program's own parser knows. Debian's zsh looks elsewhere below /usr.
+install(CODE [[
+   set(zsh site-functions)
+   if(CMAKE_INSTALL_PREFIX STREQUAL "/usr")
+      set(zsh vendor-completions)
+   endif()
+   foreach(place bash-completion/completions/tidemill fish/vendor_completions.d/tidemill.fish
+         zsh/${zsh}/_tidemill)
+      string(REGEX MATCH "^[a-z]+" shell ${place})
+      execute_process(COMMAND ${program} completion ${shell}
+         OUTPUT_VARIABLE text COMMAND_ERROR_IS_FATAL ANY)
+      file(WRITE "$ENV{DESTDIR}${CMAKE_INSTALL_PREFIX}/share/${place}" "${text}")
+   endforeach()
+   execute_process(COMMAND ${program} definitions
+      OUTPUT_VARIABLE text COMMAND_ERROR_IS_FATAL ANY)
+   file(WRITE "$ENV{DESTDIR}${CMAKE_INSTALL_PREFIX}/share/tidemill/library/tidemill.lua"
+      "${text}")]])
+install(FILES CHANGELOG.md DESTINATION ${CMAKE_INSTALL_DOCDIR})
+install(FILES LICENSE DESTINATION ${CMAKE_INSTALL_DOCDIR} RENAME copyright)
+install(DIRECTORY docs/ DESTINATION ${CMAKE_INSTALL_DOCDIR}
+   FILES_MATCHING PATTERN "*.md" PATTERN "*.svg" PATTERN "*.png" PATTERN "*.json"
+   PATTERN internals EXCLUDE)
+install(DIRECTORY scripts/ DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
+
+# --- a Debian package: `make package` ------------------------------------------------------------
+set(CPACK_GENERATOR DEB)
+set(CPACK_PACKAGE_CONTACT "tidemill maintainers <maintainers@tidemill.invalid>")
+set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "Runs stream-processing jobs that are Lua scripts")
+set(CPACK_SET_DESTDIR ON) # the man page names folders below the prefix
+set(CPACK_INSTALL_PREFIX /usr)
+set(CPACK_STRIP_FILES ON)
+set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
+set(CPACK_DEBIAN_PACKAGE_SECTION utils)
+if(NOT DEFINED CPACK_DEBIAN_PACKAGE_SHLIBDEPS)
+   set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
+endif()
+string(JOIN ", " CPACK_DEBIAN_PACKAGE_DEPENDS libnettle8 libpcre2-8-0 tzdata
+   ${TIDEMILL_LIBRARY_DEPENDS})
+# Jobs load these when they need them (engine/base/library.h).
+set(CPACK_DEBIAN_PACKAGE_RECOMMENDS
+   "ca-certificates, libcurl4, libhiredis0.14, libmicrohttpd12, libpq5, librdkafka1, libsqlite3-0, \
+libuchardet0")
+include(CPack)
