@@ -1,4 +1,4 @@
---- One word for one thing in what users read: messages, help, the man page and the reference.
+--- One word for one thing in what users read: messages, help, the man page and the manuals.
 local tree_of = require "tree"
 
 -- Patterns for text in lower case.
@@ -92,6 +92,7 @@ end
 
 local function is_page(path)
    return path == "docs/tidemill.1.in" or path:find("^docs/reference/.*%.md$") ~= nil
+      or path:find("^docs/operating/.*%.md$") ~= nil
 end
 
 --- The scripts of a page are code: they may name a variable after the field that it holds.
@@ -133,12 +134,12 @@ return {
       },
    },
    {
-      name = "words: the man page and the reference say batch, data directory and fix",
+      name = "words: the man page and the manuals say batch, data directory and fix",
       find = find_in_pages,
       breaks = {
          page "Each epoch is committed.", page "It is in the data folder.", page "Mend it.",
          page "```lua\nx()\n```\n```console\ntidemill: stopped at epoch 1\n```",
-         man "Give up the rows of an epoch.",
+         man "Give up the rows of an epoch.", { ["docs/operating/a.md"] = "Mend it." },
       },
       keeps = {
          page '`epoch` is the batch, as in `{"epoch":1}` and `f(rows, time, epoch)`.',
