@@ -163,7 +163,8 @@ def a_migrate_that_goes_wrong_costs_only_its_key(place, how):
     and goes on. A script that begins with such a state does not begin."""
     code, message = BROKEN[how]
     broken = FORWARD.replace("return", f"if key == 'bad' then {code} end return")
-    options = "deadline = '200ms', max_error_ratio = 1, memory_max = '64MiB'"
+    deadline = "200ms" if how == "an endless loop" else "1m"  # the others must not meet it first
+    options = f"deadline = '{deadline}', max_error_ratio = 1, memory_max = '64MiB'"
     job = Counting(place)
     job.run(NUMBER % "", ["a", "bad", "b"], options).exits(0)
     job.run(TABLE % broken, ["bad"], options).exits(1).says('key "bad"', message)

@@ -269,6 +269,7 @@ def a_full_log_is_read_before_more_is_received(place):
 def what_clients_had_sent_counts_once_over_kills(place):
     job_of(place, LISTEN, "batch = '20ms'")
     seen = []
+    sure = set()
     for n in range(5):
         running = place.start("run", "job.lua")
         clients = [connect(running) for _ in range(4)]
@@ -276,6 +277,9 @@ def what_clients_had_sent_counts_once_over_kills(place):
             for k in range(50 * (n + 1)):
                 for c, client in enumerate(clients):
                     client.sendall(b"%d %d %d\n%d %d" % (n, c, k, n, c) + b" x%d\n" % k)
+                if k == 25:  # how many of the rest come before the kill depends on the machine
+                    sure |= {b"%d %d x%d" % (n, c, k) for c in range(4)}
+                    wait_until(lambda: sure <= set(came(place).splitlines()), "the first lines came")
         except OSError:
             pass
         running.kill()
@@ -286,7 +290,7 @@ def what_clients_had_sent_counts_once_over_kills(place):
     lines = came(place).splitlines()
     check_equal(len(lines), len(set(lines)), "lines that came, without those that came twice")
     check(set(seen) <= set(lines), "lines of the log did not come: {}", set(seen) - set(lines))
-    check(len(lines) > 300, "only {} lines came", len(lines))  # how many depends on the machine
+    check(len(lines) >= 5 * 4 * 52, "only {} lines came", len(lines))
 
 
 # --- unix sockets
