@@ -205,8 +205,7 @@ static int64_t mark_of(const struct times *t, const struct stage_task *task, uin
     const struct watermark *w = &t->marks[event];
     bool is_next = which == STAGE_WATERMARK_NEXT;
     if (t->job->graph->stages[task->stage].ignores_clock) {
-        int64_t earned_ms = is_next ? w->next_earned_ms : w->earned_ms;
-        return earned_ms > w->basis.ended_ms ? earned_ms : w->basis.ended_ms;
+        return watermark_without_clock(w, is_next ? w->next_earned_ms : w->earned_ms);
     }
     return is_next ? watermark_reach(w) : w->now_ms;
 }

@@ -5,14 +5,16 @@
 
 #include "base/check.h"
 #include "base/hash.h"
+#include "base/limits.h"
 #include "base/memory.h"
 #include "base/text.h"
 
 /* 1   without content and target, which is in detail
  * 2   without versions of states
  * 3   without aggregates
- * 4   */
-#define SET_VERSION 4
+ * 4   without times
+ * 5   */
+#define SET_VERSION 5
 
 struct identity *identity_set_add(struct identity_set *set)
 {
@@ -138,6 +140,16 @@ static char *state_detail(const struct graph_stage *s)
                : text_format("%" PRId64 " ms", w->size_ms);
 }
 
+static struct identity_times times_of(const struct graph_stage *s)
+{
+    _Static_assert(LIMIT_EVENT_TIMES_MAX <= 64, "each has a bit");
+    struct identity_times times = {.behind_ms = s->behind_ms, .ignores_clock = s->ignores_clock};
+    for (uint32_t i = 0; i < s->event_count; i++) {
+        times.events |= (uint64_t)1 << s->events[i];
+    }
+    return times;
+}
+
 int identity_set_of_graph(const struct graph *g, struct identity_set *set, struct error *e)
 {
     *set = (struct identity_set){.next_number = 1};
@@ -155,6 +167,7 @@ int identity_set_of_graph(const struct graph *g, struct identity_set *set, struc
             state->migrates = g->stages[i].migrates;
             state->migrates_back = g->stages[i].migrates_back;
             state->operator_id = (uint16_t)g->stages[i].operator_id;
+            state->times = times_of(&g->stages[i]);
         }
     }
     for (uint32_t i = 0; i < g->event_count; i++) {
@@ -254,6 +267,9 @@ int identity_set_encode(const struct identity_set *set, struct buffer *into)
         }
         const char *aggregates = i->aggregates == NULL ? "" : i->aggregates;
         rc = rc == 0 ? bytes_add_string(into, aggregates, strlen(aggregates)) : rc;
+        rc = rc == 0 ? bytes_add_u64(into, i->times.events) : rc;
+        rc = rc == 0 ? bytes_add_u64(into, (uint64_t)i->times.behind_ms) : rc;
+        rc = rc == 0 ? bytes_add_u8(into, i->times.ignores_clock) : rc;
     }
     return rc;
 }
@@ -299,6 +315,12 @@ static void read_identity(struct reader *in, uint8_t version, struct identity *i
         i->back_operator = reader_u16(in);
     }
     i->aggregates = version > 3 ? read_text(in) : NULL;
+    if (version > 4) {
+        i->times.events = reader_u64(in);
+        i->times.behind_ms = (int64_t)reader_u64(in);
+        i->times.ignores_clock = reader_u8(in) != 0;
+        in->failed = in->failed || i->times.behind_ms < 0;
+    }
     in->failed = in->failed || i->category < IDENTITY_SOURCE || i->category >= IDENTITY_CATEGORIES;
     if (version == 1) {
         split_target(i);

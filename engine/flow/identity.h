@@ -26,6 +26,13 @@ enum identity_category {
     IDENTITY_CATEGORIES
 };
 
+/** How a state's own watermark follows from those of the event times, as in the graph's stage. */
+struct identity_times {
+    uint64_t events; /**< a bit for each present event time, in the set's order; 0: not known */
+    int64_t behind_ms;
+    bool ignores_clock;
+};
+
 struct identity {
     enum identity_category category;
     uint16_t number; /**< in the store's keys; 0: not given yet */
@@ -42,6 +49,7 @@ struct identity {
     enum graph_migrates migrates_back;
     uint16_t operator_id;   /**< of a state, in the script */
     uint16_t back_operator; /**< another script's, whose migrate_back is used; 0: none is */
+    struct identity_times times;
     char *identity;
     char *was; /**< identity that it had before, given by the script; or NULL */
     char *kind;

@@ -199,6 +199,11 @@ void watermark_stay(struct watermark *w);
 int64_t watermark_of_shard(const struct watermark *w, uint32_t shard);
 /** After that: how far stages may close what they have. At least next_ms. */
 int64_t watermark_reach(const struct watermark *w);
+/** The watermark of a stage that ignores the clock. @param earned_ms  in force, or the next */
+static inline int64_t watermark_without_clock(const struct watermark *w, int64_t earned_ms)
+{
+    return earned_ms > w->basis.ended_ms ? earned_ms : w->basis.ended_ms;
+}
 /** A stage has closed something that needs this watermark. */
 void watermark_step(struct watermark *w, int64_t end_ms);
 /** How far a time is ahead of the machine's clock, if it counts as punctual even so; else 0. */

@@ -100,37 +100,52 @@ int state_subject_identities(struct store *store, struct identity_set *set, stru
     return rc == 1 ? identity_set_decode(buffer_slice(&graph), set, e) : rc;
 }
 
-static int lower_watermark(struct state_subject *s, uint16_t event, struct error *e)
+static int lower_watermark(struct state_subject *s, uint16_t event, bool ignores_clock,
+                           struct error *e)
 {
     OWNED_BUFFER record = {.max = KIB};
     struct watermark w;
     watermark_init(&w, &(struct watermark_options){0});
     int rc = meta_find(s->store, store_key_watermark(event), &record, e);
     rc = rc == 1 ? watermark_decode(&w, buffer_slice(&record), e) : rc;
-    s->watermark_ms = w.now_ms < s->watermark_ms ? w.now_ms : s->watermark_ms;
+    int64_t ms = ignores_clock ? watermark_without_clock(&w, w.earned_ms) : w.now_ms;
+    s->watermark_ms = ms < s->watermark_ms ? ms : s->watermark_ms;
     watermark_deinit(&w);
     return rc;
 }
 
-/* The store does not say which event times an operator goes by, nor what comes before it. A session
- * before it would hold its watermark back by 1 ms, and an outer join by more. */
-static int find_watermark(struct state_subject *s, struct error *e)
+/* A store that only an earlier release has run does not say what an operator goes by. Any event
+ * time may be its own. A session before it would hold its watermark back by 1 ms, and an outer join
+ * by more. */
+static struct identity_times guess_times(const struct identity_set *set, uint16_t number)
 {
-    struct identity_set set;
-    int64_t sessions = 0;
-    bool is_unknown = false;
-    int rc = state_subject_identities(s->store, &set, e);
-    s->watermark_ms = WATERMARK_END;
-    for (const struct identity *i = set.items; i != NULL && i < set.items + set.count; i++) {
-        if (rc == 0 && i->is_present && i->category == IDENTITY_EVENT) {
-            rc = lower_watermark(s, i->number, e);
-        } else if (i->is_present && i->category == IDENTITY_STATE && i->number != s->number) {
-            sessions += text_starts_with(i->kind, "session_");
-            is_unknown = is_unknown || text_ends_with(i->kind, "outer_join");
+    struct identity_times times = {.events = UINT64_MAX};
+    for (uint32_t k = 0; k < set->count; k++) {
+        const struct identity *i = &set->items[k];
+        if (i->is_present && i->category == IDENTITY_STATE && i->number != number) {
+            times.behind_ms += text_starts_with(i->kind, "session_");
+            times.events = text_ends_with(i->kind, "outer_join") ? 0 : times.events;
         }
     }
-    is_unknown = is_unknown || s->watermark_ms == WATERMARK_END || s->watermark_ms < sessions;
-    s->watermark_ms = is_unknown ? WATERMARK_NONE : s->watermark_ms - sessions;
+    return times;
+}
+
+static int find_watermark(struct state_subject *s, struct identity_times times, struct error *e)
+{
+    struct identity_set set;
+    int rc = state_subject_identities(s->store, &set, e);
+    times = times.events != 0 ? times : guess_times(&set, s->number);
+    s->watermark_ms = WATERMARK_END;
+    for (uint32_t k = 0; k < set.count && rc == 0; k++) {
+        const struct identity *i = &set.items[k];
+        if (i->is_present && i->category == IDENTITY_EVENT) {
+            rc =
+                (times.events & 1) != 0 ? lower_watermark(s, i->number, times.ignores_clock, e) : 0;
+            times.events >>= 1;
+        }
+    }
+    bool is_known = s->watermark_ms != WATERMARK_END && s->watermark_ms >= times.behind_ms;
+    s->watermark_ms = is_known ? s->watermark_ms - times.behind_ms : WATERMARK_NONE;
     identity_set_deinit(&set);
     return rc;
 }
@@ -161,7 +176,7 @@ int state_subject_init(struct state_subject *s, struct store *store, const struc
         .detail = memory_text(member->detail),
         .aggregates = memory_text(member->aggregates == NULL ? "" : member->aggregates),
     };
-    int rc = find_watermark(s, e);
+    int rc = find_watermark(s, member->times, e);
     return rc == 0 ? find_times(s, e) : rc;
 }
 

@@ -127,6 +127,25 @@ side("left"):left_outer_join(side("right"), { within = "1m" }):to_files("out")""
                 {"left": True, "right": None}, "which records are shown as matched")
 
 
+BESIDE_A_JOIN = {
+    "another outer join": 'side("left"):left_outer_join(side("right"), { within = "1h" }):to_files("other")',
+    "a slower event time": 'events:event_time("t", { unit = "ms", max_delay = "1h" }):to_files("other")',
+}
+
+
+@test(each=BESIDE_A_JOIN, sample=0)
+def a_join_does_not_show_what_has_expired(place, beside):
+    """The record of 100 s stays in the store until its key is met again, or ends."""
+    job = Job(place, """local timed = events:event_time("t", { unit = "ms", max_delay = "1s" })
+local function side(name) return timed:filter(function(e) return e.side == name end):key_by("k") end
+side("left"):join(side("right"), { within = "10s" }):named("near"):to_files("out")
+""" + BESIDE_A_JOIN[beside])
+    job.once([{"k": "a", "t": t, "side": "right"} for t in (100000, 108000)], "--keep-open")
+    job.once([{"k": "b", "t": 112000, "side": "right"}], "--keep-open")
+    shown = {line["key"]: [r["time"] for r in line["value"]["right"]] for line in exported(job, "near")}
+    check_equal(shown, {"a": [108000], "b": [112000]}, "the times of the records that are shown")
+
+
 @test(sample=0)
 def a_window_is_set_and_then_counts_on(place):
     job = Job(place, 'events:event_time("t", { unit = "ms" }):key_by("k"):tumbling("1m"):count()'
