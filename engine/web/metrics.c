@@ -19,6 +19,7 @@ struct metric {
 
 static const struct metric of_job[] = {
     {"tidemill_ready", "job.ready", "1 while the job can do its work.", AS_IS},
+    {"tidemill_paused", "job.paused", "1 after tidemill pause.", AS_IS},
     {"tidemill_epoch", "job.epoch", "Number of the last committed batch.", AS_IS},
     {"tidemill_unpublished_epochs", "job.unpublished", "Batches that wait for an output.", AS_IS},
     {"tidemill_batch_interval_seconds", "job.interval", "The job's option batch.", MS},
@@ -36,6 +37,8 @@ static const struct metric of_job[] = {
     {"tidemill_kept_dead_letters", "stats.dead_letters.records",
      "Dead letters that wait on disk; estimated if many.", AS_IS},
     {"tidemill_kept_dead_letter_bytes", "stats.dead_letters.bytes", "Their size.", AS_IS},
+    {"tidemill_kept_dead_letter_limit_bytes", "job.dead_letters_max",
+     "The job's option dead_letters_max.", AS_IS},
     {"tidemill_kept_refused_rows", "stats.refused_rows.records",
      "Refused rows that wait on disk; estimated if many.", AS_IS},
     {"tidemill_past_seconds", "stats.past.span", "How far back batches can run again.", MS},
@@ -43,6 +46,8 @@ static const struct metric of_job[] = {
     {"tidemill_past_cuts_total", "stats.past.cuts",
      "Times that its oldest part was dropped for want of room.", AS_IS},
     {"tidemill_past_drops_total", "stats.past.drops", "Times that all of it was lost.", AS_IS},
+    {"tidemill_disk_free_bytes", "disk.free", "Free space for the data directory.", AS_IS},
+    {"tidemill_disk_size_bytes", "disk.size", "Size of its file system.", AS_IS},
     {"tidemill_refused_reloads_total", "stats.refused_reloads", "Reloads that were refused.",
      AS_IS},
     {"tidemill_retried_dead_letters_total", "stats.retried_letters",

@@ -2,6 +2,7 @@
 
 #include <math.h>
 #include <sys/resource.h>
+#include <sys/statvfs.h>
 
 #include "base/clock.h"
 #include "base/log.h"
@@ -86,6 +87,18 @@ static void pack_process(const struct runner *r, struct buffer *b)
     pack_number(b, "uptime", (double)(clock_elapsed_us() - r->begun_us) / 1e3);
 }
 
+/* The map is empty if the file system does not tell. */
+static void pack_disk(const char *data_path, struct buffer *b)
+{
+    struct statvfs disk;
+    bool is_known = statvfs(data_path, &disk) == 0 && disk.f_blocks > 0;
+    mill_pack_map(b, is_known ? 2 : 0);
+    if (is_known) {
+        pack_number(b, "free", (double)disk.f_bavail * (double)disk.f_frsize);
+        pack_number(b, "size", (double)disk.f_blocks * (double)disk.f_frsize);
+    }
+}
+
 static void pack_job(const struct troubles *troubles, struct buffer *b)
 {
     struct runner *r = troubles->runner;
@@ -93,13 +106,15 @@ static void pack_job(const struct troubles *troubles, struct buffer *b)
     struct job *job = &r->now->job;
     const char *hindrance = report_hindrance(r);
     uint64_t epoch = r->now->driver.last.number;
-    mill_pack_map(b, 8);
+    mill_pack_map(b, 10);
     pack_text(b, "name", job->graph->name);
     pack_text(b, "version", TIDEMILL_VERSION);
     pack_text(b, "hindrance", hindrance == NULL ? "" : hindrance);
     pack_text(b, "unready", unready == NULL ? "" : unready);
     pack_number(b, "ready", unready == NULL);
+    pack_number(b, "paused", r->is_paused);
     pack_number(b, "epoch", (double)epoch);
+    pack_number(b, "dead_letters_max", (double)job->graph->options.dead_letters_max);
     pack_number(b, "interval", (double)job->graph->options.batch_ms);
     pack_number(b, "unpublished",
                 job->publisher_open ? (double)publishing_behind(&r->publishing, epoch) : 0);
@@ -181,11 +196,13 @@ void report_pack(struct runner *r, const struct time_series *time_series, bool w
     struct script_run *now = r->now;
     OWNED_TROUBLES troubles;
     troubles_find(&troubles, r);
-    mill_pack_map(into, 9u + with_alerts);
+    mill_pack_map(into, 10u + with_alerts);
     pack_name(into, "job");
     pack_job(&troubles, into);
     pack_name(into, "process");
     pack_process(r, into);
+    pack_name(into, "disk");
+    pack_disk(r->data.path, into);
     pack_name(into, "sums");
     pack_sums(&time_series->sums, into);
     pack_name(into, "stats");

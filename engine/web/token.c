@@ -26,10 +26,19 @@ char *token_make(void)
     return text_format("%016" PRIx64 "%016" PRIx64, bits[0], bits[1]);
 }
 
+/* In any of the three places in which a secret can be. */
+static bool is_given(void)
+{
+    const char *credentials = getenv("CREDENTIALS_DIRECTORY");
+    OWNED char *path = credentials == NULL ? NULL : text_path(credentials, TOKEN_VARIABLE);
+    return getenv(TOKEN_VARIABLE) != NULL || getenv(TOKEN_VARIABLE "_FILE") != NULL ||
+           (path != NULL && access(path, F_OK) == 0);
+}
+
 int token_given(char **token, struct error *e)
 {
     *token = NULL;
-    if (getenv(TOKEN_VARIABLE) == NULL && getenv(TOKEN_VARIABLE "_FILE") == NULL) {
+    if (!is_given()) {
         return 0;
     }
     OWNED char *given = NULL;

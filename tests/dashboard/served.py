@@ -34,9 +34,9 @@ def sell(place, *sales):
 
 
 class Served:
-    def __init__(self, place, *arguments, port=0, token=None):
+    def __init__(self, place, *arguments, port=0, token=None, env=None):
         self.running = place.start("run", "--data", "data", "--http", port, *arguments,
-                                   env={"TIDEMILL_HTTP_TOKEN": token} if token else {})
+                                   env=env or ({"TIDEMILL_HTTP_TOKEN": token} if token else {}))
         said = r"is at (http://127.0.0.1:(\d+)/)"
         self.running.wait_for_text(said)
         self.url, self.port = re.search(said, self.running.err()).groups()

@@ -6,6 +6,7 @@ import http.client
 import json
 import random
 import re
+import shutil
 import urllib.parse
 
 from prometheus_client.parser import text_string_to_metric_families
@@ -97,6 +98,19 @@ def from_other_machines_everything_needs_the_token(place):
 
 
 @test
+def the_token_can_be_a_credential_of_systemd(place):
+    sell(place, *TEA)
+    (place / "credentials").mkdir()
+    credentials = {"CREDENTIALS_DIRECTORY": str(place / "credentials")}
+    words = ["run", "--once", "--http", 0, "--http-host", "mill.example", place.write("shop.lua", SHOP)]
+    place.run(*words, env=credentials).exits(2).says("set .* TIDEMILL_HTTP_TOKEN")
+    place.write("credentials/TIDEMILL_HTTP_TOKEN", "high-tide\n")
+    job = Served(place, "shop.lua", token="high-tide", env=credentials)
+    job.ask("/state")
+    job.ask("/state", 401, Authorization="Bearer low-tide")
+
+
+@test
 def a_wrong_start_says_what_to_do(place):
     job = shop(place, TEA)
     for words, code, message in [
@@ -116,6 +130,7 @@ def a_paused_job_is_healthy_but_not_ready(place):
     job.wait_for_records(1)
     place.run("pause", "--data", "data").exits(0)
     check("pause" in job.ask("/ready", 503), "no reason")
+    check("\ntidemill_paused 1\n" in job.ask("/metrics"), "the metrics do not show the pause")
     job.ask("/health")
     place.run("resume", "--data", "data").exits(0)
     wait_until(lambda: job.request("/ready").status == 200, "it is ready")
@@ -130,12 +145,15 @@ def metrics_count_the_input_and_match_the_docs(place):
     values = {(s.name, s.labels.get("operator", "")): s.value
               for family in text_string_to_metric_families(text) for s in family.samples}
     for name, operator, wanted in [
+        ("paused", "", 0), ("kept_dead_letter_limit_bytes", "", 2**30),
+        ("disk_size_bytes", "", shutil.disk_usage(place.folder).total),
         ("records_total", "", 3), ("failed_records_total", "", 1),
         ("read_bytes_total", "", (place / "in/sales.json").stat().st_size),
         ("operator_dead_letters_total", 'map_to_pair at a "b\\.lua:4', 1),
         ("state_keys", 'map_with_state "sums" at a "b\\.lua:6', 2),
     ]:
         check_equal(values.get((f"tidemill_{name}", operator)), wanted, name)
+    check(0 < values["tidemill_disk_free_bytes", ""] < values["tidemill_disk_size_bytes", ""], "free")
     names = set(re.findall(r"# TYPE (\w+)", text))
     docs, board = (set(re.findall(r"\b((?:tidemill|process)_\w+?)(?:_bucket)?\b",
                                   (REPOSITORY / "docs/reference" / name).read_text()))
