@@ -3,15 +3,25 @@
 # --- what is installed ------------------------------------------------------------------------
 include(GNUInstallDirs)
 install(TARGETS tidemill RUNTIME)
-# The page names where the examples are, which is known when they are installed.
+# The man page and the units name folders that are known when they are installed.
 install(CODE "set(PROJECT_VERSION \"${PROJECT_VERSION}\")
+   set(source \"${PROJECT_SOURCE_DIR}\")
+   set(BINDIR \"${CMAKE_INSTALL_BINDIR}\")
    set(DOCDIR \"${CMAKE_INSTALL_DOCDIR}\")
-   set(MANDIR \"${CMAKE_INSTALL_MANDIR}\")
-   cmake_path(ABSOLUTE_PATH DOCDIR BASE_DIRECTORY \"\${CMAKE_INSTALL_PREFIX}\")
-   cmake_path(ABSOLUTE_PATH MANDIR BASE_DIRECTORY \"\${CMAKE_INSTALL_PREFIX}\")
-   configure_file(\"${CMAKE_CURRENT_SOURCE_DIR}/docs/tidemill.1.in\"
-      \"\$ENV{DESTDIR}\${MANDIR}/man1/tidemill.1\"
-      @ONLY FILE_PERMISSIONS OWNER_READ OWNER_WRITE GROUP_READ WORLD_READ)")
+   set(MANDIR \"${CMAKE_INSTALL_MANDIR}\")")
+install(CODE [[
+   foreach(folder BINDIR DOCDIR MANDIR)
+      cmake_path(ABSOLUTE_PATH ${folder} BASE_DIRECTORY "${CMAKE_INSTALL_PREFIX}")
+   endforeach()
+   set(readable FILE_PERMISSIONS OWNER_READ OWNER_WRITE GROUP_READ WORLD_READ)
+   configure_file("${source}/docs/tidemill.1.in" "$ENV{DESTDIR}${MANDIR}/man1/tidemill.1"
+      @ONLY ${readable})
+   foreach(unit tidemill@.service tidemill-backup@.service tidemill-backup@.timer)
+      configure_file("${source}/deploy/systemd/${unit}.in"
+         "$ENV{DESTDIR}${CMAKE_INSTALL_PREFIX}/lib/systemd/system/${unit}" @ONLY ${readable})
+   endforeach()]])
+install(FILES deploy/systemd/sysusers.conf DESTINATION lib/sysusers.d RENAME tidemill.conf)
+install(FILES deploy/alerts.yml DESTINATION ${CMAKE_INSTALL_DATADIR}/tidemill OPTIONAL)
 install(CODE "set(program \"${CMAKE_CROSSCOMPILING_EMULATOR}\")
    list(APPEND program \"$<TARGET_FILE:tidemill>\")")
 # Shells complete what the program's own parser knows. Debian's zsh looks elsewhere below /usr.
@@ -42,7 +52,13 @@ install(DIRECTORY scripts/ DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
 set(CPACK_GENERATOR DEB)
 set(CPACK_PACKAGE_CONTACT "tidemill maintainers <maintainers@tidemill.invalid>")
 set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "Runs stream-processing jobs that are Lua scripts")
-set(CPACK_SET_DESTDIR ON) # the man page names folders below the prefix
+set(CPACK_DEBIAN_PACKAGE_DESCRIPTION "\
+A stream-processing engine in one program. A job reads files, sockets or Kafka,
+keeps state and windows of event time, and writes files, databases or topics.
+Each batch takes effect exactly once, also after a crash.
+
+The unit tidemill@NAME.service runs the script /etc/tidemill/NAME.lua.")
+set(CPACK_SET_DESTDIR ON) # the man page and the units name folders below the prefix
 set(CPACK_INSTALL_PREFIX /usr)
 set(CPACK_STRIP_FILES ON)
 set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
@@ -50,10 +66,16 @@ set(CPACK_DEBIAN_PACKAGE_SECTION utils)
 if(NOT DEFINED CPACK_DEBIAN_PACKAGE_SHLIBDEPS)
    set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
 endif()
-string(JOIN ", " CPACK_DEBIAN_PACKAGE_DEPENDS libnettle8 libpcre2-8-0 tzdata
+string(JOIN ", " CPACK_DEBIAN_PACKAGE_DEPENDS adduser libnettle8 libpcre2-8-0 tzdata
    ${TIDEMILL_LIBRARY_DEPENDS})
 # Jobs load these when they need them (engine/base/library.h).
 set(CPACK_DEBIAN_PACKAGE_RECOMMENDS
    "ca-certificates, libcurl4, libhiredis0.14, libmicrohttpd12, libpq5, librdkafka1, libsqlite3-0, \
-libuchardet0")
+libssl3, libuchardet0")
+set(debian ${CMAKE_CURRENT_LIST_DIR}/debian)
+configure_file(${debian}/prerm.in debian/prerm @ONLY)
+set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA
+   ${debian}/postinst ${PROJECT_BINARY_DIR}/debian/prerm ${debian}/postrm)
+set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
+set(CPACK_PRE_BUILD_SCRIPTS ${debian}/finish.cmake)
 include(CPack)
