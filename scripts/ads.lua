@@ -3,8 +3,8 @@
 --
 --   tidemill run --once --set input=events/ --set ads=ads.csv --set output=out scripts/ads.lua
 --
--- input   a folder of JSON lines: ad_id, event_type, event_time in ms (scripts/data/ads/events/)
--- ads     CSV with a header: ad_id,campaign_id (scripts/data/ads/ads.csv); the file may be replaced
+-- input   a folder of JSON lines: ad_id, event_type, event_time in ms (data/ads/events/)
+-- ads     CSV with a header: ad_id,campaign_id (data/ads/ads.csv); the file may be replaced
 -- output  a folder for rows [campaign, views, {"start_ms":, "end_ms":}]; else they are printed
 --
 -- A window closes when events from a minute later have arrived. Views that arrive after that go to
@@ -12,10 +12,10 @@
 local mill = require "tidemill"
 
 local job = mill.job("ads", { batch = "1s" })
-local ads = mill.table(mill.arg("ads", "scripts/data/ads/ads.csv"),
+local ads = mill.table(mill.arg("ads", mill.beside("data/ads/ads.csv")),
    { key = "ad_id", format = "csv" })
 
-local views = job:file_stream(mill.arg("input", "scripts/data/ads/events/"),
+local views = job:file_stream(mill.arg("input", mill.beside("data/ads/events/")),
       { format = "json" })
    :filter(function(e) return e.event_type == "view" and ads[e.ad_id] ~= nil end)
    :event_time("event_time", { max_delay = "60s" })

@@ -3,7 +3,7 @@
 --   tidemill run --set input=samples/ scripts/alerts.lua
 --   tidemill run --once --set input=samples/ --set output=OUT scripts/alerts.lua
 --
--- input   a folder of CSV files, header time,host,metric,value (scripts/data/samples/);
+-- input   a folder of CSV files, header time,host,metric,value (data/samples/);
 --         time in ms or ISO 8601; metric cpu, memory or network, in per cent
 -- hold    an alert begins when a metric was over its threshold for this many seconds (30)
 -- output  a folder for JSON rows ["host metric", "begins" or "ends", time in ms]; else they are
@@ -39,7 +39,7 @@ local function watch(key, sample, state)
    end
 end
 
-local alerts = job:file_stream(mill.arg("input", "scripts/data/samples/"),
+local alerts = job:file_stream(mill.arg("input", mill.beside("data/samples/")),
       { format = "csv", types = { value = "number" } })
    :filter(function(s) return BEGINS[s.metric] ~= nil end)
    :event_time("time", { max_delay = "10s" })

@@ -9,7 +9,8 @@
 -- url     a PostgreSQL database for the minutes, in place of minutes.db
 local mill = require "tidemill"
 local job, out, url = mill.job("devices"), mill.arg("output", "out/"), mill.arg("url")
-local readings = job:file_stream(mill.arg("input", "scripts/data/devices/"), { format = "json" })
+local readings = job:file_stream(mill.arg("input", mill.beside("data/devices/")),
+   { format = "json" })
 
 local WHAT = { silent = "silent", resolved = "back" }
 readings:event_time("rx", { max_delay = "5s" }):named("received"):key_by("dev")

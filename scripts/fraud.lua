@@ -7,7 +7,7 @@
 --         which you can replace while the job runs; and cards.db, with a table cards(card, risk)
 -- output  gets alerts/, rows {card, rule, tx, ts}
 local mill = require "tidemill"
-local job, input = mill.job("fraud"), mill.arg("input", "scripts/data/fraud/")
+local job, input = mill.job("fraud"), mill.arg("input", mill.beside("data/fraud/"))
 local rules = mill.table(input .. "rules.csv", { key = "rule", types = { limit = "number" } })
 
 local function hit(rule, e) return { card = e.card, rule = rule, tx = e.id, ts = e.ts } end

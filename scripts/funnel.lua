@@ -8,7 +8,7 @@
 -- output  gets funnel/, rows {user, product, start, price, outcome}, and sessions/
 local mill = require "tidemill"
 local job, out = mill.job("funnel"), mill.arg("output", "out/")
-local input, JSON = mill.arg("input", "scripts/data/funnel/"), { format = "json" }
+local input, JSON = mill.arg("input", mill.beside("data/funnel/")), { format = "json" }
 local clicks = job:file_stream(input .. "clicks", JSON):event_time("ts", { max_delay = "30s" })
 local prices = job:file_stream(input .. "products", JSON):event_time("ts")
 

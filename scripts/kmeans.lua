@@ -2,7 +2,7 @@
 --
 --   tidemill run --once scripts/kmeans.lua
 --
--- input   a folder of CSV files, header x,y (scripts/data/points/)
+-- input   a folder of CSV files, header x,y (data/points/)
 -- k       how many clusters (3)
 -- size    the most lines in a batch (100)
 -- output  a folder for JSON rows {error, centers}; else they are printed
@@ -53,7 +53,7 @@ local function train(_, points, state)
    return { error = sum / #points, centers = centers }
 end
 
-local reports = job:file_stream(mill.arg("input", "scripts/data/points/"), { format = "csv",
+local reports = job:file_stream(mill.arg("input", mill.beside("data/points/")), { format = "csv",
       types = { x = "number", y = "number" }, max_records_per_batch = mill.arg("size", "100") })
    :map_to_pair(function(p)
       return "model", { x = assert(p.x, "no x"), y = assert(p.y, "no y") }

@@ -3,7 +3,7 @@
 --   tidemill run --set input=logs/ scripts/logins.lua
 --   tidemill run --once --set input=logs/ --set output=OUT scripts/logins.lua
 --
--- input   a folder of CSV files, header time,user,address,result (scripts/data/logins/);
+-- input   a folder of CSV files, header time,user,address,result (data/logins/);
 --         result is failed or accepted
 -- output  a folder for JSON rows, the four logins of each break-in; else they are printed
 --
@@ -40,7 +40,7 @@ local function watch(_, login, state, emit)
    state:wake_at(failed[1].time + WITHIN + 1)
 end
 
-local logins = job:file_stream(mill.arg("input", "scripts/data/logins/"), { format = "csv" })
+local logins = job:file_stream(mill.arg("input", mill.beside("data/logins/")), { format = "csv" })
    :event_time("time", { max_delay = "10s" })
    :map_to_pair(function(e)
       return e.user,

@@ -2,7 +2,7 @@
 --
 --   tidemill run --once scripts/logistic_regression.lua
 --
--- input   a folder of JSON lines {"x": [numbers near 0], "label": 0 or 1} (scripts/data/examples/)
+-- input   a folder of JSON lines {"x": [numbers near 0], "label": 0 or 1} (data/examples/)
 -- size    the most examples in a batch (100)
 -- output  a folder for JSON rows {seen, error, log_loss, weights}; else they are printed
 --
@@ -44,7 +44,7 @@ local function train(_, examples, state)
       weights = model.weights }
 end
 
-local reports = job:file_stream(mill.arg("input", "scripts/data/examples/"),
+local reports = job:file_stream(mill.arg("input", mill.beside("data/examples/")),
       { format = "json", max_records_per_batch = mill.arg("size", "100") })
    :map_to_pair(example)
    :group_by_key()

@@ -2,7 +2,7 @@
 --
 --   tidemill run --once scripts/machines.lua
 --
--- input   a folder of CSV files, header time,machine,vibration (scripts/data/machines/)
+-- input   a folder of CSV files, header time,machine,vibration (data/machines/)
 -- limit   the vibration at which a machine must stop, in mm/s (7.1)
 -- output  a folder for JSON rows [machine, {hours_left}, window]; else they are printed
 --
@@ -35,7 +35,7 @@ local function forecast(readings)
    return { hours_left = math.floor(hours + 0.5) }
 end
 
-local warnings = job:file_stream(mill.arg("input", "scripts/data/machines/"),
+local warnings = job:file_stream(mill.arg("input", mill.beside("data/machines/")),
       { format = "csv", types = { time = "time", vibration = "number" } })
    :event_time("time", { max_delay = "1m" })
    :map_to_pair(function(e)

@@ -3,7 +3,7 @@
 --
 --   tidemill run --once scripts/patients.lua
 --
--- input   a folder of CSV files, header time,patient,sign,value (scripts/data/vitals/)
+-- input   a folder of CSV files, header time,patient,sign,value (data/vitals/)
 -- output  a folder for JSON rows {patient, sign, status, time}; else they are printed
 --
 -- Silence is measured by the clock, not in event time, which stands still if all sensors fail.
@@ -37,7 +37,7 @@ local function watch(key, reading, state, emit)
    state:update(s)
 end
 
-local changes = job:file_stream(mill.arg("input", "scripts/data/vitals/"),
+local changes = job:file_stream(mill.arg("input", mill.beside("data/vitals/")),
       { format = "csv", types = { value = "number" } })
    :map_to_pair(judge)
    :map_with_state(watch):named("sensors")

@@ -2,7 +2,7 @@
 --
 --   tidemill run --once scripts/recommend.lua
 --
--- input   a folder of CSV files, header user,item (scripts/data/views/)
+-- input   a folder of CSV files, header user,item (data/views/)
 -- output  a folder for JSON rows [item, [{item, times}, ...]]; else they are printed
 --
 -- A batch gives the items whose counts have changed, so the last row of an item is its current one.
@@ -46,7 +46,7 @@ local function rank(item, others, state)
    return item, { unpack(list, 1, SHOWN) }
 end
 
-local best = job:file_stream(mill.arg("input", "scripts/data/views/"), { format = "csv" })
+local best = job:file_stream(mill.arg("input", mill.beside("data/views/")), { format = "csv" })
    :map_to_pair(function(view) return view.user, view.item end)
    :map_with_state(pair_with_recent, { gives = "pairs", timeout = "30m" }):named("users")
    :group_by_key()

@@ -8,9 +8,9 @@
 --         minutes and the last hour use up the budget more than 14.4 times as fast as they may
 local mill = require "tidemill"
 local job, out, ids = mill.job("slo"), mill.arg("output", "out/"), mill.regex("[0-9]+")
-local requests = job:file_stream(mill.arg("input", "scripts/data/slo/"), { files = "access.log*",
-   format = "access_log", extra = { "took" }, types = { took = "number" } })
-   :event_time("time", { max_delay = "10s" }):filter("path")
+local requests = job:file_stream(mill.arg("input", mill.beside("data/slo/")),
+   { files = "access.log*", format = "access_log", extra = { "took" },
+      types = { took = "number" } }):event_time("time", { max_delay = "10s" }):filter("path")
 local all = requests:key_by(function() return "all" end)
 
 local function route(r) return (ids:replace(mill.field(r.path, 1, "?"), ":id")) end

@@ -2,7 +2,7 @@
 --
 --   tidemill run --once scripts/trades.lua
 --
--- input   a folder of CSV files, header time,symbol,price,volume (scripts/data/trades/)
+-- input   a folder of CSV files, header time,symbol,price,volume (data/trades/)
 -- output  a folder for JSON rows, in averages/ and outliers/; else they are printed
 --
 -- Each minute gives a symbol's average price over five minutes, weighted by volume. Outliers are
@@ -37,7 +37,7 @@ local function find_outliers(symbol, trade, state, emit)
    state:update(prices)
 end
 
-local trades = job:file_stream(mill.arg("input", "scripts/data/trades/"),
+local trades = job:file_stream(mill.arg("input", mill.beside("data/trades/")),
       { format = "csv", types = { price = "number", volume = "number" } })
    :event_time("time", { max_delay = "2s" })
    :map_to_pair(function(t)

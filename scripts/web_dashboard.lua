@@ -3,7 +3,7 @@
 --   tidemill run --http 8080 --set demo=yes --fresh scripts/web_dashboard.lua
 --   tidemill run --http 8080 --set input=/var/log/nginx/ scripts/web_dashboard.lua
 --
--- input  a folder with an access.log, common or combined (scripts/data/access/)
+-- input  a folder with an access.log, common or combined (data/access/)
 -- demo   make up visitors instead, and draw a point for each second, not each minute
 local mill = require "tidemill"
 
@@ -22,7 +22,7 @@ local function made_up(tick, emit)
 end
 
 local source = demo and job:rate_stream { rows_per_second = 1000 }:flat_map(made_up)
-   or job:file_stream(mill.arg("input", "scripts/data/access/"),
+   or job:file_stream(mill.arg("input", mill.beside("data/access/")),
       { format = "access_log", pattern = "access.log" })
 
 local requests = source:event_time("time", { max_delay = demo and "0s" or "10s" })

@@ -3,7 +3,7 @@
 --   tidemill run --set input=/var/log/nginx/ --set 'pattern=access.log*' scripts/web_traffic.lua
 --   tidemill run --once --set output=OUT scripts/web_traffic.lua
 --
--- input   a folder of access logs, common or combined (scripts/data/access/)
+-- input   a folder of access logs, common or combined (data/access/)
 -- pattern which of its files (*); access.log* also reads rotated logs
 -- output  a folder for JSON rows [path, views, {"start_ms":, "end_ms":}]; without it they are shown
 --
@@ -25,7 +25,7 @@ local function page(request)
    return mill.contains(path, "?") and mill.between(path, "", "?") or path
 end
 
-local views = job:file_stream(mill.arg("input", "scripts/data/access/"),
+local views = job:file_stream(mill.arg("input", mill.beside("data/access/")),
       { format = "access_log", pattern = mill.arg("pattern", "*") })
    :event_time("time", { max_delay = "10s", idle = "1m" })
    :filter(is_view)

@@ -3,7 +3,7 @@
 --   tidemill run --once scripts/webhook_alerts.lua
 --   HOOK=https://... tidemill run --set webhook=HOOK scripts/webhook_alerts.lua
 --
--- input    a folder of CSV files, header time,service,status (scripts/data/requests/)
+-- input    a folder of CSV files, header time,service,status (data/requests/)
 -- webhook  the name of the secret that has the URL. It gets {"text": ...}, as Slack and Mattermost
 --          expect; without it, the alerts are printed
 -- output   a folder that keeps the alerts too
@@ -32,7 +32,7 @@ local function watch(service, minute, state)
    end
 end
 
-local alerts = job:file_stream(mill.arg("input", "scripts/data/requests/"),
+local alerts = job:file_stream(mill.arg("input", mill.beside("data/requests/")),
       { format = "csv", types = { status = "number" } })
    :event_time("time", { max_delay = "5s" })
    :map_to_pair(function(request) return request.service, request.status end)

@@ -6,7 +6,7 @@
 -- With an output folder the counts are written there as JSON rows: ["word", 3].
 local mill = require "tidemill"
 
-local input = mill.arg("input", "scripts/text/")
+local input = mill.arg("input", mill.beside("text/"))
 local output = mill.arg("output")
 
 local job = mill.job("wordcount")

@@ -8,7 +8,7 @@
 -- JSON rows: ["word", 3].
 local mill = require "tidemill"
 
-local input = mill.arg("input", "scripts/text/")
+local input = mill.arg("input", mill.beside("text/"))
 local output = mill.arg("output")
 
 local job = mill.job("wordcount_stateful")

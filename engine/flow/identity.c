@@ -155,7 +155,9 @@ int identity_set_of_graph(const struct graph *g, struct identity_set *set, struc
     *set = (struct identity_set){.next_number = 1};
     for (uint32_t i = 0; i < g->source_count; i++) {
         const struct graph_source *s = &g->sources[i];
-        add(set, &g->operators[s->operator_id], IDENTITY_SOURCE, i, s->target, s->detail);
+        const char *stored_as = settings_text(&s->settings, "stored_as");
+        add(set, &g->operators[s->operator_id], IDENTITY_SOURCE, i,
+            stored_as != NULL ? stored_as : s->target, s->detail);
     }
     for (uint32_t i = 0; i < g->stage_count; i++) {
         if (g->stages[i].has_state) {

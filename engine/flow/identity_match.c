@@ -288,6 +288,39 @@ static bool is_taken(const struct identity_set *set, uint16_t number)
     return false;
 }
 
+/* Whether `beside` is a folder beside the script (api/beside.lua), and `path` may be the same one,
+ * written out: "(script)/data/ads" and "scripts/data/ads". */
+static bool is_written_out(const char *beside, const char *path)
+{
+    static const char prefix[] = "(script)/";
+    if (!text_starts_with(beside, prefix) || text_starts_with(path, prefix)) {
+        return false;
+    }
+    for (const char *rest = path; *rest != '\0'; rest++) {
+        if ((rest == path || rest[-1] == '/') && text_same_path(beside + strlen(prefix), rest)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A new source continues from one that is gone, if only one of them uses mill.beside. Should they
+ * be two folders, nothing is left out that was not read: files are known by their content. */
+static void match_beside(const struct identity_set *old, struct identity_set *set)
+{
+    for (uint32_t k = 0; k < set->count; k++) {
+        struct identity *i = &set->items[k];
+        for (uint32_t n = 0; n < old->count && i->number == 0 && !i->is_named; n++) {
+            const struct identity *o = &old->items[n];
+            if (i->category == IDENTITY_SOURCE && o->category == IDENTITY_SOURCE && o->is_present &&
+                !o->is_named && same(i->kind, o->kind) && !is_taken(set, o->number) &&
+                (is_written_out(i->target, o->target) || is_written_out(o->target, i->target))) {
+                take(i, o);
+            }
+        }
+    }
+}
+
 /* Why a member without a number is one of the store's that is gone, most likely; NULL: it is not.
  */
 static const char *harm_of_new(const struct identity *i, const struct identity *o)
@@ -434,6 +467,7 @@ int identity_match(const struct identity_set *old, struct identity_set *set, str
     } else {
         rc = check_order(old, set, e);
         rc = rc == 0 ? match_by_identity(old, set, e) : rc;
+        match_beside(old, set);
         rc = rc == 0 ? check_taken_once(set, e) : rc;
         rc = rc == 0 ? check_renamed(old, set, e) : rc;
     }

@@ -10,6 +10,7 @@
  *   - a kind that changed under one identity, or a window that got or lost its inverse;
  *   - a source that got another name together with other changes;
  *   - a new one when all numbers are given.
+ * A folder that a script names with mill.beside continues from a path that ends alike, and back.
  * A script that differs by names alone is accepted, and the names are taken over by place.
  *
  * Pure: compares two lists.

@@ -1,6 +1,7 @@
 --- What a script gets from require "tidemill". Each run of a script has its own table.
 local abi = require "tidemill.abi"
 local aggregates = require "tidemill.api.aggregates"
+local beside = require "tidemill.api.beside"
 local job = require "tidemill.api.job"
 local marks = require "tidemill.values.marks"
 local messages = require "tidemill.values.messages"
@@ -48,6 +49,7 @@ function M.make(spec)
       null = values.null,
       copy = records.copy, with = records.with, pick = records.pick, fields = records.fields,
       json = records.json, msgpack = records.msgpack, distance_km = places.distance_km,
+      beside = beside.make(spec),
    }
 
    for name, f in pairs(strings) do mill[name] = f end
@@ -78,8 +80,9 @@ function M.make(spec)
       if type(name) ~= "string" then options.fail("mill.arg: the name is a string") end
       spec.asked[name] = true
       local value = spec.args[name]
-      if value == nil then return default end
-      return value
+      if value ~= nil then return value end
+      if spec.beside[default] then spec.beside[default].argument = name end
+      return default
    end
 
    --- A password or a token, for an option. The script gets only a reference to it.

@@ -117,9 +117,9 @@ class Running:
         self.out_file = place.new_path("stdout")
         self.err_file = place.new_path("stderr")
         given = {"stdin": subprocess.DEVNULL, "stdout": open(self.out_file, "wb"),
-                 "stderr": open(self.err_file, "wb")}
+                 "stderr": open(self.err_file, "wb"), "cwd": place.folder}
         given.update(options)
-        self.process = subprocess.Popen(command, cwd=place.folder, env=environment, **given)
+        self.process = subprocess.Popen(command, env=environment, **given)
         for name in ("stdout", "stderr"):
             if hasattr(given[name], "close"):
                 given[name].close()

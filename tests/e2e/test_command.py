@@ -36,6 +36,9 @@ def a_new_job_runs_at_once(place, example):
     check_equal(end.err, "", "what it says")
     check(end.out.count(b"\n") > 5, "it prints {}", end.out)
     check((place / ".tidemill/my-job.1").exists(), "the job has another name")
+    place.run("test", "job.lua", cwd=place / "my-job.1").exits(0)
+    inside = place.run("run", "--once", "job.lua", cwd=place / "my-job.1").exits(0)
+    check_equal(inside.out.count(b"\n"), end.out.count(b"\n"), "lines, from its own folder")
 
 
 @test

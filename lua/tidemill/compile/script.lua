@@ -2,6 +2,7 @@
 --- with the same arguments, so all have the same plan.
 local abi = require "tidemill.abi"
 local api = require "tidemill"
+local beside = require "tidemill.api.beside"
 local environment = require "tidemill.api.environment"
 local fingerprint = require "tidemill.compile.fingerprint"
 local job_module = require "tidemill.api.job"
@@ -189,6 +190,7 @@ function M.plan(spec)
    made.is_offline, made.answers = spec.is_offline, spec.answers
    check_sources(made, spec.allowed)
    ask_for_headers(made, spec)
+   beside.mark_sources(spec, made)
    if spec.fingerprint then
       fingerprint.check(made, spec.fingerprint, spec.path)
    else

@@ -131,6 +131,18 @@ local function refusal_of_cluster(plan, options)
       .. "until they are stopped; remove the option cluster"
 end
 
+local function refusal_to_start(plan, spec, options)
+   return spec.missing_secret or refusal_of_cluster(plan, options)
+      or require("tidemill.tools.launch").missing_files(plan, spec)
+end
+
+--- Somebody may run an example where it is installed, and cannot write there.
+local function advise_on_data(text)
+   local is_denied = text and text:find("^cannot make the folder %.tidemill: ")
+   return is_denied and text .. "; run the job from a folder that you can write to, or give "
+      .. "--data DIR" or text
+end
+
 --- In a cluster the instances decide which script runs.
 local function shuns_withdrawn(plan, options)
    return not options.stored and not plan.cluster
@@ -147,7 +159,7 @@ local function run_version(options)
    local launch_module = require "tidemill.tools.launch"
    local ok, launch, plan = pcall(launch_module.prepare, spec)
    if not ok then return 2, tostring(launch), false, spec end
-   err = spec.missing_secret or refusal_of_cluster(plan, options)
+   err = refusal_to_start(plan, spec, options)
    if err then return 2, err end
    warn_about(plan, spec)
    local data = options.data or ".tidemill/" .. plan.name
@@ -163,7 +175,7 @@ local function run_version(options)
       http = options.http and require("tidemill.tools.http").settings(options),
       supervised = options.supervised and true,
    }
-   return code, text, stopped, spec, is_withdrawn and data
+   return code, advise_on_data(text), stopped, spec, is_withdrawn and data
 end
 
 --- The same, but a file that was withdrawn gives way to the version that the job went back to.

@@ -2,6 +2,7 @@
 --- and gives C what it needs to run the job.
 local engine = require "tidemill.engine"
 local abi = require "tidemill.abi"
+local beside = require "tidemill.api.beside"
 local long_literals = require "tidemill.api.long_literals"
 local mistakes = require "tidemill.tools.mistakes"
 local options = require "tidemill.api.options"
@@ -14,6 +15,8 @@ local values = require "tidemill.values.values"
 local ffi, C = abi.ffi, abi.C
 
 local M = {}
+
+local ENOENT = 2
 
 --- Read a whole script. @return string? text, string? err
 function M.read_file(path)
@@ -135,6 +138,23 @@ function M.warnings(plan, spec)
    for _, text in ipairs(mistakes.warnings(plan, spec)) do list[#list + 1] = text end
    for _, text in ipairs(upvalues.check(plan)) do list[#list + 1] = text end
    return list
+end
+
+--- The message for a script that was copied without the files that come with it.
+---@param only_tables boolean? the sources are not read, as in tests
+---@return string? nil if they are there
+function M.missing_files(plan, spec, only_tables)
+   local lines = {}
+   for _, needed in ipairs(beside.needed(spec, plan, only_tables)) do
+      if not engine.real_path(needed.path) and ffi.errno() == ENOENT then
+         local given = needed.given
+         local other_way = given.argument and ("  (or give --set %s=PATH%s)"):format(given.argument,
+            given.path == needed.path and "" or " in place of " .. given.path)
+         lines[#lines + 1] = "\n   " .. needed.path .. (other_way or "")
+      end
+   end
+   return lines[1] and ("%s lacks files that belong beside it; copy them from where the script "
+      .. "came, or create them:%s"):format(spec.path, table.concat(lines))
 end
 
 --- Programs are looked for beside the script.

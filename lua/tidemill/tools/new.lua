@@ -34,7 +34,8 @@ function M.files_of(name, example)
    local input = INPUTS[example]
    local script = replace(examples[example .. ".lua"], "scripts/" .. example .. ".lua",
       name .. "/job.lua")
-   script = replace(script, "scripts/" .. input, name .. "/input/")
+   script = replace(script, 'mill.beside("' .. input, 'mill.beside("input/')
+   script = replace(script, "(" .. input, "(input/") -- in the comment at its head
    script = replace(script, ("mill.job(%q"):format(example), ("mill.job(%q"):format(name))
    local files = { [name .. "/job.lua"] = script }
    for path, text in pairs(examples) do

@@ -56,6 +56,8 @@ function M.prepare(request, known)
    if request.fork then
       return made, { doubt = forked.doubt(plan, spec), choices = request.choices }
    end
+   local missing = launch.missing_files(plan, spec)
+   if missing then error(missing, 0) end
    return made, { warnings = launch.warnings(plan, spec), choices = request.choices }
 end
 

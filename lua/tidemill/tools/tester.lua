@@ -197,6 +197,8 @@ local function run_script(path, text, settings)
    local ok, err, plan = pcall(launch_module.prepare, spec)
    if not ok then return refuse(settings, path, err) end
    for _, warning in ipairs(long_literals.warnings(spec)) do engine.log("warn", warning) end
+   local missing = #plan.job.tests > 0 and launch_module.missing_files(plan, spec, true)
+   if missing then return refuse(settings, path, missing) end
    if #plan.job.tests == 0 and not settings.if_any and #settings.filters == 0 then
       refuse(settings, path, "the script has no tests (job:test)")
    end

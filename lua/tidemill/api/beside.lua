@@ -1,0 +1,90 @@
+--- mill.beside: the path of a file that comes with the script.
+---
+--- That path depends on where the script is, and on how the command line names it. A source must
+--- not, or it would read its input again. So the store knows it as "(script)/NAME".
+local ffi = require("tidemill.abi").ffi
+local options = require "tidemill.api.options"
+
+local M = {}
+
+local LINKS_MAX, PATH_MAX = 40, 4096 -- as in Linux
+local PREFIX = "(script)/"           -- engine/flow/identity_match.c
+
+ffi.cdef 'long beside_readlink(const char *, char *, size_t) asm("readlink");'
+
+local function folder_of(path) return path:match("^(.*/)") or "" end
+
+--- The folder of a script, "" or with a slash at its end. A script that is a link is where that
+--- leads. Links among the folders stay, so current/ goes on to mean the newest release.
+function M.script_folder(path)
+   local buffer = ffi.new("char[?]", PATH_MAX)
+   for _ = 1, LINKS_MAX do
+      local size = tonumber(ffi.C.beside_readlink(path, buffer, PATH_MAX))
+      if size < 0 then break end
+      local target = ffi.string(buffer, size)
+      path = target:find("^/") and target or folder_of(path) .. target
+   end
+   return folder_of(path)
+end
+
+--- Make mill.beside. What it returns is noted in spec.beside: {[path] = {path=, name=, argument=}};
+--- mill.arg adds the argument whose default it is.
+function M.make(spec)
+   local folder
+   spec.beside = {}
+   return function(name)
+      if spec.is_running then
+         options.fail("mill.beside: call it above the operator, and keep the path in a local")
+      end
+      if type(name) ~= "string" or name == "" or name:find("^/") then
+         options.fail('mill.beside: needs a relative path, such as "rules.csv", not %s',
+            options.show_path(name))
+      end
+      folder = folder or M.script_folder(spec.path)
+      local path = folder .. name
+      spec.beside[path] = spec.beside[path] or { path = path, name = name }
+      return path
+   end
+end
+
+--- A script may add to what it got: mill.beside("shop/") .. "orders".
+---@return table? what spec.beside has, string? the path from the script's folder
+local function find(spec, path)
+   for size = #path, 1, -1 do
+      local given = spec.beside[path:sub(1, size)]
+      if given then return given, given.name .. path:sub(size + 1) end
+   end
+end
+
+local function folders_read(plan)
+   local list = {}
+   for _, source in ipairs(plan.sources) do
+      if source.node.source == "files" then list[#list + 1] = source.node end
+   end
+   return list
+end
+
+--- Tell the engine which sources are beside the script.
+function M.mark_sources(spec, plan)
+   for _, node in ipairs(folders_read(plan)) do
+      local given, name = find(spec, node.target)
+      if given then node.settings.stored_as = PREFIX .. name end
+   end
+end
+
+--- What the job reads beside its script: a list of {path =, given = what spec.beside has}.
+---@param only_tables boolean? leave out the folders of sources
+function M.needed(spec, plan, only_tables)
+   local list = {}
+   local function add(path)
+      local given = find(spec, path)
+      if given then list[#list + 1] = { path = path, given = given } end
+   end
+   for _, t in ipairs(plan.tables) do
+      if not t.settings then add(t.path) end -- else it is a query
+   end
+   for _, node in ipairs(only_tables and {} or folders_read(plan)) do add(node.target) end
+   return list
+end
+
+return M
