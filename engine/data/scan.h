@@ -14,8 +14,10 @@
 #include <stdint.h>
 #include <string.h>
 
-#ifdef __SSE2__
+#if defined(__SSE2__)
 #include <emmintrin.h>
+#elif defined(__aarch64__)
+#include <arm_neon.h>
 #endif
 
 typedef int8_t bytes16 __attribute__((vector_size(16)));
@@ -41,11 +43,17 @@ static inline uint32_t scan_bits_portable(bytes16 found)
     return (uint32_t)(half[0] | half[1] << 8);
 }
 
-/** The same, by one instruction where there is one. */
+/** The same, with SSE2 or NEON. The compiler chooses their instructions for all else. */
 static inline uint32_t scan_bits(bytes16 found)
 {
-#ifdef __SSE2__
+#if defined(__SSE2__)
     return (uint32_t)_mm_movemask_epi8((__m128i)found);
+#elif defined(__aarch64__)
+    /* Each byte keeps its own bit. Byte i and byte i + 8 then make a number, and those are added.
+     */
+    const uint8x16_t places = {1, 2, 4, 8, 16, 32, 64, 128, 1, 2, 4, 8, 16, 32, 64, 128};
+    uint8x16_t bits = (uint8x16_t)(found < 0) & places;
+    return vaddvq_u16((uint16x8_t)vzip1q_u8(bits, vextq_u8(bits, bits, 8)));
 #else
     return scan_bits_portable(found);
 #endif

@@ -20,7 +20,8 @@ local function find_orphans(tree)
    for path in tree:each(function(p) return p:find(pattern) ~= nil end) do
       local folder, name = path:match(pattern)
       local source = ("engine/%s/%s.c"):format(folder, name)
-      if not tree.files[source] and not tree.files[source .. "c"] then
+      local header = source:sub(1, -2) .. "h" -- all of a module may be inline
+      if not (tree.files[source] or tree.files[source .. "c"] or tree.files[header]) then
          found[#found + 1] = path .. " tests no " .. source
       end
    end
@@ -54,7 +55,10 @@ return {
       name = "mirror: each tests/engine/<folder>/test_x.c tests an engine/<folder>/x.c",
       find = find_orphans,
       breaks = { { ["tests/engine/output/test_a.c"] = "", ["engine/run/a.c"] = "" } },
-      keeps = { { ["tests/engine/output/test_a.c"] = "", ["engine/output/a.c"] = "" } },
+      keeps = {
+         { ["tests/engine/output/test_a.c"] = "", ["engine/output/a.c"] = "" },
+         { ["tests/engine/output/test_a.c"] = "", ["engine/output/a.h"] = "" },
+      },
    },
    {
       name = "mirror: each lua/tidemill/x.lua has its tests/lua/x_spec.lua",

@@ -6,7 +6,6 @@
 #include "base/limits.h"
 #include "base/memory.h"
 #include "data/cell.h"
-#include "data/scan.h"
 #include "format/json/json_fixed_layout.h"
 #include "format/records.h"
 #include "testing.h"
@@ -188,22 +187,6 @@ static void the_widest_layout_has_room(void **state)
     end(&r);
 }
 
-static void processors_without_sse2_find_the_same_bytes(void **state)
-{
-    (void)state;
-    struct chance c = {3};
-    for (uint32_t round = 0; round < 1000; round++) {
-        char bytes[sizeof(bytes16)];
-        uint32_t wanted = 0;
-        chance_bytes(&c, bytes, sizeof bytes);
-        for (size_t i = 0; i < sizeof bytes; i++) {
-            wanted |= (uint32_t)((uint8_t)bytes[i] >> 7) << i;
-        }
-        assert_int_equal(scan_bits(scan_load(bytes)), wanted);
-        assert_int_equal(scan_bits_portable(scan_load(bytes)), wanted);
-    }
-}
-
 TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
@@ -213,7 +196,6 @@ TEST_SUITE()
         cmocka_unit_test(lines_are_cut_where_their_records_end),
         cmocka_unit_test(a_fixed_layout_of_several_lines_reads_no_file_of_lines),
         cmocka_unit_test(the_widest_layout_has_room),
-        cmocka_unit_test(processors_without_sse2_find_the_same_bytes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
