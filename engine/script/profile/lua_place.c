@@ -24,7 +24,7 @@ static bool peek(uintptr_t address, void *into, size_t size)
     return syscall(SYS_process_vm_readv, (long)getpid(), &local, 1L, &remote, 1L, 0L) == (long)size;
 }
 
-#if defined(__x86_64__) && LJ_GC64
+#if (defined(__x86_64__) || defined(__aarch64__)) && LJ_GC64
 
 /* @return 0 if it cannot be read */
 static uintptr_t peek_word(uintptr_t address)
@@ -32,6 +32,51 @@ static uintptr_t peek_word(uintptr_t address)
     uintptr_t word = 0;
     return peek(address, &word, sizeof word) ? word : 0;
 }
+
+/* --- the processor --- */
+
+#if defined(__x86_64__)
+
+/* The interpreter has the frame in rdx and the instruction in rbx. Before it calls C, it moves the
+ * frame to rbp or to the state. */
+#define INTERPRETER_REGISTERS(r)                                                                   \
+    (uintptr_t)(r)->gregs[REG_RDX], (uintptr_t)(r)->gregs[REG_RBX], (uintptr_t)(r)->gregs[REG_RBP]
+#define STACK_POINTER(r) ((uintptr_t)(r)->gregs[REG_RSP])
+
+/* A C function that the trace has called returns to the address below the trace's frame.
+ * @return the offset in the trace's code; its size or more if that is not known */
+static uintptr_t offset_in(const lua_State *L, const GCtrace *trace, const mcontext_t *registers)
+{
+    uintptr_t offset = (uintptr_t)registers->gregs[REG_RIP] - (uintptr_t)trace->mcode;
+    uintptr_t top = ((uintptr_t)L->cframe & (uintptr_t)CFRAME_RAWMASK) -
+                    (CFRAME_SIZE_JIT - CFRAME_SIZE) - trace->spadjust;
+    return offset < trace->szmcode ? offset
+                                   : peek_word(top - sizeof top) - 1 - (uintptr_t)trace->mcode;
+}
+
+#else
+
+/* The interpreter has the frame in x19 and the instruction in x21. */
+#define INTERPRETER_REGISTERS(r) (uintptr_t)(r)->regs[19], (uintptr_t)(r)->regs[21], 0
+#define STACK_POINTER(r)         ((uintptr_t)(r)->sp)
+
+/* A C function has the address that it returns to in x30. One that calls others saves it behind
+ * its caller's x29, and points x29 there. */
+static uintptr_t offset_in(const lua_State *L, const GCtrace *trace, const mcontext_t *registers)
+{
+    (void)L;
+    uintptr_t offset = registers->pc - (uintptr_t)trace->mcode;
+    uintptr_t saved[2] = {registers->regs[29], registers->regs[30]};
+    for (int i = 0; i < FRAMES_MAX && offset >= trace->szmcode; i++) {
+        if (i > 0 && !peek(saved[0], saved, sizeof saved)) {
+            break;
+        }
+        offset = saved[1] - sizeof(MCode) - (uintptr_t)trace->mcode;
+    }
+    return offset;
+}
+
+#endif
 
 /* --- from an instruction to its line --- */
 
@@ -157,17 +202,6 @@ static void visit_callers(const lua_State *L, uintptr_t base, struct lua_place *
 
 /* --- compiled code --- */
 
-/* A C function that the trace has called returns to the address below the trace's frame.
- * @return the offset in the trace's code; its size or more if that is not known */
-static uintptr_t offset_in(const lua_State *L, const GCtrace *trace, const greg_t *registers)
-{
-    uintptr_t offset = (uintptr_t)registers[REG_RIP] - (uintptr_t)trace->mcode;
-    uintptr_t top = ((uintptr_t)L->cframe & (uintptr_t)CFRAME_RAWMASK) -
-                    (CFRAME_SIZE_JIT - CFRAME_SIZE) - trace->spadjust;
-    return offset < trace->szmcode ? offset
-                                   : peek_word(top - sizeof top) - 1 - (uintptr_t)trace->mcode;
-}
-
 /* A trace has a snapshot wherever the line changes, for the watchdog. */
 static bool find_snapshot(const GCtrace *trace, uintptr_t offset, SnapShot *found)
 {
@@ -178,7 +212,7 @@ static bool find_snapshot(const GCtrace *trace, uintptr_t offset, SnapShot *foun
         if (!peek((uintptr_t)(trace->snap + middle), &snapshot, sizeof snapshot)) {
             return false;
         }
-        if (snapshot.mcofs <= offset) {
+        if (snapshot.mcofs * sizeof(MCode) <= offset) {
             *found = snapshot;
             is_found = true;
             low = middle + 1;
@@ -207,7 +241,7 @@ static bool visit_snapshot(const GCtrace *trace, const SnapShot *snapshot, struc
     return is_found;
 }
 
-static void find_in_trace(lua_State *L, const greg_t *registers, struct lua_place *place)
+static void find_in_trace(lua_State *L, const mcontext_t *registers, struct lua_place *place)
 {
     global_State *g = G(L);
     GCtrace trace;
@@ -237,18 +271,15 @@ struct candidates {
     size_t count;
 };
 
-/* The interpreter has the frame in rdx and the instruction in rbx. Before it calls C, it moves the
- * frame to rbp or to the state, and may save the instruction. C may then push both registers. */
-static void find_candidates(const lua_State *L, const greg_t *registers, struct candidates *c)
+/* A C function that the interpreter has called may have pushed its registers. */
+static void find_candidates(const lua_State *L, const mcontext_t *registers, struct candidates *c)
 {
     uintptr_t top = (uintptr_t)L->cframe & (uintptr_t)CFRAME_RAWMASK;
     uintptr_t pushed[SAVED_WORDS_MAX];
-    size_t count = (top - (uintptr_t)registers[REG_RSP]) / sizeof top;
+    size_t count = (top - STACK_POINTER(registers)) / sizeof top;
     count = count < SAVED_WORDS_MAX ? count : SAVED_WORDS_MAX;
     count = peek(top - count * sizeof top, pushed, count * sizeof top) ? count : 0;
-    *c = (struct candidates){{(uintptr_t)registers[REG_RDX], (uintptr_t)registers[REG_RBX],
-                              (uintptr_t)registers[REG_RBP]},
-                             3};
+    *c = (struct candidates){{INTERPRETER_REGISTERS(registers)}, 3};
     while (count > 0) {
         c->words[c->count++] = pushed[--count];
     }
@@ -289,7 +320,7 @@ static bool visit_frame(const lua_State *L, uintptr_t base, const struct candida
     return true;
 }
 
-static void find_in_interpreter(lua_State *L, const greg_t *registers, struct lua_place *place)
+static void find_in_interpreter(lua_State *L, const mcontext_t *registers, struct lua_place *place)
 {
     struct candidates c = {0};
     if (G(L)->vmstate == ~LJ_VMST_INTERP) {
@@ -310,9 +341,9 @@ static void find_in_interpreter(lua_State *L, const greg_t *registers, struct lu
 static void find_line(lua_State *L, const ucontext_t *context, struct lua_place *place)
 {
     if (place->is_compiled) {
-        find_in_trace(L, context->uc_mcontext.gregs, place);
+        find_in_trace(L, &context->uc_mcontext, place);
     } else {
-        find_in_interpreter(L, context->uc_mcontext.gregs, place);
+        find_in_interpreter(L, &context->uc_mcontext, place);
     }
 }
 

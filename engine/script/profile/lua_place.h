@@ -3,7 +3,7 @@
  * function that either has called. It changes nothing in the state, and no trace.
  *
  * The state may be half-way through any change, so LuaJIT's objects are read through the kernel: a
- * wrong pointer ends the search, not the process. Lines are found on x86-64 only.
+ * wrong pointer ends the search, not the process. Lines are found on amd64 and arm64.
  *
  * Async-signal-safe, but it may change errno. @thread the one that runs the state
  */
