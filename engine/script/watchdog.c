@@ -194,7 +194,10 @@ static void note_place(lua_State *L, struct watch *w)
 static void stop(lua_State *L, lua_Debug *frame)
 {
     (void)frame;
+    /* Another thread has set the hook. Without the lock, arm64 may show that before the rest. */
+    pthread_mutex_lock(&dog.lock);
     struct watch *w = dog.stopping_one;
+    pthread_mutex_unlock(&dog.lock);
     if (!watchdog_is_due(w)) {
         settle(L, w);
         rearm(w, WATCH_ACTIVE);
