@@ -31,8 +31,11 @@ find_path(LIBPQ_HEADERS libpq-fe.h PATH_SUFFIXES postgresql REQUIRED)
 
 # --- LuaJIT: one of our own, with patches -------------------------------------------------------
 set(LUAJIT_FOLDER ${CMAKE_SOURCE_DIR}/build/luajit)
+if(CMAKE_CROSSCOMPILING) # tools/arm64/toolchain.cmake
+   set(LUAJIT_FOLDER ${CMAKE_BINARY_DIR}/luajit)
+endif()
 execute_process(COMMAND ${CMAKE_SOURCE_DIR}/tools/luajit/get ${LUAJIT_FOLDER}
-   COMMAND_ERROR_IS_FATAL ANY)
+   ${CROSS_PREFIX} ${CMAKE_CROSSCOMPILING_EMULATOR} COMMAND_ERROR_IS_FATAL ANY)
 file(GLOB LUAJIT_RECIPE CONFIGURE_DEPENDS tools/luajit/* engine/script/jit_settings.h)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${LUAJIT_RECIPE})
 add_library(luajit STATIC IMPORTED)
@@ -52,6 +55,10 @@ target_compile_options(tidemill_flags INTERFACE
    $<$<COMPILE_LANGUAGE:C>:-Wstrict-prototypes -Wmissing-prototypes -Wold-style-definition>
    $<$<C_COMPILER_ID:GNU>:-Wlogical-op -Wduplicated-cond -Wduplicated-branches>
    $<$<BOOL:${TIDEMILL_WERROR}>:-Werror>)
+# Every machine computes what amd64 does: char has a sign, and a * b + c is rounded twice.
+if(NOT CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
+   target_compile_options(tidemill_flags INTERFACE -fsigned-char -ffp-contract=off)
+endif()
 if(TIDEMILL_FAILPOINTS)
    target_compile_definitions(tidemill_flags INTERFACE TIDEMILL_FAILPOINTS)
 endif()
@@ -83,7 +90,8 @@ file(GLOB REFERENCE CONFIGURE_DEPENDS docs/reference/*.md)
 file(GLOB DASHBOARD CONFIGURE_DEPENDS dashboard/*)
 set(EMBEDDED ${CMAKE_CURRENT_BINARY_DIR}/embedded_lua.c)
 add_custom_command(OUTPUT ${EMBEDDED}
-   COMMAND ${LUAJIT_FOLDER}/bin/luajit ${CMAKE_CURRENT_SOURCE_DIR}/tools/embed.lua
+   COMMAND ${CMAKE_CROSSCOMPILING_EMULATOR}
+           ${LUAJIT_FOLDER}/bin/luajit ${CMAKE_CURRENT_SOURCE_DIR}/tools/embed.lua
            ${CMAKE_CURRENT_SOURCE_DIR} ${LUAJIT_FOLDER} ${EMBEDDED} ${LUA_MODULES} ${EXAMPLES}
    DEPENDS tools/embed.lua engine/base/key_ffi.h engine/base/members_ffi.h engine/base/message_ffi.h
            engine/base/summary_ffi.h engine/base/text_ffi.h engine/base/tidemill_ffi.h

@@ -49,11 +49,9 @@ uninstall:
 	   "$(DESTDIR)$(PREFIX)"/share/zsh/*/_tidemill
 	rm -rf "$(DESTDIR)$(PREFIX)/share/doc/tidemill" "$(DESTDIR)$(PREFIX)/share/tidemill"
 
-# A Debian package of the program, in build/.
-package: all
-	@tools/setup --for-package
-	@cd build && cpack >/dev/null && rm -rf _CPack_Packages install_manifest.txt
-	@ls build/tidemill_*.deb
+# A Debian package of the program, in build/. ARCH=arm64 also works on another machine.
+package:
+	@tools/package $(ARCH)
 
 clean:
 	rm -rf build

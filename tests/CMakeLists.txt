@@ -10,7 +10,7 @@ target_link_libraries(testing PUBLIC engine PkgConfig::CMOCKA)
 
 # Each program has the whole engine in it.
 find_program(MOLD mold)
-if(MOLD)
+if(MOLD AND NOT CMAKE_CROSSCOMPILING)
    add_link_options(-fuse-ld=mold)
 endif()
 
