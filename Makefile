@@ -47,6 +47,9 @@ uninstall:
 	rm -f "$(DESTDIR)$(PREFIX)/share/bash-completion/completions/tidemill" \
 	   "$(DESTDIR)$(PREFIX)/share/fish/vendor_completions.d/tidemill.fish" \
 	   "$(DESTDIR)$(PREFIX)"/share/zsh/*/_tidemill
+	rm -f "$(DESTDIR)$(PREFIX)/lib/sysusers.d/tidemill.conf" \
+	   "$(DESTDIR)$(PREFIX)/lib/systemd/system/tidemill@.service" \
+	   "$(DESTDIR)$(PREFIX)"/lib/systemd/system/tidemill-backup@.*
 	rm -rf "$(DESTDIR)$(PREFIX)/share/doc/tidemill" "$(DESTDIR)$(PREFIX)/share/tidemill"
 
 # A Debian package of the program, in build/. ARCH=arm64 also works on another machine.
