@@ -1,9 +1,8 @@
 #include "epoch/pool.h"
 
-#include <sched.h>
-
 #include "base/check.h"
 #include "base/lock.h"
+#include "base/machine/cores.h"
 #include "base/memory.h"
 #include "base/thread.h"
 #include "script/block_run.h"
@@ -154,10 +153,8 @@ static void start_threads(struct pool *p)
 
 static uint32_t count_cores(void)
 {
-    cpu_set_t set;
-    CPU_ZERO(&set);
-    int count = sched_getaffinity(0, sizeof set, &set) == 0 ? CPU_COUNT(&set) : 1;
-    return count < 1 ? 1 : count > LIMIT_WORKERS_MAX ? LIMIT_WORKERS_MAX : (uint32_t)count;
+    uint32_t count = cores_count();
+    return count > LIMIT_WORKERS_MAX ? LIMIT_WORKERS_MAX : count;
 }
 
 int pool_open(struct pool *p, const struct host_options *options, uint32_t worker_count,
