@@ -18,6 +18,7 @@
 #include "run/launch.h"
 #include "run/log_queue.h"
 #include "run/log_writer.h"
+#include "run/service/service.h"
 #include "run/standard_output.h"
 #include "run/terminal.h"
 #include "script/loading.h"
@@ -85,6 +86,7 @@ int main(int argc, char **argv)
     memory_begin();
     terminal_begin();
     log_to(log_write_text, NULL, LOG_INFO);
+    service_prepare();
     standard_output_begin();
     if (failpoint_configure(getenv("TIDEMILL_FAILPOINT"), &e) != 0) {
         log_error("%s", e.message);

@@ -28,7 +28,7 @@ const char *failpoint_name(int index)
     return index >= 0 && index < FAILPOINT_COUNT ? names[index] : NULL;
 }
 
-enum action { ACTION_NONE, ACTION_KILL, ACTION_EIO, ACTION_ENOSPC, ACTION_DELAY };
+enum action { ACTION_NONE, ACTION_KILL, ACTION_EIO, ACTION_ENOSPC, ACTION_HANG, ACTION_DELAY };
 
 /* One configuration for the process: a failpoint is a property of where the code runs. */
 static struct {
@@ -50,7 +50,7 @@ static int find_point(const char *name, size_t length)
 
 static enum action find_action(const char *text, size_t length)
 {
-    static const char *const words[] = {"", "kill", "eio", "enospc", "delay"};
+    static const char *const words[] = {"", "kill", "eio", "enospc", "hang", "delay"};
     for (int i = ACTION_KILL; i <= ACTION_DELAY; i++) {
         if (strlen(words[i]) == length && memcmp(words[i], text, length) == 0) {
             return (enum action)i;
@@ -77,8 +77,9 @@ static int configure_one(const char *text, size_t length, struct error *e)
     bool and_later = false;
     long hit = at == NULL ? 0 : read_hit(at + 1, text + length, &and_later);
     if (point < 0 || action == ACTION_NONE || hit <= 0) {
-        return error_set(e, MILL_EINVAL, "failpoint \"%.*s\": write name:kill|eio|enospc|delay@n",
-                         (int)length, text);
+        return error_set(e, MILL_EINVAL,
+                         "failpoint \"%.*s\": write name:kill|eio|enospc|hang|delay@n", (int)length,
+                         text);
     }
     points[point].action = action;
     points[point].at_hit = hit;
@@ -147,6 +148,10 @@ int failpoint_hit(enum failpoint point)
         return EIO;
     case ACTION_ENOSPC:
         return ENOSPC;
+    case ACTION_HANG:
+        for (;;) {
+            pause();
+        }
     case ACTION_DELAY:
         nanosleep(&(struct timespec){.tv_nsec = FAILPOINT_DELAY_MS * 1000000L}, NULL);
         return 0;

@@ -65,7 +65,13 @@ static void on_exit(uv_process_t *process, int64_t code, int signal)
     c->state = CHILD_IDLE;
     c->code = code_of(code, signal);
     process_close(process);
-    if (c->code != 0 && !c->is_stopped) {
+    if (signal == SIGHUP && c->is_reloaded) { /* it was too young to catch that */
+        c->code = 0;
+        if (!c->is_stopped) {
+            child_start(c);
+            return;
+        }
+    } else if (c->code != 0 && !c->is_stopped) {
         snprintf(why, sizeof why, signal != 0 ? "was ended by signal %d" : "has failed", signal);
         wait_to_start(c, why);
     } else if (!c->is_stopped) {
@@ -88,7 +94,7 @@ void child_start(struct child *c)
         return;
     }
     uv_timer_stop(c->wait);
-    c->is_stopped = false;
+    c->is_stopped = c->is_reloaded = false;
     c->started_us = clock_elapsed_us();
     c->state = CHILD_RUNS;
     int failure = process_start(c->loop, &options, &c->process);
@@ -105,6 +111,16 @@ void child_stop(struct child *c)
         uv_process_kill(c->process, SIGTERM);
     } else {
         c->state = CHILD_IDLE;
+    }
+}
+
+void child_reload(struct child *c)
+{
+    if (c->state == CHILD_WAITS) {
+        child_start(c);
+    } else if (c->state == CHILD_RUNS && !c->is_stopped) {
+        c->is_reloaded = true;
+        uv_process_kill(c->process, SIGHUP);
     }
 }
 

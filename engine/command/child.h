@@ -30,8 +30,9 @@ struct child {
     uv_timer_t *wait;      /**< until it is started again */
     uint32_t failures;     /**< in a row */
     int64_t started_us;
-    bool is_stopped; /**< it is not to start again */
-    int code;        /**< how it ended last: 0 well, its exit code, or 128 and the signal */
+    bool is_stopped;  /**< it is not to start again */
+    bool is_reloaded; /**< it has got SIGHUP from us */
+    int code;         /**< how it ended last: 0 well, its exit code, or 128 and the signal */
 };
 
 /** Set up one whose loop, name, arguments and `ended` are set. */
@@ -40,6 +41,8 @@ void child_init(struct child *c);
 void child_start(struct child *c);
 /** Send it SIGTERM, and do not start it again until child_start. */
 void child_stop(struct child *c);
+/** Send it SIGHUP. One that waits is started now. */
+void child_reload(struct child *c);
 /** End it at once. */
 void child_kill(struct child *c);
 /** It does not run. The loop frees the rest in its next turn. */

@@ -5,6 +5,8 @@
 #include "base/memory.h"
 #include "command/attach.h"
 #include "command/cluster_instance.h"
+#include "command/health.h"
+#include "command/job_service.h"
 #include "command/profiling.h"
 #include "command/prompt.h"
 #include "command/tools.h"
@@ -30,6 +32,7 @@ struct command_run {
     lua_State *L;    /* during a step: where rows are appended */
     size_t rows_max; /* bytes of an output's rows in a step; the rest is left out. 0: no limit */
     struct status status;
+    struct job_service service;
     struct auto_reload *reload; /* NULL: the script is not watched */
     struct web *web;            /* NULL: without --http */
     bool is_tested;             /* its own tests run before a reload */
@@ -173,7 +176,10 @@ static int run_watched(struct command_run *run, const struct runner_options *opt
     if (rc == 0 && is_watched) {
         run->reload = auto_reload_start(&run->runner, run->is_tested);
     }
-    rc = rc == 0 ? runner_run(&run->runner, e) : rc;
+    if (rc == 0) {
+        job_service_start(&run->service, &run->runner);
+        rc = runner_run(&run->runner, e);
+    }
     auto_reload_stop(run->reload);
     web_stop(run->web);
     return rc;
@@ -209,6 +215,7 @@ static int launch_run(lua_State *L)
     if (was_stopped) {
         log_queue_hurry();
     }
+    job_service_stop(&run->service, &run->runner, &e);
     end(l);
     if (e.code == MILL_EPIPE && standard_output_ends_quietly()) {
         lua_pushinteger(L, standard_output_end_code());
@@ -446,6 +453,8 @@ static void add_functions(lua_State *L)
     prompt_register(L);
     attach_register(L);
     profiling_register(L);
+    job_service_register(L);
+    health_register(L);
 }
 
 void command_preload(lua_State *L, const struct embedded_module *modules)

@@ -1,8 +1,8 @@
 #include "command/folder.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/clock.h"
 #include "base/disk.h"
@@ -14,6 +14,7 @@
 #include "run/log_queue.h"
 #include "run/log_writer.h"
 #include "run/loop.h"
+#include "run/service/service.h"
 
 struct script {
     struct folder_runner *owner;
@@ -32,6 +33,7 @@ struct folder_runner {
     struct disk disk;
     struct loop loop;
     struct watcher *watcher; /* of the folder */
+    uv_timer_t period;       /* of the service */
     struct script **scripts;
     uint32_t count;
     bool is_ending;
@@ -262,11 +264,64 @@ static void on_signal(void *context)
         (f->is_ending ? child_kill : child_stop)(&f->scripts[i]->child);
     }
     if (f->is_ending) {
-        _exit(1); /* safe at any point, as the second signal to one job */
+        service_end_at_once();
     }
+    service_stopping(loop_describe_signal(&f->loop));
     f->is_ending = true;
     log_queue_hurry();
     stop_if_all_idle(f);
+}
+
+/* --- the service --- */
+
+static char *describe(const struct folder_runner *f)
+{
+    uint32_t counts[CHILD_WAITS + 1] = {0};
+    for (uint32_t i = 0; i < f->count; i++) {
+        counts[f->scripts[i]->child.state]++;
+    }
+    return text_format("%sjobs: %" PRIu32 " running, %" PRIu32 " failed, %" PRIu32 " ended",
+                       f->is_ending ? "stopping, " : "", counts[CHILD_RUNS], counts[CHILD_WAITS],
+                       counts[CHILD_IDLE]);
+}
+
+/* Each job has a watchdog of its own, so that one that hangs does not end the others. */
+static void on_period(uv_timer_t *timer)
+{
+    const struct folder_runner *f = timer->data;
+    OWNED char *status = describe(f);
+    service_report(&(struct service_report){.due = NULL});
+    service_status(status);
+}
+
+static void wake(void *loop)
+{
+    loop_notify(loop);
+}
+
+static void on_hangup(void *context)
+{
+    struct folder_runner *f = context;
+    if (f->is_ending) {
+        return;
+    }
+    service_reloading(0);
+    for (uint32_t i = 0; i < f->count; i++) {
+        child_reload(&f->scripts[i]->child);
+    }
+    service_reloaded();
+}
+
+static void serve(struct folder_runner *f)
+{
+    OWNED char *status = describe(f);
+    uv_timer_init(&f->loop.uv, &f->period);
+    f->period.data = f;
+    uv_timer_start(&f->period, on_period, service_period_ms(), service_period_ms());
+    service_ready(status);
+    service_hear_hangups(wake, &f->loop);
+    uv_run(&f->loop.uv, UV_RUN_DEFAULT);
+    service_hear_hangups(NULL, NULL);
 }
 
 /* --- the run --- */
@@ -284,7 +339,7 @@ static void close_all(struct folder_runner *f)
 int folder_run(const char *path, char *const *arguments, struct error *e)
 {
     struct folder_runner f = {.path = path, .arguments = arguments, .disk = disk_real};
-    struct loop_calls calls = {.context = &f, .signalled = on_signal};
+    struct loop_calls calls = {.context = &f, .notified = on_hangup, .signalled = on_signal};
     char *paths[] = {memory_text(path)};
     log_write_without_waiting();
     loop_open(&f.loop, &calls);
@@ -293,7 +348,7 @@ int folder_run(const char *path, char *const *arguments, struct error *e)
     watcher_set(f.watcher, paths, 1, now_ms());
     int rc = scan_folder(&f, e);
     if (rc == 0) {
-        uv_run(&f.loop.uv, UV_RUN_DEFAULT);
+        serve(&f);
     }
     close_all(&f);
     memory_free(paths[0]);

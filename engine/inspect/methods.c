@@ -19,6 +19,7 @@
 #include "inspect/troubles.h"
 #include "reload/reload.h"
 #include "reload/repair/running.h"
+#include "run/service/service.h"
 #include "run/status.h"
 
 #define ANSWER_BYTES ((size_t)16)
@@ -32,7 +33,8 @@ static int status(void *context, struct slice request, struct buffer *answer, st
     (void)request;
     (void)e;
     char folder[PATH_MAX];
-    mill_pack_map(answer, held_by == NULL ? 7 : 8);
+    OWNED char *hang = service_hang();
+    mill_pack_map(answer, 7u + (held_by != NULL) + (hang != NULL));
     pack_text(answer, "folder", getcwd(folder, sizeof folder) == NULL ? "" : folder);
     pack_number(answer, "pid", getpid());
     pack_text(answer, "job", r->now->job.graph->name);
@@ -42,6 +44,9 @@ static int status(void *context, struct slice request, struct buffer *answer, st
     pack_number(answer, "records", (double)r->now->driver.total_records);
     if (held_by != NULL) {
         pack_text(answer, "paused", held_by);
+    }
+    if (hang != NULL) {
+        pack_text(answer, "hangs", hang);
     }
     return 0;
 }

@@ -44,6 +44,8 @@ void exec_program(int argc, char **argv)
         _exit(1); /* the job has ended already */
     }
     fcntl(EXEC_PROGRAM_FD, F_SETFD, FD_CLOEXEC);
+    unsetenv("TIDEMILL_SERVICE"); /* run/service/manager.h */
+    unsetenv("TIDEMILL_WATCHDOG");
     setenv("PYTHONUNBUFFERED", "1", false); /* else its lines come late, or never */
     char **arguments = argv + PROGRAM;
     int failed = 0;

@@ -16,6 +16,7 @@
 #include "reload/script_tests.h"
 #include "reload/trial.h"
 #include "run/background.h"
+#include "run/service/service.h"
 #include "script/values.h"
 #include "source/source_reload.h"
 #include "start/changes.h"
@@ -74,6 +75,16 @@ static void drop(struct reload *x)
 
 static void begin(struct reload *x);
 
+/* Whether one waits that is to change the script. */
+static bool has_more(const struct reload *x)
+{
+    const struct reload *next = x->next;
+    while (next != NULL && next->is_check) {
+        next = next->next;
+    }
+    return next != NULL;
+}
+
 /* Say how it went, and begin the one that waits. */
 static void finish(struct reload *x, const struct error *e)
 {
@@ -86,6 +97,9 @@ static void finish(struct reload *x, const struct error *e)
     }
     if (ending_has_fault(&r->ending) && r->ending.end == RUNNER_RUNS) {
         loop_notify(&r->loop); /* the job may have waited for this one */
+    }
+    if (!has_more(x)) { /* before an ExecReload ends */
+        service_reloaded();
     }
     x->watcher.ended(x->watcher.context, has_taken_over ? r->now->driver.last.number : 0, e);
     r->reloads = x->next;
@@ -531,6 +545,9 @@ static void enqueue(struct runner *r, struct reload *x, const struct reload_watc
         last = &(*last)->next;
     }
     *last = x;
+    if (!x->is_check) { /* it waits for the end of one batch, and runs another */
+        service_reloading(2 * r->now->job.graph->options.batch_ms);
+    }
     if (r->reloads == x) {
         begin(x);
     }

@@ -18,6 +18,7 @@
 #define CLEAR_LINE "\r\033[K"
 
 static atomic_bool writes_over;
+static bool has_priorities;
 
 /* As log_write_as has set it, for the line about a loss. */
 static struct {
@@ -27,8 +28,32 @@ static struct {
 
 static const char *const names[] = {"error", "warn", "info", "debug"};
 
+/* As in sd-daemon(3). The journal makes an entry of each line. */
+static void add_priorities(struct buffer *lines, enum log_level level)
+{
+    static const char *const priorities[] = {"<3>", "<4>", "<6>", "<7>"};
+    struct buffer marked = {.max = SIZE_MAX / 2};
+    for (size_t at = 0; at < lines->size;) {
+        const char *end = memchr(lines->data + at, '\n', lines->size - at);
+        size_t size = end == NULL ? lines->size - at : (size_t)(end - lines->data) + 1 - at;
+        (void)!buffer_append_text(&marked, priorities[level]);
+        (void)!buffer_append(&marked, lines->data + at, size);
+        at += size;
+    }
+    buffer_deinit(lines);
+    *lines = marked;
+}
+
+void log_write_priorities(bool is_on)
+{
+    has_priorities = is_on;
+}
+
 static void write_all(struct buffer *b, enum log_level level)
 {
+    if (has_priorities) {
+        add_priorities(b, level);
+    }
     struct controls_state state = {.held_size = 0};
     OWNED_BUFFER room = {.max = SIZE_MAX / 2};
     log_queue_write(terminal_text(STDERR_FILENO, &state, buffer_slice(b), &room),
@@ -125,7 +150,7 @@ void log_write_as(enum log_level level_max, bool is_json, char *script)
     form.script = script;
     log_to(is_json ? log_write_json : log_write_text, script, level_max);
     log_take_fields(is_json ? log_write_json_fields : NULL);
-    log_take_prints(is_json || script != NULL);
+    log_take_prints(is_json || script != NULL || has_priorities); /* or data could set one */
 }
 
 static void describe_loss(struct buffer *line, uint64_t count)
@@ -133,6 +158,7 @@ static void describe_loss(struct buffer *line, uint64_t count)
     OWNED char *text =
         text_format("%" PRIu64 " %s lost, because standard error was not read", count,
                     count == 1 ? "line of the log is" : "lines of the log are");
+    (void)!buffer_append_text(line, has_priorities ? "<4>" : "");
     if (form.is_json) {
         log_format_json(line, clock_now_ms(&clock_machine), LOG_WARN, form.script, text);
     } else {

@@ -19,6 +19,9 @@
 
 /** Make the log, and what scripts print, look like this. @param script  see below; it is kept */
 void log_write_as(enum log_level level_max, bool is_json, char *script);
+/** Whether standard error is the journal: each line then begins with its priority, "<4>", which the
+ *  journal takes off. Call it before there are threads. */
+void log_write_priorities(bool is_on);
 /** A job runs: a reader of the log that hangs does not hold it (run/log_queue.h). */
 void log_write_without_waiting(void);
 

@@ -15,7 +15,7 @@ static void on_notice(uv_async_t *handle)
 static void on_signal(uv_signal_t *handle, int number)
 {
     struct loop *l = handle->data;
-    (void)number;
+    l->signal = l->was_signalled ? l->signal : number;
     l->was_signalled = true;
     if (l->calls.signalled != NULL) {
         l->calls.signalled(l->calls.context);
@@ -64,6 +64,12 @@ void loop_hear_signals(struct loop *l)
 {
     uv_signal_start(&l->signals[0], on_signal, SIGINT);
     uv_signal_start(&l->signals[1], on_signal, SIGTERM);
+}
+
+const char *loop_describe_signal(const struct loop *l)
+{
+    check(l->was_signalled);
+    return l->signal == SIGINT ? "stopped by SIGINT" : "stopped by SIGTERM";
 }
 
 void loop_notify(struct loop *l)

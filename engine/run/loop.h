@@ -30,6 +30,7 @@ struct loop {
     uv_signal_t signals[2];
     bool is_open;
     bool was_signalled;
+    int signal; /**< the first one */
 };
 
 void loop_open(struct loop *l, const struct loop_calls *calls);
@@ -39,6 +40,8 @@ void loop_close(struct loop *l);
 
 /** From now on signals do not end the process. */
 void loop_hear_signals(struct loop *l);
+/** @return "stopped by SIGTERM", if it was_signalled so */
+const char *loop_describe_signal(const struct loop *l);
 /** @thread any */
 void loop_notify(struct loop *l);
 /** Call `work`. It must have ended since the last time. */

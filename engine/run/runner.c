@@ -12,6 +12,7 @@
 #include "run/output_figures.h"
 #include "run/publishing_failure.h"
 #include "run/rejects_print.h"
+#include "run/service/service.h"
 #include "start/data_open.h"
 
 void runner_exit(const struct error *e)
@@ -585,7 +586,7 @@ static void on_signal(void *context)
 {
     struct runner *r = context;
     if (r->ending.stop_wanted && !r->options.is_supervised) {
-        _exit(1); /* safe at any point: what was not committed leaves no trace */
+        service_end_at_once();
     }
     runner_stop(r);
 }

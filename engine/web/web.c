@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "inspect/series_sets.h"
 #include "receive/http_guard.h"
+#include "run/service/service.h"
 #include "web/answer.h"
 #include "web/command_route.h"
 #include "web/event_stream.h"
@@ -79,7 +80,12 @@ static void events(struct web *w, struct http_call *call)
 static void health(struct web *w, struct http_call *call)
 {
     (void)w;
-    http_answer_line(call, 200, "ok");
+    OWNED char *hang = service_hang();
+    if (hang == NULL) {
+        http_answer_line(call, 200, "ok");
+    } else {
+        http_answer_line(call, 503, "not healthy: %s", hang);
+    }
 }
 
 static void ready(struct web *w, struct http_call *call)

@@ -85,7 +85,7 @@ end
 --- The sub-folders of these sort them by subject, and may use each other.
 local BY_SUBJECT = { data = true, format = true, state = true, cluster = true }
 --- So do these, in folders that also have kinds.
-local SUBJECTS = { ["script/letters"] = true, ["epoch/retry"] = true }
+local SUBJECTS = { ["script/letters"] = true, ["epoch/retry"] = true, ["run/service"] = true }
 
 --- Any other sub-folder holds one kind of what the outer folder is about.
 local function room_of(path)

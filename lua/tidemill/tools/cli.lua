@@ -211,7 +211,7 @@ local function run_script(options)
    local err = contradiction(options)
    if err then
       message(err)
-      return 2
+      return 2, err
    end
    while true do
       local begun_ms = engine.now_ms() -- not os.time(): the file would look newer
@@ -219,7 +219,7 @@ local function run_script(options)
       if text then message(text) end
       if not options.watch or code == 0 or stopped
          or not wait_for_save(options, spec, begun_ms) then
-         return code
+         return code, text
       end
       options.fresh = false
    end
@@ -229,7 +229,7 @@ end
 local function run_folder(options)
    local code, text = require("tidemill.tools.folder").main(options)
    if text then message(text) end
-   return code
+   return code, text
 end
 
 --- ...that does this. Its parent starts it again if it fails.
@@ -237,13 +237,21 @@ local function run_supervised(options)
    engine.supervise(options.supervised, options.script:match("^(.*)/") or ".")
    local code, text = run_once(options)
    if text then message(text) end
-   return code
+   return code, text
 end
 
-function commands.run(options)
+---@return integer exit code, string? the message that went with it
+local function run_any(options)
    if options.supervised then return run_supervised(options) end
    if not options.stored and engine.is_folder(options.script) then return run_folder(options) end
    return run_script(options)
+end
+
+function commands.run(options)
+   engine.service_begin(options.script, not options.once)
+   local code, text = run_any(options)
+   engine.service_end(code, text)
+   return code
 end
 
 for name, module in pairs { explain = "explain", lint = "lint", repl = "repl", test = "tester" } do
@@ -310,6 +318,10 @@ end
 
 commands.attach = with_data("attach", function(options)
    return require("tidemill.tools.attached").main(options)
+end)
+
+commands.health = with_data("health", function(options)
+   return require("tidemill.tools.health").main(options)
 end)
 
 commands.stop = with_data("stop", function(options) return engine.stop(options.data) end)

@@ -6,11 +6,18 @@ local units = require "tidemill.api.units"
 
 local M = {}
 
-local function seconds_of(text)
+local function seconds_of(text, option)
    local ms = units.duration(text)
    local seconds = ms and ms / 1000 or tonumber(text)
    if seconds then return seconds end
-   return nil, ("--seconds takes a number or a duration, such as 5 or 2m, not '%s'"):format(text)
+   return nil, ("%s takes a number or a duration, such as 5 or 2m, not '%s'")
+      :format(option or "--seconds", text)
+end
+
+local function timeout_of(text)
+   local seconds, err = seconds_of(text, "--timeout")
+   if not seconds or seconds > 0 and seconds <= 86400 then return seconds, err end
+   return nil, "--timeout must be above 0, and at most a day"
 end
 
 local function add_values(command, default)
@@ -253,6 +260,12 @@ function M.make(has_failpoints)
    state:option("--import", "Give keys the states in such a file, all or none (-: standard input).")
       :argname("FILE")
    state:flag("--json", "Print a JSON object for each state.")
+
+   local health = add_job_command(parser, "health",
+      "Exit with 0 if a job runs and its batches do not hang, and else with 1.")
+   health:option("--timeout", "How many seconds the job has to answer (default: 5).", "5")
+      :argname("SECONDS"):convert(timeout_of)
+   health:flag("--json", "Print the answer as a JSON object.")
 
    add_log_options(add_job_command(parser, "pause",
       "Stop a running job from taking input until `tidemill resume`."))

@@ -16,6 +16,8 @@ local function write(text)
    file:close()
 end
 
+engine.service_begin, engine.service_end = function() end, function() end
+
 before_each(function()
    path = os.tmpname()
    write(SCRIPT)

@@ -4,6 +4,8 @@ local half = require "half"
 local engine = require "fake_engine"
 local cli = require "tidemill.tools.cli"
 
+engine.service_begin, engine.service_end = function() end, function() end
+
 before_each(function() engine.answers = { is_folder = true } end)
 after_each(function() engine.answers = {} end)
 

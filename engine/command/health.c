@@ -1,0 +1,69 @@
+#include "command/health.h"
+
+#include <lauxlib.h>
+
+#include "base/memory.h"
+#include "control/client.h"
+#include "control/frame.h"
+#include "data/cell.h"
+#include "start/lock_file.h"
+
+#define REQUEST_BYTES 64
+
+static int push_state(lua_State *L, const char *state, const char *format, const char *text)
+{
+    lua_pushstring(L, state);
+    lua_pushfstring(L, format, text);
+    return 2;
+}
+
+static int push_answer(lua_State *L, struct slice answer)
+{
+    struct mill_cell hang = cell_of_scalar(cell_find(answer, "hangs"));
+    if (hang.kind != MILL_STRING) {
+        lua_pushliteral(L, "healthy");
+        return 1;
+    }
+    lua_pushliteral(L, "hangs");
+    lua_pushlstring(L, hang.ptr, hang.len);
+    return 2;
+}
+
+static int push_absent(lua_State *L, const char *data)
+{
+    struct lock_status lock;
+    lock_file_read(data, &lock);
+    memory_free(lock.script);
+    return lock.is_held ? push_state(L, "starting",
+                                     "the job in %s does not answer yet: it is starting, or "
+                                     "another command has its data directory",
+                                     data)
+                        : push_state(L, "stopped", "no job runs in %s", data);
+}
+
+static int ask(lua_State *L)
+{
+    static const struct control_watcher nobody;
+    const char *data = luaL_checkstring(L, 1);
+    int64_t wait_ms = (int64_t)luaL_checknumber(L, 2);
+    struct error e = {0};
+    struct control_client client;
+    struct slice answer;
+    OWNED_BUFFER request = {.max = REQUEST_BYTES};
+    control_request_begin(&request, "status", 0);
+    int rc = control_client_open_now(&client, data, &e);
+    client.wait_ms = wait_ms;
+    rc = rc == 0 ? control_client_ask(&client, &request, &nobody, &answer, &e) : rc;
+    int count = rc == 0 ? push_answer(L, answer)
+                : rc == MILL_ENOENT || rc == MILL_ESTOPPED
+                    ? push_absent(L, data)
+                    : push_state(L, rc == MILL_EDEADLINE ? "silent" : "unknown", "%s", e.message);
+    control_client_close(&client);
+    return count;
+}
+
+void health_register(lua_State *L)
+{
+    lua_pushcfunction(L, ask);
+    lua_setfield(L, -2, "health");
+}

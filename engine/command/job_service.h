@@ -1,0 +1,38 @@
+/*
+ * Connects a running job with the service of its process (run/service/service.h): says when the
+ * job is ready or stops, reports its progress and its status, and reloads it for SIGHUP.
+ *
+ * It looks at the runner whenever the event loop is about to sleep, so the runner need not know it.
+ * The loop first gets there when the listeners are bound and the first epoch may begin.
+ *
+ *     engine.service_begin(script, reloads), engine.service_end(code, message)
+ *
+ * @thread the coordinator
+ */
+#pragma once
+
+#include <lua.h>
+
+#include "run/runner.h"
+
+struct job_service {
+    struct runner *runner;
+    uv_prepare_t turn;
+    uv_timer_t period;
+    uv_async_t hangup;
+    bool is_ready;
+    bool is_stopping;
+    bool is_reloading;  /**< for a signal */
+    bool reloads_again; /**< another one has come since that began */
+    uint64_t position;  /**< of the driver, at the last turn */
+    uint64_t steps;     /**< how often that has changed */
+};
+
+/** The runner is open. It closes the handles, so `s` must outlive it. */
+void job_service_start(struct job_service *s, struct runner *r);
+/** The job has ended, also if it was never started. Call it before the runner is closed.
+ *  @param e  why; its code is 0 if all went well */
+void job_service_stop(struct job_service *s, const struct runner *r, const struct error *e);
+
+/** Add the functions to the table on top of the stack. */
+void job_service_register(lua_State *L);

@@ -1,0 +1,12 @@
+/*
+ * The first process of a container has duties that others have not. The kernel drops each signal
+ * for which it has no handler, also that of abort(), and makes it the parent of all orphans.
+ *
+ * So as process 1 the program forks. The child does the work, as on any machine. The parent passes
+ * signals on, reaps whatever ends, and exits as a shell would: with the child's code, or with 128
+ * and the signal that has ended it.
+ */
+#pragma once
+
+/** Returns in a process that is not the first. Call it before there are threads. */
+void first_process_leave(void);
