@@ -11,6 +11,7 @@
 #include "output/kept_rows.h"
 #include "run/log_queue.h"
 #include "run/output_figures.h"
+#include "source/source_report.h"
 
 /* An output is behind when its oldest rows have waited for so long, and two intervals. */
 #define BEHIND_MS 10000
@@ -19,6 +20,7 @@
 
 static const char *const kind_names[TROUBLE_KINDS] = {
     [TROUBLE_SOURCE_DOWN] = "source_down",
+    [TROUBLE_FILE_UNREADABLE] = "file_unreadable",
     [TROUBLE_OUTPUT_DOWN] = "output_down",
     [TROUBLE_OUTPUT_BEHIND] = "output_behind",
     [TROUBLE_OUTPUT_REFUSING] = "output_refusing",
@@ -46,13 +48,28 @@ static struct trouble *add(struct troubles *t, enum trouble_kind kind, const cha
     return &t->items[t->count++];
 }
 
+static void find_unreadable(struct troubles *t, struct source *source, const char *label)
+{
+    struct source_count c = {0};
+    source_count(source, &c);
+    if (c.unreadable > 0) {
+        OWNED char *path = source_name_partition(source, c.last_unreadable);
+        OWNED char *others = text_format(" and %" PRIu64 " more", c.unreadable - 1);
+        add(t, TROUBLE_FILE_UNREADABLE, label,
+            text_format("%s%s cannot be opened, and %s left out until the job's user may read %s",
+                        path, c.unreadable > 1 ? others : "", c.unreadable > 1 ? "are" : "is",
+                        c.unreadable > 1 ? "them" : "it"));
+    }
+}
+
 static void find_sources(struct troubles *t, const struct job *job)
 {
     const struct graph *g = job->graph;
     struct outage down;
     for (uint32_t i = 0; i < g->source_count; i++) {
+        const char *label = g->operators[g->sources[i].operator_id].label;
+        find_unreadable(t, job->sources[i], label);
         if (source_find_outage(job->sources[i], &down)) {
-            const char *label = g->operators[g->sources[i].operator_id].label;
             struct trouble *one = add(t, TROUBLE_SOURCE_DOWN, label, memory_text(down.reason));
             one->since_us = down.since_us;
             one->hinders = true;

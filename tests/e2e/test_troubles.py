@@ -1,11 +1,12 @@
 """What is wrong with a running job shows in stats, errors, why, /metrics and /ready, and goes away
 there when it is put right."""
 import json
+import os
 import re
 import socket
 import threading
 
-from harness import WAIT_S, check, check_equal, test, wait_until
+from harness import WAIT_S, Skip, check, check_equal, test, wait_until
 from watched import Watched
 from web_server import serve
 from wrong_clock import Clock
@@ -26,6 +27,24 @@ def a_folder_that_has_gone_is_a_trouble(place):
     check_equal(job.metric("source_up", 'id="text_file_stream:in"'), [0], "the source's metric")
     (place / "away").rename(place / "in")
     job.is_rid_of("source_down")
+
+
+@test(sample=0)
+def an_input_file_that_cannot_be_opened_is_a_trouble(place):
+    nobody = {"user": 65534, "group": 65534, "extra_groups": []} if os.getuid() == 0 else {}
+    place.folder.chmod(0o777)
+    for name in "ab":
+        place.write(f"in/{name}", "tide\n").chmod(0)
+    try:
+        job = Watched(place, COPY, **nobody)
+    except PermissionError:
+        raise Skip("another user cannot run the program") from None
+    job.shows("file_unreadable", "text_file_stream at job.lua:3: in/[ab] and 1 more cannot be opened")
+    (place / "in/a").unlink()
+    job.shows("file_unreadable", "in/b cannot be opened")
+    (place / "in/b").chmod(0o644)
+    job.is_rid_of("file_unreadable")
+    wait_until(lambda: job.metric("records_total") == [1], "the file is read")
 
 
 SERVERS = {

@@ -12,6 +12,7 @@ class Watched:
 
     def __init__(self, place, body, *arguments, options="", **more):
         self.place, self.options = place, options
+        self.user = {name: more[name] for name in ("user", "group", "extra_groups") if name in more}
         (place / "in").mkdir(exist_ok=True)
         self.write(body)
         self.running = place.start("run", "--data", "data", "--http", 0, *arguments, "job.lua",
@@ -30,7 +31,7 @@ return job
 """).rename(self.place / "job.lua")
 
     def command(self, *words):
-        return self.place.run(*words, "--data", "data")
+        return self.place.run(*words, "--data", "data", **self.user)
 
     def text(self, command):
         return self.command(command).exits(0).out.decode()

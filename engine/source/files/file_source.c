@@ -491,6 +491,10 @@ static void count(const struct source *base, struct source_count *count)
         uint64_t left = known_file_left(f);
         count->bytes += left;
         count->files += left > 0;
+        if (f->is_unreadable && f->is_listed && left > 0) {
+            count->unreadable++;
+            count->last_unreadable = f->serial;
+        }
         source_count_unread(count, &(struct source_unread){f->serial, f->offset, .bytes = left});
         count->files_done +=
             (f->flags & (FILE_NEVER | FILE_RETIRED)) == 0 && known_file_read(f) >= f->size;
