@@ -1,0 +1,284 @@
+# Alert rules for Prometheus. docs/operating/monitoring.md says how to load them.
+#
+# They expect a scrape job with the name "tidemill", in which the label `instance` of each target is
+# the name of its tidemill job. "critical" is worth waking somebody: results have stopped, or soon
+# will. "warning" can wait for the morning.
+groups:
+  - name: tidemill-running
+    rules:
+      - alert: TidemillDown
+        expr: up{job="tidemill"} == 0
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} does not answer."
+          remedy: >-
+            `systemctl status tidemill@{{ $labels.instance }}` shows why it ended. If it runs, the
+            page Targets of Prometheus shows why it cannot be scraped.
+
+      - alert: TidemillNotScraped
+        expr: absent(up{job="tidemill"})
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: No scrape job has the name "tidemill", so a job that ends raises no alert.
+          remedy: Give the scrape job that name, or change the name in the rules.
+
+      - alert: TidemillRestarts
+        expr: resets(tidemill_uptime_seconds[30m]) >= 3
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} has started three times or more in 30 minutes."
+          remedy: "`journalctl -u tidemill@{{ $labels.instance }}` has the reason of each end."
+
+      - alert: TidemillHangs
+        expr: >-
+          time() - tidemill_last_batch_timestamp_seconds > 2 * tidemill_batch_interval_seconds + 300
+          and tidemill_ready == 1
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} has not finished a batch for minutes."
+          remedy: >-
+            Run `tidemill health {{ $labels.instance }}`, and look for disk errors in `dmesg`.
+            A restart loses nothing that was committed. If the job is well, its machine's clock is
+            behind that of Prometheus.
+
+      - alert: TidemillNotReady
+        expr: tidemill_ready == 0 and tidemill_paused == 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} cannot do its work."
+          remedy: >-
+            `tidemill why {{ $labels.instance }}` names the source, output or disk that it waits for.
+            Fix that, and the job goes on by itself.
+
+      - alert: TidemillPaused
+        expr: tidemill_paused == 1
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has been paused for an hour."
+          remedy: Run `tidemill resume {{ $labels.instance }}`.
+
+      - alert: TidemillReloadWithdrawn
+        expr: tidemill_troubles{kind="reload_withdrawn"} > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "The new script of {{ $labels.instance }} failed, and the previous one runs again."
+          remedy: >-
+            `tidemill undo --repair {{ $labels.instance }}` repairs what the new one did. Then fix
+            the script, and reload it.
+
+      - alert: TidemillReloadRefused
+        expr: tidemill_troubles{kind="reload_refused"} > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has refused a new script. Its next start may fail."
+          remedy: >-
+            `tidemill errors {{ $labels.instance }}` has the reason. Fix the file or put the old one
+            back, and reload.
+
+      - alert: TidemillClockJumped
+        expr: increase(tidemill_clock_jumps_total[1h]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "The clock of the machine of {{ $labels.instance }} has jumped."
+          remedy: Check `timedatectl`. The job's log says if a watermark must be taken back.
+
+  - name: tidemill-input
+    rules:
+      # More than five minutes of input wait. The floors leave out an unfinished last line, and the
+      # offsets that Kafka's transactions take.
+      - alert: TidemillFallsBehind
+        expr: >-
+          (tidemill_source_file_lag_bytes > 1e6) > on (job, instance) group_left ()
+            (300 + tidemill_batch_interval_seconds) * rate(tidemill_read_bytes_total[10m])
+          or (tidemill_source_received_lag_bytes > 1e6) > on (job, instance) group_left ()
+            (300 + tidemill_batch_interval_seconds) * rate(tidemill_read_bytes_total[10m])
+          or (tidemill_source_lag_messages > 1000) > on (job, instance) group_left ()
+            (300 + tidemill_batch_interval_seconds) * rate(tidemill_records_total[10m])
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} is more than five minutes behind in {{ $labels.id }}."
+          remedy: >-
+            `tidemill why {{ $labels.instance }}` and `tidemill profile {{ $labels.instance }}` show
+            where the time goes. After an outage the lag shrinks by itself.
+
+      - alert: TidemillSlowBatches
+        expr: >-
+          rate(tidemill_processing_delay_seconds_sum[10m])
+          / rate(tidemill_processing_delay_seconds_count[10m]) > tidemill_batch_interval_seconds
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "The batches of {{ $labels.instance }} take longer than their interval."
+          remedy: >-
+            `tidemill why {{ $labels.instance }}` shows which part is slow. Raise the option batch,
+            or give the job more cores or a faster disk.
+
+      - alert: TidemillInputRefused
+        expr: increase(tidemill_source_refused_total[15m]) > 0
+        for: 20m # so not for a single stranger
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} keeps refusing input on {{ $labels.id }}."
+          remedy: The job's log has each reason once, such as a wrong token or too many clients.
+
+      - alert: TidemillFileUnreadable
+        expr: tidemill_troubles{kind="file_unreadable"} > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} leaves out input files that it cannot open."
+          remedy: "`tidemill why {{ $labels.instance }}` names one. Let the job's user read them."
+
+      - alert: TidemillRecordsFail
+        expr: rate(tidemill_failed_records_total[10m]) > 0.01 * rate(tidemill_records_total[10m])
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            More than 1 % of the records of {{ $labels.instance }} fail. At max_error_ratio it stops.
+          remedy: "`tidemill errors {{ $labels.instance }}` has the reasons. Fix the script or the sender."
+
+      - alert: TidemillDeadLetters
+        expr: tidemill_kept_dead_letters > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "Dead letters of {{ $labels.instance }} wait."
+          remedy: >-
+            Read `tidemill errors {{ $labels.instance }}`, fix and reload the script, and run
+            `tidemill retry {{ $labels.instance }}`. Or move their files away.
+
+      - alert: TidemillDeadLettersNearLimit
+        expr: tidemill_kept_dead_letter_bytes > 0.8 * tidemill_kept_dead_letter_limit_bytes
+        labels: { severity: critical }
+        annotations:
+          summary: "The dead letters of {{ $labels.instance }} are near dead_letters_max, where it stops."
+          remedy: Retry them, move their files out of dead_letters/, or raise the option.
+
+      - alert: TidemillLateRecords
+        expr: rate(tidemill_late_records_total[10m]) > 0.001 * rate(tidemill_records_total[10m])
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "More than 0.1 % of the records of {{ $labels.instance }} are too late to count."
+          remedy: >-
+            `tidemill errors {{ $labels.instance }}` shows them. Fix the sender's clock, raise
+            max_delay, or set correct_for.
+
+      - alert: TidemillWatermarkStuck
+        expr: >-
+          tidemill_watermark_timestamp_seconds == tidemill_watermark_timestamp_seconds offset 30m
+          and on (job, instance, id) increase(tidemill_operator_records_in_total[10m]) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            Records reach {{ $labels.id }} of {{ $labels.instance }}, but its watermark stands
+            still, so no window closes.
+          remedy: "`tidemill why {{ $labels.instance }}` names the file, client or partition that holds it."
+
+      - alert: TidemillRecordsAhead
+        expr: increase(tidemill_ahead_records_total[15m]) > 0 or tidemill_feed_ahead == 1
+        for: 20m
+        labels: { severity: warning }
+        annotations:
+          summary: "Records of {{ $labels.instance }} have times in the future."
+          remedy: >-
+            `tidemill why {{ $labels.instance }}` shows them. Fix the sender's clock, or set zone or
+            max_ahead.
+
+      - alert: TidemillMatchesDropped
+        expr: increase(tidemill_operator_dropped_matches_total[1h]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.id }} of {{ $labels.instance }} has dropped open matches."
+          remedy: Shorten the pattern's within, or raise its max_open.
+
+      - alert: TidemillLookupFails
+        expr: tidemill_lookup_up == 0 or tidemill_table_up == 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} gets no new answers from {{ $labels.id }}."
+          remedy: "`tidemill why {{ $labels.instance }}` has the reason. Fix the server or the file."
+
+  - name: tidemill-output
+    rules:
+      - alert: TidemillOutputWaits
+        expr: tidemill_output_backlog_age_seconds > 300
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "Rows of {{ $labels.instance }} have waited five minutes for {{ $labels.id }}."
+          remedy: >-
+            `tidemill why {{ $labels.instance }}` has the target's answer. The rows go out by
+            themselves when it is back.
+
+      - alert: TidemillBacklogNearLimit
+        expr: tidemill_output_backlog_bytes > 0.8 * (tidemill_output_backlog_limit_bytes > 0)
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: >-
+            The backlog of {{ $labels.id }} is nearly full. Then {{ $labels.instance }} takes no
+            more input, or drops rows.
+          remedy: Fix the target. To gain time, raise the output's backlog and reload.
+
+      - alert: TidemillRowsDropped
+        expr: increase(tidemill_output_dropped_rows_total[1h]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has dropped rows for {{ $labels.id }}, whose backlog was full."
+          remedy: Fix the target, or raise the output's backlog.
+
+      - alert: TidemillRowsRefused
+        expr: increase(tidemill_output_refused_rows_total[1h]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.id }} has refused rows of {{ $labels.instance }}."
+          remedy: "`tidemill errors {{ $labels.instance }}` says why, and where the rows are kept."
+
+      - alert: TidemillTrouble
+        expr: tidemill_troubles{kind=~"values_doubted|metrics_left_out|log_lost"} > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has the trouble {{ $labels.kind }}."
+          remedy: "`tidemill errors {{ $labels.instance }}` has the cause. Fix it, and restart the job."
+
+  - name: tidemill-machine
+    rules:
+      - alert: TidemillDiskNearlyFull
+        expr: tidemill_disk_free_bytes < 2^30 and tidemill_disk_free_bytes < 0.1 * tidemill_disk_size_bytes
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "The disk of {{ $labels.instance }} is nearly full. When it is full, the job waits."
+          remedy: >-
+            Remove old results, backups or dead letters, or lower keep_max. Delete nothing else in
+            the data directory.
+
+      - alert: TidemillDiskFills
+        expr: >-
+          predict_linear(tidemill_disk_free_bytes[3h], 24 * 3600) < 0
+          and tidemill_disk_free_bytes < 0.3 * tidemill_disk_size_bytes
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: "At this pace, the disk of {{ $labels.instance }} is full within a day."
+          remedy: >-
+            `tidemill stats {{ $labels.instance }}` has the size of each state and backlog. A state
+            that only grows needs a ttl or a timeout.
+
+      - alert: TidemillPastShortened
+        expr: increase(tidemill_past_cuts_total[1h]) > 0 or increase(tidemill_past_drops_total[1h]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} keeps less of its past than it should, so repairs reach less far."
+          remedy: Make room on the disk, raise keep_max, or lower keep.
