@@ -133,8 +133,8 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} leaves out input files that it cannot open."
-          remedy: "`tidemill why {{ $labels.instance }}` names one. Let the job's user read them."
+          summary: "{{ $labels.instance }} leaves out input files that it cannot read."
+          remedy: "`tidemill why {{ $labels.instance }}` names one. Check its permissions."
 
       - alert: TidemillRecordsFail
         expr: rate(tidemill_failed_records_total[10m]) > 0.01 * rate(tidemill_records_total[10m])

@@ -56,9 +56,8 @@ static void find_unreadable(struct troubles *t, struct source *source, const cha
         OWNED char *path = source_name_partition(source, c.last_unreadable);
         OWNED char *others = text_format(" and %" PRIu64 " more", c.unreadable - 1);
         add(t, TROUBLE_FILE_UNREADABLE, label,
-            text_format("%s%s cannot be opened, and %s left out until the job's user may read %s",
-                        path, c.unreadable > 1 ? others : "", c.unreadable > 1 ? "are" : "is",
-                        c.unreadable > 1 ? "them" : "it"));
+            text_format("%s%s cannot be read, and %s left out for now; the log says why", path,
+                        c.unreadable > 1 ? others : "", c.unreadable > 1 ? "are" : "is"));
     }
 }
 

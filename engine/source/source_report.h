@@ -30,7 +30,7 @@ struct source_count {
     uint64_t bytes;          /**< of them */
     uint64_t received_bytes; /**< of receiver logs */
     uint64_t files_done;
-    uint64_t unreadable;      /**< files that cannot be opened... */
+    uint64_t unreadable;      /**< files that cannot be opened or unpacked... */
     uint64_t last_unreadable; /**< ...and the partition of one */
     uint64_t escaped;         /**< records whose bytes a receiver had to write as \xe9 */
     uint64_t refused;         /**< times that a receiver did not take input */

@@ -1,5 +1,6 @@
 """What is wrong with a running job shows in stats, errors, why, /metrics and /ready, and goes away
 there when it is put right."""
+import gzip
 import json
 import os
 import re
@@ -39,12 +40,22 @@ def an_input_file_that_cannot_be_opened_is_a_trouble(place):
         job = Watched(place, COPY, **nobody)
     except PermissionError:
         raise Skip("another user cannot run the program") from None
-    job.shows("file_unreadable", "text_file_stream at job.lua:3: in/[ab] and 1 more cannot be opened")
+    job.shows("file_unreadable", "text_file_stream at job.lua:3: in/[ab] and 1 more cannot be read")
     (place / "in/a").unlink()
-    job.shows("file_unreadable", "in/b cannot be opened")
+    job.shows("file_unreadable", "in/b cannot be read")
     (place / "in/b").chmod(0o644)
     job.is_rid_of("file_unreadable")
     wait_until(lambda: job.metric("records_total") == [1], "the file is read")
+
+
+@test(sample=0)
+def a_packed_file_that_is_cut_off_is_a_trouble(place):
+    whole = gzip.compress(b"tide\n" * 100)
+    place.write("in/a.gz", whole[:-12])
+    job = Watched(place, COPY)
+    job.shows("file_unreadable", "in/a.gz cannot be read")
+    place.write("in/a.gz", whole)
+    job.is_rid_of("file_unreadable")
 
 
 SERVERS = {

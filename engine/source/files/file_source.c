@@ -491,7 +491,7 @@ static void count(const struct source *base, struct source_count *count)
         uint64_t left = known_file_left(f);
         count->bytes += left;
         count->files += left > 0;
-        if (f->is_unreadable && f->is_listed && left > 0) {
+        if (f->was_warned && left > 0) {
             count->unreadable++;
             count->last_unreadable = f->serial;
         }

@@ -145,7 +145,6 @@ enum input_opening input_file_open(const char *path, struct known_file *known,
 {
     *result = NULL;
     int fd = file_open(path);
-    known->is_unreadable = fd < 0 && errno != ENOENT;
     if (fd < 0) {
         int rc = error_set_system(e, errno, "cannot open %s", path);
         return rc == MILL_ENOENT ? INPUT_GONE : INPUT_UNREADABLE;

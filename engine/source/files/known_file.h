@@ -101,7 +101,6 @@ struct known_file {
                              file that does not unpack */
     bool has_open_record; /**< it is stuck because more lines may belong to its last record */
     bool is_blocked;      /**< it cannot be opened; until the next listing */
-    bool is_unreadable;   /**< the last attempt to open it has failed, and it was there */
     bool must_check;      /**< its head must be checked before it is read */
     bool must_compare;    /**< it has changed since it was compared with a file that it may be a
                                copy of */
