@@ -34,6 +34,7 @@ struct folder_runner {
     struct loop loop;
     struct watcher *watcher; /* of the folder */
     uv_timer_t period;       /* of the service */
+    uint64_t stop_steps;
     struct script **scripts;
     uint32_t count;
     bool is_ending;
@@ -285,12 +286,14 @@ static char *describe(const struct folder_runner *f)
                        counts[CHILD_IDLE]);
 }
 
-/* Each job has a watchdog of its own, so that one that hangs does not end the others. */
+/* Each job has a watchdog of its own, so that one that hangs does not end the others. That
+ * also ends a last batch which hangs, so until then the stop gets on. */
 static void on_period(uv_timer_t *timer)
 {
-    const struct folder_runner *f = timer->data;
+    struct folder_runner *f = timer->data;
     OWNED char *status = describe(f);
-    service_report(&(struct service_report){.due = NULL});
+    f->stop_steps += f->is_ending && service_has_watchdog();
+    service_report(&(struct service_report){.steps = f->stop_steps});
     service_status(status);
 }
 

@@ -13,6 +13,9 @@
 #include "run/service/service.h"
 #include "run/status.h"
 
+/* A worker of a cluster may wait for the brokers, several times in a row. */
+#define CLUSTER_STEP_MS (12 * LIMIT_KAFKA_SILENCE_MS)
+
 /* --- progress --- */
 
 static bool asks_server(const struct driver *d)
@@ -67,11 +70,13 @@ static void report(const struct job_service *s)
 {
     const struct driver *d = &s->runner->now->driver;
     bool is_called = d->pool.out > 0 && !driver_is_in_background(d);
+    int64_t step_ms_max = is_called ? d->job->graph->options.deadline_ms : 0;
+    step_ms_max += is_called && s->runner->cluster != NULL ? CLUSTER_STEP_MS : 0;
     service_report(&(struct service_report){
         .due = find_due(s->runner),
         .batch = d->epoch.number,
         .steps = s->steps + (is_called ? sum_calls(&d->pool) : 0),
-        .step_ms_max = is_called ? d->job->graph->options.deadline_ms : 0,
+        .step_ms_max = step_ms_max,
     });
 }
 

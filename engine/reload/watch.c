@@ -8,6 +8,7 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "run/loop.h"
+#include "run/service/service.h"
 
 #define QUIET_MS        25
 #define POLL_MS         500
@@ -333,14 +334,21 @@ static void stop_loop(void *context)
     uv_stop(context);
 }
 
+static void wake(void *loop)
+{
+    loop_notify(loop);
+}
+
 bool watch_wait(char *const *paths, uint32_t count, int64_t read_ms)
 {
     struct loop loop;
-    loop_open(&loop, &(struct loop_calls){0});
+    loop_open(&loop, &(struct loop_calls){&loop.uv, .notified = stop_loop});
     loop_hear_signals(&loop);
+    service_hear_hangups(wake, &loop);
     struct watcher *w = watcher_create(&loop.uv, stop_loop, &loop.uv);
     watcher_set(w, paths, count, read_ms);
     uv_run(&loop.uv, UV_RUN_DEFAULT);
+    service_hear_hangups(NULL, NULL);
     watcher_close(w);
     loop_close(&loop); /* hears a signal that came after the save */
     return !loop.was_signalled;

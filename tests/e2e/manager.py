@@ -1,12 +1,15 @@
 """What a job hears of systemd, and says to it: a socket for the messages of sd_notify(3)."""
 import os
 import socket
+import threading
+import time
+import weakref
 
 from harness import check, wait_until
 
 
 class Manager:
-    """Reads messages only while a test waits for one, and keeps their lines in order."""
+    """Keeps the lines of all messages, in order."""
 
     def __init__(self, place, watchdog_s=None, is_abstract=False):
         self.place = place
@@ -17,7 +20,8 @@ class Manager:
         self.env = {"NOTIFY_SOCKET": "@" + path if is_abstract else path}
         if watchdog_s:
             self.env["WATCHDOG_USEC"] = str(int(watchdog_s * 1e6))
-        self.lines = []
+        self.lines, self.lock = [], threading.Lock()
+        threading.Thread(target=keep_reading, args=(weakref.ref(self),), daemon=True).start()
 
     def start(self, *arguments, env=None, **options):
         """As a service: without a terminal."""
@@ -26,11 +30,12 @@ class Manager:
 
     def read(self):
         """@return all lines so far"""
-        while True:
-            try:
-                self.lines += self.socket.recv(8192).decode("utf-8").splitlines()
-            except BlockingIOError:
-                return self.lines
+        with self.lock:
+            while True:
+                try:
+                    self.lines += self.socket.recv(8192).decode("utf-8").splitlines()
+                except BlockingIOError:
+                    return list(self.lines)
 
     def states(self):
         return [line[:-2] for line in self.read()
@@ -52,10 +57,13 @@ class Manager:
         before = self.read().count("WATCHDOG=1")
         wait_until(lambda: self.read().count("WATCHDOG=1") >= before + count, "the job pets")
 
-    def wait(self, running, **options):
-        """For the end of a program, which must not wait for room in the socket."""
-        wait_until(lambda: self.read() is None or not running.is_running(), "the job ends")
-        return running.wait(**options)
+
+def keep_reading(reference):
+    """As long as the test has the manager: a job must not wait for room in the socket."""
+    while (manager := reference()) is not None:
+        manager.read()
+        del manager
+        time.sleep(0.1)
 
 
 def journal_of(file):

@@ -51,9 +51,9 @@ def a_service_is_ready_when_it_listens_and_says_how_it_ends(place, is_abstract):
     manager.wait_for_states("READY")
     socket.create_connection(("127.0.0.1", port)).close()
     manager.wait_for_status("2 records since the start")
-    result = manager.wait(running.signal(signal.SIGTERM)).exits(0)
+    result = running.signal(signal.SIGTERM).wait().exits(0)
     check_equal(manager.states(), ["READY", "STOPPING"], "the states")
-    check("WATCHDOG=1" not in manager.lines, "it pets a watchdog that is not there")
+    check("WATCHDOG=1" not in manager.read(), "it pets a watchdog that is not there")
     result.says(r"\Atidemill: version \d\S+ starts job.lua\n",
                 r"\ntidemill: ended with exit code 0: stopped by SIGTERM\n\Z")
 
@@ -65,7 +65,7 @@ def a_service_that_cannot_listen_is_never_ready(place):
                            ":union(lines):to_files('out')")
         place.write("in/a", "")
         manager = Manager(place)
-        result = manager.wait(manager.start("run", "job.lua"))
+        result = manager.start("run", "job.lua").wait()
     check(result.code != 0, "{}", result.describe())
     check_equal(manager.states(), [], "the states")
     check("in use" in manager.status(), "the status: {}", manager.status())
@@ -78,7 +78,7 @@ def a_service_with_once_is_ready_even_if_there_is_nothing_to_do(place):
     place.write("in/a", "tide\n")
     for _ in range(2):
         manager = Manager(place)
-        manager.wait(manager.start("run", "--once", "job.lua")).exits(0).says(
+        manager.start("run", "--once", "job.lua").wait().exits(0).says(
             r"ended with exit code 0: the input has ended\n\Z")
         check_equal(manager.states(), ["READY", "STOPPING"], "the states")
 
@@ -87,7 +87,7 @@ def a_service_with_once_is_ready_even_if_there_is_nothing_to_do(place):
 def text_from_outside_stays_text_in_the_status_of_a_service(place):
     place.write("job.lua", r"error('a\27b\255c\194\155d é\nREADY=1', 0)")
     manager = Manager(place)
-    manager.wait(manager.start("run", "job.lua")).exits(2)
+    manager.start("run", "job.lua").wait().exits(2)
     check_equal(manager.states(), [], "the states")
     check(re.fullmatch(r"ended with exit code 2: .*a\?b\?c\?d é", manager.status()),
           "the status: {}", manager.status())
@@ -110,9 +110,9 @@ def a_service_says_when_it_reloads_also_if_that_is_refused(place):
     place.run("reload", "job").exits(0)
     check_equal(manager.states(), ["READY"] + ["RELOADING", "READY"] * 2, "the states")
     place.write("in/2", "x\n")
-    wait_until(lambda: manager.read() and jobs.lines_out(place) == [b"b7x"], "the row is there")
+    wait_until(lambda: jobs.lines_out(place) == [b"b7x"], "the row is there")
     place.start("stop", "job")
-    manager.wait(running).exits(0).says(r"exit code 0: stopped by `tidemill stop`\n\Z")
+    running.wait().exits(0).says(r"exit code 0: stopped by `tidemill stop`\n\Z")
 
 
 @test
@@ -120,7 +120,7 @@ def programs_of_a_service_cannot_speak_for_it(place):
     place.write("job.lua", "local job = require('tidemill').job('job', {allow = {'os'}})\n"
                            "job:program{'env'}:to_stdout()\nreturn job\n")
     manager = Manager(place, 60)
-    out = manager.wait(manager.start("run", "--once", "job.lua")).exits(0).out.decode()
+    out = manager.start("run", "--once", "job.lua").wait().exits(0).out.decode()
     check("TMPDIR=" in out, "no environment: {}", out)
     check_equal(re.findall("NOTIFY_SOCKET|WATCHDOG|TIDEMILL_SERVICE=", out), [], "variables")
 
@@ -142,6 +142,22 @@ def a_service_gets_more_time_while_its_start_computes(place):
     manager.start("run", "--allow", "io", "job.lua")
     wait_until(lambda: any("EXTEND_TIMEOUT_USEC=" in line for line in manager.read()), "it asks")
     check_equal(manager.states(), [], "the states")
+
+
+@test(each=("job.lua", "."), sample=0)
+def a_service_gets_more_time_while_its_last_batch_gets_on(place, script):
+    jobs.script(place, "lines:map(function(line) os.execute('touch began; sleep 0.1') end)"
+                       ":to_files('out')", FAST + ", allow = {'os'}")
+    place.write("in/a", "x\n" * 36000)
+    manager = Manager(place, 4)
+    running = manager.start("run", "--allow", "os", script)
+    wait_until(lambda: (place / "began").exists(), "the batch has begun")
+    running.signal(signal.SIGTERM)
+    manager.wait_for_states("READY", "STOPPING")
+    stop = manager.read().index("STOPPING=1")
+    wait_until(lambda: sum("EXTEND_TIMEOUT" in line for line in manager.read()[stop:]) >= 3,
+               "it asks again and again")
+    running.signal(signal.SIGTERM).wait().exits(1).says("a second signal has ended it")
 
 
 # --- the log --------------------------------------------------------------------------------------
@@ -173,11 +189,10 @@ def check_hangs(manager, running, what):
     manager.wait_for_status(f"hangs: {what} has made no progress")
     running.wait_for_text(f"warning: batch \\d+ hangs: {what} has made no progress for \\d+ s; "
                           "unless it goes on, the watchdog ends the job")
-    pets = manager.lines.count("WATCHDOG=1")
-    manager.wait_for_status(f"hangs: {what}")
+    pets = manager.read().count("WATCHDOG=1")
     status = manager.status()
     wait_until(lambda: manager.status() != status, "a second has passed")
-    return manager.lines.count("WATCHDOG=1") == pets
+    return manager.read().count("WATCHDOG=1") == pets
 
 
 def wait_for_silence(manager, running, what):
@@ -203,9 +218,9 @@ def the_watchdog_of_a_service_fails_while_a_worker_hangs(place):
     check(code == 503 and "a worker has made no progress" in text, "/health: {} {}", code, text)
     (place / "fifo").write_text("mill\n")
     manager.wait_for_pets(4)
-    wait_until(lambda: manager.read() and health(place)["healthy"], "it is healthy")
-    wait_until(lambda: manager.read() and get_health(port) == (200, "ok\n"), "/health says so")
-    manager.wait(running.signal(signal.SIGTERM)).exits(0).says("does not hang any more")
+    wait_until(lambda: health(place)["healthy"], "it is healthy")
+    wait_until(lambda: get_health(port) == (200, "ok\n"), "/health says so")
+    running.signal(signal.SIGTERM).wait().exits(0).says("does not hang any more")
     check_equal(jobs.lines_out(place), [b"mill"], "the rows")
 
 
@@ -229,7 +244,7 @@ def the_watchdog_of_a_service_fails_when_its_loop_hangs(place):
     manager.wait_for_states("READY")
     place.start("reload", "job")
     wait_for_silence(manager, running, "the event loop")
-    wait_until(lambda: manager.read() and health(place, "--timeout", "0.2")["state"] == "silent",
+    wait_until(lambda: health(place, "--timeout", "0.2")["state"] == "silent",
                "it is silent")
 
 
@@ -275,7 +290,7 @@ def the_watchdog_of_a_service_is_petted_in_spite_of(place, prepare):
                   env={"TIDEMILL_FAILPOINT": case.get("failpoint", "")})
     manager.wait_for_states("READY")
     if "then" in case:
-        manager.wait(place.start(*case["then"])).exits(0)
+        place.start(*case["then"]).wait().exits(0)
     manager.wait_for_status(case.get("status", "batch"))
     manager.wait_for_pets(12)
 
@@ -290,12 +305,12 @@ def a_job_of_a_folder_service_that_hangs_is_started_again(place):
                             env={"TIDEMILL_FAILPOINT": "commit_before_write:hang@1"})
     manager.wait_for_states("READY")
     manager.wait_for_status("1 running, 1 failed")
-    wait_until(lambda: manager.read() and re.search(
+    wait_until(lambda: re.search(
         r"job.lua: batch \d+ hangs: .*; the watchdog ends the job.*\n(.*\n)*"
         r"tidemill: warning: job.lua has failed; it restarts", running.err()), "it is restarted")
     manager.wait_for_pets(4)
     (place / "jobs/job.lua").unlink()
-    manager.wait(running.signal(signal.SIGTERM)).exits(0, 1)
+    running.signal(signal.SIGTERM).wait().exits(0, 1)
     check_equal(manager.states(), ["READY", "STOPPING"], "the states")
 
 

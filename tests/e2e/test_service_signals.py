@@ -58,6 +58,16 @@ def sighup_during_the_start_reloads_after_it(place):
     check_equal(mark_of_next_row(place), "b", "the script")
 
 
+@test
+def sighup_starts_a_watched_job_that_has_failed(place):
+    write_script(place, "a", before="assert(io.open('needed'))")
+    running = place.start("run", "--watch", "--allow", "io", "job.lua", start_new_session=True)
+    running.wait_for_text("waiting for job.lua to be saved")
+    place.write("needed", "")
+    running.signal(signal.SIGHUP)
+    check_equal(mark_of_next_row(place), "a", "the script")
+
+
 @test(sample=0)
 def sighup_goes_to_the_jobs_of_a_folder(place):
     write_script(place, "a", "jobs/job.lua")
@@ -161,7 +171,7 @@ def process_1_ends_by_sigterm_while_it_starts(place):
                                  env={"TIDEMILL_FAILPOINT": "store_after_create:hang@1"})
     running.wait_for_text("starts job.lua")
     os.kill(first, signal.SIGTERM)
-    running.wait().exits(128 + signal.SIGTERM)
+    running.wait().exits(128 + signal.SIGTERM).says(r"ended by SIGTERM during the start\n\Z")
 
 
 @test

@@ -1,7 +1,10 @@
 #include "run/service/service.h"
 
+#include <errno.h>
 #include <inttypes.h>
 #include <poll.h>
+#include <signal.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/eventfd.h>
@@ -29,6 +32,7 @@
 #define LOOKS_MIN        4 /* within the limit */
 #define MORE_TIME_US     (60 * SECOND_US)
 #define RELOAD_US        (600 * SECOND_US) /* to load a script, try it, and agree on it */
+#define LAST_LINE_S      3                 /* a signal during the start waits for the log */
 #define FIELDS_BYTES     96
 
 enum phase { PHASE_NONE, PHASE_STARTING, PHASE_RUNS, PHASE_STOPPING };
@@ -55,6 +59,39 @@ static struct {
     void *wake_context;
     bool has_hangup; /* that nobody has heard */
 } service = {.lock = PTHREAD_MUTEX_INITIALIZER};
+
+/* --- a signal during the start ends the process, as by default, but the log says so --- */
+
+static atomic_int early_signal;
+
+static void on_early_signal(int number)
+{
+    int saved = errno;
+    atomic_store(&early_signal, number);
+    (void)eventfd_write(service.wake_fd, 1);
+    (void)alarm(LAST_LINE_S);
+    errno = saved;
+}
+
+/* Until an event loop takes the signal over. */
+static void catch_early(int number)
+{
+    struct sigaction action;
+    if (sigaction(number, NULL, &action) == 0 && action.sa_handler == SIG_DFL) {
+        action = (struct sigaction){.sa_handler = on_early_signal, .sa_flags = SA_RESTART};
+        (void)sigaction(number, &action, NULL);
+    }
+}
+
+static void end_if_signalled(void)
+{
+    int number = atomic_load(&early_signal);
+    if (number != 0) {
+        log_info("ended by %s during the start", number == SIGINT ? "SIGINT" : "SIGTERM");
+        (void)signal(number, SIG_DFL);
+        (void)kill(getpid(), number);
+    }
+}
 
 /* --- with the lock --- */
 
@@ -105,12 +142,11 @@ static void pass_hangup(void)
 
 static void say_hang(bool hung)
 {
-    const struct manager *m = &service.manager;
     OWNED char *hang = describe_hang();
     if (hang != NULL && !hung) {
         OWNED char *next = text_format("; unless it goes on, the watchdog ends the job in %.0f s",
                                        (double)service.limit_us / SECOND_US);
-        log_warn("%s%s", hang, m->watchdog_us > 0 || m->own_us > 0 ? next : "");
+        log_warn("%s%s", hang, service_has_watchdog() ? next : "");
     } else if (hang == NULL && hung) {
         log_info("the job goes on: it does not hang any more");
     }
@@ -139,7 +175,7 @@ static int64_t limit_or(int64_t longer_us)
 static bool judge(struct stall_look look, bool hung)
 {
     const struct service_report *r = &service.report;
-    bool has_stepped = r->due != NULL && r->steps != service.batch.steps;
+    bool has_stepped = r->steps != service.batch.steps;
     bool is_started = service.phase != PHASE_STARTING;
     look.is_due = is_started;
     look.steps = service.report_count;
@@ -187,6 +223,7 @@ static void *watch(void *nothing)
     int64_t hung_us = 0;
     for (;;) {
         sleep_until(looked_us + service.period_us);
+        end_if_signalled();
         int64_t now_us = clock_elapsed_us();
         bool asks_reload = hangup_poll(now_us);
         LOCKED(&service.lock);
@@ -236,6 +273,8 @@ void service_begin(const char *script, bool reloads)
         hangup_begin(service.wake_fd);
     }
     if (service.logs_ends) {
+        catch_early(SIGINT);
+        catch_early(SIGTERM);
         log_info("version " TIDEMILL_VERSION " starts %s", script);
     }
     if (service.manager.mistake != NULL) {
@@ -264,9 +303,10 @@ void service_end(int code, const char *failure)
     pthread_mutex_lock(&service.lock);
     check(service.phase != PHASE_NONE);
     if (code == 0 && !service.was_ready) { /* or systemd takes the end for a failure */
-        tell("READY=1\n", NULL);
+        tell("READY=1\n", NULL);           /* of two states in a message it takes only one */
+        tell("STOPPING=1\n", NULL);
     }
-    tell(service.phase == PHASE_STOPPING || !service.was_ready ? "" : "STOPPING=1\n", text);
+    tell(service.was_ready && service.phase != PHASE_STOPPING ? "STOPPING=1\n" : "", text);
     service.phase = PHASE_NONE;
     pthread_mutex_unlock(&service.lock);
     (void)eventfd_write(service.wake_fd, 1);
@@ -338,8 +378,7 @@ void service_stopping(const char *reason)
     if (service.phase == PHASE_STARTING || service.phase == PHASE_RUNS) {
         service.phase = PHASE_STOPPING;
         service.reason = memory_text(reason);
-        tell(service.was_ready ? "STOPPING=1\n" : "READY=1\nSTOPPING=1\n", "stopping");
-        service.was_ready = true;
+        tell(service.was_ready ? "STOPPING=1\n" : "", "stopping");
     }
 }
 
@@ -354,6 +393,11 @@ void service_status(const char *status)
 bool service_wants_status(void)
 {
     return service.manager.notify.address_size > 0;
+}
+
+bool service_has_watchdog(void)
+{
+    return service.manager.watchdog_us > 0 || service.manager.own_us > 0;
 }
 
 void service_report(const struct service_report *report)

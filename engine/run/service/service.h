@@ -42,6 +42,8 @@ void service_stopping(const char *reason);
 void service_status(const char *status);
 /** Whether anybody reads that. */
 bool service_wants_status(void);
+/** Whether a process that hangs is ended, also each job of a folder. */
+bool service_has_watchdog(void);
 /** End the process at once, for a second signal. Safe at any point: what was not committed leaves
  *  no trace. */
 _Noreturn void service_end_at_once(void);
