@@ -1,3 +1,6 @@
+/*
+ * Debian's hiredis has no TLS. With it, hiredis only connects, formats commands and parses replies.
+ */
 #include "client/redis.h"
 
 #include <hiredis/hiredis.h>
@@ -9,11 +12,13 @@
 #include "base/secret.h"
 #include "base/text.h"
 #include "client/redis_url.h"
+#include "client/tls/tls_socket.h"
 
 /* clang-format off */
 #define HIREDIS_FUNCTIONS(X, p)                                                                    \
     X(p, AppendCommandArgv) X(p, BufferRead) X(p, BufferWrite) X(p, ConnectNonBlock)               \
-    X(p, ConnectUnixNonBlock) X(p, Free) X(p, GetReplyFromReader) X(free, ReplyObject)
+    X(p, ConnectUnixNonBlock) X(p, Free) X(p, GetReplyFromReader) X(free, ReplyObject)        \
+    X(p, FormatCommandArgv) X(p, FreeCommand) X(p, ReaderFeed)
 /* clang-format on */
 
 #define QUOTED(text)     #text
@@ -34,6 +39,8 @@ struct redis {
     redisContext *context;
     char *address; /* for messages */
     struct timeout timeout;
+    struct tls_socket tls; /* in use if it has a session */
+    struct buffer unsent;  /* with TLS; else hiredis has them */
     size_t unsent_bytes;
     uint32_t awaited; /* replies */
     redisReply *last;
@@ -117,6 +124,33 @@ static int check_outcome(const struct redis *r, int outcome, struct error *e)
     return outcome == REDIS_OK ? 0 : fail(r, MILL_EDOWN, r->context->errstr, e);
 }
 
+static int check_tls(const struct redis *r, int rc, struct error *e)
+{
+    return rc == 0 || rc == MILL_ESTOPPED ? rc : error_prefix(e, "%s: ", r->address);
+}
+
+static int receive_encrypted(struct redis *r, struct error *e)
+{
+    OWNED_BUFFER plain = {.max = TLS_SOCKET_READ_BYTES};
+    int rc = check_tls(r, tls_socket_read(&r->tls, &plain, e), e);
+    if (rc == 0 && hiredis.ReaderFeed(r->context->reader, plain.data, plain.size) != REDIS_OK) {
+        return fail(r, MILL_EDOWN, r->context->reader->errstr, e);
+    }
+    return rc;
+}
+
+static int receive_plain(struct redis *r, struct error *e)
+{
+    int rc = timeout_wait(&r->timeout, r->context->fd, POLLIN, e);
+    if (rc != 0 || hiredis.BufferRead(r->context) == REDIS_OK) {
+        return rc;
+    }
+    bool is_first = r->last == NULL && r->context->connection_type == REDIS_CONN_TCP;
+    OWNED char *cause = text_format("%s%s", r->context->errstr,
+                                    is_first ? "; if the port has TLS, write rediss://" : "");
+    return fail(r, MILL_EDOWN, cause, e);
+}
+
 static int read_reply(struct redis *r, struct error *e)
 {
     for (;;) {
@@ -125,22 +159,34 @@ static int read_reply(struct redis *r, struct error *e)
         if (reply != NULL) {
             return take_reply(r, reply, e);
         }
-        rc = rc == 0 ? timeout_wait(&r->timeout, r->context->fd, POLLIN, e) : rc;
-        rc = rc == 0 ? check_outcome(r, hiredis.BufferRead(r->context), e) : rc;
+        rc = rc == 0 ? (r->tls.session != NULL ? receive_encrypted : receive_plain)(r, e) : rc;
         if (rc != 0) {
             return rc;
         }
     }
 }
 
-/* Redis buffers its replies, so we can write everything before we read. */
-int redis_flush(struct redis *r, struct error *e)
+static int send_encrypted(struct redis *r, struct error *e)
+{
+    int rc = check_tls(r, tls_socket_write(&r->tls, buffer_slice(&r->unsent), e), e);
+    buffer_trim(&r->unsent, 4 * PIPELINE_BYTES);
+    return rc;
+}
+
+static int send_plain(struct redis *r, struct error *e)
 {
     int rc = 0;
     for (int is_sent = 0; rc == 0 && !is_sent;) {
         rc = timeout_wait(&r->timeout, r->context->fd, POLLOUT, e);
         rc = rc == 0 ? check_outcome(r, hiredis.BufferWrite(r->context, &is_sent), e) : rc;
     }
+    return rc;
+}
+
+/* Redis buffers its replies, so we can write everything before we read. */
+int redis_flush(struct redis *r, struct error *e)
+{
+    int rc = r->tls.session != NULL ? send_encrypted(r, e) : send_plain(r, e);
     r->unsent_bytes = 0;
     while (rc == 0 && r->awaited > 0) {
         rc = read_reply(r, e);
@@ -149,6 +195,19 @@ int redis_flush(struct redis *r, struct error *e)
 }
 
 /* --- commands --- */
+
+static int append(struct redis *r, int count, const char **texts, const size_t *sizes,
+                  struct error *e)
+{
+    if (r->tls.session == NULL) {
+        return check_outcome(r, hiredis.AppendCommandArgv(r->context, count, texts, sizes), e);
+    }
+    char *command = NULL;
+    int size = hiredis.FormatCommandArgv(&command, count, texts, sizes);
+    int rc = size < 0 ? MILL_ELIMIT : buffer_append(&r->unsent, command, (size_t)size);
+    hiredis.FreeCommand(command);
+    return rc == 0 ? 0 : fail(r, MILL_EDOWN, "a command does not fit into memory", e);
+}
 
 int redis_send(struct redis *r, const struct slice *words, uint32_t count, struct error *e)
 {
@@ -161,7 +220,7 @@ int redis_send(struct redis *r, const struct slice *words, uint32_t count, struc
         r->unsent_bytes += words[i].size;
     }
     r->awaited++;
-    int rc = check_outcome(r, hiredis.AppendCommandArgv(r->context, (int)count, texts, sizes), e);
+    int rc = append(r, (int)count, texts, sizes, e);
     return rc == 0 && r->unsent_bytes >= PIPELINE_BYTES ? redis_flush(r, e) : rc;
 }
 
@@ -198,6 +257,14 @@ static int connect_to(struct redis *r, const struct redis_url *url, struct error
     return check_outcome(r, r->context->err, e);
 }
 
+static int begin_tls(struct redis *r, const struct tls_files *files, const char *host,
+                     struct error *e)
+{
+    r->tls = (struct tls_socket){r->context->fd, &r->timeout, NULL, NULL};
+    r->unsent.max = INT32_MAX;
+    return check_tls(r, tls_socket_open(&r->tls, files, host, e), e);
+}
+
 static int log_in(struct redis *r, const struct redis_url *url, struct error *e)
 {
     const char *with_user[] = {"AUTH", url->user, url->password == NULL ? "" : url->password, NULL};
@@ -229,7 +296,13 @@ int redis_open(struct redis **result, const struct settings *settings,
                          "the url is not like redis://USER@HOST:PORT/DATABASE or unix://PATH");
     }
     url.password = password == NULL ? url.password : password;
+    struct tls_files files = tls_files_of(settings);
+    if (!url.has_tls && (files.ca != NULL || files.certificate != NULL)) {
+        return error_set(e, MILL_EINVAL,
+                         "ca_file and certificate_file need a url that begins with rediss://");
+    }
     rc = connect_to(r, &url, e);
+    rc = rc == 0 && url.has_tls ? begin_tls(r, &files, url.host, e) : rc;
     return rc == 0 ? log_in(r, &url, e) : rc;
 }
 
@@ -237,6 +310,8 @@ void redis_close(struct redis *r)
 {
     if (r != NULL && r->context != NULL) {
         hiredis.ReplyObject(r->last);
+        tls_socket_close(&r->tls);
+        buffer_deinit(&r->unsent);
         hiredis.Free(r->context);
         memory_free(r->address);
     }

@@ -4,7 +4,7 @@
  *
  *     MILL_EDOWN      waiting may help
  *     MILL_EREJECTED  EXEC has run, but one of its commands has failed
- *     MILL_EIO        the login or a command was refused
+ *     MILL_EIO        the login, a certificate or a command was refused
  *
  * @thread one at a time
  */
@@ -18,7 +18,7 @@
 
 struct redis; /* opaque */
 
-/** @param settings  url, password and timeout
+/** @param settings  url, password, timeout, and the files of TLS
  *  @param result    out, also after a failure. @owns the caller, until redis_close */
 int redis_open(struct redis **result, const struct settings *settings,
                const atomic_bool *is_stopped, struct error *e);

@@ -88,8 +88,9 @@ bool redis_url_read(char *text, struct redis_url *url)
     if (!url_split((struct slice){text, strlen(text)}, URL_LOGIN_UNESCAPED, &parts)) {
         return false;
     }
-    bool is_read = slice_is(parts.scheme, "unix")
-                       ? read_socket(text, parts.rest, url)
-                       : slice_is(parts.scheme, "redis") && read_server(text, &parts, url);
+    url->has_tls = slice_is(parts.scheme, "rediss");
+    bool is_server = url->has_tls || slice_is(parts.scheme, "redis");
+    bool is_read = slice_is(parts.scheme, "unix") ? read_socket(text, parts.rest, url)
+                                                  : is_server && read_server(text, &parts, url);
     return is_read && is_number_or_missing(url->database);
 }

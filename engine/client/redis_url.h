@@ -2,6 +2,7 @@
  * The address of a Redis server. Pure.
  *
  *     redis://[[USER]:PASSWORD@]HOST[:PORT][/DATABASE]
+ *     rediss://...                                       the same with TLS
  *     unix://PATH[?db=DATABASE]
  */
 #pragma once
@@ -16,6 +17,7 @@ struct redis_url {
     const char *path;
     const char *database;
     int port;
+    bool has_tls;
 };
 
 /** @param text  is cut into the parts, which borrow from it  @return false: it has another form */

@@ -158,6 +158,7 @@ static int create_web(lua_State *L, struct command_run *run, struct job_options 
         .address = get_text(L, "address"),
         .hosts = get_text(L, "hosts"),
         .page = get_text(L, "page"),
+        .tls = {get_text(L, "certificate"), get_text(L, "key"), get_text(L, "ca")},
         .shows_token = run->status.is_live,
     };
     lua_getfield(L, -1, "port");

@@ -9,6 +9,7 @@
 #include "data/pack.h"
 #include "inspect/series_sets.h"
 #include "output/kept_rows.h"
+#include "receive/tls_server.h"
 #include "run/log_queue.h"
 #include "run/output_figures.h"
 #include "source/source_report.h"
@@ -35,6 +36,7 @@ static const char *const kind_names[TROUBLE_KINDS] = {
     [TROUBLE_VALUES_DOUBTED] = "values_doubted",
     [TROUBLE_LOG_LOST] = "log_lost",
     [TROUBLE_METRICS_LEFT_OUT] = "metrics_left_out",
+    [TROUBLE_CERTIFICATE] = "certificate",
 };
 
 /* --- finding them --- */
@@ -267,6 +269,19 @@ static void find_metrics(struct troubles *t, struct runner *r)
     }
 }
 
+static void find_certificates(struct troubles *t)
+{
+    for (struct tls_server *s = NULL; (s = tls_server_next(s)) != NULL;) {
+        struct tls_figures f = tls_server_figures(s);
+        if (f.renewal != NULL) {
+            (void)add(t, TROUBLE_CERTIFICATE, f.listener, memory_text(f.renewal));
+        }
+        if (f.dates != NULL) {
+            (void)add(t, TROUBLE_CERTIFICATE, f.listener, memory_text(f.dates));
+        }
+    }
+}
+
 static void find_all(struct troubles *t, struct runner *r, bool has_past)
 {
     *t = (struct troubles){.runner = r, .has_past = has_past};
@@ -278,6 +293,7 @@ static void find_all(struct troubles *t, struct runner *r, bool has_past)
     find_doubts(t);
     find_log(t);
     find_metrics(t, r);
+    find_certificates(t);
 }
 
 void troubles_find(struct troubles *t, struct runner *r)
@@ -374,6 +390,27 @@ static void pack_metrics(struct runner *r, struct buffer *into)
     }
 }
 
+static void pack_tls(struct buffer *into)
+{
+    uint32_t count = 0;
+    for (struct tls_server *s = NULL; (s = tls_server_next(s)) != NULL;) {
+        count++;
+    }
+    mill_pack_array(into, count);
+    for (struct tls_server *s = NULL; (s = tls_server_next(s)) != NULL;) {
+        struct tls_figures f = tls_server_figures(s);
+        mill_pack_map(into, 8);
+        pack_text(into, "listener", f.listener);
+        pack_text(into, "file", f.identity->file);
+        pack_text(into, "subject", f.identity->own.subject);
+        pack_number(into, "expires", (double)f.identity->first_gone.expires.ms);
+        pack_number(into, "handshakes", (double)f.handshakes);
+        pack_number(into, "failed", (double)f.failures);
+        pack_text(into, "last_failure", f.last_failure);
+        pack_number(into, "renewal_failed", f.renewal != NULL);
+    }
+}
+
 void troubles_pack_stats(const struct troubles *t, struct buffer *into)
 {
     const struct trouble_notes *notes = &t->runner->notes;
@@ -383,6 +420,8 @@ void troubles_pack_stats(const struct troubles *t, struct buffer *into)
     output_figures_pack(t->runner->now, into);
     pack_name(into, "metrics");
     pack_metrics(t->runner, into);
+    pack_name(into, "tls");
+    pack_tls(into);
     pack_kept("refused_rows", &notes->refused_rows, into);
     pack_kept("dead_letters", &notes->dead_letters, into);
     pack_number(into, "retried_letters", (double)notes->retried_letters);

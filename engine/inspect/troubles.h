@@ -30,6 +30,7 @@ enum trouble_kind {
     TROUBLE_VALUES_DOUBTED,
     TROUBLE_LOG_LOST,
     TROUBLE_METRICS_LEFT_OUT,
+    TROUBLE_CERTIFICATE,
     TROUBLE_KINDS
 };
 
@@ -67,6 +68,6 @@ void trouble_pack(const struct trouble *one, struct buffer *into);
 /** Append them as a list. */
 void troubles_pack(const struct troubles *t, struct buffer *into);
 
-#define TROUBLES_STATS_FIELDS 11
+#define TROUBLES_STATS_FIELDS 12
 /** Append fields to the map of stats_pack: the list, and the figures that it was made from. */
 void troubles_pack_stats(const struct troubles *t, struct buffer *into);

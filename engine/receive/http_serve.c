@@ -2,6 +2,8 @@
  * libmicrohttpd has an epoll descriptor, which our loop watches. A connection whose request is
  * complete is suspended until it has an answer. `serve` is called after the library has returned,
  * so it may do anything, even stop the listener.
+ *
+ * With TLS the library does not listen: it gets its connections from tls_relay.h.
  */
 #include "receive/http_serve.h"
 
@@ -20,10 +22,15 @@
 #include "base/limits.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "receive/tls_relay.h"
 
 #define BACKLOG            128
 #define STREAM_BLOCK_BYTES (16 * KIB)
 #define LAST_ROUNDS        4 /* of the library at a stop: resume, answer, headers, body */
+
+#define PLAIN_ANSWER                                                                               \
+    "HTTP/1.1 400 Bad Request\r\nConnection: close\r\nContent-Type: text/plain\r\n"                \
+    "Content-Length: 36\r\n\r\nthis port needs TLS; write https://\n"
 
 /* clang-format off */
 #define MHD_FUNCTIONS(X, p)                                                                        \
@@ -31,7 +38,7 @@
     X(p, create_response_from_callback) X(p, destroy_response) X(p, get_daemon_info)               \
     X(p, get_timeout) X(p, lookup_connection_value) X(p, queue_response) X(p, resume_connection)   \
     X(p, run) X(p, start_daemon) X(p, stop_daemon) X(p, suspend_connection)                        \
-    X(p, get_connection_values)
+    X(p, get_connection_values) X(p, get_connection_info) X(p, add_connection)
 /* clang-format on */
 
 static struct {
@@ -64,8 +71,19 @@ struct http_call {
     void *owner;
 };
 
+/* A connection without TLS, whose first bytes have not come yet. */
+struct newcomer {
+    LIST_ENTRY(newcomer) in_all;
+    int fd; /* -1: they have, and it is not in the list */
+};
+
 struct http_listener {
     struct http_listen_options options;
+    uint32_t port;
+    struct tls_relay *relay;  /**< NULL: plain text */
+    const char *next_subject; /**< while the library takes a connection of the relay */
+    uint32_t connections;
+    LIST_HEAD(, newcomer) newcomers;
     struct MHD_Daemon *daemon;
     uv_poll_t poll;
     uv_timer_t timer;
@@ -90,8 +108,34 @@ static void set_timer(struct http_listener *l)
     }
 }
 
+static void forget_newcomer(struct newcomer *n)
+{
+    if (n->fd >= 0) {
+        LIST_REMOVE(n, in_all);
+        n->fd = -1;
+    }
+}
+
+/* The library would close a client that begins TLS, and tell nobody. */
+static void look_at_newcomers(struct http_listener *l)
+{
+    for (struct newcomer *n = LIST_FIRST(&l->newcomers), *next = NULL; n != NULL; n = next) {
+        char first[TLS_HELLO_BYTES];
+        ssize_t size = recv(n->fd, first, sizeof first, MSG_PEEK);
+        next = LIST_NEXT(n, in_all);
+        if (size > 0 && tls_is_hello((struct slice){first, (size_t)size})) {
+            l->options.refuse_tls(l->options.context);
+            shutdown(n->fd, SHUT_RDWR);
+        }
+        if (size >= 0) {
+            forget_newcomer(n);
+        }
+    }
+}
+
 static void run(struct http_listener *l)
 {
+    look_at_newcomers(l);
     l->has_work = l->has_complete = false;
     mhd.run(l->daemon);
     if (l->has_complete) { /* the timer would take a millisecond */
@@ -269,6 +313,14 @@ void http_each_argument(const struct http_call *call, http_visit_fn visit, void 
                               &(struct visitor){visit, context});
 }
 
+const char *http_subject(const struct http_call *call)
+{
+    return call->listener->options.tls == NULL
+               ? NULL
+               : mhd.get_connection_info(call->connection, MHD_CONNECTION_INFO_SOCKET_CONTEXT)
+                     ->socket_context;
+}
+
 struct slice http_body(const struct http_call *call)
 {
     return (struct slice){call->body.size > 0 ? call->body.data : "", call->body.size};
@@ -407,13 +459,37 @@ static void on_request_end(void *context, struct MHD_Connection *connection, voi
     *slot = NULL;
 }
 
-/* At its limit of clients, the library accepts again only in the round after one has left. */
+/* At its limit of clients, the library accepts again only in the round after one has left.
+ * @param slot  with TLS the client's subject; else its newcomer */
 static void on_connection(void *context, struct MHD_Connection *connection, void **slot,
                           enum MHD_ConnectionNotificationCode what)
 {
     struct http_listener *l = context;
-    (void)connection, (void)slot;
-    l->has_work |= what == MHD_CONNECTION_NOTIFY_CLOSED;
+    bool is_closed = what == MHD_CONNECTION_NOTIFY_CLOSED;
+    l->has_work |= is_closed;
+    l->connections = is_closed ? l->connections - 1 : l->connections + 1;
+    if (l->relay != NULL) {
+        tls_relay_count_served(l->relay, l->connections);
+        memory_free(*slot);
+        *slot = is_closed ? NULL : memory_text(l->next_subject);
+    } else if (!is_closed && l->options.refuse_tls != NULL) {
+        struct newcomer *n = *slot = memory_alloc(sizeof *n);
+        n->fd = mhd.get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
+        LIST_INSERT_HEAD(&l->newcomers, n, in_all);
+    } else if (*slot != NULL) {
+        forget_newcomer(*slot);
+        memory_free(*slot);
+    }
+}
+
+/* If the library fails, it closes the socket, which the relay sees. */
+static void on_secured(void *context, int fd, const struct sockaddr *address, socklen_t size,
+                       const char *subject)
+{
+    struct http_listener *l = context;
+    l->next_subject = subject;
+    (void)mhd.add_connection(l->daemon, fd, address, size);
+    l->next_subject = NULL;
 }
 
 static size_t keep_escapes(void *context, struct MHD_Connection *connection, char *text)
@@ -446,16 +522,30 @@ static int open_socket(const char *host, uint32_t port, struct error *e)
     return rc;
 }
 
+static uint32_t port_of(int fd)
+{
+    union {
+        struct sockaddr any;
+        struct sockaddr_in v4;
+        struct sockaddr_in6 v6;
+    } address = {.v6 = {0}};
+    getsockname(fd, &address.any, &(socklen_t){sizeof address});
+    return ntohs(address.any.sa_family == AF_INET6 ? address.v6.sin6_port : address.v4.sin_port);
+}
+
+/* @param fd  -1: it does not listen */
 static struct MHD_Daemon *start_daemon(struct http_listener *l, int fd)
 {
+    unsigned flags =
+        MHD_USE_EPOLL | MHD_ALLOW_SUSPEND_RESUME | (fd < 0 ? MHD_USE_NO_LISTEN_SOCKET : 0);
     /* clang-format off */
-    return mhd.start_daemon(MHD_USE_EPOLL | MHD_ALLOW_SUSPEND_RESUME, 0, NULL, NULL, on_request, l,
-                            MHD_OPTION_LISTEN_SOCKET, fd,
+    return mhd.start_daemon(flags, 0, NULL, NULL, on_request, l,
                             MHD_OPTION_CONNECTION_LIMIT, l->options.clients_max,
                             MHD_OPTION_CONNECTION_TIMEOUT, LIMIT_HTTP_SILENCE_S,
                             MHD_OPTION_NOTIFY_COMPLETED, on_request_end, l,
                             MHD_OPTION_NOTIFY_CONNECTION, on_connection, l,
                             MHD_OPTION_UNESCAPE_CALLBACK, keep_escapes, l,
+                            fd < 0 ? MHD_OPTION_END : MHD_OPTION_LISTEN_SOCKET, fd,
                             MHD_OPTION_END);
     /* clang-format on */
 }
@@ -482,10 +572,18 @@ int http_listen(struct http_listener **listener, const struct http_listen_option
     struct http_listener *l = memory_zero(1, sizeof *l);
     l->options = *options;
     STAILQ_INIT(&l->ready);
-    l->daemon = start_daemon(l, fd);
+    l->port = port_of(fd);
+    l->daemon = start_daemon(l, options->tls != NULL ? -1 : fd);
     if (l->daemon == NULL) {
+        if (options->tls != NULL) {
+            close(fd);
+        }
         memory_free(l);
         return error_set(e, MILL_EFAILED, "libmicrohttpd cannot start a server");
+    }
+    if (options->tls != NULL) {
+        l->relay = tls_relay_open(&(struct tls_relay_options){
+            options->loop, options->tls, fd, options->clients_max, PLAIN_ANSWER, on_secured, l});
     }
     join_loop(l);
     *listener = l;
@@ -494,7 +592,7 @@ int http_listen(struct http_listener **listener, const struct http_listen_option
 
 uint32_t http_listener_port(const struct http_listener *l)
 {
-    return mhd.get_daemon_info(l->daemon, MHD_DAEMON_INFO_BIND_PORT)->port;
+    return l->port;
 }
 
 void http_listener_stop(struct http_listener *l)
@@ -512,9 +610,12 @@ void http_listener_stop(struct http_listener *l)
         resume(c);
     }
     for (int i = 0; i < LAST_ROUNDS; i++) {
+        tls_relay_flush(l->relay);
         mhd.run(l->daemon);
     }
     mhd.stop_daemon(l->daemon);
+    tls_relay_flush(l->relay);
+    tls_relay_close(l->relay);
 }
 
 void http_listener_destroy(struct http_listener *l)

@@ -17,6 +17,7 @@
 #include "base/error.h"
 
 struct http_listener;
+struct tls_server;
 
 /** A request. It is valid until it is answered or the listener stops, even if the client leaves. */
 struct http_call;
@@ -36,6 +37,9 @@ struct http_listen_options {
     void (*admit)(void *context, struct http_call *call);
     /** Gets the whole request. */
     void (*serve)(void *context, struct http_call *call);
+    struct tls_server *tls; /**< borrowed until the listener stops; NULL: plain text */
+    /** Without `tls`: a client has begun TLS. It must not stop the listener. May be NULL */
+    void (*refuse_tls)(void *context);
     void *context;
 };
 
@@ -58,6 +62,8 @@ const char *http_argument(const struct http_call *call, const char *name);
 /** Visit each header, or each value of the query as http_argument gives it, in their order. */
 void http_each_header(const struct http_call *call, http_visit_fn visit, void *context);
 void http_each_argument(const struct http_call *call, http_visit_fn visit, void *context);
+/** That of the client's certificate. @return NULL if it has none */
+const char *http_subject(const struct http_call *call);
 struct slice http_body(const struct http_call *call);
 
 /** Give the answer one more header, at most one. Both texts are borrowed until the answer. */

@@ -1,7 +1,9 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "base/clock.h"
 #include "base/failpoint.h"
+#include "client/tls/tls_context.h"
 #include "receive/receiver.h"
 #include "source/received/receiver_source.h"
 
@@ -137,9 +139,32 @@ static bool can_wait(const struct receivers *r, const struct receiver *x, const 
     return can;
 }
 
+/* Before any receiver ends. One that had ended could not begin again, if it has the same files. */
+static int try_tls_files(const struct receivers *r, const struct graph *graph,
+                         struct source *const *sources, struct error *e)
+{
+    for (uint32_t i = 0; i < graph->source_count; i++) {
+        const struct graph_source *g = &graph->sources[i];
+        if (!g->is_received || !settings_flag(&g->settings, "tls") || is_served(r, g, sources[i])) {
+            continue;
+        }
+        struct tls_files files = tls_files_of(&g->settings);
+        enum tls_role role = find(g->kind)->has_clients ? TLS_SERVER : TLS_CLIENT;
+        struct tls_context *tried = NULL;
+        if (tls_context_open(&tried, &files, role, clock_now_ms(&clock_machine), e) != 0) {
+            return error_prefix(e, "%s: ", graph_source_name(g));
+        }
+        tls_context_close(tried);
+    }
+    return 0;
+}
+
 int receivers_follow(struct receivers *r, const struct graph *graph, struct source *const *sources,
                      bool may_return, struct error *e)
 {
+    if (may_return && try_tls_files(r, graph, sources, e) != 0) {
+        return e->code;
+    }
     for (uint32_t i = r->count; i > 0; i--) {
         struct receiver *x = r->list[i - 1];
         bool was_held = x->is_held;

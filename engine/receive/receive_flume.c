@@ -10,8 +10,7 @@
 #define TAG_HANDSHAKE ((uint64_t)1 << 32) /* the rest of an ack's tag is the call's serial */
 
 static const char too_large[] = "a batch has more than 16 MiB; lower the sink's batch-size";
-static const char no_flume[] =
-    "the client is not an avro sink of Flume, or it uses ssl or compression";
+static const char no_flume[] = "the client is not an avro sink of Flume, or it uses compression";
 
 struct receive_flume {
     struct receive_listen listen;
@@ -34,8 +33,7 @@ static void answer(struct stream_peer *p, uint64_t tag, bool is_ok)
 {
     char frame[FLUME_ANSWER_BYTES_MAX];
     size_t size = flume_write_answer(frame, (uint32_t)tag, tag >= TAG_HANDSHAKE, is_ok);
-    uv_buf_t buffer = uv_buf_init(frame, (unsigned)size);
-    if (uv_try_write(&p->uv.stream, &buffer, 1) != (int)size) {
+    if (!stream_peer_send(p, (struct slice){frame, size})) {
         stream_peer_end(p);
     }
 }

@@ -4,7 +4,7 @@
  * The setting `clients` limits how many there are. With `token`, each client must send it as its
  * first line within 10 seconds. A client that is refused gets a line that says why. The first one
  * is logged at once, all are counted when the job stops. TCP's keepalive finds clients that
- * vanished.
+ * vanished. With `tls`, the handshake comes before all that.
  *
  * A unix socket has mode 0600. It is removed when the job stops; one that an earlier job left
  * behind is removed first, if nobody listens on it.
@@ -30,7 +30,7 @@
 #define BACKLOG         128
 #define KEEPALIVE_S     60
 #define TOKEN_WAIT_MS   10000
-#define TOKEN_POLL_MS   1000
+#define LATE_POLL_MS    1000
 #define TOKEN_BYTES_MAX 256
 #define FILES_KEPT      512 /* descriptors for the store (256), inputs, outputs and logs */
 
@@ -76,27 +76,54 @@ static size_t admit(struct stream_peer *p, const char *bytes, size_t size)
     return used;
 }
 
-/* A client that sends no token must not keep others out for long. */
-static void on_token_timer(uv_timer_t *timer)
+/* --- TLS --- */
+
+static void secured(struct stream_peer *p)
 {
-    struct receive_listen *l = timer->data;
-    uint64_t now = uv_now(timer->loop);
-    if (l->set.is_paused) { /* what they have sent was not read */
-        for (struct stream_peer *p = l->set.peers; p != NULL; p = p->next) {
-            p->since_ms = now;
-        }
-        return;
+    tls_server_count_handshake(of(p->set->x)->tls);
+}
+
+static void broken(struct stream_peer *p, const char *why)
+{
+    tls_server_report(of(p->set->x)->tls, p->address, why);
+}
+
+int listen_open_tls(const struct receiver *x, struct tls_server **server, struct error *e)
+{
+    struct tls_files files = tls_files_of(&x->settings);
+    *server = NULL;
+    if (!settings_flag(&x->settings, "tls")) {
+        return 0;
     }
-    for (struct stream_peer *p = l->set.peers; p != NULL;) {
-        struct stream_peer *next = p->next;
-        if (p->lines == NULL && now - p->since_ms >= TOKEN_WAIT_MS) {
-            deny(l, p);
-        }
-        p = next;
-    }
+    int rc = tls_server_open(server, x->all->options.loop, x->name, &files, e);
+    return rc == 0 ? 0 : error_prefix(e, "%s: ", x->name);
 }
 
 /* --- clients --- */
+
+/* A client that sends no handshake or no token must not keep others out for long. */
+static void on_late_timer(uv_timer_t *timer)
+{
+    struct receive_listen *l = timer->data;
+    uint64_t now = uv_now(timer->loop);
+    bool is_awaited = false;
+    for (struct stream_peer *p = l->set.peers, *next = NULL; p != NULL; p = next) {
+        next = p->next;
+        p->since_ms = l->set.is_paused ? now : p->since_ms; /* what it has sent was not read */
+        bool is_in_handshake = stream_peer_is_in_handshake(p);
+        if (is_in_handshake && now - p->since_ms >= TLS_HANDSHAKE_MS) {
+            broken(p, TLS_WHY_LATE);
+            stream_peer_end(p);
+        } else if (!is_in_handshake && p->lines == NULL && now - p->since_ms >= TOKEN_WAIT_MS) {
+            deny(l, p);
+        } else {
+            is_awaited = is_awaited || is_in_handshake || p->lines == NULL;
+        }
+    }
+    if (!is_awaited) {
+        uv_timer_stop(timer);
+    }
+}
 
 static void refuse(struct receive_listen *l, struct stream_peer *p)
 {
@@ -110,7 +137,7 @@ static void refuse(struct receive_listen *l, struct stream_peer *p)
     }
     snprintf(line, sizeof line,
              "tidemill: too many clients (at most %" PRIu32 "); try again later\n", max);
-    stream_peer_refuse(p, line);
+    stream_peer_refuse(p, l->tls == NULL ? line : ""); /* TLS cannot say it without a handshake */
 }
 
 /* A protocol has the token in its messages, and the first may come late. So a client that has not
@@ -129,6 +156,36 @@ static bool evict_stranger(struct receive_listen *l)
     return true;
 }
 
+/* @return whether there is room now */
+static bool evict_stalled(struct receive_listen *l)
+{
+    struct stream_peer *oldest = NULL;
+    for (struct stream_peer *p = l->set.peers; p != NULL; p = p->next) {
+        oldest = stream_peer_is_in_handshake(p) ? p : oldest;
+    }
+    if (oldest == NULL || l->set.is_paused) {
+        return false;
+    }
+    broken(oldest, TLS_WHY_EVICTED);
+    stream_peer_end(oldest);
+    return true;
+}
+
+static void welcome(struct receive_listen *l, struct stream_peer *p)
+{
+    if (l->path == NULL) {
+        struct sockaddr_storage from = {0};
+        uv_tcp_getpeername(&p->uv.tcp, (struct sockaddr *)&from, &(int){sizeof from});
+        uv_ip_name((struct sockaddr *)&from, p->address, sizeof p->address);
+        uv_tcp_keepalive(&p->uv.tcp, 1, KEEPALIVE_S);
+    }
+    p->tls = l->tls != NULL ? tls_server_begin(l->tls) : NULL;
+    if ((l->tls != NULL || l->set.admit != NULL) && !uv_is_active((uv_handle_t *)&l->late_timer)) {
+        uv_timer_start(&l->late_timer, on_late_timer, LATE_POLL_MS, LATE_POLL_MS);
+    }
+    stream_peer_begin(p);
+}
+
 static void on_connection(uv_stream_t *server, int status)
 {
     struct receive_listen *l = server->data;
@@ -141,13 +198,10 @@ static void on_connection(uv_stream_t *server, int status)
     check(rc == 0);
     if (uv_accept(server, &p->uv.stream) != 0) {
         stream_peer_close(p);
-    } else if (l->set.count >= l->clients_max && !evict_stranger(l)) {
+    } else if (l->set.count >= l->clients_max && !evict_stalled(l) && !evict_stranger(l)) {
         refuse(l, p);
     } else {
-        if (l->path == NULL) {
-            uv_tcp_keepalive(&p->uv.tcp, 1, KEEPALIVE_S);
-        }
-        stream_peer_begin(p);
+        welcome(l, p);
     }
 }
 
@@ -232,7 +286,9 @@ void listen_say_where(const struct receiver *x, uint32_t port, const char *path)
 {
     const char *host = settings_text(&x->settings, "host");
     bool is_v6 = strchr(host, ':') != NULL;
-    log_info("listening on %s://%s%s%s:%" PRIu32 "%s", settings_text(&x->settings, "scheme"),
+    const char *scheme = settings_text(&x->settings, "scheme");
+    bool is_https = strcmp(scheme, "http") == 0 && settings_flag(&x->settings, "tls");
+    log_info("listening on %s://%s%s%s:%" PRIu32 "%s", is_https ? "https" : scheme,
              is_v6 ? "[" : "", host, is_v6 ? "]" : "", port, path);
 }
 
@@ -252,7 +308,7 @@ void listen_announce(struct receiver *base)
     listen_say_where(base, ntohs(port), "");
 }
 
-uint32_t listen_count_clients_max(const struct receiver *x)
+uint32_t listen_count_clients_max(const struct receiver *x, uint32_t files_each)
 {
     const struct receivers *all = x->all;
     uint32_t wanted = (uint32_t)settings_count(&x->settings, "clients");
@@ -266,7 +322,7 @@ uint32_t listen_count_clients_max(const struct receiver *x)
     }
     check(listeners > 0);
     uint64_t kept = files.rlim_cur > 2ul * FILES_KEPT ? FILES_KEPT : files.rlim_cur / 2;
-    uint64_t share = (files.rlim_cur - kept) / listeners;
+    uint64_t share = (files.rlim_cur - kept) / listeners / files_each;
     return share < wanted ? (uint32_t)share : wanted;
 }
 
@@ -289,10 +345,14 @@ int listen_start(struct receiver *base, const struct stream_protocol *protocol, 
     l->port = (uint32_t)settings_count(s, "port");
     l->path = settings_text(s, "path");
     int rc = read_token(l, e);
+    rc = rc != 0 ? rc : listen_open_tls(base, &l->tls, e);
     if (rc != 0) {
         return rc;
     }
-    l->clients_max = listen_count_clients_max(base);
+    l->clients_max = listen_count_clients_max(base, 1);
+    l->set.secured = secured;
+    l->set.broken = broken;
+    l->set.refuses_tls = l->tls == NULL && l->path == NULL;
     l->set.protocol = protocol;
     l->set.admit = l->token != NULL && protocol == NULL ? admit : NULL;
     rc = l->path != NULL ? bind_unix(l, e) : bind_tcp(l, e);
@@ -305,11 +365,8 @@ int listen_start(struct receiver *base, const struct stream_protocol *protocol, 
         return fail(l, rc, e);
     }
     l->is_listening = true;
-    uv_timer_init(base->all->options.loop, &l->token_timer);
-    l->token_timer.data = l;
-    if (l->set.admit != NULL) {
-        uv_timer_start(&l->token_timer, on_token_timer, TOKEN_POLL_MS, TOKEN_POLL_MS);
-    }
+    uv_timer_init(base->all->options.loop, &l->late_timer);
+    l->late_timer.data = l;
     return 0;
 }
 
@@ -341,11 +398,13 @@ void listen_stop(struct receiver *base)
     struct receive_listen *l = of(base);
     if (l->is_listening) {
         l->is_listening = false;
-        uv_timer_stop(&l->token_timer);
+        uv_timer_stop(&l->late_timer);
         uv_close(&l->uv.handle, NULL);
         stream_set_stop(&l->set);
         say_refused(l);
     }
+    tls_server_close(l->tls);
+    l->tls = NULL;
     struct stat s;
     if (l->has_path && lstat(l->path, &s) == 0 && s.st_dev == l->device && s.st_ino == l->inode) {
         unlink(l->path);

@@ -1,17 +1,19 @@
 /*
  * The listening socket of listen("tcp://..."), for receivers whose clients speak a protocol. It
- * reads the settings scheme, host, port, clients and token. The protocol checks the token.
+ * reads the settings scheme, host, port, clients, token and tls. The protocol checks the token.
  */
 #pragma once
 
 #include "receive/receive_stream.h"
+#include "receive/tls_server.h"
 
 /** First member of such a receiver. */
 struct receive_listen {
     struct receiver base;
     struct stream_set set;
     union stream_handle uv;
-    uv_timer_t token_timer;
+    uv_timer_t late_timer;  /**< for clients that owe their handshake or their token */
+    struct tls_server *tls; /**< NULL: plain text */
     const char *host;
     uint32_t port;
     const char *path; /**< of a unix socket; else NULL */
@@ -35,6 +37,9 @@ void listen_deinit(struct receiver *base);
 
 /* --- also for receivers with another kind of socket --- */
 
-/** The setting `clients`, or less: clients must not use up the descriptors of the engine. */
-uint32_t listen_count_clients_max(const struct receiver *x);
+/** The setting `clients`, or less: clients must not use up the descriptors of the engine.
+ *  @param files_each  descriptors for one client */
+uint32_t listen_count_clients_max(const struct receiver *x, uint32_t files_each);
+/** @param server  out; NULL without the setting `tls` */
+int listen_open_tls(const struct receiver *x, struct tls_server **server, struct error *e);
 void listen_say_where(const struct receiver *x, uint32_t port, const char *path);

@@ -1,7 +1,7 @@
 /*
  * A TCP connection that the job makes: socket_text_stream. When it fails or ends, it is made again
  * after 100 ms; the wait doubles up to 10 s until data arrives. A lost connection is logged once,
- * not each attempt.
+ * not each attempt. With `tls` a connection counts once its handshake has succeeded.
  *
  * With --once it is read until the server closes it, for one interval at most.
  */
@@ -10,9 +10,11 @@
 
 #include "base/backoff.h"
 #include "base/check.h"
+#include "base/clock.h"
 #include "base/log.h"
 #include "receive/receive_stream.h"
 #include "receive/receiver.h"
+#include "receive/tls_server.h"
 #include "source/received/receiver_source.h"
 
 #define WAIT_MS_MIN 100
@@ -22,7 +24,9 @@
 struct receive_socket {
     struct receiver base;
     struct stream_set set;
-    uv_timer_t timer;         /* connect again */
+    struct tls_context *tls;  /* NULL: plain text */
+    struct error tls_failure; /* of the connection that is ending; code 0: none */
+    uv_timer_t timer;         /* connect again, or give up a handshake */
     uv_getaddrinfo_t resolve; /* in use while is_resolving */
     uv_connect_t connect;     /* in use while `peer` is set */
     struct addrinfo *addresses;
@@ -79,6 +83,46 @@ static void fail(struct receive_socket *s, const char *why)
 
 static void try_address(struct receive_socket *s, int last_error);
 
+static void count_as_connected(struct receive_socket *s)
+{
+    outage_end_soon(&s->base.source->outage);
+    if (s->said_down) {
+        s->said_down = false;
+        log_info("%s: connected", s->base.name);
+    }
+}
+
+static void secured(struct stream_peer *p)
+{
+    uv_timer_stop(&of(p->set->x)->timer);
+    count_as_connected(of(p->set->x));
+}
+
+static void broken(struct stream_peer *p, const char *why)
+{
+    error_set(&of(p->set->x)->tls_failure, MILL_EIO, "%s", why);
+}
+
+static void on_handshake_late(uv_timer_t *timer)
+{
+    struct receive_socket *s = timer->data;
+    if (!s->set.is_paused) {
+        broken(s->set.peers, "the server has not finished the handshake of TLS in 10 s");
+        stream_peer_end(s->set.peers);
+    }
+}
+
+static void begin_tls(struct receive_socket *s, struct stream_peer *p)
+{
+    struct error e;
+    if (tls_context_renew(s->tls, clock_now_ms(&clock_machine), &e) < 0) {
+        log_warn_once(e.message, "%s: %s; it goes on with the files as they were before",
+                      s->base.name, e.message);
+    }
+    p->tls = tls_session_create(s->tls, settings_text(&s->base.settings, "host"));
+    uv_timer_start(&s->timer, on_handshake_late, TLS_HANDSHAKE_MS, TLS_HANDSHAKE_MS);
+}
+
 static void on_connected(uv_connect_t *request, int status)
 {
     struct receive_socket *s = request->data;
@@ -94,10 +138,10 @@ static void on_connected(uv_connect_t *request, int status)
         return;
     }
     forget_addresses(s);
-    outage_end_soon(&s->base.source->outage);
-    if (s->said_down) {
-        s->said_down = false;
-        log_info("%s: connected", s->base.name);
+    if (s->tls != NULL) {
+        begin_tls(s, p);
+    } else {
+        count_as_connected(s);
     }
     uv_tcp_keepalive(&p->uv.tcp, 1, KEEPALIVE_S);
     stream_peer_begin(p);
@@ -160,7 +204,13 @@ static void resolve(struct receive_socket *s)
 static void disconnected(struct stream_set *set, bool has_sent)
 {
     struct receive_socket *s = of(set->x);
+    struct error why = s->tls_failure;
+    error_clear(&s->tls_failure);
+    uv_timer_stop(&s->timer);
     if (s->base.all->options.once_ms > 0) {
+        if (why.code != 0) {
+            log_warn("%s: %s", s->base.name, why.message);
+        }
         receiver_source_end_input(s->base.source);
         return;
     }
@@ -168,14 +218,20 @@ static void disconnected(struct stream_set *set, bool has_sent)
         s->attempt = 0;
         outage_end(&s->base.source->outage);
     }
-    (has_sent ? wait : fail)(s, "the connection has ended");
+    (has_sent ? wait : fail)(s, why.code != 0 ? why.message : "the connection has ended");
 }
 
 static int start(struct receiver *base, struct error *e)
 {
-    (void)e;
     struct receive_socket *s = of(base);
+    struct tls_files files = tls_files_of(&base->settings);
+    if (settings_flag(&base->settings, "tls") &&
+        tls_context_open(&s->tls, &files, TLS_CLIENT, clock_now_ms(&clock_machine), e) != 0) {
+        return error_prefix(e, "%s: ", base->name);
+    }
     stream_set_init(&s->set, base);
+    s->set.secured = secured;
+    s->set.broken = broken;
     s->set.disconnected = disconnected;
     uv_timer_init(base->all->options.loop, &s->timer);
     s->timer.data = s;
@@ -199,7 +255,9 @@ static void stop(struct receiver *base)
     }
     s->is_open = false;
     uv_timer_stop(&s->timer);
-    if (base->all->options.once_ms > 0 && !s->said_down && (s->is_resolving || s->peer != NULL)) {
+    bool is_connecting = s->is_resolving || s->peer != NULL ||
+                         (s->set.peers != NULL && stream_peer_is_in_handshake(s->set.peers));
+    if (base->all->options.once_ms > 0 && !s->said_down && is_connecting) {
         log_warn("%s: cannot connect: there is no answer yet", base->name);
     }
     if (s->is_resolving) {
@@ -218,6 +276,7 @@ static void deinit(struct receiver *base)
     struct receive_socket *s = of(base);
     forget_addresses(s);
     stream_set_deinit(&s->set);
+    tls_context_close(s->tls);
 }
 
 const struct receiver_ops receive_socket = {

@@ -4,10 +4,15 @@
  *
  * All are paused together while too much is unread, or while the log takes no more. What a
  * connection had sent by then waits here.
+ *
+ * With TLS each read is decrypted whole, so a pause leaves nothing in the session.
  */
 #pragma once
 
+#include "client/tls/tls_session.h"
 #include "receive/receiver.h"
+
+#define STREAM_NO_TLS "a client begins TLS, but the source has no option tls"
 
 struct stream_set;
 
@@ -25,6 +30,7 @@ struct stream_peer {
     struct stream_peer *next;
     struct stream_peer **link;     /**< what points to it in the set; NULL: it is not there */
     struct line_connection *lines; /**< NULL: it is not admitted yet */
+    bool was_read;                 /**< its socket, at least once */
     bool has_sent;                 /**< something has arrived from it */
     bool must_end;                 /**< it has ended, but the log had no room for its last line */
     uint64_t since_ms;             /**< the loop's time when it connected */
@@ -33,6 +39,9 @@ struct stream_peer {
     uint64_t number;  /**< from 1 */
     void *state;      /**< the protocol's; all zero at first */
     bool is_admitted; /**< the protocol has accepted a message of it */
+
+    struct tls_session *tls;        /**< set before stream_peer_begin, and taken; NULL: plain */
+    char address[INET6_ADDRSTRLEN]; /**< of a client over TCP */
 };
 
 /** For peers that send something other than lines. */
@@ -49,7 +58,8 @@ struct stream_set {
     struct receiver *x;
     struct stream_peer *peers;
     uint32_t count;
-    char *bytes; /**< the buffer for reading */
+    char *bytes;         /**< the buffer for reading */
+    struct buffer plain; /**< what TLS has made of it */
     bool is_paused;
     struct stream_peer *waiting; /**< the log had no room for all that it sent */
     char *rest;                  /**< what is left of that */
@@ -67,6 +77,11 @@ struct stream_set {
     bool (*may_end)(struct stream_peer *p);
     /** A peer has ended and is forgotten. NULL: there is nothing to do */
     void (*disconnected)(struct stream_set *s, bool has_sent);
+    /** With TLS: a peer's handshake has succeeded. */
+    void (*secured)(struct stream_peer *p);
+    /** With TLS: a peer's session has failed, and the peer is about to end. */
+    void (*broken)(struct stream_peer *p, const char *why);
+    bool refuses_tls; /**< a peer that begins it is reported and closed */
 };
 
 void stream_set_init(struct stream_set *s, struct receiver *x);
@@ -86,5 +101,9 @@ void stream_peer_begin(struct stream_peer *p);
 void stream_peer_end(struct stream_peer *p);
 /** Close it. It is freed after its handle is closed. */
 void stream_peer_close(struct stream_peer *p);
-/** Send it a line, and close it. */
+/** Send it a few bytes. @return false: it is gone, or does not read them */
+bool stream_peer_send(struct stream_peer *p, struct slice bytes);
+/** Whether it has TLS, and its handshake is not done. */
+bool stream_peer_is_in_handshake(const struct stream_peer *p);
+/** Send it a line, unless it is in its handshake, and close it. */
 void stream_peer_refuse(struct stream_peer *p, const char *line);

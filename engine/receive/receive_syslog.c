@@ -4,6 +4,8 @@
  *
  * UDP cannot make a sender wait. While the log has no room, datagrams stay in the kernel's buffer;
  * the kernel counts those that it drops, and we report them.
+ *
+ * With TLS (RFC 5425) datagrams are still read, but only to report that they are refused.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -37,7 +39,6 @@ struct receive_syslog {
 
 struct sender {
     struct syslog_frames frames;
-    char address[INET6_ADDRSTRLEN];
 };
 
 static struct receive_syslog *of(struct receiver *x)
@@ -80,20 +81,17 @@ static struct syslog_arrival arrival_from(const struct receive_syslog *s, const 
 static void begin_sender(struct stream_peer *p)
 {
     struct sender *sender = p->state;
-    struct sockaddr_storage from = {0};
     const char *token = of(p->set->x)->listen.token;
     sender->frames.first = *(token != NULL ? token : "<");
     sender->frames.has_lines = token != NULL; /* then no message begins in another way */
     sender->frames.message.max = LIMIT_SYSLOG_BYTES_MAX;
-    uv_tcp_getpeername(&p->uv.tcp, (struct sockaddr *)&from, &(int){sizeof from});
-    uv_ip_name((struct sockaddr *)&from, sender->address, sizeof sender->address);
 }
 
 static struct slice decode(struct stream_peer *p, struct slice bytes)
 {
     struct receive_syslog *s = of(p->set->x);
     struct sender *sender = p->state;
-    struct syslog_arrival arrival = arrival_from(s, sender->address);
+    struct syslog_arrival arrival = arrival_from(s, p->address);
     buffer_trim(&s->tcp_lines, 8 * LIMIT_RECEIVE_BYTES);
     while (syslog_frames_take(&sender->frames, &bytes)) {
         struct slice message = buffer_slice(&sender->frames.message);
@@ -122,7 +120,7 @@ static void end_sender(struct stream_peer *p)
     struct error e = {0};
     if (part.size > 0 && !x->is_forgotten && take_token(of(x), &part) && part.size > 0 &&
         receiver_log_append(x->log, &record, part.data, part.size, &e) != 0) {
-        log_warn("%s; an unfinished message of %s is lost", e.message, sender->address);
+        log_warn("%s; an unfinished message of %s is lost", e.message, p->address);
     }
     buffer_deinit(&sender->frames.message);
 }
@@ -137,7 +135,10 @@ static bool read_datagram(struct receive_syslog *s)
     ssize_t size = recvfrom(s->fd, bytes, LIMIT_SYSLOG_BYTES_MAX, 0, (struct sockaddr *)&from,
                             &(socklen_t){sizeof from});
     struct slice message = {bytes, (size_t)size};
-    if (size > 0 && take_token(s, &message)) {
+    if (size > 0 && s->listen.tls != NULL) {
+        receiver_refused(&s->listen.base, "a message came over UDP, which has no TLS; send over "
+                                          "TCP with TLS, or listen without tls on another port");
+    } else if (size > 0 && take_token(s, &message)) {
         char address[INET6_ADDRSTRLEN] = "";
         uv_ip_name((struct sockaddr *)&from, address, sizeof address);
         struct syslog_arrival arrival = arrival_from(s, address);

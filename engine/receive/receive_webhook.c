@@ -20,6 +20,7 @@
 #include "receive/http_serve.h"
 #include "receive/receive_listen.h"
 #include "receive/signature.h"
+#include "receive/tls_relay.h"
 #include "receive/webhook_request.h"
 
 #define UNPACK_STEP_BYTES ((size_t)64 * KIB)
@@ -27,6 +28,7 @@
 struct receive_webhook {
     struct receiver base;
     struct http_listener *listener;
+    struct tls_server *tls; /* NULL: plain text */
     struct acks acks;
     struct webhook_credentials credentials;
     struct mill_hmac *key; /* of signatures; NULL: none are checked */
@@ -258,6 +260,11 @@ static void give_ack(const struct ack *ack)
     http_answer_line(ack->peer, 200, "ok");
 }
 
+static void refuse_tls(void *context)
+{
+    receiver_refused(context, STREAM_NO_TLS);
+}
+
 static int open_credentials(struct receive_webhook *w, struct error *e)
 {
     const struct settings *settings = &w->base.settings;
@@ -271,17 +278,20 @@ static int open_credentials(struct receive_webhook *w, struct error *e)
 static int start(struct receiver *base, struct error *e)
 {
     struct receive_webhook *w = of(base);
+    int rc = open_credentials(w, e);
+    rc = rc != 0 ? rc : listen_open_tls(base, &w->tls, e);
     struct http_listen_options options = {
         .loop = base->all->options.loop,
         .host = settings_text(&base->settings, "host"),
         .port = (uint32_t)settings_count(&base->settings, "port"),
-        .clients_max = listen_count_clients_max(base),
+        .clients_max = listen_count_clients_max(base, w->tls != NULL ? TLS_RELAY_FILES : 1),
+        .tls = w->tls,
+        .refuse_tls = refuse_tls,
         .body_bytes_max = LIMIT_REQUEST_BYTES_MAX,
         .admit = admit,
         .serve = serve,
         .context = w,
     };
-    int rc = open_credentials(w, e);
     rc = rc != 0 ? rc : http_listen(&w->listener, &options, e);
     rc = rc != 0 ? rc : acks_start(&w->acks, base, give_ack, e);
     if (rc == 0) {
@@ -305,6 +315,8 @@ static void stop(struct receiver *base)
 {
     acks_stop(&of(base)->acks);
     http_listener_stop(of(base)->listener);
+    tls_server_close(of(base)->tls);
+    of(base)->tls = NULL;
 }
 
 static void deinit(struct receiver *base)

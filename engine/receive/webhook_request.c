@@ -112,7 +112,12 @@ void webhook_request_pack(const struct http_call *call, const struct webhook_cre
     form_init(&query.form);
     http_each_header(call, add_header, &headers);
     http_each_argument(call, add_argument, &query);
-    mill_pack_map(into, 2);
+    const char *subject = http_subject(call);
+    mill_pack_map(into, 2u + (subject != NULL));
+    if (subject != NULL) {
+        mill_pack_string(into, "subject", strlen("subject"));
+        mill_pack_string(into, subject, strlen(subject));
+    }
     mill_pack_string(into, "headers", strlen("headers"));
     pack_fields(&headers.form, true, into);
     mill_pack_string(into, "query", strlen("query"));

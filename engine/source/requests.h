@@ -3,6 +3,7 @@
  *
  *     {headers = {name = value, ...}, query = {name = value, ...}}
  *
+ * It also has `subject` if the client has shown a certificate.
  * In a receiver log it is the note of a record. A batch of a test or of a trial has them between
  * its lines (lua/tidemill/values/messages.lua writes that too):
  *

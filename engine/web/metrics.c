@@ -161,6 +161,17 @@ static const struct metric of_event_time[] = {
     {0},
 };
 
+static const struct metric of_tls[] = {
+    {"tidemill_tls_certificate_expiry_timestamp_seconds", "expires",
+     "When the listener's certificate, or one of its chain, expires.", TIME_MS},
+    {"tidemill_tls_renewal_failed", "renewal_failed",
+     "1 while the files of TLS cannot be used, and the previous ones serve.", AS_IS},
+    {"tidemill_tls_handshakes_total", "handshakes", "Handshakes that have succeeded.", AS_IS},
+    {"tidemill_tls_failed_handshakes_total", "failed",
+     "Connections whose TLS has failed, in the handshake or later.", AS_IS},
+    {0},
+};
+
 static const struct list {
     const char *path;
     const char *label; /* the field that names an item, and the label's name */
@@ -173,6 +184,7 @@ static const struct list {
     {"stats.tables", "table", of_table},
     {"stats.lookups", "lookup", of_lookup},
     {"stats.event_times", "event_time", of_event_time},
+    {"stats.tls", "listener", of_tls},
 };
 
 static struct slice follow(struct slice map, const char *path)

@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "inspect/series_sets.h"
 #include "receive/http_guard.h"
+#include "receive/tls_server.h"
 #include "run/service/service.h"
 #include "web/answer.h"
 #include "web/command_route.h"
@@ -42,6 +43,7 @@ struct web {
     char *token;
     struct runner *runner;
     struct http_listener *listener;
+    struct tls_server *tls; /* NULL: plain text */
     struct charts charts;
     struct series_sets series;
     struct event_stream event_stream;
@@ -204,6 +206,14 @@ static void serve(void *context, struct http_call *call)
     find_route(http_path(call))->serve(context, call);
 }
 
+static void refuse_tls(void *context)
+{
+    static const char why[] =
+        "--http: a client begins TLS; it must use http://, or the job --http-certificate";
+    (void)context;
+    log_warn_once(why, "%s", why);
+}
+
 /* --- starting and stopping --- */
 
 int web_create(struct web **web, const struct web_options *options, struct error *e)
@@ -231,8 +241,9 @@ int web_create(struct web **web, const struct web_options *options, struct error
 static void invite(struct web *w)
 {
     bool is_v6 = strchr(w->options.address, ':') != NULL;
-    OWNED char *url = text_format("http://%s%s%s:%u/", is_v6 ? "[" : "", w->options.address,
-                                  is_v6 ? "]" : "", http_listener_port(w->listener));
+    OWNED char *url =
+        text_format("http%s://%s%s%s:%u/", w->tls != NULL ? "s" : "", is_v6 ? "[" : "",
+                    w->options.address, is_v6 ? "]" : "", http_listener_port(w->listener));
     OWNED char *path = text_path(w->runner->data.path, TOKEN_FILE);
     struct error e;
     if (w->token != NULL) {
@@ -251,6 +262,10 @@ int web_start(struct web *w, struct runner *r, struct error *e)
     if (w == NULL) {
         return 0;
     }
+    if (w->options.tls.certificate != NULL &&
+        tls_server_open(&w->tls, &r->loop.uv, "--http", &w->options.tls, e) != 0) {
+        return error_prefix(e, "--http: ");
+    }
     struct http_listen_options options = {
         .loop = &r->loop.uv,
         .host = w->options.address,
@@ -260,6 +275,8 @@ int web_start(struct web *w, struct runner *r, struct error *e)
         .headers = headers,
         .admit = admit,
         .serve = serve,
+        .tls = w->tls,
+        .refuse_tls = refuse_tls,
         .context = w,
     };
     if (charts_restore(&w->charts, r->data.store, r->data.last.number, e) != 0 ||
@@ -302,6 +319,10 @@ void web_stop(struct web *w)
         command_route_stop(&w->changes);
         command_route_stop(&w->diff);
         save_shown(w);
+    }
+    if (w != NULL) {
+        tls_server_close(w->tls);
+        w->tls = NULL;
     }
 }
 

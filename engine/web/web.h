@@ -7,6 +7,7 @@
  */
 #pragma once
 
+#include "client/tls/tls_context.h"
 #include "run/runner.h"
 
 struct web;
@@ -15,9 +16,10 @@ struct web;
 struct web_options {
     const char *address;
     uint32_t port;
-    const char *hosts; /**< of --http-host, with commas between them; or NULL */
-    const char *page;  /**< HTML, in which each @NONCE@ is replaced */
-    bool shows_token;  /**< a person reads the log at a terminal */
+    const char *hosts;    /**< of --http-host, with commas between them; or NULL */
+    const char *page;     /**< HTML, in which each @NONCE@ is replaced */
+    struct tls_files tls; /**< without a certificate: plain text */
+    bool shows_token;     /**< a person reads the log at a terminal */
 };
 
 /** @return 0; MILL_EINVAL if other machines could reach the job and the user gave no token */

@@ -10,8 +10,9 @@ import org.apache.flume.event.EventBuilder;
 import org.apache.flume.sink.AvroSink;
 
 /**
- * Flume's own avro sink on a channel. For each line "PORT FIRST END COMPRESSION" of its input, it
+ * Flume's own avro sink on a channel. For each line "PORT FIRST END SETTING" of its input, it
  * sends the events with these numbers, and prints the first one that was not acknowledged.
+ * SETTING is one more of the sink: "ssl=true".
  */
 public class Sender {
     static final int BATCH = 100;
@@ -28,12 +29,13 @@ public class Sender {
         transaction.close();
     }
 
-    static int send(String port, int next, int end, String compression) {
+    static int send(String port, int next, int end, String setting) {
         MemoryChannel channel = new MemoryChannel();
         channel.configure(new Context());
         AvroSink sink = new AvroSink();
         sink.configure(new Context(Map.of("hostname", "127.0.0.1", "port", port,
-                "compression-type", compression,
+                setting.split("=")[0], setting.split("=")[1],
+                "truststore", "trusted.jks", "truststore-password", "sesame",
                 "connect-timeout", "120000", "request-timeout", "120000")));
         sink.setChannel(channel);
         sink.start();

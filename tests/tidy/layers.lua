@@ -46,6 +46,8 @@ local HOMES = {
       says = "only client/sqlite.c knows SQLite" },
    { header = "^hiredis/", home = "^engine/client/redis%.c$",
       says = "only client/redis.c knows hiredis" },
+   { header = "^openssl/", home = "^engine/client/tls/openssl%.h$",
+      says = "OpenSSL is used through client/tls" },
    { header = "^pcre2", home = "^engine/format/text/regex%.c$",
       says = "only format/text/regex.c knows PCRE2" },
    { header = "^nettle/", home = "^engine/format/text/digests%.c$",
@@ -85,7 +87,9 @@ end
 --- The sub-folders of these sort them by subject, and may use each other.
 local BY_SUBJECT = { data = true, format = true, state = true, cluster = true }
 --- So do these, in folders that also have kinds.
-local SUBJECTS = { ["script/letters"] = true, ["epoch/retry"] = true, ["run/service"] = true }
+local SUBJECTS = {
+   ["client/tls"] = true, ["script/letters"] = true, ["epoch/retry"] = true, ["run/service"] = true,
+}
 
 --- Any other sub-folder holds one kind of what the outer folder is about.
 local function room_of(path)

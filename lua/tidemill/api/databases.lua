@@ -1,5 +1,6 @@
 --- The options that say where a database is, for outputs and for mill.table.
 local options = require "tidemill.api.options"
+local tls = require "tidemill.api.tls"
 local url = require "tidemill.api.url"
 
 local M = {}
@@ -9,7 +10,7 @@ M.TIMEOUT = { type = "duration", default = "1m" }
 
 local URLS = {
    postgres = { example = "postgres://USER@HOST/DATABASE", postgres = true, postgresql = true },
-   redis = { example = "redis://HOST:6379", redis = true, unix = true },
+   redis = { example = "redis://HOST:6379", redis = true, rediss = true, unix = true },
 }
 
 --- Check a text that C will read. @return the text
@@ -35,22 +36,25 @@ end
 --- The store keeps scripts and settings, and the prompt shows them. So these messages do not quote
 --- the URL.
 ---@param server string "postgres" or "redis"
----@param checked table {url=, password=, timeout=}
+---@param checked table {url=, password=, timeout=}; for Redis also the files of TLS
 ---@return table settings
 function M.connection(what, server, checked)
    local form = ("such as %q"):format(URLS[server].example)
    local open = M.check_text(what, "a url", checked.url, form):gsub("%${secret:[%w_]+}", "\0")
    local scheme = url.split(open).scheme
-   if scheme == "rediss" then
-      options.fail("%s: TLS is not supported; connect through a tunnel such as stunnel", what)
-   elseif URLS[server][scheme] ~= true and not open:find("^%z") then
+   if URLS[server][scheme] ~= true and not open:find("^%z") then
       options.fail("%s: needs a url, %s", what, form)
    elseif has_open_password(server, open)
       or checked.password and not checked.password:find("${secret:", 1, true) then
       options.fail('%s: the data directory would save this password; write password = '
          .. 'mill.secret("NAME"), and set the environment variable NAME', what)
    end
-   return { url = checked.url, password = checked.password, timeout = checked.timeout }
+   local settings = { url = checked.url, password = checked.password, timeout = checked.timeout }
+   if server == "redis" and tls.set_files(what, checked, settings)
+      and scheme ~= "rediss" and not open:find("^%z") then
+      options.fail('%s: ca_file and certificate_file need TLS; write url = "rediss://..."', what)
+   end
+   return settings
 end
 
 --- An output, as api/outputs.lua wants it. The address is not a part of the target: it may change,

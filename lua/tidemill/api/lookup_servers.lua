@@ -4,6 +4,7 @@ local databases = require "tidemill.api.databases"
 local http = require "tidemill.api.http"
 local options = require "tidemill.api.options"
 local secrets = require "tidemill.api.secrets"
+local tls = require "tidemill.api.tls"
 local url = require "tidemill.api.url"
 
 local M = {}
@@ -26,7 +27,7 @@ local SCHEMAS = {
    sqlite = {
       file = TEXT, timeout = databases.TIMEOUT, query = TEXT, rows = ROWS, max_answer_bytes = SIZE,
    },
-   redis = {
+   redis = tls.schema {
       url = SECRET, password = databases.PASSWORD, timeout = databases.TIMEOUT,
       key = TEXT, type = { type = "choice", "string", "hash", "zset" },
       format = FORMAT, max_answer_bytes = SIZE,

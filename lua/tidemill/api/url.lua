@@ -32,6 +32,10 @@ function M.address(host)
       or host:match("^%[([%x:.]+)%]$")
 end
 
+function M.is_loopback(address)
+   return address == "::1" or address:match("^127%.%d+%.%d+%.%d+$") ~= nil
+end
+
 --- Where to listen, from parts that have an IP address or localhost, a port, and no login or query.
 ---@return string? address
 ---@return number? port it may be too large

@@ -11,7 +11,8 @@ local STREAM = "tidemill.Stream"
 local KAFKA_SECTIONS = { kafka = "Reading", to_kafka = "Writing" }
 local ORIGIN = "{ source: string, offset: integer, file?: string, line?: integer, "
    .. "client?: integer, batch?: integer, topic?: string, partition?: integer, key?: string, "
-   .. "timestamp?: integer, headers?: table<string, string>, query?: table<string, string> }"
+   .. "timestamp?: integer, headers?: table<string, string>, query?: table<string, string>, "
+   .. "subject?: string }"
 
 -- Types of parameters by their names, and arguments with which a call comes to check its options.
 local FUNCTION = "function|tidemill.Native"

@@ -15,6 +15,7 @@ local M = {}
 local RULES = {
    functions.globals, functions.captured, functions.patterns, functions.orders,
    operators.fields, operators.unnamed, operators.reductions, operators.arrivals,
+   operators.plain_tokens,
    views.kept, views.in_states, literals.long_numbers, luacheck.findings,
 }
 

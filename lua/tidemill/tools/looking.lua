@@ -106,6 +106,14 @@ local function print_lookups(lookups)
    end
 end
 
+local function print_tls(listeners)
+   for _, l in ipairs(listeners or {}) do
+      printing.line(("%s: TLS as %s until %s; handshakes: %s good, %s failed%s"):format(l.listener,
+         l.subject, printing.time(l.expires), count(l.handshakes), count(l.failed),
+         l.failed > 0 and ", the last " .. l.last_failure or ""))
+   end
+end
+
 --- Why loops are not compiled, each reason once.
 local function print_reasons(operators)
    local seen = {}
@@ -231,6 +239,7 @@ local function print_stats(answer)
    print_past(answer.past)
    for _, t in ipairs(answer.troubles or {}) do printing.trouble(t) end
    print_sources(answer.sources)
+   print_tls(answer.tls)
    for _, t in ipairs(answer.tables or {}) do
       if t.misencoded > 0 then
          printing.line(("%s: lines in a wrong encoding: %s"):format(t.table, count(t.misencoded)))

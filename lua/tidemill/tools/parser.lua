@@ -169,6 +169,9 @@ function M.make(has_failpoints)
       :argname("ADDRESS"):convert(http.address)
    run:option("--http-host", "With --http: a name by which other machines reach the job.")
       :count("*"):argname("NAME"):convert(http.host)
+   for _, one in ipairs(http.TLS_OPTIONS) do
+      run:option(one[1], one[2]):argname("FILE"):convert(http.file)
+   end
    run:option("--supervised", "The process that runs this script beside others."):hidden(true)
       :convert(tonumber)
    add_choices(run)

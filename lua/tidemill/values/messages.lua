@@ -55,7 +55,9 @@ local function add_request(control, origin)
    if not C.mill_request_get(control, request) then return origin end
    local parts = request.len > 0 and records.msgpack.decode(str(request.ptr, request.len)) or {}
    local headers = parts.headers or {}
-   origin.headers = setmetatable(headers, next(headers) and ANY_CASE or values.OBJECT)
+   origin.headers = next(headers) and setmetatable(headers, ANY_CASE)
+      or setmetatable({}, values.OBJECT)
+   origin.subject = parts.subject
    origin.query = parts.query or setmetatable({}, values.OBJECT)
    return origin
 end
@@ -94,7 +96,7 @@ function M.pack(b, list, topic, offset)
 end
 
 --- Write a test's batch for a webhook.
----@param list table lines, or {value=, headers=, query=}
+---@param list table lines, or {value=, headers=, query=, subject=}
 function M.pack_requests(b, list)
    local mark = "\xc1requests" -- REQUESTS_PACKED
    C.mill_json_raw(b, mark, #mark)
@@ -102,7 +104,7 @@ function M.pack_requests(b, list)
       local is_line = type(record) == "string"
       pack_text(b, is_line and "" or records.msgpack.encode {
          headers = setmetatable(record.headers, values.OBJECT),
-         query = setmetatable(record.query, values.OBJECT),
+         query = setmetatable(record.query, values.OBJECT), subject = record.subject,
       })
       pack_text(b, (is_line and record or record.value) .. "\n")
    end

@@ -14,7 +14,8 @@ static void all_parts_are_found(void **state)
     assert_int_equal(u.port, 7);
     assert_string_equal(u.database, "3");
     assert_true(redis_url_read((char[]){"redis://h/"}, &u));
-    assert_true(u.port == 6379 && u.database == NULL && u.password == NULL);
+    assert_true(u.port == 6379 && u.database == NULL && u.password == NULL && !u.has_tls);
+    assert_true(redis_url_read((char[]){"rediss://h"}, &u) && u.has_tls && u.port == 6379);
     assert_true(redis_url_read((char[]){"unix:///a/b?db=2"}, &u));
     assert_string_equal(u.path, "/a/b");
 }

@@ -2,8 +2,9 @@
 local backlog = require "tidemill.api.outputs.backlog"
 local databases = require "tidemill.api.databases"
 local options = require "tidemill.api.options"
+local tls = require "tidemill.api.tls"
 
-local OPTIONS = backlog.schema {
+local OPTIONS = backlog.schema(tls.schema {
    url = { type = "secret" },
    password = databases.PASSWORD,
    timeout = databases.TIMEOUT,
@@ -11,7 +12,7 @@ local OPTIONS = backlog.schema {
    type = { type = "choice", "hash", "list", "stream", "string", "zset" },
    ttl = { type = "duration", min = 1 },
    id = { type = "string" },
-}
+})
 
 local BY_KEY = { hash = true, string = true, zset = true }
 

@@ -5,6 +5,7 @@ local formats = require "tidemill.api.formats"
 local joining = require "tidemill.api.joining"
 local options = require "tidemill.api.options"
 local times = require "tidemill.api.times"
+local tls = require "tidemill.api.tls"
 local urls = require "tidemill.api.url"
 
 local M = {}
@@ -21,7 +22,7 @@ end
 local SOCKET_OPTIONS = joining.schema {
    format = { type = "choice", default = "text", "text" },
    max_bytes_per_batch = formats.BYTES_MAX, max_records_per_batch = formats.RECORDS_MAX,
-   encoding = encodings.OPTION,
+   encoding = encodings.OPTION, tls = tls.OPTION,
 }
 
 --- Lines that a TCP server sends.
@@ -33,11 +34,12 @@ function M.socket_text_stream(_, host, port, given)
    port = check_port("socket_text_stream", port, 1)
    local checked = options.check("socket_text_stream", SOCKET_OPTIONS, given)
    joining.check("socket_text_stream", checked)
+   local settings = { host = host, port = port }
+   tls.take("socket_text_stream", checked, settings, false)
    local shown = host:find(":", 1, true) and "[" .. host .. "]" or host
    return {
       source = "socket", target = ("%s:%d"):format(shown, port), is_received = true,
-      options = checked,
-      settings = { host = host, port = port },
+      options = checked, settings = settings,
    }
 end
 
@@ -46,7 +48,7 @@ local function listening(clients, own)
    own.max_bytes_per_batch, own.max_records_per_batch = formats.BYTES_MAX, formats.RECORDS_MAX
    own.clients = { type = "integer", default = clients, min = 1, max = 65536 }
    own.encoding = encodings.OPTION
-   own.token = { type = "secret" }
+   own.token, own.tls = { type = "secret" }, tls.OPTION
    return own
 end
 
@@ -100,7 +102,7 @@ local PROTOCOLS = {
       end,
    },
 }
-PROTOCOLS.unix = PROTOCOLS.tcp
+PROTOCOLS.unix, PROTOCOLS.https = PROTOCOLS.tcp, PROTOCOLS.http
 
 local FLUME = {
    source = "flume", token_rule = 'each event must have as its header "token"',
@@ -137,15 +139,19 @@ local function parse_url(url)
    }
 end
 
-local function is_loopback(host)
-   return host == "::1" or host:match("^127%.%d+%.%d+%.%d+$") ~= nil
+--- Whether strangers are kept out.
+local function is_guarded(checked, settings)
+   return checked.token or checked.signature ~= nil or settings["tls.ca_file"]
 end
 
 local function make_listener(what, protocol, target, checked, settings)
    local token, host = checked.token, settings.host
-   if token and (token == "" or #token > 256 or token:find("[%z\r\n]")) then
+   tls.take(what, checked, settings, true)
+   if settings.tls and not host then
+      options.fail("%s: a unix socket has no TLS; only its owner can connect to it", what)
+   elseif token and (token == "" or #token > 256 or token:find("[%z\r\n]")) then
       options.fail("%s: token is 1 to 256 bytes without a line end", what)
-   elseif host and not is_loopback(host) and not token and checked.signature == nil then
+   elseif host and not urls.is_loopback(host) and not is_guarded(checked, settings) then
       options.fail('%s: %s can be reached from other machines; set token = "...", which %s, or '
          .. "listen on 127.0.0.1", what, host, protocol.token_rule)
    end
@@ -158,12 +164,18 @@ local function make_listener(what, protocol, target, checked, settings)
    }
 end
 
---- Lines, records or messages that clients send.
+--- Lines, records or messages that clients send. https:// is the source of http:// with TLS, so
+--- that it keeps its log when TLS is turned on.
 function M.listen(_, url, given)
    local settings = parse_url(url)
    local protocol = PROTOCOLS[settings.scheme]
    local checked = options.check("listen", protocol.options, given)
-   return make_listener("listen", protocol, url, checked, settings)
+   local is_https = settings.scheme == "https"
+   if is_https and not checked.tls then tls.fail_without_files("listen") end
+   settings.scheme = is_https and "http" or settings.scheme
+   local node = make_listener("listen", protocol, url:gsub("^https:", "http:"), checked, settings)
+   node.written = url
+   return node
 end
 
 --- Events that the avro sinks of Flume send.

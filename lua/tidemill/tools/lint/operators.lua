@@ -5,6 +5,7 @@ local fields = require "tidemill.compile.fields"
 local formats = require "tidemill.api.formats"
 local launch = require "tidemill.tools.launch"
 local records = require "tidemill.values.records"
+local url = require "tidemill.api.url"
 
 local M = {}
 
@@ -113,6 +114,19 @@ function M.arrivals(script, report)
          report("T111", script.place_of(node), "map_with_state gets a key's records as they "
             .. 'arrive, not by their time; add { order = "time" } to sort them, or '
             .. '{ order = "arrival" } if the order does not matter')
+      end
+   end
+end
+
+--- T113: a token crosses the network as plain text.
+function M.plain_tokens(script, report)
+   for _, node in ipairs(script.job.nodes) do
+      local settings = node.is_received and node.settings or {}
+      if settings.token and settings.host and not settings.tls
+         and not url.is_loopback(settings.host) then
+         report("T113", script.place_of(node), ("the token of %s crosses the network as plain "
+            .. 'text; add tls = { certificate_file = "...", key_file = "..." }')
+            :format(node.target))
       end
    end
 end

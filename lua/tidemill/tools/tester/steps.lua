@@ -53,7 +53,8 @@ end
 local function find_source(plan, name)
    local source
    for i, s in ipairs(plan.sources) do
-      if name == nil or s.node.name == name or s.node.target == name or name_of(s.node) == name then
+      if name == nil or s.node.name == name or s.node.target == name or s.node.written == name
+         or name_of(s.node) == name then
          source = source or i
       end
    end
@@ -86,7 +87,7 @@ end
 local MESSAGE = {
    key = { type = "any" }, value = { type = "any" }, headers = { type = "table" },
    timestamp = { type = "integer" }, topic = { type = "string" }, query = { type = "table" },
-   partition = { type = "integer", max = 2 ^ 31 - 1 },
+   partition = { type = "integer", max = 2 ^ 31 - 1 }, subject = { type = "string" },
 }
 local Message = {}
 
@@ -98,6 +99,7 @@ end
 
 local function copy_message(record, into)
    if record.query then options.fail("t:input: a message of Kafka has no query") end
+   if record.subject then options.fail("t:input: a message of Kafka has no subject") end
    for name, value in pairs(record) do into[name] = value end
 end
 
@@ -141,7 +143,7 @@ local function request_of(node, record)
    end
    return {
       value = line_of(node, record.value), query = texts_of("a query", record.query, tostring),
-      headers = texts_of("headers", record.headers, string.lower),
+      headers = texts_of("headers", record.headers, string.lower), subject = record.subject,
    }
 end
 

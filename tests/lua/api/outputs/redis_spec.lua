@@ -8,7 +8,8 @@ it("wrong options are refused", function()
       ['key = "tide", type = "string"'] = "own keys",
       ['key = "k", ttl = 0'] = "ttl = 0 is not allowed",
       ['key = "tidemill_refused"'] = "own keys",
-      ['key = "k", url = "rediss://127.0.0.1"'] = "TLS is not supported",
+      ['key = "k", ca_file = "ca.pem"'] = "need TLS; write url = .rediss://",
+      ['key = "k", url = "rediss://u:sesame@127.0.0.1"'] = "would save this password",
    } do
       assert.matches(wanted,
          half.plan_refusal(('values:to_redis { url = "redis://127.0.0.1", %s }'):format(text)))

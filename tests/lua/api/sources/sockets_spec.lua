@@ -23,7 +23,7 @@ describe("socket_text_stream", function()
             :find("^socket_text_stream: the port is a whole number from 1 to 65535, not "))
       end
       assert.equal('socket_text_stream: unknown option "retry"; known are: encoding, format, '
-         .. 'max_bytes_per_batch, max_records_per_batch, record_begins, record_wait',
+         .. 'max_bytes_per_batch, max_records_per_batch, record_begins, record_wait, tls',
          refusal('job:socket_text_stream("a", 1, { retry = true })'))
    end)
 end)
