@@ -1,8 +1,10 @@
 #include "command/job_list.h"
 
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <lauxlib.h>
 
@@ -15,6 +17,7 @@
 #include "output/published_epoch.h"
 #include "script/values.h"
 #include "start/lock_file.h"
+#include "start/owner.h"
 
 #define ANSWER_MS     1000
 #define REQUEST_BYTES 64
@@ -35,21 +38,22 @@ struct job_list {
 
 /* --- finding them --- */
 
+static void add(struct job_list *list, const char *name, const char *data)
+{
+    list->jobs = memory_grow(list->jobs, (list->count + 1) * sizeof *list->jobs);
+    list->jobs[list->count++] =
+        (struct listed_job){.name = memory_text(name), .data = memory_text(data)};
+}
+
 /* A job's data directory has a lock, and its name never begins with a dot. */
 static int add_job(void *context, const char *name)
 {
     struct job_list *list = context;
-    struct listed_job job = {.data = text_path(list->root, name)};
-    struct disk_entry entry;
-    OWNED char *lock = text_path(job.data, "LOCK");
-    bool is_job = name[0] != '.' && disk_stat(&disk_real, lock, &entry, NULL) == 0 && entry.exists;
-    if (!is_job) {
-        memory_free(job.data);
-        return 0;
+    OWNED char *data = text_path(list->root, name);
+    OWNED char *lock = text_path(data, "LOCK");
+    if (name[0] != '.' && (access(lock, F_OK) == 0 || errno == EACCES)) {
+        add(list, name, data);
     }
-    job.name = memory_text(name);
-    list->jobs = memory_grow(list->jobs, (list->count + 1) * sizeof *list->jobs);
-    list->jobs[list->count++] = job;
     return 0;
 }
 
@@ -123,6 +127,8 @@ static void push_job(lua_State *L, struct listed_job *job, int64_t deadline_us)
     set_text(L, "script", job->lock.script);
     lua_pushboolean(L, job->lock.is_held);
     lua_setfield(L, -2, "held");
+    lua_pushboolean(L, access(job->data, X_OK) != 0);
+    lua_setfield(L, -2, "is_closed");
     if (job->lock.pid != 0) {
         set_number(L, "pid", job->lock.pid);
     }
@@ -136,9 +142,21 @@ static void push_job(lua_State *L, struct listed_job *job, int64_t deadline_us)
 static void free_job(struct listed_job *job)
 {
     control_client_close(&job->client);
-    memory_free(job->lock.script);
+    lock_status_deinit(&job->lock);
     memory_free(job->data);
     memory_free(job->name);
+}
+
+/* The list of data directories is the second argument. */
+static void add_others(lua_State *L, struct job_list *list)
+{
+    for (int i = 1; lua_istable(L, 2) && i <= (int)lua_objlen(L, 2); i++) {
+        lua_rawgeti(L, 2, i);
+        const char *data = luaL_checkstring(L, -1);
+        const char *slash = strrchr(data, '/');
+        add(list, slash != NULL ? slash + 1 : data, data);
+        lua_pop(L, 1);
+    }
 }
 
 int job_list_from_lua(lua_State *L)
@@ -148,17 +166,21 @@ int job_list_from_lua(lua_State *L)
     if (list.count > 0) {
         qsort(list.jobs, list.count, sizeof *list.jobs, compare_names);
     }
+    add_others(L, &list);
     for (uint32_t i = 0; i < list.count; i++) {
+        (void)owner_act(list.jobs[i].data, NULL);
         lock_file_read(list.jobs[i].data, &list.jobs[i].lock);
         ask(&list.jobs[i]);
     }
     int64_t deadline_us = clock_elapsed_us() + ANSWER_MS * INT64_C(1000);
     lua_newtable(L);
     for (uint32_t i = 0; i < list.count; i++) {
+        (void)owner_act(list.jobs[i].data, NULL);
         push_job(L, &list.jobs[i], deadline_us);
         lua_rawseti(L, -2, (int)i + 1);
         free_job(&list.jobs[i]);
     }
+    owner_leave();
     memory_free(list.jobs);
     return 1;
 }

@@ -3,10 +3,12 @@
  * one that hangs does not hold up the list. Nothing is locked and no store is opened, so no job is
  * disturbed.
  *
- *     engine.jobs(root)   -> a list with a table for each job, by name. What is not known is nil:
+ *     engine.jobs(root, others)   -> a list with a table for each job, by name, and then for each
+ *                                    data directory in the list `others`. What is not known is nil:
  *
  *     name, data   the job's data directory
  *     held, pid    whether a process has that, and which
+ *     is_closed    this user may not look inside
  *     script       that runs or ran last
  *     epoch        the newest that has published anything
  *     since        ms since 1970: its start; if it is not held, when it last did something

@@ -20,6 +20,7 @@
 #include "script/values.h"
 #include "stage/edit/state_export.h"
 #include "start/data_open.h"
+#include "start/owner.h"
 
 #define READ_BYTES MIB
 
@@ -84,7 +85,9 @@ static int read_file(const char *path, struct buffer *into, struct error *e)
     if (strcmp(path, "-") == 0) {
         return read_all(STDIN_FILENO, "standard input", into, e);
     }
+    (void)owner_reach(path);
     int fd = open(path, O_RDONLY | O_CLOEXEC);
+    owner_stay();
     if (fd < 0) {
         return error_set_system(e, errno, "cannot read %s", path);
     }
@@ -212,7 +215,8 @@ static int open_target(struct target *t, struct error *e)
         t->fd = open(t->path, O_WRONLY | O_TRUNC | O_CLOEXEC);
     } else {
         t->temporary = text_format("%s.%d.tmp", t->path, (int)getpid());
-        t->fd = open(t->temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0666);
+        (void)unlink(t->temporary);
+        t->fd = open(t->temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666);
     }
     return t->fd >= 0 ? 0 : error_set_system(e, errno, "cannot write %s", t->path);
 }
@@ -241,8 +245,13 @@ static int export_store(struct state_export *x, struct store *store, const char 
     x->write = write_lines;
     x->context = &target;
     int rc = edit_batch_check_alone(store, e);
+    (void)owner_reach(file);
     rc = rc == 0 ? open_target(&target, e) : rc;
-    rc = close_target(&target, rc == 0 ? state_export_run(x, e) : rc, e);
+    owner_return();
+    rc = rc == 0 ? state_export_run(x, e) : rc;
+    (void)owner_reach(file);
+    rc = close_target(&target, rc, e);
+    owner_return();
     x->context = NULL;
     return rc;
 }

@@ -20,6 +20,7 @@
 #include "command/diff.h"
 #include "command/folder.h"
 #include "command/job_list.h"
+#include "command/job_search.h"
 #include "command/past_history.h"
 #include "command/repairing.h"
 #include "command/replay.h"
@@ -264,4 +265,5 @@ void tools_register(lua_State *L)
         {NULL, NULL},
     };
     luaL_register(L, NULL, functions);
+    job_search_register(L);
 }

@@ -309,7 +309,7 @@ static bool is_own_user(struct control_call *c)
     struct ucred who = {0};
     socklen_t size = sizeof who;
     return getsockopt(descriptor_of(c), SOL_SOCKET, SO_PEERCRED, &who, &size) == 0 &&
-           who.uid == geteuid();
+           (who.uid == geteuid() || who.uid == 0);
 }
 
 /* The client may have left already: the loop accepts many connections before it reads from any. */

@@ -2,7 +2,8 @@
  * The blob of a script: its text, modules and values, and how the job was started.
  *
  * Format: flags u8, then as strings the working folder, TZ if that is set, the path, the program's
- * version and identity_set_encode, then source_text_encode.
+ * version and identity_set_encode, then source_text_encode. A working folder that was entered by a
+ * link is followed, in its string, by a zero and that path.
  *
  * @thread any
  */
@@ -13,6 +14,7 @@
 struct past_script {
     struct source_text text; /**< with `path` as the user gave it */
     char *folder;            /**< the job's working folder */
+    char *named;             /**< the same, with its links (start/working_folder.h) */
     char *zone;              /**< its TZ, which os.date goes by; NULL: it was not set */
     char *version;           /**< of the program */
     struct identity_set identities;

@@ -1,6 +1,8 @@
 #include "reload/auto_reload.h"
 
 #include <inttypes.h>
+#include <limits.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/clock.h"
@@ -10,6 +12,7 @@
 #include "base/text.h"
 #include "reload/reload.h"
 #include "reload/watch.h"
+#include "start/working_folder.h"
 
 struct auto_reload {
     struct runner *runner;
@@ -22,9 +25,16 @@ struct auto_reload {
     bool is_tested;     /* the script's own tests run first */
 };
 
+/* The working folder may have been entered by a link, which is to be watched too. */
 static void add_path(void *context, const char *path)
 {
-    texts_add(&((struct auto_reload *)context)->paths, memory_text(path));
+    char real[PATH_MAX];
+    struct texts *paths = &((struct auto_reload *)context)->paths;
+    OWNED char *folder = path[0] == '/' ? NULL : working_folder_named();
+    texts_add(paths, memory_text(path));
+    if (folder != NULL && realpath(folder, real) != NULL && strcmp(folder, real) != 0) {
+        texts_add(paths, text_path(folder, path));
+    }
 }
 
 static const char *name_of(const struct auto_reload *a)
@@ -84,7 +94,10 @@ static bool is_in_file(const char *path, const char *text, size_t size)
 
 static bool runs_as_saved(const struct source_text *s)
 {
-    bool is_same = is_in_file(s->path, s->text, s->size);
+    char real[PATH_MAX];
+    bool is_same = is_in_file(s->path, s->text, s->size) && realpath(s->path, real) != NULL &&
+                   strcmp(real, s->canonical) == 0 &&
+                   (s->path[0] == '/' || !working_folder_has_moved());
     for (uint32_t i = 0; i < s->modules.count && is_same; i++) {
         const struct named_text *module = &s->modules.items[i];
         is_same = is_in_file(module->path, module->text, module->size);

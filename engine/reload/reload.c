@@ -24,6 +24,7 @@
 #include "start/script_link.h"
 #include "start/start.h"
 #include "start/versions.h"
+#include "start/working_folder.h"
 
 #define MSGPACK_TRUE         0xc3
 #define FIRST_COMMIT_POLL_US 10000
@@ -509,6 +510,18 @@ static bool is_true(struct slice value)
     return value.size == 1 && (uint8_t)value.data[0] == MSGPACK_TRUE;
 }
 
+/* A relative path is to be read in the release that the working folder's link leads to now. */
+static int follow_folder(const struct reload *x, struct error *e)
+{
+    bool reads_file = x->back == NULL && x->given.script == NULL &&
+                      cell_find(buffer_slice(&x->request), "stored").size == 0;
+    if (!reads_file) {
+        return 0;
+    }
+    int rc = working_folder_follow(x->options.graph, x->runner->data.path, e);
+    return x->options.source->path[0] == '/' ? 0 : rc;
+}
+
 static void begin(struct reload *x)
 {
     struct runner *r = x->runner;
@@ -528,7 +541,8 @@ static void begin(struct reload *x)
     } else if (x->back == NULL && runner_is_held(r)) {
         error_set(&e, MILL_EREFUSED, "a repair is taking over; try again");
         end(x, &e);
-    } else if (candidate_open(&x->candidate, &x->options, &e) != 0 || push_arguments(x, &e) != 0) {
+    } else if (follow_folder(x, &e) != 0 || candidate_open(&x->candidate, &x->options, &e) != 0 ||
+               push_arguments(x, &e) != 0) {
         end(x, &e);
     } else {
         run_in_background(x, load, on_loaded);

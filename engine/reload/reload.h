@@ -31,6 +31,8 @@ struct reload_watcher {
  * Begin a reload, when those that were asked for before have ended.
  * @param request  a msgpack map; names may be missing:
  *                 script   path; else that of the running script
+ *                 texts    of that script and its modules (tools/named_script.lua); else the job
+ *                          reads them
  *                 stored   number of a version that the store keeps; it is loaded as it was
  *                 set, option, allow   as for `run`; else as now, or as the version had them
  *                 choices  list of {option, name}, decisions about refusals

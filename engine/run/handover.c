@@ -110,6 +110,7 @@ void handover_end(struct handover *h)
     struct error e;
     h->before = NULL;
     (void)follow(h, &e); /* no receiver begins any more */
+    script_run_note(*h->now, false);
     destroy_in_background(h, before);
     tell(h, NULL);
 }

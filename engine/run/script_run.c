@@ -1,13 +1,36 @@
 #include "run/script_run.h"
 
+#include <stdlib.h>
+
+#include "base/memory.h"
 #include "past/past.h"
 #include "past/repaired.h"
 #include "start/letter_files.h"
+#include "start/lock_file.h"
+#include "start/script_link.h"
 #include "start/start.h"
+#include "start/working_folder.h"
 
 static struct clock clock_of(const struct job_options *options)
 {
     return options->virtual_clock ? clock_virtual(0) : clock_machine;
+}
+
+void script_run_note(const struct script_run *s, bool is_start)
+{
+    int lock = s->job.data->lock;
+    if (lock < 0) {
+        return;
+    }
+    OWNED char *script = script_link_path(s->job.options.source);
+    OWNED char *folder = working_folder_named();
+    lock_file_note(lock, "job", s->job.graph->name);
+    lock_file_note(lock, "script", script);
+    lock_file_note(lock, "folder", folder);
+    if (is_start) {
+        lock_file_note(lock, "started", script);
+        lock_file_note(lock, "credentials", getenv("CREDENTIALS_DIRECTORY"));
+    }
 }
 
 static int open_driver(struct script_run *s, const struct driver_callbacks *callbacks,
@@ -17,6 +40,7 @@ static int open_driver(struct script_run *s, const struct driver_callbacks *call
     int rc = driver_prepare(&s->driver, &s->job, &clock, callbacks, e);
     rc = rc == 0 ? driver_take_over(&s->driver, NULL, e) : rc;
     if (rc == 0) {
+        script_run_note(s, true);
         events_open(&s->events, &s->job);
     }
     return rc;

@@ -49,3 +49,6 @@ int script_run_resume(struct script_run *s, struct script_run *other, struct err
 int script_run_restart(struct script_run *s, struct error *e);
 /** No background work and no publishing may be running. One that is all zero is fine. */
 void script_run_close(struct script_run *s);
+
+/** Note in the lock what commands need that are run in another folder (tools/finding.lua). */
+void script_run_note(const struct script_run *s, bool is_start);

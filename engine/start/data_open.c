@@ -1,13 +1,35 @@
 #include "start/data_open.h"
 
+#include <errno.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "base/memory.h"
+#include "base/text.h"
 #include "start/backup_copy.h"
+#include "start/foreign_files.h"
 #include "start/fresh.h"
 #include "start/lock_file.h"
 #include "start/store_swap.h"
 
+/* It has the job's records and scripts. The folders above it follow the umask. */
+static int make_private(const struct data_folder *d, struct error *e)
+{
+    OWNED char *path = memory_text(d->path);
+    for (size_t size = strlen(path); size > 1 && path[size - 1] == '/'; size--) {
+        path[size - 1] = '\0';
+    }
+    OWNED char *above = text_folder_of(path);
+    if (mkdir(path, 0700) != 0 && errno == ENOENT && disk_make_folder(&d->disk, above, NULL) == 0) {
+        (void)mkdir(path, 0700);
+    }
+    return disk_make_folder(&d->disk, d->path, e); /* says what is wrong */
+}
+
 static int open_folder(struct data_folder *d, const char *script, bool fresh, struct error *e)
 {
-    int rc = disk_make_folder(&d->disk, d->path, e);
+    int rc = make_private(d, e);
+    rc = rc == 0 ? foreign_files_check(d->path, e) : rc;
     rc = rc == 0 ? lock_file_take(d->path, script, &d->lock, e) : rc;
     rc = rc == 0 ? backup_check(d, e) : rc;
     rc = rc == 0 ? store_swap_recover(d, e) : rc;

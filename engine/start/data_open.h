@@ -6,7 +6,8 @@
 
 #include "start/data_folder.h"
 
-/** @param script  who opens it, for messages to others; or NULL
+/** A new one is for its user alone.
+ *  @param script  who opens it, for messages to others; or NULL
  *  @param fresh  forget everything that was there
  *  @return 0; MILL_EREFUSED: another engine has it, or its format is newer; MILL_ECORRUPT... */
 int data_folder_open(struct data_folder *d, const char *path, const char *script, bool fresh,

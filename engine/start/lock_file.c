@@ -4,10 +4,10 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <limits.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/memory.h"
@@ -27,13 +27,14 @@ static int open_lock(const char *folder, int flags)
     return fd;
 }
 
-/* The file has a line with the process id, and perhaps one with the script, and one with the newest
- * epoch when the holder ended. */
+/* The file has a line with the process id, and perhaps one with the script, one with the newest
+ * epoch when the holder ended, and the notes. */
 struct holder {
-    char text[64 + PATH_MAX];
+    char text[64 + 5 * PATH_MAX];
     const char *pid;
     const char *script; /* "": not known */
     const char *epoch;  /* likewise */
+    const char *notes;
 };
 
 static void read_holder(int fd, struct holder *h)
@@ -44,6 +45,7 @@ static void read_holder(int fd, struct holder *h)
     h->pid = strsep(&line, "\n");
     h->script = line == NULL ? "" : strsep(&line, "\n");
     h->epoch = line == NULL ? "" : strsep(&line, "\n");
+    h->notes = line == NULL ? "" : line;
 }
 
 static struct flock whole_file(void)
@@ -79,14 +81,13 @@ static int try_lock(int fd, int kind, const char *folder, struct error *e)
 }
 
 /* @param epoch  0: not known */
-static bool write_holder(int fd, const char *script, uint64_t epoch)
+static bool write_holder(int fd, const char *script, uint64_t epoch, const char *notes)
 {
-    char text[64 + PATH_MAX];
-    int size = snprintf(text, sizeof text, "%ld\n%s\n", (long)getpid(), script);
-    if (epoch > 0) {
-        size += snprintf(text + size, sizeof text - (size_t)size, "%" PRIu64 "\n", epoch);
-    }
-    return ftruncate(fd, 0) == 0 && pwrite(fd, text, (size_t)size, 0) == size;
+    OWNED char *third =
+        epoch > 0 ? text_format("%" PRIu64 "\n", epoch) : memory_text(*notes != '\0' ? "\n" : "");
+    OWNED char *text = text_format("%ld\n%s\n%s%s", (long)getpid(), script, third, notes);
+    ssize_t size = (ssize_t)strlen(text);
+    return pwrite(fd, text, (size_t)size, 0) == size && ftruncate(fd, size) == 0;
 }
 
 static bool is_worth_waiting(int fd, int tries)
@@ -112,7 +113,7 @@ static int take(int fd, const char *folder, const char *script, struct error *e)
     (void)fcntl(fd, F_SETLK, &lock);
     struct holder before;
     read_holder(fd, &before);
-    return write_holder(fd, script == NULL ? before.script : script, 0)
+    return write_holder(fd, script == NULL ? before.script : script, 0, before.notes)
                ? 0
                : error_set_system(e, errno, "cannot write the lock of %s", folder);
 }
@@ -135,8 +136,33 @@ void lock_file_release(int fd, uint64_t epoch)
 {
     struct holder h;
     read_holder(fd, &h);
-    (void)write_holder(fd, h.script, epoch); /* for people only */
+    (void)write_holder(fd, h.script, epoch, h.notes); /* for people only */
     close(fd);
+}
+
+void lock_file_note(int fd, const char *name, const char *value)
+{
+    struct holder h;
+    struct stat before;
+    read_holder(fd, &h);
+    OWNED char *start = text_format("\n%s=", name);
+    OWNED char *old = text_format("\n%s", h.notes);
+    bool has_value = value != NULL && strchr(value, '\n') == NULL;
+    OWNED char *line = has_value ? text_format("%s=%s\n", name, value) : memory_text("");
+    const char *at = strstr(old, start);
+    int kept = (int)(at != NULL ? (size_t)(at - old) : strlen(h.notes));
+    const char *end = at != NULL ? strchr(at + 1, '\n') : NULL;
+    OWNED char *notes = text_format("%.*s%s%s", kept, h.notes, line, end != NULL ? end + 1 : "");
+    if (strcmp(notes, h.notes) != 0 && fstat(fd, &before) == 0 &&
+        write_holder(fd, h.script, 0, notes)) {
+        (void)futimens(fd, (struct timespec[]){before.st_atim, before.st_mtim}); /* of the start */
+    }
+}
+
+void lock_status_deinit(struct lock_status *status)
+{
+    memory_free(status->script);
+    memory_free(status->notes);
 }
 
 void lock_file_read(const char *folder, struct lock_status *result)
@@ -152,6 +178,7 @@ void lock_file_read(const char *folder, struct lock_status *result)
     result->pid = result->is_held && lock.l_pid > 0 ? lock.l_pid : 0;
     read_holder(fd, &h);
     result->script = h.script[0] == '\0' ? NULL : memory_text(h.script);
+    result->notes = h.notes[0] == '\0' ? NULL : memory_text(h.notes);
     result->epoch = strtoull(h.epoch, NULL, 10);
     close(fd);
 }

@@ -26,12 +26,19 @@ int lock_file_take(const char *folder, const char *script, int *fd, struct error
 /** Give the lock back. @param epoch  the job's newest, for lock_file_read; 0: not known */
 void lock_file_release(int fd, uint64_t epoch);
 
+/** Keep a line NAME=VALUE in the file, for commands that are run elsewhere. It outlasts the holder.
+ *  @param value  NULL removes the line */
+void lock_file_note(int fd, const char *name, const char *value);
+
 struct lock_status {
     bool is_held;   /**< the job runs, or its data directory is read */
     pid_t pid;      /**< by whom; 0: nobody who can be seen from here */
     char *script;   /**< that the job runs, or ran last; NULL: not known. @owns the caller */
     uint64_t epoch; /**< the newest when the job ended; 0: not known, as it runs or was killed */
+    char *notes;    /**< the lines of lock_file_note; NULL: none. @owns the caller */
 };
+
+void lock_status_deinit(struct lock_status *status);
 
 /** Look at the lock without taking it, not even for a moment. All zero where there is none. */
 void lock_file_read(const char *folder, struct lock_status *result);

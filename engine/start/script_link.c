@@ -1,26 +1,12 @@
 #include "start/script_link.h"
 
 #include <limits.h>
-#include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/memory.h"
 #include "base/text.h"
+#include "start/working_folder.h"
 #include "state/keys.h"
-
-/* After `cd current`, only the shell knows the link. @return NULL: it is not known */
-static const char *working_folder(char real[PATH_MAX])
-{
-    char resolved[PATH_MAX];
-    const char *named = getenv("PWD");
-    if (getcwd(real, PATH_MAX) == NULL) {
-        return NULL;
-    }
-    bool is_here = named != NULL && named[0] == '/' && realpath(named, resolved) != NULL &&
-                   strcmp(resolved, real) == 0;
-    return is_here ? named : real;
-}
 
 /* Remove ".", "name/.." and repeated slashes from an absolute path. */
 static void shorten(char *path)
@@ -44,8 +30,7 @@ static void shorten(char *path)
 /* @owns the caller @return NULL: the path has no link, or names no file */
 static char *linked_path(const struct source_text *s)
 {
-    char real[PATH_MAX];
-    const char *folder = s->path[0] == '/' ? "" : working_folder(real);
+    OWNED char *folder = s->path[0] == '/' ? memory_text("") : working_folder_named();
     if (folder == NULL || s->canonical[0] != '/') {
         return NULL;
     }
@@ -56,6 +41,12 @@ static char *linked_path(const struct source_text *s)
         return NULL;
     }
     return path;
+}
+
+char *script_link_path(const struct source_text *s)
+{
+    char *path = linked_path(s);
+    return path != NULL ? path : memory_text(s->canonical);
 }
 
 int script_link_find(struct store *store, const struct source_text *s, enum script_link *link,

@@ -16,6 +16,8 @@ enum script_link {
     SCRIPT_LINK_KNOWN /**< the store has it */
 };
 
+/** The script's absolute path, with its links. @owns the caller */
+char *script_link_path(const struct source_text *s);
 /** @return 0, MILL_EIO */
 int script_link_find(struct store *store, const struct source_text *s, enum script_link *link,
                      struct error *e);

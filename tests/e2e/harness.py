@@ -29,6 +29,8 @@ WAIT_S = 120
 DEADLINE_S = 600  # for a whole test; see Watch
 DEADLINE_SLOW_S = 90 * 60
 socket.setdefaulttimeout(TIMEOUT_S)  # a peer that never comes must not hold a test for ever
+# Neither the machine's services nor the jobs of other tests are found by their names.
+os.environ["TIDEMILL_SERVICES"] = "/nonexistent"
 
 
 def program(variable, path):

@@ -71,6 +71,17 @@ end
 
 function M.is_regular_file(path) return path ~= "/dev/zero" end
 function M.real_path(path) return "/real/" .. path end
+function M.services() return "/services" end
+function M.running_jobs() return M.answers.running or {} end
+function M.act_as_owner() return false end
+function M.stay_owner() end
+function M.leave_owner() end
+function M.with_reach(_, f, ...) return f(...) end
+function M.set_variable() end
+
+--- answers.places = {[data] = what engine.look_at gives}
+function M.look_at(data) return (M.answers.places or {})[data] end
+
 function M.past() return M.answers.past end
 
 local PREFIX = { error = "", warn = "warning: ", info = "", debug = "debug: " }

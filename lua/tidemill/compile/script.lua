@@ -15,6 +15,12 @@ local traversal = require "tidemill.values.traversal"
 
 local M = {}
 
+--- Where a script's modules are: beside it, and if it is a link, beside what that leads to.
+function M.module_folders(path)
+   local own, linked = path:match("^(.*/)") or "", beside.script_folder(path)
+   return { own, linked ~= own and linked or nil }
+end
+
 --- Find a module beside the script. Only the first state that loads it reads the file. The others
 --- get the same text, even if the file was changed since.
 local function make_finder(spec)
@@ -23,12 +29,17 @@ local function make_finder(spec)
       if known then return known.text, known.path end
       if not spec.read_file or not name:match("^[%w_]+[%w_.]*$") then return nil end
       local relative = name:gsub("%.", "/")
-      for _, path in ipairs { relative .. ".lua", relative .. "/init.lua" } do
-         path = (spec.path:match("^(.*/)") or "") .. path
-         local text = spec.read_file(path)
-         if text then
-            spec.modules[name] = { text = text, path = path }
-            return text, path
+      local folders = M.module_folders(spec.path)
+      for i, folder in ipairs(folders) do
+         for _, file in ipairs { relative .. ".lua", relative .. "/init.lua" } do
+            local path = folder .. file
+            local given = spec.files and spec.files[file]
+            local text = spec.read_file(path)
+            if given then text = (text or i == #folders) and given end
+            if text then
+               spec.modules[name] = { text = text, path = path }
+               return text, path
+            end
          end
       end
    end
@@ -105,6 +116,7 @@ end
 ---   allow      table {[name] = true}, from --allow
 ---   control    lightuserdata of the state's control block, or nil
 ---   read_file  function(path) -> text, or nil
+---   files      table {[path beside the script] = text} of modules that were read already; or nil
 ---   call       function like xpcall that also stops an endless script, or nil
 ---   steps      string, operators whose records are to be seen, or nil
 ---   is_foreign boolean, whether it is from another instance; then it cannot add to `allow`

@@ -1,5 +1,7 @@
 --- The command line.
 local engine = require "tidemill.engine"
+local finding = require "tidemill.tools.finding"
+local named_script = require "tidemill.tools.named_script"
 local parser = require "tidemill.tools.parser"
 
 local M = {}
@@ -46,8 +48,27 @@ local function make_spec(options, known_text)
 end
 M.make_spec = make_spec
 
---- Find the data directory for --stored. SCRIPT is the job's name, or a file that must run, because
---- the script contains the name.
+--- The data directory of a script's job. @return string? data, string? err, integer? exit code
+local function data_of_script(options)
+   local data, err, code = finding.find_by_script(options.script)
+   if data or err then return data, err, code end
+   local spec
+   spec, err = make_spec(options)
+   if not spec then return nil, ("%s; with --stored give the job's name, or --data"):format(err) end
+   local name = finding.name_in(spec.text)
+   if not (name and finding.is_strangers(name)) then
+      local ok, launch, plan = pcall(require("tidemill.tools.launch").prepare, spec)
+      if not ok then
+         return nil, ("%s\nWith --stored give the job's name, or --data"):format(launch)
+      end
+      name = plan.name
+   end
+   data, err, code = finding.find(options, name)
+   if err then return nil, err, code end
+   return data or ".tidemill/" .. name
+end
+
+--- Find the data directory for --stored. SCRIPT is the job's name, or a file that has the name.
 ---@return string? data, string? err
 local function stored_data(options)
    if options.data then return options.data end
@@ -56,15 +77,49 @@ local function stored_data(options)
    if engine.real_path(named .. "/store") or engine.real_path(named .. "/swap") then
       return named
    end
-   local spec, err = make_spec(options)
-   if not spec then
-      return nil, ("%s; with --stored give the job's name, or --data"):format(err)
+   if not options.script:find("%.lua$") then
+      local data, err = finding.find(options, options.script)
+      if data or err then return data, err end
    end
-   local ok, launch, plan = pcall(require("tidemill.tools.launch").prepare, spec)
-   if not ok then
-      return nil, ("%s\nWith --stored give the job's name, or --data"):format(launch)
+   return data_of_script(options)
+end
+
+--- Root runs a job as the owner of its data directory. @return string? err, integer? exit code
+local function become_owner(options, data)
+   local job = { data = data }
+   local ok, err, code = finding.act(job)
+   if not ok then return err, code end
+   if job.owner and not options.owner then
+      message(("running as the user %s, who owns %s"):format(job.owner, data), "info")
+      local folder = finding.notes(data).folder
+      if folder and engine.real_path(folder) ~= engine.real_path(".") then
+         message(("the job last ran in %s, but its relative paths begin here now"):format(folder),
+            "warn")
+      end
+      options.owner = job.owner
+      options.texts = not options.stored and named_script.read(options.script) or nil
    end
-   return ".tidemill/" .. plan.name
+   engine.stay_owner()
+end
+
+--- Like make_spec, but root becomes the owner first if it can tell who that is.
+---@return table? spec, string? err, integer? exit code
+local function make_file_spec(options)
+   local data = options.data
+   if not data then
+      local spec, err = make_spec(options)
+      local name = spec and finding.name_in(spec.text)
+      data = name and ".tidemill/" .. name
+      if not (data and (engine.look_at(data) or {}).stranger) then return spec, err end
+   end
+   local err, code = become_owner(options, data)
+   if err then return nil, err, code end
+   local texts = options.texts or {}
+   options.texts = nil -- --watch reads the files again
+   local spec
+   spec, err = make_spec(options, texts.text)
+   if spec then spec.files = texts.files end
+   return spec, err
 end
 
 --- Add the stored values that the command line does not give.
@@ -79,20 +134,31 @@ end
 local function make_stored_spec(options)
    local data, err = stored_data(options)
    if not data then return nil, err, 2 end
+   local is_elsewhere = not options.data and not data:find("^%.tidemill/")
+   local folder = is_elsewhere and finding.notes(data).folder
+   if folder then
+      data = finding.absolute(data)
+      if not finding.enter(folder) then
+         return nil, ("cannot go to the job's working folder %s; to run it in this one, add "
+            .. "--data %s"):format(folder, data), 2
+      end
+   end
    local stored, code
+   err, code = become_owner(options, data)
+   if err then return nil, err, code end
    stored, err, code = engine.stored(data, options.stored)
    if not stored then return nil, err, code end
    options.data = data
    local spec
    spec, err = make_spec(options, stored.text)
    if not spec then return nil, err, 2 end
-   spec.path, spec.modules = stored.path, stored.modules
+   spec.path, spec.modules = finding.script_of(data, stored.path), stored.modules
    for _, field in ipairs { "args", "overrides", "allow" } do
       add_stored(spec[field], stored[field])
    end
    if options.is_withdrawn then
       local is_same_file = options.script:match("[^/]*$") == stored.path:match("[^/]*$")
-      spec.path = is_same_file and options.script or stored.path
+      spec.path = is_same_file and options.script or spec.path
       message(("%s was withdrawn, and has not changed since, so the job runs the version that it "
          .. "went back to. To run the file, add --adopt %s"):format(options.script, options.script),
          "warn")
@@ -154,7 +220,7 @@ local commands = {}
 ---@return integer exit code, string? message, boolean? stopped, table? spec
 ---@return string? the data directory, if it refuses the script because that was withdrawn
 local function run_version(options)
-   local spec, err, code = (options.stored and make_stored_spec or make_spec)(options)
+   local spec, err, code = (options.stored and make_stored_spec or make_file_spec)(options)
    if not spec then return code or 2, err end
    local launch_module = require "tidemill.tools.launch"
    local ok, launch, plan = pcall(launch_module.prepare, spec)
@@ -163,6 +229,8 @@ local function run_version(options)
    if err then return 2, err end
    warn_about(plan, spec)
    local data = options.data or ".tidemill/" .. plan.name
+   err, code = become_owner(options, data)
+   if err then return code, err end
    local text, stopped, is_withdrawn
    code, text, stopped, is_withdrawn = launch:run {
       shuns_withdrawn = shuns_withdrawn(plan, options),
@@ -275,14 +343,14 @@ function commands.new(options)
 end
 
 --- Give a command about a job its data directory. f returns an exit code (nil: 0) and a message.
-local function with_data(name, f)
+---@param prepare function? see finding.open
+local function with_data(name, f, prepare)
    return function(options)
       if not options.job and not options.data then
          message(name .. ": name the job, or its data directory with --data")
          return 2
       end
-      options.data = options.data or ".tidemill/" .. options.job
-      local code, text = f(options)
+      local code, text = finding.run(options, f, prepare)
       if text then message(text) end
       return code or 0
    end
@@ -347,14 +415,17 @@ end
 function commands.retry(options)
    if options.job and options.job:match("%.lua$") then
       local data, err = stored_data { script = options.job, data = options.data, set = {},
-         option = {}, allow = {} }
+         option = {}, allow = {}, command = "retry" }
       if not data then
          message(err)
          return 2
       end
       options.script, options.job, options.data = options.job, nil, data
    end
-   return with_data("retry", require("tidemill.tools.retrying").main)(options)
+   return with_data("retry", require("tidemill.tools.retrying").main, function()
+      options.texts = options.owner and options.script and named_script.read(options.script)
+      options.script = options.texts and finding.absolute(options.script) or options.script
+   end)(options)
 end
 
 commands.history = with_data("history", function(options)
@@ -379,18 +450,17 @@ end
 local function with_request(name, module, options)
    if options.job and not options.script and options.job:match("%.lua$") then
       local data, err = stored_data { script = options.job, data = options.data, set = options.set,
-         option = options.option, allow = {} }
+         option = options.option, allow = {}, command = name }
       if not data then
          message(err)
          return 2
       end
       options.script, options.data = options.job, data
    end
+   local request, err = reload_request(options)
    return with_data(name, function()
-      local request, err = reload_request(options)
-      if not request then return 2, err end
       return require("tidemill.tools." .. module).main(options, request)
-   end)(options)
+   end, function() return err or named_script.put_into(request) end)(options)
 end
 
 function commands.reload(options)
@@ -470,6 +540,7 @@ function M.main(args)
       print(made:get_help())
       return 2
    end
+   options.words = args
    begin_log(options)
    return commands[options.command](options)
 end

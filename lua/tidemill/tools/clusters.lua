@@ -1,5 +1,6 @@
 --- `tidemill jobs --cluster` shows the clusters that running jobs are instances of.
 local engine = require "tidemill.engine"
+local finding = require "tidemill.tools.finding"
 local printing = require "tidemill.tools.printing"
 
 local M = {}
@@ -78,9 +79,12 @@ end
 --- @return integer exit code, string? message for people
 function M.main(options)
    local root, seen, failure = options.data or ".tidemill", {}, nil
-   for _, job in ipairs(engine.jobs(root)) do
+   for _, job in ipairs(engine.jobs(root, options.data and {} or finding.services())) do
       local cluster, err, code
-      if job.status then cluster, err, code = engine.ask(job.data, "cluster", {}) end
+      if job.status then
+         engine.act_as_owner(job.data)
+         cluster, err, code = engine.ask(job.data, "cluster", {})
+      end
       if err then
          engine.log("error", ("%s: %s"):format(job.data, err))
          failure = code

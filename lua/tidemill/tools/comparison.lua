@@ -1,5 +1,7 @@
 --- `tidemill diff`: what another script would have made of a job's batches.
 local engine = require "tidemill.engine"
+local finding = require "tidemill.tools.finding"
+local named_script = require "tidemill.tools.named_script"
 
 local M = {}
 
@@ -40,7 +42,7 @@ local function warn_if_withdrawn(data, script)
    local versions = engine.ask(data, "history", {}) or {}
    for number, listed in ipairs(versions) do
       local version = listed.is_withdrawn and engine.ask(data, "history", { number = number })
-      local path = script or versions[1].path
+      local path = script or finding.script_of(data, versions[1].path)
       local is_same = version and has_text(path, version.text)
       for _, module in pairs(is_same and version.modules or {}) do
          is_same = is_same and has_text(module.path, module.text)
@@ -57,11 +59,9 @@ end
 ---@param request table the new script, see engine/fork/fork.h
 ---@return integer exit code, string? message
 function M.main(options, request)
-   if request.script then
-      local path = engine.real_path(request.script)
-      if not path then return TROUBLE, ("%s: No such file or directory"):format(request.script) end
-      request.script = path
-   end
+   local unread = named_script.put_into(request)
+   if unread then return TROUBLE, unread end
+   named_script.put_own_into(request, options.data)
    M.warn_about_values(options.data, request)
    warn_if_withdrawn(options.data, request.script)
    return engine.diff(options.data, {

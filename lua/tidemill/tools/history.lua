@@ -1,6 +1,7 @@
 --- `tidemill history JOB` lists the versions of a job's script and what has happened in its past,
 --- shows what changed in the text, and checks that the past is repeatable.
 local engine = require "tidemill.engine"
+local finding = require "tidemill.tools.finding"
 local diff = require "tidemill.tools.diff"
 local printing = require "tidemill.tools.printing"
 
@@ -171,15 +172,16 @@ end
 local function read_files(data)
    local version, err, code = engine.ask(data, "history", { number = 1 })
    if not version then return nil, err, code end
-   local folder = (engine.ask(data, "status", {}) or {}).folder
+   local folder = finding.notes(data).folder or (engine.ask(data, "status", {}) or {}).folder
    local function read(path)
       local is_from_job = folder and folder ~= "" and not path:find("^/")
       path = is_from_job and folder .. "/" .. path or path
       if not engine.is_regular_file(path) then return nil end
       return (require("tidemill.tools.launch").read_file(path))
    end
-   local files = { path = version.path, text = read(version.path), modules = {} }
-   if not files.text then return nil, ("cannot read %s"):format(version.path), 2 end
+   local path = finding.script_of(data, version.path)
+   local files = { path = version.path, text = read(path), modules = {} }
+   if not files.text then return nil, ("cannot read %s"):format(path), 2 end
    for name, module in pairs(version.modules) do
       files.modules[name] = { path = module.path, text = read(module.path) }
    end

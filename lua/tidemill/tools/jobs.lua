@@ -1,5 +1,6 @@
---- `tidemill jobs` lists the jobs that have their data below a folder.
+--- `tidemill jobs` lists the jobs of this folder and the services, or those below another folder.
 local engine = require "tidemill.engine"
+local finding = require "tidemill.tools.finding"
 local printing = require "tidemill.tools.printing"
 
 local M = {}
@@ -7,6 +8,7 @@ local M = {}
 local HEAD = { "JOB", "STATE", "SINCE", "BATCH", "RECORDS", "PID", "SCRIPT" }
 
 local function state_of(job)
+   if job.is_closed then return "private" end
    if not job.status then return job.held and "silent" or "ended" end
    return job.status.paused and "paused" or "runs"
 end
@@ -14,6 +16,7 @@ end
 --- What is known of a job. Its own answer is newer than what its data directory tells.
 local function describe(job)
    local status = job.status or {}
+   if job.is_closed then job.since, job.epoch = nil, nil end
    return {
       job = job.name, data = job.data, state = state_of(job),
       paused = status.paused, since = job.since, pid = status.pid or job.pid or nil,
@@ -26,25 +29,53 @@ local function shown(number) return number and ("%.0f"):format(number) or "-" en
 
 local function row_of(job)
    return {
-      job.job, job.paused and "paused: " .. job.paused or job.state, printing.time(job.since),
+      job.job, job.paused and "paused: " .. job.paused or job.state,
+      job.since and printing.time(job.since) or "-",
       shown(job.epoch), shown(job.records), shown(job.pid),
       job.script and printing.short_path(job.script) or "-",
    }
 end
 
---- @param options table data = the folder or nil, json
+--- The names that commands take. No job is asked. A shell would expand some characters.
+local function print_names()
+   local names = engine.names(".tidemill")
+   for _, data in ipairs(finding.services()) do names[#names + 1] = data:match("[^/]*$") end
+   for _, data in ipairs(finding.elsewhere()) do names[#names + 1] = finding.notes(data).job end
+   table.sort(names)
+   for i, name in ipairs(names) do
+      if name ~= names[i - 1] and name:find("^[%w_\128-\255][%w_.@:\128-\255-]*$") then
+         printing.line(name)
+      end
+   end
+   return 0
+end
+
+--- Jobs of other folders may have the same names.
+local function add_places(rows, jobs)
+   rows[1] = { unpack(HEAD) }
+   for i, row in ipairs(rows) do row[#row + 1] = i == 1 and "DATA" or jobs[i - 1].data end
+end
+
+--- @param options table data = the folder or nil, json, names
 --- @return integer exit code, string? message for people
 function M.main(options)
-   local root = options.data or ".tidemill"
-   local rows = { HEAD }
-   for _, job in ipairs(engine.jobs(root)) do
+   if options.names then return print_names() end
+   local root, others = options.data or ".tidemill", options.data and {} or finding.services()
+   local rows, jobs, note = { HEAD }, engine.jobs(root, others), nil
+   for _, job in ipairs(jobs) do
+      note = job.is_closed and "private jobs are those of other users; sudo shows them" or note
       job = describe(job)
       rows[#rows + 1] = row_of(job)
       if options.json then printing.json(job) end
    end
-   if #rows == 1 then return 0, "no job has its data in " .. root end
+   local elsewhere = options.data and {} or finding.elsewhere()
+   local more = elsewhere[1] and "your jobs in other folders: " .. table.concat(elsewhere, ", ")
+   if #rows == 1 then
+      return 0, "no job has its data in " .. root .. (more and "; " .. more or "")
+   end
+   if others[1] then add_places(rows, jobs) end
    if not options.json then printing.columns(rows) end
-   return 0
+   return 0, note and more and note .. "; " .. more or note or more
 end
 
 return M

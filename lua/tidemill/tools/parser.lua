@@ -101,8 +101,8 @@ end
 --- A command about a job, by its name or its data directory.
 local function add_job_command(parser, name, text)
    local command = parser:command(name, text)
-   command:argument("job", "The job's name."):args("?")
-   command:option("--data", "The data directory (default: .tidemill/<job>).")
+   command:argument("job", "The job's name: one in .tidemill, or a service."):args("?")
+   command:option("--data", "Its data directory, in place of the name.")
    return command
 end
 
@@ -120,6 +120,8 @@ local function add_replay(parser)
       :argname("WHEN")
    replay:option("--operator", "Tell only of the operator with this name or kind."):argname("NAME")
    replay:option("--save-test", "Also write the story to a new file, as a test."):argname("FILE")
+   replay:option("--save-through", "For root: a file for the test, and the folder that it is for.")
+      :args(2):hidden(true)
    replay:flag("--json", "Print a JSON object for each event.")
    replay:flag("--run-unsafe", "Run scripts that allow io, os or ffi: what they do is done again.")
    add_log_options(replay)
@@ -196,7 +198,9 @@ function M.make(has_failpoints)
    repl:flag("--plain", "Turn off colours and line editing.")
 
    local jobs = parser:command("jobs", "List the jobs: their status, start time and progress.")
-   jobs:option("--data", "The folder with their data directories (default: .tidemill).")
+   jobs:option("--data", "The folder with their data directories (default: .tidemill, and "
+      .. "the services in /var/lib/tidemill).")
+   jobs:flag("--names", "Print only their names, for completion."):hidden(true)
    jobs:flag("--cluster", "Show their clusters: the instances, their shards, and the lag.")
    jobs:flag("--json", "Print a JSON object for each job.")
 

@@ -1,15 +1,8 @@
 --- `tidemill reload`: asks a running job to go over to another script, and shows what changes.
 local engine = require "tidemill.engine"
+local named_script = require "tidemill.tools.named_script"
 
 local M = {}
-
---- The job goes by a script's whole path, also in `--adopt moon.lua`.
-local function name_script(request, path)
-   for _, choice in ipairs(request.choices or {}) do
-      if choice[1] == "--adopt" and choice[2] == request.script then choice[2] = path end
-   end
-   request.script = path
-end
 
 --- Through a pipe too, the changes must come before a refusal on standard error.
 local function say(line)
@@ -30,14 +23,13 @@ end
 ---@param request table see engine/reload/reload.h
 ---@return integer exit code, string? message
 function M.main(options, request)
-   if request.script then
-      local path = engine.real_path(request.script)
-      if not path then return 2, ("%s: No such file or directory"):format(request.script) end
-      name_script(request, path)
-   end
+   local unread = named_script.put_into(request)
+   if unread then return 2, unread end
    local epoch, err, code = engine.ask(options.data, "reload", request, say)
    if not epoch then return code, err and add_advice(err, options.data, request) end
-   if not options.check then engine.log("info", ("reloaded, from batch %.0f on"):format(epoch)) end
+   if options.check then return 0 end
+   engine.log("info", ("reloaded, from batch %.0f on"):format(epoch))
+   named_script.warn_of_service(options.data, request)
    return 0
 end
 

@@ -3,6 +3,7 @@
 local comparison = require "tidemill.tools.comparison"
 local engine = require "tidemill.engine"
 local msgpack = require("tidemill.values.records").msgpack
+local named_script = require "tidemill.tools.named_script"
 
 local M = {}
 
@@ -17,8 +18,7 @@ local function run(options, request, arguments)
          return 2, ("%s is about the job's present input or backlog, so it cannot be part of a "
             .. "repair; give it to a reload or a start first"):format(choice[1])
       end
-      local is_script = choice[1] == "--adopt" and request.script
-         and engine.real_path(choice[2]) == request.script
+      local is_script = choice[1] == "--adopt" and choice[2] == request.script
       if CHOICES[choice[1]] and not is_script then choices[#choices + 1] = choice end
    end
    -- Whoever names a script and agrees to its difference means it to be the job's.
@@ -44,11 +44,11 @@ function M.main(options, request)
    if options.test then
       return 2, "--test cannot be used with --since; run `tidemill test` on the script first"
    end
-   local path = request.script and engine.real_path(request.script)
-   if request.script and not path then
-      return 2, ("%s: No such file or directory"):format(request.script)
-   end
-   request.script, request.check = path, nil
+   local unread = named_script.put_into(request)
+   if unread then return 2, unread end
+   named_script.put_own_into(request, options.data)
+   request.check = nil
+   named_script.warn_of_service(options.data, request)
    comparison.warn_about_values(options.data, request)
    return run(options, request, { since = options.since })
 end

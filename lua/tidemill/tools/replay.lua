@@ -1,5 +1,6 @@
 --- `tidemill replay`: the story of one key, from a fork.
 local engine = require "tidemill.engine"
+local finding = require "tidemill.tools.finding"
 local printing = require "tidemill.tools.printing"
 local records = require "tidemill.values.records"
 local saved_test = require "tidemill.tools.replay.saved_test"
@@ -131,14 +132,37 @@ local function new_listener(options, test)
    return listener
 end
 
+local function report_saved(path, err)
+   if err then return 1, "no test was saved: " .. err end
+   engine.log("info", "the test is saved; run it with: tidemill test " .. path)
+   return 0
+end
+
+--- Making a test runs the script. So a process does that which has no way back to root's rights.
+local function save_for_root(options)
+   local path = finding.absolute(options.save_test)
+   local folder = engine.with_reach(path, engine.real_path, path:match("^(.*/)"))
+   if not folder then return report_saved(path, path .. ": its folder does not exist") end
+   finding.leave_closed_folder(options)
+   local through = os.tmpname()
+   local code = engine.run_command { "replay", "--data", options.data, "--save-through", through,
+      folder, unpack(options.words, 2) }
+   local text, err = require("tidemill.tools.launch").read_file(through)
+   os.remove(through)
+   if code ~= 0 then return code end
+   return report_saved(options.save_test,
+      err or engine.with_reach(path, saved_test.write_file, path, text, "wbx"))
+end
+
 ---@param options table data, key, operator, since, json, save_test, run_unsafe
 ---@return integer exit code, string? message
 function M.main(options)
    if not options.key then return 2, "replay: name a key with --key" end
-   if options.save_test and engine.real_path(options.save_test) then
-      return 2, ("--save-test: %s exists; remove it, or name another file")
-         :format(options.save_test)
+   local path = not options.save_through and options.save_test
+   if path and engine.with_reach(path, engine.real_path, path) then
+      return 2, ("--save-test: %s exists; remove it, or name another file"):format(path)
    end
+   if path and options.owner then return save_for_root(options) end
    local test = options.save_test and saved_test.new(options.key)
    local listener = new_listener(options, test)
    local code, text = engine.replay(options.data, {
@@ -154,9 +178,9 @@ function M.main(options)
    end
    listener.finish()
    if not test then return 0 end
-   local err = test.save(options.save_test, listener.script, listener.span)
-   if err then return 1, "no test was saved: " .. err end
-   engine.log("info", "the test is saved; run it with: tidemill test " .. options.save_test)
+   local through = options.save_through or {}
+   local err = test.save(through[1] or path, listener.script, listener.span, through[2])
+   if err or path then return report_saved(path, err) end
    return 0
 end
 

@@ -1,6 +1,7 @@
 --- `tidemill retry` feeds a job's dead letters in again. A running job does that itself. For a
 --- stopped one this process runs the job's script, on nothing but the letters.
 local engine = require "tidemill.engine"
+local finding = require "tidemill.tools.finding"
 local printing = require "tidemill.tools.printing"
 
 local count = printing.count
@@ -105,11 +106,15 @@ end
 local function read_spec(options, is_withdrawn)
    local spec, err, code = engine.stored(options.data, 1)
    if not spec then return nil, err, code end
-   local path = options.script or printing.short_path(spec.canonical or spec.path)
-   local text = not is_withdrawn and require("tidemill.tools.launch").read_file(path)
+   local path = options.script
+      or printing.short_path(finding.script_of(options.data, spec.canonical or spec.path))
+   local named = options.texts or {}
+   local text = not is_withdrawn
+      and (named.text or require("tidemill.tools.launch").read_file(path))
    return {
       path = path, text = text or spec.text, modules = not text and spec.modules or nil,
       args = spec.args, overrides = spec.overrides, allow = spec.allow, time_ms = os.time() * 1000,
+      files = named.files,
    }, not text
 end
 
@@ -131,18 +136,18 @@ end
 local function go_to_job(options)
    local data = engine.real_path(options.data)
    local is_here = options.data:gsub("^%./", ""):find("^%.tidemill/")
-   local folder = data and not is_here and engine.job_folder(data)
-   if not folder or folder == engine.real_path(".") then return end
-   local script = options.script and engine.real_path(options.script)
-   if engine.change_folder(folder) then options.data, options.script = data, script end
+   local folder = data and not is_here and finding.folder_of(data)
+   if not folder or engine.real_path(folder) == engine.real_path(".") then return end
+   local script = options.script and finding.absolute(options.script)
+   if finding.enter(folder) then options.data, options.script = data, script end
 end
 
 --- The job runs the texts that it has loaded, whatever their files have.
 local function warn_of_edits(options)
    local now = engine.ask(options.data, "history", { number = 1 })
-   local folder = now and now.text and engine.job_folder(options.data)
+   local folder = now and now.text and finding.folder_of(options.data)
    if not folder then return end
-   local files = { now }
+   local files = { { path = finding.script_of(options.data, now.path), text = now.text } }
    for _, module in pairs(now.modules or {}) do files[#files + 1] = module end
    for _, file in ipairs(files) do
       local path = file.path:find("^/") and file.path or folder .. "/" .. file.path

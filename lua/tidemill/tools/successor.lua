@@ -25,6 +25,8 @@ local function find_text(request, known)
       spec.text, spec.modules, spec.steps = known.text, known.modules, request.steps
    elseif request.stored then
       spec.text, spec.modules, spec.steps = known.text, known.modules, known.steps
+   elseif request.texts then
+      spec.text, spec.files = request.texts.text, request.texts.files
    else
       local err
       if not engine.is_regular_file(spec.path) then

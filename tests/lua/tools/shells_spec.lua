@@ -6,7 +6,7 @@ local shells = require "tidemill.tools.shells"
 for _, shell in ipairs { "bash", "zsh", "fish" } do
    it(shell .. " has commands, options and jobs", function()
       local text = shells.completion(shell)
-      for _, wanted in ipairs { "backup", "keep-open", "ls .tidemill", "web_traffic" } do
+      for _, wanted in ipairs { "backup", "keep-open", "tidemill jobs --names", "web_traffic" } do
          assert.truthy(text:find(wanted, 1, true), wanted)
       end
       assert.is_nil(text:find("supervised", 1, true))

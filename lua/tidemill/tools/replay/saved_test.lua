@@ -312,8 +312,9 @@ local function script_file(span)
    end
 end
 
-local function write_file(path, text)
-   local file, err = io.open(path, "wb")
+--- @return string? err
+function M.write_file(path, text, mode)
+   local file, err = io.open(path, mode or "wb")
    if not file then return err end
    local is_written, why = file:write(text)
    local is_closed, why_not_closed = file:close()
@@ -335,9 +336,11 @@ function M.new(key)
       if #events > EVENTS_MAX or bytes > BYTES_MAX then events = nil end
    end
 
-   function test.save(path, script, span)
+   --- @param folder string? where the file is to be in the end; by default where it is
+   function test.save(path, script, span, folder)
       if not events then return "the story is too long for a test; give a later --since" end
-      local folder, file = engine.real_path(path:match("^(.*/)") or "."), script_file(span)
+      local file = script_file(span)
+      folder = folder or engine.real_path(path:match("^(.*/)") or ".")
       if not folder then return ("%s: its folder does not exist"):format(path) end
       engine.dismiss_doubts()
       local text, err = make_text(key, events, script, span.folder, path)
@@ -347,7 +350,7 @@ function M.new(key)
             :format(printing.short_path(file)))
       end
       local head = tester.write_head(path_from(folder, file), script.args, script.overrides)
-      return write_file(path, head .. "\n" .. text)
+      return M.write_file(path, head .. "\n" .. text)
    end
    return test
 end

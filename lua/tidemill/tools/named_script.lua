@@ -1,0 +1,90 @@
+--- A script that a command names for a job. The job may be unable to read its file: it may be
+--- another user's, or run in a sandbox. So the command reads it, and the modules beside it.
+local engine = require "tidemill.engine"
+local finding = require "tidemill.tools.finding"
+local launch = require "tidemill.tools.launch"
+local module_folders = require("tidemill.compile.script").module_folders
+
+local M = {}
+
+local BYTES_MAX = 768 * 1024 -- a request has 1 MiB; the job reads larger files itself
+
+local function read(path)
+   return engine.with_reach(path, function()
+      if not engine.is_regular_file(path) then return nil, path .. ": not a regular file" end
+      return launch.read_file(path)
+   end)
+end
+
+--- Nothing may run with root's rights, so this goes by the words `require "name"`.
+local function add_modules(files, folders, text)
+   for name in text:gmatch("require[%s(,]*[\"']([%w_][%w_.]*)[\"']") do
+      for _, ending in ipairs { ".lua", "/init.lua" } do
+         local file = name:gsub("%.", "/") .. ending
+         for _, folder in ipairs(folders) do
+            local module = not files[file] and read(folder .. file)
+            if module then
+               files[file] = module
+               add_modules(files, folders, module)
+            end
+         end
+      end
+   end
+end
+
+--- @return table? {text=, files = the modules' texts by their paths beside it}, string? err
+function M.read(path)
+   local text, err = read(path)
+   if not text then return nil, err end
+   local files = {}
+   add_modules(files, engine.with_reach(path, module_folders, path), text)
+   return { text = text, files = files }
+end
+
+local function size_of(script)
+   local size = #script.text
+   for file, text in pairs(script.files) do size = size + #file + #text end
+   return size
+end
+
+local function put_texts(request, path)
+   local script = M.read(path)
+   if script and size_of(script) <= BYTES_MAX then request.texts = script end
+end
+
+--- Give a request (engine/reload/reload.h) the whole path of its script, and its texts.
+---@return string? err
+function M.put_into(request)
+   if not request.script or request.texts then return nil end
+   local path = engine.with_reach(request.script, engine.real_path, request.script)
+   if not path then
+      return select(2, read(request.script)) or request.script .. ": No such file or directory"
+   end
+   for _, choice in ipairs(request.choices or {}) do
+      local is_script = choice[1] == "--adopt"
+         and engine.with_reach(choice[2], engine.real_path, choice[2]) == path
+      if is_script then choice[2] = path end
+   end
+   put_texts(request, request.script)
+   request.script = path
+end
+
+--- The past runs in the folder where it ran. If the job entered that by a link, its own script is
+--- where the link leads now.
+function M.put_own_into(request, data)
+   local notes = not request.script and finding.notes(data) or {}
+   if notes.script and notes.folder and engine.real_path(notes.folder) ~= notes.folder then
+      put_texts(request, notes.script)
+   end
+end
+
+--- A service starts with its own file, whatever it was given meanwhile.
+function M.warn_of_service(data, request)
+   local own = request.script and finding.is_service(data) and finding.notes(data).started
+   if own and engine.real_path(own) ~= request.script then
+      engine.log("warn", ("the service starts with %s; copy %s there and reload again, or its "
+         .. "next start will not run it"):format(own, request.script))
+   end
+end
+
+return M

@@ -1,0 +1,117 @@
+"""Root uses commands on the job of another user: it acts as that user, but for files that it names.
+These tests need root."""
+import os
+
+from harness import check, check_equal, test
+from services import AS_NOBODY, NOBODY, Service, text
+
+READING = [("stats",), ("why",), ("errors",), ("history", "--check"), ("state",),
+           ("diff", "--since", "all"), ("replay", "--key", "a")]
+
+
+def heavier(place):
+    place.write("home/weight.lua", "return 10")
+    place.write("home/new.lua", text("w", before='local w = require "weight"'))
+
+
+@test(sample=0)
+def root_leaves_no_files_in_a_job_that_runs(place):
+    s = Service(place, is_strangers=True)
+    job = s.start()
+    s.feed("a", 1)
+    for name, *options in [*READING, ("attach", "-e", 'past("sums"):count()'), ("retry",),
+                           ("state", "sums", "b", "--set", "5"), ("reload",)]:
+        s.command(name, "shop", *options).exits(0)
+    check(b" runs " in s.command("jobs").exits(0).out, "it is not listed as running")
+    heavier(place)
+    s.command("diff", "shop", "new.lua", "--since", "all").exits(1)
+    s.command("reload", "shop", "new.lua", "--adopt", "new.lua").exits(0).says("service starts")
+    s.feed("a", 11)
+    s.command("undo", "shop", "--repair", "--yes").exits(0)
+    s.feed("a", 3)
+    s.command("stop", "shop").exits(0)
+    job.wait().exits(0)
+    s.check_owners()
+
+
+@test
+def root_leaves_no_files_in_a_job_that_has_stopped(place):
+    s = Service(place, is_strangers=True)
+    s.put("a")
+    s.begin("--once").wait().exits(0)
+    s.command("history", "shop").exits(0)
+    s.put("a")
+    s.command("run", "--once", "--data", s.data, s.script, cwd=s.folder).exits(0).says(
+        "running as the user nobody")
+    s.check_owners()
+    s.put("a")
+    s.begin("--once").wait().exits(0)
+    check_equal(s.sums(), {"a": 3}, "sums")
+
+
+@test(sample=0)
+def files_that_root_names_may_be_in_its_own_folder(place):
+    s = Service(place, is_strangers=True)
+    s.put("a")
+    s.begin("--once").wait().exits(0)
+    s.command("replay", "shop", "--key", "a", "--save-test", "a.case").exits(0)
+    s.command("test", "a.case").exits(0)
+    s.command("replay", "shop", "--key", "b", "--save-test", "b.case").exits(1)
+    heavier(place)
+    s.command("reload", "shop", "new.lua", "--since", "all", "--yes").exits(0)
+    check_equal(s.sums(), {"a": 10}, "sums")
+    s.command("state", "shop", "--export", "states").exits(0)
+    s.command("state", "shop", "sums", "a", "--delete").exits(0)
+    s.command("state", "shop", "--import", "states").exits(0)
+    s.put("a")
+    s.command("run", "--once", "--stored", "shop").exits(0)
+    check_equal(s.sums(), {"a": 20}, "sums")
+    s.command("retry", "shop").exits(0)
+    s.check_owners()
+    check_equal({p.name: p.stat().st_uid for p in s.home.iterdir()},
+                dict.fromkeys(["a.case", "new.lua", "states", "weight.lua"], 0), "root's files")
+
+
+@test(sample=0)
+def scripts_and_links_of_the_jobs_user_do_not_get_the_rights_of_root(place):
+    note = place / "home/note"
+    s = Service(place, is_strangers=True, script=text(before=f'io.open("{note}", "w")'))
+    s.put("a")
+    s.begin("--once", "--allow", "io").wait().exits(0)
+    s.command("run", "--once", "--stored", "shop").exits(0)
+    s.command("run", "--once", "--allow", "io", "--data", s.data, s.script, cwd=s.folder).exits(0)
+    s.command("diff", s.script, "--since", "all", "--run-unsafe").exits(0)
+    s.command("replay", "shop", "--key", "a", "--run-unsafe", "--save-test", "a.case").exits(0)
+    check(not note.exists(), "the script has written to root's folder")
+    note.write_text("root's")
+    (s.folder / "states").symlink_to(note)
+    s.command("state", "shop", "--export", s.folder / "states").exits(1).says(
+        "Permission denied. Root acts as the job's user, nobody")
+    (s.data / "LOCK").unlink()
+    (s.data / "LOCK").symlink_to(note)
+    s.command("history", "shop").exits(1)
+    check_equal(note.read_text(), "root's", "root's file")
+
+
+@test(sample=0)
+def a_start_names_the_files_of_root_and_the_way_on(place):
+    s = Service(place, is_strangers=True)
+    s.put("a")
+    s.begin("--once").wait().exits(0)
+    left = s.data / "store/CURRENT"
+    os.chown(left, 0, 0)
+    left.chmod(0o600)
+    s.begin("--once").wait().exits(3).says("store/CURRENT", f"chown -R nobody {s.data}")
+    left.chmod(0o644)  # it can be read and replaced
+    s.begin("--once").wait().exits(0)
+
+
+@test(sample=0)
+def another_user_is_told_whose_job_it_is(place):
+    s = Service(place, is_strangers=True)
+    s.start()
+    other = {**AS_NOBODY, "user": NOBODY - 1, "cwd": place.folder}
+    s.command("stats", "shop", **other).exits(1).says("belongs to the user nobody.*sudo")
+    check(b" private " in s.command("jobs", **other).exits(0).says("sudo").out, "it is not listed")
+    s.data.chmod(0o750)
+    s.command("stop", "shop", **other).exits(3).says("belongs to the user nobody.*sudo")
