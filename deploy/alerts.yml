@@ -282,3 +282,34 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} keeps less of its past than it should, so repairs reach less far."
           remedy: Make room on the disk, raise keep_max, or lower keep.
+
+  - name: tidemill-tls
+    rules:
+      # The job judges what is soon, because some certificates last only for days.
+      - alert: TidemillCertificateNotRenewed
+        expr: tidemill_troubles{kind="certificate"} > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "A certificate of {{ $labels.instance }} expires soon, or its new files are unusable."
+          remedy: >-
+            `tidemill why {{ $labels.instance }}` names it. Renew the files. If they come by
+            LoadCredential=, restart the job too.
+
+      - alert: TidemillCertificateExpires
+        expr: >-
+          tidemill_tls_certificate_expiry_timestamp_seconds - time() < 24 * 3600
+          and on (job, instance) tidemill_troubles{kind="certificate"} > 0
+        for: 15m
+        labels: { severity: critical }
+        annotations:
+          summary: "The certificate of {{ $labels.listener }} of {{ $labels.instance }} has less than a day."
+          remedy: Renew it now. Clients refuse an expired one, and the job does not start with it.
+
+      - alert: TidemillHandshakesFail
+        expr: rate(tidemill_tls_failed_handshakes_total[15m]) > rate(tidemill_tls_handshakes_total[15m])
+        for: 20m
+        labels: { severity: warning }
+        annotations:
+          summary: "Most clients of {{ $labels.listener }} of {{ $labels.instance }} fail to connect."
+          remedy: The job's log names each client's address and the reason.

@@ -12,18 +12,21 @@ import subprocess
 import yaml
 from prometheus_client.parser import text_string_to_metric_families
 
+from certificates import Authority
 from harness import REPOSITORY, check, check_equal, test
 from served import NOON_MS, Served
 
 RULES = REPOSITORY / "deploy/alerts.yml"
 MINUTES = 120  # of each story; the alerts are those at its end
 GIB = 2**30
+DAY = 24 * 3600
 
 JOB = """local mill = require "tidemill"
 local job = mill.job("shop", { batch = "200ms", workers = 1 })
 local names = mill.table("names.csv", { key = "item", format = "csv" })
 job:file_stream("in", { format = "json" })
-   :union(job:listen("http://127.0.0.1:0/sales"))
+   :union(job:listen("https://127.0.0.1:0/sales",
+      { tls = { certificate_file = "server.pem", key_file = "server.key" } }))
    :event_time("time")
    :lookup("item", { file = "empty.db", query = "SELECT 1 AS n WHERE ? <> ''" })
    :key_by("item")
@@ -63,6 +66,7 @@ WELL = {
     "disk_size_bytes": steady(100 * GIB),
     "disk_free_bytes": steady(50 * GIB),
 }
+EXPIRY = "tls_certificate_expiry_timestamp_seconds"
 NO_BATCHES = {"last_batch_timestamp_seconds": steady(1)}
 
 # The alerts that fire, and the series that differ from WELL.
@@ -122,6 +126,11 @@ STORIES = [
     ("", {"disk_free_bytes": rising(-GIB / 1000, begin=20 * GIB)}),
     ("PastShortened", {"past_cuts_total": lately(5, 1)}),
     ("PastShortened", {"past_drops_total": lately(5, 1)}),
+    ("CertificateNotRenewed", {trouble("certificate"): steady(1), EXPIRY: steady(10 * DAY)}),
+    ("CertificateNotRenewed CertificateExpires", {trouble("certificate"): steady(1), EXPIRY: steady(DAY)}),
+    ("", {EXPIRY: steady(DAY)}),
+    ("HandshakesFail", {"tls_failed_handshakes_total": rising(1)}),
+    ("", {"tls_failed_handshakes_total": rising(1), "tls_handshakes_total": rising(9)}),
 ]
 
 
@@ -138,6 +147,7 @@ def promtool(place, *words):
 
 def scrape(place):
     """The samples of a job that is well, as (name, labels, value), if a rule names them."""
+    Authority(place)
     (place / "in").mkdir()
     place.write("in/1.json", json.dumps({"time": NOON_MS, "item": "tea"}) + "\n")
     place.write("names.csv", "item,name\ntea,Tea\n")
