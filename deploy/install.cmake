@@ -21,7 +21,7 @@ install(CODE [[
          "$ENV{DESTDIR}${CMAKE_INSTALL_PREFIX}/lib/systemd/system/${unit}" @ONLY ${readable})
    endforeach()]])
 install(FILES deploy/systemd/sysusers.conf DESTINATION lib/sysusers.d RENAME tidemill.conf)
-install(FILES deploy/alerts.yml DESTINATION ${CMAKE_INSTALL_DATADIR}/tidemill OPTIONAL)
+install(FILES deploy/alerts.yml DESTINATION ${CMAKE_INSTALL_DATADIR}/tidemill)
 install(CODE "set(program \"${CMAKE_CROSSCOMPILING_EMULATOR}\")
    list(APPEND program \"$<TARGET_FILE:tidemill>\")")
 # Shells complete what the program's own parser knows. Debian's zsh looks elsewhere below /usr.
