@@ -17,6 +17,11 @@ NSPAWN = ["systemd-nspawn", "--quiet", "--private-network", "--register=no", "--
 ENVIRONMENT = {"PATH": "/usr/sbin:/usr/bin", "LANG": "C.UTF-8", "DEBIAN_FRONTEND": "noninteractive"}
 
 
+def may_run_containers():
+    probe = ["unshare", "--mount", "--net", "--pid", "--fork", "--mount-proc", "true"]
+    return os.geteuid() == 0 and subprocess.run(probe, capture_output=True).returncode == 0
+
+
 def make_root(folder, packages):
     subprocess.run([REPOSITORY / "tools/debian-root", folder, "systemd", "dbus", "sudo", *packages],
                    check=True)
