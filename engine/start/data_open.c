@@ -29,7 +29,7 @@ static int make_private(const struct data_folder *d, struct error *e)
 static int open_folder(struct data_folder *d, const char *script, bool fresh, struct error *e)
 {
     int rc = make_private(d, e);
-    rc = rc == 0 ? foreign_files_check(d->path, e) : rc;
+    rc = rc == 0 ? foreign_files_check(d->path, script != NULL, e) : rc;
     rc = rc == 0 ? lock_file_take(d->path, script, &d->lock, e) : rc;
     rc = rc == 0 ? backup_check(d, e) : rc;
     rc = rc == 0 ? store_swap_recover(d, e) : rc;

@@ -1,5 +1,6 @@
 #include "start/foreign_files.h"
 
+#include <errno.h>
 #include <inttypes.h>
 #include <limits.h>
 #include <stdlib.h>
@@ -70,14 +71,19 @@ static int visit(void *context, const char *name)
     return 0;
 }
 
-int foreign_files_check(const char *data, struct error *e)
+int foreign_files_check(const char *data, bool is_start, struct error *e)
 {
     struct stat s;
     char real[PATH_MAX];
     struct found f = {.count = 0};
     struct visit top = {&f, data, 0};
-    if (stat(data, &s) == 0 && s.st_uid == geteuid() && s.st_uid != 0) {
+    if (geteuid() == 0 || stat(data, &s) != 0) {
+        return 0;
+    }
+    if (s.st_uid == geteuid()) {
         (void)disk_list(&disk_real, data, visit, &top, NULL);
+    } else if (is_start && s.st_uid == 0 && access(data, W_OK | X_OK) != 0 && errno == EACCES) {
+        add(&f, data, s.st_uid);
     }
     if (f.count == 0) {
         return 0;
@@ -89,7 +95,7 @@ int foreign_files_check(const char *data, struct error *e)
     OWNED char *ours = owner_name(geteuid());
     OWNED char *folder = text_shell_word(realpath(data, real) != NULL ? real : data);
     return error_set(e, MILL_EREFUSED,
-                     "the user %s cannot use what %s has left in the data directory: %s%s; as "
-                     "root, type: chown -R %s %s",
-                     ours, theirs, names, more != NULL ? more : "", ours, folder);
+                     "the user %s cannot use what belongs to %s: %s%s; to give the job to %s, "
+                     "type as root: chown -R %s %s",
+                     ours, theirs, names, more != NULL ? more : "", ours, ours, folder);
 }

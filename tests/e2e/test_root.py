@@ -104,6 +104,8 @@ def a_start_names_the_files_of_root_and_the_way_on(place):
     s.begin("--once").wait().exits(3).says("store/CURRENT", f"chown -R nobody {s.data}")
     left.chmod(0o644)  # it can be read and replaced
     s.begin("--once").wait().exits(0)
+    os.chown(s.data, 0, 0)
+    s.begin("--once").wait().exits(3).says("belongs to root", f"chown -R nobody {s.data}")
 
 
 @test(sample=0)

@@ -1,5 +1,5 @@
 --- Finds the data directory of the job that a command names, and lets root act as its owner.
---- The order is in docs/reference/running.md.
+--- The order is in docs/reference/finding.md.
 local engine = require "tidemill.engine"
 
 local M = {}
@@ -218,7 +218,7 @@ end
 ---@return boolean? ok, string? message, integer? exit code
 function M.act(options)
    local place = engine.look_at(options.data)
-   if place and place.is_closed and place.stranger then
+   if options.command and place and place.is_closed and place.stranger then -- a start says more
       return nil, whose(options.data, place), 1
    end
    local owner, err, code = engine.act_as_owner(options.data)
