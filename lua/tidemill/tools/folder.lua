@@ -9,7 +9,7 @@ local REPEATED = { "set", "option", "allow" }
 local SINGLE = { "jit", "log_level", "log_format" }
 local KNOWN = {
    command = true, run = true, script = true, quiet = true, clock = true, watch = true,
-   shows_status = true,
+   shows_status = true, words = true,
 }
 for _, name in ipairs(REPEATED) do KNOWN[name] = true end
 for _, name in ipairs(SINGLE) do KNOWN[name] = true end
