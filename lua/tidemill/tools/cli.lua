@@ -388,9 +388,10 @@ commands.attach = with_data("attach", function(options)
    return require("tidemill.tools.attached").main(options)
 end)
 
-commands.health = with_data("health", function(options)
-   return require("tidemill.tools.health").main(options)
-end)
+function commands.health(options)
+   local main = require("tidemill.tools.health").main
+   return ((options.job or options.data) and with_data("health", main) or main)(options)
+end
 
 commands.stop = with_data("stop", function(options) return engine.stop(options.data) end)
 

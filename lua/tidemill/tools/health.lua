@@ -5,10 +5,26 @@ local printing = require "tidemill.tools.printing"
 
 local M = {}
 
----@param options table of the command line: data, timeout (s), json
+--- The check of an image cannot know the names of its jobs. @return as engine.health
+local function health_of_all(timeout_ms)
+   local running = engine.running_jobs()
+   if #running == 0 then return "stopped", "no job of this user runs" end
+   for _, data in ipairs(running) do
+      local state, reason = engine.health(data, timeout_ms)
+      if state ~= "healthy" then return state, ("%s: %s"):format(data, reason) end
+   end
+   return "healthy"
+end
+
+---@param options table of the command line: data (without it, all jobs), timeout (s), json
 ---@return integer exit code
 function M.main(options)
-   local state, reason = engine.health(options.data, options.timeout * 1000)
+   local state, reason
+   if options.data then
+      state, reason = engine.health(options.data, options.timeout * 1000)
+   else
+      state, reason = health_of_all(options.timeout * 1000)
+   end
    local is_healthy = state == "healthy"
    if options.json then
       printing.json { healthy = is_healthy, state = state, reason = reason }

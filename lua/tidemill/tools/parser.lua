@@ -269,7 +269,8 @@ function M.make(has_failpoints)
    state:flag("--json", "Print a JSON object for each state.")
 
    local health = add_job_command(parser, "health",
-      "Exit with 0 if a job runs and its batches do not hang, and else with 1.")
+      "Exit with 0 if a job runs and its batches do not hang, and else with 1. Without a name: "
+      .. "all jobs that you run, of which there must be one.")
    health:option("--timeout", "How many seconds the job has to answer (default: 5).", "5")
       :argname("SECONDS"):convert(timeout_of)
    health:flag("--json", "Print the answer as a JSON object.")

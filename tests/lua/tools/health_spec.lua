@@ -20,6 +20,18 @@ describe("health", function()
       assert.same({ 0, "healthy\n" }, ask({}, "healthy"))
    end)
 
+   it("asks all jobs that run if none is named", function()
+      local function of(running)
+         function engine.running_jobs() return running end
+         function engine.health(data) return data == "/b" and "hangs" or "healthy", "it hangs" end
+         local code, out = half.capture(health.main, { timeout = 1 })
+         return { code, out }
+      end
+      assert.same({ 0, "healthy\n" }, of { "/a", "/c" })
+      assert.same({ 1, "not healthy: /b: it hangs\n" }, of { "/a", "/b", "/c" })
+      assert.same({ 1, "not healthy: no job of this user runs\n" }, of {})
+   end)
+
    it("exits with 1 and the reason for any other", function()
       assert.same({ 1, "not healthy: batch 3 hangs\n" }, ask({}, "hangs", "batch 3 hangs"))
       assert.same({ 1, "not healthy: no job runs\n" }, ask({}, "stopped", "no job runs"))
