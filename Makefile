@@ -1,5 +1,6 @@
 # The commands of this project. `make` builds build/tidemill; the rest is in CONTRIBUTING.md.
-.PHONY: all run test test-all test-slow test-bare bench check setup install uninstall package clean
+.PHONY: all run test test-all test-slow test-bare bench check setup install uninstall
+.PHONY: package image clean
 
 MAKEFLAGS += --no-print-directory
 JOBS := $(shell nproc)
@@ -55,6 +56,11 @@ uninstall:
 # A Debian package of the program, in build/. ARCH=arm64 also works on another machine.
 package:
 	@tools/package $(ARCH)
+
+# A container image of that package, in build/.
+image: ARCH ?= $(shell dpkg --print-architecture)
+image: package
+	@tools/image "$$(ls -t build/tidemill_*_$(ARCH).deb | head -n 1)" build/tidemill-$(ARCH).tar
 
 clean:
 	rm -rf build
