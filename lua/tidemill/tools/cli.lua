@@ -268,7 +268,8 @@ local function contradiction(options)
    if options.test and not options.watch then
       return "--test needs --watch; to run the tests alone: tidemill test " .. options.script
    end
-   if not options.http and options.http_host[1] then return "--http-host needs --http" end
+   local of_http = require("tidemill.tools.http").contradiction(options)
+   if of_http then return of_http end
    if options.watch and (options.once or options.stored) then
       return "--watch needs a script file and a job that keeps running: it cannot be used with "
          .. (options.once and "--once" or "--stored")
