@@ -61,9 +61,11 @@ static inline void state_of(struct script *s, const char *text)
 static inline void windows_of(struct script *s, const char *text, int64_t size_ms, int64_t slide_ms)
 {
     enum window_kind kind = slide_ms == size_ms ? WINDOW_TUMBLING : WINDOW_SLIDING;
+    static uint32_t first_event;
     s->stages[s->graph.stage_count++] =
         (struct graph_stage){.has_state = true,
                              .has_windows = true,
+                             .events = &first_event,
                              .event_count = 1,
                              .operator_id = add_operator(s, text),
                              .window = window_shape(kind, size_ms, slide_ms)};
