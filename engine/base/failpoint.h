@@ -3,7 +3,7 @@
  *
  *     TIDEMILL_FAILPOINT=commit_before_write:kill@3     the third time that it is reached
  *                        name:eio@1 | enospc@1 | delay@1   (delay: 200 ms, at that hit)
- *                        name:eio@1+                      that hit and all later ones
+ *                        name:eio@1+  that hit and all later ones; name:hang@1  for ever
  *
  * Several are joined by commas. In a build without TIDEMILL_FAILPOINTS each is the constant 0.
  * `tidemill failpoints` of a test build lists them, and the crash tests prove each reached
