@@ -1,4 +1,5 @@
 """A job that is laid out as a service: its script in etc/, its data in lib/, its files in srv/."""
+import contextlib
 import json
 import os
 import shutil
@@ -84,10 +85,11 @@ class Service:
         return dict(map(json.loads, rows.splitlines()))
 
     def feed(self, line, wanted):
-        before = self.sums().get(line)
+        def has_it():
+            with contextlib.suppress(FileNotFoundError):  # a repair replaces files
+                return self.sums().get(line) == wanted
         self.put(line)
-        wait_until(lambda: self.sums().get(line) != before, f"{line} has a new sum")
-        check_equal(self.sums()[line], wanted, f"the sum of {line}")
+        wait_until(has_it, f"the sum of {line} is {wanted}")
 
     def check_owners(self):
         paths = [*self.data.rglob("*"), *(self.folder / "out").rglob("*")]

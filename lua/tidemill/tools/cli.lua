@@ -129,20 +129,23 @@ local function add_stored(given, stored)
    end
 end
 
+--- A job that was found in another folder runs there. @return string? data, string? err
+local function go_to_job(data)
+   local folder = not data:find("^%.tidemill/") and finding.notes(data).folder
+   if not folder then return data end
+   data = finding.absolute(data)
+   if finding.enter(folder) then return data end
+   return nil, ("cannot go to the job's working folder %s; to run it in this one, add --data %s")
+      :format(folder, data)
+end
+
 --- Like make_spec, for a version of the script that the store keeps. Sets options.data.
 ---@return table? spec, string? err, integer? exit code
 local function make_stored_spec(options)
    local data, err = stored_data(options)
    if not data then return nil, err, 2 end
-   local is_elsewhere = not options.data and not data:find("^%.tidemill/")
-   local folder = is_elsewhere and finding.notes(data).folder
-   if folder then
-      data = finding.absolute(data)
-      if not finding.enter(folder) then
-         return nil, ("cannot go to the job's working folder %s; to run it in this one, add "
-            .. "--data %s"):format(folder, data), 2
-      end
-   end
+   if not options.data then data, err = go_to_job(data) end
+   if not data then return nil, err, 2 end
    local stored, code
    err, code = become_owner(options, data)
    if err then return nil, err, code end
@@ -328,7 +331,10 @@ for name, module in pairs { explain = "explain", lint = "lint", repl = "repl", t
 end
 
 function commands.profile(options)
-   local code, text = require("tidemill.tools.profile").main(options, make_spec)
+   local function main() return require("tidemill.tools.profile").main(options, make_spec) end
+   local has_job = not options.once and (options.data or not (options.job or ".lua"):find("%.lua$"))
+   local code, text
+   if has_job then code, text = finding.run(options, main) else code, text = main() end
    if text then message(text) end
    return code
 end

@@ -36,9 +36,10 @@ local function row_of(job)
    }
 end
 
---- The names that commands take. No job is asked. A shell would expand some characters.
+--- The names that commands take besides those in .tidemill. No job is asked. Names with characters
+--- that a shell would expand are left out.
 local function print_names()
-   local names = engine.names(".tidemill")
+   local names = {}
    for _, data in ipairs(finding.services()) do names[#names + 1] = data:match("[^/]*$") end
    for _, data in ipairs(finding.elsewhere()) do names[#names + 1] = finding.notes(data).job end
    table.sort(names)
@@ -56,26 +57,34 @@ local function add_places(rows, jobs)
    for i, row in ipairs(rows) do row[#row + 1] = i == 1 and "DATA" or jobs[i - 1].data end
 end
 
+--- What the list does not show. @return string?
+local function notes_on(jobs, options)
+   local notes = {}
+   if not jobs[1] then notes[1] = "no job has its data in " .. (options.data or ".tidemill") end
+   for _, job in ipairs(jobs) do
+      if job.is_closed then notes[1] = "private jobs are those of other users; sudo shows them" end
+   end
+   local elsewhere = options.data and {} or finding.elsewhere()
+   if elsewhere[1] then
+      notes[#notes + 1] = "your jobs in other folders: " .. table.concat(elsewhere, ", ")
+   end
+   return notes[1] and table.concat(notes, "; ")
+end
+
 --- @param options table data = the folder or nil, json, names
 --- @return integer exit code, string? message for people
 function M.main(options)
    if options.names then return print_names() end
-   local root, others = options.data or ".tidemill", options.data and {} or finding.services()
-   local rows, jobs, note = { HEAD }, engine.jobs(root, others), nil
+   local services = options.data and {} or finding.services()
+   local rows, jobs = { HEAD }, engine.jobs(options.data or ".tidemill", services)
    for _, job in ipairs(jobs) do
-      note = job.is_closed and "private jobs are those of other users; sudo shows them" or note
       job = describe(job)
       rows[#rows + 1] = row_of(job)
       if options.json then printing.json(job) end
    end
-   local elsewhere = options.data and {} or finding.elsewhere()
-   local more = elsewhere[1] and "your jobs in other folders: " .. table.concat(elsewhere, ", ")
-   if #rows == 1 then
-      return 0, "no job has its data in " .. root .. (more and "; " .. more or "")
-   end
-   if others[1] then add_places(rows, jobs) end
-   if not options.json then printing.columns(rows) end
-   return 0, note and more and note .. "; " .. more or note or more
+   if services[1] then add_places(rows, jobs) end
+   if jobs[1] and not options.json then printing.columns(rows) end
+   return 0, notes_on(jobs, options)
 end
 
 return M

@@ -138,6 +138,29 @@ local function report_saved(path, err)
    return 0
 end
 
+--- @param path string? of the test, unless it is saved for root
+local function tell(options, path)
+   local test = options.save_test and saved_test.new(options.key)
+   local listener = new_listener(options, test)
+   local code, text = engine.replay(options.data, {
+      keys = keys_of(options.key), since = options.since, run_unsafe = options.run_unsafe,
+      shows_status = options.shows_status, on_span = listener.on_span,
+      on_script = listener.on_script, on_event = listener.on_event,
+      on_batch_end = listener.on_batch_end,
+   })
+   if code ~= 0 then return code, text end
+   if listener.count == 0 then
+      return 1, next(listener.passed_over) and others_got_it(options, listener.passed_over)
+         or nothing_happened(options, listener.span)
+   end
+   listener.finish()
+   if not test then return 0 end
+   local through = options.save_through or {}
+   local err = test.save(through[1] or path, listener.script, listener.span, through[2])
+   if err or path then return report_saved(path, err) end
+   return 0
+end
+
 --- Making a test runs the script. So a process does that which has no way back to root's rights.
 local function save_for_root(options)
    local path = finding.absolute(options.save_test)
@@ -163,25 +186,7 @@ function M.main(options)
       return 2, ("--save-test: %s exists; remove it, or name another file"):format(path)
    end
    if path and options.owner then return save_for_root(options) end
-   local test = options.save_test and saved_test.new(options.key)
-   local listener = new_listener(options, test)
-   local code, text = engine.replay(options.data, {
-      keys = keys_of(options.key), since = options.since, run_unsafe = options.run_unsafe,
-      shows_status = options.shows_status, on_span = listener.on_span,
-      on_script = listener.on_script, on_event = listener.on_event,
-      on_batch_end = listener.on_batch_end,
-   })
-   if code ~= 0 then return code, text end
-   if listener.count == 0 then
-      return 1, next(listener.passed_over) and others_got_it(options, listener.passed_over)
-         or nothing_happened(options, listener.span)
-   end
-   listener.finish()
-   if not test then return 0 end
-   local through = options.save_through or {}
-   local err = test.save(through[1] or path, listener.script, listener.span, through[2])
-   if err or path then return report_saved(path, err) end
-   return 0
+   return tell(options, path)
 end
 
 return M

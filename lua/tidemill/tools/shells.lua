@@ -4,7 +4,7 @@ local parser = require "tidemill.tools.parser"
 
 local M = {}
 
-local NAMES = "command tidemill jobs --names 2>/dev/null"
+local NAMES = "command ls .tidemill 2>/dev/null; env tidemill jobs --names 2>/dev/null"
 
 --- The commands whose argument is a job.
 local function commands_on_jobs(made)
