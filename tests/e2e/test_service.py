@@ -115,6 +115,21 @@ def a_service_says_when_it_reloads_also_if_that_is_refused(place):
     running.wait().exits(0).says(r"exit code 0: stopped by `tidemill stop`\n\Z")
 
 
+@test(sample=0)
+def a_service_goes_on_through_a_repair(place):
+    body = "lines:map(function(line) return '{}' .. line end):to_files('out', {{format = 'text'}})"
+    jobs.script(place, body.format("a"), FAST)
+    place.write("in/1", "x\n")
+    manager = Manager(place, WATCHDOG_S)
+    manager.start("run", "job.lua")
+    wait_until(lambda: jobs.lines_out(place) == [b"ax"], "the row is there")
+    jobs.script(place, body.format("b"), FAST)
+    place.run("reload", "--since", "batch:1", "--yes", "job").exits(0)
+    manager.wait_for_pets(12)
+    check("STOPPING" not in manager.states() and manager.states()[-1] == "READY",
+          "the states: {}", manager.states())
+
+
 @test
 def programs_of_a_service_cannot_speak_for_it(place):
     place.write("job.lua", "local job = require('tidemill').job('job', {allow = {'os'}})\n"

@@ -142,12 +142,16 @@ def children_of(pid):
     return found
 
 
+def unshare_options(place):
+    options = ["--map-current-user", "--pid", "--fork", "--kill-child"]
+    if place.run(*options, "true", program="/usr/bin/unshare").code != 0:
+        raise Skip("this user may not make a namespace of processes")
+    return options
+
+
 def start_first(place, *arguments, program=RELEASE, **options):
     """@return `unshare`, which exits as its child does; and the id that process 1 has for us"""
-    unshare = ["--map-current-user", "--pid", "--fork", "--kill-child"]
-    if place.run(*unshare, "true", program="/usr/bin/unshare").code != 0:
-        raise Skip("this user may not make a namespace of processes")
-    running = place.start(*unshare, program, *arguments, program="/usr/bin/unshare",
+    running = place.start(*unshare_options(place), program, *arguments, program="/usr/bin/unshare",
                           start_new_session=True, **options)
     wait_until(lambda: children_of(running.pid), "process 1 is there")
     return running, children_of(running.pid)[0]
@@ -162,6 +166,17 @@ def process_1_reloads_and_stops_by_signals(place, number):
     running.wait_for_text("reloaded job.lua")
     os.kill(first, number)
     running.wait().exits(0).says(r"\Atidemill: version", rf"stopped by {number.name}\n\Z")
+
+
+@test(sample=0)
+def process_1_does_not_double_ctrl_c(place):
+    """A second signal would end the job with 1. `unshare` ignores this one while it waits."""
+    write_script(place, "a")
+    running, keyboard = start_at_terminal(place, "unshare", *unshare_options(place), RELEASE,
+                                          "run", "job.lua")
+    os.write(keyboard, b"\x03")
+    running.wait().exits(0).says("stopped by SIGINT")
+    os.close(keyboard)
 
 
 @test
