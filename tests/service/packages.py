@@ -46,6 +46,7 @@ def as_next_version(package, folder):
 
 class Packages:
     def __init__(self, folder):
+        subprocess.run([REPOSITORY / "tools/setup", "--for-service"], check=True)
         given = os.environ.get("TIDEMILL_PACKAGE")
         self.present = pathlib.Path(given).resolve() if given else make(REPOSITORY)
         self.released = make_released()
