@@ -32,7 +32,7 @@ find_path(LIBPQ_HEADERS libpq-fe.h PATH_SUFFIXES postgresql REQUIRED)
 # --- LuaJIT: one of our own, with patches -------------------------------------------------------
 set(LUAJIT_FOLDER ${CMAKE_SOURCE_DIR}/build/luajit)
 if(CMAKE_CROSSCOMPILING) # tools/arm64/toolchain.cmake
-   set(LUAJIT_FOLDER ${CMAKE_BINARY_DIR}/luajit)
+   set(LUAJIT_FOLDER ${CMAKE_SOURCE_DIR}/build/arm64/luajit)
 endif()
 execute_process(COMMAND ${CMAKE_SOURCE_DIR}/tools/luajit/get ${LUAJIT_FOLDER}
    ${CROSS_PREFIX} ${CMAKE_CROSSCOMPILING_EMULATOR} COMMAND_ERROR_IS_FATAL ANY)

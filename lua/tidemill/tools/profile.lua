@@ -97,8 +97,8 @@ local function show(answer, notes, options)
          .. "versions. Lines that changed or moved are left out; take another profile to see them."
    end
    if not answer.has_lines then
-      notes[#notes + 1] = "Lines, fields and packing are not told apart: that needs x86-64, and "
-         .. "the system call process_vm_readv."
+      notes[#notes + 1] = "Lines, fields and packing are not told apart: that needs the system "
+         .. "call process_vm_readv, on amd64 or arm64."
    end
    if options.json then printing.json(p) else print_profile(p) end
    return 0
