@@ -43,15 +43,21 @@ static uintptr_t peek_word(uintptr_t address)
     (uintptr_t)(r)->gregs[REG_RDX], (uintptr_t)(r)->gregs[REG_RBX], (uintptr_t)(r)->gregs[REG_RBP]
 #define STACK_POINTER(r) ((uintptr_t)(r)->gregs[REG_RSP])
 
-/* A C function that the trace has called returns to the address below the trace's frame.
- * @return the offset in the trace's code; its size or more if that is not known */
-static uintptr_t offset_in(const lua_State *L, const GCtrace *trace, const mcontext_t *registers)
+/* The state has the number of the trace that runs. A C function that it has called returns to the
+ * address below the trace's frame.
+ * @param offset  out: in the trace's code; its size or more if that is not known */
+static bool find_trace(lua_State *L, const mcontext_t *registers, GCtrace *trace, uintptr_t *offset)
 {
-    uintptr_t offset = (uintptr_t)registers->gregs[REG_RIP] - (uintptr_t)trace->mcode;
+    if (!peek(peek_word((uintptr_t)(L2J(L)->trace + G(L)->vmstate)), trace, sizeof *trace)) {
+        return false;
+    }
     uintptr_t top = ((uintptr_t)L->cframe & (uintptr_t)CFRAME_RAWMASK) -
                     (CFRAME_SIZE_JIT - CFRAME_SIZE) - trace->spadjust;
-    return offset < trace->szmcode ? offset
-                                   : peek_word(top - sizeof top) - 1 - (uintptr_t)trace->mcode;
+    *offset = (uintptr_t)registers->gregs[REG_RIP] - (uintptr_t)trace->mcode;
+    if (*offset >= trace->szmcode) {
+        *offset = peek_word(top - sizeof top) - 1 - (uintptr_t)trace->mcode;
+    }
+    return true;
 }
 
 #else
@@ -60,20 +66,37 @@ static uintptr_t offset_in(const lua_State *L, const GCtrace *trace, const mcont
 #define INTERPRETER_REGISTERS(r) (uintptr_t)(r)->regs[19], (uintptr_t)(r)->regs[21], 0
 #define STACK_POINTER(r)         ((uintptr_t)(r)->sp)
 
-/* A C function has the address that it returns to in x30. One that calls others saves it behind
- * its caller's x29, and points x29 there. */
-static uintptr_t offset_in(const lua_State *L, const GCtrace *trace, const mcontext_t *registers)
+/* No trace is made or freed while one runs, so these may be read directly. */
+static const GCtrace *trace_at(const jit_State *J, uintptr_t address)
 {
-    (void)L;
-    uintptr_t offset = registers->pc - (uintptr_t)trace->mcode;
+    for (MSize number = 1; number < J->sizetrace; number++) {
+        const GCtrace *trace = (const GCtrace *)gcref(J->trace[number]);
+        if (trace != NULL && address - (uintptr_t)trace->mcode < trace->szmcode) {
+            return trace;
+        }
+    }
+    return NULL;
+}
+
+/* The state does not say which trace runs. A C function that it has called returns to x30. One that
+ * calls others has saved its caller's x29 and x30, and x29 points to them. */
+static bool find_trace(lua_State *L, const mcontext_t *registers, GCtrace *trace, uintptr_t *offset)
+{
+    uintptr_t address = registers->pc;
     uintptr_t saved[2] = {registers->regs[29], registers->regs[30]};
-    for (int i = 0; i < FRAMES_MAX && offset >= trace->szmcode; i++) {
+    for (int i = 0; i < FRAMES_MAX; i++) {
+        const GCtrace *found = trace_at(L2J(L), address);
+        if (found != NULL) {
+            *trace = *found;
+            *offset = address - (uintptr_t)found->mcode;
+            return true;
+        }
         if (i > 0 && !peek(saved[0], saved, sizeof saved)) {
             break;
         }
-        offset = saved[1] - sizeof(MCode) - (uintptr_t)trace->mcode;
+        address = saved[1] - sizeof(MCode);
     }
-    return offset;
+    return false;
 }
 
 #endif
@@ -243,16 +266,15 @@ static bool visit_snapshot(const GCtrace *trace, const SnapShot *snapshot, struc
 
 static void find_in_trace(lua_State *L, const mcontext_t *registers, struct lua_place *place)
 {
-    global_State *g = G(L);
     GCtrace trace;
+    uintptr_t offset = 0;
     SnapShot snapshot = {0};
-    if (!peek(peek_word((uintptr_t)(G2J(g)->trace + g->vmstate)), &trace, sizeof trace)) {
+    if (!find_trace(L, registers, &trace, &offset)) {
         return;
     }
-    uintptr_t offset = offset_in(L, &trace, registers);
     if (find_snapshot(&trace, offset < trace.szmcode ? offset : 0, &snapshot) &&
         !visit_snapshot(&trace, &snapshot, place)) {
-        visit_callers(L, mrefu(g->jit_base), place);
+        visit_callers(L, mrefu(G(L)->jit_base), place);
     }
 }
 
