@@ -17,6 +17,10 @@
 #include <stdint.h>
 
 #define FAILPOINTS(X)                                                                              \
+    X(backup_after_rename)                                                                         \
+    X(backup_before_rename)                                                                        \
+    X(backup_while_removing)                                                                       \
+    X(backup_write)                                                                                \
     X(bulk_after_file)                                                                             \
     X(bulk_after_ingest)                                                                           \
     X(bulk_before_ingest)                                                                          \
@@ -70,6 +74,8 @@
     X(repair_after_merge)                                                                          \
     X(repair_after_removal)                                                                        \
     X(repair_while_held)                                                                           \
+    X(restore_after_move)                                                                          \
+    X(restore_before_decision)                                                                     \
     X(retry_after_removal)                                                                         \
     X(retry_before_removal)                                                                        \
     X(roll_after_close)                                                                            \

@@ -17,6 +17,7 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "command/ask.h"
+#include "command/backups.h"
 #include "command/diff.h"
 #include "command/folder.h"
 #include "command/job_list.h"
@@ -27,7 +28,6 @@
 #include "command/state_command.h"
 #include "command/supervised.h"
 #include "command/waiting_letters.h"
-#include "control/backup.h"
 #include "control/stop.h"
 #include "data/doubts.h"
 #include "reload/watch.h"
@@ -89,18 +89,6 @@ static int stop(lua_State *L)
     lua_pushinteger(L, rc == 0 ? 0 : error_exit_code(rc));
     lua_pushstring(L, rc == 0 ? NULL : e.message);
     return 2;
-}
-
-/* -> number; or nil, message, exit code */
-static int backup(lua_State *L)
-{
-    struct error e = {0};
-    uint64_t epoch = 0;
-    if (backup_job(luaL_checkstring(L, 1), luaL_checkstring(L, 2), &epoch, &e) != 0) {
-        return refuse(L, &e);
-    }
-    lua_pushnumber(L, (double)epoch);
-    return 1;
 }
 
 static int is_folder(lua_State *L)
@@ -255,7 +243,6 @@ void tools_register(lua_State *L)
         {"log_as", log_as},
         {"log", log_message},
         {"stop", stop},
-        {"backup", backup},
         {"edit_state", state_command_edit},
         {"export_state", state_command_export},
         {"stored", stored},
@@ -265,5 +252,6 @@ void tools_register(lua_State *L)
         {NULL, NULL},
     };
     luaL_register(L, NULL, functions);
+    backups_register(L);
     job_search_register(L);
 }

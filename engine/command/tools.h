@@ -9,7 +9,7 @@
  *     engine.stored(data, number)    -> {path=, text=, modules=} of a version of the script;
  *                                       or nil, message, exit code
  *     engine.stop(data)              -> exit code, message
- *     engine.backup(data, folder)    -> the newest epoch in the copy; or nil, message, exit code
+ *     engine.backup, check, restore  see command/backups.h
  *     engine.jobs(root)              -> a list of the jobs below a folder (command/job_list.h)
  *     engine.is_folder(path)         -> whether there is one
  *     engine.make_folder(path)       -> true; or nil, message, also if it is there already

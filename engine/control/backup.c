@@ -3,7 +3,8 @@
 #include "control/frame.h"
 #include "control/job_request.h"
 #include "data/cell.h"
-#include "start/backup_copy.h"
+#include "start/backups/backup_copy.h"
+#include "start/data_open.h"
 
 #define MESSAGE_BYTES 256
 
@@ -24,17 +25,26 @@ void backup_serve(const struct data_folder *d, struct control_call *call)
     control_answer(call, &answer, rc == 0 ? NULL : &e);
 }
 
-int backup_job(const char *data_folder, const char *to, uint64_t *epoch, struct error *e)
+/* Of a backup, job_request gives a scratch store, from which no links can be made. */
+static int open_backup(const char *path, struct error *e)
 {
-    struct backup b;
+    struct data_folder d;
+    int rc = data_folder_open_existing(&d, path, e);
+    if (rc == 0) {
+        data_folder_close(&d);
+    }
+    return rc;
+}
+
+int backup_ask(const char *data_folder, bool may_open, uint64_t *epoch, struct error *e)
+{
     struct control_watcher nobody = {0};
     OWNED_BUFFER request = {.max = MESSAGE_BYTES};
     OWNED_BUFFER answer = {.max = MESSAGE_BYTES};
     control_request_begin(&request, "backup", 0);
-    int rc = backup_begin(&b, data_folder, to, e);
-    rc = rc == 0 ? job_request(data_folder, &request, &nobody, take, &answer, e) : rc;
-    rc = rc == 0 ? backup_finish(&b, e) : rc;
-    backup_end(&b);
+    job_request_reader read = may_open ? take : NULL;
+    int rc = may_open && backup_has_contents(data_folder) ? open_backup(data_folder, e) : 0;
+    rc = rc == 0 ? job_request(data_folder, &request, &nobody, read, &answer, e) : rc;
     *epoch = rc == 0 ? (uint64_t)cell_of_msgpack(buffer_slice(&answer)).num : 0;
     return rc;
 }

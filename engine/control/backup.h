@@ -1,8 +1,8 @@
 /*
- * `tidemill backup`: asks the job for what start/backup_copy.h describes, or does the job's part
- * itself where no job runs.
+ * `tidemill backup`: asks the job for what start/backups/backup_copy.h describes, or does the job's
+ * part itself where no job runs.
  *
- * @thread backup_job: any; backup_serve: the loop's
+ * @thread backup_ask: any; backup_serve: the loop's
  */
 #pragma once
 
@@ -12,9 +12,10 @@
 #include "control/server.h"
 #include "start/data_folder.h"
 
-/** Copy a job's data directory. @param epoch  out: the newest in the copy
- *  @return 0; MILL_EINVAL: `to` is not empty, or there is no store; or why there is no backup */
-int backup_job(const char *data_folder, const char *to, uint64_t *epoch, struct error *e);
+/** After backup_begin: have the links made.
+ *  @param may_open  where no job runs, make them here  @param epoch  out: the newest in them
+ *  @return as job_request */
+int backup_ask(const char *data_folder, bool may_open, uint64_t *epoch, struct error *e);
 
 /** Answer a call of the method `backup`, while nothing is being committed. */
 void backup_serve(const struct data_folder *d, struct control_call *call);

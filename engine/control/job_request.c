@@ -5,6 +5,8 @@
 #include "base/clock.h"
 #include "control/frame.h"
 #include "past/repaired.h"
+#include "start/backups/backup_copy.h"
+#include "start/backups/store_scratch.h"
 #include "start/data_open.h"
 #include "start/lock_file.h"
 
@@ -23,13 +25,27 @@ static int ask_job(const char *data_folder, struct buffer *request,
     return rc;
 }
 
+/* To open a backup would change it. */
+static int ask_backup(const char *path, struct slice map, job_request_reader read,
+                      struct buffer *answer, struct error *e)
+{
+    struct store_scratch s;
+    int rc = store_scratch_begin(&s, path, "store", e);
+    rc = rc == 0 ? store_scratch_open(&s, e) : rc;
+    rc = rc == 0 ? read(&s.data, map, answer, e) : rc;
+    store_scratch_end(&s);
+    return rc;
+}
+
 static int ask_folder(const char *data_folder, const struct buffer *request,
                       job_request_reader read, struct buffer *answer, struct error *e)
 {
     struct data_folder d;
     struct slice map = {request->data + CONTROL_HEADER_BYTES, request->size - CONTROL_HEADER_BYTES};
-    int rc = data_folder_open_existing(&d, data_folder, e);
-    if (rc == 0) {
+    bool is_backup = backup_has_contents(data_folder);
+    int rc = is_backup ? ask_backup(data_folder, map, read, answer, e)
+                       : data_folder_open_existing(&d, data_folder, e);
+    if (rc == 0 && !is_backup) {
         rc = repaired_finish(&d, NULL, e);
         rc = rc == 0 ? read(&d, map, answer, e) : rc;
         data_folder_close(&d);

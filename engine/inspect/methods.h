@@ -7,7 +7,8 @@
  *     stop     ends the job as SIGTERM does. There is no answer: the connection closes when the job
  *              has ended
  *     history  {number=} -> a version of the script, or the list of them (history.h)
- *     backup   links what is committed into the data directory's backup/ (start/backup_copy.h)
+ *     backup   links what is committed into the data directory's backup/
+ * (start/backups/backup_copy.h)
  *              -> its newest epoch
  *
  * Figures are those of the last committed epoch. A new method is a function and a line in the

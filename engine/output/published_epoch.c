@@ -97,18 +97,29 @@ int published_epoch_open(struct published_epoch *f, const struct disk *disk,
     return rc;
 }
 
-uint64_t published_epoch_read(const struct disk *disk, const char *data_folder)
+/* The largest value that a valid slot has at an offset. */
+static uint64_t read_field(const struct disk *disk, const char *data_folder, size_t offset)
 {
     OWNED char *path = text_path(data_folder, PUBLISHED_EPOCH);
-    uint64_t epoch = 0;
+    uint64_t largest = 0;
     OWNED_BUFFER bytes = {.max = 64 * KIB};
     int rc = disk_read(disk, path, &bytes, NULL);
     for (size_t at = 0; rc == 0 && at + SLOT_BYTES <= bytes.size; at += SLOT_BYTES) {
         const char *slot = bytes.data + at;
-        bool is_newer = bytes_get_u64(slot + 8) > epoch;
-        epoch = is_newer && is_valid(slot) ? bytes_get_u64(slot + 8) : epoch;
+        uint64_t value = bytes_get_u64(slot + offset);
+        largest = value > largest && is_valid(slot) ? value : largest;
     }
-    return epoch;
+    return largest;
+}
+
+uint64_t published_epoch_read(const struct disk *disk, const char *data_folder)
+{
+    return read_field(disk, data_folder, 8);
+}
+
+uint64_t published_epoch_read_id(const struct disk *disk, const char *data_folder)
+{
+    return read_field(disk, data_folder, 0);
 }
 
 void published_epoch_close(struct published_epoch *f)

@@ -41,6 +41,8 @@ int published_epoch_open(struct published_epoch *f, const struct disk *disk,
                          struct error *e);
 /** The epoch in the file, for people: whichever store it belongs to. 0: none, or no valid file */
 uint64_t published_epoch_read(const struct disk *disk, const char *data_folder);
+/** The id of the store that the file belongs to. 0: no valid file */
+uint64_t published_epoch_read_id(const struct disk *disk, const char *data_folder);
 void published_epoch_close(struct published_epoch *f);
 /** Before anything of an epoch is published; synced. Does nothing unless the epoch is above. */
 int published_epoch_raise(struct published_epoch *f, uint64_t epoch, struct error *e);

@@ -98,8 +98,7 @@ static int read_last_epoch(struct data_folder *d, struct error *e)
     return rc;
 }
 
-/* What the store says of itself; and finish what its newest epoch has left to do. */
-static int read_store(struct data_folder *d, struct error *e)
+int data_folder_read_store(struct data_folder *d, struct error *e)
 {
     int rc = read_version(d, e);
     rc = rc == 0 ? read_last_epoch(d, e) : rc;
@@ -114,7 +113,7 @@ static int open_store(struct data_folder *d, struct error *e)
     if (rc == 0 && d->cache_bytes > 0) {
         store_set_cache(d->store, d->cache_bytes);
     }
-    return rc == 0 ? read_store(d, e) : rc;
+    return rc == 0 ? data_folder_read_store(d, e) : rc;
 }
 
 void data_folder_set_cache(struct data_folder *d, size_t bytes)
@@ -133,7 +132,7 @@ int data_folder_reopen(struct data_folder *d, struct error *e)
     }
     d->last = (struct epoch_record){0};
     if (d->in_memory) {
-        return read_store(d, e);
+        return data_folder_read_store(d, e);
     }
     if (d->store != NULL) {
         store_close(d->store);
@@ -154,11 +153,14 @@ void data_folder_init(struct data_folder *d, const char *path)
 
 int data_folder_check(const char *path, struct error *e)
 {
-    struct disk_entry entry;
-    OWNED char *store = text_path(path, "store");
-    OWNED char *swapped = text_path(path, "swap/before"); /* store_swap.h */
-    int rc = disk_stat(&disk_real, store, &entry, e);
-    rc = rc == 0 && !entry.exists ? disk_stat(&disk_real, swapped, &entry, e) : rc;
+    /* A kill may leave it elsewhere: store_swap.h, restore_swap.h */
+    static const char *const stores[] = {"store", "swap/before", "restore/ready"};
+    struct disk_entry entry = {.exists = false};
+    int rc = 0;
+    for (size_t i = 0; i < sizeof stores / sizeof *stores && rc == 0 && !entry.exists; i++) {
+        OWNED char *store = text_path(path, stores[i]);
+        rc = disk_stat(&disk_real, store, &entry, e);
+    }
     return rc != 0 || entry.exists ? rc
                                    : error_set(e, MILL_EINVAL, "there is no job data in %s", path);
 }

@@ -18,8 +18,14 @@
  *     FRESH           only while --fresh is at work
  *     FORMER          stores that --fresh has removed, for remote targets (output/remote_notes.h)
  *     waiting/        only of a backup: rows that waited elsewhere (output/files/waiting.h)
- *     backup/         only while a backup is made (backup_copy.h); UNFINISHED: it is one, broken
- * off http.token      opens the state and the script of a job with --http (web/token.h)
+ *     CONTENTS        only of a backup: its files and their checksums (backup/contents.h)
+ *     UNFINISHED      only of a backup that was broken off
+ *     backup/         only while a backup is made (backup_copy.h)
+ *     restore/        only while a backup is restored (restore_swap.h)
+ *     replaced-TIME/  what a restore has set aside
+ *     PUBLISH_AGAIN   from a restore to the next batch (restored.h)
+ *     used/           which remote targets had rows before the store's (output/remote_notes.h)
+ *     http.token      opens the state and the script of a job with --http (web/token.h)
  *     control.sock    answers other programs while the job runs (control/server.h)
  *
  * A job without a directory (tests) has its store in memory, and only spill/ on disk.
@@ -65,6 +71,8 @@ int data_folder_check(const char *path, struct error *e);
 /** Make the folders, and open the store. @return 0; MILL_EREFUSED: its format is newer;
  *  MILL_ECORRUPT... */
 int data_folder_open_store(struct data_folder *d, struct error *e);
+/** Read what the open store says of itself, and finish what its newest epoch has left to do. */
+int data_folder_read_store(struct data_folder *d, struct error *e);
 /** Remove the files in a folder; folders in it stay. One that is not there is no error. */
 int data_folder_empty(struct data_folder *d, const char *folder, struct error *e);
 /** A store in memory, and a temporary folder to spill to. */

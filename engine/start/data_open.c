@@ -6,7 +6,8 @@
 
 #include "base/memory.h"
 #include "base/text.h"
-#include "start/backup_copy.h"
+#include "start/backups/backup_copy.h"
+#include "start/backups/restore_swap.h"
 #include "start/foreign_files.h"
 #include "start/fresh.h"
 #include "start/lock_file.h"
@@ -31,6 +32,7 @@ static int open_folder(struct data_folder *d, const char *script, bool fresh, st
     int rc = make_private(d, e);
     rc = rc == 0 ? foreign_files_check(d->path, script != NULL, e) : rc;
     rc = rc == 0 ? lock_file_take(d->path, script, &d->lock, e) : rc;
+    rc = rc == 0 ? restore_swap_recover(d->path, e) : rc;
     rc = rc == 0 ? backup_check(d, e) : rc;
     rc = rc == 0 ? store_swap_recover(d, e) : rc;
     rc = rc == 0 ? fresh_finish(d, e) : rc;

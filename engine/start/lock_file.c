@@ -159,6 +159,22 @@ void lock_file_note(int fd, const char *name, const char *value)
     }
 }
 
+char *lock_file_working_folder(const char *folder, int held)
+{
+    struct holder h = {.notes = ""};
+    int fd = held >= 0 ? held : open_lock(folder, O_RDONLY);
+    if (fd >= 0) {
+        read_holder(fd, &h);
+    }
+    if (fd >= 0 && held < 0) {
+        close(fd);
+    }
+    OWNED char *notes = text_format("\n%s", h.notes);
+    const char *line = strstr(notes, "\nfolder=");
+    const char *value = line == NULL ? "" : strchr(line, '=') + 1;
+    return memory_copy(value, strcspn(value, "\n"));
+}
+
 void lock_status_deinit(struct lock_status *status)
 {
     memory_free(status->script);

@@ -30,6 +30,10 @@ void lock_file_release(int fd, uint64_t epoch);
  *  @param value  NULL removes the line */
 void lock_file_note(int fd, const char *name, const char *value);
 
+/** The note `folder`: where the job runs, or ran last. "": not known. @owns the caller
+ *  @param held  the lock if this process has it, which another descriptor would end; else -1 */
+char *lock_file_working_folder(const char *folder, int held);
+
 struct lock_status {
     bool is_held;   /**< the job runs, or its data directory is read */
     pid_t pid;      /**< by whom; 0: nobody who can be seen from here */

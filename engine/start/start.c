@@ -8,6 +8,7 @@
 #include "source/source_past.h"
 #include "source/source_reload.h"
 #include "start/apply_overrides.h"
+#include "start/backups/restored.h"
 #include "start/changes.h"
 #include "start/compare.h"
 #include "start/outputs.h"
@@ -99,7 +100,12 @@ int job_take_over(struct job *job, struct job *before, struct error *e)
     }
     rc = rc == 0 && has_outputs(job) ? outputs_find_env(job, e) : rc;
     rc = rc == 0 && job->options.recorded == NULL ? apply_overrides(job, e) : rc;
+    bool is_again = rc == 0 && before == NULL && has_outputs(job) && restored_is_due(job->data);
+    rc = is_again ? restored_resync_folders(job, e) : rc;
     rc = rc == 0 ? open_outputs(job, e) : rc;
+    if (rc == 0 && is_again) {
+        restored_release_targets(job);
+    }
     if (rc == 0) {
         report_unused_overrides(job);
     }

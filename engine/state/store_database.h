@@ -25,6 +25,7 @@ struct rocksdb_store {
     rocksdb_writeoptions_t *write;
     rocksdb_flushoptions_t *flush;
     struct recent *recent;
+    bool is_scratch;                  /**< it is thrown away, so nothing is compacted */
     bool has_tiers;                   /**< STATE is compacted so: store_options.h */
     atomic_uint iterators;            /**< open ones */
     atomic_ullong bulk_count;         /**< files that were begun since it was opened */

@@ -8,6 +8,7 @@
 #include <stdbool.h>
 
 #include "base/error.h"
+#include "base/text.h"
 
 struct store;
 
@@ -36,3 +37,9 @@ int store_folder_begin_log(struct store *base, struct error *e);
 
 /** Whether the disk has so much room that the store's tables may take several times their size. */
 bool store_folder_has_room(const char *path);
+
+/** As store_open_rocksdb, for a copy that is read and thrown away: no table is written again. */
+int store_folder_open_scratch(const char *path, struct store **result, struct error *e);
+
+/** Add the names of the files `*.sst` that an open RocksDB uses. */
+void store_folder_list_tables(struct store *base, struct texts *tables);

@@ -259,3 +259,15 @@ int store_log_repair(const char *folder, struct error *e)
     memory_free(newest);
     return rc;
 }
+
+int store_log_verify(const char *path, struct error *e)
+{
+    OWNED_BUFFER log = {.max = READ_BYTES_MAX};
+    int rc = disk_read(&disk_real, path, &log, e);
+    struct walk w = {.bytes = (const uint8_t *)log.data, .size = log.size};
+    fill_table(w.table);
+    size_t start = rc == 0 ? find_damage(&w) : NOTHING_IS_TORN;
+    return start == NOTHING_IS_TORN
+               ? rc
+               : error_set(e, MILL_ECORRUPT, "the record at byte %zu is damaged", start);
+}

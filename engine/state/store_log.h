@@ -24,3 +24,8 @@
  * MILL_ESYNC
  */
 int store_log_repair(const char *folder, struct error *e);
+
+/** Compare the records of a log, or of a MANIFEST, with their checksums. It names the file that
+ *  keeps a store from opening: one that opens may have a last record that is not whole.
+ *  @return 0, MILL_ECORRUPT, or what the disk says */
+int store_log_verify(const char *path, struct error *e);

@@ -36,6 +36,10 @@ static int open_database(struct rocksdb_store *s, bool create, struct error *e)
     }
     rocksdb_options_t *redo = store_redo_options(s->cache);
     rocksdb_options_t *parts = store_parts_options(s->cache);
+    rocksdb_options_t *const kinds[] = {small, state, redo, parts};
+    for (size_t i = 0; i < sizeof kinds / sizeof *kinds && s->is_scratch; i++) {
+        rocksdb_options_set_disable_auto_compactions(kinds[i], 1);
+    }
     const rocksdb_options_t *options[STORE_HANDLE_COUNT];
     for (int i = 0; i < STORE_HANDLE_COUNT; i++) {
         options[i] = i == STORE_STATE + 1   ? state
@@ -507,7 +511,8 @@ static const struct store_ops rocksdb_store_ops = {
     .close = rocksdb_store_close,
 };
 
-int store_open_rocksdb(const char *path, bool create, struct store **result, struct error *e)
+static int open_store(const char *path, bool create, bool is_scratch, struct store **result,
+                      struct error *e)
 {
     *result = NULL;
     int rc = store_folder_prepare(path, create, e);
@@ -517,6 +522,7 @@ int store_open_rocksdb(const char *path, bool create, struct store **result, str
     struct rocksdb_store *s = memory_zero(1, sizeof *s);
     s->base.ops = &rocksdb_store_ops;
     s->path = memory_text(path);
+    s->is_scratch = is_scratch;
     s->cache = rocksdb_cache_create_lru(LIMIT_BLOCK_CACHE_BYTES);
     s->read = rocksdb_readoptions_create();
     s->flush = rocksdb_flushoptions_create();
@@ -538,4 +544,24 @@ int store_open_rocksdb(const char *path, bool create, struct store **result, str
     store_folder_remove_notes(path);
     *result = &s->base;
     return 0;
+}
+
+int store_open_rocksdb(const char *path, bool create, struct store **result, struct error *e)
+{
+    return open_store(path, create, false, result, e);
+}
+
+int store_folder_open_scratch(const char *path, struct store **result, struct error *e)
+{
+    return open_store(path, true, true, result, e);
+}
+
+void store_folder_list_tables(struct store *base, struct texts *tables)
+{
+    const rocksdb_livefiles_t *files = rocksdb_livefiles(((struct rocksdb_store *)base)->db);
+    for (int i = 0; i < rocksdb_livefiles_count(files); i++) {
+        const char *name = rocksdb_livefiles_name(files, i);
+        texts_add(tables, memory_text(name + strspn(name, "/")));
+    }
+    rocksdb_livefiles_destroy(files);
 }

@@ -34,6 +34,22 @@ def a_mark_that_is_ahead_or_behind_stops_the_job(place, kind):
     job.once("--fresh").exits(0).says("keeps the rows that it got before --fresh")
 
 
+@test(each=ALL)
+def a_restore_lets_the_next_start_send_rows_again(place, kind):
+    target, job = logging(place, kind)
+    job.add().once().exits(0)
+    place.run("backup", "--data", "data", "saved").exits(0)
+    before = job.count
+    job.add().once().exits(0)
+    place.run("restore", "saved", "--data", "data").exits(0)
+    job.once().exits(3).says("it is an old copy")
+    place.run("restore", "saved", "--data", "data", "--publish-again").exits(0)
+    job.once().exits(0)
+    check_equal(target.log(), [*range(job.count), *range(before, job.count)], "the rows")
+    target.set_mark(1)
+    job.once().exits(3).says("it has lost data")  # it counted once
+
+
 @test(each=SERVERS)
 def a_password_is_checked_at_the_start_and_kept_nowhere(place, kind):
     target, word = kind(place), "s3s@me/%41:x"

@@ -153,10 +153,11 @@ function M.stored(data, number)
    return unpack(M.answers.stored)
 end
 
---- answers.backup = {epoch, or nil, message, exit code}
-function M.backup(data, folder)
-   M.copied = { data, folder }
-   return unpack(M.answers.backup or { 7 })
+--- answers.backup
+function M.backup(options)
+   M.copied = { options.data, options.folder }
+   return M.answers.backup
+      or { path = options.folder, batch = 7, shared = 0, removed = 0, others = 0, findings = {} }
 end
 
 --- answers.names

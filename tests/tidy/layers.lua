@@ -6,8 +6,8 @@ local FOLDER_FILES_MAX = 50
 local RANK = {}
 for rank, folder in ipairs {
    "base", "data", "format", "state", "flow", "client", "output", "source", "script", "receive",
-   "stage", "start", "past", "epoch", "cluster", "control", "run", "reload", "fork", "inspect",
-   "web", "command",
+   "stage", "start", "past", "epoch", "cluster", "control", "backup", "run", "reload", "fork",
+   "inspect", "web", "command",
 } do
    RANK[folder] = rank
 end
@@ -28,7 +28,8 @@ local HOMES = {
    { header = "^rocksdb/", home = "^engine/state/store_rocksdb%.c$",
       also = { "^engine/state/store_options%.[ch]$", "^engine/state/store_logger%.%w+$",
          "^engine/state/store_reserve%.%w+$", "^engine/state/store_ingest%.%w+$",
-         "^engine/state/store_database%.h$", "^engine/state/store_status%.c$" },
+         "^engine/state/store_database%.h$", "^engine/state/store_status%.c$",
+         "^engine/state/verify/store_table%.cc$" },
       says = "only state/store_rocksdb.c and its helpers know the database" },
    { header = "^lua", home = "^engine/script/", also = LOAD_SCRIPTS, says = LUA_HOMES },
    { header = "^lauxlib", home = "^engine/script/", also = LOAD_SCRIPTS, says = LUA_HOMES },
@@ -88,6 +89,7 @@ end
 local BY_SUBJECT = { data = true, format = true, state = true, cluster = true }
 --- So do these, in folders that also have kinds.
 local SUBJECTS = {
+   ["start/backups"] = true,
    ["client/tls"] = true, ["script/letters"] = true, ["epoch/retry"] = true, ["run/service"] = true,
 }
 

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/log.h"
 #include "base/memory.h"
 #include "base/text.h"
 #include "base/tree.h"
@@ -77,8 +78,36 @@ static int each(struct store *store, waiting_fn fn, void *context, struct error 
 
 /* --- for a backup --- */
 
+static bool has_hidden_folder(const struct output_env *env, const char *folder)
+{
+    struct target t;
+    struct disk_entry entry;
+    target_init(&t, env->disk, folder, env->store_id);
+    bool has = disk_stat(env->disk, t.hidden, &entry, NULL) == 0 && entry.exists;
+    target_deinit(&t);
+    return has;
+}
+
+/* A project may have been moved or copied with its .tidemill since the job ran. So what the job
+ * has noted comes last. */
+char *waiting_locate(const struct output_env *env, const char *working, const char *folder)
+{
+    OWNED char *above = text_folder_of(env->data_folder);
+    OWNED char *project = text_folder_of(above);
+    bool is_searched = working != NULL && folder[0] != '/';
+    const char *const bases[] = {text_ends_with(above, "/.tidemill") ? project : "", ".", working};
+    for (size_t i = 0; i < sizeof bases / sizeof *bases && is_searched; i++) {
+        OWNED char *path = text_path(bases[i], folder);
+        if (bases[i][0] != '\0' && has_hidden_folder(env, path)) {
+            return memory_text(path);
+        }
+    }
+    return has_hidden_folder(env, folder) ? memory_text(folder) : NULL;
+}
+
 struct linking {
     const struct output_env *env;
+    const char *working;
     const char *folder;
     struct error *e;
 };
@@ -113,8 +142,16 @@ static int take(const char *path, const char *second, const char *to, struct err
 static int link_one(void *context, const struct waiting *w)
 {
     const struct linking *l = context;
+    OWNED char *folder = waiting_locate(l->env, l->working, w->folder);
+    if (folder == NULL) {
+        log_warn_once(w->folder,
+                      "the backup lacks the rows that wait in %s, because that folder is not "
+                      "found. Mount it, or make the backup in the job's working folder",
+                      w->folder);
+        return 0;
+    }
     struct target t;
-    target_init(&t, l->env->disk, w->folder, l->env->store_id);
+    target_init(&t, l->env->disk, folder, l->env->store_id);
     OWNED char *again = text_format(SECOND_NAME "%s", w->name);
     OWNED char *second = target_hidden_path(&t, again);
     OWNED char *path = target_hidden_path(&t, w->name);
@@ -122,14 +159,21 @@ static int link_one(void *context, const struct waiting *w)
     target_deinit(&t);
     int rc = take(path, second, to, l->e);
     if (rc == MILL_ENOENT && w->to != NULL) { /* it was published since the store was written */
-        rc = take(w->to, second, to, l->e);
+        OWNED char *published = text_path(folder, w->to + strlen(w->folder));
+        rc = take(published, second, to, l->e);
     }
     return rc == MILL_ENOENT ? 0 : rc;
 }
 
-int waiting_link(const struct output_env *env, const char *folder, struct error *e)
+int waiting_link(const struct output_env *env, const char *working, const char *folder,
+                 struct error *e)
 {
-    struct linking l = {env, folder, e};
+    struct linking l = {env, working, folder, e};
+    struct disk_entry entry;
+    OWNED char *own = text_path(env->data_folder, WAITING_FOLDER);
+    if (disk_stat(env->disk, own, &entry, NULL) == 0 && entry.exists) {
+        return tree_link(own, folder, e); /* a backup on which no job has started */
+    }
     int rc = disk_make_folder(env->disk, folder, e);
     return rc == 0 ? each(env->store, link_one, &l, e) : rc;
 }

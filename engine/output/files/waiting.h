@@ -20,8 +20,14 @@
 #define BACKUP_FOLDER  "backup" /* while a backup is made */
 
 /** Give the files second names, and link to them from a new folder. Nothing may be committed
- *  meanwhile; rows may be published. @return 0, MILL_ENOSPC, MILL_EIO, MILL_ECORRUPT */
-int waiting_link(const struct output_env *env, const char *folder, struct error *e);
+ *  meanwhile; rows may be published. @param working  as for waiting_locate
+ *  @return 0, MILL_ENOSPC, MILL_EIO, MILL_ECORRUPT */
+int waiting_link(const struct output_env *env, const char *working, const char *folder,
+                 struct error *e);
+/** Find an output's folder, whose path may be relative to where the job ran.
+ *  @param working  the job's last working folder; "": not known; NULL: this process is the job
+ *  @return NULL: the store's hidden folder is nowhere. @owns the caller */
+char *waiting_locate(const struct output_env *env, const char *working, const char *folder);
 /** Remove the second names again. */
 void waiting_unlink(const char *folder);
 /** Whether a name in a hidden folder is a second one that a backup still needs. */

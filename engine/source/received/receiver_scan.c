@@ -161,7 +161,7 @@ static int remove_segment(const struct receiver_log_options *o, const struct rec
                           struct error *e)
 {
     char *path = receiver_segment_path(o->folder, g->start, g->text);
-    int rc = disk_remove(o->disk, path, e);
+    int rc = o->is_only_read ? 0 : disk_remove(o->disk, path, e);
     memory_free(path);
     return rc;
 }
@@ -197,7 +197,8 @@ static int drop_headless(struct receiver_scan *s, const struct receiver_log_opti
         rc = remove_segment(o, s->segments.items[s->segments.count - 1], e);
         receiver_segments_drop_last(&s->segments);
     }
-    return rc == 0 && is_headless ? disk_sync_folder(o->disk, o->folder, e) : rc;
+    bool is_changed = is_headless && !o->is_only_read;
+    return rc == 0 && is_changed ? disk_sync_folder(o->disk, o->folder, e) : rc;
 }
 
 /* End the log at `at`: a crash has torn what follows. */
@@ -258,7 +259,7 @@ static int judge(struct receiver_scan *s, const struct receiver_log_options *o, 
                  struct error *e)
 {
     if (at >= o->committed.end) {
-        return cut(s, o, at, e);
+        return o->is_only_read ? 0 : cut(s, o, at, e);
     }
     const struct receiver_segment *last = s->segments.items[s->segments.count - 1];
     const struct receiver_segment *here = receiver_segments_at(&s->segments, at);
@@ -302,6 +303,7 @@ static int scan_segment(struct receiver_scan *s, const struct receiver_log_optio
         rc = received_walk_next(w, &record, &bytes, e);
     }
     disk_close(o->disk, &file);
+    s->has_bad_record = rc == MILL_ECORRUPT;
     return rc == MILL_EIO ? rc : 0;
 }
 

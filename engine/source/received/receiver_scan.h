@@ -67,6 +67,7 @@ struct receiver_log_options {
     uint64_t segment_bytes;  /**< a segment ends after the record that reaches this size */
     uint64_t bytes_max;      /**< of the log on disk */
     struct receiver_committed committed;
+    bool is_only_read; /**< a scan removes nothing and cuts nothing */
 };
 
 /** An unfinished line. */
@@ -82,6 +83,7 @@ struct receiver_scan {
     struct receiver_part *parts;
     uint32_t part_count;
     struct buffer bookmark; /**< the last one; empty: there is none */
+    bool has_bad_record;    /**< at `end`. What a kill has torn is only short */
     /** Called with each record; or NULL. @param is_first  of its segment */
     void (*seen)(void *context, uint64_t at, uint64_t text, bool is_first);
     void *context;

@@ -402,22 +402,26 @@ end
 
 commands.stop = with_data("stop", function(options) return engine.stop(options.data) end)
 
---- With --data, the only word is the folder.
-function commands.backup(options)
-   if options.data and not options.folder then
-      options.job, options.folder = nil, options.job
-   end
-   if not options.folder then
-      message("backup: give the job's name, or its data directory with --data, and a new folder")
-      return 2
-   end
-   return with_data("backup", function()
-      local epoch, err, code = engine.backup(options.data, options.folder)
-      if not epoch then return code, err end
-      message(("%s is a backup of %s, up to batch %d"):format(options.folder, options.data, epoch),
-         "info")
-   end)(options)
+local function ending(code, text)
+   if text then message(text) end
+   return code
 end
+
+function commands.backup(options)
+   local backups = require "tidemill.tools.backups"
+   local verified, err = backups.read_words(options)
+   if err then return ending(2, err) end
+   if verified then return ending(backups.verify(verified, options)) end
+   return with_data("backup", backups.make)(options)
+end
+
+function commands.restore(options)
+   return ending(require("tidemill.tools.backups").restore(options))
+end
+
+commands.check = with_data("check", function(options)
+   return require("tidemill.tools.backups").check(options)
+end)
 
 --- A script may stand for its job.
 function commands.retry(options)

@@ -144,6 +144,39 @@ local function add_diff(parser)
    add_log_options(diff)
 end
 
+local function keep_of(text)
+   local count = text:find("^%d+$") and tonumber(text)
+   if count and count >= 1 and count < 2^31 then return count end
+   return nil, ("--keep takes a number of backups, at least 1, not '%s'"):format(text)
+end
+
+local function add_backups(parser)
+   local backup = add_job_command(parser, "backup",
+      "Copy a job's data directory as it is between two batches, even while the job runs.")
+   backup:argument("folder", "The copy: a new folder, or an empty one."):args("?")
+   backup:option("--into", "Add the copy to this folder of backups, named after the job and the "
+      .. "time."):argname("FOLDER")
+   backup:option("--keep", "With --into: then remove all but the job's newest N backups.")
+      :argname("N"):convert(keep_of)
+   backup:flag("--verify", "Read the copy back, and check it. Without a folder, JOB is a backup, "
+      .. "or a folder of them, which is only verified.")
+   add_log_options(backup)
+
+   local restore = parser:command("restore",
+      "Put a backup in place of a stopped job's data, which is set aside.")
+   restore:argument("backup", "A backup, or a folder of them: then the job's newest.")
+   restore:argument("job", "The job's name."):args("?")
+   restore:option("--data", "The data directory, in place of the job's name.")
+   restore:flag("--publish-again", "Let the next start act as with --publish-again for each "
+      .. "folder and target: newer results are made again.")
+   add_log_options(restore)
+
+   local check = add_job_command(parser, "check",
+      "Read all of a job's data directory, and say whether it is sound. Nothing is changed.")
+   check:flag("--json", "Print the answer as JSON.")
+   add_log_options(check)
+end
+
 --- @param has_failpoints boolean a test build
 function M.make(has_failpoints)
    local parser = argparse("tidemill", "Runs stream-processing jobs that are Lua scripts.")
@@ -325,10 +358,7 @@ function M.make(has_failpoints)
    add_choices(undo)
    add_log_options(undo)
 
-   local backup = add_job_command(parser, "backup",
-      "Copy a job's data directory as it is between two batches, even while the job runs.")
-   backup:argument("folder", "The copy: a new folder, or an empty one."):args("?")
-   add_log_options(backup)
+   add_backups(parser)
 
    local test = parser:command("test", "Run the tests in job scripts and golden cases.")
    test:argument("files", "Job scripts (*.lua) and cases (*.case)."):args("+")

@@ -243,7 +243,7 @@ describe("another command", function()
       assert.same({ ".tidemill/totals", "b" }, engine.copied)
       assert.equal(0, (run("backup", "--data", "d", "b")))
       assert.same({ "d", "b" }, engine.copied)
-      engine.answers.backup = { nil, "b is not empty", 2 }
+      engine.answers.backup = { error = "b is not empty", code = 2, findings = {} }
       assert.same({ 2, "", "tidemill: b is not empty\n" }, { run("backup", "totals", "b") })
       for _, words in ipairs { {}, { "totals" }, { "--data", "d" } } do
          local code, _, err = run("backup", unpack(words))

@@ -133,7 +133,7 @@ static void files_that_wait_come_back(void **state)
     put(w, "out/part-7", "published since");
     put(w, HIDDEN "epoch-5-8", "waits");
     put(w, HIDDEN "open-6-0000000003", "open");
-    assert_int_equal(waiting_link(&w->env, linked, NULL), 0);
+    assert_int_equal(waiting_link(&w->env, NULL, linked, NULL), 0);
     /* The job goes on. */
     put(w, HIDDEN "epoch-5-9", "later");
     char *from = path_of(w, HIDDEN "epoch-5-8");

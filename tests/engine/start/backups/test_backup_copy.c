@@ -6,7 +6,7 @@
 #include "base/disk.h"
 #include "base/text.h"
 #include "run_world.h"
-#include "start/backup_copy.h"
+#include "start/backups/backup_copy.h"
 #include "start/data_open.h"
 
 static void put(struct run *x, const char *folder, const char *name, const char *text)
@@ -27,7 +27,7 @@ static void begin(struct run *x, struct backup *b, struct data_folder *d)
     assert_int_equal(data_folder_open_existing(d, run_path(x, "data"), &x->error), 0);
     put(x, "data/received/1", "log", "received");
     put(x, "data/given_up", "a", "rows");
-    assert_int_equal(backup_begin(b, run_path(x, "data"), run_path(x, "copy/new"), &x->error), 0);
+    assert_int_equal(backup_begin(b, run_path(x, "data"), &x->error), 0);
 }
 
 static void a_copy_has_all_but_what_belongs_to_a_run(void **state)
@@ -37,7 +37,8 @@ static void a_copy_has_all_but_what_belongs_to_a_run(void **state)
     struct data_folder d;
     begin(x, &b, &d);
     assert_int_equal(backup_take(&d, &x->error), 0);
-    assert_int_equal(backup_finish(&b, &x->error), 0);
+    assert_int_equal(disk_make_folder(&disk_real, run_path(x, "copy/new"), NULL), 0);
+    assert_int_equal(backup_move(&b, run_path(x, "copy/new"), &x->error), 0);
     backup_end(&b);
     assert_string_equal(run_list(x, "copy/new"),
                         "EPOCHS dead_letters given_up outbox received store waiting");
@@ -81,55 +82,13 @@ static void one_backup_is_made_at_a_time(void **state)
     struct backup other;
     struct data_folder d;
     begin(x, &b, &d);
-    assert_int_equal(backup_begin(&other, run_path(x, "data"), run_path(x, "other"), &x->error),
-                     MILL_EREFUSED);
+    assert_int_equal(backup_begin(&other, run_path(x, "data"), &x->error), MILL_EREFUSED);
     assert_non_null(strstr(x->error.message, "another backup"));
     backup_end(&other);
     assert_non_null(strstr(run_list(x, "data"), "backup"));
     backup_end(&b);
     assert_null(strstr(run_list(x, "data"), "backup"));
     data_folder_close(&d);
-}
-
-static void a_copy_needs_an_empty_folder(void **state)
-{
-    struct run *x = *state;
-    struct backup b;
-    put(x, "data/store", "x", "");
-    put(x, "full", "a", "text");
-    const char *const wrong[] = {"full", "full/a"};
-    for (int i = 0; i < 2; i++) {
-        assert_int_equal(backup_begin(&b, run_path(x, "data"), run_path(x, wrong[i]), &x->error),
-                         MILL_EINVAL);
-        backup_end(&b);
-    }
-    assert_string_equal(run_read(x, "full/a"), "text");
-    assert_string_equal(run_list(x, "data"), "store");
-    assert_int_equal(backup_begin(&b, run_path(x, "data"), run_path(x, "data/backup"), &x->error),
-                     MILL_EINVAL);
-    backup_end(&b);
-    assert_string_equal(run_list(x, "data"), "store");
-}
-
-static void what_fails_leaves_the_folder_as_it_was(void **state)
-{
-    struct run *x = *state;
-    struct backup b;
-    struct disk disk = disk_real;
-    put(x, "data/store", "a", "");
-    assert_int_equal(disk_make_folder(&disk, run_path(x, "empty"), NULL), 0);
-    const char *const places[] = {"empty", "none"};
-    for (int i = 0; i < 2; i++) {
-        assert_int_equal(backup_begin(&b, run_path(x, "data"), run_path(x, places[i]), &x->error),
-                         0);
-        put(x, "data/backup/received.new/a", "b", "in the way");
-        put(x, "data/backup/received", "a", "x");
-        assert_true(backup_finish(&b, &x->error) != 0);
-        assert_non_null(strstr(x->error.message, "what was copied is removed"));
-        backup_end(&b);
-    }
-    assert_string_equal(run_list(x, "empty"), "");
-    assert_string_equal(run_list(x, "none"), "(none)");
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, run_begin_test, run_end_test)
@@ -140,8 +99,6 @@ TEST_SUITE()
         TEST(a_copy_has_all_but_what_belongs_to_a_run),
         TEST(a_copy_that_was_broken_off_is_refused),
         TEST(one_backup_is_made_at_a_time),
-        TEST(a_copy_needs_an_empty_folder),
-        TEST(what_fails_leaves_the_folder_as_it_was),
     };
     return cmocka_run_group_tests(tests, job_group_begin, job_group_end);
 }

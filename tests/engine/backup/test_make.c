@@ -5,11 +5,23 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "control/backup.h"
+#include "backup/make.h"
 #include "inspect/methods.h"
 #include "run_world.h"
 
 #define TRIES 10000 /* of a ms, until the job listens */
+
+static int backup_job(const char *data, const char *folder, uint64_t *epoch, struct error *e)
+{
+    struct made made;
+    struct progress progress = {.watch = NULL};
+    struct make_options o = {
+        .data = data, .folder = folder, .verifies = true, .progress = &progress};
+    int rc = make_backup(&o, &made, e);
+    *epoch = made.epoch;
+    made_deinit(&made);
+    return rc;
+}
 
 static void a_job_that_has_ended_is_copied(void **state)
 {
@@ -36,6 +48,53 @@ static void there_must_be_a_store(void **state)
     assert_string_equal(run_list(x, "copy"), "(none)");
 }
 
+static void make_job(struct run *x)
+{
+    run_plan(x, "", "values:count():to_stdout()");
+    run_queue(x, "[1,2]");
+    assert_int_equal(run_once(x), 0);
+}
+
+static void a_copy_needs_an_empty_folder(void **state)
+{
+    struct run *x = *state;
+    uint64_t epoch = 0;
+    make_job(x);
+    assert_int_equal(disk_make_folder(&disk_real, run_path(x, "full"), NULL), 0);
+    run_write(x, "full/a", "text");
+    const char *const wrong[] = {"full", "full/a", "data/backup"};
+    for (int i = 0; i < 3; i++) {
+        assert_int_equal(backup_job(run_path(x, "data"), run_path(x, wrong[i]), &epoch, &x->error),
+                         MILL_EINVAL);
+        assert_null(strstr(run_list(x, "data"), "backup"));
+    }
+    assert_string_equal(run_read(x, "full/a"), "text");
+}
+
+static int stop_when_reading(const struct progress *p, struct error *e)
+{
+    return p->done > 0 ? error_set(e, MILL_ESTOPPED, "interrupted") : 0;
+}
+
+static void what_fails_leaves_the_folder_as_it_was(void **state)
+{
+    struct run *x = *state;
+    make_job(x);
+    assert_int_equal(disk_make_folder(&disk_real, run_path(x, "empty"), NULL), 0);
+    const char *const places[] = {"empty", "none"};
+    for (int i = 0; i < 2; i++) {
+        struct made made;
+        struct progress progress = {.watch = stop_when_reading};
+        struct make_options o = {
+            .data = run_path(x, "data"), .folder = run_path(x, places[i]), .progress = &progress};
+        assert_int_equal(make_backup(&o, &made, &x->error), MILL_ESTOPPED);
+        assert_non_null(strstr(x->error.message, "what was copied is removed"));
+        made_deinit(&made);
+    }
+    assert_string_equal(run_list(x, "empty"), "");
+    assert_string_equal(run_list(x, "none"), "(none)");
+}
+
 struct client {
     struct run *x;
     const char *data;
@@ -48,10 +107,11 @@ struct client {
 static void *run_client(void *context)
 {
     struct client *c = context;
+    struct error e;
     c->rc = MILL_EREFUSED;
     for (int i = 0; i < TRIES && c->rc != 0; i++) {
         usleep(1000);
-        c->rc = backup_job(c->data, c->copy, &c->epoch, NULL);
+        c->rc = backup_job(c->data, c->copy, &c->epoch, &e);
     }
     kill(getpid(), SIGTERM);
     return NULL;
@@ -70,7 +130,7 @@ static void a_job_that_runs_is_copied(void **state)
     assert_int_equal(run_once(x), 0);
     pthread_join(thread, NULL);
     assert_int_equal(c.rc, 0);
-    assert_string_equal(run_list(x, "copy"), "EPOCHS dead_letters outbox store waiting");
+    assert_string_equal(run_list(x, "copy"), "CONTENTS EPOCHS dead_letters outbox store waiting");
     assert_true(x->report.epoch >= c.epoch);
 }
 
@@ -79,8 +139,8 @@ static void a_job_that_runs_is_copied(void **state)
 TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
-        TEST(a_job_that_has_ended_is_copied),
-        TEST(there_must_be_a_store),
+        TEST(a_job_that_has_ended_is_copied), TEST(there_must_be_a_store),
+        TEST(a_copy_needs_an_empty_folder),   TEST(what_fails_leaves_the_folder_as_it_was),
         TEST(a_job_that_runs_is_copied),
     };
     return cmocka_run_group_tests(tests, job_group_begin, job_group_end);

@@ -1,0 +1,39 @@
+/*
+ * `tidemill backup`: from the links that the job makes (start/backups/backup_copy.h) to a whole
+ * backup.
+ *
+ *     copy, and sync ─► CONTENTS ─► verify ─► give it its name, and sync ─► remove old ones
+ *
+ * Whatever fails or is interrupted before the fourth step leaves the earlier backups as they were.
+ *
+ * @thread the main thread
+ */
+#pragma once
+
+#include "backup/findings.h"
+#include "backup/progress.h"
+
+struct make_options {
+    const char *data;
+    const char *folder; /**< a new or empty one; with `job`, one of backups (series.h) */
+    const char *job;    /**< what names in there begin with; or NULL */
+    uint32_t keep;      /**< 0: all */
+    bool verifies;
+    struct progress *progress;
+};
+
+struct made {
+    char *path; /**< NULL: there is no backup */
+    uint64_t epoch;
+    uint64_t bytes;
+    uint64_t shared_bytes; /**< with the previous backup; in a folder of its own, with the job */
+    uint32_t removed;
+    uint32_t others; /**< that have the job's name, and stay: they are not known to be its own */
+    struct findings findings;
+};
+
+/** @param m  out; call made_deinit in any case
+ *  @return 0; MILL_EINVAL: no such job, or a wrong folder; MILL_EREFUSED: another backup is being
+ *  made; MILL_ECORRUPT: see the findings; MILL_ESTOPPED; what the disk says */
+int make_backup(const struct make_options *o, struct made *m, struct error *e);
+void made_deinit(struct made *m);

@@ -1,0 +1,41 @@
+/*
+ * A folder of backups, as `--into` fills it. Jobs may share one.
+ *
+ *     shop-20261227T031500Z/               a whole backup; the time is UTC
+ *     .shop-20261228T031500Z.unfinished/   one that is being made or removed
+ *
+ * A new name sorts after all others of its job, whatever the clock says. So the order of the names
+ * is the order in which the backups were made.
+ *
+ * @thread the main thread
+ */
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/error.h"
+#include "base/text.h"
+
+/** Whether a name is that of a backup. @param job  NULL: of any */
+bool series_is_name(const char *name, const char *job);
+
+/** Add the names of the backups, the oldest of a job first. @param job  NULL: of all
+ *  @return 0, MILL_ENOENT, MILL_EIO */
+int series_list(const char *folder, const char *job, struct texts *names, struct error *e);
+
+/** The name for a new one. @param names  of series_list  @param now  seconds since 1970
+ *  @owns the caller */
+char *series_next_name(const char *job, const struct texts *names, int64_t now);
+
+/** Where a backup is while it is not whole. @owns the caller */
+char *series_unfinished_path(const char *folder, const char *name);
+/** Keep series_sweep from such a folder. @return a descriptor to close; -1: somebody has it */
+int series_hold(const char *path);
+/** Remove what killed commands have left of a job's backups. */
+int series_sweep(const char *folder, const char *job, struct error *e);
+
+/** The path of a backup if it is whole and of this store; else NULL. @owns the caller */
+char *series_path_if_ours(const char *folder, const char *name, uint64_t store_id);
+/** Remove a backup, so that a kill does not leave a part of it under its name. */
+int series_remove(const char *folder, const char *name, struct error *e);

@@ -1,0 +1,26 @@
+/*
+ * Backups and checks, as functions of tidemill.engine. Each returns a table. After a failure that
+ * has `error` and `code`, the exit code. SIGINT and SIGTERM end the program after it has cleaned
+ * up.
+ *
+ *     engine.backup{data=, folder=, job=, keep=, verify=}        (backup/make.h)
+ *         -> path, batch, bytes, shared, removed, others; and as check
+ *     engine.check{path=, is_backup=}                            (backup/checkup.h)
+ *         -> batch, keys, damaged, is_running, is_backup, has_contents, findings: kind, file, what
+ *     engine.restore{backup=, data=, owner=, publish_again=}     (backup/restore.h)
+ *         -> aside; and as check
+ *     engine.list_backups{folder=, job=}                         (backup/series.h)
+ *         -> a list of names
+ *     engine.backup_origin{path=}
+ *         -> from, owner, store: what is known of them; is_data: it is a data directory or a backup
+ *
+ * With `progress = true` they show a line of progress on a terminal.
+ *
+ * @thread the main thread
+ */
+#pragma once
+
+#include <lua.h>
+
+/** Add the functions to the table on top of the stack. */
+void backups_register(lua_State *L);

@@ -1,0 +1,31 @@
+/*
+ * Replacing all parts of a data directory by those of a backup, whole or not at all. The directory
+ * itself stays: it may be a mount point, or in a folder that its owner cannot write to.
+ *
+ *     restore/ has     what happens                            after a kill
+ *     new/             the backup is copied                    it is removed
+ *     ready/, old/     the present parts move to old/          it goes on
+ *     ready/           old/ is replaced-TIME/; parts move in   it goes on
+ *
+ * Owner: whoever has the lock of the data directory.
+ */
+#pragma once
+
+#include <stdbool.h>
+
+#include "base/error.h"
+
+#define RESTORE_NEW   "restore/new"
+#define RESTORE_READY "restore/ready"
+
+/** Whether a name in a data directory is a part of the job's data. Locks, the socket, the token
+ *  and what a person has put there are not. */
+bool restore_swap_is_part(const char *name);
+
+/** RESTORE_NEW is whole and synced: put it in place.
+ *  @param aside  out: where the present parts are now; NULL: there were none. @owns the caller
+ *  @return 0; MILL_EREFUSED: a part cannot be moved, and nothing is changed; what the disk says */
+int restore_swap_run(const char *data_path, char **aside, struct error *e);
+
+/** Before anything else is read: finish a restore that was decided, and remove one that was not. */
+int restore_swap_recover(const char *data_path, struct error *e);

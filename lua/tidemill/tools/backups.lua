@@ -1,0 +1,258 @@
+--- `tidemill backup`, `restore` and `check`. Functions return an exit code, and perhaps a message.
+local engine = require "tidemill.engine"
+local finding = require "tidemill.tools.finding"
+local printing = require "tidemill.tools.printing"
+
+local M = {}
+
+local SERVICE_SCRIPTS, SERVICE_USER = "/etc/tidemill", "tidemill"
+
+local RESTORE = "restore a backup with `tidemill restore`"
+local RESTORE_OR_FRESH = RESTORE .. ", or start over with --fresh"
+
+--- For each kind of engine/backup/findings.h: what the damage costs, and the way on.
+local DAMAGE = {
+   backup = { "The backup cannot be restored", "use another backup, and make a new one" },
+   store = { "The job does not start, or fails when it reads this part of its state",
+      RESTORE_OR_FRESH },
+   epochs = { "The job does not start, because it cannot tell what it has published",
+      RESTORE_OR_FRESH },
+   received = { "The job does not start: it needs this input, which it cannot get again",
+      RESTORE_OR_FRESH },
+   received_end = { "The job starts, but drops the input from there on, which no batch has read",
+      "have it sent again" },
+   rows = { "These rows cannot be published, and later ones wait behind them",
+      RESTORE .. ", or give them up with --skip-epoch and that batch" },
+   open_file = { "The job does not start",
+      RESTORE .. ", or give the rows up with --assume-published and that folder" },
+   letters = { "The job goes on, but this record is lost, and `tidemill retry` cannot use it",
+      "fix the line, or remove it" },
+   letters_mark = { "The job does not start",
+      "start it once with --assume-published and the folder that it names" },
+   past = { "The job goes on, but diff, replay and repairs cannot use this part of the past",
+      "stop the job and remove the folder past, or wait until `keep` has dropped this part" },
+   rights = { "The job does not start, or fails when it uses this",
+      "give it to the job's user with chown, and let that user use it with chmod" },
+}
+
+local function path_of(folder, name)
+   return name == "." and folder or folder:gsub("/+$", "") .. "/" .. name
+end
+
+local function count_of(number, noun)
+   return ("%s %s%s"):format(printing.count(number), noun, number == 1 and "" or "s")
+end
+
+--- @return table lists `damage` and `notes`
+local function sort_findings(path, result)
+   local sorted = { damage = {}, notes = {} }
+   for _, found in ipairs(result.findings) do
+      local is_outside = found.file:find("^/") or found.file:find("^%./")
+      local entry = { file = is_outside and found.file or path_of(path, found.file),
+         what = found.what }
+      if found.kind ~= "note" then
+         entry.part = found.kind
+         entry.cost, entry.remedy = unpack(DAMAGE[result.is_backup and "backup" or found.kind])
+      end
+      table.insert(entry.cost and sorted.damage or sorted.notes, entry)
+   end
+   return sorted
+end
+
+local function log_findings(path, result)
+   local sorted = sort_findings(path, result)
+   for level, list in pairs { warn = sorted.notes, error = sorted.damage } do
+      for _, found in ipairs(list) do engine.log(level, found.file .. ": " .. found.what) end
+   end
+end
+
+--- What backups are named after: the data directory, as for a service.
+local function name_of(data)
+   local path = ("/" .. data):find("/%.%.?/*$") and engine.real_path(data) or data
+   return path:match("([^/]+)/*$") or "job"
+end
+
+local function shows_progress(options)
+   return options.shows_status and not options.json
+end
+
+-- --- check ---
+
+local function print_report(path, result, sorted)
+   for i, found in ipairs(sorted.damage) do
+      printing.line(found.file .. ": " .. found.what)
+      if (sorted.damage[i + 1] or {}).cost ~= found.cost then
+         printing.line(("  %s. To go on, %s."):format(found.cost, found.remedy))
+      end
+   end
+   for _, note in ipairs(sorted.notes) do
+      printing.line("note: " .. note.file .. ": " .. note.what)
+   end
+   if result.damaged == 0 then
+      printing.line(("%s is sound, up to batch %d"):format(path, result.batch))
+   else
+      printing.line(("%s is not sound: %s%s"):format(path, count_of(result.damaged, "fault"),
+         result.damaged > #sorted.damage and (", of which %d are listed"):format(#sorted.damage)
+            or ""))
+   end
+end
+
+function M.check(options)
+   local result = engine.check { path = options.data, progress = shows_progress(options) }
+   if result.error then return result.code, result.error end
+   local sorted = sort_findings(options.data, result)
+   if options.json then
+      printing.json { data = options.data, sound = result.damaged == 0, batch = result.batch,
+         keys = result.keys, faults = result.damaged,
+         kind = result.is_backup and "backup" or result.is_running and "running" or "stopped",
+         damage = sorted.damage, notes = sorted.notes }
+   else
+      print_report(options.data, result, sorted)
+   end
+   return result.damaged == 0 and 0 or 3
+end
+
+-- --- backup ---
+
+--- @param path string a backup, or a folder of them
+---@param job string? only its own
+---@return table? paths, the oldest of a job first; or nil, message, exit code
+local function backups_at(path, job)
+   if engine.backup_origin { path = path }.is_data then return { path } end
+   if not engine.is_folder(path) then return nil, "there is no backup in " .. path, 2 end
+   local list = engine.list_backups { folder = path, job = job }
+   if list.error then return nil, list.error, list.code end
+   if not list[1] then
+      return nil, ("there is no backup %sin %s"):format(job and "of " .. job .. " " or "", path), 2
+   end
+   for i, name in ipairs(list) do list[i] = path_of(path, name) end
+   return list
+end
+
+--- @return integer exit code
+local function verify_one(path, options)
+   local result = engine.check { path = path, is_backup = true, progress = shows_progress(options) }
+   log_findings(path, result)
+   if result.error or result.damaged > 0 then
+      engine.log("error", result.error or path .. " is damaged, and cannot be restored")
+      return result.code == 1 and 1 or 3
+   end
+   engine.log("info", ("%s is sound, up to batch %d"):format(path, result.batch))
+   return 0
+end
+
+function M.verify(path, options)
+   local list, err, code = backups_at(path)
+   if not list then return code, err end
+   local worst, failed = 0, 0
+   for _, backup in ipairs(list) do
+      code = verify_one(backup, options)
+      worst, failed = math.max(worst, code), failed + math.min(code, 1)
+   end
+   return worst, failed > 0 and #list > 1 and ("%d of %d backups failed"):format(failed, #list)
+      or nil
+end
+
+local function tell_of_backup(options, made)
+   local function tell(text, ...) engine.log("info", text:format(...)) end
+   tell("%s is a %sbackup of %s, up to batch %d", made.path, options.verify and "verified " or "",
+      options.data, made.batch)
+   if made.shared > 0 and not options.into then
+      tell("it shares %s with the job by hard links, so damage to these files hits both; --into "
+         .. "makes a copy", printing.size(made.shared))
+   elseif made.shared > 0 then
+      tell("it shares %s of its %s with the backup before", printing.size(made.shared),
+         printing.size(made.bytes))
+   end
+   if made.removed > 0 then tell("removed %s", count_of(made.removed, "old backup")) end
+   if made.others > 0 and options.keep then
+      engine.log("warn", ("--keep leaves %s of this name in %s alone: of another data directory, "
+         .. "from before --fresh, or without a valid CONTENTS"):format(
+         count_of(made.others, "backup"), options.into))
+   end
+end
+
+function M.make(options)
+   local made = engine.backup { data = options.data, folder = options.into or options.folder,
+      job = options.into and name_of(options.data), keep = options.keep, verify = options.verify,
+      progress = shows_progress(options) }
+   log_findings(made.path or options.data, made)
+   if made.path then tell_of_backup(options, made) end
+   return made.code or 0, made.error
+end
+
+--- Sort the words of `backup`: with --data the only one is the folder.
+---@return string? the backup that is only to be verified
+---@return string? what is wrong
+function M.read_words(options)
+   if options.data and not options.folder then options.job, options.folder = nil, options.job end
+   if options.keep and not options.into then return nil, "backup: --keep needs --into" end
+   if options.into and options.folder then
+      return nil, "backup: give a new folder, or --into with a folder of backups, but not both"
+   end
+   if options.into == "" or options.folder == "" then
+      return nil, "backup: the folder's name is empty"
+   end
+   if options.into or options.folder then return nil end
+   if options.verify and (options.job or options.data) then return options.job or options.data end
+   return nil, options.verify and "backup: --verify needs a backup, or a folder of them"
+      or "backup: give the job's name, or its data directory with --data, and a new folder"
+end
+
+-- --- restore ---
+
+local function is_in_services(data)
+   local services = engine.real_path(engine.services()) or engine.services()
+   return data ~= nil and data:match("^(.*)/[^/]+$") == services
+end
+
+--- A job that is nowhere is a service if it was one, or has a service's script.
+local function place_new_job(options, origin)
+   if options.is_unknown and not options.job:find("/") and (is_in_services(origin.from)
+      or engine.real_path(("%s/%s.lua"):format(SERVICE_SCRIPTS, options.job))) then
+      options.data = engine.services() .. "/" .. options.job
+   end
+   local becomes_service = is_in_services(options.data) and not is_in_services(origin.from)
+   return becomes_service and SERVICE_USER or origin.owner
+end
+
+local function tell_of_restore(options, backup, result, is_other)
+   engine.log("info", ("%s is restored from %s, up to batch %d"):format(options.data, backup,
+      result.batch))
+   if result.aside then
+      engine.log(is_other and "warn" or "info", ("what it had is in %s%s"):format(result.aside,
+         is_other and "; that is another job, or one that was started afresh"
+            or "; remove that when the job runs well"))
+   end
+   engine.log("info", options.publish_again
+      and "the next start takes back newer results in folders, and sends the rest again"
+      or "if a folder or database has newer results, the job will not start; then restore with "
+         .. "--publish-again")
+end
+
+function M.restore(options)
+   if not options.job and not options.data then
+      return 2, "restore: name the job, or its data directory with --data"
+   end
+   local ok, err, code = finding.locate(options)
+   if not ok then return code, err end
+   local list
+   list, err, code = backups_at(options.backup, name_of(options.data))
+   if not list then return code, err end
+   local backup = list[#list]
+   local origin = engine.backup_origin { path = backup }
+   local owner = place_new_job(options, origin)
+   local before = engine.backup_origin { path = options.data }.store
+   local result = engine.restore { backup = backup, data = options.data, owner = owner,
+      publish_again = options.publish_again, progress = shows_progress(options) }
+   log_findings(backup, result)
+   if result.error then
+      local older = result.damaged > 0 and list[#list - 1]
+      return result.code, finding.explain(options, result.error)
+         .. (older and "; the backup before it is " .. older or "")
+   end
+   tell_of_restore(options, backup, result, before and origin.store and before ~= origin.store)
+   return 0
+end
+
+return M

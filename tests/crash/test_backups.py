@@ -1,0 +1,146 @@
+"""Kills and faults while a backup is made or restored; and `tidemill check` against what a start
+makes of a data directory that was killed or damaged."""
+import json
+import random
+import re
+import signal
+import time
+
+import scenarios
+from harness import DEBUG, SLOW, Wrong, check, check_equal, test
+from receiving import Received
+from scenarios import BulkTotals, Stdout, Totals
+from test_damage import (AtRest, Backup, Unpublished, UnpublishedParts, UnpublishedRows, WithChanges,
+                         WithTables, cut, flip, remove)
+
+MAKING = ("backup_write", "backup_before_rename", "backup_after_rename", "backup_while_removing")
+RESTORING = ("backup_write", "restore_before_decision", "restore_after_move")
+
+
+def tool(scenario, *words, failpoint=None):
+    environment = {"TIDEMILL_FAILPOINT": failpoint} if failpoint else {}
+    if scenarios.REACHED:
+        environment["TIDEMILL_FAILPOINT_LOG"] = str(scenarios.REACHED)
+    return scenario.place.run(*words, program=DEBUG, env=environment, may_die=bool(failpoint))
+
+
+def backed_up(place):
+    """A job with a backup, and results that are newer."""
+    scenario = Totals(place)
+    scenario.add_file(lines=300)
+    scenario.run_and_kill("commit_after_write:kill@1")
+    tool(scenario, "backup", "totals", "--into", "bk").exits(0)
+    scenario.add_file(lines=300)
+    scenario.finish()
+    return scenario
+
+
+@test(each=[f"{name}:{how}@1" for name in MAKING for how in ("kill", "enospc")])
+def a_backup_that_fails_leaves_a_whole_one(place, failpoint):
+    scenario = backed_up(place)
+    into = ("backup", "totals", "--into", "bk", "--keep", "1")
+    tool(scenario, *into, failpoint=failpoint).exits(-signal.SIGKILL if "kill" in failpoint else 1)
+    tool(scenario, "backup", "--verify", "bk").exits(0)
+    tool(scenario, *into).exits(0)
+    check_equal(len(list((place / "bk").iterdir())), 1, "what is in the folder")
+    scenario.check()
+
+
+@test(each=["restore_after_move:kill@2", "backup_write:kill@3", "backup_write:enospc@3",
+            "restore_before_decision:kill@1", "restore_after_move:eio@3",
+            *(f"restore_after_move:kill@{hit}" for hit in (range(1, 12) if SLOW else (6, 7, 9)))])
+def a_restore_takes_effect_whole_or_not_at_all(place, failpoint):
+    scenario = backed_up(place)
+    tool(scenario, "restore", "bk", "totals", "--publish-again", failpoint=failpoint) \
+        .exits(-signal.SIGKILL if "kill" in failpoint else 1)
+    tool(scenario, "check", "totals").exits(0)
+    said = scenario.run_once().exits(0).err
+    aside = list(scenario.data.glob("replaced-*"))
+    is_decided = failpoint.startswith("restore_after_move")
+    check_equal(("is now finished" in said, len(aside)), (is_decided, int(is_decided)), said)
+    for folder in aside:
+        tool(scenario, "check", folder).exits(0)
+        folder.rename(place / "aside")
+    scenario.finish()  # this start removes PUBLISH_AGAIN
+    check(not (scenario.data / "restore").exists(), "something is left")
+    scenario.check()
+
+
+# --- check ----------------------------------------------------------------------------------------
+
+class Unread(Received):
+    """Killed with input in its log that no batch has read."""
+
+    def prepare(self):
+        super().prepare()
+        self.run_and_kill("commit_before_write:kill@4")
+
+    def finish(self):
+        self.logged = b""  # a log that is cut after its synced place looks like one that a kill tore
+        super().finish()
+
+
+def files_of(folder):
+    return {path: path.read_bytes() for path in sorted(folder.rglob("*")) if path.is_file()}
+
+
+def verdict(scenario):
+    before = files_of(scenario.data)
+    end = tool(scenario, "check", "--json", scenario.name).exits(0, 3)
+    check(files_of(scenario.data) == before, "the check has changed something")
+    check(not list(scenario.place.folder.glob("tidemill-*")), "temporary files are left")
+    report = json.loads(end.out)
+    check_equal(report["sound"], end.code == 0, "sound")
+    return report
+
+
+def judge(scenario, path, what):
+    """Sound means that the job goes on rightly. Otherwise the file, or its folder, is named."""
+    report = verdict(scenario)
+    named = [scenario.place / found["file"] for found in report["damage"]]
+    is_named = any(name in (path, *path.parents) or name.parent == path.parent for name in named)
+    check(report["sound"] or is_named, "{}: {}", what, report)
+    if all(found["part"] == "past" for found in report["damage"]):
+        ends = len(scenario.ends)
+        try:
+            scenario.finish()
+            scenario.check_output()
+        except Exception as why:
+            raise Wrong(f"{what}: {report}, but: {why}") from None
+        del scenario.ends[ends:]
+
+
+# People may edit and remove published dead letters, and a part that is gone counts as published.
+UNKNOWABLE = re.compile(r"dead_letters/part-")
+
+
+@test(each=[WithChanges, Unpublished, UnpublishedRows, Unread, UnpublishedParts, AtRest,
+            *([WithTables] if SLOW else [])], sample=0)
+def a_job_that_is_called_sound_goes_on_rightly(place, make):
+    """In `make test-slow`, each file in each way."""
+    scenario = make(place)
+    scenario.prepare()
+    check_equal(verdict(scenario)["damage"], [], "damage")
+    backup, chance = Backup(place), random.Random(make.__name__)
+    paths = [*files_of(scenario.data), *scenario.out.glob("**/.tidemill-*/[eo]p*")]
+    trials = [(path, how) for path in paths for how in (flip, cut, remove)
+              if path.stat().st_size > 0 and not UNKNOWABLE.search(str(path))
+              and not (how is remove and path.name.startswith("epoch-") and "outbox" not in path.parts)]
+    for path, how in trials if SLOW else chance.sample(trials, 4):
+        backup.restore()
+        judge(scenario, path, f"{path.parent}: {how(path, chance)}")
+
+
+@test(each=[Totals, Received, BulkTotals, Stdout], sample=0)
+def what_a_kill_leaves_is_sound(place, make):
+    scenario = make(place)
+    scenario.prepare()
+    chance = random.Random(make.__name__)
+    for _ in range(100 if SLOW else 3):
+        running = scenario.start("--once")
+        time.sleep(chance.uniform(0, 0.15))  # any moment will do
+        running.kill()
+        if (scenario.data / "store").exists():
+            check_equal(verdict(scenario)["damage"], [], "damage")
+        if make is not Received:
+            scenario.add_file()
