@@ -31,4 +31,4 @@ class Page:
         return "\n".join(["[Service]", *re.findall(r"`(\w+=[^`]*)`", row), ""])
 
 
-deploying, upgrading = Page("deploying.md"), Page("upgrading.md")
+deploying, backing_up, upgrading = Page("deploying.md"), Page("backups.md"), Page("upgrading.md")
