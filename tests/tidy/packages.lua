@@ -6,7 +6,7 @@ local tree_of = require "tree"
 local FOLDERS = { "/usr/bin/", "/bin/", "/usr/sbin/", "/sbin/" }
 
 -- There before tools/setup runs.
-local GIVEN = { "git", "make" }
+local GIVEN = { "apt", "git", "make" }
 
 -- Words in the place of a command that are none here, though a program of that name exists.
 local NO_PROGRAMS = { kcat = true } -- a line in a list of tools/setup
