@@ -32,15 +32,21 @@ static int give_entry(struct slice entry, element_fn fn, void *context, struct e
 {
     uint32_t count = 0;
     size_t at = msgpack_array_header(entry.data, entry.size, &count);
-    if (at == 0 || (count != FIELDS_PLAIN && count != FIELDS_MAX)) {
+    bool is_null = at == 0;
+    at = is_null ? msgpack_map_header(entry.data, entry.size, &count) : at;
+    if (at == 0 || (count + is_null != FIELDS_PLAIN && (is_null || count != FIELDS_MAX))) {
         return shard_damaged_window(e);
     }
-    struct mill_cell value = cell_of_msgpack(msgpack_next(entry, &at));
+    struct mill_cell value =
+        cell_of_msgpack(is_null ? (struct slice){"\xc0", 1} : msgpack_next(entry, &at));
     if (count == FIELDS_MAX && value.kind == MILL_STRING) {
         value = cell_of_msgpack((struct slice){value.ptr, value.len});
     }
     char place[ELEMENT_PLACE_BYTES];
     for (size_t i = 0; i < ELEMENT_PLACE_BYTES / sizeof(uint64_t); i++) {
+        if (is_null) {
+            (void)msgpack_next(entry, &at); /* its index */
+        }
         struct mill_cell number = cell_of_msgpack(msgpack_next(entry, &at));
         if (number.kind != MILL_NUMBER || !(number.num >= 0)) {
             return shard_damaged_window(e);

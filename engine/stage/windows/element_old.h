@@ -5,6 +5,8 @@
  *     distinct    {encoded value: true, ...}
  *     list        [[value, time, epoch, block, place], ...]; a packed value is
  *                 [its bytes, time, epoch, block, place, 0, 0, true]
+ *
+ * Sessions still store them so. For null, 0.2.0 left a hole: {2: time, 3: epoch, ...}
  */
 #pragma once
 
