@@ -3,6 +3,7 @@
 #include <sys/stat.h>
 
 #include "backup/parts.h"
+#include "base/limits.h"
 #include "base/memory.h"
 #include "output/batch_ids.h"
 #include "output/published_epoch.h"
@@ -149,6 +150,33 @@ static int walk_family(struct checkup *c, struct store *store, enum store_family
     return rc;
 }
 
+/* RocksDB accepts a cut in any log, not only in the newest, and goes on with the next one. Then
+ * batches are missing between others. Numbers jump by themselves only in clusters and repairs. */
+static int find_lost_batches(const struct data_folder *d, uint64_t repaired, struct error *e)
+{
+    OWNED_BUFFER cluster = {.max = SIZE_MAX / 2};
+    int rc = meta_find(d->store, store_key_text("cluster"), &cluster, e);
+    if (rc != 0) {
+        return rc == 1 ? 0 : rc;
+    }
+    bool has_begun = false;
+    uint64_t first =
+        d->last.number < LIMIT_EPOCHS_KEPT ? 1 : d->last.number - LIMIT_EPOCHS_KEPT + 1;
+    for (uint64_t n = first > repaired ? first : repaired; n <= d->last.number; n++) {
+        OWNED_BUFFER record = {.max = SIZE_MAX / 2};
+        rc = meta_find(d->store, store_key_history(n), &record, e);
+        if (rc < 0 || (rc == 0 && (has_begun || n == 1))) {
+            return rc < 0 ? rc
+                          : error_set(e, MILL_ECORRUPT,
+                                      "it lacks batch %" PRIu64 ", but has later ones: a file "
+                                      "*.log was cut or is missing",
+                                      n);
+        }
+        has_begun = rc == 1;
+    }
+    return 0;
+}
+
 static int read_meta(const struct data_folder *d, struct error *e)
 {
     struct withdrawn withdrawn;
@@ -156,6 +184,7 @@ static int read_meta(const struct data_folder *d, struct error *e)
     OWNED struct batch_ids *ids = memory_zero(1, sizeof *ids);
     int rc = withdrawn_read(d->store, &withdrawn, e);
     rc = rc == 0 ? repaired_read(d->store, &repaired, e) : rc;
+    rc = rc == 0 ? find_lost_batches(d, repaired.batch, e) : rc;
     rc = rc == 0 ? batch_ids_open(ids, d->store, d->last.number, 1, e) : rc;
     for (uint8_t slot = 0; slot < VERSIONS_KEPT && rc == 0; slot++) {
         struct source_text text;

@@ -131,6 +131,15 @@ def a_job_that_is_called_sound_goes_on_rightly(place, make):
         judge(scenario, path, f"{path.parent}: {how(path, chance)}")
 
 
+@test(sample=0)
+def a_cut_in_an_older_log_is_found(place):
+    scenario = AtRest(place)
+    scenario.prepare()
+    oldest = min(scenario.data.glob("store/*.log"))
+    oldest.write_bytes(oldest.read_bytes()[:oldest.stat().st_size // 2])
+    check("lacks batch" in str(verdict(scenario)["damage"]), "it is not found")
+
+
 @test(each=[Totals, Received, BulkTotals, Stdout], sample=0)
 def what_a_kill_leaves_is_sound(place, make):
     scenario = make(place)

@@ -105,6 +105,7 @@ def backups_share_files_with_each_other_but_not_with_the_job_nor_damaged_ones(pl
     (second / name).write_bytes(b"x" * (second / name).stat().st_size)
     place.run("backup", "--verify", back_up(place)).exits(0)
     place.run("backup", "--verify", "bk").exits(3).says("2 of 3 backups failed")
+    place.write(".tidemill/job/given_up/large", bytes(2**20))
     place.run("backup", "job", "linked").exits(0).says("with the job by hard links")
 
 

@@ -7,13 +7,15 @@ local M = {}
 
 local SERVICE_SCRIPTS, SERVICE_USER = "/etc/tidemill", "tidemill"
 
+local LARGE_BYTES = 2^20 -- to share less is not worth a message
+
 local RESTORE = "restore a backup with `tidemill restore`"
 local RESTORE_OR_FRESH = RESTORE .. ", or start over with --fresh"
 
 --- For each kind of engine/backup/findings.h: what the damage costs, and the way on.
 local DAMAGE = {
    backup = { "The backup cannot be restored", "use another backup, and make a new one" },
-   store = { "The job does not start, or fails when it reads this part of its state",
+   store = { "The job does not start, fails when it reads this part, or gives wrong results",
       RESTORE_OR_FRESH },
    epochs = { "The job does not start, because it cannot tell what it has published",
       RESTORE_OR_FRESH },
@@ -157,10 +159,10 @@ local function tell_of_backup(options, made)
    local function tell(text, ...) engine.log("info", text:format(...)) end
    tell("%s is a %sbackup of %s, up to batch %d", made.path, options.verify and "verified " or "",
       options.data, made.batch)
-   if made.shared > 0 and not options.into then
+   if made.shared >= LARGE_BYTES and not options.into then
       tell("it shares %s with the job by hard links, so damage to these files hits both; --into "
          .. "makes a copy", printing.size(made.shared))
-   elseif made.shared > 0 then
+   elseif made.shared >= LARGE_BYTES then
       tell("it shares %s of its %s with the backup before", printing.size(made.shared),
          printing.size(made.bytes))
    end
@@ -181,22 +183,26 @@ function M.make(options)
    return made.code or 0, made.error
 end
 
+local function contradiction(options)
+   if options.keep and not options.into then return "backup: --keep needs --into" end
+   if options.into and options.folder then
+      return "backup: give a new folder, or --into with a folder of backups, but not both"
+   end
+   if (options.into or options.folder) == "" then return "backup: the folder's name is empty" end
+end
+
 --- Sort the words of `backup`: with --data the only one is the folder.
 ---@return string? the backup that is only to be verified
 ---@return string? what is wrong
 function M.read_words(options)
    if options.data and not options.folder then options.job, options.folder = nil, options.job end
-   if options.keep and not options.into then return nil, "backup: --keep needs --into" end
-   if options.into and options.folder then
-      return nil, "backup: give a new folder, or --into with a folder of backups, but not both"
+   local err = contradiction(options)
+   if err or options.into or options.folder then return nil, err end
+   if not options.verify then
+      return nil, "backup: give the job's name, or its data directory with --data, and a new folder"
    end
-   if options.into == "" or options.folder == "" then
-      return nil, "backup: the folder's name is empty"
-   end
-   if options.into or options.folder then return nil end
-   if options.verify and (options.job or options.data) then return options.job or options.data end
-   return nil, options.verify and "backup: --verify needs a backup, or a folder of them"
-      or "backup: give the job's name, or its data directory with --data, and a new folder"
+   local path = options.job or options.data
+   return path, not path and "backup: --verify needs a backup, or a folder of them" or nil
 end
 
 -- --- restore ---
