@@ -32,8 +32,8 @@ struct made {
     struct findings findings;
 };
 
-/** @param m  out; call made_deinit in any case
+/** @param made  out; call made_deinit in any case
  *  @return 0; MILL_EINVAL: no such job, or a wrong folder; MILL_EREFUSED: another backup is being
  *  made; MILL_ECORRUPT: see the findings; MILL_ESTOPPED; what the disk says */
-int make_backup(const struct make_options *o, struct made *m, struct error *e);
+int make_backup(const struct make_options *o, struct made *made, struct error *e);
 void made_deinit(struct made *m);
