@@ -2,7 +2,7 @@
 local mill = require "tidemill"
 local job = mill.job("nexmark_q1")
 
-job:file_stream(mill.arg("input", mill.beside("events")), { format = "json", order = "name" })
+job:file_stream(mill.arg("input", "events"), { format = "json", order = "name" })
    :filter(function(e) return e.type == "bid" end)
    :map(function(e)
       return { auction = e.auction, bidder = e.bidder, price = 0.908 * e.price,

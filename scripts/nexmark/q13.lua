@@ -2,10 +2,9 @@
 local mill = require "tidemill"
 local job = mill.job("nexmark_q13")
 
-local side = mill.table(mill.arg("side", mill.beside("side.csv")),
-   { key = "key", types = { key = "number" } })
+local side = mill.table(mill.arg("side", "side.csv"), { key = "key", types = { key = "number" } })
 
-job:file_stream(mill.arg("input", mill.beside("events")), { format = "json", order = "name" })
+job:file_stream(mill.arg("input", "events"), { format = "json", order = "name" })
    :filter(function(e) return e.type == "bid" and side[e.auction % 10000] ~= nil end)
    :map(function(e)
       return mill.with(mill.pick(e, "auction", "bidder", "price", "dateTime"),

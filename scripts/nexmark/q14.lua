@@ -6,7 +6,7 @@ local function time_of_day(h)
    return h >= 8 and h < 19 and "dayTime" or (h < 7 or h >= 20) and "nightTime" or "otherTime"
 end
 
-job:file_stream(mill.arg("input", mill.beside("events")), { format = "json", order = "name" })
+job:file_stream(mill.arg("input", "events"), { format = "json", order = "name" })
    :filter(function(e) return e.type == "bid" end)
    :filter(function(e) return 0.908 * e.price > 1000000 and 0.908 * e.price < 50000000 end)
    :map(function(e)

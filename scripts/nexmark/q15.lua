@@ -12,7 +12,7 @@ for n = 1, 3 do
    row["rank" .. n .. "_auctions"] = mill.distinct(function(e) return only(e, e.auction) end)
 end
 
-job:file_stream(mill.arg("input", mill.beside("events")), { format = "json", order = "name" })
+job:file_stream(mill.arg("input", "events"), { format = "json", order = "name" })
    :event_time("dateTime", { max_delay = "4s" })
    :filter(function(e) return e.type == "bid" end)
    :key_by(function() return "all" end):tumbling("1d"):summarize(row):to_stdout()

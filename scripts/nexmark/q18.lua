@@ -2,7 +2,7 @@
 local mill = require "tidemill"
 local job = mill.job("nexmark_q18")
 
-job:file_stream(mill.arg("input", mill.beside("events")), { format = "json", order = "name" })
+job:file_stream(mill.arg("input", "events"), { format = "json", order = "name" })
    :event_time("dateTime", { max_delay = "4s" })
    :filter(function(e) return e.type == "bid" end)
    :key_by(function(e) return { e.bidder, e.auction } end)

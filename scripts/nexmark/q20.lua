@@ -2,8 +2,7 @@
 local mill = require "tidemill"
 local job = mill.job("nexmark_q20")
 
-local events = job:file_stream(mill.arg("input", mill.beside("events")),
-      { format = "json", order = "name" })
+local events = job:file_stream(mill.arg("input", "events"), { format = "json", order = "name" })
    :event_time("dateTime", { max_delay = "4s" })
 local auctions = events
    :filter(function(e) return e.type == "auction" and e.category == 10 end)

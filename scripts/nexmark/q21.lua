@@ -4,7 +4,7 @@ local job = mill.job("nexmark_q21")
 
 local known = { apple = "0", google = "1", facebook = "2", baidu = "3" }
 
-job:file_stream(mill.arg("input", mill.beside("events")), { format = "json", order = "name" })
+job:file_stream(mill.arg("input", "events"), { format = "json", order = "name" })
    :filter(function(e) return e.type == "bid" end)
    :map(function(e)
       local id = known[mill.lower(e.channel)] or mill.between(e.url .. "&", "channel_id=", "&")

@@ -2,8 +2,8 @@
 local mill = require "tidemill"
 local job = mill.job("nexmark_q6")
 
-local events = job:file_stream(mill.arg("input", mill.beside("events")),
-      { format = "json", order = "name" }):event_time("dateTime", { max_delay = "4s" })
+local events = job:file_stream(mill.arg("input", "events"), { format = "json", order = "name" })
+   :event_time("dateTime", { max_delay = "4s" })
 local bids = events:filter(function(e) return e.type == "bid" end)
    :map_to_pair(function(e) return e.auction, e.price end)
 

@@ -2,7 +2,7 @@
 local mill = require "tidemill"
 local job = mill.job("nexmark_q7")
 
-job:file_stream(mill.arg("input", mill.beside("events")), { format = "json", order = "name" })
+job:file_stream(mill.arg("input", "events"), { format = "json", order = "name" })
    :event_time("dateTime", { max_delay = "4s" })
    :filter(function(e) return e.type == "bid" end)
    :map_to_pair(function(e)

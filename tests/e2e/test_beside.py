@@ -57,6 +57,9 @@ def examples_and_their_tests_work_from_any_folder(place, pattern):
     check(scripts, "there are no such examples")
     if "nexmark" not in pattern:
         place.run("test", *scripts, **options).exits(0)
+    else:  # the queries read the working folder's input
+        for name in "events", "side.csv":
+            (place / "home" / name).symlink_to(place / "examples/nexmark" / name)
     for script in scripts:
         if script.stem not in NEED_PEERS:
             shutil.rmtree(place / "home/out", ignore_errors=True)
