@@ -43,6 +43,7 @@ static struct receive_listen *of(struct receiver *x)
 
 static size_t deny(struct receive_listen *l, struct stream_peer *p)
 {
+    receiver_refused(&l->base, NULL);
     if (l->denied++ == 0) {
         log_warn("%s: a client did not send the token, and was closed", l->base.name);
     }
@@ -129,6 +130,7 @@ static void refuse(struct receive_listen *l, struct stream_peer *p)
 {
     char line[96];
     uint32_t max = l->clients_max;
+    receiver_refused(&l->base, NULL);
     if (l->refused++ == 0) {
         log_warn("%s: more than %" PRIu32 " clients; others are refused (%s)", l->base.name, max,
                  max == settings_count(&l->base.settings, "clients")
@@ -156,12 +158,15 @@ static bool evict_stranger(struct receive_listen *l)
     return true;
 }
 
-/* @return whether there is room now */
+/* A client that has our answer may be done with its part, and have sent lines that it will not
+ * send again. @return whether there is room now */
 static bool evict_stalled(struct receive_listen *l)
 {
+    uint64_t now = uv_now(l->late_timer.loop);
     struct stream_peer *oldest = NULL;
     for (struct stream_peer *p = l->set.peers; p != NULL; p = p->next) {
-        oldest = stream_peer_is_in_handshake(p) ? p : oldest;
+        bool may_go = !p->was_answered || now - p->since_ms >= TLS_GRACE_MS;
+        oldest = stream_peer_is_in_handshake(p) && may_go ? p : oldest;
     }
     if (oldest == NULL || l->set.is_paused) {
         return false;

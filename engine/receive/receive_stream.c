@@ -37,6 +37,7 @@ static void on_sent(uv_write_t *request, int status)
 static bool send_tls_output(struct stream_peer *p)
 {
     struct buffer *output = tls_session_output(p->tls);
+    p->was_answered = p->was_answered || output->size > 0;
     int sent = output->size == 0 ? 0 : try_to_send(p, buffer_slice(output));
     buffer_drop(output, sent > 0 ? (size_t)sent : 0);
     if (output->size > 0) {

@@ -31,6 +31,7 @@ struct stream_peer {
     struct stream_peer **link;     /**< what points to it in the set; NULL: it is not there */
     struct line_connection *lines; /**< NULL: it is not admitted yet */
     bool was_read;                 /**< its socket, at least once */
+    bool was_answered;             /**< TLS has sent it something */
     bool has_sent;                 /**< something has arrived from it */
     bool must_end;                 /**< it has ended, but the log had no room for its last line */
     uint64_t since_ms;             /**< the loop's time when it connected */

@@ -10,8 +10,7 @@
 
 #define STEP_BYTES    ((size_t)64 * KIB)
 #define STEPS_AT_ONCE 4
-#define LOOK_MS       250  /* at clients that are late, while there are any that wait */
-#define GRACE_MS      2000 /* a handshake keeps its slot for so long, even if another wants it */
+#define LOOK_MS       250 /* at clients that are late, while there are any that wait */
 
 struct side {
     uv_poll_t poll;
@@ -302,7 +301,7 @@ static void evict_stalled(struct tls_relay *r)
     while (c != NULL && !is_in_handshake(c)) {
         c = TAILQ_NEXT(c, in_all);
     }
-    if (c != NULL && uv_now(r->options.loop) - c->since_ms >= GRACE_MS) {
+    if (c != NULL && uv_now(r->options.loop) - c->since_ms >= TLS_GRACE_MS) {
         close_client(c, TLS_WHY_EVICTED);
     }
 }

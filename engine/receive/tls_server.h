@@ -11,6 +11,7 @@
 #include "client/tls/tls_session.h"
 
 #define TLS_HANDSHAKE_MS 10000 /**< then a peer is closed */
+#define TLS_GRACE_MS     2000  /**< a handshake keeps its slot so long, even if another wants it */
 
 struct tls_server;
 

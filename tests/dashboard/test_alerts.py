@@ -140,8 +140,8 @@ def rules():
 
 
 def promtool(place, *words):
-    done = subprocess.run([REPOSITORY / "tools/promtool", *words], cwd=place.folder, text=True,
-                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
+    done = subprocess.run([REPOSITORY / "tools/unpacked", "promtool", *words], cwd=place.folder,
+                          text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
     check(done.returncode == 0, "promtool {}: {}", " ".join(words[:2]), done.stdout[-4000:])
 
 

@@ -5,6 +5,7 @@ import shutil
 import servers
 from certificates import DATE, Authority, Certificate, x509
 from harness import check_equal, test
+from mistaken import Mistaken
 from servers import HOST
 from targets import Job, Redis
 
@@ -71,6 +72,19 @@ def tls_carries_a_lookup_with_a_large_answer_from_redis(place):
                          ":to_stdout()")
         out = job.pairs(("a", 1)).once().exits(0).out
         check_equal(out.count(value.encode()), 1, "answers")
+
+
+@test
+def tls_carries_a_repair_to_redis_that_is_asked_for_in_another_folder(place):
+    Authority(place)
+    with Server(place) as server:
+        target = Redis(place, server)
+        job = Mistaken(place, f'pairs:to_redis {{key = "totals", {where(target)}}}').go_wrong()
+        job.script(False)
+        job_data = ("--data", place / ".tidemill/job")
+        place.run("diff", *job_data, place / "job.lua", "--since", job.since, cwd="/").exits(0, 1)
+        place.run("reload", *job_data, "--since", job.since, "--yes", cwd="/").exits(0)
+        job.check_table(target.totals())
 
 
 @test

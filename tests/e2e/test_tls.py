@@ -3,9 +3,7 @@ rsyslog. tests/flume and tests/databases have those for Flume's sink and for Red
 import contextlib
 import http.client
 import json
-import os
 import re
-import shutil
 import signal
 import socket
 import ssl
@@ -13,7 +11,7 @@ import threading
 
 import inlet
 from certificates import DATE, Authority, Certificate, x509
-from harness import DEBUG, Skip, check, check_equal, test, wait_until
+from harness import DEBUG, REPOSITORY, check, check_equal, test, wait_until
 
 HOST = "127.0.0.1"
 FILES = "certificate_file = 'server.pem', key_file = 'server.key'"
@@ -184,15 +182,14 @@ action(type="omfwd" target="127.0.0.1" port="{1}" protocol="tcp" tcp_framing="oc
 
 @test(sample=0)
 def tls_takes_rsyslog_and_refuses_udp(place):
-    rsyslogd = shutil.which("rsyslogd", path=os.defpath + ":/usr/sbin")
-    if not rsyslogd:
-        raise Skip("rsyslog-openssl is not installed")
+    unpacked = REPOSITORY / "tools/unpacked"
+    place.run("rsyslogd", "-v", program=unpacked).exits(0)
     Certificate("rsyslog", Authority(place).root).write(place, "direct")
     running = start(place, "syslog", MUTUAL)
     lines = [f"line {n}" for n in range(2000)]
     place.write("lines", "\n".join(lines) + "\n")
     place.write("rsyslog.conf", RSYSLOG.format(place.folder, running.port))
-    place.start("-n", "-f", place / "rsyslog.conf", "-i", "NONE", program=rsyslogd)
+    place.start("rsyslogd", "-n", "-f", place / "rsyslog.conf", "-i", "NONE", program=unpacked)
     with socket.socket(type=socket.SOCK_DGRAM) as udp:
         udp.sendto(b"<14>in the clear", (HOST, running.port))
     running.wait_for_text("came over UDP, which has no TLS")
@@ -250,6 +247,41 @@ def tls_warns_of_the_dates_of_our_certificate(place, case):
                 1 if words else 0, "warnings")
 
 
+@test(sample=0)
+def tls_says_that_our_certificate_has_expired_and_takes_the_next(place):
+    authority = Authority(place)
+    context, running = authority.context(), start(place, "tcp")
+    old = connect(running, context)
+
+    def takes_a_short_one():
+        authority.issue("short", days=(-1, 3 / 86400)).write(place, "server")
+        return stats(place)["tls"][0]["subject"] == "CN=short"
+    wait_until(takes_a_short_one, "a certificate for 3 s")
+    wait_until(lambda: "expired on" in str(stats(place)["troubles"]), "the trouble")
+    check(is_refused(running, context), "it is still trusted")
+    place.run("reload", "job").exits(0)
+    old.sendall(b"tide\n")
+    authority.issue("next").write(place, "server")
+    check_equal(served_name(running, context), "next", "after the renewal")
+    check_equal(stats(place)["troubles"], [], "troubles")
+    inlet.finish(place, running, 1).says(
+        f'warning: .*"CN=short" in server.pem expired on {DATE}; renew it',
+        'client refuses the certificate "CN=short".*certificate expired')
+
+
+@test(sample=0)
+def tls_takes_a_client_that_is_one_of_many_in_ca_file(place):
+    """Their names would not fit into the handshake."""
+    authority = Authority(place)
+    device = Certificate("device").write(place, "device")
+    place.write("devices.pem", Certificate("x" * 64).pem * 1000 + device.pem)
+    running = start(place, "tcp", FILES + ", ca_file = 'devices.pem'")
+    with connect(running, authority.context("device")) as client:
+        client.sendall(b"tide\n")
+    check(is_refused(running, authority.context("client")), "another was let in")
+    inlet.finish(place, running, 1)
+
+
 @test(each=["tcp", "webhook", "dashboard"])
 def tls_names_what_is_wrong_with_a_client(place, kind):
     authority = Authority(place)
@@ -293,7 +325,14 @@ def tls_failures_do_not_flood_the_log(place):
 def tls_to_a_plain_port_is_said(place, kind):
     authority = Authority(place)
     running = start(place, kind, None)
-    check(is_refused(running, authority.context()), "there was a handshake")
+    hello = ssl.MemoryBIO()
+    with contextlib.suppress(ssl.SSLWantReadError):
+        authority.context().wrap_bio(ssl.MemoryBIO(), hello, server_hostname=HOST).do_handshake()
+    running.signal(signal.SIGSTOP)  # libmicrohttpd might read it just after the job has looked
+    with connect(running) as client:
+        client.sendall(hello.read())
+        running.signal(signal.SIGCONT)
+        check(not read_all(client).startswith(b"\x16"), "there was a handshake")
     running.wait_for_text("a client begins TLS")
     inlet.finish(place, running, 0).says_not("dead letter")
     check_equal(inlet.rows(place), [], "rows")
@@ -321,6 +360,23 @@ def tls_clients_that_stall_keep_nobody_out_and_are_closed(place, kind):
 
 
 @test(sample=0)
+def tls_does_not_close_a_sender_that_has_done_its_part_of_the_handshake(place):
+    """It believes that it is connected, and would not send its lines again."""
+    context = Authority(place).context()
+    running = start(place, "tcp", options="clients = 1")
+
+    def keeps_its_slot():
+        sender = ByHand(running, context)
+        with contextlib.suppress(OSError), connect(running, context) as second:
+            second.unwrap()  # the sender was slower than its 2 s
+            return False
+        sender.socket.sendall(sender.encrypt(b"tide\n"))
+        return True
+    check(any(keeps_its_slot() for _ in range(20)), "each sender has lost its slot")
+    inlet.finish(place, running, 1)
+
+
+@test(sample=0)
 def tls_keeps_the_limit_on_clients_and_the_token(place):
     authority = Authority(place)
     running = start(place, "tcp", options="clients = 1, token = 'k'")
@@ -332,6 +388,7 @@ def tls_keeps_the_limit_on_clients_and_the_token(place):
     with connect(running, authority.context()) as wrong:
         wrong.sendall(b"other\nebb\n")
         check_equal(read_all(wrong), b"tidemill: the first line is not the token\n", "the answer")
+    check_equal(stats(place)["sources"][0]["refused"], 2, "refused")
     inlet.finish(place, running, 1).says("more than 1 clients")
     check_equal(inlet.rows(place), ["tide"], "rows")
 

@@ -17,8 +17,9 @@
 #include "base/text.h"
 #include "client/tls/openssl.h"
 
-#define FILE_BYTES_MAX (4 * MIB)
-#define RETRY_MS       10000 /* files that were refused may become valid with time */
+#define FILE_BYTES_MAX  (4 * MIB)
+#define NAMED_BYTES_MAX (64 * KIB) /* of a file of authorities whose names a server sends */
+#define RETRY_MS        10000      /* files that were refused may become valid with time */
 
 enum { CERTIFICATE, KEY, CA, FILE_COUNT };
 
@@ -129,12 +130,13 @@ static bool use_own(struct loading *l, X509 *certificate, uint32_t number)
     return openssl.SSL_CTX_use_certificate(l->ssl, certificate) == 1;
 }
 
-/* A server names the authorities, so that a client with several certificates can choose. */
+/* A server names the authorities, so that a client with several certificates can choose. Too many
+ * would not fit into the handshake. */
 static bool trust(struct loading *l, X509 *certificate)
 {
+    bool is_named = l->context->role == TLS_SERVER && l->contents->sizes[CA] <= NAMED_BYTES_MAX;
     return openssl.X509_STORE_add_cert(openssl.SSL_CTX_get_cert_store(l->ssl), certificate) == 1 &&
-           (l->context->role == TLS_CLIENT ||
-            openssl.SSL_CTX_add_client_CA(l->ssl, certificate) == 1);
+           (!is_named || openssl.SSL_CTX_add_client_CA(l->ssl, certificate) == 1);
 }
 
 static int load_certificates(struct loading *l, int file, struct error *e)
