@@ -19,6 +19,7 @@
 #include "run/log_queue.h"
 #include "run/log_writer.h"
 #include "run/runner.h"
+#include "run/service/service.h"
 #include "run/space_wait.h"
 #include "run/standard_output.h"
 #include "run/status.h"
@@ -218,6 +219,7 @@ static int launch_run(lua_State *L)
     }
     job_service_stop(&run->service, &run->runner, &e);
     end(l);
+    service_closed();
     if (e.code == MILL_EPIPE && standard_output_ends_quietly()) {
         lua_pushinteger(L, standard_output_end_code());
         return 1;

@@ -263,6 +263,26 @@ def the_watchdog_of_a_service_fails_when_its_loop_hangs(place):
                "it is silent")
 
 
+@test(sample=0)
+def the_watchdog_of_a_service_fails_when_it_hangs_after_a_failure(place):
+    """Closing the Lua state of the output waits for the program."""
+    os.mkfifo(place / "fifo")
+    jobs.script(place, "local kept = {}\nlines:for_each_batch(function() kept[1] = kept[1] or "
+                       "io.popen('touch began; timeout 240 cat fifo') end)\n"
+                       "lines:filter(function(line) return assert(line == 'tide', 'no tide') end)"
+                       ":to_files('out')",
+                FAST + ", allow = {'io'}, on_error = 'fail'")
+    place.write("in/a", "tide\n")
+    manager = Manager(place, WATCHDOG_S)
+    running = manager.start("run", "--allow", "io", "job.lua")
+    wait_until(lambda: (place / "began").exists(), "the output is called")
+    place.write("in/b", "mill\n")
+    wait_for_silence(manager, running, "the event loop")
+    running.wait_for_text("the job had failed before: .*no tide")
+    (place / "fifo").write_text("")
+    running.wait().exits(1)
+
+
 def idle(place):
     jobs.script(place, COPY, FAST)
 

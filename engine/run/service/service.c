@@ -49,8 +49,9 @@ static struct {
     enum phase phase;
     bool was_ready;
     bool is_reloading;
-    char *reason; /* why it stops; or NULL */
-    char *status; /* the last one that was sent; or NULL */
+    char *reason;  /* why it stops; or NULL */
+    char *failure; /* of a job that is being closed; or NULL */
+    char *status;  /* the last one that was sent; or NULL */
     struct service_report report;
     uint64_t report_count;
     struct stall loop;
@@ -147,6 +148,9 @@ static void say_hang(bool hung)
         OWNED char *next = text_format("; unless it goes on, the watchdog ends the job in %.0f s",
                                        (double)service.limit_us / SECOND_US);
         log_warn("%s%s", hang, service_has_watchdog() ? next : "");
+        if (service.failure != NULL) {
+            log_error("the job had failed before: %s", service.failure);
+        }
     } else if (hang == NULL && hung) {
         log_info("the job goes on: it does not hang any more");
     }
@@ -342,7 +346,16 @@ void service_ready(const char *status)
 void service_failed(const char *failure)
 {
     LOCKED(&service.lock);
-    if (service.phase == PHASE_STARTING || service.phase == PHASE_RUNS) {
+    check(service.failure == NULL);
+    service.failure = memory_text(failure);
+}
+
+void service_closed(void)
+{
+    LOCKED(&service.lock);
+    OWNED char *failure = service.failure;
+    service.failure = NULL;
+    if (failure != NULL && (service.phase == PHASE_STARTING || service.phase == PHASE_RUNS)) {
         OWNED char *status = text_format("failed: %s", failure);
         tell(service.is_reloading ? "READY=1\n" : "", status);
         service.phase = PHASE_STARTING;

@@ -4,7 +4,7 @@
  *
  *     service_begin ─► STARTING ─service_ready─► RUNS ─service_stopping─► STOPPING ─► service_end
  *                         ▲                       │
- *                         └──── service_failed ───┘   only --watch starts again
+ *                         └──── service_closed ───┘   only --watch starts again
  *
  * A thread of its own looks at the job once a period, since the event loop may be what hangs. It
  * pets systemd's watchdog unless something hangs, and asks for more time while a start or a stop
@@ -30,8 +30,10 @@ void service_end(int code, const char *failure);
 
 /** The job runs, and its listeners are bound. */
 void service_ready(const char *status);
-/** It has failed, but the process may start it again. */
+/** It has failed, and is being closed. That may hang too. */
 void service_failed(const char *failure);
+/** It is closed. If it has failed, the process may start it again. */
+void service_closed(void);
 /** A reload begins. @param wait_ms  how long it may have to wait for its turn */
 void service_reloading(int64_t wait_ms);
 /** No reload is under way any more, however the last one has ended. */
