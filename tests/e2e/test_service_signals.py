@@ -108,6 +108,22 @@ def sighup_reloads_at_a_terminal_and_then_the_job_ends_with_that(place):
     shell.wait().says("ended")
 
 
+@test(sample=0)
+def sighup_reloads_a_job_that_has_outlived_its_terminal(place):
+    """As after `tidemill run job.lua &` and `exit`."""
+    write_script(place, "a")
+    shell, keyboard = start_at_terminal(
+        place, "sh", "-c", 'trap : HUP; TIDEMILL_WATCHDOG=4 "$0" run --log-level debug job.lua & '
+        'echo $! > pid; while wait $!; kill -0 $!; do :; done', RELEASE)
+    os.close(keyboard)
+    shell.wait_for_text("the terminal is gone")
+    pid = int((place / "pid").read_text())
+    os.kill(pid, signal.SIGHUP)
+    shell.wait_for_text("reloaded job.lua")
+    os.kill(pid, signal.SIGTERM)
+    shell.wait()
+
+
 @test
 def sighup_does_nothing_under_nohup(place):
     write_script(place, "a")

@@ -6,7 +6,10 @@
 #include <stdatomic.h>
 #include <unistd.h>
 
+#include "base/log.h"
+
 #define TERMINAL_WAIT_US 500000
+#define SIGNAL_WAIT_US   3000000 /* for the signal of a terminal that is gone */
 
 static atomic_bool has_come;
 
@@ -15,6 +18,7 @@ static struct {
     bool had_terminal;
     bool watches_terminal;
     int64_t reload_us; /* when a reload is due; 0: none is */
+    int64_t gone_us;   /* when the terminal was first missed; 0: it was not */
 } hangup;
 
 static bool has_terminal(void)
@@ -55,6 +59,17 @@ void hangup_begin(int wake_fd)
     (void)sigaction(SIGHUP, &ours, NULL);
 }
 
+/* After `job &` and `exit`, the shell sends nothing. */
+static void forget_terminal(int64_t now_us)
+{
+    if (hangup.gone_us == 0) {
+        hangup.gone_us = has_terminal() ? 0 : now_us;
+    } else if (now_us - hangup.gone_us >= SIGNAL_WAIT_US) {
+        hangup.had_terminal = false;
+        log_debug("the terminal is gone, and the job goes on; SIGHUP reloads it");
+    }
+}
+
 bool hangup_poll(int64_t now_us)
 {
     if (atomic_exchange(&has_come, false) && hangup.reload_us == 0) {
@@ -64,6 +79,9 @@ bool hangup_poll(int64_t now_us)
     if (hangup.watches_terminal && !has_terminal()) {
         end_by_default();
         return false;
+    }
+    if (hangup.had_terminal && !hangup.watches_terminal) {
+        forget_terminal(now_us);
     }
     bool is_due = hangup.reload_us != 0 && now_us >= hangup.reload_us;
     hangup.reload_us = is_due ? 0 : hangup.reload_us;
