@@ -31,6 +31,7 @@ struct reload_watcher {
  * Begin a reload, when those that were asked for before have ended.
  * @param request  a msgpack map; names may be missing:
  *                 script   path; else that of the running script
+ *                 link     a path that leads to it, by which the job is to know it
  *                 texts    of that script and its modules (tools/named_script.lua); else the job
  *                          reads them
  *                 stored   number of a version that the store keeps; it is loaded as it was

@@ -19,7 +19,7 @@ static struct clock clock_of(const struct job_options *options)
 void script_run_note(const struct script_run *s, bool is_start)
 {
     int lock = s->job.data->lock;
-    if (lock < 0) {
+    if (lock < 0 || s->job.data->in_memory) { /* a reload only tries the script */
         return;
     }
     OWNED char *script = script_link_path(s->job.options.source);

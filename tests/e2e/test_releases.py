@@ -83,6 +83,22 @@ def the_past_and_undo_outlast_their_releases(place):
     check_equal(s.sums(), {"a": 15000}, "sums")
 
 
+@test(sample=0)
+def a_service_follows_its_link_again_after_another_script(place):
+    s = linked_service(place)
+    job = s.start()
+    place.write("home/new.lua", text(5))
+    s.command("reload", "shop", "new.lua", "--adopt", "new.lua").exits(0)
+    s.feed("a", 5)
+    release(s, 1)
+    s.command("reload", "--data", s.data, s.script, "--adopt", s.script).exits(0)
+    s.feed("a", 15)
+    release(s, 2)
+    shutil.rmtree(place / "releases/1")
+    job.signal(signal.SIGHUP).wait_for_text("reloaded .*shop.lua")
+    s.feed("a", 115)
+
+
 def start_in_current(s, *options):
     current = s.place / "current"
     job = s.place.start("run", "--data", s.data, *options, "job.lua", cwd=current,

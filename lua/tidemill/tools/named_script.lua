@@ -78,6 +78,12 @@ function M.put_own_into(request, data)
    end
 end
 
+--- A job that goes back to the script of its start must follow that script's links again.
+function M.put_link_into(request, data)
+   local own = request.script and finding.notes(data).started
+   if own and engine.real_path(own) == request.script then request.link = own end
+end
+
 --- A service starts with its own file, whatever it was given meanwhile.
 function M.warn_of_service(data, request)
    local own = request.script and finding.is_service(data) and finding.notes(data).started

@@ -25,6 +25,7 @@ end
 function M.main(options, request)
    local unread = named_script.put_into(request)
    if unread then return 2, unread end
+   named_script.put_link_into(request, options.data)
    local epoch, err, code = engine.ask(options.data, "reload", request, say)
    if not epoch then return code, err and add_advice(err, options.data, request) end
    if options.check then return 0 end

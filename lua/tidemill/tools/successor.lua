@@ -17,7 +17,7 @@ end
 --- The labels of operators have the script's path, so a file keeps the name that it runs under.
 local function path_of(request, known)
    local is_other = request.script and request.script ~= engine.real_path(known.path)
-   return is_other and request.script or known.path
+   return is_other and (request.link or request.script) or known.path
 end
 
 local function find_text(request, known)
