@@ -45,6 +45,20 @@ def a_name_of_two_jobs_is_never_guessed(place):
 
 
 @test(sample=0)
+def a_script_does_not_reload_the_service_that_it_was_copied_from(place):
+    real, copy = Service(place, "sums"), Service(place, "copy")
+    real.start()
+    copy.start()
+    place.write("home/new.lua", text(10))
+    copy.command("reload", "new.lua", "--adopt", "new.lua").exits(2).says("any of 2 jobs")
+    copy.command("reload", "copy", "new.lua", "--adopt", "new.lua").exits(0).says(
+        "the service starts with .*copy.lua")
+    copy.script.write_text(text(10))
+    copy.command("reload", copy.script, "--adopt", copy.script).exits(0).says("in .*lib/copy")
+    real.feed("a", 1)
+
+
+@test(sample=0)
 def a_job_in_another_folder_is_shown_but_not_changed(place):
     name, env = f"job-{uuid.uuid4().hex}", {"TIDEMILL_SERVICES": ""}
     jobs.script(place, "lines:to_stdout()", name=name)

@@ -95,6 +95,48 @@ def scripts_and_links_of_the_jobs_user_do_not_get_the_rights_of_root(place):
 
 
 @test(sample=0)
+def root_does_not_load_a_script_to_learn_its_job(place):
+    note = place / "home/note"
+    s = Service(place, is_strangers=True)
+    s.put("a")
+    s.begin("--once").wait().exits(0)
+    for call, code, message in (('("su" .. "ms"', 2, "give the job's name"),
+                                ('("other"', 2, "no job data")):
+        script = text().replace('("sums", {batch = "20ms"}', call + ', {allow = {"io"}}')
+        script = script.replace("return job", f'io.open("{note}", "w") return job')
+        path = place.write("srv/shop/new.lua", '-- mill.job("sums")\n' + script)
+        result = s.command("diff", path, "--since", "all")
+        check(not note.exists(), "the script has written to root's folder")
+        result.exits(code).says(message)
+
+
+@test(sample=0)
+def root_does_not_take_a_job_into_a_folder_that_is_closed_to_it(place):
+    s = Service(place, is_strangers=True)
+    s.put("a")
+    s.begin("--once").wait().exits(0)
+    place.write("home/open/in/1", "secret\n")
+    (s.home / "open").chmod(0o777)
+    lock = s.data / "LOCK"
+    lock.write_text(lock.read_text().replace(str(s.folder), str(s.home / "open")))
+    s.command("run", "--once", "--stored", "shop").exits(2).says("cannot go to the job's working")
+
+
+@test(sample=0)
+def root_starts_a_new_job_as_root_on_a_volume_of_another_user(place):
+    s = Service(place, is_strangers=True)
+    place.write("home/in/1", "a\n")
+    (place / "volume").mkdir()
+    os.chown(place / "volume", NOBODY, NOBODY)
+    for _ in range(2):
+        s.command("run", "--once", "--data", place / "volume", s.script).exits(0).says_not("user")
+    s.put("a")
+    s.command("run", "--once", "--data", s.data, s.script, cwd=s.folder).exits(0).says(
+        "running as the user nobody.*to run it as root")
+    s.check_owners()
+
+
+@test(sample=0)
 def a_start_names_the_files_of_root_and_the_way_on(place):
     s = Service(place, is_strangers=True)
     s.put("a")

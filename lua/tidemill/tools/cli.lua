@@ -56,14 +56,17 @@ local function data_of_script(options)
    spec, err = make_spec(options)
    if not spec then return nil, ("%s; with --stored give the job's name, or --data"):format(err) end
    local name = finding.name_in(spec.text)
-   if not (name and finding.is_strangers(name)) then
+   if not finding.must_not_load(name) then
       local ok, launch, plan = pcall(require("tidemill.tools.launch").prepare, spec)
       if not ok then
          return nil, ("%s\nWith --stored give the job's name, or --data"):format(launch)
       end
       name = plan.name
+   elseif not name then
+      return nil, ("%s computes the name of its job, and root does not run it to learn that; give "
+         .. "the job's name too, or --data"):format(options.script)
    end
-   data, err, code = finding.find(options, name)
+   data, err, code = finding.find(options, name, true)
    if err then return nil, err, code end
    return data or ".tidemill/" .. name
 end
@@ -84,14 +87,19 @@ local function stored_data(options)
    return data_of_script(options)
 end
 
---- Root runs a job as the owner of its data directory. @return string? err, integer? exit code
-local function become_owner(options, data)
+--- Root runs a job as the owner of its data directory. A new job is root's, unless it is a
+--- service: a container's volume may be anybody's.
+---@param goes_there boolean? the caller goes to the job's working folder
+---@return string? err, integer? exit code
+local function become_owner(options, data, goes_there)
+   if not (engine.look_at(data) or finding.is_service(data)) then return nil end
    local job = { data = data }
    local ok, err, code = finding.act(job)
    if not ok then return err, code end
    if job.owner and not options.owner then
-      message(("running as the user %s, who owns %s"):format(job.owner, data), "info")
-      local folder = finding.notes(data).folder
+      message(("running as the user %s, who owns %s; to run it as root, give it another --data")
+         :format(job.owner, data), "info")
+      local folder = not goes_there and finding.notes(data).folder
       if folder and engine.real_path(folder) ~= engine.real_path(".") then
          message(("the job last ran in %s, but its relative paths begin here now"):format(folder),
             "warn")
@@ -129,9 +137,10 @@ local function add_stored(given, stored)
    end
 end
 
---- A job that was found in another folder runs there. @return string? data, string? err
+--- Go to a job's working folder. Its user says which that is, so root must be that user by now.
+---@return string? data, string? err
 local function go_to_job(data)
-   local folder = not data:find("^%.tidemill/") and finding.notes(data).folder
+   local folder = finding.notes(data).folder
    if not folder then return data end
    data = finding.absolute(data)
    if finding.enter(folder) then return data end
@@ -144,11 +153,12 @@ end
 local function make_stored_spec(options)
    local data, err = stored_data(options)
    if not data then return nil, err, 2 end
-   if not options.data then data, err = go_to_job(data) end
-   if not data then return nil, err, 2 end
+   local is_elsewhere = not options.data and not data:find("^%.tidemill/")
    local stored, code
-   err, code = become_owner(options, data)
+   err, code = become_owner(options, data, is_elsewhere)
    if err then return nil, err, code end
+   if is_elsewhere then data, err = go_to_job(data) end
+   if not data then return nil, err, 2 end
    stored, err, code = engine.stored(data, options.stored)
    if not stored then return nil, err, code end
    options.data = data

@@ -59,15 +59,19 @@ end
 
 -- --- finding ---
 
---- @return list of the data directories of services, by name
-function M.services()
-   local list, folder = {}, M.absolute(engine.services())
+local function jobs_in(folder)
+   local list = {}
    for _, name in ipairs(engine.names(folder)) do
       local data = folder .. "/" .. name
       if not name:find("^%.") and engine.look_at(data) then list[#list + 1] = data end
    end
    table.sort(list)
    return list
+end
+
+--- @return list of the data directories of services, by name
+function M.services()
+   return jobs_in(M.absolute(engine.services()))
 end
 
 --- The data directories of jobs that this user runs. A folder that has jobs of its own hides them,
@@ -107,12 +111,15 @@ local function only_reads(options)
    return ONLY_READS[options.command] or options.command == "attach" and not options.execute
 end
 
-local function find_service(options, name)
+--- @param is_of_script boolean? the name is that of mill.job, which copies of a service share
+local function find_service(options, name, is_of_script)
+   local list = is_of_script and named(M.services(), name)
+   if list and list[1] then return one_of(list, name) end
    local data = M.absolute(engine.services()) .. "/" .. name
    local place = not name:find("^%.") and engine.look_at(data)
    if place and options.import and place.is_closed then return nil end
    if place then return data, nil, nil, only_reads(options) end
-   local list = named(M.services(), name)
+   list = list or named(M.services(), name)
    if list[1] then return one_of(list, name) end
 end
 
@@ -135,7 +142,7 @@ local function warn_of_service(name, here)
 end
 
 --- @return string? the data directory; or nil, message, exit code; or nothing: there is no such job
-function M.find(options, name)
+function M.find(options, name, is_of_script)
    local here = HERE .. "/" .. name
    if name:find("/") or name == "." then
       return engine.look_at(here) and here or engine.look_at(name) and name or nil
@@ -144,16 +151,18 @@ function M.find(options, name)
       warn_of_service(name, here)
       return here
    end
-   local data, err, code, is_plain = find_service(options, name)
+   local data, err, code, is_plain = find_service(options, name, is_of_script)
    if not data and not err then data, err, code = find_elsewhere(options, name) end
    if data and not is_plain then engine.log("info", ("%s is the job in %s"):format(name, data)) end
    return data, err, code
 end
 
---- The service that runs a script file. The file is not loaded for that. @return as find
+--- The service that runs a script file, or starts with it. The file is not loaded for that.
+---@return string? as find
 function M.find_by_script(path)
    local real = engine.real_path(path)
-   local function runs_it(notes) return notes.script and engine.real_path(notes.script) == real end
+   local function is_it(noted) return noted and engine.real_path(noted) == real end
+   local function runs_it(notes) return is_it(notes.script) or is_it(notes.started) end
    for _, name in ipairs(real and engine.names(HERE) or {}) do
       if runs_it(M.notes(HERE .. "/" .. name)) then return nil end
    end
@@ -165,19 +174,25 @@ end
 --- The name of a script's job, if the text has it in plain words. Root must not load the script of
 --- another user's job to learn it. @return string?
 function M.name_in(text)
-   local names = {}
-   for name in text:gmatch("%.job%s*%(?%s*[\"']([^\"'/]+)[\"']%s*[,)\n]") do
-      names[#names + 1] = name
-   end
-   return #names == 1 and names[1] or nil
+   local code = text:gsub("%-%-%[(=*)%[.-%]%1%]", ""):gsub("%-%-[^\n]*", "")
+   local _, calls = code:gsub("%.job%s*[(\"']", "")
+   return calls == 1 and code:match("%.job%s*%(?%s*[\"']([^\"'/]+)[\"']%s*[,)\n]") or nil
 end
 
---- Whether the job with this name, here or among the services, is another user's.
-function M.is_strangers(name)
-   local place = engine.look_at(HERE .. "/" .. name)
-      or engine.look_at(engine.services() .. "/" .. name)
-      or engine.look_at(named(M.services(), name)[1] or "")
-   return place ~= nil and place.stranger ~= nil
+--- Whether this is root, and a script may be meant for the job of another user: for one in this
+--- folder, or else for a service.
+---@param name string? of its job, if that is known
+function M.must_not_load(name)
+   local list = jobs_in(HERE)
+   if not list[1] or name and not engine.is_folder(HERE .. "/" .. name) then
+      for _, data in ipairs(M.services()) do list[#list + 1] = data end
+   end
+   for _, data in ipairs(list) do
+      local is_strangers = engine.act_as_owner(data) ~= false
+      engine.leave_owner()
+      if is_strangers then return true end
+   end
+   return false
 end
 
 --- Set options.data from options.job. A job that is nowhere gets the place of a new one.

@@ -198,7 +198,6 @@ function M.main(options, make_spec)
       or (options.once and refusal_of_script or refusal_of_job)(options)
    if err then return 2, "profile: " .. err end
    if options.once then return of_script(options, make_spec) end
-   options.data = options.data or ".tidemill/" .. options.job
    return of_job(options)
 end
 
