@@ -12,6 +12,7 @@
 #include "base/memory.h"
 #include "command/comparing.h"
 #include "output/published_epoch.h"
+#include "script/values.h"
 #include "start/owner.h"
 
 #define LINE_BYTES 200
@@ -33,14 +34,6 @@ static const char *need_text(lua_State *L, const char *name)
     const char *text = get_text(L, name);
     luaL_argcheck(L, text != NULL, 1, name);
     return text;
-}
-
-static bool get_flag(lua_State *L, const char *name)
-{
-    lua_getfield(L, 1, name);
-    bool is_set = lua_toboolean(L, -1) != 0;
-    lua_pop(L, 1);
-    return is_set;
 }
 
 static void set_text(lua_State *L, const char *name, const char *text)
@@ -109,7 +102,7 @@ static int watch(const struct progress *p, struct error *e)
 
 static struct progress begin(lua_State *L)
 {
-    (void)comparing_begin(get_flag(L, "progress"));
+    (void)comparing_begin(values_flag(L, 1, "progress"));
     return (struct progress){.watch = watch, .step = ""};
 }
 
@@ -132,7 +125,7 @@ static int backup(lua_State *L)
     struct make_options o = {.data = need_text(L, "data"),
                              .folder = need_text(L, "folder"),
                              .job = get_text(L, "job"),
-                             .verifies = get_flag(L, "verify")};
+                             .verifies = values_flag(L, 1, "verify")};
     lua_getfield(L, 1, "keep");
     o.keep = (uint32_t)lua_tointeger(L, -1);
     struct progress progress = begin(L);
@@ -155,8 +148,8 @@ static int check_path(lua_State *L)
     struct findings findings = {.count = 0};
     const char *path = need_text(L, "path");
     struct progress progress = begin(L);
-    int rc =
-        (get_flag(L, "is_backup") ? checkup_backup : checkup_job)(path, &findings, &progress, &e);
+    int rc = (values_flag(L, 1, "is_backup") ? checkup_backup : checkup_job)(path, &findings,
+                                                                             &progress, &e);
     end(L, rc, &e);
     set_findings(L, &findings);
     findings_deinit(&findings);
@@ -170,7 +163,7 @@ static int restore(lua_State *L)
     struct restore_options o = {.backup = need_text(L, "backup"),
                                 .data = need_text(L, "data"),
                                 .owner = get_text(L, "owner"),
-                                .publishes_again = get_flag(L, "publish_again")};
+                                .publishes_again = values_flag(L, 1, "publish_again")};
     struct progress progress = begin(L);
     o.progress = &progress;
     OWNED char *aside = NULL;

@@ -97,14 +97,6 @@ static void on_tick(void *context)
     status_show(&run->status, &run->runner);
 }
 
-static bool get_flag(lua_State *L, const char *field)
-{
-    lua_getfield(L, 2, field);
-    bool flag = lua_toboolean(L, -1);
-    lua_pop(L, 1);
-    return flag;
-}
-
 static void read_options(lua_State *L, struct launch *l, struct runner_options *o)
 {
     luaL_checktype(L, 2, LUA_TTABLE);
@@ -113,21 +105,21 @@ static void read_options(lua_State *L, struct launch *l, struct runner_options *
     *o = (struct runner_options){
         .job =
             {
-                .shuns_withdrawn = get_flag(L, "shuns_withdrawn"),
-                .once = get_flag(L, "once"),
-                .keep_open = get_flag(L, "keep_open"),
-                .cut_by_time = get_flag(L, "cut_by_time"),
-                .virtual_clock = get_flag(L, "virtual_clock"),
-                .jit_off = get_flag(L, "jit_off"),
-                .capture = get_flag(L, "capture"),
-                .asks_all = get_flag(L, "asks_all"),
-                .queues_only = get_flag(L, "queues_only"),
-                .trace = get_flag(L, "trace"),
+                .shuns_withdrawn = values_flag(L, 2, "shuns_withdrawn"),
+                .once = values_flag(L, 2, "once"),
+                .keep_open = values_flag(L, 2, "keep_open"),
+                .cut_by_time = values_flag(L, 2, "cut_by_time"),
+                .virtual_clock = values_flag(L, 2, "virtual_clock"),
+                .jit_off = values_flag(L, 2, "jit_off"),
+                .capture = values_flag(L, 2, "capture"),
+                .asks_all = values_flag(L, 2, "asks_all"),
+                .queues_only = values_flag(L, 2, "queues_only"),
+                .trace = values_flag(L, 2, "trace"),
                 .write_stdout = write_stdout,
             },
         .data_folder = lua_tostring(L, -1),
-        .fresh = get_flag(L, "fresh"),
-        .is_supervised = get_flag(L, "supervised"),
+        .fresh = values_flag(L, 2, "fresh"),
+        .is_supervised = values_flag(L, 2, "supervised"),
         .methods = inspect_methods,
         .open_instance = instance_open,
         .withdraw = withdrawal_begin,
@@ -196,12 +188,12 @@ static int launch_run(lua_State *L)
     struct error e = {0};
     read_options(L, l, &options);
     struct command_run *run = begin(l, &options);
-    run->is_tested = get_flag(L, "test");
+    run->is_tested = values_flag(L, 2, "test");
     log_write_without_waiting();
-    status_open(&run->status, get_flag(L, "show_status"));
+    status_open(&run->status, values_flag(L, 2, "show_status"));
     options.on_tick = run->status.is_live ? on_tick : NULL;
     int rc = create_web(L, run, &options.job, &e);
-    rc = rc == 0 ? run_watched(run, &options, get_flag(L, "watch"), &e) : rc;
+    rc = rc == 0 ? run_watched(run, &options, values_flag(L, 2, "watch"), &e) : rc;
     status_close(&run->status);
     if (rc == 0) {
         error_clear(&e);
@@ -265,7 +257,7 @@ static int launch_retry(lua_State *L)
     struct runner_options options;
     struct error e = {0};
     struct retry_outcome only = {.L = L, .answer = {.max = LIMIT_CONTROL_ANSWER_BYTES}};
-    struct retry_client client = {.is_check = get_flag(L, "check"),
+    struct retry_client client = {.is_check = values_flag(L, 2, "check"),
                                   .context = &only,
                                   .progress = tell_progress,
                                   .ended = keep_outcome};
@@ -334,7 +326,7 @@ static int launch_open(lua_State *L)
     struct command_run *run = begin(l, &options);
     options.on_rows = take_rows;
     options.on_epoch = NULL;
-    status_open(&run->status, get_flag(L, "show_status"));
+    status_open(&run->status, values_flag(L, 2, "show_status"));
     options.on_tick = run->status.is_live ? on_step_tick : NULL;
     if (runner_open(&run->runner, &options, &e) != 0) {
         end(l);
@@ -343,7 +335,7 @@ static int launch_open(lua_State *L)
     lua_getfield(L, 2, "rows_max");
     run->rows_max = (size_t)lua_tonumber(L, -1);
     lua_pop(L, 1);
-    if (get_flag(L, "hear_signals")) {
+    if (values_flag(L, 2, "hear_signals")) {
         loop_hear_signals(&run->runner.loop);
     }
     return 0;

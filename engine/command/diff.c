@@ -11,6 +11,7 @@
 #include "fork/reach.h"
 #include "fork/report.h"
 #include "run/standard_output.h"
+#include "script/values.h"
 
 #define FOLLOW_MS  250 /* between two looks at a running job */
 #define LINE_BYTES 200
@@ -170,13 +171,13 @@ int diff_from_lua(lua_State *L)
     bool differs = false;
     luaL_checktype(L, 2, LUA_TTABLE);
     d.after.request.data = luaL_checklstring(L, field(L, "request"), &d.after.request.size);
-    d.after.has_consent = lua_toboolean(L, field(L, "run_unsafe")) != 0;
+    d.after.has_consent = values_flag(L, 2, "run_unsafe");
     d.since = lua_tostring(L, field(L, "since"));
     d.live_ms = (int64_t)lua_tonumber(L, field(L, "live_ms"));
     d.script_batch = (int64_t)lua_tonumber(L, field(L, "script_batch"));
-    d.is_json = lua_toboolean(L, field(L, "json")) != 0;
-    d.has_all = lua_toboolean(L, field(L, "all")) != 0;
-    d.watcher = comparing_begin(lua_toboolean(L, field(L, "shows_status")) != 0);
+    d.is_json = values_flag(L, 2, "json");
+    d.has_all = values_flag(L, 2, "all");
+    d.watcher = comparing_begin(values_flag(L, 2, "shows_status"));
 
     int rc = compare(&d, &differs, &e);
     comparison_close(d.comparison);

@@ -15,6 +15,7 @@
 #include "past/repaired.h"
 #include "run/launch.h"
 #include "script/lua_state.h"
+#include "script/values.h"
 
 #define ANSWER_BYTES 64
 #define EDITS_NAMED  5
@@ -28,14 +29,6 @@ static struct slice get_slice(lua_State *L, int table, const char *field)
     s.data = lua_tolstring(L, -1, &s.size);
     lua_pop(L, 1);
     return s;
-}
-
-static bool get_flag(lua_State *L, const char *field)
-{
-    lua_getfield(L, 1, field);
-    bool flag = lua_toboolean(L, -1);
-    lua_pop(L, 1);
-    return flag;
 }
 
 static void get_list(lua_State *L, const char *field, struct texts *list)
@@ -143,10 +136,10 @@ static int run(lua_State *L, struct repair *r, struct error *e)
         say_edits(r);
         say_corrections(&r->corrected->lines);
     }
-    if (rc != 0 || get_flag(L, "check")) {
+    if (rc != 0 || values_flag(L, 1, "check")) {
         return rc;
     }
-    rc = get_flag(L, "yes") ? 0 : ask_person(r, e);
+    rc = values_flag(L, 1, "yes") ? 0 : ask_person(r, e);
     rc = rc == 0 ? repair_take_over(r, e) : rc;
     comparing_clear();
     if (rc == 0) {
@@ -174,14 +167,14 @@ int repairing_from_lua(lua_State *L)
         .text = lua_istable(L, 2) ? &version : NULL,
         .choices = get_slice(L, 1, "choices"),
         .resend = &resend,
-        .is_undo = get_flag(L, "is_undo"),
-        .skips_edits = get_flag(L, "skips_edits"),
-        .has_consent = get_flag(L, "consent"),
+        .is_undo = values_flag(L, 1, "is_undo"),
+        .skips_edits = values_flag(L, 1, "skips_edits"),
+        .has_consent = values_flag(L, 1, "consent"),
     };
     int rc = since_parse(get_slice(L, 1, "since").data, &options.since, &e);
     if (rc == 0) {
         struct repair r;
-        options.watcher = comparing_begin(get_flag(L, "shows_status"));
+        options.watcher = comparing_begin(values_flag(L, 1, "shows_status"));
         rc = repair_open(&r, &options, &e);
         rc = rc == 0 ? run(L, &r, &e) : rc;
         comparing_clear();

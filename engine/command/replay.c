@@ -127,8 +127,8 @@ int replay_from_lua(lua_State *L)
     const char *data = luaL_checkstring(L, 1);
     luaL_checktype(L, OPTIONS, LUA_TTABLE);
     options.key.data = luaL_checklstring(L, field(L, "keys"), &options.key.size);
-    options.has_consent = lua_toboolean(L, field(L, "run_unsafe")) != 0;
-    (void)comparing_begin(lua_toboolean(L, field(L, "shows_status")) != 0);
+    options.has_consent = values_flag(L, OPTIONS, "run_unsafe");
+    (void)comparing_begin(values_flag(L, OPTIONS, "shows_status"));
 
     int rc = since_parse(lua_tostring(L, field(L, "since")), &since, &e);
     rc = rc == 0 ? span_open(&span, data, since, &e) : rc;

@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "data/time/time_zone.h"
 #include "flow/reject_outputs.h"
+#include "script/values.h"
 
 #define SETTINGS_MAX 128 /* of one source, output or stage */
 
@@ -24,14 +25,6 @@ static uint32_t get_u32(lua_State *L, const char *field)
     double v = get_number(L, field);
     check(v >= 0 && v <= UINT32_MAX);
     return (uint32_t)v;
-}
-
-static bool get_boolean(lua_State *L, const char *field)
-{
-    lua_getfield(L, -1, field);
-    bool v = lua_toboolean(L, -1);
-    lua_pop(L, 1);
-    return v;
 }
 
 /* NULL when the field is nil. */
@@ -228,17 +221,17 @@ static void read_csv(lua_State *L, struct arena *arena, struct csv_options *o)
     o->columns = read_names(L, "columns", arena);
     o->reads = read_names(L, "reads", arena);
     o->spellings = read_names(L, "spelled", arena);
-    o->needs_reads = get_boolean(L, "has_key");
+    o->needs_reads = values_flag(L, -1, "has_key");
     read_types(L, arena, o);
     const char *separator = get_text(L, "separator", arena);
     o->dialect.separator = csv_separator_of((struct slice){separator, strlen(separator)});
     o->dialect.escape = get_text(L, "escape", arena)[0];
-    if (get_boolean(L, "has_null")) {
+    if (values_flag(L, -1, "has_null")) {
         const char *null = get_text(L, "null", arena);
         o->dialect.null = (struct slice){null, strlen(null)};
     }
-    o->has_header = get_boolean(L, "header");
-    o->is_multiline = get_boolean(L, "multiline");
+    o->has_header = values_flag(L, -1, "header");
+    o->is_multiline = values_flag(L, -1, "multiline");
 }
 
 /* The options were checked when the script was loaded. */
@@ -263,7 +256,7 @@ static void read_field_format(lua_State *L, struct arena *arena, struct field_fo
 static void read_format(lua_State *L, struct arena *arena, struct graph_source *s)
 {
     s->format = (enum graph_record_format)get_enum(L, "format", record_format_words);
-    s->is_strict = get_boolean(L, "strict");
+    s->is_strict = values_flag(L, -1, "strict");
     s->layout = get_text(L, "layout", arena);
     s->record_begins = get_text(L, "record_begins", arena);
     s->record_wait_ms = graph_joins_lines(s) ? (int64_t)get_number(L, "record_wait") : 0;
@@ -296,10 +289,10 @@ static void read_source(lua_State *L, struct arena *arena, void *element)
     s->operator_id = get_u32(L, "operator");
     s->target = get_text(L, "target", arena);
     s->detail = get_text(L, "detail", arena);
-    s->is_received = get_boolean(L, "received");
-    s->gives_values = get_boolean(L, "values");
-    s->has_messages = get_boolean(L, "messages");
-    s->gives_pairs = get_boolean(L, "keyed");
+    s->is_received = values_flag(L, -1, "received");
+    s->gives_values = values_flag(L, -1, "values");
+    s->has_messages = values_flag(L, -1, "messages");
+    s->gives_pairs = values_flag(L, -1, "keyed");
     s->bytes_max = (uint64_t)get_number(L, "bytes_max");
     s->records_max = (uint64_t)get_number(L, "records_max");
     s->settings = read_settings(L, arena);
@@ -323,7 +316,7 @@ static void read_event(lua_State *L, struct arena *arena, void *element)
     ev->max_delay_ms = (int64_t)get_number(L, "max_delay");
     ev->idle_ms = (int64_t)get_number(L, "idle");
     ev->max_ahead_ms = (int64_t)get_number(L, "max_ahead");
-    ev->max_jump_ms = get_boolean(L, "max_jump") ? (int64_t)get_number(L, "max_jump") : 0;
+    ev->max_jump_ms = values_flag(L, -1, "max_jump") ? (int64_t)get_number(L, "max_jump") : 0;
     ev->sources = read_indexes(L, "sources", arena, &ev->source_count);
 }
 
@@ -335,8 +328,8 @@ static void read_window(lua_State *L, struct arena *arena, struct graph_stage *s
         enum window_kind kind = (enum window_kind)get_enum(L, "kind", window_words);
         s->window =
             window_shape(kind, (int64_t)get_number(L, "size"), (int64_t)get_number(L, "slide"));
-        s->is_by_batch = get_boolean(L, "is_by_batch");
-        s->is_endless = get_boolean(L, "is_endless");
+        s->is_by_batch = values_flag(L, -1, "is_by_batch");
+        s->is_endless = values_flag(L, -1, "is_endless");
         lua_getfield(L, -1, "correct_for");
         s->correct_ms = (int64_t)lua_tonumber(L, -1);
         lua_pop(L, 1);
@@ -348,7 +341,7 @@ static void read_window(lua_State *L, struct arena *arena, struct graph_stage *s
     lua_pop(L, 1);
     s->events = read_indexes(L, "events", arena, &s->event_count);
     s->behind_ms = (int64_t)get_number(L, "behind");
-    s->ends_with_input = get_boolean(L, "ends_with_input");
+    s->ends_with_input = values_flag(L, -1, "ends_with_input");
 }
 
 /* What summarize{} has: a list of {stored_name=, kind=, field=}. */
@@ -384,13 +377,13 @@ static void read_stage(lua_State *L, struct arena *arena, void *element)
     struct graph_stage *s = element;
     s->kind = get_text(L, "kind", arena);
     s->operator_id = get_u32(L, "operator");
-    s->is_keyed = get_boolean(L, "keyed");
-    s->is_global = get_boolean(L, "global");
-    s->has_state = get_boolean(L, "has_state");
-    s->has_table = get_boolean(L, "has_table");
-    s->has_seal = get_boolean(L, "has_seal");
-    s->ignores_clock = get_boolean(L, "ignores_clock");
-    s->is_local = get_boolean(L, "is_local");
+    s->is_keyed = values_flag(L, -1, "keyed");
+    s->is_global = values_flag(L, -1, "global");
+    s->has_state = values_flag(L, -1, "has_state");
+    s->has_table = values_flag(L, -1, "has_table");
+    s->has_seal = values_flag(L, -1, "has_seal");
+    s->ignores_clock = values_flag(L, -1, "ignores_clock");
+    s->is_local = values_flag(L, -1, "is_local");
     s->detail = get_text(L, "detail", arena);
     s->spread = (enum spread)get_enum(L, "spread", spread_words);
     s->every_ms = (int64_t)get_number(L, "every");
@@ -418,7 +411,7 @@ static void read_segment(lua_State *L, struct arena *arena, void *element)
     s->to = get_u32(L, "to") - 1;
     s->to_input = (uint16_t)get_u32(L, "to_input");
     s->depth = get_u32(L, "depth");
-    s->is_native = get_boolean(L, "native");
+    s->is_native = values_flag(L, -1, "native");
 }
 
 static void read_output(lua_State *L, struct arena *arena, void *element)
@@ -430,8 +423,8 @@ static void read_output(lua_State *L, struct arena *arena, void *element)
     o->target = get_text(L, "target", arena);
     o->detail = get_text(L, "detail", arena);
     o->operator_id = get_u32(L, "operator");
-    o->is_keyed = get_boolean(L, "keyed");
-    o->any_order = get_boolean(L, "any_order");
+    o->is_keyed = values_flag(L, -1, "keyed");
+    o->any_order = values_flag(L, -1, "any_order");
     o->every_ms = (int64_t)get_number(L, "every");
     o->settings = read_settings(L, arena);
 }

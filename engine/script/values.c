@@ -30,6 +30,14 @@ static void registry_get(lua_State *L, const char *key)
     lua_rawget(L, LUA_REGISTRYINDEX);
 }
 
+bool values_flag(lua_State *L, int table, const char *field)
+{
+    lua_getfield(L, table, field);
+    bool flag = lua_toboolean(L, -1) != 0;
+    lua_pop(L, 1);
+    return flag;
+}
+
 void values_bind(lua_State *L)
 {
     lua_getfield(L, -1, "null");

@@ -1,10 +1,11 @@
 /*
- * Pushes values on the stack of a Lua state. script/marshal/maker.h says what msgpack becomes.
+ * Values on the stack of a Lua state. script/marshal/maker.h says what msgpack becomes.
  *
  * These functions raise Lua errors if memory is short: call them inside a pcall.
  */
 #pragma once
 
+#include <stdbool.h>
 #include <stddef.h>
 
 #include <lua.h>
@@ -21,6 +22,9 @@ void values_push_pointer(lua_State *L, const void *p);
 
 /** Push mill.null, which stands for nil where a nil would end a loop or leave a hole. */
 void values_push_null(lua_State *L);
+
+/** Whether a field is true, of the table at that index of the stack. */
+bool values_flag(lua_State *L, int table, const char *field);
 
 /** Tell these functions of values/values.lua, which is on top of the stack and stays there. */
 void values_bind(lua_State *L);
