@@ -99,7 +99,8 @@ def paths_of_the_script_are_the_jobs_and_arguments_the_users(place):
 
 @test(sample=0)
 def commands_have_the_credentials_of_a_service_while_it_runs(place):
-    s = Service(place, script=text("#sign(line)", before='local sign = mill.hmac(mill.secret("K"))'))
+    script = text("#sign(line)", before='local sign = mill.hmac(mill.secret("K"))')
+    s = Service(place, script=script)
     key = place.write("credentials/K", "key")
     job = s.start(env={"CREDENTIALS_DIRECTORY": str(key.parent)})
     s.feed("a", 64)

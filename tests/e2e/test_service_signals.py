@@ -73,7 +73,8 @@ def sighup_goes_to_the_jobs_of_a_folder(place):
     write_script(place, "a", "jobs/job.lua")
     running = place.start("run", "jobs", start_new_session=True)
     check_equal(mark_of_next_row(place), "a", "the script")
-    running.signal(signal.SIGHUP).wait_for_text("job.lua: SIGHUP: reloading(.*\n)+job.lua: reloaded")
+    running.signal(signal.SIGHUP)
+    running.wait_for_text("job.lua: SIGHUP: reloading(.*\n)+job.lua: reloaded")
     running.signal(signal.SIGTERM).wait().exits(0).says_not("restarts")
 
 
