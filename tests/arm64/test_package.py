@@ -22,7 +22,7 @@ def needs_of(package):
 def files_of(package, folder):
     subprocess.check_call(["dpkg-deb", "--extract", package, folder])
     return {path.relative_to(folder): path.read_bytes() for path in folder.rglob("*")
-            if path.is_file()}
+            if path.is_file() and path.name != "changelog.gz"}  # has the time of the build
 
 
 @test
