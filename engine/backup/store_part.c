@@ -150,8 +150,8 @@ static int walk_family(struct checkup *c, struct store *store, enum store_family
     return rc;
 }
 
-/* RocksDB accepts a cut in any log, not only in the newest, and goes on with the next one. Then
- * batches are missing between others. Numbers jump by themselves only in clusters and repairs. */
+/* For what state/verify/store_order.h does not see, such as a cut in a log of an earlier release.
+ * Numbers jump by themselves only in clusters and repairs. */
 static int find_lost_batches(const struct data_folder *d, uint64_t repaired, struct error *e)
 {
     OWNED_BUFFER cluster = {.max = SIZE_MAX / 2};

@@ -9,6 +9,7 @@
 
 #include "state/store.h"
 #include "state/store_status.h"
+#include "state/verify/store_order.h"
 
 /** RocksDB requires a family "default". It is the first, and has the store's own notes. */
 #define STORE_HANDLE_COUNT (STORE_FAMILY_COUNT + 1)
@@ -32,6 +33,7 @@ struct rocksdb_store {
     atomic_uint lookups_without_walk; /**< store_neighbors.h */
     atomic_bool is_half_written;      /**< the log has the rest of a batch, and files are to come */
     pthread_mutex_t writing;          /**< over what follows */
+    struct store_order *order;        /**< numbers the writes */
     rocksdb_writebatch_t *batch;      /**< reused by each write */
     bool is_written;                  /**< since it was opened, and never in vain */
     struct error unfinished; /**< why a write is half done; opening it again finishes that */

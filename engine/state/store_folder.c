@@ -69,6 +69,15 @@ struct logs {
     struct error *error;
 };
 
+int store_folder_sync_log(const char *path, struct error *e)
+{
+    struct disk_file file = {.fd = -1};
+    int rc = disk_open(&disk_real, path, DISK_READ, &file, e);
+    rc = rc == 0 ? disk_sync(&disk_real, &file, e) : rc;
+    disk_close(&disk_real, &file);
+    return rc == MILL_ENOENT ? 0 : rc; /* RocksDB has it in its tables */
+}
+
 static int sync_log(void *context, const char *name)
 {
     const struct logs *logs = context;
@@ -76,11 +85,7 @@ static int sync_log(void *context, const char *name)
         return 0;
     }
     OWNED char *path = text_path(logs->folder, name);
-    struct disk_file file = {.fd = -1};
-    int rc = disk_open(&disk_real, path, DISK_READ, &file, logs->error);
-    rc = rc == 0 ? disk_sync(&disk_real, &file, logs->error) : rc;
-    disk_close(&disk_real, &file);
-    return rc == MILL_ENOENT ? 0 : rc; /* RocksDB has it in its tables */
+    return store_folder_sync_log(path, logs->error);
 }
 
 int store_folder_sync_logs(const char *path, struct error *e)

@@ -27,6 +27,9 @@ void store_folder_remove_notes(const char *path);
 /** Make safe what RocksDB has read from its logs. @return 0, MILL_EIO, MILL_ESYNC */
 int store_folder_sync_logs(const char *path, struct error *e);
 
+/** The same for one log. */
+int store_folder_sync_log(const char *path, struct error *e);
+
 /** Move all that an open RocksDB has in its logs into its tables, so that the next opening has
  *  little to read. Nobody else writes meanwhile. @return as store_write */
 int store_folder_settle(struct store *base, struct error *e);

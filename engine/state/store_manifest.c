@@ -139,9 +139,8 @@ int store_manifest_verify(struct rocksdb_store *s, const struct store_manifest *
  * them little, and so only the last record of a log can be torn (store_log.h). */
 int store_manifest_write(struct rocksdb_store *s, struct error *e)
 {
-    char *text = NULL;
     store_manifest_record(s);
-    rocksdb_write(s->db, s->write, s->batch, &text);
+    char *text = store_order_write(s->order, s->db, s->write, s->batch);
     s->is_written = text == NULL;
     rocksdb_writebatch_clear(s->batch);
     return store_result_of_write(s, text, e);

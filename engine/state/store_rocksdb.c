@@ -1,9 +1,11 @@
+#include <inttypes.h>
 #include <string.h>
 
 #include "base/check.h"
 #include "base/failpoint.h"
 #include "base/lock.h"
 #include "base/memory.h"
+#include "base/text.h"
 #include "state/recent/recent.h"
 #include "state/store_bulk.h"
 #include "state/store_database.h"
@@ -29,6 +31,8 @@ static const char *const names[STORE_HANDLE_COUNT] = {"default", "meta", "state"
 static int open_database(struct rocksdb_store *s, bool create, struct error *e)
 {
     rocksdb_options_t *database = store_database_options(create);
+    store_order_destroy(s->order);
+    s->order = store_order_create(database);
     rocksdb_options_t *small = store_small_options(s->cache);
     rocksdb_options_t *state = store_state_options(s->cache);
     if (s->has_tiers) {
@@ -59,6 +63,12 @@ static int open_database(struct rocksdb_store *s, bool create, struct error *e)
         return 0;
     }
     s->db = NULL;
+    if (store_order_has_gap(s->order)) {
+        OWNED char *cause = text_format("%s was cut, or the log after it is missing",
+                                        store_order_last_log(s->order));
+        rocksdb_free(text);
+        return store_status_tell(s->path, MILL_ECORRUPT, cause, e);
+    }
     if (strstr(text, "Column families not opened") != NULL) {
         error_set(e, MILL_EREFUSED, "%s: made by a newer tidemill; use that one (%s)", s->path,
                   text);
@@ -82,21 +92,37 @@ static int open_and_repair(struct rocksdb_store *s, bool create, struct error *e
     return open_database(s, create, e);
 }
 
+/* A kill may have come between the last write and its sync. Ours go to a new log: a power cut must
+ * not keep those, and lose that one. */
+static int sync_last_log(const struct rocksdb_store *s, struct error *e)
+{
+    const char *path = store_order_last_log(s->order);
+    return path == NULL || s->is_scratch ? 0 : store_folder_sync_log(path, e);
+}
+
+static int check_oldest_log(const struct rocksdb_store *s, struct error *e)
+{
+    uint64_t lost = store_order_lost_log(s->order, s->db);
+    OWNED char *cause = text_format("%s/%06" PRIu64 ".log is missing or was cut", s->path, lost);
+    return lost == 0 ? 0 : store_status_tell(s->path, MILL_ECORRUPT, cause, e);
+}
+
 static int open_and_check(struct rocksdb_store *s, bool create, struct error *e)
 {
     struct store_manifest found;
     int rc = store_manifest_stat(s->path, &found, e);
     rc = rc == 0 ? open_and_repair(s, create, e) : rc;
-    return rc == 0 ? store_manifest_verify(s, &found, e) : rc;
+    rc = rc == 0 ? sync_last_log(s, e) : rc;
+    rc = rc == 0 ? store_manifest_verify(s, &found, e) : rc;
+    return rc == 0 ? check_oldest_log(s, e) : rc;
 }
 
 /* For those of its records that came behind the last write. */
 static void note_manifest(struct rocksdb_store *s)
 {
-    char *text = NULL;
     rocksdb_cancel_all_background_work(s->db, 1);
     store_manifest_record(s);
-    rocksdb_write(s->db, s->write, s->batch, &text);
+    char *text = store_order_write(s->order, s->db, s->write, s->batch);
     rocksdb_free(text); /* not noted is no harm */
 }
 
@@ -114,6 +140,7 @@ static void rocksdb_store_close(struct store *base)
         }
         rocksdb_close(s->db);
     }
+    store_order_destroy(s->order);
     recent_destroy(s->recent);
     rocksdb_writebatch_destroy(s->batch);
     pthread_mutex_destroy(&s->writing);

@@ -14,7 +14,6 @@ from test_damage import (AtRest, Backup, Unpublished, UnpublishedParts, Unpublis
                          WithTables, cut, flip, remove)
 
 MAKING = ("backup_write", "backup_before_rename", "backup_after_rename", "backup_while_removing")
-RESTORING = ("backup_write", "restore_before_decision", "restore_after_move")
 
 
 def tool(scenario, *words, failpoint=None):
@@ -35,7 +34,8 @@ def backed_up(place):
     return scenario
 
 
-@test(each=[f"{name}:{how}@1" for name in MAKING for how in ("kill", "enospc")])
+@test(each=[f"{name}:{how}@1" for name in MAKING for how in ("kill", "enospc")
+            if SLOW or how == "kill"])
 def a_backup_that_fails_leaves_a_whole_one(place, failpoint):
     scenario = backed_up(place)
     into = ("backup", "totals", "--into", "bk", "--keep", "1")
@@ -46,9 +46,9 @@ def a_backup_that_fails_leaves_a_whole_one(place, failpoint):
     scenario.check()
 
 
-@test(each=["restore_after_move:kill@2", "backup_write:kill@3", "backup_write:enospc@3",
-            "restore_before_decision:kill@1", "restore_after_move:eio@3",
-            *(f"restore_after_move:kill@{hit}" for hit in (range(1, 12) if SLOW else (6, 7, 9)))])
+@test(each=[*(f"restore_after_move:kill@{hit}" for hit in (range(1, 12) if SLOW else (2, 9))),
+            "backup_write:enospc@3", "restore_before_decision:kill@1",
+            *(["backup_write:kill@3", "restore_after_move:eio@3"] if SLOW else [])])
 def a_restore_takes_effect_whole_or_not_at_all(place, failpoint):
     scenario = backed_up(place)
     tool(scenario, "restore", "bk", "totals", "--publish-again", failpoint=failpoint) \
@@ -114,10 +114,8 @@ def judge(scenario, path, what):
 UNKNOWABLE = re.compile(r"dead_letters/part-")
 
 
-@test(each=[WithChanges, Unpublished, UnpublishedRows, Unread, UnpublishedParts, AtRest,
-            *([WithTables] if SLOW else [])], sample=0)
-def a_job_that_is_called_sound_goes_on_rightly(place, make):
-    """In `make test-slow`, each file in each way."""
+def damage_and_judge(place, make, count=None):
+    """@param count: of the trials; without it, each file is damaged in each way"""
     scenario = make(place)
     scenario.prepare()
     check_equal(verdict(scenario)["damage"], [], "damage")
@@ -126,21 +124,46 @@ def a_job_that_is_called_sound_goes_on_rightly(place, make):
     trials = [(path, how) for path in paths for how in (flip, cut, remove)
               if path.stat().st_size > 0 and not UNKNOWABLE.search(str(path))
               and not (how is remove and path.name.startswith("epoch-") and "outbox" not in path.parts)]
-    for path, how in trials if SLOW else chance.sample(trials, 4):
+    for path, how in chance.sample(trials, count) if count else trials:
         backup.restore()
         judge(scenario, path, f"{path.parent}: {how(path, chance)}")
 
 
-@test(sample=0)
-def a_cut_in_an_older_log_is_found(place):
+SMALL = [WithChanges, Unpublished, UnpublishedRows, Unread, UnpublishedParts]
+
+
+@test(each=SMALL, sample=0)
+def a_job_that_is_called_sound_goes_on_rightly(place, make):
+    damage_and_judge(place, make, 3)
+
+
+@test(each=[*SMALL, AtRest, WithTables], slow=True)
+def whichever_file_is_damaged_the_verdict_is_right(place, make):
+    damage_and_judge(place, make)
+
+
+@test(each=["the oldest is cut", "the next is gone"], sample=0)
+def an_older_log_that_lost_writes_is_found_and_refused(place, how):
     scenario = AtRest(place)
     scenario.prepare()
-    oldest = min(scenario.data.glob("store/*.log"))
-    oldest.write_bytes(oldest.read_bytes()[:oldest.stat().st_size // 2])
-    check("lacks batch" in str(verdict(scenario)["damage"]), "it is not found")
+    scenario.run_once().exits(0)
+    scenario.add_file()
+    oldest, following = sorted(scenario.data.glob("store/*.log"))[:2]
+    path = oldest if "cut" in how else following
+    whole = path.read_bytes()
+    if "cut" in how:
+        path.write_bytes(whole[:len(whole) // 2])
+    else:
+        path.unlink()
+    for _ in range(2):
+        scenario.run("--once").exits(3).says(f"{oldest.name} was cut", "restore", "--fresh")
+    check(oldest.name in str(verdict(scenario)["damage"]), "it is not found")
+    path.write_bytes(whole)  # the refusals have destroyed nothing
+    scenario.finish()
+    scenario.check_output()
 
 
-@test(each=[Totals, Received, BulkTotals, Stdout], sample=0)
+@test(each=[Totals, Received, BulkTotals, Stdout], sample=0, slow=SLOW)
 def what_a_kill_leaves_is_sound(place, make):
     scenario = make(place)
     scenario.prepare()

@@ -22,3 +22,12 @@ def released_data_directories_are_sound(place, origin):
         check_equal((report["damage"], report["notes"]), ([], []), archive.name)
         check(report["batch"] > 0 and files_of(folder) == before, "{}: {}", archive.name, report)
     place.run("restore", folder / ".tidemill/job", "job").exits(0).says("no such list of files")
+
+
+@test(sample=0)
+def a_cut_in_an_older_log_of_a_release_is_found(place):
+    """Its writes have no numbers, so only the records of batches tell."""
+    archives.unpack(ARCHIVES / "0.2.0/outputs.tar.gz", place.folder)
+    oldest = min(place.folder.glob(".tidemill/job/store/*.log"))
+    oldest.write_bytes(oldest.read_bytes()[:oldest.stat().st_size // 2])
+    check(b"lacks batch" in place.run("check", "job").exits(3).out, "it is not found")

@@ -11,6 +11,7 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "state/store.h"
+#include "state/store_folder.h"
 #include "state/store_log.h"
 #include "testing.h"
 
@@ -406,6 +407,33 @@ static void a_flipped_bit_is_damage_in_any_record(void **state)
     assert_records(x, 3);
 }
 
+/* The tables have META, so nothing that is read at a start is missing. */
+static void the_oldest_log_is_missed_as_long_as_a_family_needs_it(void **state)
+{
+    struct fixture *x = *state;
+    for (int is_settled = 0; is_settled < 2; is_settled++) {
+        struct store *s = NULL;
+        struct error e = {0};
+        OWNED_BATCH *b = store_batch_create();
+        write_records(x, 100, 100, 100);
+        assert_int_equal(store_open_rocksdb(x->path, false, &s, NULL), 0);
+        store_batch_put(b, STORE_META, (struct slice){"a", 1}, (struct slice){"b", 1});
+        assert_int_equal(store_write(s, b, true, NULL), 0);
+        assert_int_equal((is_settled ? store_folder_settle : store_folder_begin_log)(s, NULL), 0);
+        store_close(s);
+        assert_records(x, 3);
+        (void)unlink(x->log);
+        if (is_settled) {
+            assert_records(x, 3);
+        }
+        for (int i = 0; i < 2 && !is_settled; i++) {
+            assert_int_equal(store_open_rocksdb(x->path, false, &s, &e), MILL_ECORRUPT);
+            assert_non_null(strstr(e.message, x->log));
+        }
+        forget_store(x);
+    }
+}
+
 static void a_folder_without_a_log_is_nothing(void **state)
 {
     struct fixture *x = *state;
@@ -430,6 +458,7 @@ TEST_SUITE()
         TEST(a_lost_record_in_the_block_of_the_next_is_refused),
         TEST(only_the_newest_log_is_looked_at),
         TEST(a_flipped_bit_is_damage_in_any_record),
+        TEST(the_oldest_log_is_missed_as_long_as_a_family_needs_it),
         TEST(a_folder_without_a_log_is_nothing),
     };
     return cmocka_run_group_tests_name("state/store_log", tests, NULL, NULL);

@@ -1,0 +1,141 @@
+#include "state/verify/store_order.h"
+
+#include <algorithm>
+#include <cstring>
+#include <rocksdb/db.h>
+#include <rocksdb/options.h>
+#include <rocksdb/wal_filter.h>
+#include <rocksdb/write_batch.h>
+
+/* As RocksDB's db/c.cc defines them. */
+struct rocksdb_t {
+    rocksdb::DB *rep;
+};
+struct rocksdb_options_t {
+    rocksdb::Options rep;
+};
+
+namespace
+{
+
+using rocksdb::Slice;
+using rocksdb::Status;
+
+/* All 0 for a write of an earlier release. */
+struct stamp {
+    uint64_t number;
+    uint64_t log_before; /* the number of the log with the write before; 0: not known */
+};
+
+struct stamp_finder : rocksdb::WriteBatch::Handler {
+    stamp found = {0, 0};
+
+    void LogData(const Slice &bytes) override
+    {
+        if (bytes.size() == sizeof found) {
+            memcpy(&found, bytes.data(), sizeof found);
+        }
+    }
+    Status PutCF(uint32_t /*family*/, const Slice & /*key*/, const Slice & /*value*/) override
+    {
+        return Status::OK();
+    }
+    Status DeleteCF(uint32_t /*family*/, const Slice & /*key*/) override
+    {
+        return Status::OK();
+    }
+    Status DeleteRangeCF(uint32_t /*family*/, const Slice & /*from*/, const Slice & /*to*/) override
+    {
+        return Status::OK();
+    }
+};
+
+} // namespace
+
+struct store_order : rocksdb::WalFilter {
+    stamp next = {1, 0};
+    uint64_t not_replayed = 0; /* the log before the first one that was */
+    uint64_t needed_from = 0;  /* the oldest log that a family needs */
+    std::string last_log;
+    bool has_gap = false;
+
+    const char *Name() const override
+    {
+        return "order";
+    }
+
+    void ColumnFamilyLogNumberMap(const std::map<uint32_t, uint64_t> &logs,
+                                  const std::map<std::string, uint32_t> & /*names*/) override
+    {
+        needed_from = UINT64_MAX;
+        for (const auto &family : logs) {
+            needed_from = std::min(needed_from, family.second);
+        }
+    }
+
+    /* A number may come twice: a write that has failed may be in the log. */
+    WalProcessingOption LogRecordFound(unsigned long long log, const std::string &path,
+                                       const rocksdb::WriteBatch &batch,
+                                       rocksdb::WriteBatch * /*other*/,
+                                       bool * /*is_changed*/) override
+    {
+        stamp_finder finder;
+        (void)batch.Iterate(&finder); /* RocksDB refuses what cannot be read */
+        has_gap = has_gap || (!last_log.empty() && finder.found.number > next.number);
+        if (has_gap) {
+            return WalProcessingOption::kCorruptedRecord;
+        }
+        if (last_log.empty() && finder.found.log_before < log) {
+            not_replayed = finder.found.log_before;
+        }
+        next = {finder.found.number + 1, log};
+        last_log = path;
+        return WalProcessingOption::kContinueProcessing;
+    }
+};
+
+store_order *store_order_create(rocksdb_options_t *database)
+{
+    store_order *o = new store_order;
+    database->rep.wal_filter = o;
+    return o;
+}
+
+void store_order_destroy(store_order *o)
+{
+    delete o;
+}
+
+const char *store_order_last_log(const store_order *o)
+{
+    return o->last_log.empty() ? nullptr : o->last_log.c_str();
+}
+
+bool store_order_has_gap(const store_order *o)
+{
+    return o->has_gap;
+}
+
+/* The MANIFEST does not say of a family without changes that it needs no log. It has a second,
+ * common bound, which only an open database tells. */
+uint64_t store_order_lost_log(const store_order *o, rocksdb_t *db)
+{
+    uint64_t kept_from = 0;
+    bool is_known = db->rep->GetIntProperty("rocksdb.min-log-number-to-keep", &kept_from);
+    return is_known && o->not_replayed >= std::max(o->needed_from, kept_from) ? o->not_replayed : 0;
+}
+
+char *store_order_write(store_order *o, rocksdb_t *db, const rocksdb_writeoptions_t *how,
+                        rocksdb_writebatch_t *batch)
+{
+    char *text = nullptr;
+    rocksdb_writebatch_put_log_data(batch, reinterpret_cast<const char *>(&o->next),
+                                    sizeof o->next);
+    rocksdb_write(db, how, batch, &text);
+    if (text == nullptr) {
+        std::unique_ptr<rocksdb::LogFile> log;
+        bool is_known = db->rep->GetCurrentWalFile(&log).ok();
+        o->next = {o->next.number + 1, is_known ? log->LogNumber() : 0};
+    }
+    return text;
+}
