@@ -12,6 +12,7 @@ import subprocess
 import jobs
 import test_backup
 from harness import DEBUG, Skip, check, check_equal, test, wait_until
+from repairing import Ledger
 from test_space import fill, small_disk
 
 JOB = """local mill = require "tidemill"
@@ -208,6 +209,18 @@ def a_restore_takes_back_newer_results_and_keeps_what_it_replaces(place):
 
 
 @test(sample=0)
+def a_restore_leaves_backups_in_a_folder_of_the_name_that_it_uses_itself(place):
+    work(place, 0).exits(0)
+    folder = jobs.data_of(place) / "restore"
+    place.run("backup", "job", "--into", folder).exits(0)
+    before = tree(folder)
+    place.run("restore", folder, "job").exits(0)
+    work(place, 1).exits(0)
+    check(tree(folder) == before, "the backup has changed")
+    check_lines(place, 2)
+
+
+@test(sample=0)
 def a_restored_job_gives_each_result_once(place):
     _, count = test_backup.back_up_at_work(place)
     place.run("check", "job").exits(0)
@@ -217,6 +230,22 @@ def a_restored_job_gives_each_result_once(place):
     place.run("restore", "second", "job", "--publish-again").exits(0)
     place.run("run", "--once", "job.lua").exits(0)
     test_backup.check_results(test_backup.parts(place), count)
+
+
+@test(each=["stopped", "running"], slow=True)
+def a_repaired_job_is_sound_and_can_be_restored(place, how):
+    job = Ledger(place).start() if how == "running" else Ledger(place)
+    job.repair(job.spoil()).exits(0)
+    place.run("check", "job").exits(0)
+    job.step()
+    place.run("check", "job").exits(0)
+    back_up(place, "--verify")
+    if job.running:
+        job.check()
+        job.stop()
+    place.run("restore", "bk", "job", "--publish-again").exits(0)
+    job.step()
+    job.check()
 
 
 @test(sample=0)

@@ -100,7 +100,8 @@ static int finish(const char *data_path, char **aside, struct error *e)
     OWNED char *folder = text_path(data_path, FOLDER);
     int rc = set_aside(data_path, aside, e);
     rc = rc == 0 ? move_parts(ready, data_path, e) : rc;
-    rc = rc == 0 ? tree_remove(folder, e) : rc;
+    rc = rc == 0 ? tree_remove(ready, e) : rc;
+    (void)rmdir(folder); /* with that name, people may keep their backups in it */
     return rc == 0 ? disk_sync_folder(&disk_real, data_path, e) : rc;
 }
 
