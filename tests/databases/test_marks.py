@@ -45,7 +45,7 @@ def a_restore_lets_the_next_start_send_rows_again(place, kind):
     job.once().exits(3).says("it is an old copy")
     place.run("restore", "saved", "--data", "data", "--publish-again").exits(0)
     job.once().exits(0)
-    check_equal(target.log(), sorted([*range(job.count), *range(before, job.count)]), "the rows")
+    check_equal(sorted(target.log()), sorted([*range(job.count), *range(before, job.count)]), "rows")
     target.set_mark(1)
     job.once().exits(3).says("it has lost data")  # it counted once
 

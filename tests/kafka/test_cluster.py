@@ -42,6 +42,8 @@ def a_cluster_is_exact_while_instances_join_die_freeze_reload_and_leave(place):
         frozen.signal(signal.SIGCONT).wait_for_text("reloaded")
 
         fleet.stop("b").exits(0)
+        for name in "ab":
+            place.run("check", "--data", f"{name}/data").exits(0)
         fleet.wait_for_shares("ac")
         fleet.wait_for_version(2)
         check_census(fleet)
