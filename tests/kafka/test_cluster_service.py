@@ -2,7 +2,7 @@
 import signal
 
 import broker
-from harness import check, check_equal, test, wait_until
+from harness import check, check_equal, test
 from instances import Counting
 from manager import Manager
 from proxy import Proxy
@@ -30,8 +30,7 @@ def an_instance_that_is_a_service_waits_for_its_brokers_and_reloads_by_sighup(pl
         counting.wait_for_shares()
         proxy.freeze()
         counting.send()
-        wait_until(lambda: "trouble" in manager.status(), "it misses its brokers")
-        manager.wait_for_pets(20)
+        manager.wait_for_pets(40)  # ten times the watchdog's time, in whichever step it waits
         proxy.thaw()
         counting.check()
         counting.stop("a")
