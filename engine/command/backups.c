@@ -199,7 +199,8 @@ static int backup_origin(lua_State *L)
     lua_newtable(L);
     set_flag(L, "is_data", checkup_finds_data(path));
     set_text(L, "from", has_contents ? c.from : NULL);
-    set_text(L, "owner", has_contents ? c.owner : owner);
+    /* A user who can write the list must not choose as whom the restored scripts run. */
+    set_text(L, "owner", has_contents && uid == 0 ? c.owner : owner);
     set_text(L, "store", store);
     return 1;
 }

@@ -313,3 +313,15 @@ def root_backs_up_and_restores_without_taking_files_from_the_job(place):
     os.chown(jobs.data_of(place) / "EPOCHS", 0, 0)
     said = place.run("check", "job").exits(3).out
     check(b"EPOCHS: the user nobody cannot " in said, "{}", said)
+
+
+@test(sample=0)
+def a_backup_that_a_user_can_change_is_not_restored_as_root_s_job(place):
+    if os.geteuid() != 0:
+        raise Skip("it needs root")
+    os.chmod(place.folder, 0o755)
+    work(place, 0).exits(0)
+    place.run("backup", "job", "saved").exits(0)
+    subprocess.run(["chown", "-R", "nobody", place / "saved"], check=True)
+    place.run("restore", "saved", "--data", "restored").exits(0)
+    check_equal((place / "restored").owner(), "nobody", "the owner")
