@@ -135,3 +135,18 @@ def a_job_does_not_follow_to_a_release_with_other_folders(place):
     release(s, 1, ["in"])
     s.command("reload", "shop").exits(3).says("leads to another folder now, and out is not")
     s.feed("a", 2)
+
+
+@test(each=["lib/weight.lua", "lib"], sample=0)
+def a_module_that_cannot_be_read_is_not_called_absent(place, closed):
+    s = linked_service(place)
+    s.give_away()
+    job = s.start()
+    s.feed("a", 1)
+    release(s, 1)
+    (place / "releases/1" / closed).chmod(0o700)
+    why = r'shop.lua:3: module "lib.weight" cannot be read: \S*lib/weight.lua: Permission denied'
+    s.command("reload", "shop").exits(2).says(why).says_not("allow")
+    job.kill()
+    for options in ((), ("--allow", "require")):
+        s.begin(*options).wait().exits(2).says(why)

@@ -131,6 +131,15 @@ local function make_load(env)
    return load_text
 end
 
+--- The script's folder may be closed to the job, and the module be one of the system's.
+local function require_unreadable(spec, name, why)
+   if spec.allowed.require then
+      local ok, module = pcall(require, name)
+      if ok then return module end
+   end
+   error(("module %q cannot be read: %s"):format(name, why), 3)
+end
+
 --- require. It finds "tidemill", modules beside the script, and with allow = {"require"} all
 --- others.
 local function make_require(spec, env, mill)
@@ -141,6 +150,7 @@ local function make_require(spec, env, mill)
       if name == "ffi" and spec.allowed.ffi then return ffi end
       local text, path = spec.find_module(name)
       if not text then
+         if path and name ~= "ffi" then return (require_unreadable(spec, name, path)) end
          if spec.allowed.require then return require(name) end
          if name == "ffi" then
             error('ffi is not allowed in scripts; allow it with allow = {"ffi"} in mill.job, above '

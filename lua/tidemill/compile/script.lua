@@ -21,6 +21,23 @@ function M.module_folders(path)
    return { own, linked ~= own and linked or nil }
 end
 
+--- @return string? text, string? path; or nil, and why a file that may be it cannot be read
+local function read_module(spec, relative)
+   local folders = M.module_folders(spec.path)
+   local failure
+   for i, folder in ipairs(folders) do
+      for _, file in ipairs { relative .. ".lua", relative .. "/init.lua" } do
+         local path = folder .. file
+         local given = spec.files and spec.files[file]
+         local text, err, is_unreadable = spec.read_file(path)
+         if given then text = (text or i == #folders) and given end
+         if text then return text, path end
+         if is_unreadable then failure = failure or err end
+      end
+   end
+   return nil, failure
+end
+
 --- Find a module beside the script. Only the first state that loads it reads the file. The others
 --- get the same text, even if the file was changed since.
 local function make_finder(spec)
@@ -28,20 +45,9 @@ local function make_finder(spec)
       local known = spec.modules[name]
       if known then return known.text, known.path end
       if not spec.read_file or not name:match("^[%w_]+[%w_.]*$") then return nil end
-      local relative = name:gsub("%.", "/")
-      local folders = M.module_folders(spec.path)
-      for i, folder in ipairs(folders) do
-         for _, file in ipairs { relative .. ".lua", relative .. "/init.lua" } do
-            local path = folder .. file
-            local given = spec.files and spec.files[file]
-            local text = spec.read_file(path)
-            if given then text = (text or i == #folders) and given end
-            if text then
-               spec.modules[name] = { text = text, path = path }
-               return text, path
-            end
-         end
-      end
+      local text, path = read_module(spec, (name:gsub("%.", "/")))
+      if text then spec.modules[name] = { text = text, path = path } end
+      return text, path
    end
 end
 
@@ -115,7 +121,7 @@ end
 ---   overrides  table, from --option
 ---   allow      table {[name] = true}, from --allow
 ---   control    lightuserdata of the state's control block, or nil
----   read_file  function(path) -> text, or nil
+---   read_file  function(path) -> text; or nil, why, is_unreadable
 ---   files      table {[path beside the script] = text} of modules that were read already; or nil
 ---   call       function like xpcall that also stops an endless script, or nil
 ---   steps      string, operators whose records are to be seen, or nil

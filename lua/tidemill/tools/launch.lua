@@ -16,15 +16,16 @@ local ffi, C = abi.ffi, abi.C
 
 local M = {}
 
-local ENOENT = 2
+local ENOENT, ENOTDIR = 2, 20
 
---- Read a whole script. @return string? text, string? err
+--- Read a whole script.
+---@return string? text, string? err, boolean? is_unreadable: it may well be there
 function M.read_file(path)
-   local file, err = io.open(path, "rb")
-   if not file then return nil, err end
+   local file, err, code = io.open(path, "rb")
+   if not file then return nil, err, code ~= ENOENT and code ~= ENOTDIR end
    local text, read_err = file:read("*a")
    file:close()
-   if not text then return nil, ("%s: %s"):format(path, read_err or "cannot be read") end
+   if not text then return nil, ("%s: %s"):format(path, read_err or "cannot be read"), true end
    return script_text.decode(text)
 end
 
