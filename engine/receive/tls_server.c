@@ -200,6 +200,12 @@ void tls_server_count_handshake(struct tls_server *s)
     s->handshakes++;
 }
 
+int tls_server_try_files(const struct tls_server *s, struct error *e)
+{
+    int rc = tls_context_try_files(s->context, clock_now_ms(&clock_machine), e);
+    return rc == 0 ? 0 : error_prefix(e, "%s: ", s->name);
+}
+
 struct tls_server *tls_server_next(const struct tls_server *s)
 {
     return s == NULL ? TAILQ_FIRST(&all) : TAILQ_NEXT(s, in_all);

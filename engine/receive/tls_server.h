@@ -21,6 +21,8 @@ int tls_server_open(struct tls_server **server, uv_loop_t *loop, const char *nam
                     const struct tls_files *files, struct error *e);
 /** After its sessions were destroyed. The loop frees it. Does nothing for NULL. */
 void tls_server_close(struct tls_server *s);
+/** Whether a start could open it, with its files as they are now. @return as tls_server_open */
+int tls_server_try_files(const struct tls_server *s, struct error *e);
 
 /** A session for a new client, with the files as they are now. @owns the caller */
 struct tls_session *tls_server_begin(struct tls_server *s);

@@ -12,6 +12,7 @@
 #include "cluster/script_check.h"
 #include "data/cell.h"
 #include "epoch/times.h"
+#include "receive/tls_server.h"
 #include "reload/candidate.h"
 #include "reload/script_tests.h"
 #include "reload/trial.h"
@@ -86,6 +87,20 @@ static bool has_more(const struct reload *x)
     return next != NULL;
 }
 
+/* Listeners that go on have their previous files, so bad ones do not keep a script out. */
+static void say_bad_tls_files(const struct reload *x)
+{
+    for (const struct tls_server *s = NULL; (s = tls_server_next(s)) != NULL;) {
+        struct error e;
+        if (tls_server_try_files(s, &e) != 0) {
+            OWNED char *text = text_format("warning: %s; the listener keeps the files as they were "
+                                           "before, but the next start will fail",
+                                           e.message);
+            x->watcher.says(x->watcher.context, text);
+        }
+    }
+}
+
 /* Say how it went, and begin the one that waits. */
 static void finish(struct reload *x, const struct error *e)
 {
@@ -95,6 +110,7 @@ static void finish(struct reload *x, const struct error *e)
         r->notes.reload_refused_us = r->notes.withdrawn_us = 0;
         fallback_push(&r->fallbacks, x->fallback, r->now->driver.last.number);
         x->fallback = NULL;
+        say_bad_tls_files(x);
     }
     if (ending_has_fault(&r->ending) && r->ending.end == RUNNER_RUNS) {
         loop_notify(&r->loop); /* the job may have waited for this one */

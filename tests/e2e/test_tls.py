@@ -580,6 +580,26 @@ def tls_comes_and_goes_with_reloads_and_the_log_stays(place, kind):
     check_equal(len(list(place.folder.glob(".tidemill/job/received/*"))), 1, "logs")
 
 
+@test(each=["webhook", "dashboard"], sample=0)
+def a_reload_warns_of_tls_files_that_would_fail_the_next_start(place, kind):
+    authority = Authority(place)
+    running = start(place, kind)
+
+    def reload():
+        return place.run("reload", "job").exits(0).out.decode()
+    check("warning" not in reload(), "good files get a warning")
+    place.write("server.key", "junk")
+    for _ in range(2):
+        said = reload()
+        check(re.search("warning: .*server.key has no private key.*next start will fail", said),
+              f"the reload says {said!r}")
+    connect(running, authority.context()).close()
+    if kind == "webhook":
+        authority.issue("other").write(place, "other")
+        inlet.write(place, LISTENERS[kind][0] % f"tls = {{{FILES.replace('server', 'other')}}}")
+        check("warning" not in reload(), "files that are not used any more get a warning")
+
+
 @test(sample=0)
 def tls_socket_text_stream_checks_its_server_and_shows_its_certificate(place):
     authority = Authority(place)

@@ -305,6 +305,15 @@ int tls_context_open(struct tls_context **context, const struct tls_files *files
     return 0;
 }
 
+int tls_context_try_files(const struct tls_context *c, int64_t now_ms, struct error *e)
+{
+    struct tls_files files = {c->files[CERTIFICATE], c->files[KEY], c->files[CA]};
+    struct tls_context *tried = NULL;
+    int rc = tls_context_open(&tried, &files, c->role, now_ms, e);
+    tls_context_close(tried);
+    return rc;
+}
+
 void tls_context_close(struct tls_context *c)
 {
     if (c != NULL) {

@@ -31,6 +31,8 @@ struct tls_context;
  *  @return 0; MILL_EINVAL with the file and its fault; MILL_EFAILED without OpenSSL */
 int tls_context_open(struct tls_context **context, const struct tls_files *files,
                      enum tls_role role, int64_t now_ms, struct error *e);
+/** Whether it could be opened again, with its files as they are now. @return as that would */
+int tls_context_try_files(const struct tls_context *c, int64_t now_ms, struct error *e);
 /** After its sessions. Does nothing for NULL. */
 void tls_context_close(struct tls_context *c);
 
