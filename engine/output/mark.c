@@ -108,9 +108,12 @@ int mark_refuse(const struct mark *found, const struct mark_bounds *ours, const 
     if (verdict == MARK_FOREIGN) {
         return error_set(e, MILL_EREFUSED,
                          "%s %s another data directory, %016" PRIx64 " (this one is %016" PRIx64
-                         "); use that data directory, or take over with --adopt %s",
+                         "); use that data directory, or take over with --adopt %s%s",
                          word, ours->sent > 0 ? "was taken over by" : "belongs to", found->store_id,
-                         ours->store_id, word);
+                         ours->store_id, word,
+                         ours->sent > 0 ? ""
+                                        : ". If this job has lost its data directory, "
+                                          "`tidemill restore` puts a backup in its place");
     }
     if (verdict == MARK_AHEAD) {
         return error_set(

@@ -160,7 +160,7 @@ def parts_of_another_store_are_refused(place):
 def the_data_directory_deleted_and_the_same_output_is_refused(place):
     wordcount(place)
     shutil.rmtree(place / ".tidemill")
-    refused(place, r"\bout\b", "another data directory", "--adopt")
+    refused(place, r"\bout\b", "another data directory", "--adopt", "tidemill restore")
     oracle.check_word_count(place)
 
 
@@ -170,7 +170,7 @@ def a_hidden_folder_of_another_store_is_refused(place):
     shutil.rmtree(place / ".tidemill")
     for _, path in oracle.parts_of(place / "out"):
         path.unlink()
-    refused(place, r"\bout\b", "another data directory", "--adopt")
+    refused(place, r"\bout\b", "another data directory", "--adopt", "tidemill restore")
 
 
 @test

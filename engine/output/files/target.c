@@ -124,6 +124,9 @@ int target_explain(const struct target *t, int rc, struct error *e)
     return MILL_EREFUSED;
 }
 
+#define RESTORE_ADVICE                                                                             \
+    "If this job has lost its data directory, `tidemill restore` puts a backup in its place"
+
 struct scan {
     const struct target *t;
     uint64_t epoch;
@@ -161,7 +164,7 @@ static int refuse_foreign(void *context, const char *name)
         !is_adopted(scan->t, name + strlen(HIDDEN_PREFIX))) {
         return error_set(scan->e, MILL_EREFUSED,
                          "%s: a job with another data directory writes here (%s); give this job "
-                         "another folder, or take it over with --adopt %s",
+                         "another folder, or take it over with --adopt %s. " RESTORE_ADVICE,
                          scan->t->folder, name, scan->t->folder);
     }
     if (!target_parse_part(name, store8, &epoch)) {
@@ -175,7 +178,7 @@ static int refuse_foreign(void *context, const char *name)
         return error_set(
             scan->e, MILL_EREFUSED,
             "%s holds parts from another data directory (%s), which was deleted or is elsewhere; "
-            "give this job an empty folder, or take it over with --adopt %s",
+            "give this job an empty folder, or take it over with --adopt %s. " RESTORE_ADVICE,
             scan->t->folder, name, scan->t->folder);
     }
     scan->newest = epoch > scan->newest ? epoch : scan->newest;

@@ -46,6 +46,18 @@ static void the_options_that_a_refusal_names_settle_it(void **state)
     assert_false(mark_is_resolved_by(MARK_MISSING, OVERRIDE_ADOPT));
 }
 
+static void only_a_store_that_has_sent_nothing_is_told_of_restore(void **state)
+{
+    (void)state;
+    for (uint64_t sent = 0; sent < 2; sent++) {
+        struct error e = {0};
+        struct mark_bounds bounds = {.store_id = 7, .sent = sent};
+        assert_int_equal(mark_refuse(&(struct mark){.store_id = 8}, &bounds, "db:t", &e),
+                         MILL_EREFUSED);
+        assert_int_equal(strstr(e.message, "tidemill restore") != NULL, sent == 0);
+    }
+}
+
 static void a_mark_says_where_to_go_on(void **state)
 {
     (void)state;
@@ -103,6 +115,7 @@ TEST_SUITE()
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_mark_is_good_between_what_was_confirmed_and_what_was_sent),
         cmocka_unit_test(the_options_that_a_refusal_names_settle_it),
+        cmocka_unit_test(only_a_store_that_has_sent_nothing_is_told_of_restore),
         cmocka_unit_test(a_mark_says_where_to_go_on),
         cmocka_unit_test(a_mark_within_the_bounds_is_judged_by_its_id),
         cmocka_unit_test(a_mark_has_one_text),
