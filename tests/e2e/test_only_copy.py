@@ -43,6 +43,33 @@ def newer_results_are_set_aside(place, kind):
         check_equal(lines_in(place / f"out/.newer-{n}", pattern), [f"new{n}"], "what is set aside")
 
 
+@test(each=["old", ""], sample=0)
+def a_restore_says_that_newer_input_is_not_in_the_backup(place, first):
+    write(place, OUTPUTS["parts"][0])
+    feed(place, first).exits(0)
+    place.run("backup", "job", "saved").exits(0)
+    feed(place, "new\n").exits(0)
+    end = place.run("restore", "saved", "job", "--publish-again").exits(0)
+    aside = next(jobs.data_of(place).glob("replaced-*"))
+    end.says("warning: .*is not in the backup.*overwritten", f"input is in .*{aside.name}; keep")
+    end.says_not("sends the rest again|remove that")
+    place.run("restore", aside, "job").exits(0)
+    feed(place, "").exits(0)
+    check_equal(lines_in(place / "out", "part-*"), ["new", *first.split()], "results")
+    shutil.rmtree(place / ".tidemill")
+    place.run("restore", "saved", "job").exits(0).says("is not in the backup").says_not("; keep")
+
+
+@test(sample=0)
+def a_restore_does_not_warn_of_input_that_can_be_read_again(place):
+    place.write("in/a", "a\n")
+    jobs.copy_lines(place)
+    jobs.run_once(place).exits(0)
+    place.run("backup", "job", "saved").exits(0)
+    place.run("restore", "saved", "job", "--publish-again").exits(0) \
+        .says("sends the rest again").says_not("warning")
+
+
 @test(sample=0)
 def newer_rows_of_an_open_file_are_set_aside(place):
     write(place, ':to_files("out", {format = "text", roll = "1h"})')

@@ -222,18 +222,46 @@ local function place_new_job(options, origin)
    return becomes_service and SERVICE_USER or origin.owner
 end
 
+--- Only sources whose peers do not send it again keep a log of their input.
+local function has_received_input(data)
+   return data ~= nil and engine.real_path(data .. "/received") ~= nil
+end
+
+local function warn_of_received_input(result, is_other)
+   engine.log("warn", ("the job's input cannot be read again: what it has received after batch %d "
+      .. "is not in the backup, although it was acknowledged. Unless the senders repeat it, the "
+      .. "state lacks it, and rows with a key in databases will be overwritten from that state")
+      :format(result.batch))
+   if result.aside and not is_other then
+      engine.log("warn", ("the state with that input is in %s; keep that. To go back, restore it "
+         .. "before the next start"):format(result.aside))
+   end
+end
+
+local function tell_of_next_start(options, is_received)
+   if not options.publish_again then
+      engine.log("info", "if a folder or database has newer results, the job will not start; then "
+         .. "restore with --publish-again")
+   elseif is_received then
+      engine.log("info", "the next start sets newer results in folders aside, in FOLDER/.newer-N")
+   else
+      engine.log("info", "the next start takes back newer results in folders, and sends the rest "
+         .. "again")
+   end
+end
+
 local function tell_of_restore(options, backup, result, is_other)
    engine.log("info", ("%s is restored from %s, up to batch %d"):format(options.data, backup,
       result.batch))
-   if result.aside then
+   local is_received = has_received_input(options.data)
+      or not is_other and has_received_input(result.aside)
+   if is_received then warn_of_received_input(result, is_other) end
+   if result.aside and (is_other or not is_received) then
       engine.log(is_other and "warn" or "info", ("what it had is in %s%s"):format(result.aside,
          is_other and "; that is another job, or one that was started afresh"
             or "; remove that when the job runs well"))
    end
-   engine.log("info", options.publish_again
-      and "the next start takes back newer results in folders, and sends the rest again"
-      or "if a folder or database has newer results, the job will not start; then restore with "
-         .. "--publish-again")
+   tell_of_next_start(options, is_received)
 end
 
 function M.restore(options)
