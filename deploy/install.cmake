@@ -47,6 +47,8 @@ install(DIRECTORY docs/ DESTINATION ${CMAKE_INSTALL_DOCDIR}
    FILES_MATCHING PATTERN "*.md" PATTERN "*.svg" PATTERN "*.png" PATTERN "*.json"
    PATTERN internals EXCLUDE)
 install(DIRECTORY scripts/ DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
+install(FILES deploy/kubernetes.yaml DESTINATION ${CMAKE_INSTALL_DOCDIR}/deploy)
+install(SCRIPT deploy/links.cmake)
 
 # --- a Debian package: `make package` ------------------------------------------------------------
 set(CPACK_GENERATOR DEB)
