@@ -6,8 +6,6 @@
 #include <pthread.h>
 #include <signal.h>
 
-#include "base/check.h"
-
 /** Start a thread that gets no signals: those are the coordinator's. @return 0, or an errno */
 static inline int thread_try_start(pthread_t *thread, void *(*run)(void *context), void *context)
 {
@@ -21,9 +19,15 @@ static inline int thread_try_start(pthread_t *thread, void *(*run)(void *context
     return rc;
 }
 
-/** The same for a thread without which the program cannot go on. */
+/** End the process with exit code 1 and one line, as when memory runs out. In check.c.
+ *  @param failure  the errno of a thread that could not be started */
+__attribute__((noreturn, cold)) void thread_end_process(int failure);
+
+/** Start a thread without which the program cannot go on. */
 static inline void thread_start(pthread_t *thread, void *(*run)(void *context), void *context)
 {
     int rc = thread_try_start(thread, run, context);
-    check(rc == 0);
+    if (rc != 0) {
+        thread_end_process(rc);
+    }
 }

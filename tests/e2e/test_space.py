@@ -4,6 +4,7 @@ tests/crash."""
 import contextlib
 import os
 import signal
+import socket
 import subprocess
 import threading
 import time
@@ -11,6 +12,7 @@ import time
 import jobs
 import oracle
 from harness import DEBUG, RELEASE, REPOSITORY, Skip, check, test, wait_until
+from services import Service, text
 
 MIB = 2**20
 
@@ -136,6 +138,37 @@ def a_data_disk_that_fills_up_between_commits_is_waited_for(place):
         free_space_and_wait(running, disk)
         check_lines(place, jobs.lines_out(place))
         jobs.run_once(place, "job.lua", "--data", "disk/data").exits(0).says("nothing new")
+
+
+@test(sample=0)
+def too_few_threads_are_said_and_lose_nothing(place):
+    """Each limit stops another thread: ours, RocksDB's, and libuv's, which also find a host."""
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        source = f'job:socket_text_stream("127.0.0.1", {server.getsockname()[1]}):to_stdout()'
+        run_with_few_threads(place, Service(place, script=text(before=source), is_strangers=True))
+
+
+def run_with_few_threads(place, s):
+    user = 2**20 + os.getpid()  # the limit counts all threads of a user
+    try:
+        for folder in (s.data, s.folder):
+            os.chown(folder, user, user)
+    except OSError:
+        raise Skip("root has no such user here") from None
+    s.as_user = {"user": user, "group": user, "extra_groups": []}
+    s.put("a")
+    for limit in range(1, 100):
+        job = place.start(f"--nproc={limit}", s.program, "run", "--data", s.data, "--option",
+                          "workers=2", s.script, program="prlimit", cwd=s.folder, **s.as_user)
+        wait_until(lambda: "thread" in job.err() or job.process.poll() is not None
+                   or s.command("reload", "shop").code == 0, "the job ends, or reloads")
+        if job.process.poll() is None and "thread" not in job.err():
+            break
+        job.wait().exits(1).says("cannot start a thread: .*TasksMax=, ulimit -u")
+    check(1 < limit < 99, f"it runs with {limit} threads")
+    job.kill()
+    s.start()
+    s.feed("a", 2)
 
 
 @test(each=["-n 16", "-n 24", "-n 40"])

@@ -1,5 +1,6 @@
 #include "state/recent/catch_up.h"
 
+#include "base/check.h"
 #include "base/profile/activity.h"
 #include "base/thread.h"
 
