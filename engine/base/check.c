@@ -12,7 +12,7 @@ void check_failed(const char *condition, const char *file, int line)
     abort();
 }
 
-/* Not exit(): RocksDB's destructors would wait for threads that it could not start. */
+/* Not exit(): other threads are at work. */
 void thread_end_process(int failure)
 {
     fprintf(stderr,

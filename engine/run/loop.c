@@ -24,11 +24,6 @@ static void on_signal(uv_signal_t *handle, int number)
     }
 }
 
-static void do_nothing(void *context)
-{
-    (void)context;
-}
-
 void loop_open(struct loop *l, const struct loop_calls *calls)
 {
     *l = (struct loop){.calls = *calls, .is_open = true};
@@ -43,7 +38,6 @@ void loop_open(struct loop *l, const struct loop_calls *calls)
     }
     l->notice.data = l;
     l->wake.data = l;
-    background_run(&l->uv, do_nothing, NULL, NULL); /* starts the pool before getaddrinfo does */
 }
 
 static void close_handle(uv_handle_t *handle, void *context)

@@ -1,7 +1,6 @@
 #include "state/store_logger.h"
 
 #include <atomic>
-#include <cerrno>
 #include <cstdarg>
 #include <cstdio>
 #include <cstring>
@@ -9,10 +8,8 @@
 #include <rocksdb/env.h>
 
 extern "C" {
-#include "base/check.h"
 #include "base/clock.h"
 #include "base/log.h"
-#include "base/thread.h"
 }
 
 /* As RocksDB's db/c.cc defines it: its C interface takes a logger and has no function that makes
@@ -63,14 +60,6 @@ class our_logger : public rocksdb::Logger
 };
 
 } // namespace
-
-/* In place of libstdc++'s, which std::thread calls if it gets no thread. RocksDB does not catch
- * that exception: it would abort the process, or unwind our C frames up to a pcall of LuaJIT. */
-void std::__throw_system_error(int failure)
-{
-    check(failure == EAGAIN);
-    thread_end_process(failure);
-}
 
 void store_logger_set(rocksdb_options_t *o)
 {

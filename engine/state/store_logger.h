@@ -4,8 +4,7 @@
  *
  * Errors of flushes and compactions are warnings, at most one a minute: RocksDB tries again each
  * second, and nobody called who would get the error. All other errors come back from a call, so
- * they, and RocksDB's own warnings, are for `--log-level debug`. A thread that it cannot start
- * ends the process, as one of ours does (base/thread.h).
+ * they, and RocksDB's own warnings, are for `--log-level debug`.
  */
 #pragma once
 

@@ -4,7 +4,6 @@ tests/crash."""
 import contextlib
 import os
 import signal
-import socket
 import subprocess
 import threading
 import time
@@ -12,7 +11,7 @@ import time
 import jobs
 import oracle
 from harness import DEBUG, RELEASE, REPOSITORY, Skip, check, test, wait_until
-from services import Service, text
+from services import Service
 
 MIB = 2**20
 
@@ -142,13 +141,7 @@ def a_data_disk_that_fills_up_between_commits_is_waited_for(place):
 
 @test(sample=0)
 def too_few_threads_are_said_and_lose_nothing(place):
-    """Each limit stops another thread: ours, RocksDB's, and libuv's, which also find a host."""
-    with socket.create_server(("127.0.0.1", 0)) as server:
-        source = f'job:socket_text_stream("127.0.0.1", {server.getsockname()[1]}):to_stdout()'
-        run_with_few_threads(place, Service(place, script=text(before=source), is_strangers=True))
-
-
-def run_with_few_threads(place, s):
+    s = Service(place, is_strangers=True)
     user = 2**20 + os.getpid()  # the limit counts all threads of a user
     try:
         for folder in (s.data, s.folder):
@@ -157,16 +150,9 @@ def run_with_few_threads(place, s):
         raise Skip("root has no such user here") from None
     s.as_user = {"user": user, "group": user, "extra_groups": []}
     s.put("a")
-    for limit in range(1, 100):
-        job = place.start(f"--nproc={limit}", s.program, "run", "--data", s.data, "--option",
-                          "workers=2", s.script, program="prlimit", cwd=s.folder, **s.as_user)
-        wait_until(lambda: "thread" in job.err() or job.process.poll() is not None
-                   or s.command("reload", "shop").code == 0, "the job ends, or reloads")
-        if job.process.poll() is None and "thread" not in job.err():
-            break
-        job.wait().exits(1).says("cannot start a thread: .*TasksMax=, ulimit -u")
-    check(1 < limit < 99, f"it runs with {limit} threads")
-    job.kill()
+    place.run("--nproc=100", s.program, "run", "--data", s.data, "--option", "workers=200", s.script,
+              program="prlimit", cwd=s.folder, **s.as_user
+              ).exits(1).says("cannot start a thread: .*TasksMax=, ulimit -u")
     s.start()
     s.feed("a", 2)
 
