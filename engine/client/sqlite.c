@@ -1,9 +1,15 @@
 #include "client/sqlite.h"
 
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
 #include <math.h>
+#include <pwd.h>
 #include <sqlite3.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include "base/clock.h"
 #include "base/library.h"
@@ -38,13 +44,47 @@ struct sqlite {
     struct timeout timeout;
     int64_t since_us; /* when the last statement began */
     bool is_troubled;
+    bool writes;
 };
+
+/* SQLite does not say which file it cannot write. A reader who opens the database while no writer
+ * has it makes the two files beside it, and may leave them. */
+static int fail_with_foreign_files(const struct sqlite *s, struct error *e)
+{
+    static const char *const endings[] = {"", "-wal", "-shm"};
+    char real[PATH_MAX];
+    OWNED_BUFFER files = {.max = ERROR_MESSAGE_BYTES_MAX};
+    for (size_t i = 0; i < 3 && realpath(s->file, real) != NULL; i++) {
+        struct stat status;
+        OWNED char *path = text_format("%s%s", real, endings[i]);
+        OWNED char *word = text_shell_word(path);
+        if (stat(path, &status) == 0 && status.st_uid != geteuid() &&
+            faccessat(AT_FDCWD, path, R_OK | W_OK, AT_EACCESS) != 0 && errno == EACCES &&
+            buffer_printf(&files, " %s", word) != 0) {
+            break;
+        }
+    }
+    if (files.size == 0) {
+        return error_set(e, MILL_EIO, "%s: %s", s->file, lite.errmsg(s->database));
+    }
+    char room[4096];
+    struct passwd entry;
+    struct passwd *found = NULL;
+    (void)getpwuid_r(geteuid(), &entry, room, sizeof room, &found);
+    OWNED char *user = found != NULL ? memory_text(found->pw_name) : text_format("%u", geteuid());
+    return error_set(e, MILL_EIO,
+                     "%s: %s, because another user owns files of it; type as root: chown %s%.*s",
+                     s->file, lite.errmsg(s->database), user, (int)files.size, files.data);
+}
 
 static int fail(const struct sqlite *s, struct error *e)
 {
     int cause = lite.errcode(s->database);
     if (cause == SQLITE_INTERRUPT && timeout_check(&s->timeout, s->since_us, e) != 0) {
         return e->code;
+    }
+    if (s->writes && (cause == SQLITE_READONLY || cause == SQLITE_CANTOPEN)) {
+        return fail_with_foreign_files(s, e);
     }
     bool may_pass = cause == SQLITE_BUSY || cause == SQLITE_FULL || cause == SQLITE_IOERR;
     return error_set(e, may_pass ? MILL_EDOWN : MILL_EIO, "%s: %s", s->file,
@@ -78,6 +118,13 @@ static int open_file(struct sqlite **result, const struct settings *settings,
     }
     /* With "./", names such as ":memory:" and "file:x" are files too. */
     OWNED char *path = text_format("%s%s", s->file[0] == '/' ? "" : "./", s->file);
+    s->writes = (flags & SQLITE_OPEN_CREATE) != 0;
+    if (s->writes) {
+        /* SQLite would create it with 0644, whatever the umask allows, and gives -wal and -shm the
+         * same mode. Not with open(): closing a file ends the locks that other threads have on it.
+         * If this fails, the file is there, or SQLite tries. */
+        (void)mknod(path, S_IFREG | 0666, 0);
+    }
     if (lite.open_v2(path, &s->database, flags | SQLITE_OPEN_NOMUTEX, NULL) != SQLITE_OK) {
         return fail(s, e);
     }
