@@ -81,6 +81,16 @@ groups:
             `tidemill errors {{ $labels.instance }}` has the reason. Fix the file or put the old one
             back, and reload.
 
+      - alert: TidemillOtherScript
+        expr: tidemill_troubles{kind="other_script"} > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} runs a script from another file than it starts with."
+          remedy: >-
+            `tidemill why {{ $labels.instance }}` names both. Copy the script to the job's own file,
+            and reload the job with that file.
+
       - alert: TidemillClockJumped
         expr: increase(tidemill_clock_jumps_total[1h]) > 0
         labels: { severity: warning }

@@ -25,6 +25,7 @@
 #include "run/status.h"
 #include "script/host_lua.h"
 #include "script/values.h"
+#include "start/lock_file.h"
 #include "web/web.h"
 
 /* A launch that runs, or that is run epoch by epoch. */
@@ -161,11 +162,15 @@ static int create_web(lua_State *L, struct command_run *run, struct job_options 
     return web_create(&run->web, &options, e);
 }
 
-/* Run to the end. @return 0, or what ended it */
+/* Run to the end. @param started  the file that a stored version stands in for; or NULL
+ * @return 0, or what ended it */
 static int run_watched(struct command_run *run, const struct runner_options *options,
-                       bool is_watched, struct error *e)
+                       const char *started, bool is_watched, struct error *e)
 {
     int rc = space_wait_open(&run->runner, options, e);
+    if (rc == 0 && started != NULL) {
+        lock_file_note(run->runner.data.lock, "started", started);
+    }
     rc = rc == 0 ? web_start(run->web, &run->runner, e) : rc;
     if (rc == 0 && is_watched) {
         run->reload = auto_reload_start(&run->runner, run->is_tested);
@@ -193,7 +198,10 @@ static int launch_run(lua_State *L)
     status_open(&run->status, values_flag(L, 2, "show_status"));
     options.on_tick = run->status.is_live ? on_tick : NULL;
     int rc = create_web(L, run, &options.job, &e);
-    rc = rc == 0 ? run_watched(run, &options, values_flag(L, 2, "watch"), &e) : rc;
+    lua_getfield(L, 2, "started");
+    const char *started = lua_tostring(L, -1);
+    lua_pop(L, 1); /* the table still holds it */
+    rc = rc == 0 ? run_watched(run, &options, started, values_flag(L, 2, "watch"), &e) : rc;
     status_close(&run->status);
     if (rc == 0) {
         error_clear(&e);

@@ -1,6 +1,8 @@
 #include "inspect/troubles.h"
 
 #include <inttypes.h>
+#include <limits.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/clock.h"
@@ -13,6 +15,8 @@
 #include "run/log_queue.h"
 #include "run/output_figures.h"
 #include "source/source_report.h"
+#include "start/lock_file.h"
+#include "start/script_link.h"
 
 /* An output is behind when its oldest rows have waited for so long, and two intervals. */
 #define BEHIND_MS 10000
@@ -20,23 +24,15 @@
 #define RECENT_MS (INT64_C(24) * 3600 * 1000)
 
 static const char *const kind_names[TROUBLE_KINDS] = {
-    [TROUBLE_SOURCE_DOWN] = "source_down",
-    [TROUBLE_FILE_UNREADABLE] = "file_unreadable",
-    [TROUBLE_OUTPUT_DOWN] = "output_down",
-    [TROUBLE_OUTPUT_BEHIND] = "output_behind",
-    [TROUBLE_OUTPUT_REFUSING] = "output_refusing",
-    [TROUBLE_ROWS_REFUSED] = "rows_refused",
-    [TROUBLE_ROWS_DROPPED] = "rows_dropped",
-    [TROUBLE_TABLE_STALE] = "table_stale",
-    [TROUBLE_LOOKUP_DOWN] = "lookup_down",
-    [TROUBLE_RELOAD_REFUSED] = "reload_refused",
-    [TROUBLE_RELOAD_WITHDRAWN] = "reload_withdrawn",
-    [TROUBLE_DEAD_LETTERS] = "dead_letters_kept",
-    [TROUBLE_REFUSED_KEPT] = "refused_rows_kept",
-    [TROUBLE_VALUES_DOUBTED] = "values_doubted",
-    [TROUBLE_LOG_LOST] = "log_lost",
-    [TROUBLE_METRICS_LEFT_OUT] = "metrics_left_out",
-    [TROUBLE_CERTIFICATE] = "certificate",
+    [TROUBLE_SOURCE_DOWN] = "source_down",           [TROUBLE_FILE_UNREADABLE] = "file_unreadable",
+    [TROUBLE_OUTPUT_DOWN] = "output_down",           [TROUBLE_OUTPUT_BEHIND] = "output_behind",
+    [TROUBLE_OUTPUT_REFUSING] = "output_refusing",   [TROUBLE_ROWS_REFUSED] = "rows_refused",
+    [TROUBLE_ROWS_DROPPED] = "rows_dropped",         [TROUBLE_TABLE_STALE] = "table_stale",
+    [TROUBLE_LOOKUP_DOWN] = "lookup_down",           [TROUBLE_RELOAD_REFUSED] = "reload_refused",
+    [TROUBLE_RELOAD_WITHDRAWN] = "reload_withdrawn", [TROUBLE_OTHER_SCRIPT] = "other_script",
+    [TROUBLE_DEAD_LETTERS] = "dead_letters_kept",    [TROUBLE_REFUSED_KEPT] = "refused_rows_kept",
+    [TROUBLE_VALUES_DOUBTED] = "values_doubted",     [TROUBLE_LOG_LOST] = "log_lost",
+    [TROUBLE_METRICS_LEFT_OUT] = "metrics_left_out", [TROUBLE_CERTIFICATE] = "certificate",
 };
 
 /* --- finding them --- */
@@ -196,6 +192,26 @@ static void find_reload(struct troubles *t, const struct trouble_notes *notes)
     }
 }
 
+/* In a cluster, a start goes by the cluster's script. */
+static void find_other_script(struct troubles *t, const struct runner *r)
+{
+    if (r->cluster != NULL || r->data.in_memory) {
+        return;
+    }
+    char real[PATH_MAX];
+    const struct source_text *source = r->now->job.options.source;
+    OWNED char *started = lock_file_find_note(r->data.lock, "started");
+    OWNED char *running = script_link_path(source);
+    bool is_same = started[0] == '\0' || strcmp(started, running) == 0 ||
+                   (realpath(started, real) != NULL && strcmp(real, source->canonical) == 0);
+    if (!is_same) {
+        (void)add(t, TROUBLE_OTHER_SCRIPT, "script",
+                  text_format("the job runs %s, but starts with %s; copy the script there, and "
+                              "reload the job with that file",
+                              running, started));
+    }
+}
+
 static void add_kept(struct troubles *t, enum trouble_kind kind, const char *label,
                      const struct kept_files *k, const char *folder)
 {
@@ -289,6 +305,7 @@ static void find_all(struct troubles *t, struct runner *r, bool has_past)
     find_lookups(t, &r->now->driver);
     find_outputs(t, r->now);
     find_reload(t, &r->notes);
+    find_other_script(t, r);
     find_kept(t, &r->data, &r->notes);
     find_doubts(t);
     find_log(t);

@@ -5,6 +5,7 @@
 
 #include "base/log.h"
 #include "start/aggregate_changes.h"
+#include "start/script_link.h"
 #include "start/versions.h"
 
 #define WARNINGS_BYTES_MAX (256 * KIB)
@@ -143,9 +144,27 @@ static void describe_lost_values(const struct job *job, struct buffer *into)
     }
 }
 
+/* Nobody may have asked for this start, so nobody may expect another script. */
+static void describe_other_file(const struct job *job, struct buffer *into)
+{
+    const struct job_options *o = &job->options;
+    struct source_text newest;
+    if (job->changes.is_new_text && o->shuns_withdrawn && !job->changes.is_adopted &&
+        versions_read(job->data->store, 0, &newest, NULL) == 0) {
+        if (!script_link_leads_to(o->source, newest.path)) {
+            ADD_LINE(into,
+                     "this start changes the script: %s ran last, and %s has another text. "
+                     "`tidemill undo` goes back",
+                     newest.path, o->source->path);
+        }
+        source_text_deinit(&newest);
+    }
+}
+
 void changes_warn(const struct job *job)
 {
     OWNED_BUFFER lines = {.max = WARNINGS_BYTES_MAX};
+    describe_other_file(job, &lines);
     describe_lost_values(job, &lines);
     for (uint32_t k = 0; k < job->identities.count; k++) {
         const struct identity *i = &job->identities.items[k];

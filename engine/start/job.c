@@ -92,7 +92,7 @@ static int put_withdrawn(const struct job *job, struct store_batch *batch, struc
         .since = o->withdrawn_since != 0 ? o->withdrawn_since : newest.first_epoch,
     };
     source_text_deinit(&newest);
-    return withdrawn_commit_into(job->data->store, batch, change, e);
+    return withdrawn_commit_into(job->data->store, batch, change, o->source, e);
 }
 
 static int put_script(const struct job *job, struct store_batch *batch, struct error *e)

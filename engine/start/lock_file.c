@@ -159,20 +159,27 @@ void lock_file_note(int fd, const char *name, const char *value)
     }
 }
 
-char *lock_file_working_folder(const char *folder, int held)
+char *lock_file_find_note(int fd, const char *name)
 {
     struct holder h = {.notes = ""};
-    int fd = held >= 0 ? held : open_lock(folder, O_RDONLY);
     if (fd >= 0) {
         read_holder(fd, &h);
     }
+    OWNED char *start = text_format("\n%s=", name);
+    OWNED char *notes = text_format("\n%s", h.notes);
+    const char *line = strstr(notes, start);
+    const char *value = line == NULL ? "" : line + strlen(start);
+    return memory_copy(value, strcspn(value, "\n"));
+}
+
+char *lock_file_working_folder(const char *folder, int held)
+{
+    int fd = held >= 0 ? held : open_lock(folder, O_RDONLY);
+    char *value = lock_file_find_note(fd, "folder");
     if (fd >= 0 && held < 0) {
         close(fd);
     }
-    OWNED char *notes = text_format("\n%s", h.notes);
-    const char *line = strstr(notes, "\nfolder=");
-    const char *value = line == NULL ? "" : strchr(line, '=') + 1;
-    return memory_copy(value, strcspn(value, "\n"));
+    return value;
 }
 
 void lock_status_deinit(struct lock_status *status)

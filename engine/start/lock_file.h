@@ -29,6 +29,8 @@ void lock_file_release(int fd, uint64_t epoch);
 /** Keep a line NAME=VALUE in the file, for commands that are run elsewhere. It outlasts the holder.
  *  @param value  NULL removes the line */
 void lock_file_note(int fd, const char *name, const char *value);
+/** The value of such a line. "": there is none, or `fd` is -1. @owns the caller */
+char *lock_file_find_note(int fd, const char *name);
 
 /** The note `folder`: where the job runs, or ran last. "": not known. @owns the caller
  *  @param held  the lock if this process has it, which another descriptor would end; else -1 */

@@ -1,5 +1,7 @@
 #include "start/withdrawn.h"
 
+#include "start/script_link.h"
+
 #define VALUE_BYTES_MAX ((1 + VERSIONS_KEPT) * sizeof(uint64_t))
 
 int withdrawn_read(struct store *store, struct withdrawn *w, struct error *e)
@@ -48,21 +50,48 @@ static struct withdrawn go_back(const struct withdrawn *before, struct withdrawn
     return w;
 }
 
-int withdrawn_commit_into(struct store *store, struct store_batch *batch,
-                          struct withdrawn_change change, struct error *e)
+/* A new text says nothing about the files of other scripts: they may still have what was withdrawn,
+ * and a service starts with its own file. */
+static int go_on(struct store *store, const struct withdrawn *before, const struct source_text *to,
+                 struct withdrawn *w, struct error *e)
 {
-    if (!change.goes_back) {
-        if (change.from != change.to) {
-            meta_remove(batch, store_key_text("gone_back"));
+    int rc = 0;
+    struct source_text kept;
+    for (uint8_t slot = 0; before->count > 0 && slot < VERSIONS_KEPT &&
+                           (rc = versions_read(store, slot, &kept, e)) == 0;
+         slot++) {
+        uint64_t hash = source_text_hash(&kept);
+        if (withdrawn_has(before, hash) && hash != source_text_hash(to) &&
+            !script_link_leads_to(to, kept.path)) {
+            w->hashes[w->count++] = hash;
         }
+        source_text_deinit(&kept);
+    }
+    return rc == MILL_ENOENT ? 0 : rc;
+}
+
+int withdrawn_commit_into(struct store *store, struct store_batch *batch,
+                          struct withdrawn_change change, const struct source_text *to,
+                          struct error *e)
+{
+    if (!change.goes_back && change.from == change.to) {
         return 0;
     }
     struct withdrawn before;
+    struct withdrawn w = {0};
     int rc = withdrawn_read(store, &before, e);
+    if (rc == 0 && change.goes_back) {
+        w = go_back(&before, change);
+    } else if (rc == 0) {
+        rc = go_on(store, &before, to, &w, e);
+    }
     if (rc != 0) {
         return rc;
     }
-    struct withdrawn w = go_back(&before, change);
+    if (!change.goes_back && w.count == 0) {
+        meta_remove(batch, store_key_text("gone_back"));
+        return 0;
+    }
     char value[VALUE_BYTES_MAX];
     bytes_put_u64(value, w.since);
     for (uint32_t i = 0; i < w.count; i++) {

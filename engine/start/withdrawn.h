@@ -1,7 +1,7 @@
 /*
  * The texts that a job has gone back from, by `undo` or by itself. Their files are usually still
- * there, and a start or --watch must not take them for something new. They are forgotten when a
- * text runs that nobody went back to.
+ * there, and a start or --watch must not take them for something new. One is forgotten when its
+ * file runs with a text that nobody went back to.
  *
  * META "gone_back" -> since u64, then the hash u64 of each text, the newest first.
  */
@@ -26,6 +26,8 @@ struct withdrawn_change {
 /** @param w  out: all zero if there are none. @return 0, MILL_ECORRUPT, MILL_EIO */
 int withdrawn_read(struct store *store, struct withdrawn *w, struct error *e);
 bool withdrawn_has(const struct withdrawn *w, uint64_t hash);
-/** Add what follows from a change to the batch that commits it. @return as withdrawn_read */
+/** Add what follows from a change to the batch that commits it.
+ *  @param to  the script that follows  @return as withdrawn_read */
 int withdrawn_commit_into(struct store *store, struct store_batch *batch,
-                          struct withdrawn_change change, struct error *e);
+                          struct withdrawn_change change, const struct source_text *to,
+                          struct error *e);

@@ -86,6 +86,8 @@ STORIES = [
     ("ReloadWithdrawn", {trouble("reload_withdrawn"): lately(1, 1)}),
     ("ReloadRefused", {trouble("reload_refused"): lately(20, 1)}),
     ("", {trouble("reload_refused"): lately(5, 1)}),
+    ("OtherScript", {trouble("other_script"): lately(20, 1)}),
+    ("", {trouble("other_script"): lately(5, 1)}),
     ("ClockJumped", {"clock_jumps_total": lately(5, 1)}),
     ("FallsBehind", {"source_file_lag_bytes": rising(1e6)}),
     ("FallsBehind", {"source_received_lag_bytes": rising(1e6)}),

@@ -199,7 +199,7 @@ static int add_withdrawn(const struct job *job, const struct takeover_plan *plan
     struct withdrawn_change change = {.from = source_text_hash(&ran), .to = job->script_hash};
     source_text_deinit(&ran);
     change.goes_back = plan->is_undo || (change.from == change.to && plan->first <= w.since);
-    return withdrawn_commit_into(store, batch, change, e);
+    return withdrawn_commit_into(store, batch, change, job->options.source, e);
 }
 
 /* The script counts as having run since the span's first batch. */

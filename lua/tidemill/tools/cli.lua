@@ -172,8 +172,8 @@ local function make_stored_spec(options)
    if options.is_withdrawn then
       local is_same_file = options.script:match("[^/]*$") == stored.path:match("[^/]*$")
       spec.path = is_same_file and options.script or spec.path
-      message(("%s was withdrawn, and has not changed since, so the job runs the version that it "
-         .. "went back to. To run the file, add --adopt %s"):format(options.script, options.script),
+      message(("%s was withdrawn, and has not changed since, so the job runs the version that ran "
+         .. "last. To run the file, add --adopt %s"):format(options.script, options.script),
          "warn")
    else
       message(("running the stored version %d of %s"):format(options.stored, stored.path), "info")
@@ -227,12 +227,19 @@ local function shuns_withdrawn(plan, options)
    return not options.stored and not plan.cluster
 end
 
+--- The file that the command line names, if a stored version runs in its place.
+local function replaced_file(options)
+   local is_file = options.stored and options.script and engine.is_regular_file(options.script)
+   return is_file and finding.absolute(options.script) or nil
+end
+
 local commands = {}
 
 --- Load the script and run the job to its end.
 ---@return integer exit code, string? message, boolean? stopped, table? spec
 ---@return string? the data directory, if it refuses the script because that was withdrawn
 local function run_version(options)
+   local started = replaced_file(options)
    local spec, err, code = (options.stored and make_stored_spec or make_file_spec)(options)
    if not spec then return code or 2, err end
    local launch_module = require "tidemill.tools.launch"
@@ -247,7 +254,7 @@ local function run_version(options)
    local text, stopped, is_withdrawn
    code, text, stopped, is_withdrawn = launch:run {
       shuns_withdrawn = shuns_withdrawn(plan, options),
-      data = data, once = options.once,
+      data = data, started = started, once = options.once,
       fresh = options.fresh, keep_open = options.keep_open, cut_by_time = options.cut == "time",
       virtual_clock = options.clock == "virtual", jit_off = options.jit == "off",
       show_status = options.shows_status, choices = parser.choices_of(options),
@@ -259,7 +266,7 @@ local function run_version(options)
    return code, advise_on_data(text), stopped, spec, is_withdrawn and data
 end
 
---- The same, but a file that was withdrawn gives way to the version that the job went back to.
+--- The same, but a file that was withdrawn gives way to the version that ran last.
 local function run_once(options)
    local code, text, stopped, spec, data = run_version(options)
    if not data or stopped then return code, text, stopped, spec end
