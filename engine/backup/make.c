@@ -1,6 +1,7 @@
 #include "backup/make.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,6 +14,7 @@
 #include "backup/series.h"
 #include "backup/snapshot.h"
 #include "base/failpoint.h"
+#include "base/log.h"
 #include "base/memory.h"
 #include "base/tree.h"
 #include "control/backup.h"
@@ -248,21 +250,43 @@ static int add_one(struct making *m, const char *name, struct error *e)
     return rc == 0 ? FAILPOINT_RESULT(backup_after_rename, e) : give_up(m, rc, e);
 }
 
+/* As after root has copied backups to a new machine. */
+static bool is_closed(const char *folder, const char *name)
+{
+    OWNED char *backup = text_path(folder, name);
+    OWNED char *path = text_path(backup, BACKUP_CONTENTS);
+    return access(path, R_OK) != 0 && errno == EACCES;
+}
+
+static void report_closed(const struct making *m, uint32_t count)
+{
+    if (count > 0 && m->o->keep > 0) {
+        OWNED char *user = owner_name(geteuid());
+        OWNED char *folder = text_shell_word(m->o->folder);
+        log_warn("--keep leaves %" PRIu32 " %s alone that the user %s may not read. If all in "
+                 "that folder is this job's: sudo chown -R %s %s",
+                 count, count == 1 ? "backup" : "backups", user, user, folder);
+    }
+}
+
 /* @param names  of the backups before the new one. Those that are not the job's are taken out */
 static void keep_ours(struct making *m, struct texts *names)
 {
     uint32_t count = 0;
+    uint32_t closed = 0;
     for (uint32_t i = 0; i < names->count; i++) {
         char *path = series_path_if_ours(m->o->folder, names->items[i], m->contents.store_id);
         if (path == NULL) {
+            closed += is_closed(m->o->folder, names->items[i]);
             memory_free(names->items[i]);
-            m->made->others++;
             continue;
         }
         memory_free(m->previous);
         m->previous = path;
         names->items[count++] = names->items[i];
     }
+    m->made->others = names->count - count - closed;
+    report_closed(m, closed);
     names->count = count;
 }
 

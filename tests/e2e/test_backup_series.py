@@ -310,6 +310,12 @@ def root_backs_up_and_restores_without_taking_files_from_the_job(place):
     check_equal(owners(jobs.data_of(place)), {user.pw_uid}, "owners on a new machine")
     work(place, 2, **as_user).exits(0)
     check_lines(place, 3)
+    (place / "bk").mkdir()
+    os.chown(place / "bk", user.pw_uid, user.pw_gid)
+    place.run(*INTO, **as_user).exits(0)
+    subprocess.run(["chown", "-R", "root", *(place / "bk").glob("job-*")], check=True)
+    place.run(*INTO, "--keep", 1, **as_user).exits(0).says(
+        "1 backup alone that the user nobody may not read", "chown -R nobody").says_not("--fresh")
     os.chown(jobs.data_of(place) / "EPOCHS", 0, 0)
     said = place.run("check", "job").exits(3).out
     check(b"EPOCHS: the user nobody cannot " in said, "{}", said)
