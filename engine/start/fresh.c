@@ -201,6 +201,14 @@ int fresh_start(struct data_folder *d, struct error *e)
     return rc == 0 ? fresh_finish(d, e) : rc;
 }
 
+/* The log of a service is all that tells of it later (run/service/manager.h sets the variable). */
+static void report_deleted(const char *what, const char *folder)
+{
+    if (getenv("TIDEMILL_SERVICE") != NULL) {
+        log_warn("--fresh has deleted %s in %s", what, folder);
+    }
+}
+
 static int remove_targets(struct data_folder *d, char *text, struct error *e)
 {
     char *line_end = strchr(text, '\n');
@@ -219,6 +227,9 @@ static int remove_targets(struct data_folder *d, char *text, struct error *e)
         rc = disk_stat(&d->disk, line, &entry, e);
         if (rc == 0 && entry.exists) {
             rc = target_remove(&d->disk, line, id, e);
+        }
+        if (rc == 0 && entry.exists) {
+            report_deleted("the files that the job wrote", line);
         }
     }
     return rc == 0 ? FAILPOINT_RESULT(fresh_after_outputs, e) : rc;
@@ -253,6 +264,9 @@ static int remove_store(struct data_folder *d, struct error *e)
     rc = rc == 0 ? remove_rejected(d, d->dead_letters, e) : rc;
     rc = rc == 0 ? remove_rejected(d, d->late, e) : rc;
     rc = rc == 0 ? disk_sync_folder(&d->disk, d->path, e) : rc;
+    if (rc == 0) {
+        report_deleted("the job's state, its place in the input and its past", d->path);
+    }
     return rc == 0 ? FAILPOINT_RESULT(fresh_after_store, e) : rc;
 }
 
