@@ -308,6 +308,12 @@ static int make_in_series(struct making *m, struct error *e)
     OWNED char *inside = text_path(m->o->folder, ".");
     int rc = snapshot_begin(&m->links, m->o->data, m->o->progress, e);
     rc = rc == 0 ? take_links(m, e) : rc;
+    if (rc == 0 && m->contents.epoch == 0) { /* it would be the newest, and have nothing */
+        return error_set(e, MILL_EREFUSED,
+                         "%s has committed no batch, so there is nothing to back up. If the job "
+                         "has lost its data, bring that back with `tidemill restore`",
+                         m->o->data);
+    }
     files_reach(inside);
     rc = rc == 0 ? open_folder(m, &names, e) : rc;
     OWNED char *name = series_next_name(m->o->job, &names, time(NULL));

@@ -202,6 +202,9 @@ static int backup_origin(lua_State *L)
     /* A user who can write the list must not choose as whom the restored scripts run. */
     set_text(L, "owner", has_contents && uid == 0 ? c.owner : owner);
     set_text(L, "store", store);
+    if (has_contents) {
+        set_number(L, "batch", c.epoch);
+    }
     return 1;
 }
 

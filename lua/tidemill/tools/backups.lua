@@ -264,6 +264,22 @@ local function tell_of_restore(options, backup, result, is_other)
    tell_of_next_start(options, is_received)
 end
 
+--- The newest backup may be of a job that began from nothing after its data was lost.
+---@return string? why none of the list is chosen
+local function refusal_to_choose(folder, list)
+   local seen, newest = {}, {}
+   for i = #list, 1, -1 do
+      local origin = engine.backup_origin { path = list[i] }
+      if origin.store and origin.batch and not seen[origin.store] then
+         seen[origin.store] = true
+         newest[#newest + 1] = ("%s, up to batch %d"):format(list[i], origin.batch)
+      end
+   end
+   return #newest > 1 and ("%s has backups of %d data directories with this name, as after --fresh "
+      .. "or a loss. Name the one to restore; the newest of each is %s"):format(folder, #newest,
+      table.concat(newest, "; ")) or nil
+end
+
 function M.restore(options)
    if not options.job and not options.data then
       return 2, "restore: name the job, or its data directory with --data"
@@ -273,6 +289,8 @@ function M.restore(options)
    local list
    list, err, code = backups_at(options.backup, name_of(options.data))
    if not list then return code, err end
+   err = refusal_to_choose(options.backup, list)
+   if err then return 2, err end
    local backup = list[#list]
    local origin = engine.backup_origin { path = backup }
    local owner = place_new_job(options, origin)
