@@ -147,7 +147,7 @@ static void on_work(void *context)
     struct trial_inspector inspector = {inspect_steps, x};
     int rc = candidate_load(&x->candidate, &x->options, &x->error);
     rc = rc == 0 ? trial_run(&x->runner->trials, &x->options, x->candidate.records,
-                             &x->candidate.data, &inspector, &x->error)
+                             &x->candidate.data, &inspector, NULL, &x->error)
                  : rc;
     if (rc == 0) {
         error_clear(&x->error);

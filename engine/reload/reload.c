@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "base/text.h"
 #include "cluster/script_check.h"
 #include "data/cell.h"
 #include "epoch/times.h"
@@ -45,6 +46,8 @@ struct reload {
     struct script_run *run;    /* NULL: it is the runner's */
     struct job_queue *records; /* by source: what the script is tried on */
     const struct graph_source *running[LIMIT_SOURCES_MAX]; /* by source; NULL: it is new */
+    uint64_t failed;                                       /* records, in its trial */
+    bool keeps_recent; /* the next script can be tried on the same records */
     bool is_check;
     bool is_accepted;              /* by the cluster: the previous script cannot go on */
     bool is_tested;                /* its own tests run first */
@@ -158,7 +161,9 @@ static void end(struct reload *x, const struct error *e)
 static void on_handed_over(void *context, const struct error *e)
 {
     struct reload *x = context;
-    recent_records_clear(&x->runner->recent); /* both scripts have noted records of their sources */
+    if (!x->keeps_recent) { /* both scripts have noted records of their sources */
+        recent_records_clear(&x->runner->recent);
+    }
     if (x->is_accepted) {
         agreement_swapped(x->runner->agreement, e);
     }
@@ -220,7 +225,7 @@ static int prepare(struct reload *x)
     }
     if (rc == 0 && !x->given.skips_trial) {
         rc = trial_run(&x->runner->trials, &x->options, x->records, &x->candidate.data, NULL,
-                       &x->error);
+                       &x->failed, &x->error);
         rc = rc == 0 ? probe_sources(x) : rc;
     }
     return rc == 0 ? script_run_prepare(x->run, &x->callbacks, &x->error) : rc;
@@ -312,8 +317,38 @@ static void begin_trial(struct reload *x)
     }
 }
 
+static void say_untried(struct reload *x)
+{
+    const struct graph *g = x->options.graph;
+    for (uint32_t i = 0; i < g->source_count; i++) {
+        if (x->records[i].count == 0 &&
+            strcmp(g->sources[i].kind, "rate") != 0) { /* it makes them */
+            OWNED char *line = text_format("not tried on records of %s: the job has no recent ones",
+                                           g->operators[g->sources[i].operator_id].label);
+            x->watcher.says(x->watcher.context, line);
+        }
+    }
+}
+
+/* Recent records are kept by the place of their source, with the header of its format. */
+static bool has_same_sources(const struct reload *x)
+{
+    const struct graph *now = x->runner->now->job.graph;
+    bool is_same = now->source_count == x->options.graph->source_count;
+    for (uint32_t i = 0; i < now->source_count && is_same; i++) {
+        is_same = x->running[i] == &now->sources[i] &&
+                  x->options.graph->sources[i].format == now->sources[i].format;
+    }
+    return is_same;
+}
+
+/* Records that the new script fails for must not be held against the next one. */
 static void end_trial(struct reload *x)
 {
+    if (x->runner->ending.end == RUNNER_RUNS && x->error.code == 0 && !x->given.skips_trial) {
+        x->keeps_recent = x->failed == 0 && has_same_sources(x);
+        say_untried(x);
+    }
     candidate_give_records(&x->candidate, x->runner);
     memory_free(x->records);
 }

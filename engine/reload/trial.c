@@ -227,7 +227,7 @@ static int judge(const struct trial *t, const struct epoch_record *last, double 
 
 int trial_run(struct trials *all, const struct job_options *options,
               const struct job_queue *records, const struct data_folder *data,
-              const struct trial_inspector *inspector, struct error *e)
+              const struct trial_inspector *inspector, uint64_t *failed, struct error *e)
 {
     struct trial t = {.data = *data};
     t.data.store = store_create_view(data->store);
@@ -243,6 +243,9 @@ int trial_run(struct trials *all, const struct job_options *options,
         inspector->inspect(inspector->context, &t.run.driver);
     } else if (rc == 0) {
         rc = judge(&t, &data->last, options->graph->options.max_error_ratio, e);
+    }
+    if (failed != NULL) {
+        *failed = t.run.driver.commit.totals.errors;
     }
     script_run_close(&t.run);
     store_close(t.data.store);

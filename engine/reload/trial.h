@@ -21,9 +21,10 @@ struct trial_inspector {
  *  @param records  by source, as a queue has them
  *  @param data  a copy of the job's, whose view_count counts the trial
  *  @param inspector  NULL: there is none, so records that fail are judged
+ *  @param failed  out: how many records have failed; may be NULL
  *  @return 0; or why it should not run: it fails, more records fail than its max_error_ratio
  *          allows, or an operator fails for most records that come to it;
  *          MILL_ESTOPPED: the job ends */
 int trial_run(struct trials *all, const struct job_options *options,
               const struct job_queue *records, const struct data_folder *data,
-              const struct trial_inspector *inspector, struct error *e);
+              const struct trial_inspector *inspector, uint64_t *failed, struct error *e);

@@ -6,6 +6,7 @@ local M = {}
 
 --- Through a pipe too, the changes must come before a refusal on standard error.
 local function say(line)
+   if line:find("^not tried ") then return engine.log("info", line) end -- it is no change
    print(line)
    io.stdout:flush()
 end
