@@ -1,5 +1,6 @@
 #include "epoch/batch_inputs.h"
 
+#include "base/log.h"
 #include "past/blob.h"
 #include "stage/recorded_answers.h"
 
@@ -88,10 +89,20 @@ static bool find_table(const struct past_batch *b, uint32_t index, uint64_t iden
 }
 
 static int feed_table(struct job *job, uint32_t index, const struct past_batch *b,
-                      const char *data_path, struct error *e)
+                      const struct source_text *ran, const char *data_path, struct error *e)
 {
+    const struct graph_side *g = &job->graph->sides[index];
     uint64_t name = 0;
     if (!find_table(b, index, side_tables_identity(job->sides, index), &name)) {
+        int rc = side_tables_read_now(job->sides, index, e);
+        if (rc == 0) {
+            log_warn_once(g->label,
+                          "fork: %s: the rows of %s were not recorded, so they are read now",
+                          g->label, g->path);
+        }
+        return rc;
+    }
+    if (!job->options.is_as_recorded && side_tables_is_replaced(job->sides, index, ran, name)) {
         return side_tables_read_now(job->sides, index, e);
     }
     if (name == side_tables_version(job->sides, index)) {
@@ -118,7 +129,7 @@ static int feed_answers(struct recorded_answers *answers, uint32_t stage,
 }
 
 int batch_inputs_feed(struct job *job, struct stages *stages, const struct past_batch *b,
-                      const char *data_path, struct error *e)
+                      const struct source_text *ran, const char *data_path, struct error *e)
 {
     const struct graph *g = job->graph;
     int rc = 0;
@@ -126,7 +137,7 @@ int batch_inputs_feed(struct job *job, struct stages *stages, const struct past_
         rc = source_feed(job->sources[i], past_find(b, PAST_INPUT, job->sources[i]->store_id), e);
     }
     for (uint32_t i = 0; i < g->side_count && rc == 0; i++) {
-        rc = feed_table(job, i, b, data_path, e);
+        rc = feed_table(job, i, b, ran, data_path, e);
     }
     for (uint32_t i = 0; i < g->stage_count && rc == 0; i++) {
         rc = answers_of(stages, i) == NULL ? 0 : feed_answers(answers_of(stages, i), i, b, e);

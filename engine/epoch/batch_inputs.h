@@ -24,10 +24,12 @@ void batch_inputs_end(struct job *job);
 void batch_inputs_add(struct job *job, const struct stages *stages, struct past_batch *b);
 
 /** In a fork, before a batch is planned. A table that was not recorded is read, with a warning.
+ *  So is one that a new script's release replaces.
+ *  @param ran  the script that ran the batch
  *  @param data_path  of the job whose past it is
  *  @return 0, MILL_ECORRUPT, or why a table cannot be read */
 int batch_inputs_feed(struct job *job, struct stages *stages, const struct past_batch *b,
-                      const char *data_path, struct error *e);
+                      const struct source_text *ran, const char *data_path, struct error *e);
 
 /** source_check for all sources of a batch. @param job  a fork's; NULL: no server is asked */
 int batch_inputs_check(struct source_checker *c, struct job *job, const struct past_batch *b,

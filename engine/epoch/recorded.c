@@ -37,5 +37,5 @@ int recorded_begin(struct commit *c, struct stages *stages, struct epoch *epoch,
         skips_take_recorded(&c->skips, r->batch);
     }
     int rc = retry_take_recorded(&c->retry, job, r->batch, r->blobs, e);
-    return rc == 0 ? batch_inputs_feed(job, stages, r->batch, r->blobs, e) : rc;
+    return rc == 0 ? batch_inputs_feed(job, stages, r->batch, &r->script->text, r->blobs, e) : rc;
 }

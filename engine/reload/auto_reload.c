@@ -6,12 +6,12 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "base/disk.h"
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/text.h"
 #include "reload/reload.h"
 #include "reload/watch.h"
+#include "script/release/release.h"
 #include "start/working_folder.h"
 
 struct auto_reload {
@@ -85,24 +85,11 @@ static void begin(struct auto_reload *a)
     reload_begin(a->runner, request, &watcher);
 }
 
-static bool is_in_file(const char *path, const char *text, size_t size)
-{
-    OWNED_BUFFER b = {.max = size + 1};
-    return disk_read(&disk_real, path, &b, NULL) == 0 && b.size == size &&
-           (size == 0 || memcmp(b.data, text, size) == 0);
-}
-
 static bool runs_as_saved(const struct source_text *s)
 {
     char real[PATH_MAX];
-    bool is_same = is_in_file(s->path, s->text, s->size) && realpath(s->path, real) != NULL &&
-                   strcmp(real, s->canonical) == 0 &&
-                   (s->path[0] == '/' || !working_folder_has_moved());
-    for (uint32_t i = 0; i < s->modules.count && is_same; i++) {
-        const struct named_text *module = &s->modules.items[i];
-        is_same = is_in_file(module->path, module->text, module->size);
-    }
-    return is_same;
+    return release_has_same_texts(s) && realpath(s->path, real) != NULL &&
+           strcmp(real, s->canonical) == 0 && (s->path[0] == '/' || !working_folder_has_moved());
 }
 
 /* Watch the files of the script that runs. @param read_ms  when they were read */

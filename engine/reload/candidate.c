@@ -35,6 +35,7 @@ void candidate_push_given(struct candidate *b, const struct source_text *own,
     lua_State *L = b->lua.L;
     struct source_text text = *script;
     text.path = own->path;
+    text.canonical = NULL; /* it is of another instance */
     text.overrides = own->overrides;
     text.allow = own->allow;
     lua_createtable(L, 0, 2);

@@ -34,6 +34,7 @@ struct reload_watcher {
  *                 link     a path that leads to it, by which the job is to know it
  *                 texts    of that script and its modules (tools/named_script.lua); else the job
  *                          reads them
+ *                 release  its path without links, if the job's working folder is an older release
  *                 stored   number of a version that the store keeps; it is loaded as it was
  *                 set, option, allow   as for `run`; else as now, or as the version had them
  *                 choices  list of {option, name}, decisions about refusals

@@ -279,6 +279,7 @@ static void read_side(lua_State *L, struct arena *arena, void *element)
     const char *key = get_text(L, "key", arena);
     s->key = (struct slice){key, strlen(key)};
     s->settings = read_settings(L, arena);
+    s->format.target = get_text(L, "beside", arena); /* its name, if it is beside the script */
     read_format(L, arena, &s->format);
 }
 

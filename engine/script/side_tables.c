@@ -2,6 +2,7 @@
 
 #include <pthread.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/buffer.h"
 #include "base/check.h"
@@ -10,6 +11,7 @@
 #include "base/memory.h"
 #include "flow/graph.h"
 #include "format/coding/encoding_check.h"
+#include "script/release/release.h"
 #include "script/side_query.h"
 #include "source/files/whole_file.h"
 
@@ -19,8 +21,16 @@ struct side_version {
     uint64_t hash;  /* of the rows; 0: nobody has asked for it yet */
 };
 
+/* What a file had when a fork first looked. */
+struct side_look {
+    char *path;
+    uint64_t version; /* 0: it cannot be read */
+};
+
 struct side_table {
     const struct graph_side *graph;
+    char *in_release; /* the path of a file beside the script; NULL: it is none */
+    const char *path; /* that is read: this one, or the graph's */
     struct side_version *newest;
     struct side_query *query; /* NULL: the rows come from a file */
     struct listed_file known; /* the file as it was read */
@@ -34,9 +44,12 @@ struct side_table {
     bool has_text;
     bool is_text_lost;
     bool was_read_now;
+    struct side_look own; /* in a fork: its file... */
+    struct side_look ran; /* ...and that in the release of the script that ran */
 };
 
 struct side_tables {
+    const struct source_text *script;
     struct side_table *list;
     uint32_t count;
     bool is_fed;            /* it is a fork's */
@@ -132,9 +145,8 @@ static int read_table(struct side_tables *t, struct side_table *table, struct er
     struct mill_side *rows = NULL;
     buffer_init(&text, LIMIT_SIDE_BYTES + LIMIT_TEXT_PADDING);
     const struct file_reading reading = {.encoding = table->graph->encoding};
-    int rc =
-        whole_file_read(table->graph->path, &reading, LIMIT_SIDE_BYTES, &text, &table->known, e);
-    if (rc == MILL_ENOENT && table->newest == NULL && table->graph->path[0] != '/') {
+    int rc = whole_file_read(table->path, &reading, LIMIT_SIDE_BYTES, &text, &table->known, e);
+    if (rc == MILL_ENOENT && table->newest == NULL && table->path[0] != '/') {
         struct error cause = *e;
         error_set(e, cause.code,
                   "%s; the path is relative to the working directory, not to the script",
@@ -183,17 +195,31 @@ static int open_empty(struct side_tables *t, struct side_table *table, struct er
     return rc;
 }
 
-static int open_all(const struct graph *graph, bool is_fed, struct side_tables **result,
-                    struct error *e)
+static bool is_in_release(const struct side_table *table)
+{
+    return table->in_release != NULL && access(table->in_release, F_OK) == 0;
+}
+
+static void init_table(const struct side_tables *t, struct side_table *table,
+                       const struct graph_side *g)
+{
+    table->graph = g;
+    table->in_release = g->format.target == NULL ? NULL : release_path(t->script, g->format.target);
+    table->path = is_in_release(table) ? table->in_release : g->path;
+}
+
+static int open_all(const struct graph *graph, const struct source_text *script, bool is_fed,
+                    struct side_tables **result, struct error *e)
 {
     struct side_tables *t = memory_zero(1, sizeof *t);
+    t->script = script;
     t->list = memory_zero(graph->side_count + 1, sizeof *t->list);
     t->count = graph->side_count;
     t->is_fed = is_fed;
     pthread_mutex_init(&t->lock, NULL);
     int rc = 0;
     for (uint32_t i = 0; i < t->count && rc == 0; i++) {
-        t->list[i].graph = &graph->sides[i];
+        init_table(t, &t->list[i], &graph->sides[i]);
         rc = (is_fed ? open_empty : open_table)(t, &t->list[i], e);
         if (rc != 0) {
             error_prefix(e, "%s: ", graph->sides[i].label);
@@ -207,14 +233,16 @@ static int open_all(const struct graph *graph, bool is_fed, struct side_tables *
     return 0;
 }
 
-int side_tables_open(const struct graph *graph, struct side_tables **result, struct error *e)
+int side_tables_open(const struct graph *graph, const struct source_text *script,
+                     struct side_tables **result, struct error *e)
 {
-    return open_all(graph, false, result, e);
+    return open_all(graph, script, false, result, e);
 }
 
-int side_tables_open_empty(const struct graph *graph, struct side_tables **result, struct error *e)
+int side_tables_open_empty(const struct graph *graph, const struct source_text *script,
+                           struct side_tables **result, struct error *e)
 {
-    return open_all(graph, true, result, e);
+    return open_all(graph, script, true, result, e);
 }
 
 void side_tables_close(struct side_tables *t)
@@ -225,6 +253,9 @@ void side_tables_close(struct side_tables *t)
     for (uint32_t i = 0; i < t->count; i++) {
         side_query_close(t->list[i].query);
         leave(t->list[i].newest);
+        memory_free(t->list[i].in_release);
+        memory_free(t->list[i].own.path);
+        memory_free(t->list[i].ran.path);
         buffer_deinit(&t->list[i].text);
     }
     pthread_mutex_destroy(&t->lock);
@@ -273,19 +304,36 @@ bool side_tables_find_outage(const struct side_tables *t, uint32_t index, struct
 
 static void warn_once(struct side_table *table)
 {
+    const char *path = table->in_release != NULL ? table->in_release : table->path;
     if (!table->was_warned) {
-        log_warn("%s: %s is missing; its rows stay as they are", table->graph->label,
-                 table->graph->path);
+        log_warn("%s: %s is missing; its rows stay as they are", table->graph->label, path);
         table->was_warned = true;
-        outage_note(&table->missing, "%s is missing", table->graph->path);
+        outage_note(&table->missing, "%s is missing", path);
     }
+}
+
+/* Kubernetes deletes the old folder of a ConfigMap, also if only a table has changed. The table of
+ * another script must wait for that script. @return false: it is missing */
+static bool find_file(const struct side_tables *t, struct side_table *table,
+                      struct listed_file *now)
+{
+    const char *path = is_in_release(table) ? table->in_release : table->graph->path;
+    if (file_stat(path, now) != 0) {
+        return false;
+    }
+    bool has_left = table->in_release != NULL && path != table->in_release;
+    if (has_left && !whole_file_is_same(now, &table->known) && !release_has_same_texts(t->script)) {
+        return false;
+    }
+    table->path = path;
+    return true;
 }
 
 static void poll_table(struct side_tables *t, struct side_table *table)
 {
     struct listed_file now;
     struct error e = {0};
-    if (file_stat(table->graph->path, &now) != 0) {
+    if (!find_file(t, table, &now)) {
         warn_once(table);
         return;
     }
@@ -366,7 +414,7 @@ static bool read_again(struct side_table *table)
     const struct file_reading reading = {.encoding = table->graph->encoding};
     struct listed_file as;
     struct error e;
-    int rc = whole_file_read(table->graph->path, &reading, LIMIT_SIDE_BYTES, &table->text, &as, &e);
+    int rc = whole_file_read(table->path, &reading, LIMIT_SIDE_BYTES, &table->text, &as, &e);
     return rc == 0 && hash_bytes(table->text.data, table->text.size) == table->version;
 }
 
@@ -420,9 +468,47 @@ int side_tables_read_now(struct side_tables *t, uint32_t index, struct error *e)
         return error_prefix(e, "%s: ", g->label);
     }
     table->was_read_now = true;
-    log_warn_once(g->label, "fork: %s: the rows of %s were not recorded, so they are read now",
-                  g->label, g->path);
     return 0;
+}
+
+static uint64_t look_at(struct side_look *look, const char *path, const char *encoding)
+{
+    if (look->path == NULL || strcmp(look->path, path) != 0) {
+        const struct file_reading reading = {.encoding = encoding};
+        OWNED_BUFFER text = {.max = LIMIT_SIDE_BYTES + LIMIT_TEXT_PADDING};
+        struct listed_file as;
+        struct error e;
+        int rc = whole_file_read(path, &reading, LIMIT_SIDE_BYTES, &text, &as, &e);
+        memory_free(look->path);
+        *look =
+            (struct side_look){memory_text(path), rc == 0 ? hash_bytes(text.data, text.size) : 0};
+    }
+    return look->version;
+}
+
+/* The files of both releases are compared, not the recorded rows: a release that keeps a table as
+ * it has become must not give today's rows to yesterday's batches. */
+bool side_tables_is_replaced(struct side_tables *t, uint32_t index, const struct source_text *ran,
+                             uint64_t version)
+{
+    struct side_table *table = &t->list[index];
+    const struct graph_side *g = table->graph;
+    uint64_t own = table->in_release == NULL ? 0 : look_at(&table->own, table->path, g->encoding);
+    if (own == 0 || own == version) {
+        return false;
+    }
+    OWNED char *path = release_path(ran, g->format.target);
+    uint64_t other = strcmp(path, table->path) == 0 ? own : look_at(&table->ran, path, g->encoding);
+    if (other != 0 && other != own) {
+        log_warn_once(table->path, "fork: %s: %s takes the place of the table of other releases",
+                      g->label, table->path);
+        return true;
+    }
+    log_warn_once(g->path,
+                  "fork: %s: some batches had other rows than %s has now, and keep them; to run "
+                  "them with this file, give it another name",
+                  g->label, g->path);
+    return false;
 }
 
 /* --- readers --- */

@@ -7,6 +7,9 @@
  * thread before a call. If a file is missing or wrong, there is a warning, and its rows stay.
  * The rows of a query (side_query.h) change at the same moments.
  *
+ * A file beside the script is read in the script's release (release/release.h). If it is gone
+ * there, it is read where its path leads now, but only while the same script is there, too.
+ *
  *     files ──poll──► version 2 ◄── worker 0
  *                     version 1 ◄── worker 1 (has not begun the epoch); freed after its last reader
  */
@@ -19,11 +22,14 @@
 #include "format/side.h"
 #include "source/outage.h"
 
+struct source_text;
 struct side_tables; /* opaque */
 
 /** Read all tables of a graph. @owns the caller, until side_tables_close
+ *  @param script  outlives them; may be NULL if no table is beside it
  *  @return 0, or why one cannot be read, with its script's line; MILL_EREFUSED, MILL_EFAILED... */
-int side_tables_open(const struct graph *graph, struct side_tables **result, struct error *e);
+int side_tables_open(const struct graph *graph, const struct source_text *script,
+                     struct side_tables **result, struct error *e);
 /** Does nothing for NULL. No reader is left. */
 void side_tables_close(struct side_tables *t);
 
@@ -60,12 +66,18 @@ bool side_tables_text(struct side_tables *t, uint32_t index, struct slice *text)
 void side_tables_forget_texts(struct side_tables *t);
 
 /** For a fork: as side_tables_open, but the tables are empty, and are never polled. */
-int side_tables_open_empty(const struct graph *graph, struct side_tables **result, struct error *e);
+int side_tables_open_empty(const struct graph *graph, const struct source_text *script,
+                           struct side_tables **result, struct error *e);
 /** Give such a table the rows of a recorded text. @param text  is taken, and left empty
  *  @return as side_tables_open */
 int side_tables_feed(struct side_tables *t, uint32_t index, struct buffer *text, struct error *e);
-/** Or else what its file or its database has, with a warning. It is not read twice in a row. */
+/** Or else what its file or its database has. It is not read twice in a row. */
 int side_tables_read_now(struct side_tables *t, uint32_t index, struct error *e);
+/** For a fork's new script: whether its release brings other rows than that of a script which
+ *  `ran` with this `version`. They are part of the change then. If the batch is to keep rows that
+ *  the file beside the script does not have, a warning says so. */
+bool side_tables_is_replaced(struct side_tables *t, uint32_t index, const struct source_text *ran,
+                             uint64_t version);
 
 /** The rows that one Lua state uses. */
 struct side_reader {

@@ -91,6 +91,8 @@ void source_text_push(lua_State *L, const struct source_text *s)
     lua_createtable(L, 0, 8);
     lua_pushstring(L, s->path);
     lua_setfield(L, -2, "path");
+    lua_pushstring(L, s->canonical);
+    lua_setfield(L, -2, "canonical");
     lua_pushlstring(L, s->text, s->size);
     lua_setfield(L, -2, "text");
     push_modules(L, &s->modules);

@@ -72,8 +72,9 @@ int job_prepare(struct job *job, struct data_folder *data, const struct job_opti
                 struct error *e)
 {
     job_init(job, data, options);
-    return options->recorded != NULL ? side_tables_open_empty(job->graph, &job->sides, e)
-                                     : side_tables_open(job->graph, &job->sides, e);
+    return options->recorded != NULL
+               ? side_tables_open_empty(job->graph, options->source, &job->sides, e)
+               : side_tables_open(job->graph, options->source, &job->sides, e);
 }
 
 static bool has_outputs(const struct job *job)

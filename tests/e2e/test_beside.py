@@ -141,7 +141,7 @@ def each_release_brings_its_files(place):
     gives("1:ann", "2:Bob")
     place.run("undo", "job").exits(0)
     place.append("current/in/a", "3\n")
-    gives("1:ann", "2:Bob", "1:Eve")
+    gives("1:ann", "2:Bob", "1:eve")
     (place / "current/names.csv").rename(place / "names.csv")
     place.run("reload", "job").exits(2).says("lacks files", "current/names.csv")
 

@@ -64,8 +64,11 @@ local function folders_read(plan)
    return list
 end
 
---- Tell the engine which sources are beside the script.
-function M.mark_sources(spec, plan)
+--- Tell the engine which sources and tables are beside the script.
+function M.mark(spec, plan)
+   for _, t in ipairs(plan.tables) do
+      if not t.settings then t.beside = select(2, find(spec, t.path)) end
+   end
    for _, node in ipairs(folders_read(plan)) do
       local given, name = find(spec, node.target)
       if given then node.settings.stored_as = PREFIX .. name end
@@ -73,15 +76,16 @@ function M.mark_sources(spec, plan)
 end
 
 --- What the job reads beside its script: a list of {path =, given = what spec.beside has}.
+--- A table is first looked for at `in_release` (engine/script/side_tables.h).
 ---@param only_tables boolean? leave out the folders of sources
 function M.needed(spec, plan, only_tables)
    local list = {}
-   local function add(path)
+   local function add(path, in_release)
       local given = find(spec, path)
-      if given then list[#list + 1] = { path = path, given = given } end
+      if given then list[#list + 1] = { path = path, given = given, in_release = in_release } end
    end
    for _, t in ipairs(plan.tables) do
-      if not t.settings then add(t.path) end -- else it is a query
+      if t.beside then add(t.path, spec.canonical and folder_of(spec.canonical) .. t.beside) end
    end
    for _, node in ipairs(only_tables and {} or folders_read(plan)) do add(node.target) end
    return list

@@ -224,7 +224,7 @@ function M.describe(tables, spelled)
    for i, t in ipairs(tables) do
       list[i] = formats.describe(t.options, {
          path = t.path, key = t.options.key, label = t.label, encoding = t.options.encoding,
-         settings = t.settings,
+         settings = t.settings, beside = t.beside,
       }, { reads = { t.options.key }, spelled = spelled })
    end
    return list

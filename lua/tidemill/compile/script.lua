@@ -114,6 +114,7 @@ end
 --- Load and run a script.
 ---@param spec table
 ---   path       string, for messages and for finding modules
+---   read_from  string, the file that the text came from, if `path` may lead to another by now
 ---   text       string, the script
 ---   modules    table {[name] = {text=, path=}}: known modules; new ones are added if there is a
 ---              read_file
@@ -208,7 +209,7 @@ function M.plan(spec)
    made.is_offline, made.answers = spec.is_offline, spec.answers
    check_sources(made, spec.allowed)
    ask_for_headers(made, spec)
-   beside.mark_sources(spec, made)
+   beside.mark(spec, made)
    if spec.fingerprint then
       fingerprint.check(made, spec.fingerprint, spec.path)
    else

@@ -147,7 +147,8 @@ end
 function M.missing_files(plan, spec, only_tables)
    local lines = {}
    for _, needed in ipairs(beside.needed(spec, plan, only_tables)) do
-      if not engine.real_path(needed.path) and ffi.errno() == ENOENT then
+      local is_there = needed.in_release and engine.real_path(needed.in_release)
+      if not is_there and not engine.real_path(needed.path) and ffi.errno() == ENOENT then
          local given = needed.given
          local other_way = given.argument and ("  (or give --set %s=PATH%s)"):format(given.argument,
             given.path == needed.path and "" or " in place of " .. given.path)
@@ -174,7 +175,8 @@ local function prepare(spec)
    spec.call = engine.call_loader
    local made = script.plan(spec)
    if made.cluster then spec.allow = spec.allowed end -- what scripts of other instances may use
-   spec.canonical = engine.real_path(spec.path)
+   spec.canonical = spec.read_from and engine.real_path(spec.read_from)
+      or engine.real_path(spec.path)
    set_folders(spec, made)
    local ok, launch = pcall(engine.launch, spec, describe(spec, made))
    if not ok then error(("%s: %s"):format(spec.path, launch), 0) end

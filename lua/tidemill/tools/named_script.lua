@@ -75,6 +75,7 @@ function M.put_own_into(request, data)
    local notes = not request.script and finding.notes(data) or {}
    if notes.script and notes.folder and engine.real_path(notes.folder) ~= notes.folder then
       put_texts(request, notes.script)
+      request.release = engine.real_path(notes.script)
    end
 end
 

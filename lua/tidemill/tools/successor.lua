@@ -20,6 +20,12 @@ local function path_of(request, known)
    return is_other and (request.link or request.script) or known.path
 end
 
+--- A text that comes back belongs to the release that it was read in, wherever links lead now.
+local function release_of(request, known)
+   if request.stored or request.steps then return not request.script and known.canonical or nil end
+   return request.release
+end
+
 local function find_text(request, known)
    if request.steps then -- of the script that runs
       spec.text, spec.modules, spec.steps = known.text, known.modules, request.steps
@@ -43,6 +49,7 @@ end
 function M.prepare(request, known)
    spec = {
       path = path_of(request, known),
+      read_from = release_of(request, known),
       args = request.set or known.args,
       overrides = request.option or known.overrides,
       allow = request.allow and set_of(request.allow) or known.allow,

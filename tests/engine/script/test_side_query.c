@@ -39,7 +39,7 @@ static void a_text_that_was_forgotten_is_made_of_the_rows(void **state)
     struct side_tables *tables = NULL;
     struct slice text;
     assert_sql(d, "CREATE TABLE t AS SELECT 1 AS id UNION SELECT 2", "");
-    assert_int_equal(side_tables_open(&graph, &tables, &d->error), 0);
+    assert_int_equal(side_tables_open(&graph, NULL, &tables, &d->error), 0);
     assert_sql(d, "DROP TABLE t", "");
     side_tables_forget_texts(tables);
     assert_true(side_tables_text(tables, 0, &text));

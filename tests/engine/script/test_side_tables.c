@@ -44,7 +44,7 @@ static int begin(void **state)
                             .format = {.format = RECORDS_CSV, .csv = {.dialect.separator = ','}}};
     f->graph = (struct graph){.sides = &f->side, .side_count = 1};
     put(f, "id,v\na,1\n");
-    assert_int_equal(side_tables_open(&f->graph, &f->tables, NULL), 0);
+    assert_int_equal(side_tables_open(&f->graph, NULL, &f->tables, NULL), 0);
     side_reader_init(&f->reader, f->tables);
     assert_null(f->reader.versions[0]); /* who never looks holds no rows */
     assert_true(side_reader_refresh(&f->reader));
@@ -182,11 +182,11 @@ static void what_cannot_be_read_at_the_start_is_refused(void **state)
     struct side_tables *tables = NULL;
     struct error e = {0};
     put(f, "id,v\n\"a\n");
-    assert_int_equal(side_tables_open(&f->graph, &tables, &e), MILL_EFAILED);
+    assert_int_equal(side_tables_open(&f->graph, NULL, &tables, &e), MILL_EFAILED);
     assert_non_null(strstr(e.message, "mill.table at job.lua:3: "));
     assert_non_null(strstr(e.message, "line 2: a quoted field has no end"));
     unlink(f->path);
-    assert_int_equal(side_tables_open(&f->graph, &tables, &e), MILL_ENOENT);
+    assert_int_equal(side_tables_open(&f->graph, NULL, &tables, &e), MILL_ENOENT);
     assert_null(tables);
 }
 
@@ -202,7 +202,7 @@ static void without_tables_there_is_nothing_to_read(void **state)
     side_tables_close(NULL);
     struct graph none = {0};
     struct side_tables *tables = NULL;
-    assert_int_equal(side_tables_open(&none, &tables, NULL), 0);
+    assert_int_equal(side_tables_open(&none, NULL, &tables, NULL), 0);
     side_reader_init(&r, tables);
     assert_null(r.rows);
     side_reader_deinit(&r);
