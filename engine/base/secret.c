@@ -15,6 +15,8 @@
 #define OPENING "${secret:"
 #define MASK    "***"
 
+#define ADD_CREDENTIAL "under systemd, add LoadCredential=%s:FILE"
+
 #define PATH_BYTES_MIN 8 /* a shorter one, such as "/", would hide other text */
 
 /* The values to hide. After a file has changed, a connection may still use the value before. */
@@ -89,10 +91,15 @@ static char *look_up(const char *name, struct error *e)
     }
     if (folder != NULL) {
         OWNED char *path = text_path(folder, name);
-        return read_file(path, e);
+        if (access(path, F_OK) == 0 || errno != ENOENT) {
+            return read_file(path, e);
+        }
+        error_set(e, MILL_EINVAL, "there is no file %s; " ADD_CREDENTIAL, path, name);
+        return NULL;
     }
-    error_set(e, MILL_EINVAL, "set the environment variable %s, or name a file in %s", name,
-              name_of_path);
+    error_set(e, MILL_EINVAL,
+              "set the environment variable %s, or name a file in %s; " ADD_CREDENTIAL, name,
+              name_of_path, name);
     return NULL;
 }
 

@@ -107,9 +107,22 @@ def commands_have_the_credentials_of_a_service_while_it_runs(place):
     s.command("diff", "shop", "--since", "all").exits(0)
     job.signal(15).wait().exits(0)
     key.unlink()
+    s.begin(env={"CREDENTIALS_DIRECTORY": str(key.parent)}).wait().exits(2).says(
+        "no file .*credentials/K", "LoadCredential=K:")
     key.parent.rmdir()
-    s.command("diff", "shop", "--since", "all").exits(2).says("set the environment variable K")
+    s.command("diff", "shop", "--since", "all").exits(2).says("set the environment variable K",
+                                                              "LoadCredential=K:")
     s.command("diff", "shop", "--since", "all", env={**s.env, "K": "key"}).exits(0)
+
+
+@test(sample=0)
+def the_log_of_a_service_says_what_fresh_has_deleted(place):
+    s, env = Service(place), {"TIDEMILL_SERVICE": "1"}
+    s.put("a")
+    s.begin("--once", "--fresh", env=env).wait().exits(0).says_not("deleted")
+    s.begin("--once", "--fresh").wait().exits(0).says_not("deleted")
+    s.begin("--once", "--fresh", env=env).wait().exits(0).says(
+        "deleted the job's state.* in .*lib/shop", "deleted the files .* in .*out")
 
 
 def mode_of(path):
