@@ -8,7 +8,7 @@ PARTS = re.compile(r"^#+ ([^\n]*)|^```(\w+)\n(.*?)^```$", re.M | re.S)
 
 class Page:
     def __init__(self, name):
-        self.text = (REPOSITORY / "docs/operating" / name).read_text()
+        self.text = (REPOSITORY / name).read_text()
         self.blocks, self.used = {}, set()
         for heading, _, block in PARTS.findall(self.text):
             if heading:
@@ -22,6 +22,10 @@ class Page:
         self.used.add((section, number))
         return self.blocks[section, number]
 
+    def file(self, name):
+        """A block that has a file's name after its language."""
+        return re.search(rf"^```\w+ {re.escape(name)}\n(.*?)^```$", self.text, re.M | re.S)[1]
+
     def unused(self):
         return sorted(set(self.blocks) - self.used)
 
@@ -31,4 +35,6 @@ class Page:
         return "\n".join(["[Service]", *re.findall(r"`(\w+=[^`]*)`", row), ""])
 
 
-deploying, backing_up, upgrading = Page("deploying.md"), Page("backups.md"), Page("upgrading.md")
+deploying, backing_up, upgrading = (Page(f"docs/operating/{name}.md")
+                                    for name in ("deploying", "backups", "upgrading"))
+readme = Page("README.md")
