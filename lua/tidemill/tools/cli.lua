@@ -229,8 +229,9 @@ end
 
 --- The file that the command line names, if a stored version runs in its place.
 local function replaced_file(options)
-   local is_file = options.stored and options.script and engine.is_regular_file(options.script)
-   return is_file and finding.absolute(options.script) or nil
+   local is_there = options.stored and options.script and engine.real_path(options.script)
+   return is_there and engine.is_regular_file(options.script) and finding.absolute(options.script)
+      or nil
 end
 
 local commands = {}
