@@ -28,6 +28,19 @@ static const char *const names[STORE_HANDLE_COUNT] = {"default", "meta", "state"
 
 /* --- opening and closing --- */
 
+/* @return NULL if none are. @owns the caller */
+static char *describe_lost_writes(const struct rocksdb_store *s)
+{
+    uint64_t lost = store_order_lost_log(s->order);
+    if (lost != 0) {
+        return text_format("%s/%06" PRIu64 ".log is missing or was cut", s->path, lost);
+    }
+    const char *last = store_order_last_log(s->order);
+    return store_order_has_gap(s->order)
+               ? text_format("%s was cut, or the log after it is missing", last)
+               : NULL;
+}
+
 static int open_database(struct rocksdb_store *s, bool create, struct error *e)
 {
     rocksdb_options_t *database = store_database_options(create);
@@ -63,9 +76,8 @@ static int open_database(struct rocksdb_store *s, bool create, struct error *e)
         return 0;
     }
     s->db = NULL;
-    if (store_order_has_gap(s->order)) {
-        OWNED char *cause = text_format("%s was cut, or the log after it is missing",
-                                        store_order_last_log(s->order));
+    OWNED char *cause = describe_lost_writes(s);
+    if (cause != NULL) {
         rocksdb_free(text);
         return store_status_tell(s->path, MILL_ECORRUPT, cause, e);
     }
@@ -100,21 +112,13 @@ static int sync_last_log(const struct rocksdb_store *s, struct error *e)
     return path == NULL || s->is_scratch ? 0 : store_folder_sync_log(path, e);
 }
 
-static int check_oldest_log(const struct rocksdb_store *s, struct error *e)
-{
-    uint64_t lost = store_order_lost_log(s->order, s->db);
-    OWNED char *cause = text_format("%s/%06" PRIu64 ".log is missing or was cut", s->path, lost);
-    return lost == 0 ? 0 : store_status_tell(s->path, MILL_ECORRUPT, cause, e);
-}
-
 static int open_and_check(struct rocksdb_store *s, bool create, struct error *e)
 {
     struct store_manifest found;
     int rc = store_manifest_stat(s->path, &found, e);
     rc = rc == 0 ? open_and_repair(s, create, e) : rc;
     rc = rc == 0 ? sync_last_log(s, e) : rc;
-    rc = rc == 0 ? store_manifest_verify(s, &found, e) : rc;
-    return rc == 0 ? check_oldest_log(s, e) : rc;
+    return rc == 0 ? store_manifest_verify(s, &found, e) : rc;
 }
 
 /* For those of its records that came behind the last write. */

@@ -50,12 +50,42 @@ struct stamp_finder : rocksdb::WriteBatch::Handler {
     }
 };
 
+struct no_replay : rocksdb::WalFilter {
+    const char *Name() const override
+    {
+        return "none";
+    }
+    WalProcessingOption LogRecordFound(unsigned long long /*log*/, const std::string & /*path*/,
+                                       const rocksdb::WriteBatch & /*batch*/,
+                                       rocksdb::WriteBatch * /*other*/,
+                                       bool * /*is_changed*/) override
+    {
+        return WalProcessingOption::kStopReplay;
+    }
+};
+
+/* The MANIFEST does not say of a family without changes that it needs no log. It has a second,
+ * common bound, which only an open database tells. One that is opened to read changes no file.
+ * @return UINT64_MAX if it is not known */
+uint64_t oldest_log_kept(const std::string &folder)
+{
+    no_replay filter;
+    rocksdb::Options options;
+    options.wal_filter = &filter;
+    rocksdb::DB *opened = nullptr;
+    Status status = rocksdb::DB::OpenForReadOnly(options, folder, &opened);
+    std::unique_ptr<rocksdb::DB> db(opened);
+    uint64_t kept = 0;
+    bool is_known = status.ok() && db->GetIntProperty("rocksdb.min-log-number-to-keep", &kept);
+    return is_known ? kept : UINT64_MAX;
+}
+
 } // namespace
 
 struct store_order : rocksdb::WalFilter {
     stamp next = {1, 0};
-    uint64_t not_replayed = 0; /* the log before the first one that was */
-    uint64_t needed_from = 0;  /* the oldest log that a family needs */
+    uint64_t needed_from = 0; /* the oldest log that a family needs */
+    uint64_t lost_log = 0;
     std::string last_log;
     bool has_gap = false;
 
@@ -73,6 +103,12 @@ struct store_order : rocksdb::WalFilter {
         }
     }
 
+    bool is_needed(uint64_t log, const std::string &other_log) const
+    {
+        return log != 0 && log >= needed_from &&
+               log >= oldest_log_kept(other_log.substr(0, other_log.rfind('/')));
+    }
+
     /* A number may come twice: a write that has failed may be in the log. */
     WalProcessingOption LogRecordFound(unsigned long long log, const std::string &path,
                                        const rocksdb::WriteBatch &batch,
@@ -82,11 +118,12 @@ struct store_order : rocksdb::WalFilter {
         stamp_finder finder;
         (void)batch.Iterate(&finder); /* RocksDB refuses what cannot be read */
         has_gap = has_gap || (!last_log.empty() && finder.found.number > next.number);
-        if (has_gap) {
-            return WalProcessingOption::kCorruptedRecord;
+        uint64_t before = finder.found.log_before;
+        if (last_log.empty() && lost_log == 0 && before < log && is_needed(before, path)) {
+            lost_log = before;
         }
-        if (last_log.empty() && finder.found.log_before < log) {
-            not_replayed = finder.found.log_before;
+        if (has_gap || lost_log != 0) {
+            return WalProcessingOption::kCorruptedRecord;
         }
         next = {finder.found.number + 1, log};
         last_log = path;
@@ -116,13 +153,9 @@ bool store_order_has_gap(const store_order *o)
     return o->has_gap;
 }
 
-/* The MANIFEST does not say of a family without changes that it needs no log. It has a second,
- * common bound, which only an open database tells. */
-uint64_t store_order_lost_log(const store_order *o, rocksdb_t *db)
+uint64_t store_order_lost_log(const store_order *o)
 {
-    uint64_t kept_from = 0;
-    bool is_known = db->rep->GetIntProperty("rocksdb.min-log-number-to-keep", &kept_from);
-    return is_known && o->not_replayed >= std::max(o->needed_from, kept_from) ? o->not_replayed : 0;
+    return o->lost_log;
 }
 
 char *store_order_write(store_order *o, rocksdb_t *db, const rocksdb_writeoptions_t *how,

@@ -19,7 +19,8 @@ extern "C" {
 
 struct store_order;
 
-/** Make the opening with these options fail at a gap, before it has replaced any file.
+/** Make the opening with these options fail at a gap or a lost log, before it has replaced any
+ *  file: the store is whole again when the log is put back.
  *  @owns the caller, who keeps it as long as the database */
 struct store_order *store_order_create(rocksdb_options_t *database);
 void store_order_destroy(struct store_order *o);
@@ -30,8 +31,8 @@ const char *store_order_last_log(const struct store_order *o);
 /** Whether writes are missing behind that one. */
 bool store_order_has_gap(const struct store_order *o);
 
-/** After the opening. @return the number of a log that is needed, and missing or empty; or 0 */
-uint64_t store_order_lost_log(const struct store_order *o, rocksdb_t *db);
+/** The number of a log before all others that is needed, and missing or empty; or 0. */
+uint64_t store_order_lost_log(const struct store_order *o);
 
 /** As rocksdb_write, with the next number. @return NULL, or RocksDB's text */
 char *store_order_write(struct store_order *o, rocksdb_t *db, const rocksdb_writeoptions_t *how,

@@ -2,6 +2,7 @@
  * is left as it is, and a store opens again after it.
  * Method: RocksDB writes logs; pages of them are zeroed, bits are flipped, ends are cut. */
 #include <fcntl.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -422,14 +423,14 @@ static void the_oldest_log_is_missed_as_long_as_a_family_needs_it(void **state)
         assert_int_equal((is_settled ? store_folder_settle : store_folder_begin_log)(s, NULL), 0);
         store_close(s);
         assert_records(x, 3);
-        (void)unlink(x->log);
-        if (is_settled) {
-            assert_records(x, 3);
-        }
+        OWNED char *away = text_path(x->folder, "away");
+        (void)rename(x->log, away);
         for (int i = 0; i < 2 && !is_settled; i++) {
             assert_int_equal(store_open_rocksdb(x->path, false, &s, &e), MILL_ECORRUPT);
             assert_non_null(strstr(e.message, x->log));
         }
+        assert_true(is_settled || rename(away, x->log) == 0);
+        assert_records(x, 3);
         forget_store(x);
     }
 }
