@@ -95,6 +95,32 @@ def a_script_comes_back_with_its_table(place, way):
         s.put("\n".join(["bad"] * 500))
         job.wait_for_text("is withdrawn")
     weighs(s, "b", 1)
+    for line in "cd":
+        job.signal(15).wait().exits(0)
+        job = s.start()
+        weighs(s, line, 1)
+    release(s, 2, 100, SCRIPT + "-- mended")
+    s.command("reload", "shop").exits(0)
+    weighs(s, "e", 100)
+
+
+@test(sample=0)
+def a_fix_of_the_same_name_keeps_its_table_at_a_start(place):
+    s = Service(place)
+    job = s.start()
+    s.feed("a", 1)
+    s.script.write_text(text(5))
+    s.command("reload", "shop").exits(0)
+    s.command("undo", "shop").exits(0)
+    fix = place.write("releases/9/shop.lua", SCRIPT)
+    put_table(s, 9, 10)
+    s.command("reload", "shop", fix, "--adopt", fix).exits(0)
+    job.signal(15).wait().exits(0)
+    s.start()
+    s.feed("a", 11)
+    fix.write_text(text("2 * t.a.w", before=TABLE))
+    s.command("reload", "shop").exits(0)
+    s.feed("a", 31)
 
 
 @test(sample=0)

@@ -148,6 +148,14 @@ local function go_to_job(data)
       :format(folder, data)
 end
 
+--- Whether the stored version came from this file, or from an earlier release of it.
+local function is_file_of(path, data, stored)
+   local noted = finding.notes(data).script
+   noted = noted and engine.real_path(noted)
+   return path:match("[^/]*$") == stored.path:match("[^/]*$")
+      and (not noted or noted == engine.real_path(path))
+end
+
 --- Like make_spec, for a version of the script that the store keeps. Sets options.data.
 ---@return table? spec, string? err, integer? exit code
 local function make_stored_spec(options)
@@ -166,12 +174,12 @@ local function make_stored_spec(options)
    spec, err = make_spec(options, stored.text)
    if not spec then return nil, err, 2 end
    spec.path, spec.modules = finding.script_of(data, stored.path), stored.modules
+   spec.read_from = stored.path
    for _, field in ipairs { "args", "overrides", "allow" } do
       add_stored(spec[field], stored[field])
    end
    if options.is_withdrawn then
-      local is_same_file = options.script:match("[^/]*$") == stored.path:match("[^/]*$")
-      spec.path = is_same_file and options.script or spec.path
+      spec.path = is_file_of(options.script, data, stored) and options.script or spec.path
       message(("%s was withdrawn, and has not changed since, so the job runs the version that ran "
          .. "last. To run the file, add --adopt %s"):format(options.script, options.script),
          "warn")
