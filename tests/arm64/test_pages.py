@@ -28,7 +28,9 @@ def a_job_gives_the_kernel_only_whole_pages(place, size):
     place.write("job.lua", JOB)
     place.write("in/0.json", "".join(json.dumps({"key": n, "text": "t" * (n % 700)}) + "\n"
                                      for n in range(KEYS)))
-    qemu = {"QEMU_PAGESIZE": str(size), "QEMU_STRACE": "1", "QEMU_LOG_FILENAME": "calls"}
+    # Without a reserved space, qemu may fail a mapping whose hint is within a page; no kernel does.
+    qemu = {"QEMU_PAGESIZE": str(size), "QEMU_STRACE": "1", "QEMU_LOG_FILENAME": "calls",
+            "QEMU_RESERVED_VA": "64G"}
     place.run("run", "--once", "job.lua", program=arm64.PROGRAM, env=qemu).exits(0)
     check_equal(sorted(oracle.part_bytes(place / "out").decode().splitlines()),
                 sorted(f"{n} {n % 700 * 2} {'x' * 200}" for n in range(KEYS)), "rows")
