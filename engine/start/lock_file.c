@@ -15,7 +15,8 @@
 
 #define TRY_EVERY_US  5000
 #define READER_TRIES  600
-#define UNKNOWN_TRIES 10 /* the holder may be between its two locks */
+#define UNKNOWN_TRIES 10  /* the holder may be between its two locks */
+#define ENDING_TRIES  200 /* the same, before it is called a process that cannot be seen */
 
 static int open_lock(const char *folder, int flags)
 {
@@ -206,6 +207,26 @@ void lock_file_read(const char *folder, struct lock_status *result)
     close(fd);
 }
 
+/* @return 0; 1: somebody has it who cannot be seen; MILL_EIO */
+static int find_holder(int fd, const char *folder, pid_t *pid, struct error *e)
+{
+    for (int tries = 0;; tries++) {
+        struct flock lock = whole_file();
+        if (fcntl(fd, F_GETLK, &lock) != 0) {
+            return error_set_system(e, errno, "cannot read the lock of %s", folder);
+        }
+        if (lock.l_type != F_UNLCK) {
+            *pid = lock.l_pid > 0 ? lock.l_pid : 0;
+            return *pid == 0;
+        }
+        int rc = try_lock(fd, LOCK_SH, folder, e);
+        if (rc != 1 || tries == ENDING_TRIES) {
+            return rc;
+        }
+        usleep(TRY_EVERY_US);
+    }
+}
+
 int lock_file_holder(const char *folder, pid_t *pid, struct error *e)
 {
     *pid = 0;
@@ -213,15 +234,7 @@ int lock_file_holder(const char *folder, pid_t *pid, struct error *e)
     if (fd < 0) {
         return error_set_system(e, errno, "cannot open the lock of %s", folder);
     }
-    struct flock lock = whole_file();
-    int rc = fcntl(fd, F_GETLK, &lock) == 0
-                 ? 0
-                 : error_set_system(e, errno, "cannot read the lock of %s", folder);
-    bool is_told = rc == 0 && lock.l_type != F_UNLCK;
-    *pid = is_told && lock.l_pid > 0 ? lock.l_pid : 0;
-    if (rc == 0 && *pid == 0) {
-        rc = is_told ? 1 : try_lock(fd, LOCK_SH, folder, e);
-    }
+    int rc = find_holder(fd, folder, pid, e);
     close(fd);
     if (rc == 1) {
         rc = error_set(e, MILL_EREFUSED,

@@ -1,6 +1,7 @@
 /* Goal: one process has the lock, the others learn which it is, and never one that had it before.
  * Method: processes that take it and go. */
 #include <errno.h>
+#include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
@@ -144,6 +145,32 @@ static void a_number_in_the_file_is_not_a_holder(void **state)
     memory_free(path);
 }
 
+/* A process that ends loses its fcntl() lock before the other. */
+static void a_holder_that_is_ending_is_not_a_stranger(void **state)
+{
+    (void)state;
+    OWNED char *path = text_path(folder, "LOCK");
+    int fd = open(path, O_RDWR | O_CREAT, 0600);
+    assert_int_equal(flock(fd, LOCK_EX), 0);
+    doomed = fork();
+    assert_true(doomed >= 0);
+    while (doomed == 0) {
+        pause();
+    }
+    close(fd);
+    pid_t holder = 0;
+    int lasting = lock_file_holder(folder, &holder, NULL);
+    tries_left = 3;
+    int ending = lock_file_holder(folder, &holder, NULL);
+    if (tries_left > 0) {
+        tries_left = 0;
+        finish(doomed);
+    }
+    assert_int_equal(lasting, MILL_EREFUSED);
+    assert_int_equal(ending, 0);
+    assert_int_equal(holder, 0);
+}
+
 static void no_file_is_no_holder(void **state)
 {
     (void)state;
@@ -179,6 +206,7 @@ TEST_SUITE()
         TEST(one_that_is_gone_holds_nothing),
         TEST(a_number_in_the_file_is_not_a_holder),
         TEST(a_job_waits_for_one_who_only_reads),
+        TEST(a_holder_that_is_ending_is_not_a_stranger),
         TEST(no_file_is_no_holder),
         TEST(its_script_is_known_too),
         TEST(a_look_takes_nothing),
