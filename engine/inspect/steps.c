@@ -144,10 +144,10 @@ static void inspect_steps(void *context, const struct driver *d)
 static void on_work(void *context)
 {
     struct inspection *x = context;
-    struct trial_inspector inspector = {inspect_steps, x};
+    struct trial_inspector inspector = {.inspect = inspect_steps, .context = x};
     int rc = candidate_load(&x->candidate, &x->options, &x->error);
     rc = rc == 0 ? trial_run(&x->runner->trials, &x->options, x->candidate.records,
-                             &x->candidate.data, &inspector, NULL, &x->error)
+                             &x->candidate.data, &inspector, &x->error)
                  : rc;
     if (rc == 0) {
         error_clear(&x->error);

@@ -224,8 +224,10 @@ static int prepare(struct reload *x)
         rc = script_check_topics(&x->run->job, &x->error);
     }
     if (rc == 0 && !x->given.skips_trial) {
-        rc = trial_run(&x->runner->trials, &x->options, x->records, &x->candidate.data, NULL,
-                       &x->failed, &x->error);
+        struct trial_inspector judge = {0};
+        rc = trial_run(&x->runner->trials, &x->options, x->records, &x->candidate.data, &judge,
+                       &x->error);
+        x->failed = judge.failed;
         rc = rc == 0 ? probe_sources(x) : rc;
     }
     return rc == 0 ? script_run_prepare(x->run, &x->callbacks, &x->error) : rc;
@@ -541,9 +543,10 @@ static int push_arguments(struct reload *x, struct error *e)
         return 0;
     }
     const struct data_folder *data = &x->runner->data;
-    int rc = data->store == NULL
-                 ? error_set(e, MILL_ENOSPC, "the data directory is closed until the disk has room")
-                 : versions_get(data, is_number ? (uint32_t)stored.num : 0, &text, e);
+    if (data->store == NULL) {
+        return error_set(e, MILL_ENOSPC, "the data directory is closed until the disk has room");
+    }
+    int rc = versions_get(data, is_number ? (uint32_t)stored.num : 0, &text, e);
     if (rc == 0) {
         x->options.goes_back = stored.num > 1;
         if (script_link_leads_to(x->options.source, text.path)) { /* labels have the path */

@@ -227,26 +227,24 @@ static int judge(const struct trial *t, const struct epoch_record *last, double 
 
 int trial_run(struct trials *all, const struct job_options *options,
               const struct job_queue *records, const struct data_folder *data,
-              const struct trial_inspector *inspector, uint64_t *failed, struct error *e)
+              struct trial_inspector *inspector, struct error *e)
 {
     struct trial t = {.data = *data};
     t.data.store = store_create_view(data->store);
     t.data.in_memory = true;
     struct job_options tried = *options;
-    tried.tries_held = inspector == NULL;
+    tried.tries_held = inspector->inspect == NULL;
     int rc = open_run(&t, &tried, records, e);
     if (rc == 0) {
         rc = trials_add(all, &t.entry, &t.run.driver.pool) ? run_epoch(&t, e) : 0;
         rc = trials_remove(all, &t.entry) ? rc : error_set(e, MILL_ESTOPPED, "the job is ending");
     }
-    if (rc == 0 && inspector != NULL) {
+    if (rc == 0 && inspector->inspect != NULL) {
         inspector->inspect(inspector->context, &t.run.driver);
     } else if (rc == 0) {
         rc = judge(&t, &data->last, options->graph->options.max_error_ratio, e);
     }
-    if (failed != NULL) {
-        *failed = t.run.driver.commit.totals.errors;
-    }
+    inspector->failed = t.run.driver.commit.totals.errors;
     script_run_close(&t.run);
     store_close(t.data.store);
     return rc;

@@ -12,19 +12,19 @@
 
 /** Looks at an epoch that was tried. */
 struct trial_inspector {
+    /** NULL: records that fail are judged */
     void (*inspect)(void *context, const struct driver *d);
     void *context;
+    uint64_t failed; /**< out: how many records have failed */
 };
 
 /** @param all  of the job
  *  @param options  of the script that is to run
  *  @param records  by source, as a queue has them
  *  @param data  a copy of the job's, whose view_count counts the trial
- *  @param inspector  NULL: there is none, so records that fail are judged
- *  @param failed  out: how many records have failed; may be NULL
  *  @return 0; or why it should not run: it fails, more records fail than its max_error_ratio
  *          allows, or an operator fails for most records that come to it;
  *          MILL_ESTOPPED: the job ends */
 int trial_run(struct trials *all, const struct job_options *options,
               const struct job_queue *records, const struct data_folder *data,
-              const struct trial_inspector *inspector, uint64_t *failed, struct error *e);
+              struct trial_inspector *inspector, struct error *e);

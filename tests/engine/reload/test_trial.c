@@ -28,7 +28,7 @@ static int try(struct run *x, const char *script, const char *text)
     assert_int_equal(data_folder_open(&data, x->data, NULL, false, &x->error), 0);
     uint64_t last = data.last.number;
     x->error = (struct error){0};
-    int rc = trial_run(&trials, &options, &records, &data, NULL, NULL, &x->error);
+    int rc = trial_run(&trials, &options, &records, &data, &(struct trial_inspector){0}, &x->error);
     assert_int_equal(data.last.number, last);
     data_folder_close(&data);
     return rc;
