@@ -131,6 +131,11 @@
 #define LIMIT_COLUMN_NAME_BYTES 63   /* likewise */
 #define LIMIT_KEY_COLUMNS_MAX   32   /* more is an error in the script */
 
+/* CSV and Parquet files that are written. They have at most LIMIT_COLUMNS_MAX columns. */
+#define LIMIT_FILE_COLUMN_BYTES  KIB        /* of a name; a row with a longer one is refused */
+#define LIMIT_ROW_GROUP_BYTES    (16 * MIB) /* of values in memory; then they are written */
+#define LIMIT_ROW_GROUP_ROWS_MAX 262144     /* likewise */
+
 /* mill.table */
 #define LIMIT_SIDE_TABLES_MAX 64          /* of a job */
 #define LIMIT_SIDE_BYTES      (256 * MIB) /* a table's file, and its rows in memory */
