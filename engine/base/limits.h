@@ -80,6 +80,13 @@
 #define LIMIT_UNFINISHED_BYTES       (64 * MIB)  /* lines of all connections that have not ended */
 #define LIMIT_CLIENTS_DEFAULT        1024        /* option clients of listen; others are refused */
 
+/* A source that reads S3 */
+#define LIMIT_S3_LISTED_MAX     2000000    /* objects; with more, the listing fails */
+#define LIMIT_S3_AHEAD_OBJECTS  256        /* fetched and not begun; then fetching pauses */
+#define LIMIT_S3_AHEAD_BYTES    (64 * MIB) /* the same */
+#define LIMIT_S3_READ_WAIT_MS   60000      /* --once without an answer; then the job fails */
+#define LIMIT_S3_SAMPLE_WAIT_MS 5000       /* the same for the prompt and explain */
+
 /* A Kafka source */
 #define LIMIT_KAFKA_PARTITIONS_MAX 16384  /* that it has ever met; more: the job stops */
 #define LIMIT_KAFKA_BLOCKS_MAX     262144 /* of an epoch; more wait for the next one */

@@ -86,10 +86,12 @@ struct source_options {
     struct store *store;         /**< says how far committed epochs have read */
     const struct disk *disk;     /**< for sources that write */
     const char *received;        /**< folder of the receiver logs */
+    const char *spill;           /**< folder for temporary files; a start empties it */
     uint64_t received_max;       /**< bytes that each log may have */
     uint64_t segment_bytes;      /**< of its segments */
     uint64_t key;                /**< the store's id, for checksums */
     int64_t batch_ms;            /**< the interval */
+    int64_t idle_ms;             /**< the least `idle` of its event times; 0: it has none */
     struct reasons *rejects;     /**< counts files that cannot be read; NULL: they are logged */
     const struct slice *batches; /**< of a queue, or of a test */
     uint32_t batch_count;
@@ -196,6 +198,7 @@ extern const struct source_ops kafka_source;
 extern const struct source_ops queue_source;
 extern const struct source_ops rate_source;
 extern const struct source_ops receiver_source;
+extern const struct source_ops s3_source;
 
 /** Open a source and load how far it came. @owns the caller, until source_close.
  *  @return 0, MILL_EINVAL, MILL_EREFUSED, MILL_ECORRUPT, MILL_EIO */

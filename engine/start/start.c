@@ -13,6 +13,19 @@
 #include "start/compare.h"
 #include "start/outputs.h"
 
+static int64_t least_idle_ms(const struct graph *g, uint32_t source)
+{
+    int64_t least = 0;
+    for (const struct graph_event *event = g->events; event < g->events + g->event_count; event++) {
+        for (uint32_t i = 0; i < event->source_count; i++) {
+            if (event->sources[i] == source && (least == 0 || event->idle_ms < least)) {
+                least = event->idle_ms;
+            }
+        }
+    }
+    return least;
+}
+
 static struct source_options source_options_of(struct job *job, uint32_t index)
 {
     const struct graph_source *g = &job->graph->sources[index];
@@ -29,12 +42,14 @@ static struct source_options source_options_of(struct job *job, uint32_t index)
         .store = job->data->store,
         .disk = &job->data->disk,
         .received = job->data->received,
+        .spill = job->data->spill,
         .received_max =
             failpoint_limit("TIDEMILL_TEST_RECEIVED_BYTES", job->graph->options.received_max),
         .segment_bytes =
             failpoint_limit("TIDEMILL_TEST_SEGMENT_BYTES", LIMIT_RECEIVED_SEGMENT_BYTES),
         .key = job->data->store_id,
         .batch_ms = job->graph->options.batch_ms,
+        .idle_ms = least_idle_ms(job->graph, index),
         .recorded = job->options.recorded,
         .rejects = job->options.capture ? NULL : &job->unread, /* else nobody prints it */
         .batches = queue == NULL ? NULL : queue->batches,
