@@ -58,6 +58,10 @@ target_link_libraries(fuzz_marshal PRIVATE embedded
    -Wl,--whole-archive engine -Wl,--no-whole-archive)
 set_target_properties(fuzz_marshal PROPERTIES ENABLE_EXPORTS ON)
 
+# The client of S3 as a command, for s3/test_client.py.
+add_executable(s3_client s3/client.c)
+target_link_libraries(s3_client PRIVATE engine)
+
 # The simulation: little jobs by chance, on a disk and a store that lose power, fill up and fail.
 file(GLOB SIM CONFIGURE_DEPENDS sim/*.c)
 add_executable(sim ${SIM})

@@ -57,7 +57,8 @@ struct transfer {
     const struct http_request *request;
     struct http_response *response;
     struct curl_slist *headers;
-    int64_t heard_us; /**< when the last bytes came */
+    int64_t heard_us; /**< when the last bytes came or went */
+    curl_off_t sent_bytes;
     bool is_stopped;
     bool has_told_head;
     char reason[CURL_ERROR_SIZE];
@@ -143,6 +144,25 @@ static size_t on_bytes(char *bytes, size_t item_size, size_t count, void *transf
     return is_taken ? size : 0;
 }
 
+static size_t on_line(char *line, size_t item_size, size_t count, void *transfer)
+{
+    const struct transfer *t = transfer;
+    const char *end = line + item_size * count;
+    const char *colon = memchr(line, ':', item_size * count);
+    if (colon != NULL) {
+        const char *value = colon + 1;
+        while (value < end && isspace((unsigned char)*value)) {
+            value++;
+        }
+        while (value < end && isspace((unsigned char)end[-1])) {
+            end--;
+        }
+        t->request->on_header(t->request->context, (struct slice){line, (size_t)(colon - line)},
+                              (struct slice){value, (size_t)(end - value)});
+    }
+    return item_size * count;
+}
+
 static int fail_by_status(const struct http_response *response, struct error *e)
 {
     int status = response->status;
@@ -171,6 +191,7 @@ static int judge(const struct transfer *t, CURLcode code, struct error *e)
 {
     read_head(t);
     t->response->was_sent = was_sent(t);
+    t->response->is_late = code == CURLE_OPERATION_TIMEDOUT;
     if (t->is_stopped) {
         return error_set(e, MILL_ESTOPPED, "stopped");
     }
@@ -245,7 +266,10 @@ static int set_url(CURL *easy, const char *base, const struct http_request *requ
     bool has_two_slashes = text_ends_with(resolved, "/") && *path == '/';
     OWNED char *url = text_format("%s%s", resolved, path + has_two_slashes);
     curl.easy_setopt(easy, CURLOPT_URL, url);
-    if (getenv("no_proxy") == NULL && getenv("NO_PROXY") == NULL) {
+    curl.easy_setopt(easy, CURLOPT_PATH_AS_IS, (long)request->keeps_dots);
+    if (request->skips_proxy) {
+        curl.easy_setopt(easy, CURLOPT_NOPROXY, "*");
+    } else if (getenv("no_proxy") == NULL && getenv("NO_PROXY") == NULL) {
         curl.easy_setopt(easy, CURLOPT_NOPROXY, "localhost,127.0.0.1,::1");
     }
     return set_text(easy, CURLOPT_PROTOCOLS_STR, "http,https", e);
@@ -275,6 +299,14 @@ static int prepare(struct transfer *t, const struct http_server *server, struct 
     curl.easy_setopt(t->easy, CURLOPT_CONNECTTIMEOUT_MS, CONNECT_TIMEOUT_MS);
     curl.easy_setopt(t->easy, CURLOPT_TIMEOUT_MS, (long)request->timeout_ms);
     curl.easy_setopt(t->easy, CURLOPT_CUSTOMREQUEST, request->method);
+    curl.easy_setopt(t->easy, CURLOPT_FRESH_CONNECT, (long)request->is_sent_once);
+    if (request->method != NULL && strcmp(request->method, "HEAD") == 0) {
+        curl.easy_setopt(t->easy, CURLOPT_NOBODY, 1L);
+    }
+    if (request->on_header != NULL) {
+        curl.easy_setopt(t->easy, CURLOPT_HEADERFUNCTION, on_line);
+        curl.easy_setopt(t->easy, CURLOPT_HEADERDATA, t);
+    }
     if (request->body.data != NULL) {
         curl.easy_setopt(t->easy, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)request->body.size);
         curl.easy_setopt(t->easy, CURLOPT_POSTFIELDS, request->body.data);
@@ -298,6 +330,17 @@ static void tell_head(struct transfer *t)
     }
 }
 
+static int64_t measure_idle_ms(struct transfer *t)
+{
+    curl_off_t sent_bytes = 0;
+    curl.easy_getinfo(t->easy, CURLINFO_SIZE_UPLOAD_T, &sent_bytes);
+    if (sent_bytes != t->sent_bytes) {
+        t->sent_bytes = sent_bytes;
+        t->heard_us = clock_elapsed_us();
+    }
+    return (clock_elapsed_us() - t->heard_us) / 1000;
+}
+
 static CURLcode run(struct transfer *t, CURLM *multi)
 {
     const struct http_request *request = t->request;
@@ -307,7 +350,7 @@ static CURLcode run(struct transfer *t, CURLM *multi)
             t->is_stopped = true;
             return CURLE_ABORTED_BY_CALLBACK;
         }
-        if (request->idle_ms > 0 && (clock_elapsed_us() - t->heard_us) / 1000 > request->idle_ms) {
+        if (request->idle_ms > 0 && measure_idle_ms(t) > request->idle_ms) {
             return CURLE_OPERATION_TIMEDOUT;
         }
         tell_head(t);

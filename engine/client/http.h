@@ -33,18 +33,24 @@ struct http_request {
     const char *const *headers; /**< in addition to the server's */
     struct slice body;          /**< data NULL: there is no body */
     int64_t timeout_ms;         /**< for the whole request */
-    int64_t idle_ms;            /**< for the next bytes of the response */
+    int64_t idle_ms;            /**< for the next bytes to come or to go */
     const atomic_bool *stop;    /**< any thread may set it to end the request */
     /** Takes the body of a successful response piece by piece, instead of the response's buffer.
      *  @return false to end the request, with MILL_ESTOPPED */
     bool (*on_body)(void *context, struct slice piece);
     /** Hears of a successful response whose end is still to come, even without a body; or NULL. */
     void (*on_head)(void *context);
+    /** Hears each header of any response, without blanks around its value; or NULL. */
+    void (*on_header)(void *context, struct slice name, struct slice value);
     void *context;
     const char *location; /**< where a redirect has led: it stands for the server's URL */
     /** It is on another origin, which gets no login, no certificate, and of the server's headers
      *  only Accept. */
     bool is_foreign;
+    bool keeps_dots;  /**< "/./" and "/../" in the path are sent as they are */
+    bool skips_proxy; /**< whatever the environment says */
+    /** It gets a new connection. On a kept one that closes, libcurl sends a request again. */
+    bool is_sent_once;
 };
 
 struct http_response {
@@ -54,6 +60,7 @@ struct http_response {
     bool is_json;           /**< likewise */
     bool has_type;          /**< it has a Content-Type */
     bool was_sent;          /**< the request went out; else there was no connection */
+    bool is_late;           /**< a time-out has ended it */
     const char *location;   /**< of a redirect, as a whole URL; else NULL. Until the next request */
     struct buffer *body;    /**< the caller's, which http_send clears first; NULL: not wanted */
 };
