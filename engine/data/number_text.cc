@@ -89,6 +89,11 @@ size_t number_text(double v, char *into)
     return static_cast<size_t>(put_plain(to, text + 1, count, exponent) - into);
 }
 
+bool number_text_read(const char *text, size_t size, double *v)
+{
+    return std::from_chars(text, text + size, *v).ec == std::errc();
+}
+
 double number_widen(float v)
 {
     char text[NUMBER_TEXT_BYTES];

@@ -3,6 +3,7 @@
  */
 #pragma once
 
+#include <stdbool.h>
 #include <stddef.h>
 
 #ifdef __cplusplus
@@ -16,6 +17,10 @@ extern "C" {
  * @param into  NUMBER_TEXT_BYTES; no NUL is written
  * @return bytes */
 size_t number_text(double v, char *into);
+
+/** The double that is nearest to a number of JSON, several times as fast as strtod.
+ * @return false: it is too large or too small, and strtod must decide */
+bool number_text_read(const char *text, size_t size, double *v);
 
 /** The double with the fewest digits that rounds to this float: 0.1 for 0.1f. @param v  finite */
 double number_widen(float v);

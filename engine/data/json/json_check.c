@@ -207,7 +207,7 @@ static bool take_value(struct check_walk *w, int depth)
     }
 }
 
-const char *json_check(struct slice text, size_t *at)
+const char *json_check_syntax(struct slice text, size_t *at)
 {
     struct check_walk w = {.at = text.data, .end = text.data + text.size};
     *at = 0;
@@ -221,5 +221,11 @@ const char *json_check(struct slice text, size_t *at)
         return "extra text after the value";
     }
     *at = 0;
-    return text_is_utf8(text.data, text.size) ? NULL : "invalid UTF-8";
+    return NULL;
+}
+
+const char *json_check(struct slice text, size_t *at)
+{
+    const char *wrong = json_check_syntax(text, at);
+    return wrong != NULL || text_is_utf8(text.data, text.size) ? wrong : "invalid UTF-8";
 }

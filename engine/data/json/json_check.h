@@ -14,3 +14,6 @@
  * @return NULL, or what is wrong
  */
 const char *json_check(struct slice text, size_t *at);
+
+/** The same for a text that is made UTF-8 later, or is known to be. */
+const char *json_check_syntax(struct slice text, size_t *at);

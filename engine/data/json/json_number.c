@@ -8,6 +8,7 @@
 
 #include "base/memory.h"
 #include "data/cell.h"
+#include "data/number_text.h"
 
 #define EXACT_INTEGER_MAX ((uint64_t)1 << 53)
 #define EXACT_DIGITS_MAX  15
@@ -225,7 +226,8 @@ struct mill_cell json_number_cell(struct slice token)
     if (d.is_whole && fits) {
         return whole_number(&d);
     }
-    struct mill_cell cell = exact_number(&d, &v) ? cell_number(v) : slow_number(token);
+    bool is_read = exact_number(&d, &v) || number_text_read(token.data, token.size, &v);
+    struct mill_cell cell = is_read ? cell_number(v) : slow_number(token);
     cell.known = cell.kind == MILL_NUMBER &&
                  (d.has_exponent || token.data[token.size - 1] == '0' ||
                   token.size > EXACT_DIGITS_MAX + 1 || fabs(cell.num) < PLAIN_MIN);

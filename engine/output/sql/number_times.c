@@ -7,14 +7,12 @@
 #include <time.h>
 
 #include "base/check.h"
-#include "data/time/time_text.h"
+#include "data/time/microseconds.h"
 
 #define US_NS      INT64_C(1000)
 #define MS_NS      INT64_C(1000000)
-#define SECOND_NS  INT64_C(1000000000)
 #define SECOND_US  INT64_C(1000000)
 #define DAY_US     (86400 * SECOND_US)
-#define US_MAX     1e18 /* later than any year of four digits */
 #define YEAR_1_US  (-62135596800 * SECOND_US)
 #define NEEDS_UNIT "; give the column's unit in the option units"
 
@@ -52,25 +50,13 @@ static double number_of(const struct mill_cell *value)
                                        : (double)value->u64;
 }
 
-/* The whole part is multiplied as an integer: the product has more digits than a double. */
 static bool scale(struct column *column, const struct mill_cell *value, int64_t unit_ns,
                   int64_t *us)
 {
-    double number = number_of(value);
-    if (!(fabs(number) * (double)unit_ns < US_MAX * US_NS && fabs(number) < 0x1p63)) {
-        return false;
-    }
-    int64_t whole = value->kind == MILL_INT64 ? value->i64 : (int64_t)floor(number);
-    if (unit_ns >= US_NS) {
-        int64_t unit_us = unit_ns / US_NS;
-        *us = whole * unit_us + llround((number - floor(number)) * (double)unit_us);
-    } else if (value->kind == MILL_NUMBER && fabs(number) >= 0x1p53) { /* it is rounded already */
-        *us = floor_divide(whole + US_NS / 2, US_NS);
-    } else {
-        *us = floor_divide(whole, US_NS);
-        column->notes |= whole % US_NS != 0 ? NOTE_NANOSECONDS : 0;
-    }
-    return true;
+    bool is_cut = false;
+    bool fits = microseconds_of(value, unit_ns, us, &is_cut);
+    column->notes |= is_cut ? NOTE_NANOSECONDS : 0;
+    return fits;
 }
 
 static const char *read_by_size(struct column *column, const struct mill_cell *value, int64_t *us)
@@ -95,10 +81,7 @@ static const char *read_by_size(struct column *column, const struct mill_cell *v
         *us = civil_local_s(&date) * SECOND_US;
         return NULL;
     }
-    int64_t unit_ns = way == TIME_WAY_S    ? SECOND_NS
-                      : way == TIME_WAY_US ? US_NS
-                      : way == TIME_WAY_NS ? 1
-                                           : MS_NS;
+    int64_t unit_ns = microseconds_unit_of(way);
     return scale(column, value, unit_ns, us) && *us >= YEAR_1_US ? NULL
                                                                  : "is out of range" NEEDS_UNIT;
 }
