@@ -116,4 +116,15 @@ void mill_networks_finish(struct mill_networks *n);
 /* @return 1 or 0; -1 if the text is not an address */
 int32_t mill_networks_contain(const struct mill_networks *n, const char *s, size_t size);
 
+/* --- whether a row fits the columns of a CSV or Parquet file: format/table/table_check.c --- */
+
+struct mill_table_check;
+
+/* @param schema  a valid text of format/table/table_schema.h
+ * @return NULL if it has something to learn. @owns the caller, until mill_table_check_destroy */
+struct mill_table_check *mill_table_check_create(const char *schema, size_t size);
+void mill_table_check_destroy(struct mill_table_check *c);
+/* @return NULL, or why the row does not fit: borrowed until the next call */
+const char *mill_table_check_row(struct mill_table_check *c, const char *row, size_t size);
+
 #pragma GCC visibility pop

@@ -1,0 +1,297 @@
+--- The options of outputs that write CSV or Parquet, and the schema that they make for
+--- engine/format/table. table_layout.h there describes its text.
+local abi = require "tidemill.abi"
+local options = require "tidemill.api.options"
+
+local ffi, C = abi.ffi, abi.C
+
+local M = {}
+
+-- LIMIT_COLUMNS_MAX, LIMIT_FILE_COLUMN_BYTES, LIMIT_KEY_COLUMNS_MAX
+local COLUMNS_MAX, NAME_BYTES_MAX, KEY_COLUMNS_MAX = 1024, 1024, 32
+local TYPE = {
+   type = "choice", "string", "integer", "unsigned", "number", "boolean", "time", "json",
+}
+local UNIT = { type = "choice", "days", "s", "ms", "us", "ns" }
+local UNIT_NS = { days = 864e11, s = 1e9, ms = 1e6, us = 1e3, ns = 1 }
+local IS_BOUND = { window_start = true, window_end = true }
+local COLUMNS_FORM = 'columns is a list such as { "page", { "views", "integer" } }, or has names '
+   .. 'with types: { page = "string", views = "integer" }'
+
+local OPTIONS = {
+   columns = { type = "table" }, key = { type = "any" }, value = { type = "string" },
+   units = { type = "table" },
+   separator = { type = "string", is_csv = true }, header = { type = "boolean", is_csv = true },
+   null = { type = "string", is_csv = true }, formulas = { type = "boolean", is_csv = true },
+}
+
+--- Add the options of these formats to those of an output.
+---@param schema table for options.check
+---@return table the same
+function M.schema(schema)
+   for name, spec in pairs(OPTIONS) do schema[name] = spec end
+   return schema
+end
+
+---@param t table
+---@return any[]
+local function sorted_keys(t)
+   local keys = {}
+   for key in pairs(t) do keys[#keys + 1] = key end
+   table.sort(keys, function(a, b) return tostring(a) < tostring(b) end)
+   return keys
+end
+
+---@param text string
+---@return string json  with bytes that are not UTF-8 as rows have them
+local function quote(text)
+   local b = C.mill_buffer_create(8 * #text + 64)
+   C.mill_json_string(b, text, #text)
+   C.mill_json_end(b)
+   local json = ffi.string(C.mill_buffer_data(b), C.mill_buffer_size(b))
+   C.mill_buffer_destroy(b)
+   return json
+end
+
+--- The option `columns`, in any of its forms.
+---@param columns table
+---@return {name: any, type: any}[]? nil if it has none of them
+local function list_columns(columns)
+   local list, keys = {}, sorted_keys(columns)
+   if #keys == 0 or #columns > 0 and #columns ~= #keys then return nil end
+   for i, key in ipairs(keys) do
+      local item = columns[i]
+      if #columns == 0 then
+         list[i] = { name = key, type = columns[key] }
+      elseif type(item) ~= "table" then
+         list[i] = { name = item }
+      elseif #sorted_keys(item) ~= math.max(#item, 1) or #item > 2 then
+         return nil
+      elseif #item > 0 then
+         list[i] = { name = item[1], type = item[2] }
+      else
+         list[i] = { name = next(item), type = item[next(item)] }
+      end
+   end
+   return list
+end
+
+--- The columns that the key of a pair fills. Those of the window are none of them, although the
+--- `key` of a database may list them.
+---@param checked table options
+---@return string[]
+function M.key_columns(checked)
+   local names, key = {}, checked.key or "key"
+   for _, name in ipairs(type(key) == "table" and key or { key }) do
+      if not IS_BOUND[name] then names[#names + 1] = name end
+   end
+   return names
+end
+
+---@param what string
+---@param option string
+---@param name any
+---@param declared table? the names of `columns`, which must have it
+local function check_name(what, option, name, declared)
+   if type(name) ~= "string" or name == "" or #quote(name) > NAME_BYTES_MAX + 2
+      or name:find("%z") then
+      options.fail("%s: %s needs a name of 1 to %d bytes, not %s", what, option, NAME_BYTES_MAX,
+         options.show(name))
+   elseif declared and not declared[name] then
+      options.fail("%s: columns must have %q of %s too", what, name, option)
+   end
+end
+
+---@param what string
+---@param columns table
+---@return table<string, {type: string?}>
+local function check_columns(what, columns)
+   local list, declared = list_columns(columns), {}
+   if not list then options.fail("%s: %s", what, COLUMNS_FORM) end
+   for _, column in ipairs(list) do
+      local name = column.name
+      check_name(what, "columns", name)
+      local _, allowed = options.check_value(TYPE, column.type)
+      if declared[name] then
+         options.fail("%s: columns has %q twice", what, name)
+      elseif column.type == "bytes" then
+         options.fail('%s: columns: files hold text, not "bytes"; write %s as a "string", with '
+            .. "mill.base64.encode", what, name)
+      elseif column.type ~= nil and allowed then
+         options.fail("%s: columns: the type of %s is %s", what, name, allowed)
+      end
+      declared[name] = column
+   end
+   return declared
+end
+
+---@param what string
+---@param checked table
+---@param declared table?
+local function check_key(what, checked, declared)
+   local names, seen = type(checked.key) == "table" and checked.key or { checked.key }, {}
+   if #M.key_columns(checked) == 0 or #names > KEY_COLUMNS_MAX then
+      options.fail("%s: key is a column's name, or a list of 1 to %d", what, KEY_COLUMNS_MAX)
+   end
+   for _, name in ipairs(names) do
+      check_name(what, "key", name, declared)
+      if seen[name] or name == checked.value then
+         options.fail("%s: %q is named twice in key and value", what, name)
+      end
+      seen[name] = true
+   end
+end
+
+---@param what string
+---@param units table
+---@param declared table?
+local function check_units(what, units, declared)
+   for _, name in ipairs(sorted_keys(units)) do
+      check_name(what, "units", name, declared)
+      local _, allowed = options.check_value(UNIT, units[name])
+      if allowed then
+         options.fail("%s: units: the unit of %s is %s", what, name, allowed)
+      elseif IS_BOUND[name] then
+         options.fail("%s: units: %s needs no unit; remove it", what, name)
+      elseif declared and (declared[name].type or "time") ~= "time" then
+         options.fail('%s: units: %s needs the type "time" in columns', what, name)
+      end
+   end
+end
+
+---@param what string
+---@param checked table
+local function check_marks(what, checked)
+   local separator, null = checked.separator or ",", checked.null or ""
+   if #separator == 0 or #separator > 4 or separator:find('["\r\n%z]')
+      or quote(separator):find("\\x", 1, true) then
+      options.fail("%s: separator is one to four bytes of UTF-8, without a quote or line end", what)
+   elseif #null > 64 or null:find('["\r\n%z]') or null:find(separator:sub(1, 1), 1, true) then
+      options.fail("%s: null is up to 64 bytes, without a quote, a line end or the separator", what)
+   end
+end
+
+--- Refuse these options for other formats, and wrong ones.
+---@param what string the output, for messages
+---@param checked table its options
+function M.check(what, checked)
+   for _, name in ipairs(sorted_keys(OPTIONS)) do
+      local is_csv = OPTIONS[name].is_csv
+      local is_known = checked.format == "csv" or checked.format == "parquet" and not is_csv
+      if checked[name] ~= nil and not is_known then
+         options.fail('%s: %s needs format = "csv"%s', what, name, is_csv and "" or ' or "parquet"')
+      end
+   end
+   local declared = checked.columns and check_columns(what, checked.columns)
+   if checked.key ~= nil then check_key(what, checked, declared) end
+   if checked.value then check_name(what, "value", checked.value, declared) end
+   if checked.units then check_units(what, checked.units, declared) end
+   check_marks(what, checked)
+end
+
+--- The columns that are known before the first row, in their order.
+---@param checked table
+---@param rows table as for M.text
+---@return table[]
+local function first_columns(checked, rows)
+   local list, by_name = list_columns(checked.columns or {}) or {}, {}
+   for _, column in ipairs(list) do by_name[column.name] = column end
+   --- A column that `columns` lacks is not added, unless it is forced.
+   local function find(name, is_forced)
+      if not by_name[name] and (is_forced or not checked.columns) then
+         by_name[name] = { name = name }
+         list[#list + 1] = by_name[name]
+      end
+      return by_name[name] or {}
+   end
+   for _, name in ipairs(rows.leave_out or {}) do
+      check_name(checked.format, "partition_by", name)
+      find(name, true).is_left_out = true
+   end
+   if rows.keyed then
+      for i, name in ipairs(M.key_columns(checked)) do find(name).key = i end
+   end
+   if rows.windowed then
+      local first, last = find("window_start"), find("window_end")
+      first.unit, first.is_bound, last.unit, last.is_bound = "ms", true, "ms", true
+   end
+   if checked.value then find(checked.value) end
+   for _, name in ipairs(sorted_keys(checked.units or {})) do
+      find(name).unit = checked.units[name]
+   end
+   return list
+end
+
+--- The column of values without fields: the only one that is left, or else "value".
+---@param checked table
+---@param columns table[]
+---@return string name  empty if none is left
+local function value_column(checked, columns)
+   if checked.value or not checked.columns then return checked.value or "value" end
+   local left = {}
+   for _, column in ipairs(columns) do
+      if not (column.key or column.is_bound or column.is_left_out) then
+         left[#left + 1] = column.name
+      end
+   end
+   return #left > 1 and "value" or left[1] or ""
+end
+
+---@param name string
+---@param is_set any
+---@return string
+local function flag(name, is_set)
+   return is_set and (',"%s":true'):format(name) or ""
+end
+
+---@param column table
+---@param format string
+---@return string
+local function column_text(column, format)
+   -- A string takes any value, so CSV has no types to learn.
+   local given = column.type or column.unit and "time" or format == "csv" and "string"
+   return ('{"name":%s,"type":"%s"'):format(quote(column.name), given or "open")
+      .. (column.unit and (',"unit_ns":%.0f'):format(UNIT_NS[column.unit]) or "")
+      .. (column.key and ',"key":' .. column.key or "")
+      .. flag("typed", given) .. flag("left_out", column.is_left_out) .. "}"
+end
+
+--- The text of the schema before its first row.
+---@param checked table options that M.check has taken
+---@param rows {keyed: boolean?, windowed: boolean?, leave_out: string[]?} leave_out: the columns
+---       that are in a file's path, and not in the file
+---@return string
+function M.text(checked, rows)
+   local format, columns, texts, written = checked.format, first_columns(checked, rows), {}, 0
+   for i, column in ipairs(columns) do
+      texts[i] = column_text(column, format)
+      written = written + (column.is_left_out and 0 or 1)
+   end
+   if #columns > COLUMNS_MAX then
+      options.fail("%s: a file has at most %d columns, not %d", format, COLUMNS_MAX, #columns)
+   elseif checked.columns and written == 0 then
+      options.fail("%s: columns needs a column besides those of partition_by", format)
+   end
+   return ('{"format":"%s"'):format(format) .. flag("keyed", rows.keyed)
+      .. flag("fixed", checked.columns) .. flag("has_value", checked.value)
+      .. flag("header", format == "csv" and checked.header ~= false)
+      .. flag("formulas", checked.formulas)
+      .. (',"separator":%s,"null":%s,"value":%s,"columns":[%s]}'):format(
+         quote(checked.separator or ","), quote(checked.null or ""),
+         quote(value_column(checked, columns)), table.concat(texts, ","))
+end
+
+--- A function that raises an error for a row of JSON that does not fit the schema.
+---@param text string of M.text
+---@return fun(pointer: ffi.cdata*, size: integer)? nil if the schema has something to learn
+function M.make_check(text)
+   local check = C.mill_table_check_create(text, #text)
+   if check == nil then return nil end
+   ffi.gc(check, C.mill_table_check_destroy)
+   return function(pointer, size)
+      local why = C.mill_table_check_row(check, pointer, size)
+      if why ~= nil then error(ffi.string(why), 0) end
+   end
+end
+
+return M
