@@ -15,6 +15,7 @@
     X(to_http, http)                                                                               \
     X(to_kafka, kafka)                                                                             \
     X(to_metrics, chart)                                                                           \
+    X(to_mqtt, mqtt)                                                                               \
     X(to_postgres, table)                                                                          \
     X(to_redis, redis)                                                                             \
     X(to_remote_files, lines)                                                                      \

@@ -15,6 +15,7 @@ static const struct {
     {"listen", &receive_listen}, {"program", &receive_program},
     {"socket", &receive_socket}, {"stdin", &receive_stdin},
     {"syslog", &receive_syslog}, {"webhook", &receive_webhook},
+    {"mqtt", &receive_mqtt},
 };
 
 static const struct receiver_ops *find(const char *kind)

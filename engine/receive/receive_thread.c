@@ -20,11 +20,22 @@ static void tell(struct receive_thread *t)
     uv_async_send(&t->base.all->heard);
 }
 
+/* @locks lock */
+static bool has_room(const struct receive_thread *t)
+{
+    return !t->is_held && receiver_log_text_end(t->base.log) - t->handed < t->base.all->unread_max;
+}
+
+static struct timespec time_after(int64_t ms)
+{
+    int64_t us = clock_elapsed_us() + ms * 1000;
+    return (struct timespec){us / 1000000, us % 1000000 * 1000};
+}
+
 bool receive_thread_wait_for_room(struct receive_thread *t)
 {
     LOCKED(&t->lock);
-    while (!t->stop_wanted && (t->is_held || receiver_log_text_end(t->base.log) - t->handed >=
-                                                 t->base.all->unread_max)) {
+    while (!t->stop_wanted && !has_room(t)) {
         pthread_cond_wait(&t->changed, &t->lock);
     }
     return !t->stop_wanted;
@@ -32,8 +43,7 @@ bool receive_thread_wait_for_room(struct receive_thread *t)
 
 static bool wait_ms(struct receive_thread *t, int64_t ms, bool ends_with_commit)
 {
-    int64_t until_us = clock_elapsed_us() + ms * 1000;
-    struct timespec until = {until_us / 1000000, until_us % 1000000 * 1000};
+    struct timespec until = time_after(ms);
     LOCKED(&t->lock);
     uint64_t commits = t->commits;
     int rc = 0;
@@ -69,11 +79,11 @@ void receive_thread_end_input(struct receive_thread *t, const struct error *faul
 }
 
 /* The log did not take something. @return true: try again */
-static bool bear(struct receive_thread *t, const struct error *e)
+static bool bear(struct receive_thread *t, const struct error *e, int64_t ms)
 {
     bool is_full = e->code == MILL_ELIMIT || e->code == MILL_ENOSPC;
     report(t, is_full ? &t->blocked : &t->failed, e);
-    return is_full && wait_ms(t, BACKOFF_DISK_FULL_MS, true);
+    return is_full && wait_ms(t, ms, true);
 }
 
 bool receive_thread_take(struct receive_thread *t, struct slice bytes)
@@ -85,7 +95,7 @@ bool receive_thread_take(struct receive_thread *t, struct slice bytes)
     t->connection = t->connection != NULL ? t->connection : line_receiver_begin(lines);
     while (line_receiver_take(lines, t->connection, bytes.data, bytes.size, &taken, &e) != 0 ||
            line_receiver_save(lines, &e) != 0) {
-        if (!bear(t, &e)) {
+        if (!bear(t, &e, BACKOFF_DISK_FULL_MS)) {
             return false;
         }
         bytes = (struct slice){bytes.data + taken, bytes.size - taken};
@@ -100,7 +110,7 @@ bool receive_thread_put(struct receive_thread *t, struct slice lines, struct sli
     struct error e = {0};
     t->connection = t->connection != NULL ? t->connection : line_receiver_begin(t->base.lines);
     while (line_receiver_put(t->base.lines, t->connection, lines, bookmark, &e) != 0) {
-        if (!bear(t, &e)) {
+        if (!bear(t, &e, BACKOFF_DISK_FULL_MS)) {
             return false;
         }
     }
@@ -108,11 +118,35 @@ bool receive_thread_put(struct receive_thread *t, struct slice lines, struct sli
     return true;
 }
 
+static bool has_room_within(struct receive_thread *t, int64_t ms)
+{
+    struct timespec until = time_after(ms);
+    LOCKED(&t->lock);
+    for (int rc = 0; rc == 0 && !t->stop_wanted && !has_room(t);) {
+        rc = pthread_cond_clockwait(&t->changed, &t->lock, CLOCK_MONOTONIC, &until);
+    }
+    return has_room(t);
+}
+
+int receive_thread_offer(struct receive_thread *t, struct received_record *record,
+                         struct slice bytes, int64_t ms)
+{
+    struct error e = {0};
+    if (!has_room_within(t, ms)) {
+        return t->stop_wanted ? MILL_ESTOPPED : MILL_ELIMIT;
+    }
+    if (receiver_log_append(t->base.log, record, bytes.data, bytes.size, &e) != 0) {
+        return bear(t, &e, ms) ? MILL_ELIMIT : MILL_ESTOPPED;
+    }
+    report(t, &t->blocked, &e);
+    return 0;
+}
+
 bool receive_thread_end_connection(struct receive_thread *t)
 {
     struct error e = {0};
     while (t->connection != NULL && line_receiver_end(t->base.lines, t->connection, &e) != 0) {
-        if (!bear(t, &e)) {
+        if (!bear(t, &e, BACKOFF_DISK_FULL_MS)) {
             return false;
         }
     }

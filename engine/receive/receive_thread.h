@@ -14,7 +14,7 @@ struct receive_thread {
     struct receiver base;
     pthread_t thread;
     struct line_connection *connection; /**< the thread's; NULL before its first bytes */
-    atomic_bool stop_wanted;            /**< is set under the lock, and may be read without */
+    atomic_bool stop_wanted;            /**< may be read without the lock */
 
     pthread_mutex_t lock; /**< over all that follows */
     pthread_cond_t changed;
@@ -47,6 +47,10 @@ bool receive_thread_sleep(struct receive_thread *t, int64_t ms);
 bool receive_thread_take(struct receive_thread *t, struct slice bytes);
 /** The same for whole lines, as line_receiver_put takes them. */
 bool receive_thread_put(struct receive_thread *t, struct slice lines, struct slice bookmark);
+/** Append a record, for a thread that has other work while there is no room.
+ *  @return 0; MILL_ELIMIT: there was none for about so long; MILL_ESTOPPED, which is as `false` */
+int receive_thread_offer(struct receive_thread *t, struct received_record *record,
+                         struct slice bytes, int64_t ms);
 bool receive_thread_end_connection(struct receive_thread *t);
 /** Nothing more will come. @param fault  see struct receiver */
 void receive_thread_end_input(struct receive_thread *t, const struct error *fault);

@@ -55,6 +55,7 @@ struct receiver_ops {
 extern const struct receiver_ops receive_flume;
 extern const struct receiver_ops receive_http_stream;
 extern const struct receiver_ops receive_listen;
+extern const struct receiver_ops receive_mqtt;
 extern const struct receiver_ops receive_program;
 extern const struct receiver_ops receive_socket;
 extern const struct receiver_ops receive_stdin;

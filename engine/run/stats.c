@@ -335,7 +335,8 @@ static void pack_source(struct stats *s, const struct driver *d, uint32_t index,
     struct source_count left = {.unread = unread, .unread_max = PARTITIONS_MAX};
     source_count(source, &left);
     struct outage down;
-    mill_pack_map(b, left.has_messages ? 14 : 12);
+    bool has_session = g->sources[index].is_received && g->sources[index].has_messages;
+    mill_pack_map(b, 12u + (left.has_messages ? 2 : 0) + (has_session ? 2 : 0));
     pack_text(b, "source", g->operators[g->sources[index].operator_id].label);
     pack_text(b, "id", stats_id(s, d->job, g->sources[index].operator_id));
     pack_number(b, "up", !left.is_cut_off && !source_find_outage(source, &down));
@@ -349,6 +350,10 @@ static void pack_source(struct stats *s, const struct driver *d, uint32_t index,
                          count_doubted(d, index, REASON_ENCODING)));
     pack_number(b, "stray", (double)count_doubted(d, index, REASON_STRAY));
     pack_number(b, "guessed_times", (double)count_doubted(d, index, REASON_TIME));
+    if (has_session) {
+        pack_number(b, "lost_connections", (double)left.lost_connections);
+        pack_number(b, "lost_sessions", (double)left.lost_sessions);
+    }
     if (left.has_messages) {
         pack_number(b, "lag", (double)left.lag);
         pack_name(b, "connected");

@@ -30,13 +30,15 @@ struct source_count {
     uint64_t bytes;          /**< of them */
     uint64_t received_bytes; /**< of receiver logs */
     uint64_t files_done;
-    uint64_t unreadable;      /**< files that cannot be opened or unpacked... */
-    uint64_t last_unreadable; /**< ...and the partition of one */
-    uint64_t escaped;         /**< records whose bytes a receiver had to write as \xe9 */
-    uint64_t refused;         /**< times that a receiver did not take input */
-    bool has_messages;        /**< a source reads topics... */
-    uint64_t lag;             /**< ...which have so many offsets left... */
-    bool is_cut_off;          /**< ...or more, since the brokers do not answer */
+    uint64_t unreadable;       /**< files that cannot be opened or unpacked... */
+    uint64_t last_unreadable;  /**< ...and the partition of one */
+    uint64_t escaped;          /**< records whose bytes a receiver had to write as \xe9 */
+    uint64_t refused;          /**< times that a receiver did not take input */
+    uint64_t lost_connections; /**< to a broker of MQTT... */
+    uint64_t lost_sessions;    /**< ...and sessions with it */
+    bool has_messages;         /**< a source reads topics... */
+    uint64_t lag;              /**< ...which have so many offsets left... */
+    bool is_cut_off;           /**< ...or more, since the brokers do not answer */
 };
 
 /** Call these through the source_...() of the same name. The comments say what NULL means. */

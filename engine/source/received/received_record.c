@@ -45,7 +45,7 @@ bool received_record_decode(const char head[RECEIVED_HEADER_BYTES], struct recei
         .note = {NULL, bytes_get_u16(head + AT_NOTE_SIZE)},
         .is_bookmark = (head[AT_FLAGS] & FLAG_BOOKMARK) != 0,
     };
-    return kind >= RECEIVED_LINES && kind <= RECEIVED_PART && r->size <= RECEIVED_BYTES_MAX;
+    return kind >= RECEIVED_LINES && kind <= RECEIVED_MESSAGES && r->size <= RECEIVED_BYTES_MAX;
 }
 
 bool received_record_is_whole(const char head[RECEIVED_HEADER_BYTES], const void *bytes,

@@ -30,6 +30,7 @@ enum received_kind {
     RECEIVED_CROWDED,   /**< the beginning of a line for which there was no room: a dead letter */
     RECEIVED_TOO_LONG,  /**< the beginning of a line longer than a record may be: a dead letter */
     RECEIVED_PART,      /**< a part of an unfinished line; it has no text */
+    RECEIVED_MESSAGES,  /**< whole messages (received_message.h), or none */
 };
 
 #define RECEIVED_HEADER_BYTES   40

@@ -1,6 +1,6 @@
 /*
  * Reading a block of a receiver log: the lines that begin in [start, end) of its text. Broken lines
- * and those that are too long are pieces of their own.
+ * and those that are too long are pieces of their own. Messages are read like lines.
  *
  * Pieces are cut at multiples of LIMIT_CHUNK_BYTES of the text, so they do not depend on how the
  * text arrived; only many requests with headers end one earlier. No line is in two records.
@@ -11,6 +11,7 @@
 #include "base/check.h"
 #include "base/memory.h"
 #include "source/reader.h"
+#include "source/received/received_message.h"
 #include "source/received/received_record.h"
 #include "source/received/receiver_log.h"
 #include "source/received/receiver_scan.h"
@@ -51,6 +52,7 @@ struct receiver_reader {
     uint32_t sender_count;
     uint32_t sender_capacity;
     struct buffer requests; /* of the senders */
+    struct messages messages;
     struct source_done done;
 };
 
@@ -62,6 +64,7 @@ static struct receiver_reader *of(struct source_reader *r)
 static void init(struct source_reader *base)
 {
     received_walk_init(&of(base)->walk);
+    messages_init(&of(base)->messages);
     buffer_init(&of(base)->joined, PIECE_BYTES_MAX);
     buffer_init(&of(base)->requests, REQUESTS_BYTES + 2 * RECEIVED_NOTE_BYTES_MAX);
 }
@@ -81,6 +84,7 @@ static void deinit(struct source_reader *base)
     received_walk_deinit(&r->walk);
     buffer_deinit(&r->joined);
     buffer_deinit(&r->requests);
+    messages_deinit(&r->messages);
     memory_free(r->senders);
 }
 
@@ -222,6 +226,7 @@ static const char *explain(struct receiver_reader *r)
         return r->fault;
     case RECEIVED_LINES:
     case RECEIVED_PART:
+    case RECEIVED_MESSAGES:
         break;
     }
     return NULL;
@@ -248,7 +253,8 @@ static void forget_senders(struct receiver_reader *r)
     }
 }
 
-/* Take the next record: its lines go into `left`; anything else becomes the next piece. */
+/* Take the next record: its lines or messages go into `left`; anything else becomes the next piece.
+ */
 static int load(struct receiver_reader *r, struct error *e)
 {
     struct slice bytes;
@@ -262,6 +268,9 @@ static int load(struct receiver_reader *r, struct error *e)
         r->left = bytes;
         r->left_at = r->record.text + (size - bytes.size);
         note_sender(r);
+    } else if (r->record.kind == RECEIVED_MESSAGES) {
+        r->left = bytes;
+        r->left_at = r->record.text;
     } else if (r->record.text >= r->block.start) {
         r->has_special = true;
         r->special = (struct source_piece){
@@ -282,7 +291,7 @@ static int join_lines(struct receiver_reader *r, struct slice first, uint64_t at
     while (rc == 0 && at + r->joined.size < to && !r->has_special &&
            r->requests.size < REQUESTS_BYTES) {
         rc = load(r, e);
-        if (rc != 0 || r->has_special) {
+        if (rc != 0 || r->record.kind != RECEIVED_LINES) {
             break;
         }
         struct slice more = take(r, to);
@@ -310,6 +319,39 @@ static int give_lines(struct receiver_reader *r, struct source_piece *piece, str
     return give(r, &lines, piece);
 }
 
+/* Give a chunk of messages. @return also 0: none of `left` begins in the block */
+static int give_messages(struct receiver_reader *r, struct source_piece *piece, struct error *e)
+{
+    struct messages *chunk = &r->messages;
+    int rc = 0;
+    messages_clear(chunk);
+    chunk->topic = (struct slice){"", 0};
+    chunk->partition = -1; /* each has its topic as its key */
+    while (rc == 0 && r->record.kind == RECEIVED_MESSAGES && position(r) < r->block.end &&
+           !messages_are_full(chunk)) {
+        struct message m;
+        if (r->left.size == 0) {
+            rc = load(r, e);
+            continue;
+        }
+        if (!received_message_next(&r->left, &m)) {
+            return fail(r, MILL_ECORRUPT, e);
+        }
+        m.offset = r->left_at;
+        r->left_at = r->record.text + r->record.size - r->left.size;
+        if (m.offset >= r->block.start) {
+            messages_add(chunk, &m);
+            r->done.bytes += r->left_at - m.offset;
+            r->done.next = r->left_at;
+        }
+    }
+    if (rc != 0 || chunk->count == 0) {
+        return rc;
+    }
+    *piece = (struct source_piece){.offset = chunk->entries[0].offset, .messages = chunk};
+    return 1;
+}
+
 static int next(struct source_reader *base, struct source_piece *piece, struct error *e)
 {
     struct receiver_reader *r = of(base);
@@ -327,10 +369,10 @@ static int next(struct source_reader *base, struct source_piece *piece, struct e
         if (position(r) >= r->block.end) {
             return 0;
         }
-        if (r->left.size > 0) {
+        if (r->left.size > 0 && r->record.kind == RECEIVED_LINES) {
             return give_lines(r, piece, e);
         }
-        rc = load(r, e);
+        rc = r->left.size > 0 ? give_messages(r, piece, e) : load(r, e);
     }
     return rc;
 }

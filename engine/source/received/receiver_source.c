@@ -31,6 +31,8 @@ struct receiver_source {
     bool is_blocked;  /* there is no room for more before a commit */
     uint64_t escaped; /* records, since it was opened */
     uint64_t refused; /* requests, messages and clients, since then */
+    _Atomic uint64_t lost_connections;
+    _Atomic uint64_t lost_sessions;
 
     struct receiver_committed committed;
     struct receiver_committed next; /* what the running epoch will commit */
@@ -371,6 +373,12 @@ void receiver_source_count_refused(struct source *s)
     of(s)->refused++;
 }
 
+void receiver_source_count_lost(struct source *s, uint64_t connections, uint64_t sessions)
+{
+    of(s)->lost_connections += connections;
+    of(s)->lost_sessions += sessions;
+}
+
 uint64_t receiver_source_handed(const struct source *s)
 {
     return of_const(s)->at;
@@ -398,6 +406,8 @@ static void count(const struct source *base, struct source_count *count)
     count->received_bytes += left;
     count->escaped += s->escaped;
     count->refused += s->refused;
+    count->lost_connections += s->lost_connections;
+    count->lost_sessions += s->lost_sessions;
     source_count_unread(count, &(struct source_unread){0, s->committed.text, .bytes = left});
 }
 

@@ -44,5 +44,8 @@ void receiver_source_count_escaped(struct source *s, uint64_t records);
 /** Input was not taken. */
 void receiver_source_count_refused(struct source *s);
 
+/** Connections to a broker, or sessions with it, were lost. @thread any */
+void receiver_source_count_lost(struct source *s, uint64_t connections, uint64_t sessions);
+
 /** The text was handed out up to here. */
 uint64_t receiver_source_handed(const struct source *s);

@@ -13,7 +13,7 @@ local WAIT_MS = 5000
 local MIXED = "the lines of its clients are mixed; let them send each record as one line of JSON"
 local CANNOT = {
    listen = MIXED, flume = "each event is a record", kafka = "each message is a record",
-   ["mill.table"] = "each row has a key",
+   mqtt = "each message is a record", ["mill.table"] = "each row has a key",
 }
 
 --- Add the options to those of a source.

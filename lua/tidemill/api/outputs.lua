@@ -12,7 +12,7 @@
 ---     fn         the script's function that gets the rows, and gets_batches
 ---     make_writer  makes the function that writes a row, if its format is its own
 ---     needs_pairs  the option that does not work with records, for the message
----     follow     is called with the node whose rows the output gets
+---     follow     is called with the node whose rows the output gets, and the job's nodes
 ---     takes_slices  that function can take the bytes of a source instead of strings
 local files = require "tidemill.api.outputs.files"
 local options = require "tidemill.api.options"
@@ -30,6 +30,7 @@ local METHODS = {
    to_http = require "tidemill.api.outputs.http",
    to_kafka = require "tidemill.api.outputs.kafka",
    to_metrics = require "tidemill.api.outputs.metrics",
+   to_mqtt = require "tidemill.api.outputs.mqtt",
    to_postgres = sql.to_postgres,
    to_redis = require "tidemill.api.outputs.redis",
    to_sqlite = sql.to_sqlite,
@@ -47,7 +48,7 @@ function M.install(Stream, add)
             options.fail("%s: %s needs pairs; make them with map_to_pair", name, node.needs_pairs)
          end
          node.kind, node.output = name, true
-         if node.follow then node.follow(self.node) end
+         if node.follow then node.follow(self.node, self.job.nodes) end
          return add(self, node)
       end
    end

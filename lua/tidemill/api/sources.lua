@@ -31,6 +31,7 @@ local METHODS = {
    http_stream = require "tidemill.api.sources.http_stream",
    kafka = require "tidemill.api.sources.kafka",
    listen = sockets.listen,
+   mqtt = require "tidemill.api.sources.mqtt",
    program = require "tidemill.api.sources.program",
    queue_stream = require "tidemill.api.sources.queue",
    rate_stream = require "tidemill.api.sources.rate",

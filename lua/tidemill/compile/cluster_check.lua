@@ -28,6 +28,7 @@ local ALL_PAIRS = ':map_to_pair(function(k, v) return "all", { k, v } end)'
 --- Outputs that promise no more than "at least once" in a job that runs alone, either.
 local AT_LEAST_ONCE = {
    for_each_batch = true, print = true, to_dashboard = true, to_http = true, to_metrics = true,
+   to_mqtt = true,
    to_stdout = true,
 }
 
@@ -101,6 +102,8 @@ local function check_output(node, cluster)
    end
    if node.kind == "to_kafka" then
       check_to_kafka(node, cluster)
+   elseif node.kind == "to_mqtt" and node.settings.client_id then
+      refuse(node, "instances with one id would throw each other out; remove client_id")
    elseif not AT_LEAST_ONCE[node.kind] then
       refuse(node, "only to_kafka can write exactly once; write to a topic, and let a job without "
          .. "cluster copy it with %s", node.kind)

@@ -9,10 +9,12 @@ local M = {}
 
 local STREAM = "tidemill.Stream"
 local KAFKA_SECTIONS = { kafka = "Reading", to_kafka = "Writing" }
+local MQTT_SECTIONS = { mqtt = "Reading", to_mqtt = "Writing" }
 local ORIGIN = "{ source: string, offset: integer, file?: string, line?: integer, "
    .. "client?: integer, batch?: integer, topic?: string, partition?: integer, key?: string, "
    .. "timestamp?: integer, headers?: table<string, string>, query?: table<string, string>, "
-   .. "subject?: string }"
+   .. "subject?: string, qos?: integer, retained?: boolean, properties?: table<string, string>, "
+   .. "content_type?: string, response_topic?: string, correlation_data?: string }"
 
 -- Types of parameters by their names, and arguments with which a call comes to check its options.
 local FUNCTION = "function|tidemill.Native"
@@ -80,6 +82,8 @@ local function find_option(topics, name, method, page, other_page)
    local function find_on(wanted) return find(wanted, method) or find(wanted) end
    local section = KAFKA_SECTIONS[method]
    local entry = section and (find("kafka.md", section) or find("kafka.md", "Avro"))
+      or MQTT_SECTIONS[method]
+      and (find("mqtt.md", MQTT_SECTIONS[method]) or find("mqtt.md", "Connecting"))
       or find_on(page) or find_on(other_page) or find("backlogs.md")
    return entry and entry.text or ""
 end

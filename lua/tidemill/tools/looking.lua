@@ -179,6 +179,10 @@ local function print_sources(sources)
       if (s.guessed_times or 0) > 0 then
          printing.line(("%s: times that were guessed: %s"):format(s.source, count(s.guessed_times)))
       end
+      if (s.lost_connections or 0) + (s.lost_sessions or 0) > 0 then
+         printing.line(("%s: lost connections: %s; lost sessions: %s"):format(s.source,
+            count(s.lost_connections), count(s.lost_sessions)))
+      end
       if (s.refused or 0) > 0 then
          printing.line(("%s: times that input was refused: %s"):format(s.source, count(s.refused)))
       end

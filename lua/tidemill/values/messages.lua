@@ -62,9 +62,25 @@ local function add_request(control, origin)
    return origin
 end
 
+--- The partition of messages of MQTT. Their key is their topic, and their headers are the other
+--- fields of their origin (engine/receive/mqtt/inbox.h).
+M.NO_PARTITION = -1
+
+local function add_mqtt(origin)
+   origin.topic = key_text()
+   local headers = found.headers
+   local fields = headers.len > 0 and records.msgpack.decode(str(headers.ptr, headers.len)) or {}
+   origin.qos, origin.retained = fields.qos, fields.retained == true
+   origin.content_type, origin.response_topic = fields.content_type, fields.response_topic
+   origin.correlation_data = fields.correlation_data
+   origin.properties = fields.properties or setmetatable({}, values.OBJECT)
+   return origin
+end
+
 --- Add the fields of the running record's message or request to what mill.origin() returns.
 function M.add_origin(control, origin)
    if not C.mill_message_get(control, found) then return add_request(control, origin) end
+   if found.partition == M.NO_PARTITION then return add_mqtt(origin) end
    origin.topic, origin.partition = str(found.topic.ptr, found.topic.len), found.partition
    origin.timestamp = found.time_ms >= 0 and found.time_ms or nil
    origin.key = key_text()

@@ -10,6 +10,7 @@
 --- The last three have the `line` of the script, and may have a `tolerance`.
 local given_answers = require "tidemill.api.given_answers"
 local migration = require "tidemill.api.migration"
+local messages = require "tidemill.values.messages"
 local options = require "tidemill.api.options"
 local plans = require "tidemill.compile.plan"
 local records = require "tidemill.values.records"
@@ -89,6 +90,12 @@ local MESSAGE = {
    timestamp = { type = "integer" }, topic = { type = "string" }, query = { type = "table" },
    partition = { type = "integer", max = 2 ^ 31 - 1 }, subject = { type = "string" },
 }
+local OF_MQTT = {
+   qos = { type = "integer", max = 2 }, retained = { type = "boolean" },
+   properties = { type = "table" }, content_type = { type = "string" },
+   response_topic = { type = "string" }, correlation_data = { type = "string" },
+}
+for name, spec in pairs(OF_MQTT) do MESSAGE[name] = spec end
 local Message = {}
 
 --- A record for t:input with all that a message of Kafka has, or a request to a webhook. Without a
@@ -147,15 +154,42 @@ local function request_of(node, record)
    }
 end
 
+--- A message of MQTT, in the form that values/messages.lua describes.
+local function mqtt_message_of(node, record)
+   if getmetatable(record) ~= Message then record = { value = record } end
+   local fields = { qos = node.settings.qos }
+   for name, value in pairs(record) do
+      if OF_MQTT[name] then
+         fields[name] = value
+      elseif name ~= "value" and name ~= "topic" then
+         options.fail("t:input: a message of MQTT has no %s", name)
+      end
+   end
+   local properties = texts_of("properties", record.properties, tostring)
+   fields.properties = next(properties) and properties
+   return {
+      value = record.value == nil and "" or line_of(node, record.value), headers = fields,
+      key = record.topic or node.messages.topic, partition = messages.NO_PARTITION,
+   }
+end
+
+local function refuse_mqtt_fields(record)
+   for name in pairs(getmetatable(record) == Message and record or {}) do
+      if OF_MQTT[name] then options.fail("t:input: only a message of MQTT has %s", name) end
+   end
+end
+
 --- Add records to the next batch of a source; input() is for jobs with one source.
 function Test:input_to(name, ...)
    local source = find_source(self.plan, name)
    local is_text = plans.is_text(self.plan.sources[source])
    local node = self.plan.sources[source].node
    local convert = node.messages and message_of or node.has_requests and request_of or line_of
+   if node.source == "mqtt" then convert = mqtt_message_of end
    for i = 1, select("#", ...) do
       local record = (select(i, ...))
       if record == nil then options.fail("t:input: record %d is nil", i) end
+      if node.source ~= "mqtt" then refuse_mqtt_fields(record) end
       if is_text then record = convert(node, record) end
       table.insert(self.waiting[source], record)
    end
