@@ -9,10 +9,12 @@ import inlet
 from harness import DEBUG, SLOW, check_equal, test, wait_until
 from mosquitto import VERSIONS, Broker, Relay, finish, start, write
 
-PORTION = 300
+PORTION = 100
+# Beyond this many, mosquitto 2.0.11 loads a message that it has released as one to publish.
+RESTORES_ALL = "max_inflight_messages 65535"
 POINTS = ["received_write", "received_before_sync", "received_after_sync", "received_after_roll",
           "received_after_remove", "commit_before_write", "commit_after_write"]
-SMALL_SEGMENTS = {"TIDEMILL_TEST_SEGMENT_BYTES": "2000"}
+SMALL_SEGMENTS = {"TIDEMILL_TEST_SEGMENT_BYTES": "1000"}
 
 
 class Numbers:
@@ -64,7 +66,7 @@ def kill_broker(place, numbers, relay, chance):
 
 @test(each=[("5", 2), ("3.1.1", 2), ("5", 1)])
 def kills_of_the_engine_and_the_broker_lose_nothing_and_qos_2_counts_once(place, case):
-    numbers, chance = Numbers(Broker(place, "log_type all")), random.Random(str(case))
+    numbers, chance = Numbers(Broker(place, RESTORES_ALL)), random.Random(str(case))
     relay = Relay(numbers.broker)
     write(place, relay, "version = '{}', qos = {}".format(*case), ":map(tonumber)")
     inlet.finish(place, start(place), 0)

@@ -52,8 +52,8 @@ def retain_keeps_the_last_null_deletes_and_wrong_topics_are_dead_letters(place):
 
 @test(each=[1, 2])
 def refused_messages_are_kept_and_stop_no_others(place, qos):
-    place.write("rules", "topic readwrite open\n")
-    broker = Broker(place, "max_packet_size 1000", "allow_anonymous true\nacl_file rules")
+    place.write("rules", "topic readwrite open\ntopic readwrite end\n")
+    broker = Broker(place, "max_packet_size 1000\nacl_file rules")
     heard = Subscriber(broker)
     write(place, broker, f"qos = {qos}, format = 'text', " + BY_KEY, PAIRS,
           [["open", "1"], ["closed", "2"], ["open", "3" * 1000], ["open", "4"]])
