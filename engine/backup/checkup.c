@@ -156,6 +156,14 @@ int checkup_backup(const char *path, struct findings *f, struct progress *p, str
     return rc;
 }
 
+int checkup_links(const char *path, struct findings *f, struct progress *p, struct error *e)
+{
+    struct checkup c = {.path = path, .findings = f, .progress = p, .e = e};
+    int rc = read_parts(&c);
+    past_numbers_clear(&c.tables);
+    return rc;
+}
+
 /* --- owners and modes --- */
 
 static bool is_written_in_place(const char *name)

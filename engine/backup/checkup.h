@@ -25,3 +25,5 @@ bool checkup_finds_data(const char *path);
 int checkup_job(const char *path, struct findings *f, struct progress *p, struct error *e);
 /** Of what is to be restored: owners, modes and the past do not count. */
 int checkup_backup(const char *path, struct findings *f, struct progress *p, struct error *e);
+/** Of the links that a job has made for a backup. */
+int checkup_links(const char *path, struct findings *f, struct progress *p, struct error *e);

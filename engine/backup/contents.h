@@ -11,6 +11,7 @@
  *     end 5d0f5b1a7c3e9d24a1b2c3d4e5f60718
  *
  * Checksums are XXH128, as xxh128sum prints them. In texts, `%` and control characters are %XX.
+ * On S3 (bucket.h), a line "piece SHA256" follows for each piece, in the order of the files.
  * Lines of other kinds are skipped, so that a later version can add some.
  *
  * Pure.
@@ -24,8 +25,10 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/hash.h"
+#include "base/text.h"
 
-#define CONTENTS_BYTES_MAX ((size_t)GIB)
+#define CONTENTS_BYTES_MAX    ((size_t)GIB)
+#define CONTENTS_PIECE_DIGITS 64
 
 struct contents_entry {
     char *path; /**< from the backup on */
@@ -43,6 +46,7 @@ struct contents {
     struct contents_entry *entries; /**< by path, so a folder is before what is in it */
     uint32_t count;
     uint32_t capacity;
+    struct texts pieces;
 };
 
 void contents_deinit(struct contents *c);
@@ -55,6 +59,9 @@ void contents_sort(struct contents *c);
 const struct contents_entry *contents_find(const struct contents *c, const char *path);
 /** Of all files. */
 uint64_t contents_bytes(const struct contents *c);
+
+/** Whether a text can be the name of a piece. */
+bool contents_is_piece(const char *name);
 
 /** @return 0, MILL_ELIMIT */
 int contents_encode(const struct contents *c, struct buffer *into);

@@ -9,6 +9,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "backup/bucket_send.h"
 #include "backup/checkup.h"
 #include "backup/files.h"
 #include "backup/series.h"
@@ -302,10 +303,8 @@ static int remove_old(struct making *m, const struct texts *names, struct error 
     return rc == 0 ? 0 : error_prefix(e, "an old backup cannot be removed: ");
 }
 
-static int make_in_series(struct making *m, struct error *e)
+static int begin_in_series(struct making *m, struct error *e)
 {
-    struct texts names = {NULL, 0};
-    OWNED char *inside = text_path(m->o->folder, ".");
     int rc = snapshot_begin(&m->links, m->o->data, m->o->progress, e);
     rc = rc == 0 ? take_links(m, e) : rc;
     if (rc == 0 && m->contents.epoch == 0) { /* it would be the newest, and have nothing */
@@ -314,6 +313,14 @@ static int make_in_series(struct making *m, struct error *e)
                          "has lost its data, bring that back with `tidemill restore`",
                          m->o->data);
     }
+    return rc;
+}
+
+static int make_in_series(struct making *m, struct error *e)
+{
+    struct texts names = {NULL, 0};
+    OWNED char *inside = text_path(m->o->folder, ".");
+    int rc = begin_in_series(m, e);
     files_reach(inside);
     rc = rc == 0 ? open_folder(m, &names, e) : rc;
     OWNED char *name = series_next_name(m->o->job, &names, time(NULL));
@@ -327,12 +334,45 @@ static int make_in_series(struct making *m, struct error *e)
     return rc;
 }
 
+/* --- into a folder of backups on S3 --- */
+
+/* To verify, the links are checked, and the pieces compared with them. That needs no second copy.
+ */
+static int make_in_bucket(struct making *m, struct error *e)
+{
+    const struct make_options *o = m->o;
+    int rc = begin_in_series(m, e);
+    rc = rc == 0 ? files_list(m->links.folder, false, &m->contents, e) : rc;
+    if (rc == 0 && o->verifies) {
+        rc = checkup_links(m->links.folder, &m->made->findings, o->progress, e);
+    }
+    if (rc == 0 && m->made->findings.damaged > 0) {
+        return error_set(
+            e, MILL_ECORRUPT,
+            "there is no new backup: %s is damaged. `tidemill check` tells how to go on", o->data);
+    }
+    struct bucket_send send = {.bucket = o->bucket,
+                               .job = o->job,
+                               .from = m->links.folder,
+                               .keep = o->keep,
+                               .verifies = o->verifies,
+                               .progress = o->progress};
+    rc = rc == 0 ? bucket_send_backup(&send, &m->contents, e) : rc;
+    m->made->path = send.url;
+    m->made->shared_bytes = send.shared_bytes;
+    m->made->removed = send.removed;
+    m->made->others = send.others;
+    return rc;
+}
+
 int make_backup(const struct make_options *o, struct made *made, struct error *e)
 {
     *made = (struct made){.path = NULL};
     struct making m = {.o = o, .made = made, .links = {.lock = -1}};
     progress_begin(o->progress, "copying", 0);
-    int rc = o->job == NULL ? make_single(&m, e) : make_in_series(&m, e);
+    int rc = o->job == NULL      ? make_single(&m, e)
+             : o->bucket != NULL ? make_in_bucket(&m, e)
+                                 : make_in_series(&m, e);
     made->epoch = m.contents.epoch;
     made->bytes = contents_bytes(&m.contents);
     backup_end(&m.links);

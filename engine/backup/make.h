@@ -10,6 +10,7 @@
  */
 #pragma once
 
+#include "backup/bucket.h"
 #include "backup/findings.h"
 #include "backup/progress.h"
 
@@ -20,6 +21,7 @@ struct make_options {
     uint32_t keep;      /**< 0: all */
     bool verifies;
     struct progress *progress;
+    const struct bucket *bucket; /**< `folder` is on S3 (bucket_send.h), and needs `job`; or NULL */
 };
 
 struct made {

@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "backup/bucket_fetch.h"
 #include "backup/checkup.h"
 #include "backup/files.h"
 #include "base/memory.h"
@@ -28,8 +29,8 @@ static int refuse_running(const char *path, struct error *e)
 static int check_places(const struct restore_options *o, struct error *e)
 {
     const char *const paths[] = {o->data, o->backup};
-    struct disk_entry entries[2];
-    for (size_t i = 0; i < 2; i++) {
+    struct disk_entry entries[2] = {0};
+    for (size_t i = 0; i < (o->bucket != NULL ? 1U : 2U); i++) {
         pid_t pid = 0;
         if (lock_file_holder(paths[i], &pid, NULL) == MILL_EREFUSED || pid != 0) {
             return refuse_running(paths[i], e);
@@ -88,8 +89,29 @@ static int make_directory(const struct restore_options *o, struct error *e)
 
 /* --- the copy --- */
 
+static int read_backup(const struct restore_options *o, struct contents *c, struct findings *f,
+                       struct error *e)
+{
+    int rc = checkup_backup(o->backup, f, o->progress, e);
+    if (rc != 0) {
+        return rc;
+    }
+    if (f->damaged > 0) {
+        return error_set(e, MILL_ECORRUPT, "%s is damaged, so nothing is restored", o->backup);
+    }
+    return f->has_contents ? files_read_contents(o->backup, c, e)
+                           : files_list(o->backup, false, c, e);
+}
+
+static int fetch(const struct restore_options *o, const char *to, struct findings *f,
+                 struct error *e)
+{
+    int rc = bucket_fetch(o->bucket, o->backup, to, f, o->progress, e);
+    return rc == 0 && f->damaged > 0 ? error_set(e, MILL_ECORRUPT, "%s is damaged", o->backup) : rc;
+}
+
 /* A data directory that was set aside has no waiting/, by which a start knows a backup. */
-static int copy_in(const struct restore_options *o, struct contents *c, const struct findings *f,
+static int copy_in(const struct restore_options *o, struct contents *c, struct findings *f,
                    struct error *e)
 {
     OWNED char *to = text_path(o->data, RESTORE_NEW);
@@ -100,11 +122,13 @@ static int copy_in(const struct restore_options *o, struct contents *c, const st
                               .has_sums = f->has_contents,
                               .progress = o->progress};
     int rc = disk_make_folder(&disk_real, waiting, e);
-    rc = rc == 0 ? files_copy(&copy, c, e) : rc;
+    if (rc == 0) {
+        rc = o->bucket != NULL ? fetch(o, to, f, e) : files_copy(&copy, c, e);
+    }
     return rc == 0 && o->publishes_again ? restored_ask(to, f->store_id, f->epoch, e) : rc;
 }
 
-static int replace(const struct restore_options *o, struct contents *c, const struct findings *f,
+static int replace(const struct restore_options *o, struct contents *c, struct findings *f,
                    char **aside, struct error *e)
 {
     int lock = -1;
@@ -129,14 +153,7 @@ int restore_backup(const struct restore_options *o, struct findings *findings, c
     *findings = (struct findings){.count = 0};
     *aside = NULL;
     int rc = check_places(o, e);
-    rc = rc == 0 ? checkup_backup(o->backup, findings, o->progress, e) : rc;
-    if (rc == 0 && findings->damaged > 0) {
-        return error_set(e, MILL_ECORRUPT, "%s is damaged, so nothing is restored", o->backup);
-    }
-    if (rc == 0) {
-        rc = findings->has_contents ? files_read_contents(o->backup, &c, e)
-                                    : files_list(o->backup, false, &c, e);
-    }
+    rc = rc == 0 && o->bucket == NULL ? read_backup(o, &c, findings, e) : rc;
     rc = rc == 0 ? make_directory(o, e) : rc;
     rc = rc == 0 ? owner_act(o->data, e) : rc;
     return rc == 0 ? replace(o, &c, findings, aside, e) : rc;

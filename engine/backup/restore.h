@@ -6,6 +6,7 @@
  */
 #pragma once
 
+#include "backup/bucket.h"
 #include "backup/findings.h"
 #include "backup/progress.h"
 
@@ -15,6 +16,7 @@ struct restore_options {
     const char *owner;    /**< whom root gives a new data directory: a name or a number; or NULL */
     bool publishes_again; /**< start/backups/restored.h */
     struct progress *progress;
+    const struct bucket *bucket; /**< `backup` is on S3, so its copy is verified; or NULL */
 };
 
 /** Root acts as the data directory's owner afterwards.

@@ -50,6 +50,12 @@ bool series_is_name(const char *name, const char *job)
                                                   strlen(name) == strlen(job) + STAMP_BYTES));
 }
 
+char *series_job_of(const char *name)
+{
+    check(series_is_name(name, NULL));
+    return memory_copy(name, strlen(name) - STAMP_BYTES);
+}
+
 char *series_next_name(const char *job, const struct texts *names, int64_t now)
 {
     const char *newest = names->count == 0 ? "" : names->items[names->count - 1];

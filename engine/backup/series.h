@@ -19,6 +19,8 @@
 
 /** Whether a name is that of a backup. @param job  NULL: of any */
 bool series_is_name(const char *name, const char *job);
+/** The job in the name of a backup. @owns the caller */
+char *series_job_of(const char *name);
 
 /** Add the names of the backups, the oldest of a job first. @param job  NULL: of all
  *  @return 0, MILL_ENOENT, MILL_EIO */

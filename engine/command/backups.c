@@ -4,6 +4,7 @@
 
 #include <lauxlib.h>
 
+#include "backup/bucket_fetch.h"
 #include "backup/checkup.h"
 #include "backup/files.h"
 #include "backup/make.h"
@@ -12,10 +13,12 @@
 #include "base/memory.h"
 #include "command/comparing.h"
 #include "output/published_epoch.h"
+#include "script/plan_read.h"
 #include "script/values.h"
 #include "start/owner.h"
 
-#define LINE_BYTES 200
+#define LINE_BYTES  200
+#define BUCKET_TYPE "tidemill.bucket"
 
 /* --- the table of options, which is the first argument, and that of the result, on top --- */
 
@@ -34,6 +37,15 @@ static const char *need_text(lua_State *L, const char *name)
     const char *text = get_text(L, name);
     luaL_argcheck(L, text != NULL, 1, name);
     return text;
+}
+
+/* The options keep it alive. @return NULL: there is none */
+static const struct bucket *get_bucket(lua_State *L)
+{
+    lua_getfield(L, 1, "bucket");
+    const struct bucket *b = lua_isnil(L, -1) ? NULL : luaL_checkudata(L, -1, BUCKET_TYPE);
+    lua_pop(L, 1);
+    return b;
 }
 
 static void set_text(lua_State *L, const char *name, const char *text)
@@ -118,6 +130,36 @@ static void end(lua_State *L, int rc, const struct error *e)
 
 /* --- the functions --- */
 
+static int close_bucket(lua_State *L)
+{
+    bucket_close(luaL_checkudata(L, 1, BUCKET_TYPE));
+    return 0;
+}
+
+static int open_bucket(lua_State *L)
+{
+    struct error e = {0};
+    struct arena arena;
+    const char *url = need_text(L, "url");
+    lua_settop(L, 1);
+    arena_init(&arena);
+    const struct settings settings = plan_read_settings(L, &arena);
+    struct bucket *b = lua_newuserdata(L, sizeof *b);
+    int rc = bucket_open(b, url, &settings, comparing_stop_flag(), &e);
+    arena_deinit(&arena);
+    luaL_newmetatable(L, BUCKET_TYPE);
+    lua_pushcfunction(L, close_bucket);
+    lua_setfield(L, -2, "__gc");
+    lua_setmetatable(L, -2);
+    push_result(L, rc, &e);
+    set_flag(L, "is_backup", b->is_one_backup);
+    if (rc == 0) {
+        lua_pushvalue(L, -2);
+        lua_setfield(L, -2, "bucket");
+    }
+    return 1;
+}
+
 static int backup(lua_State *L)
 {
     struct error e = {0};
@@ -125,7 +167,8 @@ static int backup(lua_State *L)
     struct make_options o = {.data = need_text(L, "data"),
                              .folder = need_text(L, "folder"),
                              .job = get_text(L, "job"),
-                             .verifies = values_flag(L, 1, "verify")};
+                             .verifies = values_flag(L, 1, "verify"),
+                             .bucket = get_bucket(L)};
     lua_getfield(L, 1, "keep");
     o.keep = (uint32_t)lua_tointeger(L, -1);
     struct progress progress = begin(L);
@@ -148,8 +191,10 @@ static int check_path(lua_State *L)
     struct findings findings = {.count = 0};
     const char *path = need_text(L, "path");
     struct progress progress = begin(L);
-    int rc = (values_flag(L, 1, "is_backup") ? checkup_backup : checkup_job)(path, &findings,
-                                                                             &progress, &e);
+    const struct bucket *b = get_bucket(L);
+    bool is_backup = values_flag(L, 1, "is_backup");
+    int rc = b != NULL ? bucket_fetch_verify(b, path, &findings, &progress, &e)
+                       : (is_backup ? checkup_backup : checkup_job)(path, &findings, &progress, &e);
     end(L, rc, &e);
     set_findings(L, &findings);
     findings_deinit(&findings);
@@ -163,7 +208,8 @@ static int restore(lua_State *L)
     struct restore_options o = {.backup = need_text(L, "backup"),
                                 .data = need_text(L, "data"),
                                 .owner = get_text(L, "owner"),
-                                .publishes_again = values_flag(L, 1, "publish_again")};
+                                .publishes_again = values_flag(L, 1, "publish_again"),
+                                .bucket = get_bucket(L)};
     struct progress progress = begin(L);
     o.progress = &progress;
     OWNED char *aside = NULL;
@@ -178,7 +224,11 @@ static int list_backups(lua_State *L)
 {
     struct error e = {0};
     struct texts names = {NULL, 0};
-    push_result(L, series_list(need_text(L, "folder"), get_text(L, "job"), &names, &e), &e);
+    const char *job = get_text(L, "job");
+    const struct bucket *b = get_bucket(L);
+    int rc = b != NULL ? bucket_list_backups(b, job, &names, &e)
+                       : series_list(need_text(L, "folder"), job, &names, &e);
+    push_result(L, rc, &e);
     for (uint32_t i = 0; i < names.count; i++) {
         lua_pushstring(L, names.items[i]);
         lua_rawseti(L, -2, (int)i + 1);
@@ -187,9 +237,33 @@ static int list_backups(lua_State *L)
     return 1;
 }
 
+/* Of a list that is damaged or too new nothing is known. Whoever fetches it says why. */
+static int push_origin_in_bucket(lua_State *L, const struct bucket *b, const char *url)
+{
+    struct error e = {0};
+    OWNED_CONTENTS c = {.count = 0};
+    int rc = bucket_read_contents(b, strrchr(url, '/') + 1, &c, &e);
+    push_result(L,
+                rc == MILL_ECORRUPT || rc == MILL_EREFUSED ? 0
+                : rc == MILL_ENOENT                        ? MILL_EINVAL
+                                                           : rc,
+                &e);
+    if (rc == 0) {
+        OWNED char *store = text_format("%016" PRIx64, c.store_id);
+        set_text(L, "from", c.from);
+        set_text(L, "owner", c.owner);
+        set_text(L, "store", store);
+        set_number(L, "batch", c.epoch);
+    }
+    return 1;
+}
+
 static int backup_origin(lua_State *L)
 {
     const char *path = need_text(L, "path");
+    if (get_bucket(L) != NULL) {
+        return push_origin_in_bucket(L, get_bucket(L), path);
+    }
     OWNED_CONTENTS c = {.count = 0};
     uid_t uid = 0;
     bool has_contents = files_read_contents(path, &c, NULL) == 0;
@@ -211,9 +285,13 @@ static int backup_origin(lua_State *L)
 void backups_register(lua_State *L)
 {
     static const luaL_Reg functions[] = {
-        {"backup", backup},    {"backup_origin", backup_origin},
-        {"check", check_path}, {"list_backups", list_backups},
-        {"restore", restore},  {NULL, NULL},
+        {"backup", backup},
+        {"backup_origin", backup_origin},
+        {"check", check_path},
+        {"list_backups", list_backups},
+        {"open_bucket", open_bucket},
+        {"restore", restore},
+        {NULL, NULL},
     };
     luaL_register(L, NULL, functions);
 }

@@ -13,7 +13,10 @@
  *         -> a list of names
  *     engine.backup_origin{path=}
  *         -> from, owner, store: what is known of them; is_data: it is a data directory or a backup
+ *     engine.open_bucket{url=, settings=}                        (backup/bucket.h)
+ *         -> bucket; is_backup: the URL names one, and not a folder of them
  *
+ * The others take that as `bucket`, if the backup or its folder is on S3.
  * With `progress = true` they show a line of progress on a terminal.
  *
  * @thread the main thread

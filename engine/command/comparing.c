@@ -25,6 +25,7 @@ static const int signals[] = {SIGINT, SIGTERM, SIGHUP};
 
 /* A process has one terminal, and one set of signal handlers. */
 static atomic_int received;
+static atomic_bool is_stopped;
 static struct {
     bool is_wanted;
     bool is_shown;
@@ -36,6 +37,12 @@ static struct {
 static void on_signal(int number)
 {
     atomic_store(&received, number);
+    atomic_store(&is_stopped, true);
+}
+
+const atomic_bool *comparing_stop_flag(void)
+{
+    return &is_stopped;
 }
 
 int comparing_check(struct error *e)

@@ -144,7 +144,7 @@ static struct setting read_setting(lua_State *L, struct arena *arena)
 }
 
 /* A table of names and values; a kind without settings has none. */
-static struct settings read_settings(lua_State *L, struct arena *arena)
+struct settings plan_read_settings(lua_State *L, struct arena *arena)
 {
     lua_getfield(L, -1, "settings");
     if (!lua_istable(L, -1)) {
@@ -278,7 +278,7 @@ static void read_side(lua_State *L, struct arena *arena, void *element)
     s->encoding = get_text(L, "encoding", arena);
     const char *key = get_text(L, "key", arena);
     s->key = (struct slice){key, strlen(key)};
-    s->settings = read_settings(L, arena);
+    s->settings = plan_read_settings(L, arena);
     s->format.target = get_text(L, "beside", arena); /* its name, if it is beside the script */
     read_format(L, arena, &s->format);
 }
@@ -296,7 +296,7 @@ static void read_source(lua_State *L, struct arena *arena, void *element)
     s->gives_pairs = values_flag(L, -1, "keyed");
     s->bytes_max = (uint64_t)get_number(L, "bytes_max");
     s->records_max = (uint64_t)get_number(L, "records_max");
-    s->settings = read_settings(L, arena);
+    s->settings = plan_read_settings(L, arena);
     read_format(L, arena, s);
 }
 
@@ -394,7 +394,7 @@ static void read_stage(lua_State *L, struct arena *arena, void *element)
     s->version = (uint16_t)get_u32(L, "version");
     s->migrates = (enum graph_migrates)get_enum(L, "migrates", migrates_words);
     s->migrates_back = (enum graph_migrates)get_enum(L, "migrates_back", migrates_words);
-    s->settings = read_settings(L, arena);
+    s->settings = plan_read_settings(L, arena);
     read_window(L, arena, s);
 }
 
@@ -427,7 +427,7 @@ static void read_output(lua_State *L, struct arena *arena, void *element)
     o->is_keyed = values_flag(L, -1, "keyed");
     o->any_order = values_flag(L, -1, "any_order");
     o->every_ms = (int64_t)get_number(L, "every");
-    o->settings = read_settings(L, arena);
+    o->settings = plan_read_settings(L, arena);
 }
 
 static void read_handler(lua_State *L, struct arena *arena, void *element)
@@ -486,7 +486,7 @@ int plan_read(lua_State *L, struct arena *arena, struct graph *graph, struct err
 {
     *graph = (struct graph){.name = get_text(L, "name", arena)};
     read_options(L, &graph->options);
-    graph->cluster = read_settings(L, arena);
+    graph->cluster = plan_read_settings(L, arena);
     graph->splitters = read_texts(L, "splitters", arena, &graph->splitter_count);
     graph->tee_count = get_u32(L, "tees");
     const struct list lists[] = {

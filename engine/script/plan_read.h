@@ -15,3 +15,6 @@
  * @return 0, or MILL_ELIMIT if the job has too many operators, sources...
  */
 int plan_read(lua_State *L, struct arena *arena, struct graph *graph, struct error *e);
+
+/** The field `settings` of the table on top of the stack, which stays. */
+struct settings plan_read_settings(lua_State *L, struct arena *arena);

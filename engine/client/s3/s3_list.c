@@ -10,6 +10,11 @@ static int fail_page(const struct s3 *c, struct error *e)
     return s3_request_fail(c, NULL, MILL_EFAILED, "the server's list of objects is malformed", e);
 }
 
+static char *whole_prefix(const struct s3 *c, const struct s3_listing *l)
+{
+    return text_format("%s%s", c->address.prefix, l->prefix != NULL ? l->prefix : "");
+}
+
 static bool read_object(struct slice xml, struct s3_object *object)
 {
     OWNED char *size = s3_xml_text(xml, "Size");
@@ -27,12 +32,13 @@ static int tell_entries(const struct s3 *c, const struct s3_listing *listing, st
                         bool are_folders, struct error *e)
 {
     bool is_escaped = s3_xml_is(page, "EncodingType", "url");
+    OWNED char *prefix = whole_prefix(c, listing);
     struct slice xml;
     int rc = 0;
     while (rc == 0 && s3_xml_next(&page, are_folders ? "CommonPrefixes" : "Contents", &xml)) {
         OWNED char *key = s3_xml_key(xml, are_folders ? "Prefix" : "Key", is_escaped);
         struct s3_entry entry = {.is_folder = are_folders};
-        if (key == NULL || !text_starts_with(key, c->address.prefix) ||
+        if (key == NULL || !text_starts_with(key, prefix) ||
             !(are_folders || read_object(xml, &entry.object))) {
             return fail_page(c, e);
         }
@@ -47,7 +53,7 @@ static int ask_page(struct s3 *c, const struct s3_listing *l, const char *token,
 {
     const char *folder = c->address.prefix;
     bool has_start = l->start_after != NULL && token == NULL;
-    OWNED char *prefix = text_format("%s%s", folder, l->prefix != NULL ? l->prefix : "");
+    OWNED char *prefix = whole_prefix(c, l);
     OWNED char *start = has_start ? text_format("%s%s", folder, l->start_after) : NULL;
     OWNED char *size = l->page_size > 0 ? text_format("%" PRIu32, l->page_size) : NULL;
     const struct sigv4_pair query[] = {{"continuation-token", token},

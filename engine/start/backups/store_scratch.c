@@ -100,6 +100,13 @@ int store_scratch_begin(struct store_scratch *s, const char *data_path, const ch
     return rc == 0 ? disk_list(&disk_real, s->original, add_file, &f, e) : rc;
 }
 
+int store_scratch_begin_empty(struct store_scratch *s, struct error *e)
+{
+    *s = (struct store_scratch){.lock = -1};
+    data_folder_init(&s->data, "");
+    return make_folder(s, e);
+}
+
 int store_scratch_open(struct store_scratch *s, struct error *e)
 {
     int rc = store_folder_open_scratch(s->folder, &s->data.store, e);

@@ -23,6 +23,8 @@ struct store_scratch {
  */
 int store_scratch_begin(struct store_scratch *s, const char *data_path, const char *store,
                         struct error *e);
+/** Only the folder, for the caller to fill. @return 0, MILL_EIO */
+int store_scratch_begin_empty(struct store_scratch *s, struct error *e);
 /** @return as data_folder_open_store */
 int store_scratch_open(struct store_scratch *s, struct error *e);
 /** Let a message name the original files in place of the temporary ones. */

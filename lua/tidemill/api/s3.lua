@@ -35,8 +35,8 @@ end
 function M.check_url(what, url)
    local bucket, prefix = url:match("^s3://([^/]*)/*(.-)/*$")
    if not bucket:find("^[%w_-][%w_.-]*$") or prefix:find("%c") then
-      options.fail('%s: write "s3://BUCKET/PREFIX". The server is the option endpoint, and the '
-         .. "keys are access_key_id and secret_access_key", what)
+      options.fail('%s: write "s3://BUCKET/PREFIX". The endpoint and the keys are not a part of '
+         .. "the URL", what)
    end
    return "s3://" .. bucket .. (prefix == "" and "" or "/" .. prefix)
 end
@@ -54,13 +54,19 @@ end
 
 ---@param what string
 ---@param checked table
-local function check_credentials(what, checked)
+local function check_secrets(what, checked)
    for _, name in ipairs { "secret_access_key", "session_token" } do
       if checked[name] and not checked[name]:find("^%${secret:[%w_]+}$") then
          options.fail('%s: %s must be a mill.secret("NAME"), since the data directory keeps the '
             .. "script", what, name)
       end
    end
+end
+
+---@param what string
+---@param checked table
+local function check_credentials(what, checked)
+   check_secrets(what, checked)
    local has_keys = checked.access_key_id or checked.secret_access_key or checked.session_token
    if has_keys and not (checked.access_key_id and checked.secret_access_key) then
       options.fail("%s: give both access_key_id and secret_access_key", what)

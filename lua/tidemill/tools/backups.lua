@@ -1,7 +1,9 @@
 --- `tidemill backup`, `restore` and `check`. Functions return an exit code, and perhaps a message.
+local bucket = require "tidemill.tools.bucket"
 local engine = require "tidemill.engine"
 local finding = require "tidemill.tools.finding"
 local printing = require "tidemill.tools.printing"
+local s3 = require "tidemill.api.s3"
 
 local M = {}
 
@@ -100,6 +102,9 @@ local function print_report(path, result, sorted)
 end
 
 function M.check(options)
+   if s3.is_url(options.job or options.data) then
+      return 2, "check: for a backup on S3, use `tidemill backup --verify`"
+   end
    local result = engine.check { path = options.data, progress = shows_progress(options) }
    if result.error then return result.code, result.error end
    local sorted = sort_findings(options.data, result)
@@ -116,13 +121,18 @@ end
 
 -- --- backup ---
 
---- @param path string a backup, or a folder of them
+--- @param given string a backup, or a folder of them
 ---@param job string? only its own
 ---@return table? paths, the oldest of a job first; or nil, message, exit code
-local function backups_at(path, job)
-   if engine.backup_origin { path = path }.is_data then return { path } end
-   if not engine.is_folder(path) then return nil, "there is no backup in " .. path, 2 end
-   local list = engine.list_backups { folder = path, job = job }
+local function backups_at(options, given, job)
+   local path, err, code = bucket.open(options, given)
+   if not path then return nil, err, code end
+   if options.is_one_backup then return { path } end
+   if not options.bucket then
+      if engine.backup_origin { path = path }.is_data then return { path } end
+      if not engine.is_folder(path) then return nil, "there is no backup in " .. path, 2 end
+   end
+   local list = engine.list_backups { folder = path, job = job, bucket = options.bucket }
    if list.error then return nil, list.error, list.code end
    if not list[1] then
       return nil, ("there is no backup %sin %s"):format(job and "of " .. job .. " " or "", path), 2
@@ -133,7 +143,8 @@ end
 
 --- @return integer exit code
 local function verify_one(path, options)
-   local result = engine.check { path = path, is_backup = true, progress = shows_progress(options) }
+   local result = engine.check { path = path, is_backup = true, bucket = options.bucket,
+      progress = shows_progress(options) }
    log_findings(path, result)
    if result.error or result.damaged > 0 then
       engine.log("error", result.error or path .. " is damaged, and cannot be restored")
@@ -144,7 +155,7 @@ local function verify_one(path, options)
 end
 
 function M.verify(path, options)
-   local list, err, code = backups_at(path)
+   local list, err, code = backups_at(options, path)
    if not list then return code, err end
    local worst, failed = 0, 0
    for _, backup in ipairs(list) do
@@ -159,7 +170,9 @@ local function tell_of_backup(options, made)
    local function tell(text, ...) engine.log("info", text:format(...)) end
    tell("%s is a %sbackup of %s, up to batch %d", made.path, options.verify and "verified " or "",
       options.data, made.batch)
-   if made.shared >= LARGE_BYTES and not options.into then
+   if options.bucket then
+      tell("sent %s of its %s", printing.size(made.bytes - made.shared), printing.size(made.bytes))
+   elseif made.shared >= LARGE_BYTES and not options.into then
       tell("it shares %s with the job by hard links, so damage to these files hits both; --into "
          .. "makes a copy", printing.size(made.shared))
    elseif made.shared >= LARGE_BYTES then
@@ -174,10 +187,19 @@ local function tell_of_backup(options, made)
    end
 end
 
+--- Before the job is opened. @return integer? exit code, and a message, if it cannot be used
+function M.open_target(options)
+   local path, err, code = bucket.open(options, options.into or options.folder)
+   if not path then return code, err end
+   if options.is_one_backup then
+      return 2, ("backup: %s is the name of a backup; give the folder that it is in"):format(path)
+   end
+end
+
 function M.make(options)
    local made = engine.backup { data = options.data, folder = options.into or options.folder,
       job = options.into and name_of(options.data), keep = options.keep, verify = options.verify,
-      progress = shows_progress(options) }
+      bucket = options.bucket, progress = shows_progress(options) }
    log_findings(made.path or options.data, made)
    if made.path then tell_of_backup(options, made) end
    return made.code or 0, made.error
@@ -191,11 +213,14 @@ local function contradiction(options)
    if (options.into or options.folder) == "" then return "backup: the folder's name is empty" end
 end
 
---- Sort the words of `backup`: with --data the only one is the folder.
+--- Sort the words of `backup`: with --data the only one is the folder. On S3 it needs no --into.
 ---@return string? the backup that is only to be verified
 ---@return string? what is wrong
 function M.read_words(options)
    if options.data and not options.folder then options.job, options.folder = nil, options.job end
+   if s3.is_url(options.folder) and not options.into then
+      options.into, options.folder = options.folder, nil
+   end
    local err = contradiction(options)
    if err or options.into or options.folder then return nil, err end
    if not options.verify then
@@ -218,7 +243,9 @@ local function place_new_job(options, origin)
       or engine.real_path(("%s/%s.lua"):format(SERVICE_SCRIPTS, options.job))) then
       options.data = engine.services() .. "/" .. options.job
    end
-   local becomes_service = is_in_services(options.data) and not is_in_services(origin.from)
+   -- On S3 the job's user writes the list, and must not choose as whom a service's scripts run.
+   local becomes_service = is_in_services(options.data)
+      and (options.bucket or not is_in_services(origin.from))
    return becomes_service and SERVICE_USER or origin.owner
 end
 
@@ -266,10 +293,12 @@ end
 
 --- The newest backup may be of a job that began from nothing after its data was lost.
 ---@return string? why none of the list is chosen
-local function refusal_to_choose(folder, list)
-   local seen, newest = {}, {}
+---@return integer? exit code, if it is not 2
+local function refusal_to_choose(options, list)
+   local folder, seen, newest = options.backup, {}, {}
    for i = #list, 1, -1 do
-      local origin = engine.backup_origin { path = list[i] }
+      local origin = engine.backup_origin { path = list[i], bucket = options.bucket }
+      if origin.error then return origin.error, origin.code end
       if origin.store and origin.batch and not seen[origin.store] then
          seen[origin.store] = true
          newest[#newest + 1] = ("%s, up to batch %d"):format(list[i], origin.batch)
@@ -280,23 +309,15 @@ local function refusal_to_choose(folder, list)
       table.concat(newest, "; ")) or nil
 end
 
-function M.restore(options)
-   if not options.job and not options.data then
-      return 2, "restore: name the job, or its data directory with --data"
-   end
-   local ok, err, code = finding.locate(options)
-   if not ok then return code, err end
-   local list
-   list, err, code = backups_at(options.backup, name_of(options.data))
-   if not list then return code, err end
-   err = refusal_to_choose(options.backup, list)
-   if err then return 2, err end
+local function restore_newest(options, list)
    local backup = list[#list]
-   local origin = engine.backup_origin { path = backup }
+   local origin = engine.backup_origin { path = backup, bucket = options.bucket }
+   if origin.error then return origin.code, origin.error end
    local owner = place_new_job(options, origin)
    local before = engine.backup_origin { path = options.data }.store
    local result = engine.restore { backup = backup, data = options.data, owner = owner,
-      publish_again = options.publish_again, progress = shows_progress(options) }
+      publish_again = options.publish_again, bucket = options.bucket,
+      progress = shows_progress(options) }
    log_findings(backup, result)
    if result.error then
       local older = result.damaged > 0 and list[#list - 1]
@@ -305,6 +326,23 @@ function M.restore(options)
    end
    tell_of_restore(options, backup, result, before and origin.store and before ~= origin.store)
    return 0
+end
+
+function M.restore(options)
+   if not options.job and not options.data then
+      return 2, "restore: name the job, or its data directory with --data"
+   end
+   if s3.is_url(options.data or options.job) then
+      return 2, "restore: a job cannot be on S3; write `tidemill restore s3://BUCKET/PREFIX JOB`"
+   end
+   local ok, err, code = finding.locate(options)
+   if not ok then return code, err end
+   local list
+   list, err, code = backups_at(options, options.backup, name_of(options.data))
+   if not list then return code, err end
+   err, code = refusal_to_choose(options, list)
+   if err then return code or 2, err end
+   return restore_newest(options, list)
 end
 
 return M

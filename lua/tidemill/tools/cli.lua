@@ -438,6 +438,8 @@ function commands.backup(options)
    local verified, err = backups.read_words(options)
    if err then return ending(2, err) end
    if verified then return ending(backups.verify(verified, options)) end
+   local code, why = backups.open_target(options)
+   if code then return ending(code, why) end
    return with_data("backup", backups.make)(options)
 end
 

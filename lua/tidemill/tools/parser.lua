@@ -150,25 +150,37 @@ local function keep_of(text)
    return nil, ("--keep takes a number of backups, at least 1, not '%s'"):format(text)
 end
 
+local function add_s3_options(command)
+   command:option("--endpoint", "For s3://: the server, if it is not AWS or AWS_ENDPOINT_URL. The "
+      .. "keys are AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY."):argname("URL")
+   command:option("--region", "For s3://: the bucket's region, in place of AWS_REGION.")
+   command:option("--s3-option", "For s3://: timeout, ca_file, metadata_url, bucket_in_host or "
+      .. "anonymous."):count("*"):argname("NAME=VALUE")
+end
+
 local function add_backups(parser)
    local backup = add_job_command(parser, "backup",
       "Copy a job's data directory as it is between two batches, even while the job runs.")
-   backup:argument("folder", "The copy: a new folder, or an empty one."):args("?")
+   backup:argument("folder", "The copy: a new folder, or an empty one. Or s3://BUCKET/PREFIX, a "
+      .. "folder of backups that is sent only what it lacks."):args("?")
    backup:option("--into", "Add the copy to this folder of backups, named after the job and the "
       .. "time."):argname("FOLDER")
-   backup:option("--keep", "With --into: then remove all but the job's newest N backups.")
-      :argname("N"):convert(keep_of)
+   backup:option("--keep", "With --into or s3://: then remove all but the job's newest N "
+      .. "backups."):argname("N"):convert(keep_of)
    backup:flag("--verify", "Read the copy back, and check it. Without a folder, JOB is a backup, "
       .. "or a folder of them, which is only verified.")
+   add_s3_options(backup)
    add_log_options(backup)
 
    local restore = parser:command("restore",
       "Put a backup in place of a stopped job's data, which is set aside.")
-   restore:argument("backup", "A backup, or a folder of them: then the job's newest.")
+   restore:argument("backup", "A backup, or a folder of them: then the job's newest. Both may be "
+      .. "on S3: s3://BUCKET/PREFIX.")
    restore:argument("job", "The job's name."):args("?")
    restore:option("--data", "The data directory, in place of the job's name.")
    restore:flag("--publish-again", "Let the next start act as with --publish-again for each "
       .. "folder and target: newer results are made again.")
+   add_s3_options(restore)
    add_log_options(restore)
 
    local check = add_job_command(parser, "check",
