@@ -6,6 +6,7 @@
 #include "base/memory.h"
 #include "data/json/json_check.h"
 #include "output/files/part.h"
+#include "output/files/remote_roll.h"
 #include "output/files/roll.h"
 #include "output/files/waiting.h"
 #include "output/kept_rows.h"
@@ -59,6 +60,13 @@ static char *find_hidden(const struct reading *r, struct slice folder, const cha
     return path;
 }
 
+static void report_rows(const struct reading *r, const struct manifest *m, const char *path, int rc)
+{
+    findings_add(r->c->findings, FOUND_ROWS, name_of(r->c, path),
+                 "it %s; it has %" PRIu64 " rows of batch %" PRIu64 " for %.*s", fault_of(rc),
+                 m->row_count, m->epoch, (int)m->label.size, m->label.data);
+}
+
 /* A part that has left its hidden folder is published. */
 static int read_rows(const struct reading *r, const struct manifest *m)
 {
@@ -72,9 +80,7 @@ static int read_rows(const struct reading *r, const struct manifest *m)
         is_outside ? find_hidden(r, m->folder, name) : manifest_find_file(&r->env, m);
     int rc = path == NULL ? 0 : manifest_rows_check(&disk_real, m, path, NULL);
     if (rc != 0 && (rc != MILL_ENOENT || !is_part)) {
-        findings_add(r->c->findings, FOUND_ROWS, name_of(r->c, path),
-                     "it %s; it has %" PRIu64 " rows of batch %" PRIu64 " for %.*s", fault_of(rc),
-                     m->row_count, m->epoch, (int)m->label.size, m->label.data);
+        report_rows(r, m, path, rc);
     }
     return progress_add(r->c->progress, m->byte_count, r->c->e);
 }
@@ -126,6 +132,18 @@ static int read_open_file(void *context, const struct open_file *f)
         findings_add(r->c->findings, is_left_out ? FOUND_NOTE : FOUND_OPEN_FILE,
                      name_of(r->c, path), "it %s; it has %" PRIu64 " rows for %.*s", fault_of(rc),
                      f->roll.rows, (int)f->folder.size, f->folder.data);
+    }
+    return rc == MILL_ESTOPPED ? rc : 0;
+}
+
+static int read_remote_open_file(void *context, const struct manifest *m)
+{
+    const struct reading *r = context;
+    OWNED char *path = outbox_find_file(&r->env, m);
+    int rc =
+        sum_committed(r->c, path, &(struct roll){.length = m->byte_count, .checksum = m->checksum});
+    if (rc != 0 && rc != MILL_ESTOPPED) {
+        report_rows(r, m, path, rc);
     }
     return rc == MILL_ESTOPPED ? rc : 0;
 }
@@ -248,6 +266,7 @@ int rows_part_read(struct checkup *c, const struct data_folder *d)
     int rc = target_each(d->store, check_marks, &r, &why);
     rc = rc == 0 ? read_outbox(&r, &why) : rc;
     rc = rc == 0 ? open_file_each(d->store, read_open_file, &r, &why) : rc;
+    rc = rc == 0 ? remote_roll_each(d->store, read_remote_open_file, &r, &why) : rc;
     rc = rc == 0 ? read_logs(&r, &why) : rc;
     if (rc != 0 && rc != MILL_ESTOPPED && c->findings->damaged == 0) {
         findings_add(c->findings, FOUND_STORE, "store", "%s", why.message);

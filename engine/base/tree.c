@@ -1,6 +1,7 @@
 #include "base/tree.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -139,4 +140,14 @@ int tree_remove(const char *path, struct error *e)
     }
     int rc = walk(&w);
     return rc == 0 ? disk_remove_folder(&disk_real, path, e) : rc;
+}
+
+int tree_sync_file_system(const char *folder, struct error *e)
+{
+    int fd = open(folder, O_RDONLY | O_CLOEXEC);
+    int rc = fd >= 0 && syncfs(fd) == 0 ? 0 : error_set_system(e, errno, "cannot sync %s", folder);
+    if (fd >= 0) {
+        close(fd);
+    }
+    return rc;
 }

@@ -22,6 +22,9 @@ int tree_copy(const char *from, const char *to, struct error *e);
 /** Make the names in all folders safe. @return 0, MILL_EIO, MILL_ESYNC */
 int tree_sync(const char *folder, struct error *e);
 
+/** Make all safe that is on a folder's file system. @return 0, MILL_ENOSPC, MILL_EIO */
+int tree_sync_file_system(const char *folder, struct error *e);
+
 /** Remove a file or a folder. Symbolic links are not followed. One that is not there is no error.
  */
 int tree_remove(const char *path, struct error *e);

@@ -23,6 +23,7 @@ int commit_open(struct commit *c, struct job *job, struct pool *pool, struct err
     }
     results_open(&c->results, job->graph);
     retry_open(&c->retry);
+    misfits_open(&c->misfits, job->graph, job->data->spill);
     c->recording = (struct recording){.job = job,
                                       .times = &c->times,
                                       .clock = &c->clock,
@@ -54,6 +55,7 @@ void commit_close(struct commit *c)
     }
     results_close(&c->results);
     retry_close(&c->retry);
+    misfits_close(&c->misfits);
     recording_close(&c->recording);
     rejects_close(&c->rejects);
     skips_clear(&c->skips);
@@ -131,6 +133,7 @@ void commit_start_workers(struct commit *c)
 void commit_collect(struct commit *c)
 {
     results_collect(&c->results, c->pool);
+    misfits_begin(&c->misfits, &c->of, atomic_load(&c->rejects.dead_letters.bytes));
     rejects_sum_up(&c->rejects, c->pool);
 }
 
@@ -146,11 +149,14 @@ static bool is_due(const struct commit *c, uint32_t output)
 
 static int prepare_output(struct commit *c, const struct epoch *epoch, uint32_t output)
 {
-    struct output_epoch of = {epoch->number, epoch->time_ms, epoch->clock_ms, epoch_is_last(epoch),
-                              epoch->is_time_used};
+    struct output_epoch of = {epoch->number,        epoch->time_ms,      epoch->clock_ms,
+                              epoch_is_last(epoch), epoch->is_time_used, &c->misfits.sink};
     struct buffer *manifest = &c->manifests[output];
     struct rows_reader reader;
     commit_open_rows(c, output, &reader);
+    if (output == c->job->graph->dead_letters) { /* it comes after the script's outputs */
+        rows_reader_append(&reader, &c->misfits.letters);
+    }
     buffer_clear(manifest);
     bool has_work = reader.row_count > 0 || is_due(c, output) ||
                     !output_is_idle(c->job->outputs[output], false, epoch->clock_ms);
@@ -223,6 +229,7 @@ int commit_sum_up(struct commit *c, const struct epoch *epoch, const struct rang
         .ranges = ranges->items,
         .range_count = ranges->count,
     };
+    misfits_count(&c->misfits, &c->results.counts, &c->rejects.epoch);
     add_counts(c, &c->results.counts);
     if (c->retry.is_on) { /* its records take single branches, and may all fail again */
         error_ratio_add(&c->ratio, &c->record, 0, 0);

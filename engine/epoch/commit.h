@@ -22,6 +22,7 @@
 #include "epoch/recording.h"
 #include "epoch/rejects.h"
 #include "epoch/results.h"
+#include "epoch/retry/misfits.h"
 #include "epoch/retry/retry.h"
 #include "epoch/skips.h"
 #include "epoch/stored_clock.h"
@@ -82,6 +83,7 @@ struct commit {
     struct recording recording;
     struct recorded recorded;
     struct retry retry;
+    struct misfits misfits;
     struct buffer manifests[GRAPH_OUTPUTS_MAX];     /**< by output; empty: nothing to publish */
     struct rows_outlet *outlets[GRAPH_OUTPUTS_MAX]; /**< by output; most are NULL */
     struct epoch_record record;

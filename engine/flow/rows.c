@@ -191,22 +191,23 @@ static int compare_parts(const void *left, const void *right)
     return a->piece < b->piece ? -1 : a->piece > b->piece;
 }
 
+void rows_reader_append(struct rows_reader *r, const struct mill_rows *rows)
+{
+    r->parts = memory_grow(r->parts, (r->part_count + rows->piece_count + 1) * sizeof *r->parts);
+    r->hash += rows->hash;
+    for (uint32_t p = 0; p < rows->piece_count; p++) {
+        const struct rows_piece *piece = &rows->pieces[p];
+        r->parts[r->part_count++] = (struct rows_part){rows, piece};
+        r->row_count += piece->row_count;
+        r->byte_count += piece->size;
+    }
+}
+
 void rows_reader_open(struct rows_reader *r, struct mill_rows *const *rows, uint32_t count)
 {
-    *r = (struct rows_reader){0};
+    *r = (struct rows_reader){.parts = memory_alloc(sizeof *r->parts)};
     for (uint32_t i = 0; i < count; i++) {
-        r->part_count += rows[i]->piece_count;
-        r->hash += rows[i]->hash;
-    }
-    r->parts = memory_alloc(r->part_count * sizeof *r->parts);
-    uint32_t at = 0;
-    for (uint32_t i = 0; i < count; i++) {
-        for (uint32_t p = 0; p < rows[i]->piece_count; p++) {
-            const struct rows_piece *piece = &rows[i]->pieces[p];
-            r->parts[at++] = (struct rows_part){rows[i], piece};
-            r->row_count += piece->row_count;
-            r->byte_count += piece->size;
-        }
+        rows_reader_append(r, rows[i]);
     }
     qsort(r->parts, r->part_count, sizeof *r->parts, compare_parts);
     buffer_init(&r->window, READ_BYTES);
@@ -221,6 +222,25 @@ void rows_reader_limit(struct rows_reader *r, uint64_t bytes_max)
     }
 }
 
+void rows_reader_restart(struct rows_reader *r, const struct rows_gap *gaps, uint32_t count)
+{
+    r->at = 0;
+    r->offset = r->position = r->rest.size = 0;
+    r->gaps = gaps;
+    r->gap_count = count;
+    for (uint32_t i = 0; i < count; i++) {
+        r->byte_count -= gaps[i].size;
+        r->row_count -= gaps[i].row_count;
+    }
+}
+
+void rows_reader_prepend(struct rows_reader *r, struct slice head)
+{
+    check(r->position == 0 && r->head.size == 0);
+    r->head = head;
+    r->byte_count += head.size;
+}
+
 void rows_reader_close(struct rows_reader *r)
 {
     memory_free(r->parts);
@@ -228,7 +248,7 @@ void rows_reader_close(struct rows_reader *r)
     *r = (struct rows_reader){0};
 }
 
-int rows_reader_bytes(struct rows_reader *r, struct slice *bytes, struct error *e)
+static int read_bytes(struct rows_reader *r, struct slice *bytes, struct error *e)
 {
     while (r->at < r->part_count && r->offset == r->parts[r->at].piece->size) {
         r->at++;
@@ -258,6 +278,30 @@ int rows_reader_bytes(struct rows_reader *r, struct slice *bytes, struct error *
     *bytes = (struct slice){r->window.data, size};
     r->offset += size;
     return rc == 0 ? 1 : rc;
+}
+
+int rows_reader_bytes(struct rows_reader *r, struct slice *bytes, struct error *e)
+{
+    *bytes = r->head;
+    r->head.size = 0;
+    while (bytes->size == 0) {
+        int rc = r->rest.size > 0 ? 1 : read_bytes(r, &r->rest, e);
+        if (rc != 1) {
+            return rc;
+        }
+        uint64_t end = r->gap_count > 0 ? r->gaps->offset : UINT64_MAX;
+        bool is_in_gap = r->position >= end;
+        end += is_in_gap ? r->gaps->size : 0;
+        size_t size = end - r->position < r->rest.size ? (size_t)(end - r->position) : r->rest.size;
+        *bytes = (struct slice){r->rest.data, is_in_gap ? 0 : size};
+        r->rest = (struct slice){r->rest.data + size, r->rest.size - size};
+        r->position += size;
+        if (is_in_gap && r->position == end) {
+            r->gaps++;
+            r->gap_count--;
+        }
+    }
+    return 1;
 }
 
 void rows_cursor_init(struct rows_cursor *c, struct rows_reader *reader)

@@ -77,6 +77,13 @@ struct rows_part {
     const struct rows_piece *piece;
 };
 
+/** Rows that follow each other. */
+struct rows_gap {
+    uint64_t offset; /**< among the bytes of all */
+    uint64_t size;
+    uint64_t row_count;
+};
+
 struct rows_reader {
     struct rows_part *parts; /**< in order */
     uint32_t part_count;
@@ -86,12 +93,23 @@ struct rows_reader {
     uint64_t byte_count; /**< of all, with framing */
     uint64_t hash;       /**< of all, as mill_rows.hash */
     struct buffer window;
+    struct slice head;           /**< comes before the rows */
+    const struct rows_gap *gaps; /**< that are still to come */
+    uint32_t gap_count;
+    uint64_t position; /**< among the bytes of all, of... */
+    struct slice rest; /**< ...those that were read and not yet given */
 };
 
 /** @param rows  of all workers; borrowed, unchanged until rows_reader_close */
 void rows_reader_open(struct rows_reader *r, struct mill_rows *const *rows, uint32_t count);
+/** Give more rows after the others. Before the first are read. @param rows  likewise */
+void rows_reader_append(struct rows_reader *r, const struct mill_rows *rows);
 /** Leave out the first pieces, until the rest has no more bytes. Before the first are read. */
 void rows_reader_limit(struct rows_reader *r, uint64_t bytes_max);
+/** Begin again, without some rows. @param gaps  in order; borrowed */
+void rows_reader_restart(struct rows_reader *r, const struct rows_gap *gaps, uint32_t count);
+/** Give some bytes before the first row. @param head  borrowed */
+void rows_reader_prepend(struct rows_reader *r, struct slice head);
 void rows_reader_close(struct rows_reader *r);
 /** The next bytes of the sequence, at most 256 KiB; rows may be cut anywhere. It cannot read
  *  what an outlet took. @return 1, 0 at the end, or MILL_EIO */

@@ -2,6 +2,8 @@
 
 #include "base/check.h"
 #include "base/memory.h"
+#include "client/s3/s3.h"
+#include "output/forms/row_form.h"
 #include "output/output.h"
 #include "output/row_view.h"
 
@@ -19,6 +21,7 @@
     X(to_postgres, table)                                                                          \
     X(to_redis, redis)                                                                             \
     X(to_remote_files, lines)                                                                      \
+    X(to_s3_files, lines)                                                                          \
     X(to_sqlite, table)                                                                            \
     X(to_stdout, lines)
 
@@ -37,6 +40,9 @@ const struct output_ops *output_ops_of(const struct graph_output *graph)
         kind++;
     }
     check(*kind != NULL);
+    if (*kind == &output_to_files && s3_is_url(graph->target)) {
+        return &output_to_s3_files;
+    }
     bool is_remote = *kind == &output_to_files && settings_flag(&graph->settings, "remote");
     return is_remote ? &output_to_remote_files : *kind;
 }
@@ -90,9 +96,16 @@ int output_open(const struct output_env *env, const struct graph_output *graph, 
 {
     const struct output_ops *ops = output_ops_of(graph);
     ops = env->share != NULL && ops->in_cluster != NULL ? ops->in_cluster : ops;
+    struct row_form *form = NULL;
+    *result = NULL;
+    int rc = row_form_open(graph, number, env->store, &form, e);
+    if (rc != 0) {
+        row_form_close(form);
+        return rc;
+    }
     struct output *o = memory_zero(1, ops->size);
-    *o = (struct output){.ops = ops, .env = env, .graph = graph, .number = number};
-    int rc = ops->open == NULL ? 0 : ops->open(o, e);
+    *o = (struct output){.ops = ops, .env = env, .graph = graph, .number = number, .form = form};
+    rc = ops->open == NULL ? 0 : ops->open(o, e);
     if (rc != 0) {
         output_close(o);
         o = NULL;

@@ -86,6 +86,12 @@ int manifest_rows_each(const struct disk *disk, const struct manifest *m, const 
     if (m->piece_count > 0) {
         return each_listed_piece(disk, m, path, fn, context, e);
     }
+    return file_pieces_each(disk, path, fn, context, e);
+}
+
+int file_pieces_each(const struct disk *disk, const char *path, manifest_rows_fn fn, void *context,
+                     struct error *e)
+{
     struct disk_file file;
     int rc = disk_open(disk, path, DISK_READ, &file, e);
     OWNED char *piece = memory_alloc(PIECE_BYTES);
@@ -105,6 +111,15 @@ static int add_to_sum(void *context, struct slice bytes, struct error *e)
     (void)e;
     XXH3_64bits_update(context, bytes.data, bytes.size);
     return 0;
+}
+
+int file_checksum(const struct disk *disk, const char *path, uint64_t *sum, struct error *e)
+{
+    XXH3_state_t *state = hash_sum_create();
+    int rc = file_pieces_each(disk, path, add_to_sum, state, e);
+    *sum = XXH3_64bits_digest(state);
+    XXH3_freeState(state);
+    return rc;
 }
 
 static int check_sum(const struct disk *disk, const struct manifest *m, const char *path,

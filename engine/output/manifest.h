@@ -58,6 +58,12 @@ static inline struct piece_index manifest_index(const struct manifest *m)
 
 typedef int (*manifest_rows_fn)(void *context, struct slice bytes, struct error *e);
 
+/** Give all bytes of a file to a function. @return 0, what the disk says, or what fn returned */
+int file_pieces_each(const struct disk *disk, const char *path, manifest_rows_fn fn, void *context,
+                     struct error *e);
+/** @param sum  out: XXH3 of a file. @return 0, or what the disk says */
+int file_checksum(const struct disk *disk, const char *path, uint64_t *sum, struct error *e);
+
 /** Give all bytes of the rows to a function, piece by piece. @param path  the file, or NULL: inline
  *  @return 0, what the disk says, or what fn returned; for a file of pieces also MILL_ECORRUPT */
 int manifest_rows_each(const struct disk *disk, const struct manifest *m, const char *path,

@@ -42,6 +42,22 @@ struct mark mark_from_text(struct slice text, uint64_t epoch)
     return at[0] == '\0' || strcmp(at, ":all") == 0 ? m : (struct mark){0};
 }
 
+char *mark_to_line(const struct mark *m)
+{
+    OWNED char *text = mark_to_text(m);
+    return text_format("%" PRIu64 " %s", m->epoch, text);
+}
+
+size_t mark_from_line(const char *text, struct mark *m)
+{
+    char *rest = NULL;
+    uint64_t epoch = strtoull(text, &rest, 10);
+    rest += strspn(rest, " ");
+    size_t size = strcspn(rest, "\n");
+    *m = mark_from_text((struct slice){rest, size}, epoch);
+    return (size_t)(rest - text) + size + (rest[size] == '\n');
+}
+
 /* --- what it means --- */
 
 bool mark_equals(const struct mark *a, const struct mark *b)

@@ -32,6 +32,11 @@ char *mark_to_text(const struct mark *m);
 /** The reverse; ROWS may also be "all". A text that no tidemill has written counts as no mark. */
 struct mark mark_from_text(struct slice text, uint64_t epoch);
 
+/** "EPOCH TEXT", for targets that keep the mark in a file. @owns the caller */
+char *mark_to_line(const struct mark *m);
+/** The reverse, of a text's first line. @return where the second one begins */
+size_t mark_from_line(const char *text, struct mark *m);
+
 bool mark_equals(const struct mark *a, const struct mark *b);
 
 /** What a store knows of a target without asking it. */

@@ -7,28 +7,33 @@
 #include "base/limits.h"
 #include "base/memory.h"
 #include "base/text.h"
+#include "output/forms/row_form.h"
 
 void output_close(struct output *o)
 {
     if (o->ops->close != NULL) {
         o->ops->close(o);
     }
+    row_form_close(o->form);
     memory_free(o);
 }
 
 int output_prepare(struct output *o, const struct output_epoch *epoch, struct rows_reader *rows,
                    struct buffer *manifest, struct error *e)
 {
-    return o->ops->prepare == NULL ? 0 : o->ops->prepare(o, epoch, rows, manifest, e);
+    int rc = row_form_apply(o->form, rows, epoch->misfits, e);
+    return rc != 0 || o->ops->prepare == NULL ? rc : o->ops->prepare(o, epoch, rows, manifest, e);
 }
 
 int output_commit_into(struct output *o, struct store_batch *batch)
 {
+    row_form_commit_into(o->form, batch);
     return o->ops->commit_into == NULL ? 0 : o->ops->commit_into(o, batch);
 }
 
 void output_committed(struct output *o)
 {
+    row_form_committed(o->form);
     if (o->ops->committed != NULL) {
         o->ops->committed(o);
     }
@@ -71,7 +76,7 @@ static char *name_file(const struct output *o, uint64_t epoch)
 
 struct rows_outlet *outbox_begin(const struct output *o, uint64_t epoch)
 {
-    if (!o->ops->writes_pieces) {
+    if (!o->ops->writes_pieces || o->form != NULL) {
         return NULL;
     }
     OWNED char *name = name_file(o, epoch);

@@ -32,9 +32,11 @@
 #include "state/store.h"
 
 struct kafka_producer;
+struct misfit_sink;
 struct output;
 struct publication;
 struct remote_ops;
+struct row_form;
 
 /** Where rows go that leave by the engine's own ways. */
 struct output_sinks {
@@ -67,9 +69,10 @@ struct output_env {
 struct output_epoch {
     uint64_t number;
     int64_t time_ms;
-    int64_t clock_ms;  /**< only differences mean something */
-    bool is_last;      /**< nothing may stay hidden */
-    bool is_time_used; /**< the machine's clock went back, so time_ms may not be unique */
+    int64_t clock_ms;            /**< only differences mean something */
+    bool is_last;                /**< nothing may stay hidden */
+    bool is_time_used;           /**< the machine's clock went back, so time_ms may not be unique */
+    struct misfit_sink *misfits; /**< as for row_form_apply */
 };
 
 /** A manifest that is being published. */
@@ -93,6 +96,9 @@ struct manifest_ops {
     /** The file with the rows, when it is not in outbox/ of the data folder: NULL means that it is.
      *  @owns the caller */
     char *(*find_file)(const struct output_env *env, const struct manifest *m);
+    /** With find_file: a file to remove when the manifest leaves the store. Both may be NULL.
+     *  @owns the caller */
+    char *(*find_leftover)(const struct manifest *m);
     /** Publish it. Doing so twice gives the same as once, or is documented as "at least once". Rows
      *  in outbox/ were compared with their checksum, or are as they are read. NULL: nothing is
      *  published, and the manifest of a later epoch counts the rows. */
@@ -130,7 +136,7 @@ struct output_ops {
     void (*committed)(struct output *o);
     /** Whether an epoch without rows gives it nothing to do. NULL: each epoch does. */
     bool (*is_idle)(const struct output *o, int64_t clock_ms);
-    /** Whether it uses this temporary file of its folder. */
+    /** Whether it uses this temporary file of its folder, or of outbox/. */
     bool (*keeps)(const struct output *o, const char *name);
     /** Remove the temporary files of its folder that nobody needs. */
     int (*clean_up)(struct output *o, bool (*keeps)(void *context, const char *name), void *context,
@@ -148,11 +154,12 @@ struct output {
     const struct output_ops *ops;
     const struct output_env *env;
     const struct graph_output *graph;
-    uint16_t number;      /**< in the store */
-    const char *folder;   /**< that it writes to; NULL: none */
-    const char *names;    /**< of what it makes there, e.g. "words-TIME"; NULL: all is its own */
-    bool has_hidden_rows; /**< committed rows that no reader sees before an epoch that is_last */
-    uint64_t next_row;    /**< manifest.first_row of its next manifest, if the kind counts rows */
+    uint16_t number;       /**< in the store */
+    const char *folder;    /**< that it writes to; NULL: none */
+    const char *names;     /**< of what it makes there, e.g. "words-TIME"; NULL: all is its own */
+    bool has_hidden_rows;  /**< committed rows that no reader sees before an epoch that is_last */
+    uint64_t next_row;     /**< manifest.first_row of its next manifest, if the kind counts rows */
+    struct row_form *form; /**< NULL; or the kind gets its rows as a spool: output/forms/spool.h */
 };
 
 void output_close(struct output *o);

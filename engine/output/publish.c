@@ -20,7 +20,7 @@
 struct publisher_done {
     uint64_t epoch;
     uint16_t output;
-    char *path; /* of its file in outbox/; or NULL */
+    char *path; /* of a file that goes with it; or NULL */
 };
 
 /* --- lanes --- */
@@ -387,7 +387,10 @@ static void retire(struct publisher *p, struct lane_item *item)
 {
     const struct manifest *m = &item->manifest;
     if (!item->is_unstored) {
-        char *path = manifest_ops_of(m)->find_file == NULL ? outbox_find_file(p->env, m) : NULL;
+        const struct manifest_ops *ops = manifest_ops_of(m);
+        char *path = ops->find_file == NULL       ? outbox_find_file(p->env, m)
+                     : ops->find_leftover != NULL ? ops->find_leftover(m)
+                                                  : NULL;
         p->done = memory_room(p->done, p->done_count, &p->done_capacity, sizeof *p->done);
         p->done[p->done_count++] = (struct publisher_done){m->epoch, m->output, path};
     }
@@ -754,7 +757,7 @@ void publisher_backlog(struct publisher *p, uint32_t index, struct output_backlo
         .output = l->number,
         .is_removed = l->is_removed,
         .batches = l->batches,
-        .rows = l->rows,
+        .rows = l->rows + (l->remote != NULL && l->batches > 0 ? l->remote->open_rows : 0),
         .bytes = l->bytes,
         .bytes_max = l->bytes_max,
         .oldest_epoch = l->batches > 0 ? l->first_epoch : 0,

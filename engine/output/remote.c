@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/text.h"
+#include "output/forms/spool.h"
 #include "output/published_epoch.h"
 
 /* A manifest has room for inline rows, these, and some names. */
@@ -26,7 +27,7 @@ static void take_override(struct remote *r, enum override_kind kind)
 
 uint64_t remote_address(const struct settings *settings)
 {
-    static const char *const names[] = {"url", "brokers", "file"};
+    static const char *const names[] = {"url", "brokers", "file", "s3.endpoint"};
     uint64_t hash = 0;
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
         const char *text = settings_text(settings, names[i]);
@@ -90,14 +91,22 @@ void remote_close(struct output *o)
     memory_free(r->name);
 }
 
+struct manifest remote_manifest(const struct remote *r, const struct output_epoch *epoch)
+{
+    const struct output *o = &r->base;
+    const char *format = o->form != NULL ? SPOOL : o->graph->format;
+    struct manifest m = output_manifest(o, epoch, o->ops->manifests[0]);
+    m.folder = (struct slice){o->graph->target, strlen(o->graph->target)};
+    m.name = buffer_slice(&r->settings);
+    m.part = (struct slice){format, strlen(format)};
+    return m;
+}
+
 int remote_prepare(struct output *o, const struct output_epoch *epoch, struct rows_reader *rows,
                    struct buffer *manifest, struct error *e)
 {
     struct remote *r = (struct remote *)o;
-    struct manifest m = output_manifest(o, epoch, o->ops->manifests[0]);
-    m.folder = (struct slice){o->graph->target, strlen(o->graph->target)};
-    m.name = buffer_slice(&r->settings);
-    m.part = (struct slice){o->graph->format, strlen(o->graph->format)};
+    struct manifest m = remote_manifest(r, epoch);
     r->preparing = rows->row_count > 0 && r->has_marks ? epoch->number : 0;
     return rows->row_count == 0 ? 0 : outbox_prepare(o, &m, rows, manifest, e);
 }

@@ -88,6 +88,7 @@ struct remote {
     _Atomic uint64_t published; /**< likewise */
     _Atomic int64_t renew_us;   /**< when the mark must be written again; INT64_MAX: never */
     uint64_t preparing;         /**< the running epoch if it has rows; else 0 */
+    _Atomic uint64_t open_rows; /**< committed, but in no manifest yet */
     struct remote_notes stored;
     struct remote_notes in_batch;
     struct row_counts counts; /**< the kind adds to them */
@@ -102,6 +103,9 @@ int remote_prepare(struct output *o, const struct output_epoch *epoch, struct ro
                    struct buffer *manifest, struct error *e);
 bool remote_is_idle(const struct output *o, int64_t clock_ms);
 int remote_publish(const struct publication *p, struct error *e);
+
+/** Its manifest for an epoch, still without rows. */
+struct manifest remote_manifest(const struct remote *r, const struct output_epoch *epoch);
 
 /** The store's first rows are about to go out. @return 0, MILL_EDOWN */
 int remote_note_used(const struct remote *r, bool has_rows, struct error *e);

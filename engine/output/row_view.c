@@ -2,6 +2,7 @@
 
 #include "base/hash.h"
 #include "data/json/json.h"
+#include "output/forms/spool.h"
 #include "output/row_parts.h"
 
 #define SIZE_BYTES sizeof(uint32_t)
@@ -201,7 +202,15 @@ bool row_view_repair(struct row_view *v, const struct row_repair *m, struct buff
 
 static void line_json(struct row_view *v, struct slice row, struct buffer *into)
 {
-    if (strcmp(v->output.format, "json") == 0) {
+    bool is_json = strcmp(v->output.format, "json") == 0;
+    if (is_json && settings_text(&v->output.settings, "partitions") != NULL) {
+        struct slice folder = spool_take_folder(&row);
+        json_add_text(into, "{\"folder\":");
+        mill_json_string(into, folder.data, folder.size);
+        json_add_text(into, ",\"row\":");
+        mill_json_raw(into, row.data, row.size);
+        json_add_text(into, "}");
+    } else if (is_json) {
         mill_json_raw(into, row.data, row.size);
     } else {
         mill_json_string(into, row.data, row.size);

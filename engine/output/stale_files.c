@@ -39,10 +39,9 @@ static bool is_waiting(const struct sweep *s, const char *file, bool is_in_outbo
 }
 
 /* All outputs are asked, because two of them may have their temporary files in one folder. */
-static bool keeps(void *context, const char *name)
+static bool is_open(const struct sweep *s, const char *name)
 {
-    const struct sweep *s = context;
-    bool kept = is_waiting(s, name, false);
+    bool kept = false;
     for (uint32_t i = 0; i < s->output_count && !kept; i++) {
         const struct output *o = s->outputs[i];
         kept = o->ops->keeps != NULL && o->ops->keeps(o, name);
@@ -50,10 +49,17 @@ static bool keeps(void *context, const char *name)
     return kept;
 }
 
+/* What is made of a waiting file has its name, and then a dot. */
+static bool keeps(void *context, const char *name)
+{
+    OWNED char *origin = memory_copy(name, strcspn(name, "."));
+    return is_waiting(context, origin, false) || is_open(context, name);
+}
+
 static int clean_up_outbox_file(void *context, const char *name)
 {
     const struct sweep *s = context;
-    if (!is_waiting(s, name, true)) {
+    if (!is_waiting(s, name, true) && !is_open(s, name)) {
         OWNED char *path = text_path(s->env->outbox, name);
         disk_remove(s->env->disk, path, NULL);
     }

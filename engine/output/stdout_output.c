@@ -3,6 +3,9 @@
  * many of each batch are shown.
  */
 #include "base/limits.h"
+#include "base/log.h"
+#include "output/forms/convert.h"
+#include "output/forms/spool.h"
 #include "output/manifest.h"
 #include "output/output.h"
 #include "output/print.h"
@@ -13,8 +16,46 @@ static int write_piece(void *context, struct slice bytes, struct error *e)
     return sinks->write_stdout(sinks->context, bytes.data, bytes.size, e);
 }
 
+struct table_sink {
+    struct file_sink sink;
+    struct output_sinks to;
+    struct slice label;
+    size_t skipped; /* bytes that are still to be left out */
+};
+
+/* Each batch of CSV begins with the head, which is written only if it is new to the reader. */
+static int begin_table(struct file_sink *sink, const struct converted_file *file, struct error *e)
+{
+    (void)e;
+    static uint64_t last_head; /* a process has one standard output, through all reloads */
+    struct table_sink *t = (struct table_sink *)sink;
+    uint64_t head = file->head.size == 0 ? last_head : hash_bytes(file->head.data, file->head.size);
+    if (last_head != 0 && head != last_head) {
+        log_warn_once("another head",
+                      "%.*s: the columns have changed, so another head follows. For a single one, "
+                      "set the option columns",
+                      (int)t->label.size, t->label.data);
+    }
+    t->skipped = head == last_head ? file->head.size : 0;
+    last_head = head;
+    return 0;
+}
+
+static int write_table(struct file_sink *sink, struct slice bytes, struct error *e)
+{
+    struct table_sink *t = (struct table_sink *)sink;
+    size_t skipped = t->skipped < bytes.size ? t->skipped : bytes.size;
+    t->skipped -= skipped;
+    return write_piece(&t->to, (struct slice){bytes.data + skipped, bytes.size - skipped}, e);
+}
+
 static int publish(const struct publication *p, struct error *e)
 {
+    if (slice_is(p->manifest->part, SPOOL)) {
+        struct table_sink t = {
+            {begin_table, write_table, NULL}, p->env->sinks, p->manifest->label, 0};
+        return spool_convert(p, &t.sink, e);
+    }
     struct output_sinks sinks = p->env->sinks;
     return manifest_rows_each(p->env->disk, p->manifest, p->path, write_piece, &sinks, e);
 }
@@ -62,6 +103,7 @@ static int prepare_all(struct output *o, const struct output_epoch *epoch, struc
                        struct buffer *manifest, struct error *e)
 {
     struct manifest m = output_manifest(o, epoch, &stream_ops);
+    m.part = o->form != NULL ? (struct slice){SPOOL, strlen(SPOOL)} : m.part;
     return rows->row_count == 0 ? 0 : outbox_prepare(o, &m, rows, manifest, e);
 }
 

@@ -8,7 +8,10 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "base/tree.h"
+#include "data/lines.h"
+#include "format/letters/letter.h"
 #include "output/files/target.h"
+#include "output/manifest.h"
 #include "past/past.h"
 #include "start/data_open.h"
 #include "start/store_swap.h"
@@ -39,6 +42,37 @@ struct removal {
     struct error *e;
 };
 
+struct row_letters {
+    struct lines lines;
+    struct buffer kept;
+};
+
+static int find_row_letters(void *context, struct slice bytes, struct error *e)
+{
+    struct row_letters *l = context;
+    l->lines.piece = bytes;
+    for (struct slice line; lines_next(&l->lines, &line) == 1;) {
+        if (letter_has_row(line) && buffer_append(&l->kept, line.data, line.size + 1) != 0) {
+            return error_set(e, MILL_ELIMIT, "a file of dead letters is too large");
+        }
+    }
+    return 0;
+}
+
+/* The fork has not written these again (epoch/retry/misfits.h), so they get a file of their own. */
+static int keep_row_letters(const struct disk *disk, const char *from, const char *to,
+                            struct error *e)
+{
+    struct row_letters l = {.lines = {.held = {.max = UINT32_MAX}}, .kept = {.max = UINT32_MAX}};
+    int rc = file_pieces_each(disk, from, find_row_letters, &l, e);
+    if (rc == 0 && l.kept.size > 0) {
+        rc = disk_replace(disk, to, l.kept.data, l.kept.size, e);
+    }
+    buffer_deinit(&l.lines.held);
+    buffer_deinit(&l.kept);
+    return rc == MILL_ENOENT ? 0 : rc;
+}
+
 static int remove_part(void *context, const char *name)
 {
     const struct removal *r = context;
@@ -49,7 +83,14 @@ static int remove_part(void *context, const char *name)
         return 0;
     }
     OWNED char *path = text_path(r->target->folder, name);
-    return disk_remove(r->target->disk, path, r->e);
+    char kept_name[PART_NAME_MAX];
+    target_part_name(r->target, epoch, 1, "json", kept_name);
+    if (text_starts_with(name, kept_name)) {
+        return 0;
+    }
+    OWNED char *kept = text_path(r->target->folder, kept_name);
+    int rc = keep_row_letters(r->target->disk, path, kept, r->e);
+    return rc == 0 ? disk_remove(r->target->disk, path, r->e) : rc;
 }
 
 /* The new files are linked, so they are still there if this is done again. */

@@ -11,6 +11,7 @@
 #include "base/text.h"
 #include "base/tree.h"
 #include "output/files/folder_mark.h"
+#include "output/files/remote_roll.h"
 #include "output/files/roll.h"
 #include "output/files/target.h"
 #include "output/files/waiting.h"
@@ -54,6 +55,12 @@ static int add_target(void *context, const char *folder)
                : error_set(m->e, MILL_ELIMIT, "the job has written to too many folders");
 }
 
+static int add_rows(void *rows, const struct manifest *m)
+{
+    *(uint64_t *)rows += m->row_count;
+    return 0;
+}
+
 static uint64_t count_waiting_rows(struct store *store)
 {
     struct slice none = {"", 0};
@@ -61,6 +68,7 @@ static uint64_t count_waiting_rows(struct store *store)
     struct slice key;
     struct slice value;
     uint64_t rows = open_file_rows(store);
+    (void)remote_roll_each(store, add_rows, &rows, NULL);
     while (store_next(i, &key, &value, NULL) == 1) {
         struct manifest m;
         rows += manifest_read(value, &m, NULL) == 0 ? manifest_waiting_rows(&m) : 0;

@@ -34,6 +34,16 @@ struct store_key store_key_roll(uint16_t output)
     return with_u16('r', output);
 }
 
+struct store_key store_key_remote_roll(uint16_t output)
+{
+    return with_u16('R', output);
+}
+
+struct store_key store_key_columns(uint16_t output)
+{
+    return with_u16('k', output);
+}
+
 struct store_key store_key_rollback_script(uint16_t state)
 {
     return with_u16('b', state);

@@ -33,6 +33,8 @@
  *     "y" target                    rows that it has refused (output/row_counts.h)
  *     "h" target                    how many rows to_http has numbered (output/http/http_output.c)
  *     "r" u16                       an output's open file (roll)
+ *     "R" u16                       the same of a remote target (output/files/remote_roll.h)
+ *     "k" u16                       the columns of an output's files (output/forms/row_form.h)
  *     "s" ...                       elements that ran past their deadline in the running epoch
  *     "a" path                      stores whose parts may stay in a folder (adoption.h)
  *     "t" path                      a folder of this store: "claiming" or "claimed"
@@ -98,6 +100,8 @@ static inline struct slice store_key_slice(const struct store_key *k)
 struct store_key store_key_text(const char *text);
 struct store_key store_key_history(uint64_t epoch);
 struct store_key store_key_roll(uint16_t output);
+struct store_key store_key_remote_roll(uint16_t output);
+struct store_key store_key_columns(uint16_t output);
 struct store_key store_key_rollback_script(uint16_t state);
 /** @param letter  'l', 'n' or 'q' as above; 'p' for any other kind of source */
 struct store_key store_key_position(char letter, uint16_t source);

@@ -89,7 +89,7 @@ end
 local BY_SUBJECT = { data = true, format = true, state = true, cluster = true }
 --- So do these, in folders that also have kinds.
 local SUBJECTS = {
-   ["start/backups"] = true, ["script/release"] = true,
+   ["start/backups"] = true, ["script/release"] = true, ["output/forms"] = true,
    ["client/tls"] = true, ["script/letters"] = true, ["epoch/retry"] = true, ["run/service"] = true,
 }
 

@@ -186,7 +186,7 @@ static void choose_letters(struct retry *r, const struct job *job, struct slice 
         if (is_mark) { /* a line end follows */
             is_of_span = strtoull(line.data + 1, NULL, 10) >= r->first_batch;
         }
-        if (is_mark || !is_of_span || use_own(r, job, line)) {
+        if (is_mark || !is_of_span || letter_has_row(line) || use_own(r, job, line)) {
             (void)!buffer_append(&r->text, line.data, line.size + 1);
         }
     }

@@ -1,13 +1,11 @@
 #include "fork/repair/rejects.h"
 
-#include <errno.h>
-#include <fcntl.h>
 #include <stdlib.h>
-#include <unistd.h>
 
 #include "base/hash.h"
 #include "base/memory.h"
 #include "base/text.h"
+#include "base/tree.h"
 #include "epoch/retry/retry.h"
 #include "output/files/part.h"
 #include "start/letter_files.h"
@@ -158,19 +156,9 @@ int reject_files_take(void *reject_files, const struct fork_frame *frame, struct
     return rc == 0 && r->syncs_each ? disk_sync(&disk_real, &f->file, e) : rc;
 }
 
-static int sync_disk(const char *folder, struct error *e)
-{
-    int fd = open(folder, O_RDONLY | O_CLOEXEC);
-    int rc = fd >= 0 && syncfs(fd) == 0 ? 0 : error_set_system(e, errno, "cannot sync %s", folder);
-    if (fd >= 0) {
-        close(fd);
-    }
-    return rc;
-}
-
 int reject_files_sync(struct reject_files *r, struct error *e)
 {
-    int rc = r->has_unsynced && !r->syncs_each ? sync_disk(r->folder, e) : 0;
+    int rc = r->has_unsynced && !r->syncs_each ? tree_sync_file_system(r->folder, e) : 0;
     for (size_t i = 0; i < 2 && rc == 0 && r->has_unsynced; i++) {
         OWNED char *path = text_path(r->folder, folders[i]);
         rc = disk_sync_folder(&disk_real, path, e);

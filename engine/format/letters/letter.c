@@ -108,6 +108,15 @@ static void read_member(const struct json_item *m, struct arena *arena, struct l
     } else if (slice_is(name, "record_base64")) {
         l->record_json = m->value;
         l->record = decode(m->value, arena);
+    } else if (slice_is(name, "row") || slice_is(name, "pair")) {
+        l->row = m->value;
+        l->is_pair = slice_is(name, "pair");
+    } else if (slice_is(name, "output")) {
+        l->output = text_of(m->value, arena);
+    } else if (slice_is(name, "partition_by")) {
+        l->partition_by = text_of(m->value, arena);
+    } else if (slice_is(name, "folder")) {
+        l->folder = bytes_of(m->value, arena);
     }
     l->request = slice_is(name, "request") ? m->value : l->request;
     l->key = slice_is(name, "key") ? m->value : l->key;
@@ -130,6 +139,20 @@ bool letter_read(struct slice line, struct arena *arena, struct letter *l)
         read_member(&item, arena, l);
     }
     return l->label != NULL && l->reason != NULL;
+}
+
+bool letter_has_row(struct slice line)
+{
+    static const char name[] = "\"output\"";
+    if (line.size == 0 || memmem(line.data, line.size, name, sizeof name - 1) == NULL) {
+        return false;
+    }
+    struct arena arena;
+    struct letter l;
+    arena_init(&arena);
+    bool has_row = letter_read(line, &arena, &l) && l.row.data != NULL;
+    arena_deinit(&arena);
+    return has_row;
 }
 
 static uint64_t hash_slice(struct slice s)

@@ -34,6 +34,13 @@ struct letter {
     struct slice values;
     bool lacks_values;
 
+    /* Of a row that does not fit the columns of its output (epoch/retry/misfits.h). */
+    struct slice row; /**< as it stands in the line */
+    bool is_pair;
+    const char *output;
+    const char *partition_by;
+    struct slice folder;
+
     /* Its member "retry". Letters of earlier releases have none. */
     bool has_route;
     const char *id;     /**< of the operator: script/letters/letter_routes.h, like the next five */
@@ -54,6 +61,9 @@ struct letter {
 
 /** @param arena  for its texts  @return false: the line is no dead letter */
 bool letter_read(struct slice line, struct arena *arena, struct letter *l);
+
+/** Whether a line is a letter with a `row`. */
+bool letter_has_row(struct slice line);
 
 /** A hash of what it says of its record: the same whichever function failed for it, and why. */
 uint64_t letter_record_hash(const struct letter *l);

@@ -16,7 +16,9 @@
 #include "output/files/old_parts.h"
 #include "output/files/part.h"
 #include "output/files/roll.h"
+#include "output/files/spool_part.h"
 #include "output/files/waiting.h"
+#include "output/forms/spool.h"
 #include "state/keys.h"
 
 struct file_output {
@@ -39,7 +41,7 @@ static struct file_output *of(struct output *o)
 
 static const char *extension(const struct file_output *f)
 {
-    return part_extension(f->base.graph->format);
+    return f->base.form != NULL ? SPOOL : part_extension(f->base.graph->format);
 }
 
 static bool rolls(const struct file_output *f)
@@ -149,9 +151,7 @@ static int clean_up(struct output *o, bool (*keeps)(void *context, const char *n
 static bool keeps(const struct output *o, const char *name)
 {
     const struct file_output *f = (const struct file_output *)o;
-    char open_name[PART_NAME_MAX];
-    roll_file_name(o->number, f->roll.first_epoch, open_name);
-    return (f->roll.is_open && strcmp(open_name, name) == 0) || waiting_needs(o->env, name);
+    return roll_has_name(&f->roll, o->number, name) || waiting_needs(o->env, name);
 }
 
 /* --- publishing --- */
@@ -170,7 +170,7 @@ static int publish(const struct publication *p, struct error *e)
     part_target(p->env, p->manifest, &t);
     OWNED char *name = memory_copy(p->manifest->name.data, p->manifest->name.size);
     OWNED char *to = text_path(t.folder, name);
-    int rc = part_publish(p, &t, to, e);
+    int rc = part_is_spool(p->manifest) ? spool_part_publish(p, &t, e) : part_publish(p, &t, to, e);
     rc = rc == 0 ? disk_sync_folder(t.disk, t.folder, e) : rc;
     rc = target_explain(&t, rc, e);
     if (rc == 0) {
@@ -183,6 +183,7 @@ static int publish(const struct publication *p, struct error *e)
 static const struct manifest_ops part_ops = {
     .number = MANIFEST_PART,
     .find_file = part_find_file,
+    .find_leftover = spool_part_find_leftover,
     .publish = publish,
 };
 

@@ -201,7 +201,9 @@ static bool keep_or_note(void *context, const char *name)
     if (s->rc != 0 || s->keep(s->context, name)) {
         return true;
     }
-    if (!s->is_noted && (text_starts_with(name, "epoch-") || text_starts_with(name, "open-"))) {
+    bool has_rows = text_starts_with(name, "epoch-") || text_starts_with(name, "open-");
+    if (!s->is_noted && has_rows &&
+        strchr(name, '.') == NULL) { /* else it was made of such a file */
         s->is_noted = true;
         s->rc = folder_mark_sweep(s->target, s->e);
     }

@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "flow/reject_outputs.h"
 #include "output/files/folder_mark.h"
+#include "output/forms/spool.h"
 #include "output/manifest.h"
 #include "state/keys.h"
 
@@ -33,17 +34,17 @@ static int see_file(const struct target *t, const char *path, uint64_t size, str
     return rc;
 }
 
-static int write_rows(const struct target *t, const struct part *part, const char *path,
-                      struct rows_reader *rows, struct rows_sum *sum, struct error *e)
+int part_write_file(const struct disk *disk, const struct part *part, const char *path,
+                    struct rows_reader *rows, struct rows_sum *sum, struct error *e)
 {
     struct disk_file file;
-    struct rows_destination to = {t->disk, &file, part->offset, part->sum};
-    int rc = disk_open(t->disk, path, part->offset == 0 ? DISK_CREATE : DISK_UPDATE, &file, e);
-    rc = rc == 0 && part->offset > 0 ? disk_truncate(t->disk, &file, part->offset, e) : rc;
+    struct rows_destination to = {disk, &file, part->offset, part->sum};
+    int rc = disk_open(disk, path, part->offset == 0 ? DISK_CREATE : DISK_UPDATE, &file, e);
+    rc = rc == 0 && part->offset > 0 ? disk_truncate(disk, &file, part->offset, e) : rc;
     rc = rc == 0 ? rows_file_write(&to, rows, sum, e) : rc;
     rc = rc == 0 ? FAILPOINT_RESULT(file_output_before_sync, e) : rc;
-    rc = rc == 0 ? disk_sync(t->disk, &file, e) : rc;
-    disk_close(t->disk, &file);
+    rc = rc == 0 ? disk_sync(disk, &file, e) : rc;
+    disk_close(disk, &file);
     return rc;
 }
 
@@ -52,7 +53,7 @@ int part_write(const struct target *t, const struct part *part, struct rows_read
 {
     OWNED char *path = target_hidden_path(t, part->name);
     int rc = folder_mark_check(t, e);
-    rc = rc == 0 ? write_rows(t, part, path, rows, sum, e) : rc;
+    rc = rc == 0 ? part_write_file(t->disk, part, path, rows, sum, e) : rc;
     rc = rc == 0 ? disk_sync_folder(t->disk, t->hidden, e) : rc;
     rc = rc == 0 ? see_file(t, path, part->offset + sum->byte_count, e) : rc;
     return rc == 0 ? FAILPOINT_RESULT(file_output_after_sync, e) : rc;
@@ -98,12 +99,24 @@ void part_target(const struct output_env *env, const struct manifest *m, struct 
     t->ids = is_in_data_folder(m) ? NULL : env->ids;
 }
 
+bool part_is_spool(const struct manifest *m)
+{
+    OWNED char *name = memory_copy(m->name.data, m->name.size);
+    return m->kind == MANIFEST_PART && text_ends_with(name, "." SPOOL);
+}
+
 char *part_published_path(const struct manifest *m)
 {
     const char *slash = m->part.size > 0 ? "/" : "";
     OWNED char *folder = memory_copy(m->folder.data, m->folder.size);
     OWNED char *name = text_format("%.*s%s%.*s", (int)m->name.size, m->name.data, slash,
                                    (int)m->part.size, m->part.data);
+    char store8[STORE8_BYTES + 1];
+    uint64_t epoch = 0;
+    if (part_is_spool(m) && target_parse_part(name, store8, &epoch)) {
+        return text_format("%s/" HIDDEN_PREFIX "%s/%.*s.done", folder, store8, (int)m->file.size,
+                           m->file.data);
+    }
     return text_path(folder, name);
 }
 
@@ -158,9 +171,8 @@ int part_join_target(struct target *t, const struct output_env *env, struct erro
     return rc;
 }
 
-/* Remove one of a file's two names, once the other is safe. */
-static int drop_other_name(const struct disk *disk, const char *name, const char *other,
-                           struct error *e)
+int part_drop_other_name(const struct disk *disk, const char *name, const char *other,
+                         struct error *e)
 {
     OWNED char *folder = text_folder_of(name);
     int rc = disk_sync_folder(disk, folder, e);
@@ -184,11 +196,11 @@ static int settle_taken(const struct publication *p, const char *to, struct erro
             " wait to become %s, and another file has that name; move it away and start again",
             (int)m->label.size, m->label.data, m->epoch, to);
     }
-    return rc == 0 ? drop_other_name(disk, to, p->path, e) : rc;
+    return rc == 0 ? part_drop_other_name(disk, to, p->path, e) : rc;
 }
 
-int part_publish(const struct publication *p, const struct target *t, const char *to,
-                 struct error *e)
+int part_begin_publishing(const struct publication *p, const struct target *t, const char *to,
+                          struct error *e)
 {
     struct disk_entry entry;
     int rc = disk_stat(t->disk, p->path, &entry, e);
@@ -201,7 +213,17 @@ int part_publish(const struct publication *p, const struct target *t, const char
     /* Before any of it goes out: a second check later would be too late. */
     rc = p->is_old ? manifest_rows_check(t->disk, p->manifest, p->path, e) : 0;
     rc = rc == 0 ? folder_mark_publish(t, p->manifest, e) : rc;
-    rc = rc == 0 ? FAILPOINT_RESULT(file_output_before_rename, e) : rc;
+    return rc == 0 ? 1 : rc;
+}
+
+int part_publish(const struct publication *p, const struct target *t, const char *to,
+                 struct error *e)
+{
+    int rc = part_begin_publishing(p, t, to, e);
+    if (rc != 1) {
+        return rc;
+    }
+    rc = FAILPOINT_RESULT(file_output_before_rename, e);
     rc = rc == 0 ? disk_rename_new(t->disk, p->path, to, e) : rc;
     rc = rc == 1 ? settle_taken(p, to, e) : rc;
     return rc == 0 ? FAILPOINT_RESULT(file_output_after_rename, e) : rc;

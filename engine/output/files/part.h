@@ -28,6 +28,10 @@ struct part {
 int part_write(const struct target *t, const struct part *part, struct rows_reader *rows,
                struct rows_sum *sum, struct error *e);
 
+/** The same in any folder, without making the name safe. */
+int part_write_file(const struct disk *disk, const struct part *part, const char *path,
+                    struct rows_reader *rows, struct rows_sum *sum, struct error *e);
+
 /** Write the rows of one epoch into a hidden file of their own.
  *  @param m     of that epoch; gets the file, and what it says of the rows
  *  @param name  out: the file's, which m borrows. @return as part_write */
@@ -48,6 +52,8 @@ void part_target(const struct output_env *env, const struct manifest *m, struct 
  *  @return 0, MILL_EREFUSED, what the disk and the store say */
 int part_join_target(struct target *t, const struct output_env *env, struct error *e);
 
+/** See output/files/spool_part.h. */
+bool part_is_spool(const struct manifest *m);
 /** "out/part-..." or "out/words-TIME/part-...". @owns the caller */
 char *part_published_path(const struct manifest *m);
 
@@ -55,3 +61,9 @@ char *part_published_path(const struct manifest *m);
  *  @param to  path @return 0, MILL_EREFUSED, MILL_ECORRUPT, what the disk says */
 int part_publish(const struct publication *p, const struct target *t, const char *to,
                  struct error *e);
+/** Its checks, before anything is renamed. @return 1: go on; 0: it was published; or as there */
+int part_begin_publishing(const struct publication *p, const struct target *t, const char *to,
+                          struct error *e);
+/** Remove one of a file's two names, once the other is safe. */
+int part_drop_other_name(const struct disk *disk, const char *name, const char *other,
+                         struct error *e);

@@ -9,12 +9,12 @@
  *
  * A transaction writes the rows to the hidden file, replaces MARK, and renames the file. Replacing
  * MARK is its commit: whoever connects next finishes the file that MARK names, and removes others.
- * So a part that a reader has taken away is never written again.
+ * So a part that a reader has taken away is never written again. Of a spool, the files are staged
+ * under the prefix "EPOCH MARK+" (output/files/staging.h).
  *
  * Two outputs of a job may reach one folder by different paths, and have the same marks. The path
  * in MARK keeps one from taking the rows of the other for its own.
  */
-#include <inttypes.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
@@ -24,13 +24,17 @@
 #include "base/text.h"
 #include "output/files/folder_lock.h"
 #include "output/files/part.h"
+#include "output/files/remote_roll.h"
+#include "output/files/staging.h"
+#include "output/forms/spool.h"
 #include "output/remote.h"
 
 #define MARK_FILE      "MARK"
 #define MARK_BYTES_MAX (256 + PATH_MAX)
 
 struct remote_folder {
-    struct remote base;
+    struct remote_roll base;
+    struct target names;
     const struct disk *disk;
     const char *folder;
     char *hidden;
@@ -56,13 +60,6 @@ static int take_lock(const struct remote_folder *f, struct folder_lock **lock, s
 
 /* --- the mark --- */
 
-/* @owns the caller */
-static char *name_mark(const struct mark *mark)
-{
-    OWNED char *text = mark_to_text(mark);
-    return text_format("%" PRIu64 " %s", mark->epoch, text);
-}
-
 /* @param other  out: the path in the mark, if that is of another output of the store. @owns the
  * caller
  * @return 0, MILL_ENOENT: there is none, or what the disk says */
@@ -74,14 +71,9 @@ static int read_mark(const struct remote_folder *f, struct mark *found, char **o
     int rc = disk_read(f->disk, path, &bytes, e);
     if (rc == 0 && bytes.size > 0) {
         OWNED char *text = memory_copy(bytes.data, bytes.size);
-        char *rest = NULL;
-        uint64_t epoch = strtoull(text, &rest, 10);
-        rest += strspn(rest, " ");
-        size_t size = strcspn(rest, "\n");
-        *found = mark_from_text((struct slice){rest, size}, epoch);
-        const char *folder = rest + size + (rest[size] == '\n');
+        const char *folder = text + mark_from_line(text, found);
         bool is_other =
-            found->store_id == f->base.base.env->store_id && strcmp(folder, f->folder) != 0;
+            found->store_id == f->base.remote.base.env->store_id && strcmp(folder, f->folder) != 0;
         *other = is_other ? memory_text(folder) : NULL;
     }
     return rc;
@@ -90,7 +82,7 @@ static int read_mark(const struct remote_folder *f, struct mark *found, char **o
 static int write_mark(const struct remote_folder *f, const struct mark *mark, struct error *e)
 {
     OWNED char *path = text_path(f->hidden, MARK_FILE);
-    OWNED char *name = name_mark(mark);
+    OWNED char *name = mark_to_line(mark);
     OWNED char *text = text_format("%s\n%s", name, f->folder);
     return disk_replace(f->disk, path, text, strlen(text), e);
 }
@@ -112,23 +104,52 @@ static int drop_if_same(const struct disk *disk, const char *hidden, const char 
 }
 
 /* After --publish-again the batch's name may be taken. Then the last number of the name counts. */
+static int move_to_free_name(const struct disk *disk, const char *path, const char *to,
+                             struct error *e)
+{
+    const char *digits = strrchr(to, '-') + 1;
+    char *end = NULL;
+    int rc = 1;
+    for (unsigned long number = strtoul(digits, &end, 10); rc == 1; number++) {
+        OWNED char *part = text_format("%.*s%04lu%s", (int)(digits - to), to, number, end);
+        rc = disk_rename_new(disk, path, part, e);
+        rc = rc == 1 ? drop_if_same(disk, path, part, e) : rc;
+    }
+    return rc;
+}
+
 static int give_name(const struct remote_folder *f, const struct mark *mark, const char *path,
                      struct error *e)
 {
     struct target t;
+    char name[PART_NAME_MAX];
     target_init(&t, f->disk, f->folder, mark->store_id);
-    int rc = 1;
-    for (uint32_t number = 0; rc == 1; number++) {
-        char name[PART_NAME_MAX];
-        target_part_name(&t, mark->epoch, number, strrchr(path, '.') + 1, name);
-        OWNED char *part = text_path(f->folder, name);
-        rc = disk_rename_new(f->disk, path, part, e);
-        rc = rc == 1 ? drop_if_same(f->disk, path, part, e) : rc;
-    }
+    target_part_name(&t, mark->epoch, 0, strrchr(path, '.') + 1, name);
     target_deinit(&t);
+    OWNED char *part = text_path(f->folder, name);
+    int rc = move_to_free_name(f->disk, path, part, e);
     rc = rc == 0 ? FAILPOINT_RESULT(file_output_after_rename, e) : rc;
     rc = rc == 0 ? disk_sync_folder(f->disk, f->folder, e) : rc;
     return rc == 0 ? disk_sync_folder(f->disk, f->hidden, e) : rc;
+}
+
+/* @owns the caller */
+static char *staging_prefix(const struct remote_folder *f, const struct mark *mark)
+{
+    OWNED char *name = mark_to_line(mark);
+    return text_format("%s/%s+", f->hidden, name);
+}
+
+static int move_staged(const struct remote_folder *f, const struct mark *mark, struct error *e)
+{
+    OWNED char *prefix = staging_prefix(f, mark);
+    struct staging s = {&f->names, prefix, move_to_free_name};
+    int rc = staging_exists(&s, e);
+    if (rc != 1) {
+        return rc;
+    }
+    rc = staging_move(&s, e);
+    return rc == 0 ? staging_forget(&s, e) : rc;
 }
 
 struct recovery {
@@ -153,10 +174,11 @@ static int recover_file(void *context, const char *name)
 static int recover(const struct remote_folder *f, struct mark *found, char **other, struct error *e)
 {
     int rc = read_mark(f, found, other, e);
+    rc = rc == 0 ? as_down(move_staged(f, found, e), e) : rc;
     if (rc != 0) {
         return rc;
     }
-    OWNED char *name = name_mark(found);
+    OWNED char *name = mark_to_line(found);
     OWNED char *committed = text_format("%s.", name);
     struct recovery r = {f, found, committed, e};
     return disk_list(f->disk, f->hidden, recover_file, &r, e);
@@ -168,7 +190,6 @@ struct copy {
     const struct disk *disk;
     struct disk_file file;
     uint64_t size;
-    uint64_t row_count;
 };
 
 static int copy_bytes(void *context, struct slice bytes, struct error *e)
@@ -185,21 +206,41 @@ static int copy_rows(struct copy *c, const struct publication *p, const char *pa
     int rc = as_down(disk_open(c->disk, path, DISK_CREATE, &c->file, e), e);
     for (; p != NULL && rc == 0; p = p->next) {
         rc = manifest_rows_each(c->disk, p->manifest, p->path, copy_bytes, c, e);
-        c->row_count += p->manifest->row_count;
     }
     rc = rc == 0 ? as_down(disk_sync(c->disk, &c->file, e), e) : rc;
     disk_close(c->disk, &c->file);
     return rc;
 }
 
-static int commit_rows(const struct remote_folder *f, const struct mark *mark, const char *path,
-                       struct error *e)
+static int commit_rows(const struct remote_folder *f, const struct mark *mark, struct error *e)
 {
     int rc = disk_sync_folder(f->disk, f->hidden, e);
     rc = rc == 0 ? FAILPOINT_RESULT(file_output_after_sync, e) : rc;
     rc = rc == 0 ? write_mark(f, mark, e) : rc;
     rc = rc == 0 ? FAILPOINT_RESULT(file_output_before_rename, e) : rc;
-    return as_down(rc == 0 ? give_name(f, mark, path, e) : rc, e);
+    return as_down(rc, e);
+}
+
+static int send_plain(const struct remote_folder *f, const struct publication *p,
+                      const struct mark *mark, struct error *e)
+{
+    OWNED char *name = mark_to_line(mark);
+    OWNED char *format = memory_copy(p->manifest->part.data, p->manifest->part.size);
+    OWNED char *path = text_format("%s/%s.%s", f->hidden, name, part_extension(format));
+    struct copy copy = {.disk = f->disk, .file = {.fd = -1}};
+    int rc = copy_rows(&copy, p, path, e);
+    rc = rc == 0 ? commit_rows(f, mark, e) : rc;
+    return rc == 0 ? as_down(give_name(f, mark, path, e), e) : rc;
+}
+
+static int send_spool(const struct remote_folder *f, const struct publication *p,
+                      const struct mark *mark, struct error *e)
+{
+    OWNED char *prefix = staging_prefix(f, mark);
+    int rc = staging_write(&(struct staging){&f->names, prefix, NULL}, p, mark->epoch, e);
+    rc = rc == 0 ? commit_rows(f, mark, e) : rc;
+    rc = rc == 0 ? move_staged(f, mark, e) : rc;
+    return rc == MILL_ECORRUPT ? rc : as_down(rc, e);
 }
 
 /* An empty mount point must not get rows: they would be hidden when the folder comes back. */
@@ -217,7 +258,7 @@ static int check_mark(const struct remote_folder *f, struct error *e)
     struct mark found = {0};
     OWNED char *other = NULL;
     int rc = recover(f, &found, &other, e);
-    if (rc == 0 && (other != NULL || !mark_equals(&found, &f->base.mark))) {
+    if (rc == 0 && (other != NULL || !mark_equals(&found, &f->base.remote.mark))) {
         return error_set(e, MILL_EDOWN, "the mark in %s has changed", f->folder);
     }
     return rc == MILL_ENOENT ? say_away(f, e) : as_down(rc, e);
@@ -226,7 +267,7 @@ static int check_mark(const struct remote_folder *f, struct error *e)
 static int meet_other(const struct remote_folder *f, const char *other, struct mark *found,
                       struct error *e)
 {
-    if (f->base.overrides[OVERRIDE_PUBLISH_AGAIN]) {
+    if (f->base.remote.overrides[OVERRIDE_PUBLISH_AGAIN]) {
         found->epoch = UINT64_MAX; /* it is ahead, and so is replaced */
         return 0;
     }
@@ -272,18 +313,16 @@ static int send_rows(struct remote *r, const struct publication *p, uint64_t ski
     (void)skipped;
     const struct remote_folder *f = of(r);
     struct mark mark = remote_mark_after(r, remote_last_manifest(r, p), MARK_ALL_ROWS);
-    OWNED char *name = name_mark(&mark);
-    OWNED char *format = memory_copy(p->manifest->part.data, p->manifest->part.size);
-    OWNED char *path = text_format("%s/%s.%s", f->hidden, name, part_extension(format));
-    struct copy copy = {.disk = f->disk, .file = {.fd = -1}};
     struct folder_lock *lock = NULL;
     int rc = take_lock(f, &lock, e);
     rc = rc == 0 ? check_mark(f, e) : rc;
-    rc = rc == 0 ? copy_rows(&copy, p, path, e) : rc;
-    rc = rc == 0 ? commit_rows(f, &mark, path, e) : rc;
-    folder_lock_release(lock);
     if (rc == 0) {
-        row_counts_add_sent(&r->counts, r->base.graph, copy.row_count);
+        rc = slice_is(p->manifest->part, SPOOL) ? send_spool(f, p, &mark, e)
+                                                : send_plain(f, p, &mark, e);
+    }
+    folder_lock_release(lock);
+    for (; p != NULL && rc == 0; p = p->next) {
+        row_counts_add_sent(&r->counts, r->base.graph, p->manifest->row_count);
     }
     return rc;
 }
@@ -309,12 +348,14 @@ static int open_output(struct output *o, struct error *e)
     f->disk = o->env->disk;
     f->folder = o->graph->target;
     f->hidden = text_path(f->folder, REMOTE_HIDDEN_FOLDER);
-    return remote_open(o, e);
+    target_init(&f->names, f->disk, f->folder, o->env->store_id);
+    return remote_roll_open(o, e);
 }
 
 static void close_output(struct output *o)
 {
-    remote_close(o);
+    remote_roll_close(o);
+    target_deinit(&of(o)->names);
     memory_free(of(o)->hidden);
 }
 
@@ -332,6 +373,11 @@ const struct output_ops output_to_remote_files = {
     .remote = &folder_ops,
     .open = open_output,
     .close = close_output,
-    .prepare = remote_prepare,
-    .is_idle = remote_is_idle,
+    .prepare = remote_roll_prepare,
+    .commit_into = remote_roll_commit_into,
+    .committed = remote_roll_committed,
+    .is_idle = remote_roll_is_idle,
+    .keeps = remote_roll_keeps,
+    .finish_removed = remote_roll_finish,
+    .give_up = remote_roll_give_up,
 };

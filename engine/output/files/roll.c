@@ -19,6 +19,13 @@ void roll_file_name(uint16_t output, uint64_t first_epoch, char name[PART_NAME_M
     snprintf(name, PART_NAME_MAX, "open-%" PRIu16 "-%010" PRIu64, output, first_epoch);
 }
 
+bool roll_has_name(const struct roll *r, uint16_t output, const char *name)
+{
+    char open_name[PART_NAME_MAX];
+    roll_file_name(output, r->first_epoch, open_name);
+    return r->is_open && strcmp(open_name, name) == 0;
+}
+
 int roll_encode(const struct roll *r, const char *folder, const char *suffix, struct buffer *into)
 {
     int rc = bytes_add_u8(into, ROLL_VERSION);
@@ -71,8 +78,8 @@ static int sum_up(const struct disk *disk, struct disk_file *file, uint64_t leng
     return rc;
 }
 
-static int cut(const struct roll *r, const struct target *t, const char *path, XXH3_state_t *sum,
-               struct error *e)
+int roll_cut_file(const struct roll *r, const struct target *t, const char *path, XXH3_state_t *sum,
+                  struct error *e)
 {
     const struct disk *disk = t->disk;
     struct disk_entry entry;
@@ -111,7 +118,7 @@ int roll_cut(const struct roll *r, const struct target *t, uint16_t output, XXH3
     if (rc != 0) {
         return rc;
     }
-    rc = cut(r, t, path, sum, e);
+    rc = roll_cut_file(r, t, path, sum, e);
     if (rc == MILL_EREFUSED || rc == MILL_ECORRUPT) {
         OWNED char *folder = text_shell_word(t->folder);
         error_prefix(e, "restore it, or continue without it with --assume-published %s: ", folder);
@@ -173,10 +180,11 @@ struct finishing {
     struct error *e;
 };
 
-static bool goes_on(const struct output_removed *removed, uint16_t number)
+bool roll_goes_on(const struct output_removed *removed, uint16_t number, bool is_remote)
 {
     for (uint32_t i = 0; i < removed->output_count; i++) {
-        if (removed->outputs[i]->number == number && removed->outputs[i]->has_hidden_rows) {
+        const struct output *o = removed->outputs[i];
+        if (o->number == number && o->has_hidden_rows && (o->ops->remote != NULL) == is_remote) {
             return true;
         }
     }
@@ -210,7 +218,7 @@ static int finish(void *context, const struct open_file *file)
 {
     struct finishing *f = context;
     const struct output_env *env = f->removed->env;
-    if (goes_on(f->removed, file->output)) {
+    if (roll_goes_on(f->removed, file->output, false)) {
         return 0;
     }
     OWNED char *folder_text = memory_copy(file->folder.data, file->folder.size);

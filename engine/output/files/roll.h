@@ -28,6 +28,8 @@ struct roll {
 };
 
 void roll_file_name(uint16_t output, uint64_t first_epoch, char name[PART_NAME_MAX]);
+/** Whether a file is open, and has that name. */
+bool roll_has_name(const struct roll *r, uint16_t output, const char *name);
 
 /** @param folder, suffix  where the file will go when it ends. @return 0, MILL_ELIMIT */
 int roll_encode(const struct roll *r, const char *folder, const char *suffix, struct buffer *into)
@@ -54,10 +56,15 @@ int roll_decode(struct slice bytes, struct open_file *f, struct error *e)
  */
 int roll_cut(const struct roll *r, const struct target *t, uint16_t output, XXH3_state_t *sum,
              struct error *e);
+/** The same of a file at any path, without advice in the message. */
+int roll_cut_file(const struct roll *r, const struct target *t, const char *path, XXH3_state_t *sum,
+                  struct error *e);
 
 /* Open files of outputs that were removed from the script, or that write elsewhere now. A start
  * closes them where they are, and they are published like others; or a person gives them up. */
 
+/** Whether an output continues its open file. @param is_remote  see output/files/remote_roll.h */
+bool roll_goes_on(const struct output_removed *removed, uint16_t number, bool is_remote);
 /** output_ops.finish_removed */
 int open_file_finish(const struct output_removed *removed, struct error *e);
 /** output_ops.give_up */

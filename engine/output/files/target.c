@@ -10,8 +10,7 @@
 #include "base/text.h"
 #include "output/files/folder_lock.h"
 
-#define HIDDEN_PREFIX ".tidemill-"
-#define TIME_DIGITS   13
+#define TIME_DIGITS 13
 
 /* The first 8 hex digits of a store's id. */
 static void name_store(uint64_t store_id, char store8[STORE8_BYTES + 1])
@@ -396,11 +395,19 @@ static bool is_folder_of_batch(const char *name)
     return false;
 }
 
-/* The folder of a batch without rows is empty, so it is unknown whose it was. All empty ones go. */
-static int remove_folder_of_batch(void *context, const char *name)
+static int is_hidden(void *context, const char *name)
+{
+    (void)context;
+    return text_starts_with(name, HIDDEN_PREFIX);
+}
+
+/* A folder of a batch, or a partition, unless that is the target of another output.
+ * The folder of a batch without rows is empty, so it is unknown whose it was. All empty ones go. */
+static int remove_sub_folder(void *context, const char *name)
 {
     struct removal *parent = context;
-    if (!is_folder_of_batch(name)) {
+    bool is_partition = strchr(name, '=') != NULL && !is_folder_of_batch(name);
+    if (strchr(name, '=') == NULL && !is_folder_of_batch(name)) {
         return 0;
     }
     OWNED char *path = text_path(parent->folder, name);
@@ -408,9 +415,13 @@ static int remove_folder_of_batch(void *context, const char *name)
     struct removal parts = {parent->disk, path, parent->store8, parent->e, parent->epoch, 0, aside};
     struct disk_entry entry;
     int rc = disk_stat(parent->disk, path, &entry, parent->e);
-    if (rc == 0 && entry.is_folder) {
+    if (rc == 0 && entry.is_folder && disk_list(parent->disk, path, is_hidden, NULL, NULL) != 1) {
         rc = disk_list(parent->disk, path, remove_one, &parts, parent->e);
+        rc = rc == 0 ? disk_list(parent->disk, path, remove_sub_folder, &parts, parent->e) : rc;
         parent->count += parts.count;
+        if (is_partition && parts.count == 0) {
+            return rc;
+        }
         rc = rc == 0 ? disk_has_any(parent->disk, path, parent->e) : rc;
         rc = rc == 0 ? disk_remove_folder(parent->disk, path, parent->e) : rc;
         rc = rc == 1 ? disk_sync_folder(parent->disk, path, parent->e) : rc;
@@ -424,7 +435,7 @@ static int remove_all(const struct disk *disk, const struct target *t, struct er
     struct removal parts = {disk, t->folder, t->store8, e, 0, 0, NULL};
     struct removal hidden = {disk, t->hidden, NULL, e, 0, 0, NULL};
     int rc = disk_list(disk, t->folder, remove_one, &parts, e);
-    rc = rc == 0 ? disk_list(disk, t->folder, remove_folder_of_batch, &parts, e) : rc;
+    rc = rc == 0 ? disk_list(disk, t->folder, remove_sub_folder, &parts, e) : rc;
     rc = rc == 0 ? disk_list(disk, t->hidden, remove_one, &hidden, e) : rc;
     rc = rc == 0 ? disk_sync_folder(disk, t->folder, e) : rc;
     OWNED char *path = target_hidden_path(t, STORE_FILE);
@@ -438,7 +449,7 @@ int target_remove_later(const struct target *t, uint64_t epoch, const char *asid
 {
     struct removal parts = {t->disk, t->folder, t->store8, e, epoch, 0, aside};
     int rc = disk_list(t->disk, t->folder, remove_one, &parts, e);
-    rc = rc == 0 ? disk_list(t->disk, t->folder, remove_folder_of_batch, &parts, e) : rc;
+    rc = rc == 0 ? disk_list(t->disk, t->folder, remove_sub_folder, &parts, e) : rc;
     rc = rc == 0 && parts.count > 0 ? disk_sync_folder(t->disk, t->folder, e) : rc;
     *count = parts.count;
     return rc == MILL_ENOENT ? 0 : rc;

@@ -2,6 +2,7 @@
  * A folder that outputs write to: whose it is, and where unpublished files wait.
  *
  *     dir/part-1a2b3c4d-0000000007-0000.json      published
+ *     dir/day=2024-05-13/part-...                 the same in a partition
  *     dir/.tidemill-1a2b3c4d/STORE                the store's whole id: it proves that this is the
  *                                                 folder that the store wrote to; and the mark
  *     dir/.tidemill-1a2b3c4d/<temporary files>    prepared, not yet published
@@ -21,6 +22,7 @@
 #include "state/store.h"
 
 #define PART_NAME_MAX        128
+#define HIDDEN_PREFIX        ".tidemill-"
 #define REMOTE_HIDDEN_FOLDER ".tidemill-mark" /* of output/files/remote_folder.c */
 #define STORE_FILE           "STORE"
 #define STORE_ID_BYTES       16 /* hex digits */

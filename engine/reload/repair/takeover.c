@@ -166,7 +166,8 @@ static int add_corrections(struct job *job, const struct takeover_plan *plan,
                            const struct epoch_record *record, struct store_batch *batch,
                            struct error *e)
 {
-    struct output_epoch epoch = {record->number, record->time_ms, record->clock_ms, true, true};
+    struct output_epoch epoch = {
+        record->number, record->time_ms, record->clock_ms, true, true, NULL};
     int rc = 0;
     for (uint32_t i = 0; i < job->output_count && i < LIMIT_OUTPUTS_MAX && rc == 0; i++) {
         struct rows_piece piece = {.row_count = plan->row_counts[i]};

@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "flow/identity.h"
 #include "flow/reject_outputs.h"
+#include "output/forms/spool.h"
 #include "output/lane.h"
 #include "output/published_epoch.h"
 #include "output/remote.h"
@@ -93,7 +94,7 @@ static int find_sent(const struct listing *l, const struct manifest *m, uint64_t
     const struct output_ops *kind = remotes_find_kind(m);
     const struct graph_output *g = kind == NULL ? NULL : remotes_describe(&arena, m);
     int rc = 0;
-    if (kind != NULL && g == NULL) {
+    if (kind != NULL && (g == NULL || slice_is(m->part, SPOOL))) { /* that may span batches */
         *sent = UINT64_MAX - 1;
     } else if (kind != NULL && kind->remote->put_mark != NULL) {
         rc = find_marked(l, g, sent, e);

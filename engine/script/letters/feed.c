@@ -316,6 +316,24 @@ static int feed_group(struct feeder *f, struct error *e)
     return rc;
 }
 
+/* --- a row --- */
+
+/* @return as feed_record */
+static int feed_row(struct feeder *f, struct error *e)
+{
+    const struct letter *l = &f->letter;
+    (void)!buffer_append(&f->text, l->folder.data, l->folder.size);
+    (void)!buffer_append(&f->text, "\t", l->folder.size > 0);
+    (void)!buffer_append(&f->text, l->row.data, l->row.size);
+    host_set_order(f->h, SOURCE_ORDER(0, f->number));
+    if (f->text.failed ||
+        rows_add(&f->h->rows[f->route.root], f->text.data, f->text.size) == MILL_ELIMIT) {
+        return 1;
+    }
+    f->h->counts.records++;
+    return host_write_error(f->h, e);
+}
+
 /* --- all of them --- */
 
 static int feed_letter(struct feeder *f, struct error *e)
@@ -332,7 +350,9 @@ static int feed_letter(struct feeder *f, struct error *e)
     for (uint32_t d = 0; d < FEEDING_DEPTH_MAX; d++) {
         now->only.element[d] = d < f->letter.depth ? f->letter.element[d] : UINT32_MAX;
     }
-    int rc = f->route.kind == ROUTE_FROM_SOURCE ? feed_record(f, e) : feed_group(f, e);
+    int rc = f->route.kind == ROUTE_FROM_SOURCE   ? feed_record(f, e)
+             : f->route.kind == ROUTE_INTO_OUTPUT ? feed_row(f, e)
+                                                  : feed_group(f, e);
     if (rc == 0 && now->failure.code != 0) {
         rc = dead_letter_again(f->h, e);
     }

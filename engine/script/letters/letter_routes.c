@@ -6,6 +6,7 @@
 
 #include "base/hash.h"
 #include "flow/operator_ids.h"
+#include "output/forms/spool.h"
 
 #define CUT_BYTES  4096 /* are kept of a record that is too long */
 #define MARK_BYTES 4    /* of an output, in the text `others` */
@@ -368,7 +369,7 @@ static enum letter_verdict find_operator(const struct letter_routes *r, const st
     return search.is_ambiguous ? LETTER_AMBIGUOUS : LETTER_FED;
 }
 
-/* --- the three kinds --- */
+/* --- the kinds --- */
 
 static bool is_cut(const struct letter *l)
 {
@@ -468,10 +469,36 @@ static enum letter_verdict into_stage(const struct letter_routes *r, const struc
                                                                          : LETTER_LACKS;
 }
 
+static enum letter_verdict into_output(const struct graph *g, const struct letter *l,
+                                       struct letter_route *route)
+{
+    uint32_t count = 0;
+    route->kind = ROUTE_INTO_OUTPUT;
+    for (uint32_t i = 0; i < g->output_count; i++) {
+        const struct graph_output *o = &g->outputs[i];
+        if (o->operator_id != 0 && is_same(o->target, l->output) && is_same(o->format, "json")) {
+            route->root = i;
+            count++;
+        }
+    }
+    if (count != 1) {
+        return count == 0 ? LETTER_GONE : LETTER_AMBIGUOUS;
+    }
+    const struct graph_output *o = &g->outputs[route->root];
+    const char *partitions = settings_text(&o->settings, "partitions");
+    bool has_its_folder = partitions == NULL
+                              ? l->folder.size == 0
+                              : is_same(partitions, l->partition_by) && spool_is_folder(l->folder);
+    return has_its_folder && o->is_keyed == l->is_pair ? LETTER_FED : LETTER_CHANGED;
+}
+
 enum letter_verdict letter_routes_find(const struct letter_routes *r, const struct letter *l,
                                        struct letter_route *route)
 {
     *route = (struct letter_route){ROUTE_FROM_SOURCE, 0, 0, ROUTE_NO_SEGMENT, ROUTE_NO_SEGMENT};
+    if (l->row.data != NULL) {
+        return into_output(r->graph, l, route);
+    }
     if (l->source != NULL) {
         return from_source(r, l, route);
     }

@@ -37,12 +37,13 @@ enum letter_verdict {
 enum route_kind {
     ROUTE_FROM_SOURCE, /**< its record is read again */
     ROUTE_INTO_STAGE,  /**< its values are given to the stage again */
+    ROUTE_INTO_OUTPUT, /**< its row is given to the output again */
     ROUTE_FROM_STAGE   /**< it has a result of a stage, or of operators after that */
 };
 
 struct letter_route {
     enum route_kind kind;
-    uint32_t root;        /**< index of the source or stage */
+    uint32_t root;        /**< index of the source, stage or output */
     uint32_t operator_id; /**< 0: the record could not be read, so all branches get it */
     uint32_t segment;     /**< that has the operator, or ends at it */
     uint32_t start;       /**< unless it is from a source: the segment that gets its values */

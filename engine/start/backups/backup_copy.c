@@ -137,6 +137,25 @@ static int copy_part(const char *folder, const char *name, struct error *e)
     return rc;
 }
 
+struct outbox_copy {
+    const char *folder;
+    struct error *e;
+};
+
+/* The job goes on writing to its open files: output/files/remote_roll.h. */
+static int copy_if_open(void *context, const char *name)
+{
+    const struct outbox_copy *c = context;
+    return text_starts_with(name, "open-") ? copy_part(c->folder, name, c->e) : 0;
+}
+
+static int copy_open_files(const char *folder, struct error *e)
+{
+    OWNED char *outbox = text_path(folder, "outbox");
+    int rc = disk_list(&disk_real, outbox, copy_if_open, &(struct outbox_copy){outbox, e}, e);
+    return rc == MILL_ENOENT ? 0 : rc;
+}
+
 static int unmark(const char *folder, struct error *e)
 {
     int rc = tree_sync(folder, e);
@@ -167,6 +186,7 @@ int backup_move(struct backup *b, const char *to, struct error *e)
     }
     b->is_moved = true;
     rc = copy_part(to, RECEIVED, e); /* the job goes on writing to its last file */
+    rc = rc == 0 ? copy_open_files(to, e) : rc;
     return rc == 0 ? unmark(to, e) : rc;
 }
 

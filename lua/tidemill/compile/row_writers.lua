@@ -89,7 +89,7 @@ local function find_writer(linker, node, what, rows)
       return node.make_writer {
          keyed = what.keyed, windowed = what.windowed, rows = rows, scratch = linker.value,
          text = text, json = writers.json, json_pair = writers.json_pair,
-         has_slices = what.has_slices,
+         text_pair = writers.text_pair, has_slices = what.has_slices,
       }
    end
    local format = linker.host.format or node.format

@@ -1,5 +1,7 @@
 --- Outputs that write to standard output: print, and to_stdout.
+local forms = require "tidemill.api.outputs.forms"
 local options = require "tidemill.api.options"
+local table_format = require "tidemill.api.table_format"
 
 local M = {}
 
@@ -9,12 +11,15 @@ function M.print(n)
    return { target = "stdout", format = "print", any_order = true, settings = { rows = n or 10 } }
 end
 
-local OPTIONS = { format = { type = "choice", default = "json", "json", "text" } }
+local OPTIONS = table_format.schema {
+   format = { type = "choice", default = "json", "json", "text", "csv" },
+}
 
 --- Every row, on a line of its own.
 function M.to_stdout(given)
    local checked = options.check("to_stdout", OPTIONS, given)
-   return { target = "stdout", format = checked.format, any_order = true }
+   local node = { target = "stdout", format = checked.format, any_order = true }
+   return forms.apply("to_stdout", node, checked, false)
 end
 
 return M

@@ -1,0 +1,38 @@
+/*
+ * A spool: rows that wait to become files of another form, such as CSV, Parquet, compressed files,
+ * or one file for each partition. Unlike such files, it can be appended to and cut, so it waits
+ * and rolls like plain rows. It has a section for each epoch:
+ *
+ *     #rows 61 p csv.gz SCHEMA              the bytes of its rows, and their form
+ *     day=2024-05-13/<tab>{"page":"/"}      a row; with "p" in place of "-", after its folder
+ *
+ * A spool says all that is needed to make its files, whatever has become of the script.
+ *
+ * Pure.
+ */
+#pragma once
+
+#include "base/bytes.h"
+#include "base/limits.h"
+
+/** In manifests, it stands for the format or the extension of a spool. */
+#define SPOOL                "spool"
+#define SPOOL_LINE_BYTES_MAX (2 * LIMIT_RECORD_BYTES_MAX)
+
+struct spool_form {
+    bool is_partitioned;
+    struct slice extension; /**< of the files; it tells how they are compressed */
+    struct slice schema;    /**< format/table/table_schema.h; empty: the rows stay as they are */
+};
+
+/** Append the first line of a section. @return 0, MILL_ELIMIT */
+int spool_add_head(const struct spool_form *form, uint64_t byte_count, struct buffer *into);
+/** @param form  out: as text, borrowed from the line. @return false: it is no such line */
+bool spool_read_head(struct slice line, uint64_t *byte_count, struct slice *form);
+/** @param form  out: borrowed from the text. @return false: it is damaged */
+bool spool_read_form(struct slice text, struct spool_form *form);
+
+/** Take the folder off a partitioned row. @return it; empty if the row has none */
+struct slice spool_take_folder(struct slice *row);
+/** Whether a text is one or more "NAME=VALUE/". No such path leads upward. */
+bool spool_is_folder(struct slice folder);

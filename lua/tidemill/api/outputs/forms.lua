@@ -1,0 +1,105 @@
+--- CSV, Parquet, compress and partition_by. Workers write such rows as JSON or text too, and the
+--- engine converts them when it publishes them: engine/output/forms.
+local abi = require "tidemill.abi"
+local options = require "tidemill.api.options"
+local partitions = require "tidemill.api.outputs.forms.partitions"
+local table_format = require "tidemill.api.table_format"
+
+local ffi, C = abi.ffi, abi.C
+
+local M = {}
+
+local EXTENSIONS = { json = "json", text = "txt", csv = "csv" }
+local PACKED = { gzip = ".gz", zstd = ".zst" }
+
+---@alias RowWriter fun(b: ffi.cdata*, v: any, k: any, first: number?, last: number?, filled: any)
+
+---@param write RowWriter
+---@param check fun(bytes: ffi.cdata*, size: integer)
+---@return RowWriter
+local function with_check(write, check)
+   return function(b, v, k, first, last, filled)
+      local from = C.mill_buffer_size(b)
+      write(b, v, k, first, last, filled)
+      if not C.mill_buffer_failed(b) then
+         check(C.mill_buffer_data(b) + from, C.mill_buffer_size(b) - from)
+      end
+   end
+end
+
+--- A text of several lines needs the folder before each.
+---@param value any
+---@param b ffi.cdata* ends with the folder
+---@param from integer where that begins
+---@return any
+local function repeat_folder(value, b, from)
+   if type(value) ~= "string" or not value:find("\n", 1, true) then return value end
+   local folder = ffi.string(C.mill_buffer_data(b) + from, C.mill_buffer_size(b) - from)
+   return (value:gsub("\n", { ["\n"] = "\n" .. folder }))
+end
+
+---@param write RowWriter
+---@param write_folder RowWriter
+---@param is_text boolean
+---@return RowWriter
+local function with_folder(write, write_folder, is_text)
+   return function(b, v, k, first, last, filled)
+      local from = C.mill_buffer_size(b)
+      write_folder(b, v, k, first, last, filled)
+      C.mill_json_raw(b, "\t", 1)
+      if is_text then v, k = repeat_folder(v, b, from), repeat_folder(k, b, from) end
+      write(b, v, k, first, last, filled)
+   end
+end
+
+---@param node table
+---@param by Partitions?
+---@param tools table see compile/row_writers.lua
+---@return RowWriter
+local function make_writer(node, by, tools)
+   local write = tools[tools.keyed and node.format .. "_pair" or node.format]
+   local check = node.settings.schema and table_format.make_check(node.settings.schema)
+   if check then write = with_check(write, check) end
+   return by and with_folder(write, partitions.writer(by, tools), node.format == "text") or write
+end
+
+---@param checked table the options
+---@return string
+local function extension_of(checked)
+   if checked.format ~= "parquet" then
+      return EXTENSIONS[checked.format] .. (PACKED[checked.compress] or "")
+   elseif checked.compress == "gzip" then
+      options.fail("to_files: Parquet is always compressed with zstd; remove the option compress")
+   end
+   return "parquet"
+end
+
+--- Add to an output's description what its options need. Plain rows need nothing.
+---@param what string the method
+---@param node table see outputs.lua
+---@param checked table its options
+---@param always boolean its target takes only converted rows
+---@return table node
+function M.apply(what, node, checked, always)
+   table_format.check(what, checked)
+   local is_table = checked.format == "csv" or checked.format == "parquet"
+   local by = partitions.check(checked.partition_by, table_format.key_columns(checked), node.target)
+   if not (always or is_table or checked.compress or by) then return node end
+   local settings = node.settings or {}
+   settings.extension, settings.partitions = extension_of(checked), by and by.text
+   node.settings, node.detail = settings, checked.format
+   if is_table then
+      node.format, settings.keeps_columns = "json", what == "to_files"
+      node.follow = function(input)
+         settings.schema = table_format.text(checked, {
+            keyed = input.keyed, windowed = input.windowed, leave_out = by and by.fields or {},
+         })
+      end
+   end
+   if by or checked.columns then
+      node.make_writer = function(tools) return make_writer(node, by, tools) end
+   end
+   return node
+end
+
+return M
