@@ -7,6 +7,7 @@ import time
 
 import oracle
 import scenarios
+from converting import Converted, RemotelyConverted
 from harness import DEBUG, Place, check, check_equal, test
 from receiving import Printed, Received, TornReceived
 from scenarios import (ArrayTotals, Batches, BigBatches, BulkJoins, BulkTotals, Corrections,
@@ -39,6 +40,8 @@ TABLE = {
     BigBatches: ("outbox_after_sync", "outbox_before_sync", "outbox_write", "publish_after",
                  "publish_before"),
     Folders: (*EPOCH, *FILES, "stop_before_marks"),
+    Converted: (*FILES, "commit_after_write", "commit_before_write", "publish_after"),
+    RemotelyConverted: (*FILES, "commit_after_write", "outbox_after_sync", "publish_after"),
     WordCount: (*EPOCH, *FILES, "stop_before_marks"),
     Corrections: (*EPOCH, *REDO),
     Windows: (*EPOCH, *FILES, *REDO, "stop_before_marks"),

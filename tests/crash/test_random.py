@@ -6,6 +6,7 @@ import threading
 import time
 
 import oracle
+from converting import Converted, RemotelyConverted
 from harness import DEBUG, RELEASE, SLOW, check, test, wait_until
 from receiving import Printed, Received
 from scenarios import (Ahead, Batches, BatchWindows, Corrections, Filled, Fresh, Joins, Migrating,
@@ -49,7 +50,7 @@ def kill_soon(scenario, running, chance, seconds):
 @test(each=seeds((Totals, 1), (Totals, 4), (WordCount, 1), (WordCount, 4), (Stdout, 2),
                  (Batches, 2), (BatchWindows, 2), (Windows, 1), (Windows, 4), (Migrating, 2),
                  (Corrections, 2), (Filled, 2), (Joins, 2), (Ordered, 2), (Ahead, 2),
-                 (Untouched, 2)))
+                 (Untouched, 2), (Converted, 2), (RemotelyConverted, 2)))
 def random_kills_lose_and_double_nothing(place, chance):
     """When a run ends before its kill there is more input for the next, so that files grow in
     number between two starts."""
