@@ -192,6 +192,12 @@ static int read_lines(struct joined_reader *r, struct error *e)
     }
     int rc = r->lines->ops->next(r->lines, &r->piece, e);
     r->at = 0;
+    if (rc == 1 && r->piece.messages != NULL) { /* a named source has changed its kind */
+        return error_set(e, MILL_EINVAL,
+                         "%s: messages of MQTT wait in its log, and cannot be joined; let the "
+                         "previous script read them first",
+                         r->block.partition_name);
+    }
     if (rc == 1) {
         return 0;
     }

@@ -11,7 +11,7 @@ from mosquitto import VERSIONS, Broker, Relay, finish, start, write
 
 PORTION = 100
 # Beyond this many, mosquitto 2.0.11 loads a message that it has released as one to publish.
-RESTORES_ALL = "max_inflight_messages 65535"
+RESTORES_ALL = "max_inflight_messages 60000"
 POINTS = ["received_write", "received_before_sync", "received_after_sync", "received_after_roll",
           "received_after_remove", "commit_before_write", "commit_after_write"]
 SMALL_SEGMENTS = {"TIDEMILL_TEST_SEGMENT_BYTES": "1000"}
@@ -79,6 +79,24 @@ def kills_of_the_engine_and_the_broker_lose_nothing_and_qos_2_counts_once(place,
     if case[1] == 2:
         check_equal([n for n, times in collections.Counter(rows).items() if times > 1], [], "twice")
         check_equal([(a, b) for a, b in zip(rows, rows[1:]) if a > b], [], "out of order")
+
+
+@test
+def reloads_under_load_count_each_message_once(place):
+    numbers = Numbers(Broker(place))
+    write(place, numbers.broker, then=":map(tonumber)")
+    running = start(place)
+    for turn in range(6):
+        is_wrong = turn % 3 == 1
+        write(place, numbers.broker, "password = mill.secret('UNSET')" * is_wrong, ":map(tonumber)",
+              f"{{'t/#', 'u{turn}'}}")
+        reload = place.start("reload", "job")
+        while reload.is_running():
+            numbers.publish()
+        check_equal(reload.wait().code != 0, is_wrong, "refused")
+    numbers.publish()
+    finish(place, running, numbers.count - 1).says_not("session", "keeps trying")
+    check_equal(inlet.rows(place), list(range(numbers.count)), "rows")
 
 
 @test(each=VERSIONS)

@@ -226,6 +226,22 @@ def a_backlog_passes_a_small_log(place, limit):
 
 
 @test
+def messages_that_wait_outlive_a_change_of_the_kind_of_source(place):
+    broker = Broker(place, "log_type all")
+    write(place, broker, then=":named('in')", job="batch = '1d'")
+    running = start(place)
+    broker.publish("t", "a\nb")
+    broker.running.wait_for_text("Received PUBCOMP from tidemill")
+    running.kill()
+    inlet.write(place, "stdin{record_begins = 'x'}:named('in')")
+    place.run("run", "--once", "job.lua").says("cannot be joined")
+    inlet.write(place, "stdin():named('in')")
+    with open(place.write("lines", "c\n")) as lines:
+        place.run("run", "--once", "job.lua", stdin=lines).exits(0)
+    check_equal(inlet.rows(place), ["a\nb", "c"], "rows")
+
+
+@test
 def once_reads_what_waits_and_fails_without_a_broker(place):
     broker = Broker(place)
     write(place, broker)

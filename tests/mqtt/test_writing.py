@@ -50,16 +50,20 @@ def retain_keeps_the_last_null_deletes_and_wrong_topics_are_dead_letters(place):
     check_equal(len(oracle.dead_letters(place / ".tidemill/job")), len(wrong), "dead letters")
 
 
-@test(each=[1, 2])
-def refused_messages_are_kept_and_stop_no_others(place, qos):
+@test(each=[(qos, queued) for qos in (1, 2) for queued in (0, 1000)])
+def refused_messages_are_kept_and_stop_no_others(place, case):
+    """With max_queued_messages 0, Debian's mosquitto also hangs up after each refusal."""
+    qos, queued = case
     place.write("rules", "topic readwrite open\ntopic readwrite end\n")
-    broker = Broker(place, "max_packet_size 1000\nacl_file rules")
+    broker = Broker(place, f"max_queued_messages {queued}\nmax_packet_size 1000\nacl_file rules")
     heard = Subscriber(broker)
     write(place, broker, f"qos = {qos}, format = 'text', " + BY_KEY, PAIRS,
           [["open", "1"], ["closed", "2"], ["open", "3" * 1000], ["open", "4"]])
     place.run("run", "--once", "job.lua").says("refused")
-    check_equal(heard.so_far(), [("open", b"1"), ("open", b"4")], "messages")
-    kept = oracle.json_rows(next(place.folder.glob(".tidemill/job/refused/*.json")).read_bytes())
+    came = heard.so_far() if queued else list(dict.fromkeys(heard.so_far()))
+    check_equal(came, [("open", b"1"), ("open", b"4")], "messages")
+    kept = [json.loads(line) for path in place.folder.glob(".tidemill/job/refused/*.json")
+            for line in path.read_text().splitlines()]
     check_equal([row["row"] for row in kept], [2, 3], "kept rows")
     check("closed: not authorized" in kept[0]["reason"] and "large" in kept[1]["reason"], str(kept))
 

@@ -25,6 +25,9 @@ struct mqtt_output {
     struct mqtt client;
     uint64_t epoch;   /* that was sent last... */
     uint64_t settled; /* ...and how many of its rows were taken or kept */
+    /* 1 after a failure, then it doubles. So each row gets its answer from a broker that hangs up
+     * after a refusal. 0: FLIGHT_ROWS_MAX */
+    uint32_t flight_max;
 };
 
 /* The packet id of a row is its index plus one. */
@@ -164,6 +167,7 @@ static int add_row(struct flight *f, struct mqtt *c, struct slice row, struct er
 static int fill(struct flight *f, struct mqtt_output *m, struct outbox_rows *rows, struct error *e)
 {
     uint32_t max = f->form.qos == 0 ? FLIGHT_ROWS_MAX : m->client.terms.receive_max;
+    max = m->flight_max > 0 && m->flight_max < max ? m->flight_max : max;
     struct slice row;
     int rc = 0;
     f->count = 0;
@@ -254,6 +258,7 @@ static int send_rows(struct remote *r, const struct publication *p, uint64_t ski
     rc = rc == 0 ? mqtt_blame(c, refresh(c, e), e) : rc;
     while (rc == 0 && (rc = fill(&f, m, &rows, e)) == 0 && f.count > 0) {
         rc = remote_is_stopped(r) ? MILL_ESTOPPED : exchange(&f, c, e);
+        m->flight_max = rc != 0 ? 1 : 2 * m->flight_max % FLIGHT_ROWS_MAX;
         rc = rc == 0 ? settle(&f, &kept, p->manifest, e) : rc;
     }
     outbox_rows_close(&rows);
