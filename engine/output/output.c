@@ -21,7 +21,7 @@ void output_close(struct output *o)
 int output_prepare(struct output *o, const struct output_epoch *epoch, struct rows_reader *rows,
                    struct buffer *manifest, struct error *e)
 {
-    int rc = row_form_apply(o->form, rows, epoch->misfits, e);
+    int rc = o->form == NULL ? 0 : row_form_apply(o->form, rows, epoch->misfits, e);
     return rc != 0 || o->ops->prepare == NULL ? rc : o->ops->prepare(o, epoch, rows, manifest, e);
 }
 

@@ -10,7 +10,7 @@ class Spools(Job):
         if number == LAST:
             return super().step(number)
         self.feed(number)
-        return self.kill_at("file_output_after_rename:kill@2", "--option", "batch_bytes=1KiB")
+        return self.kill_at("file_output_after_rename:kill@2", "--option", "batch_bytes=4KiB")
 
     def check(self):
         for folder in ("out", "rolled", "remote"):

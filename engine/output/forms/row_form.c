@@ -166,9 +166,6 @@ static int learn(struct row_form *f, struct rows_reader *rows, struct misfit_sin
 int row_form_apply(struct row_form *f, struct rows_reader *rows, struct misfit_sink *sink,
                    struct error *e)
 {
-    if (f == NULL) {
-        return 0;
-    }
     f->gap_count = 0;
     buffer_clear(&f->next_schema);
     buffer_clear(&f->warnings);

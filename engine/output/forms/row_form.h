@@ -32,7 +32,7 @@ struct misfit_sink {
  *  @return 0, MILL_ECORRUPT, MILL_EIO */
 int row_form_open(const struct graph_output *output, uint16_t number, struct store *store,
                   struct row_form **form, struct error *e);
-/** @param f  may be NULL, here and below */
+/** @param f  may be NULL, also in the last two */
 void row_form_close(struct row_form *f);
 
 /** @param rows  unread; afterwards they are a section, or none. They borrow from the form
