@@ -17,6 +17,7 @@ import threading
 
 import boto3
 import botocore.config
+import botocore.handlers
 
 import servers
 from harness import REPOSITORY, Skip, check, wait_until
@@ -51,6 +52,8 @@ class Minio(servers.Server):
         super().__init__()
         self.region, self.endpoint = region, f"http://{HOST}:{self.port}"
         self.client = self.connect("s3")
+        # After "Expect: 100-continue" with an empty body, this boto3 misreads the next answer.
+        self.client.meta.events.unregister("before-call.s3", botocore.handlers.add_expect_header)
 
     def connect(self, service):
         config = botocore.config.Config(s3={"addressing_style": "path"}, proxies={})
