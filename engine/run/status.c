@@ -256,6 +256,9 @@ static void status_open_windows(struct runner *r)
 /* What --once has not read. @owns the caller */
 static char *describe_rest(struct source_count rest)
 {
+    if (rest.is_unlisted) {
+        return memory_text("files that were not listed yet");
+    }
     OWNED char *messages = rest.is_cut_off ? memory_text("unread messages")
                                            : text_format("%" PRIu64 " messages", rest.lag);
     if (rest.has_messages && rest.files == 0 && rest.received_bytes == 0) {

@@ -14,6 +14,7 @@ static const struct {
     {"kafka", &kafka_source}, /* kafka */
     {"queue", &queue_source}, /* queue_stream */
     {"rate", &rate_source},   /* rate_stream */
+    {"s3", &s3_source},       /* text_file_stream, file_stream of s3:// */
 };
 
 /* What peers send is read from a receiver log, whatever the kind of receiver. */

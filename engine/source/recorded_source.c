@@ -323,8 +323,8 @@ int recorded_source_open(const struct source_ops *kind, const struct source_opti
 
 /* --- checking --- */
 
-static const struct source_ops *const kinds[] = {&file_source, &kafka_source, &queue_source,
-                                                 &rate_source, &receiver_source};
+static const struct source_ops *const kinds[] = {&file_source, &kafka_source,    &queue_source,
+                                                 &rate_source, &receiver_source, &s3_source};
 #define KIND_COUNT (sizeof kinds / sizeof *kinds)
 
 struct source_checker {

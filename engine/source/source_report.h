@@ -29,6 +29,7 @@ struct source_count {
     uint64_t files;          /**< that are not read to their end, and batches of queues */
     uint64_t bytes;          /**< of them */
     uint64_t received_bytes; /**< of receiver logs */
+    bool is_unlisted;        /**< a bucket has not told yet which files it has */
     uint64_t files_done;
     uint64_t unreadable;       /**< files that cannot be opened or unpacked... */
     uint64_t last_unreadable;  /**< ...and the partition of one */

@@ -103,7 +103,7 @@ bool file_list_shows(const char *name, const char *pattern)
     return is_visible(name) && matches_any(name, pattern);
 }
 
-static void append(struct file_list *l, struct listed_file *file, const char *name)
+void file_list_add(struct file_list *l, struct listed_file *file, const char *name)
 {
     l->files = memory_room(l->files, l->count, &l->capacity, sizeof *l->files);
     file->name = arena_copy(&l->names, name, strlen(name) + 1);
@@ -123,7 +123,7 @@ static int add_name(struct file_list *l, int folder_fd, const struct dirent *d)
     if (rc != 0) {
         return errno;
     }
-    append(l, &file, d->d_name);
+    file_list_add(l, &file, d->d_name);
     l->has_links = l->has_links || file.is_linked || d->d_type != DT_REG;
     return 0;
 }
@@ -186,6 +186,13 @@ static int read_names(struct file_list *l, DIR *dir, const char *pattern)
     }
 }
 
+void file_list_sort(struct file_list *l)
+{
+    if (l->count > 1) {
+        qsort(l->files, l->count, sizeof *l->files, l->by_name ? compare_names : compare_files);
+    }
+}
+
 int file_list_read(struct file_list *l, const char *folder, const char *pattern, struct error *e)
 {
     l->count = 0;
@@ -201,9 +208,7 @@ int file_list_read(struct file_list *l, const char *folder, const char *pattern,
         l->count = 0;
         return fail(why, folder, e);
     }
-    if (l->count > 1) {
-        qsort(l->files, l->count, sizeof *l->files, l->by_name ? compare_names : compare_files);
-    }
+    file_list_sort(l);
     return 0;
 }
 
@@ -215,7 +220,7 @@ void file_list_add_outside(struct file_list *l, const char *folder, const char *
     char *path = text_path(folder, name);
     if (file_stat(path, &file) == 0) {
         file.is_outside = true;
-        append(l, &file, name);
+        file_list_add(l, &file, name);
     }
     memory_free(path);
 }

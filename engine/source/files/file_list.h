@@ -56,6 +56,10 @@ void file_list_deinit(struct file_list *l);
 int file_list_read(struct file_list *l, const char *folder, const char *pattern, struct error *e)
     __attribute__((warn_unused_result));
 
+/** For lists that are not of a folder: add each file, then sort. The name is copied. */
+void file_list_add(struct file_list *l, struct listed_file *file, const char *name);
+void file_list_sort(struct file_list *l);
+
 /** Does a listing with this pattern show such a name? */
 bool file_list_shows(const char *name, const char *pattern);
 

@@ -65,8 +65,7 @@ static void set_share(struct file_plan *p, struct file_range *range, const struc
     p->bytes += share;
 }
 
-/* @return false: nothing of the file belongs to the plan */
-static bool plan_file(struct file_plan *p, const struct known_file *f)
+bool file_plan_add(struct file_plan *p, const struct known_file *f)
 {
     uint64_t share = share_of(p, f);
     if (share == 0) {
@@ -99,7 +98,7 @@ bool file_plan_more(struct file_plan *p, const struct file_registry *r)
     uint32_t count = 0;
     while (p->has_more && (p->ranges_max == 0 || count < p->ranges_max)) {
         p->has_more = p->next < b->files.count && p->bytes < p->bytes_max;
-        count += p->has_more && plan_file(p, &r->files[b->files.items[p->next++]]);
+        count += p->has_more && file_plan_add(p, &r->files[b->files.items[p->next++]]);
     }
     return count > 0;
 }
@@ -239,6 +238,46 @@ void file_plan_end(struct file_plan *p, uint64_t end)
         p->bytes -= p->ranges[--p->count].share;
         forget(&p->ranges[p->count]);
     }
+}
+
+/* A .gz cannot be cut, so with a limit on lines it is the only file of its epoch. @return 1; 0: it
+ * is left to the next epoch */
+static int limit_packed(struct file_plan *p, struct line_limit *limit,
+                        const struct source_block *block)
+{
+    bool is_alone = limit->left == limit->max;
+    file_plan_end(p, is_alone ? UINT64_MAX : block->start);
+    line_limit_use_up(limit);
+    return is_alone;
+}
+
+/* End the plan after the last line that the epoch may take. @return 1; 0: the plan ends before the
+ * block; or why the block cannot be read */
+static int limit_lines(struct file_plan *p, struct line_limit *limit, struct source_block *block,
+                       struct error *e)
+{
+    if (limit->max == 0 || p->is_rerun) {
+        return 1;
+    }
+    if (file_plan_current(p)->is_packed) {
+        return limit_packed(p, limit, block);
+    }
+    int rc = line_limit_cut(limit, block, e);
+    if (rc == 0 && line_limit_is_reached(limit)) {
+        file_plan_end(p, block->end);
+    }
+    return rc == 0 ? 1 : rc;
+}
+
+int file_plan_cut(struct file_plan *p, struct line_limit *limit, uint32_t source,
+                  struct source_block *block, struct error *e)
+{
+    file_plan_peek(p, source, block);
+    int rc = limit_lines(p, limit, block, e);
+    if (rc == 1) {
+        file_plan_take(p, block);
+    }
+    return rc;
 }
 
 struct file_range *file_plan_done(struct file_plan *p, const struct source_block *block)

@@ -21,6 +21,7 @@
 
 #include "source/files/file_registry.h"
 #include "source/files/input_file.h"
+#include "source/reader.h"
 #include "source/source.h"
 
 struct file_range {
@@ -69,6 +70,9 @@ void file_plan_make(struct file_plan *p, struct file_registry *r, uint64_t bytes
 /** Plan the next `ranges_max` ranges of the share. @return false: there are no more */
 bool file_plan_more(struct file_plan *p, const struct file_registry *r);
 
+/** Plan one more file, whose serial follows the others. @return false: none of it is planned */
+bool file_plan_add(struct file_plan *p, const struct known_file *f);
+
 /** The range from which the next block comes. @return NULL: all was handed out */
 struct file_range *file_plan_current(struct file_plan *p);
 
@@ -95,6 +99,11 @@ void file_plan_take(struct file_plan *p, const struct source_block *block);
 /** End the epoch at an offset of the current range. The ranges after it do not belong to it either.
  * @param end  not before what was handed out; UINT64_MAX: the range's own */
 void file_plan_end(struct file_plan *p, uint64_t end);
+
+/** Peek and take. The plan ends where a limit on lines is reached; the limit reads the block.
+ *  @return 1; 0: the plan ends before the block; or why the block cannot be read */
+int file_plan_cut(struct file_plan *p, struct line_limit *limit, uint32_t source,
+                  struct source_block *block, struct error *e);
 
 /** True when all was handed out. */
 bool file_plan_is_through(const struct file_plan *p);

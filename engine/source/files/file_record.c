@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/memory.h"
+#include "client/s3/s3.h"
 
 #define SOURCE_VERSION  1
 #define RECORD_VERSION  2
@@ -71,7 +72,7 @@ void file_record_encode(const struct known_file *f, struct buffer *into)
     failed |= bytes_add_u32(into, f->copy_of);
     failed |= bytes_add_u32(into, f->text.size);
     failed |= bytes_add_u64(into, f->text.hash);
-    check(failed == 0); /* a name has at most NAME_MAX bytes */
+    check(failed == 0); /* a name has at most S3_KEY_BYTES_MAX bytes */
 }
 
 static void decode_head(struct reader *r, struct file_head *h)
@@ -95,10 +96,14 @@ static void decode_content(struct reader *r, struct known_file *f)
     f->text.hash = reader_u64(r);
 }
 
-static bool is_name_valid(struct slice name)
+static bool is_name_valid(struct slice name, uint8_t flags)
 {
-    return name.size > 0 && name.size <= NAME_MAX && memchr(name.data, '/', name.size) == NULL &&
-           memchr(name.data, '\0', name.size) == NULL;
+    if (name.size == 0 || memchr(name.data, '\0', name.size) != NULL) {
+        return false;
+    }
+    return (flags & FILE_OBJECT) != 0
+               ? name.size <= S3_KEY_BYTES_MAX
+               : name.size <= NAME_MAX && memchr(name.data, '/', name.size) == NULL;
 }
 
 /* A file that was read has a head. Only a .gz has a packed size. */
@@ -151,7 +156,7 @@ int file_record_decode(struct slice key, struct slice value, struct known_file *
         decode_content(&r, f);
     }
     bool is_version_known = version == VERSION_NO_TAIL || version == RECORD_VERSION;
-    if (r.failed || reader_left(&r) > 0 || !is_version_known || !is_name_valid(name) ||
+    if (r.failed || reader_left(&r) > 0 || !is_version_known || !is_name_valid(name, f->flags) ||
         !is_plausible(f)) {
         return fail(key, e);
     }

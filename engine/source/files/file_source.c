@@ -12,7 +12,6 @@
  * plan or next_block). A file that cannot be opened or unpacked gets one warning, and
  * stays known.
  */
-#include <inttypes.h>
 #include <string.h>
 
 #include "base/check.h"
@@ -218,16 +217,6 @@ static int open_and_count(struct file_source *s, struct file_range *range, struc
     return rc;
 }
 
-/* A .gz cannot be cut, so with a limit on lines it is the only file of its epoch. @return 1; 0: it
- * is left to the next epoch */
-static int limit_packed(struct file_source *s, const struct source_block *block)
-{
-    bool is_alone = s->limit.left == s->limit.max;
-    file_plan_end(&s->plan, is_alone ? UINT64_MAX : block->start);
-    line_limit_use_up(&s->limit);
-    return is_alone;
-}
-
 /* The file was cut while its lines were counted. */
 static void end_before(struct file_source *s, const struct source_block *block)
 {
@@ -237,34 +226,13 @@ static void end_before(struct file_source *s, const struct source_block *block)
     file_backlog_update(&s->watch.registry.backlog, known);
 }
 
-/* End the plan after the last line that the epoch may take. @return 1; 0: the plan ends before the
- * block; or why the block cannot be read */
-static int limit_lines(struct file_source *s, struct source_block *block, struct error *e)
+static int cut_block(struct file_source *s, struct source_block *block, struct error *e)
 {
-    if (s->limit.max == 0 || s->plan.is_rerun) {
-        return 1;
-    }
-    if (file_plan_current(&s->plan)->is_packed) {
-        return limit_packed(s, block);
-    }
-    int rc = line_limit_cut(&s->limit, block, e);
+    int rc = file_plan_cut(&s->plan, &s->limit, s->base.index, block, e);
     if (rc == MILL_EREFUSED && input_file_was_cut(block->input)) {
         error_clear(e);
         end_before(s, block);
         return 0;
-    }
-    if (rc == 0 && line_limit_is_reached(&s->limit)) {
-        file_plan_end(&s->plan, block->end);
-    }
-    return rc == 0 ? 1 : rc;
-}
-
-static int cut_block(struct file_source *s, struct source_block *block, struct error *e)
-{
-    file_plan_peek(&s->plan, s->base.index, block);
-    int rc = limit_lines(s, block, e);
-    if (rc == 1) {
-        file_plan_take(&s->plan, block);
     }
     return rc;
 }
@@ -485,33 +453,12 @@ static bool keep(struct source *base, const struct source_options *o)
 
 static void count(const struct source *base, struct source_count *count)
 {
-    const struct file_registry *r = &of_const(base)->watch.registry;
-    for (uint32_t i = 0; i < r->count; i++) {
-        const struct known_file *f = &r->files[i];
-        uint64_t left = known_file_left(f);
-        count->bytes += left;
-        count->files += left > 0;
-        if (f->was_warned && left > 0) {
-            count->unreadable++;
-            count->last_unreadable = f->serial;
-        }
-        source_count_unread(count, &(struct source_unread){f->serial, f->offset, .bytes = left});
-        count->files_done +=
-            (f->flags & (FILE_NEVER | FILE_RETIRED)) == 0 && known_file_read(f) >= f->size;
-    }
+    file_watch_count(&of_const(base)->watch, count);
 }
 
 static uint64_t find_line(struct source *base, const struct reason_location *at, uint64_t bytes_max)
 {
     return line_number_find(&of(base)->lines, at, bytes_max);
-}
-
-static bool add_location(const struct source *base, const struct reason_location *at,
-                         struct buffer *b)
-{
-    (void)base;
-    (void)!buffer_printf(b, "%s, byte %" PRIu64, at->name, at->offset);
-    return true;
 }
 
 static char *name_partition(struct source *base, uint64_t partition)
@@ -567,7 +514,7 @@ static const struct source_past_ops past_ops = {
     .take = file_past_take,
     .give_back = file_past_give_back,
     .find_line = file_past_find_line,
-    .add_location = add_location,
+    .add_location = file_watch_add_location,
 };
 
 static const struct source_epoch_ops epoch_ops = {
@@ -580,7 +527,7 @@ static const struct source_epoch_ops epoch_ops = {
 static const struct source_report_ops report_ops = {
     .count = count,
     .find_line = find_line,
-    .add_location = add_location,
+    .add_location = file_watch_add_location,
     .name_partition = name_partition,
 };
 

@@ -1,5 +1,6 @@
 #include "source/files/file_watch.h"
 
+#include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -76,6 +77,32 @@ void file_watch_say(struct file_watch *w, const char *path, const char *format, 
     if (first != NULL) {
         first->first.name = memory_text(path);
     }
+}
+
+void file_watch_count(const struct file_watch *w, struct source_count *count)
+{
+    const struct file_registry *r = &w->registry;
+    for (uint32_t i = 0; i < r->count; i++) {
+        const struct known_file *f = &r->files[i];
+        uint64_t left = known_file_left(f);
+        count->bytes += left;
+        count->files += left > 0;
+        if (f->was_warned && left > 0) {
+            count->unreadable++;
+            count->last_unreadable = f->serial;
+        }
+        source_count_unread(count, &(struct source_unread){f->serial, f->offset, .bytes = left});
+        count->files_done +=
+            (f->flags & (FILE_NEVER | FILE_RETIRED)) == 0 && known_file_read(f) >= f->size;
+    }
+}
+
+bool file_watch_add_location(const struct source *base, const struct reason_location *at,
+                             struct buffer *b)
+{
+    (void)base;
+    (void)!buffer_printf(b, "%s, byte %" PRIu64, at->name, at->offset);
+    return true;
 }
 
 static const char *name_of(const char *path)

@@ -15,6 +15,7 @@
 #include "source/files/file_list.h"
 #include "source/files/file_registry.h"
 #include "source/files/input_file.h"
+#include "source/source_report.h"
 
 struct name_list {
     char **items; /**< owned */
@@ -78,6 +79,11 @@ void file_watch_block(struct file_watch *w, struct known_file *f, const struct e
 /** Report a file that is left out. @param format  names the file */
 void file_watch_say(struct file_watch *w, const char *path, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
+
+/* As in source_report_ops. */
+void file_watch_count(const struct file_watch *w, struct source_count *count);
+bool file_watch_add_location(const struct source *base, const struct reason_location *at,
+                             struct buffer *b);
 
 /* What a person decides about a file that a start refuses: --reread and --skip-file. A file is open
  * to a decision when it became smaller than what was read of it, when another file has its name, or

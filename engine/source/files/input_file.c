@@ -112,7 +112,9 @@ enum input_opening input_file_check(struct input_file *file, const char *path,
     char head[FILE_HEAD_BYTES];
     size_t head_size = 0;
     int rc = file_fstat(file->fd, &now);
-    if (rc == MILL_ENOENT || (rc == 0 && !file_identity_equal(&now.identity, &known->identity))) {
+    bool has_identity = rc == 0 && (known->flags & FILE_OBJECT) == 0;
+    if (rc == MILL_ENOENT ||
+        (has_identity && !file_identity_equal(&now.identity, &known->identity))) {
         error_set(e, MILL_ENOENT, "%s is another file now", path);
         return INPUT_GONE;
     }

@@ -59,7 +59,8 @@ struct file_text {
 #define FILE_ASSUMED                                                                               \
     0x10 /* it has another identity, and only its content says that it is the known                \
             one: --reread reads it from its start */
-#define FILE_FLAGS_KEPT 0x1f
+#define FILE_OBJECT     0x20 /* of S3: its name is a key, and a copy of it is read */
+#define FILE_FLAGS_KEPT 0x3f
 
 struct known_file {
     uint32_t serial; /**< its place in the order of files, and its partition */

@@ -15,6 +15,7 @@ local mistakes = require "tidemill.tools.mistakes"
 local options = require "tidemill.api.options"
 local read_columns = require "tidemill.tools.read_columns"
 local records = require "tidemill.values.records"
+local s3 = require "tidemill.api.s3"
 local sample = require "tidemill.tools.sample"
 local saving = require "tidemill.tools.saving"
 local session_commands = require "tidemill.tools.session_commands"
@@ -103,6 +104,9 @@ local function look_at(path, given)
    given = type(given) == "table" and given or {}
    if type(path) ~= "string" or path == "" then
       options.fail('mill.file: write mill.file("x.csv"), not %s', options.show(path))
+   elseif s3.is_url(path) then
+      options.fail("mill.file: it cannot guess the format of objects; write "
+         .. 'job:file_stream("s3://BUCKET/PREFIX", { format = "json" })')
    elseif engine.is_folder(path) then
       return look_at_folder(path, given)
    end

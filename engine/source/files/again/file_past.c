@@ -282,7 +282,7 @@ static int find(struct file_finder *f, const struct recorded_block *b, struct wa
     if (rc != 0 || has_block(f, file, w)) {
         return rc;
     }
-    rc = try_path(f, w, b->block.partition_name, file, e);
+    rc = try_path(f, w, f->copy != NULL ? f->copy : b->block.partition_name, file, e);
     rc = rc == 0 ? search_folder(f, w, file, e) : rc;
     return rc == 0 ? say_gone(f, w, e) : rc == 1 ? 0 : rc;
 }

@@ -32,6 +32,7 @@ struct file_finder {
     struct file_list list;
     struct text_stream *stream;
     struct line_numbers lines;
+    const char *copy; /**< not NULL: the next block is in this file, whatever its name; borrowed */
 };
 
 /** @param known  the block's file, before the block is done */
