@@ -1,0 +1,175 @@
+"""file_stream("s3://...") with a server that fails, objects that change, and kills."""
+import concurrent.futures
+import gzip
+import itertools
+import random
+import re
+import signal
+import time
+
+from buckets import Bucket, Minio
+from harness import check, check_equal, test, wait_until
+from proxy import BUSY, CUT_ANSWER, FORBIDDEN, LOST_ANSWER, SLOW, Proxy
+from reading import FETCH, LIST, Reader, lines
+
+NUMBER = ":map(function(line) return tonumber(line:sub(1, 8)) end)"
+
+
+def large(first):
+    """Ten thousand numbered lines, which need two ranges."""
+    return lines(*(f"{first + n:<999}" for n in range(10000)))
+
+
+@test
+def a_source_counts_once_through_kills_of_engine_and_server(place):
+    chance = random.Random(1)
+    with Minio() as server:
+        bucket = Bucket(server)
+
+        def put(number):
+            data = lines(*range(number * 10, number * 10 + 10))
+            key = f"in/day={number % 7}/{number * 7919 % 10007}"
+            bucket.put(key, gzip.compress(data) if number % 50 == 0 else data)
+
+        with concurrent.futures.ThreadPoolExecutor(4) as pool:
+            list(pool.map(put, range(1000)))
+        job = Reader(place, bucket.url, bucket.env,
+                     'format = "text", max_bytes_per_batch = "1000B"', NUMBER)
+        for kill in range(30):
+            point = (None, "commit_before_write", "commit_after_write")[kill % 3]
+            before = len(job.rows())
+            running = job.start(**({"TIDEMILL_FAILPOINT": f"{point}:kill@2"} if point else {}))
+            for number in range(1000 + kill * 5, 1005 + kill * 5):
+                put(number)
+            if kill % 6 == 0:
+                server.kill()
+                server.start()
+            wait_until(lambda: not running.is_running() or len(job.rows()) > before, "it goes on")
+            time.sleep(chance.random() / 10)
+            running.signal(signal.SIGKILL).wait(may_die=True).exits(-signal.SIGKILL)
+        job.once().exits(0)
+        check_equal(sorted(job.rows()), list(range(11500)), "rows")
+        check_equal(job.copies(), [], "copies that are left")
+
+
+@test(each=["busy", LOST_ANSWER, CUT_ANSWER])
+def a_source_tries_each_request_again(place, fault):
+    bucket = Bucket()
+    bucket.put("in/a", large(0))
+    with Proxy(bucket) as proxy:
+        faults = itertools.cycle([BUSY if fault == "busy" else fault, None])
+        proxy.rule = lambda line: next(faults)
+        job = Reader(place, bucket.url, proxy.env, steps=NUMBER)
+        job.once().exits(0)
+        check_equal(job.rows(), list(range(10000)), "rows")
+        check_equal(len(proxy.faults), 3, "faults: of the listing and of each range")
+
+
+@test(each=["replaced", "removed"])
+def a_source_reads_nothing_of_an_object_that_changes_while_it_is_fetched(place, how):
+    bucket = Bucket()
+    bucket.put("in/a", large(0))
+    with Proxy(bucket) as proxy:
+        def change(_):
+            if len(proxy.requests) == 3:
+                bucket.put("in/a", large(10000)) if how == "replaced" else bucket.delete("in/a")
+        proxy.rule = change
+        job = Reader(place, bucket.url, proxy.env, steps=NUMBER)
+        job.once().exits(0).says("in/a was removed or replaced before 10000000 bytes")
+        job.once().exits(0)
+        check_equal(job.rows(), list(range(10000, 20000)) if how == "replaced" else [], "rows")
+
+
+@test
+def a_source_says_what_was_removed_while_it_was_down(place):
+    bucket = Bucket()
+    bucket.put("in/a", lines(*"abcde"))
+    job = Reader(place, bucket.url, bucket.env, 'format = "text", max_records_per_batch = 2')
+    job.start("--once", TIDEMILL_FAILPOINT="commit_after_write:kill@1").wait(may_die=True)
+    bucket.delete("in/a")
+    job.once().exits(0).says("in/a was removed or replaced before 6 bytes")
+    check_equal((job.rows(), job.copies()), (["a", "b"], []), "rows and copies")
+
+
+@test(each=["commit_write", "spill_write"])
+def a_source_goes_on_after_a_full_disk(place, point):
+    bucket = Bucket()
+    for number in range(70):  # more than stay open
+        bucket.put(f"in/{number:02}", lines(number))
+    job = Reader(place, bucket.url, bucket.env, steps=NUMBER)
+    job.once(TIDEMILL_FAILPOINT=f"{point}:enospc@1").exits(0).says("space|full")
+    check_equal(job.rows(), list(range(70)), "rows")
+
+
+@test
+def a_source_names_what_is_wrong_with_its_bucket(place):
+    bucket = Bucket()
+    Reader(place, "s3://no-such", bucket.env).start().wait().exits(1).says("no-such.*bucket")
+    with Proxy(bucket) as proxy:
+        job = Reader(place, bucket.url, proxy.env)
+        proxy.fail(FORBIDDEN, times=1)
+        job.once().exits(1).says("AccessDenied")
+        bucket.put("in/a", b"a\n")
+        bucket.put("in/b", b"b\n")
+        job.once(TIDEMILL_TEST_OBJECTS="1").exits(1).says("more than 1 objects")
+        proxy.fail(BUSY)
+        job.once(TIDEMILL_TEST_S3_READ_MS="200").exits(1).says("SlowDown")
+
+
+@test
+def a_source_reads_the_others_if_one_object_is_forbidden(place):
+    bucket = Bucket()
+    for key in "abc":
+        bucket.put(f"in/{key}", lines(key))
+    with Proxy(bucket) as proxy:
+        proxy.fail(FORBIDDEN, "/in/b$")
+        job = Reader(place, bucket.url, proxy.env)
+        job.start().wait_for_text("in/b.*AccessDenied.*left out for now")
+        job.wait_for_rows(2)
+        proxy.heal()
+        job.wait_for_rows(3)
+        check_equal(job.rows(), list("acb"), "rows")
+
+
+@test(each=["live", "once"])
+def a_source_stops_while_its_server_hangs(place, how):
+    bucket = Bucket()
+    with Proxy(bucket) as proxy:
+        proxy.fail(SLOW)
+        job = Reader(place, bucket.url, proxy.env, 'format = "text", timeout = "1h"')
+        running = job.start(*(["--once"] if how == "once" else []))
+        wait_until(lambda: proxy.faults, "it asks")
+        job.stats()
+        running.signal(signal.SIGINT).wait().says_not("0 files")
+
+
+OUTAGES = {"busy": (BUSY, LIST), "forbidden": (FORBIDDEN, ""), "slow": (SLOW, LIST),
+           "objects": (BUSY, FETCH)}
+
+
+@test(each=OUTAGES)
+def a_source_closes_no_window_in_an_outage(place, name):
+    bucket = Bucket()
+    bucket.put("in/a", b"900\n")
+    with Proxy(bucket) as proxy:
+        def begin_outage(line):
+            if re.search(FETCH, line):
+                bucket.put("in/b", b"950\n")
+                proxy.fail(*OUTAGES[name])
+        proxy.rule = begin_outage
+        job = Reader(place, bucket.url, proxy.env,
+                     'format = "text", order = "name", timeout = "3s"',
+                     ':event_time(function(t) return 1.7e12 + t end, '
+                     '{ max_delay = "1ms", idle = "300ms" })'
+                     ':map_to_pair(function() return "k", 1 end):tumbling("1s"):count()',
+                     'job:rate_stream { rows_per_second = 10 }:to_files("ticks")')
+        running = job.start()
+        wait_until(lambda: proxy.faults, "the outage begins")
+        job.wait_for_rows(len(job.rows("ticks")) + 20, "ticks")
+        if name != "slow":
+            running.wait_for_text("the job tries again")
+            check_equal([source["up"] for source in job.stats()["sources"]], [0, 1], "up")
+        check(not job.rows(), "a window has closed")
+        proxy.heal()
+        job.wait_for_rows(1)
+        check_equal([row[1] for row in job.rows()], [2], "counts")
