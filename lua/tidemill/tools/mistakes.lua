@@ -127,11 +127,33 @@ local function check_regexes(file, list)
    end
 end
 
+-- --- loops ---
+
+--- A source on S3 reads subfolders too, so it may find the job's own results.
+---@param source table its node
+---@param plan table
+---@param list string[]
+local function check_loop(source, plan, list)
+   if source.source ~= "s3" then return end
+   local prefix = source.target .. "/"
+   for _, output in ipairs(plan.outputs) do
+      local folder = (output.node.target or "") .. "/"
+      if folder:sub(1, #prefix) == prefix and not folder:find("/[._]", #prefix) then
+         list[#list + 1] = ("%s writes under %s, so %s may read the job's own results again and "
+            .. "again; give each its own prefix")
+            :format(graph.label(output.node), prefix, graph.label(source))
+      end
+   end
+end
+
 --- @return table list of texts
 function M.warnings(plan, spec)
    local list, files = {}, {}
    check_times(plan, list)
-   for _, source in ipairs(plan.sources) do check_name_pattern(source.node, list) end
+   for _, source in ipairs(plan.sources) do
+      check_name_pattern(source.node, list)
+      check_loop(source.node, plan, list)
+   end
    for _, module in pairs(spec.modules or {}) do files[#files + 1] = module end
    table.sort(files, function(a, b) return a.path < b.path end)
    check_regexes(spec, list)

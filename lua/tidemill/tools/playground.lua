@@ -104,9 +104,6 @@ local function look_at(path, given)
    given = type(given) == "table" and given or {}
    if type(path) ~= "string" or path == "" then
       options.fail('mill.file: write mill.file("x.csv"), not %s', options.show(path))
-   elseif s3.is_url(path) then
-      options.fail("mill.file: it cannot guess the format of objects; write "
-         .. 'job:file_stream("s3://BUCKET/PREFIX", { format = "json" })')
    elseif engine.is_folder(path) then
       return look_at_folder(path, given)
    end
@@ -131,6 +128,10 @@ local function add_functions(self, mill)
       return self.job:queue_stream { is_list and ... or { ... } }
    end
    function mill.file(path, given)
+      if s3.is_url(path) then
+         options.fail("mill.file: it cannot guess the format of objects; write "
+            .. 'job:file_stream("s3://BUCKET/PREFIX", { format = "json" })')
+      end
       local file = look_at(path, given)
       read_columns.drop_given(file.options.types, given)
       if self.folder then file.folder = engine.real_path(file.folder) end

@@ -53,3 +53,10 @@ it("a regular expression has no classes of Lua", function()
    assert.equal("", warnings("job:stdin()",
       'mill.regex [[%d0%20\\%s\\d+%]] s:match("%d") -- mill.regex("%d")\nlocal regex'))
 end)
+
+it("a job does not write under the prefix that it reads", function()
+   local job = 'local s = job:text_file_stream("s3://b/in") s:to_files("s3://b/%s") s'
+   says(warnings(job:format("in")), "may read the job's own results")
+   says(warnings(job:format("in/out")), "may read the job's own results")
+   assert.equal("", warnings(job:format("in/_out")) .. warnings(job:format("inner")))
+end)
