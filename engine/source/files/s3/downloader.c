@@ -1,5 +1,7 @@
 #include "source/files/s3/downloader.h"
 
+#include <unistd.h>
+
 #include "base/backoff.h"
 #include "base/check.h"
 #include "base/clock.h"
@@ -7,6 +9,7 @@
 #include "base/limits.h"
 #include "base/lock.h"
 #include "base/log.h"
+#include "base/text.h"
 #include "base/thread.h"
 #include "source/files/s3/object_list.h"
 
@@ -52,8 +55,10 @@ struct downloader {
     struct source_wakeup wakeup;
     struct error failure;
     bool is_new;
-    int64_t warned_us; /* 0: there was no warning since it last worked */
-    uint32_t failing;  /* lanes */
+    int64_t warned_us;  /* 0: there was no warning since it last worked */
+    uint32_t failing;   /* lanes */
+    struct texts spent; /* paths of copies to remove... */
+    uint32_t removing;  /* ...and lanes that are at it */
     enum listing_state listing;
     struct file_list list;
     int64_t listed_us;
@@ -74,6 +79,17 @@ static void wake_coordinator(const struct downloader *d)
     if (d->wakeup.ring != NULL) {
         d->wakeup.ring(d->wakeup.context);
     }
+}
+
+/* The lock is held, except during the call of the system. */
+static void remove_one(struct downloader *d)
+{
+    OWNED char *path = d->spent.items[--d->spent.count];
+    d->removing++;
+    pthread_mutex_unlock(&d->lock);
+    unlink(path);
+    pthread_mutex_lock(&d->lock);
+    d->removing--;
 }
 
 /* --- failures --- */
@@ -129,7 +145,12 @@ static bool wait_after(struct download_lane *l, const struct error *e)
     int64_t until_us = now_us + (e->code == MILL_ELIMIT ? LONG_WAIT_MS : wait_ms) * 1000;
     struct timespec until = {until_us / 1000000, until_us % 1000000 * 1000};
     d->failing += l->failures++ == 0;
-    (void)pthread_cond_timedwait(&d->stops, &d->lock, &until);
+    while (d->spent.count > 0) { /* all lanes may be waiting for their room */
+        remove_one(d);
+    }
+    if (!d->must_stop) {
+        (void)pthread_cond_timedwait(&d->stops, &d->lock, &until);
+    }
     return !d->must_stop;
 }
 
@@ -217,11 +238,19 @@ static bool fetch(struct download_lane *l, struct download *wanted)
     return true;
 }
 
-/* @param wanted  out; NULL: a listing  @return false: the thread is to end */
+/* Copies are removed first. A listing waits for that: it may lead to a copy with the same path.
+ * @param wanted  out; NULL: a listing  @return false: the thread is to end */
 static bool wait_for_work(struct downloader *d, struct download **wanted)
 {
     LOCKED(&d->lock);
-    while (!d->must_stop && d->listing != LISTING_ASKED && d->begun == d->asked) {
+    for (;;) {
+        while (d->spent.count > 0) {
+            remove_one(d);
+        }
+        if (d->must_stop || d->begun < d->asked ||
+            (d->listing == LISTING_ASKED && d->removing == 0)) {
+            break;
+        }
         pthread_cond_wait(&d->has_work, &d->lock);
     }
     if (d->must_stop) {
@@ -312,6 +341,13 @@ bool downloader_take_copy(struct downloader *d, struct object_copy *copy, struct
     return true;
 }
 
+void downloader_remove_copy(struct downloader *d, char *path)
+{
+    LOCKED(&d->lock);
+    texts_add(&d->spent, path);
+    pthread_cond_signal(&d->has_work);
+}
+
 int downloader_check(struct downloader *d, struct error *e)
 {
     LOCKED(&d->lock);
@@ -393,6 +429,10 @@ void downloader_close(struct downloader *d)
         object_copy_remove(&download_at(d, d->taken)->copy);
         memory_free(download_at(d, d->taken)->why);
     }
+    for (uint32_t i = 0; i < d->spent.count; i++) {
+        unlink(d->spent.items[i]);
+    }
+    texts_clear(&d->spent);
     if (d->listing == LISTING_DONE) {
         file_list_deinit(&d->list);
     }

@@ -39,3 +39,5 @@ void downloader_ask_copy(struct downloader *d, struct object_copy copy);
  *  @param why  out: code 0; MILL_ENOENT: the object is gone; else the server refuses it alone
  *  @return false: it is not there yet */
 bool downloader_take_copy(struct downloader *d, struct object_copy *copy, struct error *why);
+/** Remove a copy that was taken; on some disks that takes milliseconds. @param path  taken */
+void downloader_remove_copy(struct downloader *d, char *path);

@@ -9,7 +9,6 @@
  */
 #include <inttypes.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/check.h"
 #include "base/clock.h"
@@ -95,8 +94,7 @@ static char *path_of(const struct s3_source *s, uint64_t serial)
 static void remove_spent(struct s3_source *s)
 {
     while (s->spent.count > 0) {
-        OWNED char *path = path_of(s, s->spent.items[--s->spent.count]);
-        unlink(path);
+        downloader_remove_copy(s->downloader, path_of(s, s->spent.items[--s->spent.count]));
     }
 }
 
@@ -376,11 +374,11 @@ static void close_source(struct source *base)
 {
     struct s3_source *s = of(base);
     const struct file_registry *r = &s->known.watch.registry;
-    downloader_close(s->downloader);
     for (uint32_t i = r->backlog.from; i < s->fetched; i++) {
         file_numbers_add(&s->spent, r->files[r->backlog.files.items[i]].serial);
     }
     remove_spent(s);
+    downloader_close(s->downloader);
     file_plan_deinit(&s->plan);
     line_limit_deinit(&s->limit);
     known_objects_deinit(&s->known);
