@@ -386,6 +386,10 @@ static int send_attempt(struct publisher *p, const struct attempt *a, struct err
 static void retire(struct publisher *p, struct lane_item *item)
 {
     const struct manifest *m = &item->manifest;
+    struct remote *r = (struct remote *)remotes_find(&p->remotes, m);
+    if (r != NULL && m->epoch > r->retired) {
+        r->retired = m->epoch;
+    }
     if (!item->is_unstored) {
         const struct manifest_ops *ops = manifest_ops_of(m);
         char *path = ops->find_file == NULL       ? outbox_find_file(p->env, m)
@@ -745,6 +749,20 @@ bool publisher_has_local_rows(struct publisher *p)
         }
     }
     return false;
+}
+
+const char *publisher_converting(struct publisher *p)
+{
+    LOCKED(&p->lock);
+    for (uint32_t i = 0; i < p->output_count; i++) {
+        const struct output *o = p->outputs[i];
+        const struct lane *l = p->lanes[i];
+        if (o->form != NULL && !o->ops->manifests[0]->is_shown_only && l->batches > 0 &&
+            l->failures == 0) {
+            return l->label;
+        }
+    }
+    return NULL;
 }
 
 void publisher_backlog(struct publisher *p, uint32_t index, struct output_backlog *b)

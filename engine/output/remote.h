@@ -88,6 +88,7 @@ struct remote {
     _Atomic uint64_t published; /**< likewise */
     _Atomic int64_t renew_us;   /**< when the mark must be written again; INT64_MAX: never */
     uint64_t preparing;         /**< the running epoch if it has rows; else 0 */
+    _Atomic uint64_t retired;   /**< the newest epoch that was published or dropped in this run */
     _Atomic uint64_t open_rows; /**< committed, but in no manifest yet */
     struct remote_notes stored;
     struct remote_notes in_batch;

@@ -1,8 +1,10 @@
 #include "run/ending.h"
 
+#include "base/log.h"
 #include "run/rejects_print.h"
 
-#define STOP_WAIT_MS 5000
+#define STOP_WAIT_MS   5000
+#define STOP_WAITS_MAX 12
 
 void ending_init(struct ending *x)
 {
@@ -39,6 +41,14 @@ static void end_with_fault(struct ending *x, enum runner_end otherwise)
 static void on_timer(uv_timer_t *timer)
 {
     struct ending *x = timer->data;
+    const char *label = publisher_converting(&(*x->now)->job.publisher);
+    if (label != NULL && x->end == RUNNER_RUNS && ++x->wait_count < STOP_WAITS_MAX) {
+        log_warn_once("a stop waits for files",
+                      "%s: its files are still being written, so the job stops within a minute",
+                      label);
+        ending_limit_publishing(x);
+        return;
+    }
     publisher_stop(&(*x->now)->job.publisher);
     if (x->end == RUNNER_RUNS) { /* the rest goes out at the next start */
         end_with_fault(x, RUNNER_STOPPED);

@@ -1,7 +1,8 @@
 /*
  * How a job ends: it has finished, was stopped, or has failed. What was committed goes out first;
  * after a signal that may take five seconds, and the next start publishes the rest. A target that
- * has been down for longer gets only one more attempt.
+ * has been down for longer gets only one more attempt. Files that are being converted get a minute,
+ * since all rows that have rolled become files only now.
  *
  * Owner: the coordinator.
  */
@@ -26,6 +27,7 @@ struct ending {
     struct publishing *publishing;
     uv_loop_t *loop;      /**< ...these; the end stops the loop */
     uv_timer_t timer;     /**< publishing has had its time after a signal */
+    uint32_t wait_count;  /**< how often that time has passed */
     bool stop_wanted;     /**< a signal */
     enum runner_end next; /**< not RUNS: only publishing is left, then this */
     enum runner_end end;

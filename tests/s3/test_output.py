@@ -123,6 +123,46 @@ def output_that_waits_for_a_bucket_shares_its_files(place, case):
 
 
 @test
+def output_goes_on_after_its_newest_rows_were_dropped(place):
+    job = Job(place, 'backlog = "1MiB", when_full = "drop_oldest"')
+    with Proxy(job.bucket) as proxy:
+        job.env = proxy.env
+        proxy.fail(BUSY, "part-")
+        job.feed(4)
+        running = job.start()
+        running.wait_for_text("keeps trying")
+        job.feed(4, pad=2**20)
+        running.wait_for_text("dropped")
+        proxy.heal()
+        job.feed(4)
+        wait_until(lambda: job.rows()[-4:] == job.wanted()[-4:], "later rows arrive", 60)
+
+
+@test
+def output_goes_on_without_the_right_to_abort_uploads(place):
+    job = Job(place, 'roll = "1h"')
+    job.feed(12, pad=2**20)
+    with Proxy(job.bucket) as proxy:
+        job.env = proxy.env
+        proxy.fail(BUSY, "PUT .*part-", times=5)
+        proxy.fail(FORBIDDEN, "GET .*uploads")
+        job.start("--once").wait(60).exits(0).says("may stay open")
+    job.check()
+
+
+@test
+def output_that_rolls_is_sent_whole_at_a_stop(place):
+    job = Job(place, 'partition_by = "p", roll = "1h"')
+    job.feed(4)
+    with Proxy(job.bucket) as proxy:
+        job.env, proxy.rule = proxy.env, lambda line: time.sleep(1.5 * ("part-" in line))
+        running = job.start()
+        wait_until(lambda: list(place.folder.glob(".tidemill/job/outbox/open-*")), "rows roll")
+        running.signal(signal.SIGINT).wait().exits(0).says("still being written")
+    job.check()
+
+
+@test
 def output_to_a_wrong_bucket_ends_the_job_at_its_start(place):
     job = Job(place)
     job.feed(5)

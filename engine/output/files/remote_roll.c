@@ -5,6 +5,7 @@
 #include "base/failpoint.h"
 #include "base/text.h"
 #include "output/files/part.h"
+#include "output/lane.h"
 #include "state/keys.h"
 
 #define COLLECTED_BYTES (64 * MIB) /* without `roll` */
@@ -64,6 +65,8 @@ static int load(struct remote_roll *r, struct error *e)
     }
     if (rc == 1) {
         r->now.roll = roll_of(&m);
+        uint64_t before = r->now.roll.first_epoch - 1;
+        r->remote.sent = r->remote.sent < before ? r->remote.sent : before;
         return 0;
     }
     buffer_clear(&r->now.record);
@@ -106,7 +109,7 @@ static bool is_due(const struct remote_roll *r, uint64_t length, int64_t age_ms)
         return roll_ms > 0 ? age_ms >= (int64_t)roll_ms : length >= roll_bytes;
     }
     return o->ops->remote->takes_many || length >= COLLECTED_BYTES ||
-           r->remote.published >= r->now.closed_epoch;
+           r->remote.retired >= r->now.closed_epoch;
 }
 
 /* Also without rows: an earlier try at this epoch may have left some to be cut off. */
@@ -226,6 +229,21 @@ struct finishing {
     struct error *e;
 };
 
+/* The manifest has an old epoch, which must not pass for one that may have been sent. */
+static int note_unsent(struct store *store, const struct manifest *m, struct store_batch *batch,
+                       struct error *e)
+{
+    OWNED char *target = memory_copy(m->folder.data, m->folder.size);
+    struct remote remote = {.base.graph = &(struct graph_output){.target = target}};
+    struct lane *l = lane_create(m->label, m->output, &remote);
+    uint64_t before = roll_of(m).first_epoch - 1;
+    int rc = lane_read_notes(l, store, e);
+    l->notes.sent_max = l->notes.sent_max < before ? l->notes.sent_max : before;
+    lane_commit_into(l, batch);
+    lane_destroy(l);
+    return rc;
+}
+
 static int finish(void *context, const struct manifest *m)
 {
     const struct finishing *f = context;
@@ -237,6 +255,7 @@ static int finish(void *context, const struct manifest *m)
     struct store_key key = store_key_outbox(m->epoch, m->output);
     int rc = manifest_encode(m, &bytes);
     store_batch_put(batch, STORE_OUTBOX, store_key_slice(&key), buffer_slice(&bytes));
+    rc = rc == 0 ? note_unsent(f->removed->env->store, m, batch, f->e) : rc;
     rc = rc == 0 ? close_file(f->removed->env, m, batch, f->e) : rc;
     return rc == 0 ? store_write(f->removed->env->store, batch, true, f->e) : rc;
 }

@@ -16,6 +16,7 @@
 
 #include "base/check.h"
 #include "base/failpoint.h"
+#include "base/log.h"
 #include "base/text.h"
 #include "client/s3/s3.h"
 #include "output/files/remote_roll.h"
@@ -78,7 +79,10 @@ static int write_mark(struct s3_folder *f, const struct mark *mark, const char *
                       struct error *e)
 {
     int rc = f->upload == NULL ? 0 : s3_abort_uploads(f->client, f->upload, false, NULL, e);
-    if (rc != 0) {
+    if (rc == MILL_EFAILED) {
+        log_warn("%s: an upload of %s may stay open, so abort it yourself: %s",
+                 f->base.remote.base.graph->label, f->upload, e->message);
+    } else if (rc != 0) {
         return rc;
     }
     memory_free(f->upload);

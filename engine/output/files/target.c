@@ -132,6 +132,7 @@ struct scan {
     struct error *e;
     const char *prefix; /* of folders of batches */
     uint64_t newest;    /* epoch of a part of ours */
+    const char *folder; /* that is being listed, in a scan of partitions */
 };
 
 /* A store that is older than its results would use their names again for other rows. */
@@ -151,6 +152,12 @@ static int refuse_later(const struct scan *scan)
 static bool is_adopted(const struct target *t, const char *store8)
 {
     return t->adoption != NULL && adoption_takes(t->adoption, store8);
+}
+
+static int is_hidden(void *context, const char *name)
+{
+    (void)context;
+    return text_starts_with(name, HIDDEN_PREFIX);
 }
 
 static int refuse_foreign(void *context, const char *name)
@@ -182,6 +189,29 @@ static int refuse_foreign(void *context, const char *name)
     }
     scan->newest = epoch > scan->newest ? epoch : scan->newest;
     return 0;
+}
+
+/* A folder with a hidden one is the target of another output. */
+static int scan_partition(void *context, const char *name)
+{
+    struct scan inner = *(const struct scan *)context;
+    if (strchr(name, '=') == NULL) {
+        return refuse_foreign(&inner, name);
+    }
+    OWNED char *path = text_path(inner.folder, name);
+    inner.folder = path;
+    if (disk_list(inner.t->disk, path, is_hidden, NULL, NULL) != 0) {
+        return 0;
+    }
+    return disk_list(inner.t->disk, path, scan_partition, &inner, inner.e);
+}
+
+/* They may be many, so this is done only before the folder is claimed. Later its mark tells. */
+static int refuse_in_partitions(const struct target *t, struct error *e)
+{
+    struct scan scan = {.t = t, .e = e, .folder = t->folder};
+    int rc = disk_list(t->disk, t->folder, scan_partition, &scan, e);
+    return rc == MILL_ENOENT ? 0 : rc;
 }
 
 static int scan_part(void *context, const char *name)
@@ -319,6 +349,7 @@ int target_open(struct target *t, struct store *store, uint64_t epoch, const cha
     }
     int rc = noted == NOTED_CLAIMED ? target_check(t, e) : 0;
     rc = rc == 0 ? refuse_others(t, epoch, prefix, e) : rc;
+    rc = rc == 0 && noted != NOTED_CLAIMED && prefix == NULL ? refuse_in_partitions(t, e) : rc;
     return rc == 0 && noted != NOTED_CLAIMED ? target_claim(t, store, e) : rc;
 }
 
@@ -393,12 +424,6 @@ static bool is_folder_of_batch(const char *name)
         }
     }
     return false;
-}
-
-static int is_hidden(void *context, const char *name)
-{
-    (void)context;
-    return text_starts_with(name, HIDDEN_PREFIX);
 }
 
 /* A folder of a batch, or a partition, unless that is the target of another output.
