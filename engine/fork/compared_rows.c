@@ -168,6 +168,8 @@ int compared_rows_add(struct compared_rows *r, uint32_t output, enum difference_
         struct difference_name name = {row.bytes, false, false};
         if (row_view_key(view, row.bytes, &r->name)) {
             name = (struct difference_name){buffer_slice(&r->name), true, view->merges};
+        } else if (view->ops->content != NULL && view->ops->content(view, row.bytes, &r->name)) {
+            name.bytes = buffer_slice(&r->name);
         }
         rc = difference_add(r->difference, COMPARED_FIRST_OUTPUT + output, side, &name, &row, e);
     }
@@ -296,7 +298,7 @@ static int take_fed(struct compared_rows *r, enum difference_side side,
     while (rc == 0 && letter_next_line(&rest, &one.bytes)) {
         if (one.bytes.size > 0 && one.bytes.data[0] == FEED_MARK) { /* a line end follows */
             is_of_span = strtoull(one.bytes.data + 1, NULL, 10) >= r->first_batch;
-        } else if (one.bytes.size > 0 && is_of_span && *count > 0) {
+        } else if (one.bytes.size > 0 && is_of_span && *count > 0 && !letter_has_row(one.bytes)) {
             --*count;
             rc = take_letters(r, COMPARED_FAILED, other, &one, e);
         }

@@ -2,7 +2,6 @@
 
 #include "base/hash.h"
 #include "data/json/json.h"
-#include "output/forms/spool.h"
 #include "output/row_parts.h"
 
 #define SIZE_BYTES sizeof(uint32_t)
@@ -200,23 +199,6 @@ bool row_view_repair(struct row_view *v, const struct row_repair *m, struct buff
 
 /* --- the views of kinds without keys --- */
 
-static void line_json(struct row_view *v, struct slice row, struct buffer *into)
-{
-    bool is_json = strcmp(v->output.format, "json") == 0;
-    if (is_json && settings_text(&v->output.settings, "partitions") != NULL) {
-        struct slice folder = spool_take_folder(&row);
-        json_add_text(into, "{\"folder\":");
-        mill_json_string(into, folder.data, folder.size);
-        json_add_text(into, ",\"row\":");
-        mill_json_raw(into, row.data, row.size);
-        json_add_text(into, "}");
-    } else if (is_json) {
-        mill_json_raw(into, row.data, row.size);
-    } else {
-        mill_json_string(into, row.data, row.size);
-    }
-}
-
 static void printed_json(struct row_view *v, struct slice row, struct buffer *into)
 {
     (void)v;
@@ -226,8 +208,6 @@ static void printed_json(struct row_view *v, struct slice row, struct buffer *in
     row_view_add_text(reader_string(&in), into);
 }
 
-const struct row_view_ops row_view_of_lines = {
-    .size = sizeof(struct row_view), .effect = ROW_APPENDS, .json = line_json};
 const struct row_view_ops row_view_of_print = {
     .size = sizeof(struct row_view), .effect = ROW_APPENDS, .json = printed_json};
 const struct row_view_ops row_view_of_function = {

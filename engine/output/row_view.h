@@ -46,6 +46,9 @@ struct row_view_ops {
     const char *const *of_meaning; /**< names of settings, up to a NULL */
     const char *const *of_shape;   /**< likewise */
     void (*json)(struct row_view *v, struct slice row, struct buffer *into);
+    /** Append bytes that are equal for rows without keys that become the same in the target.
+     *  @return false: their own bytes tell that */
+    bool (*content)(struct row_view *v, struct slice row, struct buffer *into);
     /* For rows with keys; as the functions below. `deletion` appends a row that deletes the key
      * of this one. The last two are for views that merge. */
     bool (*key)(struct row_view *v, struct slice row, struct buffer *into);

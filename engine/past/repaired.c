@@ -59,6 +59,15 @@ static int find_row_letters(void *context, struct slice bytes, struct error *e)
     return 0;
 }
 
+static void warn_of_row_letters(const char *path)
+{
+    log_warn_once(
+        "letters of rows",
+        "the repair leaves the dead letters of rows that did not fit their columns, as in %s. "
+        "Remove those whose rows it has corrected, or a retry may write them again",
+        path);
+}
+
 /* The fork has not written these again (epoch/retry/misfits.h), so they get a file of their own. */
 static int keep_row_letters(const struct disk *disk, const char *from, const char *to,
                             struct error *e)
@@ -67,6 +76,7 @@ static int keep_row_letters(const struct disk *disk, const char *from, const cha
     int rc = file_pieces_each(disk, from, find_row_letters, &l, e);
     if (rc == 0 && l.kept.size > 0) {
         rc = disk_replace(disk, to, l.kept.data, l.kept.size, e);
+        warn_of_row_letters(to);
     }
     buffer_deinit(&l.lines.held);
     buffer_deinit(&l.kept);
@@ -86,6 +96,7 @@ static int remove_part(void *context, const char *name)
     char kept_name[PART_NAME_MAX];
     target_part_name(r->target, epoch, 1, "json", kept_name);
     if (text_starts_with(name, kept_name)) {
+        warn_of_row_letters(path);
         return 0;
     }
     OWNED char *kept = text_path(r->target->folder, kept_name);

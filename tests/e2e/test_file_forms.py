@@ -251,7 +251,7 @@ def the_letter_of_a_row_outlasts_repairs(place):
     kept = misfits(place)
     for before in (':filter("p")', ':filter("n")'):
         write_job(place, 'format = "parquet", partition_by = "p"', before)
-        place.run("reload", "job", "--since", "all", "--yes").exits(0)
+        place.run("reload", "job", "--since", "all", "--yes").exits(0).says("did not fit")
         check_equal(misfits(place), kept, "letters")
 
 
@@ -268,3 +268,63 @@ def a_row_that_does_not_fit_declared_columns_is_a_letter_with_its_record(place):
     feed(place, *numbered(0, 5), {"n": "many"})
     once(place).exits(0).says("in/0000.json:6")
     check_equal([x["record"] for x in oracle.dead_letters(place / DATA)], [b'{"n": "many"}'], "it")
+
+
+@test
+def a_repair_keeps_a_row_that_does_not_fit_and_sends_the_others(place):
+    write_job(place, 'format = "parquet"', ':filter("p")')
+    feed(place, *numbered(0, 3), {"n": 4}, {"n": "five"})
+    once(place).exits(0)
+    write_job(place, 'format = "parquet"')
+    place.run("reload", "job", "--since", "all", "--yes").exits(0).says("1 row of the repair")
+    check_equal((misfits(place), len(file_rows.parts(place / "out"))), (["five"], 2), "results")
+
+
+# --- repairs and overrides
+
+@test(each=(("", "r.x"), ('columns = { "n", "t" }, partition_by = "p"', "0")), sample=2)
+def a_repair_compares_what_the_files_hold(place, case):
+    write_job(place, f'format = "csv", {case[0]}')
+    feed(place, *({"x": 1.0, "t": "é", "z": None, "n": n, "p": 1} for n in range(4)))
+    once(place).exits(0)
+    write_job(place, f'format = "csv", {case[0]}', ":map(function(r) return "
+              f"{{ n = r.n == 3 and 30 or r.n, p = r.p, t = r.t, x = {case[1]} }} end)")
+    place.run("reload", "job", "--since", "all", "--yes").exits(0)
+    check_equal(numbers(place), [0, 1, 2, 3, 30], "rows")
+
+
+@test
+def a_repair_reads_old_rows_with_their_own_partitions(place):
+    write_job(place, 'partition_by = "p"')
+    feed(place, *numbered(0, 2))
+    once(place).exits(0)
+    write_job(place, "")
+    shown = place.run("diff", "--json", "job.lua").exits(0, 1).out
+    check([json.loads(line) for line in shown.splitlines()], "no difference")
+
+
+@test
+def partitions_of_another_data_directory_are_refused(place):
+    write_job(place, 'partition_by = { "p", "n" }')
+    feed(place, *numbered(0, 2))
+    once(place).exits(0)
+    for folder in (place / ".tidemill", *(place / "out").glob(".tidemill-*")):
+        shutil.rmtree(folder)
+    once(place).exits(3).says("another data directory", "--adopt out")
+    once(place, "--adopt", "out").exits(0)
+
+
+@test
+def rows_that_roll_are_never_assumed_to_be_published(place):
+    both = 'to_files("out", {%s}) job:file_stream("in"):named("again"):to_files("local")'
+    write_job(place, 'remote = true, roll = "1h"', output=both)
+    feed(place, *numbered(0, 4))
+    once(place).exits(0)
+    feed(place, *numbered(4, 14))
+    running = place.start("run", "job.lua")
+    wait_until(lambda: len(list((place / "local").glob("part-*"))) == 2, "the batch is published")
+    running.kill()
+    (place / "out/.tidemill-mark/MARK").unlink()
+    write_job(place, "remote = true", output=both)
+    once(place, "--assume-published", "out").exits(0)
+    check_equal(numbers(place), list(range(14)), "rows")

@@ -106,16 +106,6 @@ static void add_gap(struct row_form *f, uint64_t offset, uint64_t size)
     f->gaps[f->gap_count - 1].row_count++;
 }
 
-static int reject(const struct row_form *f, struct misfit_sink *sink, struct slice line,
-                  const char *reason, struct error *e)
-{
-    if (sink == NULL) {
-        return error_set(e, MILL_EREFUSED, "%s: a row does not fit the columns of its files: %s",
-                         f->output->label, reason);
-    }
-    return sink->take(sink, f->output, line, reason, e);
-}
-
 static int take_rows(struct row_form *f, struct table_schema *schema, struct rows_reader *rows,
                      struct misfit_sink *sink, struct error *e)
 {
@@ -132,7 +122,7 @@ static int take_rows(struct row_form *f, struct table_schema *schema, struct row
             }
             if (table_schema_take(schema, row, &why) != 0) {
                 add_gap(f, offset, line.size + 1);
-                rc = reject(f, sink, line, why.message, e);
+                rc = sink->take(sink, f->output, line, why.message, e);
             }
         }
     }
@@ -149,7 +139,7 @@ static int learn(struct row_form *f, struct rows_reader *rows, struct misfit_sin
     if (rc != 0) {
         return rc;
     }
-    if (!table_schema_is_declared(schema) || sink == NULL || sink->is_retry) {
+    if (!table_schema_is_declared(schema) || sink->is_retry) {
         rc = take_rows(f, schema, rows, sink, e);
     }
     table_schema_settle(schema, &f->warnings);

@@ -35,8 +35,7 @@ int row_form_open(const struct graph_output *output, uint16_t number, struct sto
 /** @param f  may be NULL, also in the last two */
 void row_form_close(struct row_form *f);
 
-/** @param rows  unread; afterwards they are a section, or none. They borrow from the form
- *  @param sink  NULL: a row that does not fit is an error */
+/** @param rows  unread; afterwards they are a section, or none. They borrow from the form */
 int row_form_apply(struct row_form *f, struct rows_reader *rows, struct misfit_sink *sink,
                    struct error *e);
 void row_form_commit_into(const struct row_form *f, struct store_batch *batch);

@@ -7,7 +7,9 @@
 #include "base/clock.h"
 #include "base/failpoint.h"
 #include "base/file.h"
+#include "base/log.h"
 #include "base/memory.h"
+#include "epoch/retry/misfits.h"
 #include "output/remote.h"
 #include "past/journal.h"
 #include "past/repaired.h"
@@ -161,13 +163,30 @@ static int add_rows(struct output *o, const struct output_epoch *epoch, struct m
     return rc;
 }
 
+static int keep_misfits(struct job *job, struct misfits *m, const struct output_epoch *epoch,
+                        struct store_batch *batch, struct error *e)
+{
+    for (uint32_t i = 0; i < m->reasons.count; i++) {
+        const struct reason *r = &m->reasons.items[i];
+        log_warn("%s: %" PRIu64 " %s of the repair failed; see %s: %s",
+                 job->graph->operators[r->operator_id].label, r->count,
+                 r->count == 1 ? "row" : "rows", job->data->dead_letters, r->text);
+    }
+    return m->reasons.count == 0
+               ? 0
+               : add_rows(job->outputs[job->graph->dead_letters], epoch, &m->letters, batch, e);
+}
+
 /* No rows stay hidden in an open file: the job may be stopped. */
 static int add_corrections(struct job *job, const struct takeover_plan *plan,
                            const struct epoch_record *record, struct store_batch *batch,
                            struct error *e)
 {
-    struct output_epoch epoch = {
-        record->number, record->time_ms, record->clock_ms, true, true, NULL};
+    struct misfits misfits;
+    misfits_open(&misfits, job->graph, job->data->spill);
+    misfits_begin(&misfits, &(struct host_epoch){.number = record->number, .is_retry = true}, 0);
+    struct output_epoch epoch = {record->number, record->time_ms, record->clock_ms, true,
+                                 true,           &misfits.sink};
     int rc = 0;
     for (uint32_t i = 0; i < job->output_count && i < LIMIT_OUTPUTS_MAX && rc == 0; i++) {
         struct rows_piece piece = {.row_count = plan->row_counts[i]};
@@ -180,6 +199,8 @@ static int add_corrections(struct job *job, const struct takeover_plan *plan,
             spill_close(&rows.spill);
         }
     }
+    rc = rc == 0 ? keep_misfits(job, &misfits, &epoch, batch, e) : rc;
+    misfits_close(&misfits);
     return rc;
 }
 
