@@ -134,8 +134,27 @@ static void add_source(struct buffer *b, const struct host *h)
     }
 }
 
+/* Messages without a partition are of MQTT, where only the topic tells the device. */
+static void add_topic(struct buffer *b, const struct messages *all, uint64_t offset)
+{
+    if (all == NULL || all->partition >= 0) {
+        return;
+    }
+    uint32_t low = 0;
+    for (uint32_t high = all->count; high - low > 1;) {
+        uint32_t middle = low + (high - low) / 2;
+        *(all->entries[middle].offset <= offset ? &low : &high) = middle;
+    }
+    struct slice topic = messages_get(all, low).key;
+    if (topic.size > 0 && text_is_utf8(topic.data, topic.size)) {
+        add_name(b, "topic");
+        mill_json_string(b, topic.data, topic.size);
+    }
+}
+
 static void add_request(struct buffer *b, const struct host *h, uint64_t offset)
 {
+    add_topic(b, h->position.messages, offset);
     struct slice request = record_location_request(h, offset);
     if (request.size > 0) {
         add_name(b, "request");

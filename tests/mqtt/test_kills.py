@@ -5,6 +5,7 @@ import signal
 import threading
 import time
 
+import duck
 import inlet
 from harness import DEBUG, SLOW, check_equal, test, wait_until
 from mosquitto import VERSIONS, Broker, Relay, finish, start, write
@@ -79,6 +80,8 @@ def kills_of_the_engine_and_the_broker_lose_nothing_and_qos_2_counts_once(place,
     if case[1] == 2:
         check_equal([n for n, times in collections.Counter(rows).items() if times > 1], [], "twice")
         check_equal([(a, b) for a, b in zip(rows, rows[1:]) if a > b], [], "out of order")
+        counts = "SELECT count(*), count(DISTINCT json) FROM read_json('out/part-*')"
+        check_equal(duck.query(place, counts), [[numbers.count] * 2], "as DuckDB reads them")
 
 
 @test

@@ -29,7 +29,9 @@ def a_message_is_one_record_with_its_origin(place, version):
     more.MessageExpiryInterval = 600
     broker.publish("t/北 1/c", '{\n"n": 0\n}\n', qos=0)
     broker.publish("t/1/other", '{"n":9}')
-    broker.publish("u", '{"n":1}', "{broken", "", qos=1)
+    broker.publish("u", '{"n":1}', qos=1)
+    broker.publish("u/broken", "{broken")
+    broker.publish("u/empty", "")
     broker.publish("u/a/b", '{"n":2}', properties=more)
     inlet.finish(place, running, 3).says(f"with MQTT {version}")
     wanted = [dict(n=n, qos=n, topic=topic, source="mqtt", retained=False, properties={})
@@ -38,7 +40,8 @@ def a_message_is_one_record_with_its_origin(place, version):
         wanted[2].update(properties={"unit": "C", "site": "北"}, content_type="a/b",
                          response_topic="back", correlation_data="\0\1")
     check_equal(inlet.rows(place), wanted, "rows")
-    check_equal(len(oracle.dead_letters(place / ".tidemill/job")), 2, "dead letters")
+    check_equal([letter["topic"] for letter in oracle.dead_letters(place / ".tidemill/job")],
+                [b"u/broken", b"u/empty"], "dead letters")
 
 
 FORMS = {"": (b"a\nb\0\r\n", "a\nb\0\r\n"), "format = 'msgpack'": (b"\x81\xa1n\n", {"n": 10}),

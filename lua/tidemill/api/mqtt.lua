@@ -42,6 +42,13 @@ function M.find_fault(text)
    end
 end
 
+---@param parts table of a URL, with a zero for each secret
+---@return boolean
+local function is_broker(parts)
+   return (parts.scheme == "mqtt" or parts.scheme == "mqtts") and parts.host ~= ""
+      and (parts.port or "0"):find("^[%d%z]+$") ~= nil
+end
+
 --- The store keeps settings, so no message here quotes the URL.
 ---@param what string
 ---@param checked table
@@ -49,9 +56,7 @@ end
 local function check_url(what, checked)
    local open = (checked.url or ""):gsub("%${secret:[%w_]+}", "\0")
    local parts = url.split(open, true)
-   local is_known = (parts.scheme == "mqtt" or parts.scheme == "mqtts") and parts.host ~= ""
-      and (parts.port or "0"):find("^[%d%z]+$")
-   if not is_known and not open:find("^%z") then
+   if not is_broker(parts) and not open:find("^%z") then
       options.fail('%s: needs a url, such as "mqtt://HOST:1883", or "mqtts://HOST:8883" for TLS',
          what)
    elseif #(parts.path or "") > 1 or parts.query then

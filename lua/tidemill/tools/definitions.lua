@@ -8,8 +8,10 @@ local public_names = require("tidemill.tools.completion").public_names
 local M = {}
 
 local STREAM = "tidemill.Stream"
-local KAFKA_SECTIONS = { kafka = "Reading", to_kafka = "Writing" }
-local MQTT_SECTIONS = { mqtt = "Reading", to_mqtt = "Writing" }
+local BROKERS = { -- a page, and its two sections with the method's options
+   kafka = { "kafka.md", "Reading", "Avro" }, to_kafka = { "kafka.md", "Writing", "Avro" },
+   mqtt = { "mqtt.md", "Reading", "Connecting" }, to_mqtt = { "mqtt.md", "Writing", "Connecting" },
+}
 local ORIGIN = "{ source: string, offset: integer, file?: string, line?: integer, "
    .. "client?: integer, batch?: integer, topic?: string, partition?: integer, key?: string, "
    .. "timestamp?: integer, headers?: table<string, string>, query?: table<string, string>, "
@@ -80,10 +82,8 @@ local function find_option(topics, name, method, page, other_page)
    end
    if OWN_PAGES[method] then return (find(OWN_PAGES[method]) or {}).text or "" end
    local function find_on(wanted) return find(wanted, method) or find(wanted) end
-   local section = KAFKA_SECTIONS[method]
-   local entry = section and (find("kafka.md", section) or find("kafka.md", "Avro"))
-      or MQTT_SECTIONS[method]
-      and (find("mqtt.md", MQTT_SECTIONS[method]) or find("mqtt.md", "Connecting"))
+   local own = BROKERS[method]
+   local entry = own and (find(own[1], own[2]) or find(own[1], own[3]))
       or find_on(page) or find_on(other_page) or find("backlogs.md")
    return entry and entry.text or ""
 end

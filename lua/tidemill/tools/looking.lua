@@ -169,6 +169,13 @@ local function print_unread(s)
    end
 end
 
+local function print_lost(s)
+   if (s.lost_connections or 0) + (s.lost_sessions or 0) > 0 then
+      printing.line(("%s: lost connections: %s; lost sessions: %s"):format(s.source,
+         count(s.lost_connections), count(s.lost_sessions)))
+   end
+end
+
 local function print_sources(sources)
    for _, s in ipairs(sources) do
       if s.lag then print_lag(s) else print_unread(s) end
@@ -179,10 +186,7 @@ local function print_sources(sources)
       if (s.guessed_times or 0) > 0 then
          printing.line(("%s: times that were guessed: %s"):format(s.source, count(s.guessed_times)))
       end
-      if (s.lost_connections or 0) + (s.lost_sessions or 0) > 0 then
-         printing.line(("%s: lost connections: %s; lost sessions: %s"):format(s.source,
-            count(s.lost_connections), count(s.lost_sessions)))
-      end
+      print_lost(s)
       if (s.refused or 0) > 0 then
          printing.line(("%s: times that input was refused: %s"):format(s.source, count(s.refused)))
       end

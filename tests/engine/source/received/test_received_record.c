@@ -81,7 +81,7 @@ static void what_cannot_be_a_head_is_none(void **state)
     assert_false(received_record_decode(head, &r));
     static const struct received_record given = {.kind = RECEIVED_PART, .size = 1};
     received_record_encode(&given, SEED, "x", head);
-    head[12] = RECEIVED_PART + 1;
+    head[12] = RECEIVED_MESSAGES + 1;
     assert_false(received_record_decode(head, &r));
     head[12] = RECEIVED_PART;
     bytes_put_u32(head + 8, (uint32_t)RECEIVED_BYTES_MAX);
