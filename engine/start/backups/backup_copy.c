@@ -137,23 +137,27 @@ static int copy_part(const char *folder, const char *name, struct error *e)
     return rc;
 }
 
-struct outbox_copy {
-    const char *folder;
-    struct error *e;
-};
-
-/* The job goes on writing to its open files: output/files/remote_roll.h. */
-static int copy_if_open(void *context, const char *name)
+static int add_if_open(void *names, const char *name)
 {
-    const struct outbox_copy *c = context;
-    return text_starts_with(name, "open-") ? copy_part(c->folder, name, c->e) : 0;
+    if (text_starts_with(name, "open-")) {
+        texts_add(names, memory_text(name));
+    }
+    return 0;
 }
 
+/* The job goes on writing to its open files: output/files/remote_roll.h. They are listed first,
+ * since a listing may find a copy that is made meanwhile, again and again. */
 static int copy_open_files(const char *folder, struct error *e)
 {
+    struct texts names = {NULL, 0};
     OWNED char *outbox = text_path(folder, "outbox");
-    int rc = disk_list(&disk_real, outbox, copy_if_open, &(struct outbox_copy){outbox, e}, e);
-    return rc == MILL_ENOENT ? 0 : rc;
+    int rc = disk_list(&disk_real, outbox, add_if_open, &names, e);
+    rc = rc == MILL_ENOENT ? 0 : rc;
+    for (uint32_t i = 0; i < names.count && rc == 0; i++) {
+        rc = copy_part(outbox, names.items[i], e);
+    }
+    texts_clear(&names);
+    return rc;
 }
 
 static int unmark(const char *folder, struct error *e)
