@@ -20,6 +20,13 @@ M.OPTIONS = {
 ---@return boolean
 function M.is_url(path) return type(path) == "string" and path:sub(1, 5) == "s3://" end
 
+--- Of a path that looks like a URL, but is taken as a folder: "s3a:", as Spark writes it, or "gs:".
+---@param path string
+---@return string?
+function M.other_scheme(path)
+   return not M.is_url(path) and (path:match("^(%a%w+:)//") or path:match("^(s3:)/")) or nil
+end
+
 --- Add the options to a method's own.
 ---@param own table
 ---@return table own

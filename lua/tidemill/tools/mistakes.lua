@@ -3,6 +3,7 @@
 local fields = require "tidemill.compile.fields"
 local graph = require "tidemill.compile.graph"
 local read_columns = require "tidemill.tools.read_columns"
+local s3 = require "tidemill.api.s3"
 local tokens = require "tidemill.tools.tokens"
 
 local M = {}
@@ -146,6 +147,19 @@ local function check_loop(source, plan, list)
    end
 end
 
+-- --- folders ---
+
+---@param output table its node
+---@param list string[]
+local function check_folder(output, list)
+   local is_folder = output.kind == "to_files" or output.kind == "save_as_text_files"
+   local scheme = is_folder and s3.other_scheme(output.target)
+   if scheme then
+      list[#list + 1] = ('%s: %s is a folder on this machine; for S3, write "s3://BUCKET/PREFIX"')
+         :format(graph.label(output), scheme)
+   end
+end
+
 --- @return table list of texts
 function M.warnings(plan, spec)
    local list, files = {}, {}
@@ -154,6 +168,7 @@ function M.warnings(plan, spec)
       check_name_pattern(source.node, list)
       check_loop(source.node, plan, list)
    end
+   for _, output in ipairs(plan.outputs) do check_folder(output.node, list) end
    for _, module in pairs(spec.modules or {}) do files[#files + 1] = module end
    table.sort(files, function(a, b) return a.path < b.path end)
    check_regexes(spec, list)

@@ -60,3 +60,10 @@ it("a job does not write under the prefix that it reads", function()
    says(warnings(job:format("in/out")), "may read the job's own results")
    assert.equal("", warnings(job:format("in/_out")) .. warnings(job:format("inner")))
 end)
+
+it("results for a URL of another kind do not stay on this disk unnoticed", function()
+   local job = 'local s = job:stdin() s:to_files("%s") s'
+   says(warnings(job:format("s3a://b/out")), "s3a: is a folder on this machine")
+   assert.equal("", warnings(job:format("./s3a://b")) .. warnings(job:format("s3://b")))
+   assert.equal("", warnings('local s = job:stdin() s:to_http{url = "http://127.0.0.1/"} s'))
+end)
