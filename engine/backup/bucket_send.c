@@ -114,6 +114,10 @@ static int add_backup(struct sending *s, struct error *e)
     for (uint32_t i = 0; i < c->count && rc == 0; i++) {
         rc = c->entries[i].is_folder ? 0 : send_file(s, &c->entries[i], e);
     }
+    /* To free the lease. Later, a list or a removal may still be on its way, and needs it. */
+    if (rc == MILL_ESTOPPED) {
+        s3_outlast_stop(s->o->bucket->client);
+    }
     rc = rc == 0 ? send_contents(s, e) : rc;
     return rc == 0 ? 0 : error_prefix(e, "there is no new backup: ");
 }

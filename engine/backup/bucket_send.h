@@ -1,8 +1,7 @@
 /*
  * Adds a backup to a folder on S3 (bucket.h), and removes old ones.
  *
- *     lock ─► pieces that are not there ─► CONTENTS ─► remove old CONTENTS ─► pieces that none
- * names
+ *     lock ─► pieces that are not there ─► CONTENTS ─► remove old CONTENTS ─► unused pieces
  *
  * Wherever that ends, each backup that has a name is whole. The next one uses the pieces that were
  * sent.

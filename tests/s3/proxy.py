@@ -18,12 +18,14 @@ from servers import HOST
 
 
 def error(status, code, message="said the proxy"):
-    """A fault: this answer, and the server hears nothing. Any (status, body) will do."""
+    """A fault: this answer, and the server hears nothing. Any (status, body, header...) will do."""
     return status, f"<Error><Code>{code}</Code><Message>{message}</Message></Error>".encode()
 
 
 BUSY = error(503, "SlowDown")
 FORBIDDEN = error(403, "AccessDenied")
+NO_MD5 = error(400, "InvalidRequest", "Content-MD5 OR x-amz-checksum- HTTP header is required")
+ETAG = ("ETag", '"of the proxy"')
 LOST_REQUEST = "lost request"  # the connection closes, and the server hears nothing
 LOST_ANSWER = "lost answer"  # the server does it, and then the connection closes
 CUT_ANSWER = "cut answer"  # it closes after half of the body
@@ -40,10 +42,12 @@ class Handler(http.server.BaseHTTPRequestHandler):
         if len(body) < size:
             return
         fault = self.server.decide(f"{self.command} {self.path}", size)
+        if fault == NO_MD5 and "Content-MD5" in self.headers:
+            fault = None
         if fault == SLOW:
             self.rfile.read(1)
         elif isinstance(fault, tuple):
-            self.answer(fault[0], [("Content-Length", len(fault[1]))], fault[1])
+            self.answer(fault[0], [("Content-Length", len(fault[1])), *fault[2:]], fault[1])
         elif fault != LOST_REQUEST:
             self.forward(body, fault)
 

@@ -12,7 +12,7 @@ import time
 from buckets import HOST, KEY_ID, SECRET, Bucket, Minio
 from certificates import Authority
 from harness import DEBUG, check, check_equal, test, wait_until
-from proxy import BUSY, CUT_ANSWER, LOST_ANSWER, LOST_REQUEST, SLOW, Proxy, error
+from proxy import BUSY, CUT_ANSWER, ETAG, LOST_ANSWER, LOST_REQUEST, NO_MD5, SLOW, Proxy, error
 from wrong_clock import Clock
 
 PROGRAM = str(pathlib.Path(DEBUG).parent / "tests/s3_client")
@@ -106,6 +106,31 @@ def client_uploads_a_file(place, size):
                 ("text/csv", size > 8 * 2**20, "mine"), "type, parts and label")
 
 
+@test(each=(0, 100, len(LARGE)))
+def client_writes_to_a_bucket_with_object_lock(place, size):
+    """The proxy asks for the checksum as AWS does, and MinIO checks its value."""
+    bucket = Bucket()
+    with Proxy(bucket) as proxy:
+        proxy.fail(NO_MD5, "^PUT")
+        Client(place, bucket.url, proxy.env)("upload", "k", file=place.write("f", LARGE[:size])
+                                             ).says(OK)
+        check_equal(len(proxy.faults), len(set(proxy.faults)) + 1, "requests")
+    check(bucket.get("k") == LARGE[:size], "the bytes differ")
+
+
+@test(each=("KMS", "quota", "region"))
+def client_does_not_blame_the_wrong_right(place, case):
+    fault, cause = {
+        "KMS": (error(403, "AccessDenied", "User: u is not authorized to perform: kms:Decrypt on"),
+                r"need the right kms:Decrypt \("),
+        "quota": (error(403, "QuotaExceeded"), "the server refuses the request.*QuotaExceeded"),
+        "region": (error(400, "IllegalLocationConstraintException"), "set region")}[case]
+    bucket = Bucket()
+    with Proxy(bucket) as proxy:
+        proxy.fail(fault)
+        Client(place, bucket.url, proxy.env)("put", "k", body="x").says(FAILED, cause)
+
+
 @test
 def client_leaves_no_upload_open(place):
     bucket = Bucket()
@@ -170,8 +195,10 @@ def client_names_the_faults_of_a_server(place):
                 (CUT_ANSWER, "get", DOWN, "was lost"), (CUT_ANSWER, "list", DOWN, "was lost"),
                 ((200, b"<html>Login</html>"), "list", FAILED, "not one of S3"),
                 ((200, b"<html>Login</html>"), "put", FAILED, "not one of S3"),
+                ((200, b""), "head", FAILED, "not one of S3"),
+                ((200, b"<html>Login</html>"), "get", FAILED, "not one of S3"),
                 ((404, b"Not found"), "head", FAILED, "not one of S3"),
-                ((200, b"abcdefgh"), "get", FAILED, "does not serve ranges"),
+                ((200, b"abcdefgh", ETAG), "get", FAILED, "does not serve ranges"),
                 ((200, endless), "list", FAILED, "malformed"),
                 (error(400, "Odd", f"a\n{SECRET}"), "get", FAILED, r"Odd: a \*\*\*\)")):
             proxy.fail(fault, times=2 if fault[1] == endless else 1)
@@ -205,6 +232,32 @@ def client_takes_secrets_before_variables(place):
            "KEY_FILE": str(place.write("key", SECRET + "\n"))}
     Client(place, bucket.url, env, endpoint=bucket.endpoint, access_key_id=KEY_ID,
            secret_access_key="${secret:KEY}")("list", "").says(OK)
+
+
+@test
+def client_keeps_its_token_while_the_file_is_replaced(place):
+    bucket = Bucket()
+    keys = session_of(bucket)
+    token = place.write("token", keys["SessionToken"])
+    for key in "ab":
+        bucket.put(key, "")
+    with Proxy(bucket) as proxy:
+        proxy.rule = lambda line: token.unlink(missing_ok=True)
+        s3 = Client(place, bucket.url, {**proxy.env, "AWS_ACCESS_KEY_ID": keys["AccessKeyId"],
+                                        "AWS_SECRET_ACCESS_KEY": keys["SecretAccessKey"],
+                                        "AWS_SESSION_TOKEN_FILE": str(token)})
+        check_equal(s3.keys(page=1), ["a", "b"], "keys")
+        s3("list", "").says("^MILL_EINVAL.*AWS_SESSION_TOKEN.*cannot read")
+
+
+@test
+def client_names_a_key_with_a_line_end(place):
+    bucket = Bucket()
+    for name, value, what in (("AWS_ACCESS_KEY_ID", KEY_ID, "access key"),
+                              ("AWS_SECRET_ACCESS_KEY", SECRET, "secret key"),
+                              ("AWS_SESSION_TOKEN", "0ther", "session token")):
+        said = Client(place, bucket.url, {**bucket.env, name: value + "\n"})("list", "")
+        check(value not in said.says(f"the {what} has a line end").err, "it is shown")
 
 
 class Metadata(http.server.BaseHTTPRequestHandler):
@@ -246,4 +299,6 @@ def client_asks_only_the_metadata_service_that_is_named(place):
             check_equal((s3.keys(page=1), mock.asked), (["a", "b"], asked), "keys, and questions")
         s3 = Client(place, bucket.url, env, metadata_url=url + "/other")
         s3("list", "").says(FAILED, "the metadata service gives no credentials: HTTP status 401")
+        env.update(AWS_CONTAINER_AUTHORIZATION_TOKEN="", AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE="f")
+        s3("list", "").says("AUTHORIZATION_TOKEN.*cannot read f")
         mock.shutdown()

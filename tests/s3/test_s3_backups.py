@@ -8,13 +8,14 @@ import random
 import re
 import shutil
 import signal
+import subprocess
 import threading
 import time
 
 import jobs
 from buckets import SECRET, Bucket, Minio
 from harness import DEBUG, check, check_equal, test, wait_until
-from proxy import BUSY, CUT_ANSWER, FORBIDDEN, LOST_ANSWER, LOST_REQUEST, SLOW, Proxy
+from proxy import BUSY, CUT_ANSWER, ETAG, FORBIDDEN, LOST_ANSWER, LOST_REQUEST, SLOW, Proxy
 from services import Service
 
 JOB = """local mill = require "tidemill"
@@ -92,7 +93,7 @@ class Vault(Proxy):
                 released.wait()
                 return None if running.is_running() else LOST_REQUEST
         self.rule = hold
-        running = self.start(*words, **how)
+        running = self.start(*words, "--s3-option", "timeout=1h", **how)
         try:
             wait_until(lambda: reached.is_set() or not running.is_running(), "the request")
             self.heal()
@@ -130,12 +131,65 @@ def backup_sends_only_what_is_new(place):
 def backup_of_a_running_job_has_its_open_file(place):
     with Vault(place) as v:
         job = place.start("run", "job.lua")
+        wait_until(lambda: place.run("stats", "job").code == 0, "the job has its data directory")
         v.feed()
         wait_until(lambda: "to batch 1\n" not in v.back_up("--verify").exits(0).err, "a batch")
         v.run("restore", v.url, "job").exits(3).says("a job runs")
         v.feed()
         job.signal(signal.SIGTERM).wait().exits(0)
         v.check_restore()
+
+
+@test
+def backup_has_the_beginning_of_files_that_grow_meanwhile(place):
+    def send(line):
+        job.process.stdin.write(line)
+        job.process.stdin.flush()
+        wait_until(lambda: line in job.out(), "the line is committed")
+    with Vault(place) as v:
+        place.write("live.lua", f"""local job = require("tidemill").job("live", {{batch = "20ms"}})
+local lines = job:stdin()
+lines:to_stdout({{format = "text"}})
+lines:to_files("{v.bucket.url}/rows", {{format = "text", roll = "1h"}})
+return job""")
+        job = v.start("run", "live.lua", stdin=subprocess.PIPE)
+        send(b"before\n")
+        with v.held_at("PUT .*lock", "backup", "live", v.url, "--verify") as running:
+            send(b"after\n")
+        running.wait().exits(0)
+        job.kill()
+        shutil.rmtree(place / ".tidemill")
+        v.run("restore", v.url, "live").exits(0)
+        v.run("run", "live.lua", stdin=subprocess.DEVNULL).exits(0)
+        check_equal(list(v.bucket.objects("rows/part-").values()), [b"before\n"], "rows")
+
+
+@test
+def backup_is_not_called_damaged_when_another_server_answers(place):
+    with Vault(place) as v:
+        v.back_up().exits(0)
+        v.fail((200, b"<html>Down for maintenance</html>"), "GET " + LIST)
+        v.back_up("--keep", 2).says_not("Until you remove it").exits(1).says("not one of S3")
+        v.verify().exits(1).says_not("damaged")
+
+
+@test
+def backup_to_another_kind_of_url_does_not_stay_on_this_disk(place):
+    with Vault(place) as v:
+        for url in "s3a://b/p", "S3://b", "gs://b", "s3:/b":
+            v.run("backup", "job", url).exits(2).says("s3://BUCKET/PREFIX")
+            v.run("backup", "job", "--into", url).exits(2)
+        v.run("backup", "job", "--into", "./gs://b").exits(0)
+        v.run("backup", "job", "--into", "gs://b").exits(0)
+
+
+@test
+def backup_frees_its_lease_at_a_signal(place):
+    """Else a backup after a reboot, or of the restored job, would wait for ten minutes."""
+    with Vault(place) as v:
+        with v.held_at("PUT " + PIECE, "backup", "job", v.url) as running:
+            running.signal(signal.SIGTERM).wait(may_die=True)
+        wait_until(lambda: list(v.bucket.objects().values()) == [b"free\n"], "it is free")
 
 
 @test
@@ -176,7 +230,7 @@ def backup_damage_is_named_refused_and_fixed(place):
             v.back_up("--keep", 1, *options).exits(0)
             check_equal(v.bucket.get(key), b"good", "the piece")
         names = v.names()
-        v.fail((200, b"evil"), "GET " + PIECE)
+        v.fail((200, b"evil", ETAG), "GET " + PIECE)
         v.back_up("--keep", 1, "--verify").exits(3).says("no new backup.*not what was sent")
         v.heal()
         next(place.folder.glob(".tidemill/job/dead_letters/*.json*")).write_text("{no\n")
@@ -204,7 +258,7 @@ def backup_killed_at_each_write_leaves_whole_backups(place):
 @test(each=("SIGINT", "SIGKILL"))
 def backup_and_restore_end_at_a_signal_while_the_server_is_silent(place, name):
     def interrupt(pattern, *words):
-        with v.held_at(pattern, *words, "--s3-option", "timeout=1h", after=2) as running:
+        with v.held_at(pattern, *words, after=2) as running:
             running.signal(signal.Signals[name]).wait(may_die=True).exits(-signal.Signals[name])
     with Vault(place) as v:
         interrupt("PUT " + PIECE, "backup", "job", v.url)

@@ -51,6 +51,8 @@ int s3_open(struct s3 **client, const char *url, const struct settings *settings
             const atomic_bool *stop, struct error *e);
 /** @param c  may be NULL */
 void s3_close(struct s3 *c);
+/** For cleaning up: if the stop has come, requests go out again, each with a short time-out. */
+void s3_outlast_stop(struct s3 *c);
 /** "s3://bucket/prefix", without a slash at its end. */
 const char *s3_url(const struct s3 *c);
 

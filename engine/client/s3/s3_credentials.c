@@ -1,5 +1,7 @@
 #include "client/s3/s3_credentials.h"
 
+#include <stdlib.h>
+
 #include "base/clock.h"
 #include "base/limits.h"
 #include "base/secret.h"
@@ -37,11 +39,28 @@ void s3_credentials_deinit(struct s3_credentials *c)
 
 /* --- secrets --- */
 
+/* A token need not be there. But if its file is named, that must be readable. */
+static int read_token(const char *name, char **token, struct error *e)
+{
+    OWNED char *reference = text_format("${secret:%s}", name);
+    OWNED char *variable = text_format("%s_FILE", name);
+    const char *path = getenv(variable);
+    bool is_named = path != NULL && *path != '\0';
+    int rc = secret_resolve(reference, token, is_named ? e : NULL);
+    return is_named ? rc : 0;
+}
+
+static int check_key(const char *key, const char *what, struct error *e)
+{
+    return key == NULL || strpbrk(key, "\r\n") == NULL
+               ? 0
+               : error_set(e, MILL_EINVAL, "the %s has a line end in it; remove that", what);
+}
+
 /* As secrets, they may also be in files, and messages hide them. */
 static int read_variables(struct sigv4_keys *keys, struct error *e)
 {
     struct error why;
-    (void)secret_resolve("${secret:AWS_SESSION_TOKEN}", &keys->token, NULL);
     int rc = secret_resolve("${secret:AWS_ACCESS_KEY_ID}", &keys->id, &why);
     rc = rc != 0 ? rc : secret_resolve("${secret:AWS_SECRET_ACCESS_KEY}", &keys->secret, &why);
     if (rc != 0) {
@@ -50,7 +69,7 @@ static int read_variables(struct sigv4_keys *keys, struct error *e)
                          "AWS_SECRET_ACCESS_KEY, or options that say where keys are%s",
                          strchrnul(why.message, ':'));
     }
-    return 0;
+    return read_token("AWS_SESSION_TOKEN", &keys->token, e);
 }
 
 int s3_credentials_read(struct s3_credentials *c, const struct settings *settings, struct error *e)
@@ -62,13 +81,18 @@ int s3_credentials_read(struct s3_credentials *c, const struct settings *setting
         settings_text(settings, "s3.metadata_url") != NULL) {
         return 0;
     }
+    int rc = 0;
     if (id == NULL || secret == NULL) {
-        int rc = read_variables(&keys, e);
-        return take_keys(c, keys, rc);
+        rc = read_variables(&keys, e);
+    } else {
+        const char *token = settings_text(settings, "s3.session_token");
+        rc = secret_resolve(id, &keys.id, e);
+        rc = rc != 0 ? rc : secret_resolve(secret, &keys.secret, e);
+        rc = rc != 0 ? rc : secret_resolve(token, &keys.token, e);
     }
-    int rc = secret_resolve(id, &keys.id, e);
-    rc = rc != 0 ? rc : secret_resolve(secret, &keys.secret, e);
-    rc = rc != 0 ? rc : secret_resolve(settings_text(settings, "s3.session_token"), &keys.token, e);
+    rc = rc != 0 ? rc : check_key(keys.id, "access key", e);
+    rc = rc != 0 ? rc : check_key(keys.secret, "secret key", e);
+    rc = rc != 0 ? rc : check_key(keys.token, "session token", e);
     return take_keys(c, keys, rc);
 }
 
@@ -114,10 +138,10 @@ static int ask_instance(const struct service *s, char **json)
 
 static int ask_container(const struct service *s, char **json)
 {
-    OWNED char *header = NULL;
-    (void)secret_resolve("Authorization: ${secret:AWS_CONTAINER_AUTHORIZATION_TOKEN}", &header,
-                         NULL);
-    return ask(s, "GET", NULL, header, json);
+    OWNED char *token = NULL;
+    int rc = read_token("AWS_CONTAINER_AUTHORIZATION_TOKEN", &token, s->e);
+    OWNED char *header = token != NULL ? text_format("Authorization: %s", token) : NULL;
+    return rc != 0 ? rc : ask(s, "GET", NULL, header, json);
 }
 
 static char *member_of(const char *json, const char *name)

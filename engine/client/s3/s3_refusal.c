@@ -22,6 +22,8 @@ static const struct {
 } known[] = {
     {"ConditionalRequestConflict", MILL_EDOWN, "another client writes it at the same time"},
     {"ExpiredToken", MILL_EFAILED, "the session token has expired; get new credentials"},
+    {"IllegalLocationConstraintException", MILL_EFAILED,
+     "the bucket is in another region; set region or AWS_REGION"},
     {"IncompleteBody", MILL_EDOWN, "the server got only a part of the request"},
     {"InternalError", MILL_EDOWN, "the server has failed"},
     {"InvalidAccessKeyId", MILL_EFAILED,
@@ -59,14 +61,29 @@ static int blame_clock(int64_t ahead_ms, struct error *e)
                      minutes > 0 ? by : "far from");
 }
 
-static int explain_status(const struct s3_refusal *r, bool has_name, struct error *e)
+/* AWS may name another right than the request's own, such as one to the bucket's key in KMS. */
+static int blame_right(const struct s3_refusal *r, struct error *e)
 {
+    static const char lead[] = "not authorized to perform: ";
+    OWNED char *words = s3_xml_text(r->body, "Message");
+    OWNED char *shown = secret_hide(words != NULL ? words : "");
+    char *named = strstr(shown, lead);
+    if (named != NULL) {
+        named += strlen(lead);
+        *strchrnul(named, ' ') = '\0';
+    }
+    return error_set(e, MILL_EFAILED, "access is forbidden; the credentials need the right %.100s",
+                     named != NULL ? named : r->right);
+}
+
+static int explain_status(const struct s3_refusal *r, const char *name, struct error *e)
+{
+    bool has_name = *name != '\0';
     if (r->status == 412) {
         return error_set(e, S3_UNMET, "the object has been written meanwhile");
     }
-    if (r->status == 401 || r->status == 403) {
-        return error_set(e, MILL_EFAILED, "access is forbidden; the credentials need the right %s",
-                         r->right);
+    if (r->status == 401 || (r->status == 403 && !has_name) || strcmp(name, "AccessDenied") == 0) {
+        return blame_right(r, e);
     }
     if (r->status == 503 || r->status == 429) {
         return error_set(e, MILL_EDOWN, BUSY);
@@ -100,7 +117,7 @@ static int find_cause(const struct s3_refusal *r, const char *name, struct error
                          "the bucket is in the region %.64s, not in %s; set region or AWS_REGION",
                          region, r->our_region);
     }
-    return explain_status(r, *name != '\0', e);
+    return explain_status(r, name, e);
 }
 
 int s3_refusal_explain(const struct s3_refusal *r, struct error *e)

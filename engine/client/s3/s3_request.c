@@ -5,13 +5,17 @@
 #include <strings.h>
 
 #include "base/clock.h"
+#include "base/ffi.h"
 #include "base/limits.h"
 #include "base/secret.h"
+#include "base/text_ffi.h"
 #include "client/s3/s3_refusal.h"
 #include "client/s3/s3_xml.h"
+#include "format/text/digests.h"
 
 #define REGION_DEFAULT     "us-east-1"
 #define TIMEOUT_MS_DEFAULT 30000
+#define TIMEOUT_MS_STOPPED 3000
 #define ANSWER_BYTES_MAX   (16 * MIB) /* a page of the longest keys, escaped, has 4 MiB */
 
 /* --- the client --- */
@@ -76,6 +80,14 @@ void s3_close(struct s3 *c)
     }
 }
 
+void s3_outlast_stop(struct s3 *c)
+{
+    if (c->stop != NULL && atomic_load(c->stop)) {
+        c->stop = NULL;
+        c->timeout_ms = TIMEOUT_MS_STOPPED;
+    }
+}
+
 const char *s3_url(const struct s3 *c)
 {
     return c->address.url;
@@ -96,6 +108,8 @@ struct exchange {
     struct http_response response;
     int64_t ahead_ms;
     char bucket_region[64];
+    bool has_request_id;
+    bool is_refused; /* its body, by us */
 };
 
 void s3_answer_deinit(struct s3_answer *a)
@@ -125,15 +139,24 @@ static void on_header(void *exchange, struct slice name, struct slice value)
         x->answer->is_range = s3_xml_size(strchr(text, '/') + 1, &object->size);
     } else if (is_named(name, "date") && s3_xml_time(text) != 0) {
         x->ahead_ms = clock_now_ms(&clock_machine) - s3_xml_time(text);
+    } else if (is_named(name, "x-amz-request-id")) {
+        x->has_request_id = true;
     } else if (is_named(name, "x-amz-bucket-region")) {
         (void)snprintf(x->bucket_region, sizeof x->bucket_region, "%s", text);
     }
 }
 
+/* The page of a proxy or of a web console must not pass for an object's bytes. */
+static bool is_of_s3(const struct exchange *x)
+{
+    return *x->answer->object.etag != '\0' || x->has_request_id;
+}
+
 static bool on_body(void *exchange, struct slice piece)
 {
-    const struct exchange *x = exchange;
-    return x->request->on_body(x->request->context, piece);
+    struct exchange *x = exchange;
+    x->is_refused = !is_of_s3(x);
+    return !x->is_refused && x->request->on_body(x->request->context, piece);
 }
 
 /* @param why  has libcurl's reason */
@@ -156,6 +179,10 @@ static int explain_silence(const struct s3 *c, const struct http_response *respo
 static int judge(const struct s3 *c, const struct exchange *x, int rc, struct error *why)
 {
     struct slice body = buffer_slice(&x->answer->body);
+    bool has_object = rc == 0 && x->request->on_body != NULL;
+    if (x->is_refused || (has_object && !is_of_s3(x))) {
+        return error_set(why, MILL_EFAILED, "the answer is not one of S3; check the endpoint");
+    }
     if (rc == MILL_ESTOPPED) {
         return rc;
     }
@@ -192,6 +219,15 @@ static int check_key(const struct s3 *c, const char *key, struct error *why)
     return text_is_utf8(whole, size) ? 0 : error_set(why, MILL_EINVAL, "a key must be UTF-8");
 }
 
+static char *md5_header(struct slice body)
+{
+    char digest[DIGESTS_MD5_BYTES];
+    OWNED_BUFFER text = {.max = KIB};
+    digests_md5(body, digest);
+    mill_base64_encode(digest, sizeof digest, false, &text);
+    return text_format("content-md5:%.*s", (int)text.size, text.data);
+}
+
 static int sign_and_send(struct s3 *c, struct exchange *x, struct error *why)
 {
     const struct s3_request *r = x->request;
@@ -204,6 +240,9 @@ static int sign_and_send(struct s3 *c, struct exchange *x, struct error *why)
         if (h->value != NULL && *h->value != '\0') {
             texts_add(&headers, text_format("%s:%s", h->name, h->value));
         }
+    }
+    if (c->sends_md5 && strcmp(r->method, "PUT") == 0) {
+        texts_add(&headers, md5_header(r->body));
     }
     if (c->credentials.keys.id != NULL) {
         const struct sigv4_request plain = {.method = r->method,
@@ -231,8 +270,8 @@ static int sign_and_send(struct s3 *c, struct exchange *x, struct error *why)
     return judge(c, x, rc, why);
 }
 
-int s3_request_send(struct s3 *c, const struct s3_request *request, struct s3_answer *answer,
-                    struct error *e)
+static int send_once(struct s3 *c, const struct s3_request *request, struct s3_answer *answer,
+                     struct error *e)
 {
     struct error why;
     s3_answer_deinit(answer);
@@ -247,4 +286,23 @@ int s3_request_send(struct s3 *c, const struct s3_request *request, struct s3_an
     answer->status = x.response.status;
     answer->was_sent = x.response.was_sent;
     return rc == 0 ? 0 : s3_request_fail(c, request->key, rc, why.message, e);
+}
+
+/* A bucket with Object Lock does. Others are spared a second pass over each byte. */
+static bool asks_for_md5(const struct s3_answer *answer)
+{
+    OWNED char *words = s3_xml_text(buffer_slice(&answer->body), "Message");
+    return words != NULL && strcasestr(words, "Content-MD5") != NULL;
+}
+
+int s3_request_send(struct s3 *c, const struct s3_request *request, struct s3_answer *answer,
+                    struct error *e)
+{
+    int rc = send_once(c, request, answer, e);
+    if (answer->status != 400 || c->sends_md5 || !asks_for_md5(answer)) {
+        return rc;
+    }
+    c->sends_md5 = true;
+    error_clear(e);
+    return send_once(c, request, answer, e);
 }

@@ -18,6 +18,7 @@ struct s3 {
     struct http_client *http;
     const atomic_bool *stop;
     int64_t timeout_ms;
+    bool sends_md5; /**< the server has asked for it */
 };
 
 struct s3_request {

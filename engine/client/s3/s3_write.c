@@ -14,7 +14,6 @@
 #define TRIES              3
 #define PAUSE_MS_MIN       100
 #define PAUSE_MS_MAX       250
-#define ABORT_TIMEOUT_MS   3000 /* after a stop */
 
 #define BYTES_TYPE "application/octet-stream"
 
@@ -261,16 +260,12 @@ static int complete(struct upload *u, struct error *e)
     return judge_write(u->client, u->write, send_with_tries(u->client, &request, &answer, e), e);
 }
 
-/* The stop must not end this request too, so it gets little time. */
 static void give_up(struct upload *u)
 {
     struct s3 *c = u->client;
     const atomic_bool *stop = c->stop;
     int64_t timeout_ms = c->timeout_ms;
-    if (stop != NULL && atomic_load(stop)) {
-        c->stop = NULL;
-        c->timeout_ms = ABORT_TIMEOUT_MS;
-    }
+    s3_outlast_stop(c);
     (void)(u->id != NULL ? abort_upload(c, u->write->key, u->id, NULL)
                          : s3_abort_uploads(c, u->write->key, false, NULL, NULL));
     c->stop = stop;

@@ -2,7 +2,10 @@
  * SHA-256 and HMAC for scripts, on Nettle. The contracts are in base/text_ffi.h.
  * The value of a secret is resolved here, and never reaches Lua.
  */
+#include "format/text/digests.h"
+
 #include <nettle/hmac.h>
+#include <nettle/md5.h>
 #include <nettle/sha2.h>
 
 #include "base/buffer.h"
@@ -14,6 +17,7 @@
 
 /* clang-format off */
 #define NETTLE_FUNCTIONS(X, p)                                                                     \
+    X(p, md5_init) X(p, md5_update) X(p, md5_digest)                                               \
     X(p, sha256_init) X(p, sha256_update) X(p, sha256_digest)                                      \
     X(p, hmac_sha256_set_key) X(p, hmac_sha256_update) X(p, hmac_sha256_digest)
 /* clang-format on */
@@ -59,6 +63,14 @@ void mill_sha256(const char *s, size_t size, char *digits)
     nettle.sha256_update(&context, size, (const uint8_t *)s);
     nettle.sha256_digest(&context, sizeof digest, digest);
     write_digits(digest, digits);
+}
+
+void digests_md5(struct slice bytes, char digest[DIGESTS_MD5_BYTES])
+{
+    struct md5_ctx context;
+    nettle.md5_init(&context);
+    nettle.md5_update(&context, bytes.size, (const uint8_t *)bytes.data);
+    nettle.md5_digest(&context, DIGESTS_MD5_BYTES, (uint8_t *)digest);
 }
 
 struct mill_hmac *mill_hmac_create(const char *key, size_t size, bool has_secrets,

@@ -191,6 +191,11 @@ end
 function M.open_target(options)
    local path, err, code = bucket.open(options, options.into or options.folder)
    if not path then return code, err end
+   local scheme = s3.other_scheme(path)
+   if scheme and not engine.is_folder(scheme) then
+      return 2, ("backup: %s would be a folder on this machine. For S3, write s3://BUCKET/PREFIX; "
+         .. "for that folder, begin with ./"):format(scheme)
+   end
    if options.is_one_backup then
       return 2, ("backup: %s is the name of a backup; give the folder that it is in"):format(path)
    end
