@@ -95,12 +95,14 @@ static void write_field(const struct table_csv *csv, struct slice text, bool is_
 /* 2024-05-13T10:00:00Z, with a fraction of 0, 3 or 6 digits. */
 static void write_time(const struct table_csv *csv, int64_t us, struct buffer *out)
 {
-    char text[64];
+    char room[64] = "000"; /* %Y has fewer digits before the year 1000 */
     int64_t seconds = us / SECOND_US - (us % SECOND_US < 0);
     int64_t fraction = us - seconds * SECOND_US;
-    int size = time_write((double)seconds * 1000, "%Y-%m-%dT%H:%M:%S", (struct time_zone){NULL},
-                          text, sizeof text);
-    check(size > 0);
+    int written = time_write((double)seconds * 1000, "%Y-%m-%dT%H:%M:%S", (struct time_zone){NULL},
+                             room + 3, sizeof room - 3);
+    int size = (int)strlen("2024-05-13T10:00:00");
+    check(written + 3 >= size);
+    char *text = room + 3 + written - size;
     if (fraction != 0) {
         text[size++] = '.';
         int last = fraction % 1000 == 0 ? 1000 : 1;

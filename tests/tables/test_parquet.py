@@ -1,0 +1,84 @@
+"""Goal: Parquet files that are large, wide or of changing columns are read as the manual says."""
+import json
+
+import pyarrow.dataset
+import pyarrow.parquet
+
+from harness import check, check_equal, test
+from reading import columns_of, connect, select
+from writing import convert, files
+
+
+def check_both(place, wanted):
+    paths = files(place, "parquet")
+    check_equal(columns_of(pyarrow.parquet.read_table(paths)), wanted, "pyarrow")
+    check_equal(select(connect(), "FROM read_parquet(?)", paths), wanted, "DuckDB")
+
+
+def write_columns(place, columns):
+    convert(place, (json.dumps({k: v for k, v in zip(columns, row) if v is not None or i == 0})
+                    for i, row in enumerate(zip(*columns.values()))), parquet={"roll": "1GiB"})
+    check_both(place, list(columns.values()))
+    return pyarrow.parquet.read_metadata(*files(place, "parquet"))
+
+
+@test
+def row_groups_have_their_own_dictionaries_and_bounds(place):
+    rows = range(300_000)
+    metadata = write_columns(place, {
+        "n": list(rows),
+        "turns": [f"v{n % 5 if n < 270_000 else n}" for n in rows],
+        "many": [f"{n % 70_000}" for n in rows],
+        "rare": ["x" if n < 100 or n == 200_000 else None for n in rows],  # pages without values
+        "rare_n": [n if n < 1000 or n == 200_000 else None for n in rows],
+        "flag": [None if n % 7 == 0 else n % 3 == 0 for n in rows],
+        "text": [f"line number {n}" if n % 11 else None for n in rows]})
+    chunks = [metadata.row_group(i).column(1) for i in range(metadata.num_row_groups)]
+    check_equal([(c.compression, c.has_dictionary_page) for c in chunks],
+                [("ZSTD", True), ("ZSTD", False)], "the chunks")
+    [file] = pyarrow.dataset.dataset(files(place, "parquet")).get_fragments()
+    check_equal(len(file.split_by_row_group(pyarrow.dataset.field("n") == 5)), 1, "groups to read")
+
+
+@test
+def a_file_has_1024_columns(place):
+    write_columns(place, {f"c{i}": [n * i if n % (1 + i % 5) == 0 else None for n in range(300)]
+                          for i in range(1024)})
+
+
+@test
+def values_of_15_mib_leave_the_footer_small(place):
+    metadata = write_columns(place, {"text": [letter * (15 << 20) for letter in "abc"]})
+    check_equal(metadata.num_row_groups, 2, "row groups")
+    check(metadata.serialized_size < 1000, "the footer has {} bytes", metadata.serialized_size)
+
+
+@test
+def files_whose_columns_have_changed_are_read_by_name(place):
+    convert(place, ['{"a":1,"b":null}'], parquet={}).says_not("union_by_name")
+    convert(place, ['{"a":2.5,"b":true,"c":"x"}', '{"a":"many"}'], parquet={}).says(
+        '"a" has integers in earlier files', '"b" has only nulls', 'new column "c"', '"many" is a string')
+    convert(place, ['{"a":3}'], parquet={}).says_not("union_by_name")
+    found = select(connect(), "FROM read_parquet(?, union_by_name = true)", files(place, "parquet"))
+    check_equal(repr(found), repr([[1.0, 2.5, 3.0], [None, True, None], [None, "x", None]]), "DuckDB")
+
+
+@test
+def names_that_differ_in_case_keep_their_values(place):
+    convert(place, ['{"e":"trade","E":17,"":true}'], parquet={}).says("differ only in case")
+    check_both(place, [["trade"], [17], [True]])
+
+
+@test
+def declared_columns_tell_once_what_they_lose(place):
+    result = convert(place, ['{"n":9007199254740993,"t":1715594400123456789}'] * 2,
+                     parquet={"columns": {"n": "number", "t": "time"}})
+    for words in "more digits", "lose their nanoseconds", "was guessed":
+        check_equal(result.err.count(words), 1, words)
+    check_both(place, [[2.0**53] * 2, [1715594400123456] * 2])
+
+
+@test
+def bytes_that_are_not_utf8_leave_the_file_readable(place):
+    convert(place, ["{}"], r':map(function() return { ["a\255"] = "\233", b = { "\233" } } end)', parquet={})
+    check_both(place, [[r"\xe9"], [r'["\\xe9"]']])

@@ -1,0 +1,48 @@
+"""Goal: a spreadsheet runs no text of a CSV file, and negative numbers stay numbers.
+Method: LibreOffice opens the file and saves it as XML. With `formulas = true` it must run some."""
+import json
+import pathlib
+import shutil
+from xml.etree import ElementTree
+
+from harness import Skip, check, check_equal, test
+from writing import convert, files
+
+TABLE = "{urn:oasis:names:tc:opendocument:xmlns:table:1.0}"
+OFFICE = "{urn:oasis:names:tc:opendocument:xmlns:office:1.0}"
+TEXTS = ["=1+1", "+1+1", "-1+1", "@SUM(1;1)", " =1+1", "\t=1+1", "\r=1+1", "\n=1+1", "\0=1+1",
+         "\ufeff=1+1", "＝1+1", "a,=1+1", "a;=1+1", "a\t=1+1", "a\n=1+1", '",=1+1', '"=1+1"', "{=1+1}"]
+# It splits at commas, semicolons and tabs, reads UTF-8, trims blanks, and runs formulas.
+FILTER = "CSV:44/59/9,34,76,1,,1033,false,true,false,false,true,0,true"
+
+
+def open_in_libreoffice(place, options):
+    """@return the cells of each row"""
+    if not shutil.which("soffice"):
+        raise Skip("LibreOffice is not installed: tools/setup --for-spreadsheet")
+    convert(place, [json.dumps({"=2+2": text, "n": -1.5, "s": "-7", "last": text}) for text in TEXTS],
+            csv=options)
+    [path] = files(place, "csv")
+    place.run(f"-env:UserInstallation={(place / 'profile').as_uri()}", "--headless",
+              f"--infilter={FILTER}", "--convert-to", "fods", path, program="soffice").exits(0)
+    sheet = ElementTree.parse(place / pathlib.Path(path).with_suffix(".fods").name)
+    return [list(row) for row in sheet.iter(TABLE + "table-row")]
+
+
+def formulas_in(rows):
+    return [(cell.get(TABLE + "formula"), cell.get(OFFICE + "value"))
+            for row in rows for cell in row if cell.get(TABLE + "formula")]
+
+
+@test(slow=True)
+def libreoffice_runs_no_formula(place):
+    rows = open_in_libreoffice(place, {})
+    check_equal(formulas_in(rows), [], "formulas")
+    check_equal([[cell.get(OFFICE + "value") for cell in row] for row in rows[1:]],
+                [[None, "-1.5", "-7", None]] * len(TEXTS), "numbers")
+
+
+@test(slow=True)
+def libreoffice_runs_formulas_that_are_written_unchanged(place):
+    found = formulas_in(open_in_libreoffice(place, {"formulas": True}))
+    check({("of:=2+2", "4"), ("of:=1+1", "2")} <= set(found), "it ran {}", found)
