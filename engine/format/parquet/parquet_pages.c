@@ -10,7 +10,7 @@
 
 #define PAGE_BYTES    MIB /* a page ends with the value that reaches this */
 #define PAGE_ROWS_MAX 65536
-#define ZSTD_LEVEL    3
+#define ZSTD_LEVEL    1
 
 struct parquet_pages {
     ZSTD_CCtx *zstd;
@@ -69,27 +69,39 @@ static size_t write_page(struct parquet_pages *p, enum parquet_page_kind kind, u
     return header_size + page.size;
 }
 
-/* Begin a page with its definition levels, which tell the rows that have a value.
- * @return where the page ends */
-static struct position add_levels(struct parquet_pages *p, const struct parquet_column *c,
-                                  struct position from, uint32_t rows, bool is_plain)
+/* @return where a page ends. p->bits tells its rows that have a value, unless all of them do */
+static struct position find_end(struct parquet_pages *p, const struct parquet_column *column,
+                                struct position from, uint32_t rows, bool is_plain)
 {
-    struct position to = from;
+    const struct parquet_column c = *column; /* a local one stays in registers */
     uint32_t end = rows - from.row < PAGE_ROWS_MAX ? rows : from.row + PAGE_ROWS_MAX;
+    if (c.count == rows && !(is_plain && parquet_is_text(c.type))) {
+        return (struct position){end, end, is_plain ? c.values.size / rows * end : 0};
+    }
+    struct position to = from;
     for (; to.row < end && to.byte - from.byte < PAGE_BYTES; to.row++) {
-        bool has_value = parquet_has_value(c, to.row);
+        bool has_value = parquet_has_value(&c, to.row);
         p->bits[to.row - from.row] = has_value;
         to.value += has_value;
         if (is_plain && has_value) {
-            to.byte += parquet_value_size(c->type, c->values.data + to.byte);
+            to.byte += parquet_value_size(c.type, c.values.data + to.byte);
         }
     }
+    return to;
+}
+
+/* Begin a page with its definition levels: 1 for a value, 0 for a null. */
+static void add_levels(struct parquet_pages *p, uint32_t rows, uint32_t values)
+{
     uint32_t size = 0;
     check(p->page.size == 0 && buffer_append(&p->page, &size, sizeof size) == 0);
-    parquet_runs_write(p->bits, to.row - from.row, 1, &p->page);
+    if (values == rows) {
+        parquet_runs_repeat(1, rows, 1, &p->page);
+    } else {
+        parquet_runs_write(p->bits, rows, 1, &p->page);
+    }
     size = (uint32_t)(p->page.size - sizeof size);
     memcpy(p->page.data, &size, sizeof size);
-    return to;
 }
 
 static void add_plain(struct parquet_pages *p, const struct parquet_column *c, struct position from,
@@ -132,7 +144,8 @@ struct parquet_chunk parquet_pages_write(struct parquet_pages *p, const struct p
     }
     struct position at = {0};
     while (at.row < rows) {
-        struct position to = add_levels(p, c, at, rows, is_plain);
+        struct position to = find_end(p, c, at, rows, is_plain);
+        add_levels(p, to.row - at.row, to.value - at.value);
         if (is_plain) {
             add_plain(p, c, at, to);
         } else {

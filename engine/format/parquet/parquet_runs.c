@@ -35,6 +35,12 @@ static void add_groups(const uint32_t *numbers, uint32_t count, uint32_t width, 
     }
 }
 
+void parquet_runs_repeat(uint32_t number, uint32_t count, uint32_t width, struct buffer *out)
+{
+    thrift_varint(out, (uint64_t)count << 1);
+    (void)!buffer_append(out, &number, (width + 7) / 8);
+}
+
 void parquet_runs_write(const uint32_t *numbers, uint32_t count, uint32_t width, struct buffer *out)
 {
     uint32_t written = 0;
@@ -49,8 +55,7 @@ void parquet_runs_write(const uint32_t *numbers, uint32_t count, uint32_t width,
             continue;
         }
         add_groups(numbers + written, at - written, width, out);
-        thrift_varint(out, (uint64_t)(end - at) << 1);
-        (void)!buffer_append(out, &numbers[at], (width + 7) / 8);
+        parquet_runs_repeat(numbers[at], end - at, width, out);
         at = end;
         written = end;
     }

@@ -71,7 +71,6 @@ struct table_column *table_layout_add(struct table_layout *l, struct slice name)
                                .type = l->is_csv ? TABLE_STRING : TABLE_OPEN,
                                .is_typed = l->is_csv,
                                .is_learned = true};
-    c->has_plain_name = strcspn(c->name, "\"\\") == name.size;
     return c;
 }
 

@@ -33,12 +33,11 @@ struct table_column {
     char *name;
     uint32_t name_size;
     enum table_type type;
-    int64_t unit_ns;     /**< of numbers as times; 0: by their size */
-    uint32_t key_part;   /**< which part of a pair's key it gets, from 1 on; 0: none */
-    bool is_typed;       /**< the type is not learned from the values */
-    bool is_learned;     /**< a row has brought it, not the script */
-    bool is_left_out;    /**< it is not in the file */
-    bool has_plain_name; /**< JSON writes it without an escape */
+    int64_t unit_ns;   /**< of numbers as times; 0: by their size */
+    uint32_t key_part; /**< which part of a pair's key it gets, from 1 on; 0: none */
+    bool is_typed;     /**< the type is not learned from the values */
+    bool is_learned;   /**< a row has brought it, not the script */
+    bool is_left_out;  /**< it is not in the file */
 };
 
 struct table_layout {

@@ -4,8 +4,11 @@
 #include <math.h>
 #include <stdio.h>
 
-#define EXPONENT_MAX    1000000000 /* more than a row has digits */
-#define EXACT_POWER_MAX 27         /* of ten, in a long double */
+#define EXPONENT_MAX 1000000000 /* more than a row has digits */
+
+const double table_powers_of_ten[] = {1e0,  1e1,  1e2,  1e3,  1e4,  1e5,  1e6,  1e7,
+                                      1e8,  1e9,  1e10, 1e11, 1e12, 1e13, 1e14, 1e15,
+                                      1e16, 1e17, 1e18, 1e19, 1e20, 1e21, 1e22};
 
 static inline bool is_digit(const char *at, const char *end)
 {
@@ -86,16 +89,12 @@ static bool is_printed_as(double v, uint64_t digits)
 /* A long double has three digits more than a double. They mostly spare us printing the number. */
 static bool surely_rounds_to(double v, uint64_t digits, int64_t exponent)
 {
-    if (exponent > 0 || exponent < -EXACT_POWER_MAX || digits >= UINT64_C(100000000000000000)) {
+    if (exponent > 0 || exponent < -TABLE_PLACES_MAX || digits >= UINT64_C(100000000000000000)) {
         return false;
     }
-    long double power = 1;
-    long double square = 10;
-    for (int64_t rest = -exponent; rest > 0; rest /= 2) {
-        power *= rest % 2 == 1 ? square : 1;
-        square *= square;
-    }
-    return fabsl((long double)v * power - (long double)digits) < 0.495L;
+    long double scaled = (long double)v * (long double)table_powers_of_ten[-exponent];
+    /* The product is rounded by at most 2^-8. */
+    return fabsl(scaled - (long double)(int64_t)digits) < 0.496L;
 }
 
 bool table_number_differs(const struct table_number *n, double v)

@@ -5,7 +5,14 @@
  */
 #pragma once
 
+#include <float.h>
+
 #include "base/bytes.h"
+
+#define TABLE_SHORT_DIGITS UINT64_C(1000000000000000) /**< every double keeps those below */
+#define TABLE_PLACES_MAX   22 /**< 10^22 is the last power of ten that a double holds */
+
+extern const double table_powers_of_ten[TABLE_PLACES_MAX + 1];
 
 /** Its value is digits * 10^exponent. */
 struct table_number {
@@ -25,8 +32,28 @@ bool table_number_whole(const struct table_number *n, uint64_t *magnitude);
 /** Whether every double has room for its digits and its exponent. */
 static inline bool table_number_is_short(const struct table_number *n)
 {
-    return n->digits < UINT64_C(1000000000000000) && n->exponent > -290 && n->exponent < 290;
+    return n->digits < TABLE_SHORT_DIGITS && n->exponent > -290 && n->exponent < 290;
 }
 
 /** Whether a double, written with as many digits as the number has, has other digits. */
 bool table_number_differs(const struct table_number *n, double v);
+
+/** The double that is nearest to digits / 10^places. @param digits  below 2^63
+ *  @return false: one division cannot tell */
+static inline bool table_number_divide(uint64_t digits, uint32_t places, double *v)
+{
+    if (digits < TABLE_SHORT_DIGITS) { /* both are exact, so it is rounded once */
+        *v = (double)(int64_t)digits / table_powers_of_ten[places];
+        return true;
+    }
+#if LDBL_MANT_DIG == 64
+    /* Rounding twice is wrong only if the first result lies halfway between two doubles. */
+    long double wide = (long double)(int64_t)digits / (long double)table_powers_of_ten[places];
+    uint64_t mantissa = 0;
+    memcpy(&mantissa, &wide, sizeof mantissa);
+    *v = (double)wide;
+    return (mantissa & 0x7ff) != 0x400;
+#else
+    return false;
+#endif
+}

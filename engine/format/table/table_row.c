@@ -1,8 +1,8 @@
 #include "format/table/table_row.h"
 
+#include "base/check.h"
 #include "data/json/json_escape.h"
 #include "data/json/json_read.h"
-#include "data/scan.h"
 
 enum rank { RANK_OTHER_CASE, RANK_FIELD, RANK_KEY_OR_WINDOW };
 
@@ -11,21 +11,18 @@ struct cursor {
     const char *end;
 };
 
-struct token {
-    struct slice text; /* empty: there is none */
-    bool has_escape;
-};
-
 struct table_row *table_row_create(struct table_layout *layout)
 {
     struct table_row *r = memory_zero(1, sizeof *r);
     r->layout = layout;
+    buffer_init(&r->padded, INT32_MAX);
     arena_init(&r->arena);
     return r;
 }
 
 void table_row_destroy(struct table_row *r)
 {
+    buffer_deinit(&r->padded);
     arena_deinit(&r->arena);
     memory_free(r);
 }
@@ -37,9 +34,10 @@ static int reject_syntax(struct error *why)
 
 /* --- tokens --- */
 
+/* The zeros after the row stop these two. */
 static inline void skip_blanks(struct cursor *c)
 {
-    while (c->at < c->end && (uint8_t)*c->at <= ' ') {
+    while (__builtin_expect((uint8_t)(*c->at - 1) < ' ', 0)) {
         c->at++;
     }
 }
@@ -47,72 +45,55 @@ static inline void skip_blanks(struct cursor *c)
 static inline bool take(struct cursor *c, char byte)
 {
     skip_blanks(c);
-    if (c->at == c->end || *c->at != byte) {
+    if (*c->at != byte) {
         return false;
     }
     c->at++;
     return true;
 }
 
-static inline const char *end_of_other(const char *at, const char *end)
-{
-    if (end - at >= (ptrdiff_t)sizeof(bytes16) && *at != '{' && *at != '[') {
-        bytes16 bytes = scan_load(at);
-        uint32_t found = scan_bits((bytes == ',') | ((bytes | 0x20) == '}') | (bytes <= ' '));
-        if (found != 0) {
-            return at + __builtin_ctz(found);
-        }
-    }
-    return json_skip(at, end);
-}
-
-static inline __attribute__((always_inline)) struct token take_token(struct cursor *c)
+static struct table_token take_token(struct cursor *c)
 {
     skip_blanks(c);
-    struct token t = {{c->at, 0}, false};
-    if (c->at < c->end && *c->at == '"') {
-        const char *at = scan_to_quote(c->at + 1, c->end);
-        while (c->end - at > 2 && *at == '\\') {
-            t.has_escape = true;
-            at = scan_to_quote(at + 2, c->end);
-        }
-        c->at = at < c->end && *at == '"' ? at + 1 : c->at;
-    } else {
-        c->at = end_of_other(c->at, c->end);
-    }
-    t.text.size = (size_t)(c->at - t.text.data);
+    struct table_token t = table_token_read(c->at, c->end);
+    c->at += t.text.size;
     return t;
 }
 
-static struct token token_of(struct slice json)
+/* @param json  a part of the row, or empty */
+static struct table_token token_of(struct slice json)
 {
-    struct cursor c = {json.data, json.data + json.size};
-    return take_token(&c);
+    return json.size > 0 ? table_token_read(json.data, json.data + json.size)
+                         : (struct table_token){.text = json};
 }
 
 /* --- fields --- */
 
-static inline __attribute__((always_inline)) void put(struct table_row *r, uint32_t column,
-                                                      struct token t, enum rank rank)
+static inline void fill(struct table_row *r, uint32_t column)
+{
+    r->slots[column].row = r->number;
+    r->slots[column].value.notes = 0;
+    r->filled[r->count++] = (uint16_t)column;
+}
+
+static void put(struct table_row *r, uint32_t column, struct table_token t, enum rank rank)
 {
     if (column == TABLE_NO_COLUMN || t.text.size == 0 || r->layout->columns[column].is_left_out) {
         return;
     }
     struct table_slot *s = &r->slots[column];
     if (s->row != r->number) {
-        s->row = r->number;
-        s->value.notes = 0;
-        r->filled[r->count++] = (uint16_t)column;
+        fill(r, column);
     } else {
         /* Next to the exact name, one in another case is just a field that `columns` lacks. */
         bool is_lost = (rank == RANK_OTHER_CASE) == (s->rank == RANK_OTHER_CASE);
-        s->value.notes |= is_lost && !slice_equal(t.text, s->value.token) ? TABLE_NOTE_TWICE : 0;
+        s->value.notes |=
+            is_lost && !slice_equal(t.text, s->value.token.text) ? TABLE_NOTE_TWICE : 0;
         if (rank <= s->rank) {
             return;
         }
     }
-    s->value.token = t.text;
-    s->value.has_escape = t.has_escape;
+    s->value.token = t;
     s->rank = (uint8_t)rank;
 }
 
@@ -144,59 +125,85 @@ static int find_target(struct table_layout *l, struct slice name, struct target 
     return 0;
 }
 
-static int read_name(struct table_row *r, struct token t, struct target *to, struct error *why)
+static int read_name(struct table_row *r, struct table_token t, struct target *to,
+                     struct error *why)
 {
     if (t.text.size == 0 || t.text.data[0] != '"') {
         return reject_syntax(why);
     }
     struct slice name = {t.text.data + 1, t.text.size - 2};
-    if (t.has_escape) {
+    if (t.kind == KIND_UNUSUAL) {
         char *into = arena_alloc(&r->arena, name.size);
         name = (struct slice){into, json_unescape(name.data, name.size, into)};
     }
     return name.size == SIZE_MAX ? reject_syntax(why) : find_target(r->layout, name, to, why);
 }
 
-static inline bool take_name(struct cursor *c, const struct table_column *column)
+/* A field that was not predicted. @param expected  learns its name; out: the next prediction */
+static int split_field(struct table_row *r, struct cursor *c, struct json_key **expected,
+                       struct error *why)
 {
-    size_t size = column->name_size;
-    skip_blanks(c);
-    if ((size_t)(c->end - c->at) < size + 2 || c->at[0] != '"' || c->at[size + 1] != '"' ||
-        !column->has_plain_name || memcmp(c->at + 1, column->name, size) != 0) {
-        return false;
+    const char *start = c->at;
+    struct target to = {TABLE_NO_COLUMN, RANK_FIELD};
+    if (read_name(r, take_token(c), &to, why) != 0) {
+        return MILL_EREJECTED;
     }
-    c->at += size + 2;
-    return true;
+    bool has_colon = take(c, ':');
+    struct table_token value = take_token(c);
+    if (!has_colon || value.text.size == 0) {
+        return reject_syntax(why);
+    }
+    put(r, to.column, value, to.rank);
+    size_t size = (size_t)(value.text.data - start);
+    /* A new column may be taken back, so it is not predicted yet. */
+    if (to.column < r->old_count && to.rank == RANK_FIELD && size <= JSON_KEY_BYTES &&
+        !r->layout->columns[to.column].is_left_out) {
+        json_key_set(*expected, start, (uint32_t)size, (int32_t)to.column);
+        *expected = &r->slots[to.column].next;
+    }
+    return 0;
 }
 
-/* @param from  after the opening brace */
-static int split_fields(struct table_row *r, struct cursor *from, struct error *why)
+/* Take fields as long as they are the predicted ones. @return whether another field follows */
+static bool split_predicted(struct table_row *r, struct cursor *from, struct json_key **expected)
 {
-    if (take(from, '}')) {
+    struct cursor c = *from; /* local ones stay in registers */
+    struct json_key *key = *expected;
+    bool has_more = true;
+    while (has_more && key->size > 0 && json_key_has(key, c.at)) {
+        struct table_slot *s = &r->slots[key->field];
+        struct table_token t = table_token_read(c.at + key->size, c.end);
+        if (s->row == r->number || t.text.size == 0 || (uint8_t)t.text.data[0] <= ' ') {
+            break;
+        }
+        s->value.token = t;
+        s->rank = RANK_FIELD;
+        fill(r, (uint32_t)key->field);
+        key = &s->next;
+        c.at = t.text.data + t.text.size;
+        has_more = take(&c, ',');
+    }
+    from->at = c.at;
+    *expected = key;
+    return has_more;
+}
+
+/* @param c  after the opening brace */
+static int split_fields(struct table_row *r, struct cursor *c, struct error *why)
+{
+    if (take(c, '}')) {
         return 0;
     }
-    const struct table_layout *l = r->layout;
-    struct cursor c = *from; /* a local one stays in registers */
-    uint32_t *expected = &r->first;
-    do {
-        struct target to = {*expected, RANK_FIELD};
-        if ((to.column >= l->count || !take_name(&c, &l->columns[to.column])) &&
-            read_name(r, take_token(&c), &to, why) != 0) {
+    struct json_key *expected = &r->first;
+    while (split_predicted(r, c, &expected)) {
+        if (split_field(r, c, &expected, why) != 0) {
             return MILL_EREJECTED;
         }
-        bool has_colon = take(&c, ':');
-        struct token value = take_token(&c);
-        if (!has_colon || value.text.size == 0) {
-            return reject_syntax(why);
+        if (!take(c, ',')) {
+            break;
         }
-        if (to.column != TABLE_NO_COLUMN) {
-            put(r, to.column, value, to.rank);
-            *expected = to.column;
-            expected = &r->slots[to.column].next;
-        }
-    } while (take(&c, ','));
-    *from = c;
-    return take(from, '}') ? 0 : reject_syntax(why);
+    }
+    return take(c, '}') ? 0 : reject_syntax(why);
 }
 
 static int split_value(struct table_row *r, struct cursor *c, struct error *why)
@@ -205,11 +212,11 @@ static int split_value(struct table_row *r, struct cursor *c, struct error *why)
     if (!l->has_value && take(c, '{')) {
         return split_fields(r, c, why);
     }
-    struct token value = take_token(c);
+    struct table_token value = take_token(c);
     if (value.text.size == 0) {
         return reject_syntax(why);
     }
-    if (slice_is(value.text, "null") || l->value[0] == '\0') {
+    if (value.kind == KIND_NULL || l->value[0] == '\0') {
         return 0;
     }
     struct target to;
@@ -247,7 +254,7 @@ static bool put_key_fields(struct table_row *r, struct slice key)
     return true;
 }
 
-static int split_key(struct table_row *r, struct token key, struct error *why)
+static int split_key(struct table_row *r, struct table_token key, struct error *why)
 {
     const struct table_layout *l = r->layout;
     if (l->key_count == 0 || (key.text.data[0] == '{' && put_key_fields(r, key.text))) {
@@ -257,7 +264,7 @@ static int split_key(struct table_row *r, struct token key, struct error *why)
         put(r, l->keys[0], key, RANK_KEY_OR_WINDOW);
         return 0;
     }
-    struct cursor c = {key.text.data, key.text.data + key.text.size};
+    struct cursor c = {key.text.data, r->padded.data + r->padded.size};
     uint32_t count = 0;
     while (count < l->key_count && take(&c, count == 0 ? '[' : ',')) {
         put(r, l->keys[count++], take_token(&c), RANK_KEY_OR_WINDOW);
@@ -279,7 +286,7 @@ static void put_bound(struct table_row *r, const char *name, struct slice json)
 static int split_pair(struct table_row *r, struct cursor *c, struct error *why)
 {
     bool is_list = take(c, '[');
-    struct token key = take_token(c);
+    struct table_token key = take_token(c);
     if (!is_list || key.text.size == 0 || !take(c, ',')) {
         return error_set(why, MILL_EREJECTED, "the row is not a pair");
     }
@@ -296,7 +303,12 @@ static int split_pair(struct table_row *r, struct cursor *c, struct error *why)
 
 int table_row_split(struct table_row *r, struct slice text, struct error *why)
 {
-    struct cursor c = {text.data, text.data + text.size};
+    r->padded.size = 0;
+    check(buffer_reserve(&r->padded, text.size + LIMIT_TEXT_PADDING) == 0);
+    check(buffer_append(&r->padded, text.data, text.size) == 0);
+    memset(r->padded.data + text.size, 0, LIMIT_TEXT_PADDING);
+    struct cursor c = {r->padded.data, r->padded.data + text.size};
+    r->old_count = r->layout->count;
     if (r->arena.bytes > 0) {
         arena_reset(&r->arena);
     }

@@ -138,6 +138,22 @@ static bool may_widen(const struct table_column *c, const struct table_value *v)
            (c->type == TABLE_INTEGER || c->type == TABLE_UNSIGNED);
 }
 
+/* Most values fit their column and teach nothing. Leave only the others in the row's list. */
+static void drop_plain_values(struct table_row *r)
+{
+    const struct table_column *columns = r->layout->columns;
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < r->count; i++) {
+        uint16_t column = r->filled[i];
+        enum table_type type = columns[column].type;
+        if (type == TABLE_OPEN ||
+            !table_value_is_plain(&r->slots[column].value, fitting[type] | (uint32_t)KIND_NULL)) {
+            r->filled[count++] = column;
+        }
+    }
+    r->count = count;
+}
+
 static int check_row(struct table_schema *s, struct error *why)
 {
     struct table_row *r = s->row;
@@ -145,6 +161,7 @@ static int check_row(struct table_schema *s, struct error *why)
         return error_set(why, MILL_EREJECTED, "the row has no field%s, and a file needs a column",
                          s->layout.count > 0 ? " but those of its folder" : "");
     }
+    drop_plain_values(r);
     for (uint32_t i = 0; i < r->count; i++) {
         const struct table_column *c = &s->layout.columns[r->filled[i]];
         struct table_value *v = table_row_value(r, r->filled[i]);
@@ -153,13 +170,13 @@ static int check_row(struct table_schema *s, struct error *why)
         }
         const char *wrong = table_value_check(v, &r->arena);
         if (wrong != NULL) {
-            return table_warnings_reject(c, v->token, wrong, false, why);
+            return table_warnings_reject(c, v->token.text, wrong, false, why);
         }
         if ((v->kind & fitting[c->type]) == 0 && !may_widen(c, v)) {
             wrong = table_value_convert(v, c, &r->arena);
         }
         if (wrong != NULL) {
-            return table_warnings_reject(c, v->token, wrong, !c->is_typed, why);
+            return table_warnings_reject(c, v->token.text, wrong, !c->is_typed, why);
         }
     }
     return 0;

@@ -6,7 +6,6 @@
 #include "data/numbers.h"
 #include "data/time/microseconds.h"
 #include "data/time/zone_names.h"
-#include "format/table/table_number.h"
 
 #define SIGN_BIT      (UINT64_C(1) << 63)
 #define SECOND_US     INT64_C(1000000)
@@ -18,12 +17,12 @@ static const char out_of_years[] = "is not a time in the years 1 to 9999";
 
 static inline const char *read_text(struct table_value *v, struct arena *arena)
 {
-    v->text = v->token;
-    v->is_text = v->token.data[0] == '"';
+    v->text = v->token.text;
+    v->is_text = v->token.text.data[0] == '"';
     if (v->is_text) {
-        v->text = (struct slice){v->token.data + 1, v->token.size - 2};
+        v->text = (struct slice){v->token.text.data + 1, v->token.text.size - 2};
     }
-    if (v->has_escape) {
+    if (v->is_text && v->token.kind == KIND_UNUSUAL) {
         char *into = arena_alloc(arena, v->text.size);
         v->text = (struct slice){into, json_unescape(v->text.data, v->text.size, into)};
     }
@@ -95,7 +94,7 @@ static const char *convert_number(struct table_value *v)
     if (!read_double(v->text, &v->number)) {
         return "is not a number";
     }
-    return v->token.data[0] == '"' ? check_number(v, v->text) : NULL;
+    return v->token.text.data[0] == '"' ? check_number(v, v->text) : NULL;
 }
 
 /* --- times --- */
@@ -170,31 +169,42 @@ static const char *convert_time(struct table_value *v, int64_t unit_ns)
 
 /* --- any value --- */
 
-const char *table_value_check(struct table_value *v, struct arena *arena)
+static const char *check_text(struct table_value *v, struct arena *arena)
 {
     size_t at = 0;
-    switch (v->token.data[0]) {
+    switch (v->token.text.data[0]) {
     case '"':
         v->kind = KIND_STRING;
-        return v->has_escape ? read_text(v, arena) : NULL;
+        return read_text(v, arena);
     case '{':
     case '[':
         v->kind = KIND_NESTED;
-        return json_check_syntax(v->token, &at) == NULL ? NULL : not_json;
-    case 't':
-    case 'f':
-        v->kind = KIND_BOOLEAN;
-        return is_boolean(v->token) ? NULL : not_json;
+        return json_check_syntax(v->token.text, &at) == NULL ? NULL : not_json;
     default:
-        return check_number(v, v->token);
+        return check_number(v, v->token.text);
     }
 }
 
-const char *table_value_convert(struct table_value *v, const struct table_column *c,
-                                struct arena *arena)
+const char *table_value_check(struct table_value *v, struct arena *arena)
+{
+    const struct table_token *t = &v->token;
+    bool is_long = t->digits >= TABLE_SHORT_DIGITS;
+    if (t->kind == KIND_UNUSUAL ||
+        (is_long && !table_number_divide(t->digits, t->places, &v->number))) {
+        return check_text(v, arena);
+    }
+    struct table_number n = {
+        .digits = t->digits, .exponent = -(int64_t)t->places, .is_plain = t->places == 0};
+    v->notes |= is_long && table_number_differs(&n, v->number) ? TABLE_NOTE_DIGITS : 0;
+    v->kind = (uint8_t)t->kind;
+    return NULL;
+}
+
+const char *table_value_convert_text(struct table_value *v, const struct table_column *c,
+                                     struct arena *arena)
 {
     if (c->type == TABLE_JSON) {
-        v->text = v->token;
+        v->text = v->token.text;
         v->is_text = false;
         return NULL;
     }

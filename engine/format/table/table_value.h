@@ -10,19 +10,8 @@
 
 #include "base/memory.h"
 #include "format/table/table_layout.h"
-
-/** What a value is, as far as the type of its column depends on it. */
-enum table_kind {
-    KIND_STRING = 1,
-    KIND_BOOLEAN = 2,
-    KIND_NESTED = 4,
-    KIND_INTEGER = 8,    /**< from 0 to 2^63 - 1 */
-    KIND_NEGATIVE = 16,  /**< an integer from -2^63 on */
-    KIND_UNSIGNED = 32,  /**< from 2^63 to 2^64 - 1 */
-    KIND_HUGE = 64,      /**< an integer beyond these */
-    KIND_FRACTION = 128, /**< it has a point or an exponent */
-    KIND_NUMBERS = KIND_INTEGER | KIND_NEGATIVE | KIND_UNSIGNED | KIND_HUGE | KIND_FRACTION
-};
+#include "format/table/table_number.h"
+#include "format/table/table_token.h"
 
 /** What the user may have to be told about a value. */
 enum table_note {
@@ -33,10 +22,9 @@ enum table_note {
 };
 
 struct table_value {
-    struct slice token; /**< its JSON; not empty */
-    bool has_escape;    /**< it is a string with a backslash */
-    uint8_t kind;       /**< one of table_kind */
-    uint8_t notes;      /**< bits of table_note */
+    struct table_token token; /**< not empty */
+    uint8_t kind;             /**< one of table_kind, as table_value_check has found it */
+    uint8_t notes;            /**< bits of table_note */
     /* What table_value_convert gives. */
     bool is_text;      /**< `text` is not the spelling of a number, a boolean or JSON */
     struct slice text; /**< of any type but TABLE_TIME */
@@ -51,6 +39,34 @@ struct table_value {
  */
 const char *table_value_check(struct table_value *v, struct arena *arena);
 
+/** Whether its token says all: it is of one of these kinds, and there is nothing to note. */
+static inline bool table_value_is_plain(const struct table_value *v, uint32_t kinds)
+{
+    return (v->token.kind & kinds) != 0 && v->token.digits < TABLE_SHORT_DIGITS && v->notes == 0;
+}
+
+/** The rare part of table_value_convert. */
+const char *table_value_convert_text(struct table_value *v, const struct table_column *c,
+                                     struct arena *arena);
+
 /** @param v  checked, now or earlier */
-const char *table_value_convert(struct table_value *v, const struct table_column *c,
-                                struct arena *arena);
+static inline const char *table_value_convert(struct table_value *v, const struct table_column *c,
+                                              struct arena *arena)
+{
+    const struct table_token *t = &v->token;
+    v->is_text = t->kind == KIND_STRING;
+    v->text = t->text;
+    if (c->type == TABLE_STRING && t->kind == KIND_STRING) {
+        v->text = (struct slice){t->text.data + 1, t->text.size - 2};
+    } else if (c->type == TABLE_INTEGER && (t->kind & (KIND_INTEGER | KIND_NEGATIVE)) != 0) {
+        v->bits = t->kind == KIND_NEGATIVE ? 0 - t->digits : t->digits;
+    } else if (c->type == TABLE_NUMBER && (t->kind & KIND_NUMBERS) != 0 &&
+               table_number_divide(t->digits, t->places, &v->number)) {
+        v->bits |= (uint64_t)(t->text.data[0] == '-') << 63;
+    } else if (c->type == TABLE_BOOLEAN && t->kind == KIND_BOOLEAN) {
+        v->bits = t->text.data[0] == 't';
+    } else {
+        return table_value_convert_text(v, c, arena);
+    }
+    return NULL;
+}

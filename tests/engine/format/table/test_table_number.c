@@ -32,6 +32,13 @@ static void digits_are_lost_if_printf_gives_others(void **state)
         snprintf(text + 2 + places, 16, "e%+03d", (int)chance_below(&c, 600) % (2 * range) - range);
         double v = strtod(text, NULL);
         assert_true(json_number_cell((struct slice){text, strlen(text)}).num == v);
+        struct table_number n;
+        double quotient = 0;
+        assert_true(table_number_read((struct slice){text, strlen(text)}, &n));
+        if (n.exponent <= 0 && n.exponent >= -TABLE_PLACES_MAX &&
+            table_number_divide(n.digits, (uint32_t)-n.exponent, &quotient)) {
+            assert_true(quotient == v);
+        }
         char again[64];
         snprintf(again, sizeof again, "%.*e", places, v);
         assert_int_equal(differs(text), strcmp(text, again) != 0);
