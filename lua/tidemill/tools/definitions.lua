@@ -12,6 +12,7 @@ local BROKERS = { -- a page, and its two sections with the method's options
    kafka = { "kafka.md", "Reading", "Avro" }, to_kafka = { "kafka.md", "Writing", "Avro" },
    mqtt = { "mqtt.md", "Reading", "Connecting" }, to_mqtt = { "mqtt.md", "Writing", "Connecting" },
 }
+local USES_S3 = { file_stream = true, text_file_stream = true, to_files = true }
 local ORIGIN = "{ source: string, offset: integer, file?: string, line?: integer, "
    .. "client?: integer, batch?: integer, topic?: string, partition?: integer, key?: string, "
    .. "timestamp?: integer, headers?: table<string, string>, query?: table<string, string>, "
@@ -23,7 +24,7 @@ local FUNCTION = "function|tidemill.Native"
 local TYPES = {
    f = { FUNCTION, print }, field_or_f = { "string|function", "x" }, n = { "integer", 1 },
    title = { "string", "x" },
-   name = { "string", "x" }, dir = { "string", "x" }, folder = { "string", "x" },
+   name = { "string", "x" }, dir = { "string", "s3://bucket" }, folder = { "string", "x" },
    path = { "string", "x" }, prefix = { "string", "x" }, suffix = { "string", "x" },
    url = { "string", "http://127.0.0.1:1" }, host = { "string", "x" },
    port = { "integer|string", 1 },
@@ -82,9 +83,12 @@ local function find_option(topics, name, method, page, other_page)
    end
    if OWN_PAGES[method] then return (find(OWN_PAGES[method]) or {}).text or "" end
    local function find_on(wanted) return find(wanted, method) or find(wanted) end
+   local function find_of_s3()
+      return USES_S3[method] and find(name == "poll" and "s3-input.md" or "s3.md")
+   end
    local own = BROKERS[method]
    local entry = own and (find(own[1], own[2]) or find(own[1], own[3]))
-      or find_on(page) or find_on(other_page) or find("backlogs.md")
+      or find_of_s3() or find_on(page) or find_on(other_page) or find("backlogs.md")
    return entry and entry.text or ""
 end
 

@@ -110,3 +110,13 @@ end)
 it("explains the option of named", function()
    assert.matches("Stream.named.options\n%-%-%-@field was%? any the old name", text)
 end)
+
+it("explains the options of S3", function()
+   local function class(name) return text:match("@class tidemill." .. name .. ".options.-\n\n") end
+   for _, name in ipairs { "Job.file_stream", "Job.text_file_stream", "Stream.to_files" } do
+      assert.matches("@field endpoint%? any [^\n]*the server", class(name))
+      assert.matches("@field timeout%? any [^\n]*without a byte", class(name))
+   end
+   assert.matches("@field poll%? any [^\n]*between two listings", class("Job.file_stream"))
+   assert.matches("@field backlog%? any", class("Stream.to_files"))
+end)
