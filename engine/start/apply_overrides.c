@@ -7,6 +7,7 @@
 
 #include "base/memory.h"
 #include "base/text.h"
+#include "client/s3/s3.h"
 #include "flow/received_input.h"
 #include "output/files/resync.h"
 #include "output/files/target.h"
@@ -19,6 +20,16 @@
 
 static int refuse_file(struct job *job, const struct override *c, struct error *e)
 {
+    if (s3_is_url(c->name)) {
+        const char *why = c->kind == OVERRIDE_REREAD
+                              ? "it is only for local files, which can shrink or be mistaken for "
+                                "others; to read an object again, copy it to a new key"
+                          : job->options.queues_only
+                              ? "a reload cannot leave out an object; stop the job, and give the "
+                                "option to `tidemill run`"
+                              : "no source of this job reads a prefix of that URL";
+        return error_set(e, MILL_EINVAL, "%s %s: %s", override_option(c->kind), c->name, why);
+    }
     OWNED_BUFFER names = {.max = OVERRIDE_NAMES_BYTES_MAX};
     for (uint32_t i = 0; i < job->graph->source_count; i++) {
         source_add_override_names(job->sources[i], &names);

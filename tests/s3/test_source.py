@@ -8,7 +8,7 @@ import oracle
 from buckets import Bucket
 from control import wait_for_job
 from harness import DEBUG, check, check_equal, test, wait_until
-from proxy import Proxy
+from proxy import BUSY, SLOW, Proxy
 from reading import FETCH, Reader, lines
 
 ORIGIN = (':map(function(e) local o = mill.origin() '
@@ -26,6 +26,12 @@ FOLDERS = {
     "msgpack": ('format = "msgpack"', {"a": b"\x81\xa1a\x01\x81\xa1a\x02\x81\xa1"}),
     "joined": ('format = "text", record_begins = "^E", max_records_per_batch = 2',
                {"a": b"E1\n x\nE2\nE3\n y\n", "b": b"E4\n z"}),
+    "ends": ('format = "csv"', {
+        "a": CSV.encode("utf-16") + b"x", "b": b"\xef\xbb\xbf", "c": b"id,name", "d": b"\xff\xfe",
+        "e.gz": gzip.compress(CSV.encode()) + b"rest", "f.gz": gzip.compress(b""), "g": b"\x1f",
+        "h": b'id,name\n1,"open', "i.gz": CSV.encode(), "j": CSV.encode(), "k": CSV.encode(),
+        "l": CSV.encode() + b"40,more\n"}),
+    "zeros": ('format = "text"', {"a.gz": bytes(100), "b": b"b\n"}),
     "mixed": ('format = "text"', MIXED),
     "counted": ('format = "text", max_records_per_batch = 7', MIXED),
 }
@@ -103,13 +109,70 @@ def a_source_reads_keys_in_any_order_and_fetches_each_once(place):
         check_equal(sum(bool(re.search(FETCH, line)) for line in proxy.requests), 3, "fetches")
 
 
-@test
-def a_source_can_leave_out_what_was_there(place):
+@test(each=["machine", "virtual"])
+def a_source_can_leave_out_what_was_there(place, clock):
     bucket, job = reader(place, {"old": b"old\n"}, 'format = "text", new_files_only = true')
-    job.once().exits(0)
+    job.once("--clock", clock).exits(0)
     bucket.put("in/new", b"new\n")
-    job.once().exits(0)
+    job.once("--clock", clock).exits(0)
     check_equal(job.rows(), ["new"], "rows")
+
+
+@test
+def a_source_takes_as_new_what_came_before_its_first_listing(place):
+    bucket = Bucket()
+    bucket.put("in/old", b"old\n")
+    with Proxy(bucket) as proxy:
+        proxy.fail(BUSY)
+        job = Reader(place, bucket.url, proxy.env, 'format = "text", new_files_only = true')
+        running = job.start("--once")
+        running.wait_for_text("the job tries again")
+        bucket.put("in/new", b"new\n")
+        proxy.heal()
+        running.wait().exits(0)
+        check_equal(job.rows(), ["new"], "rows")
+
+
+@test
+def a_source_says_that_it_reads_what_was_left_out(place):
+    bucket, job = reader(place, {"a": b"old\n"}, 'format = "text", new_files_only = true')
+    job.once().exits(0)
+    bucket.put("in/a", b"old\nnew\n")
+    job.once().exits(0).says("in/a was left out, and has been replaced")
+    bucket.put("in/a", b"old\nnew\nlast\n")
+    job.once().exits(0).says_not("replaced")
+    check_equal(job.rows(), ["old", "new", "last"], "rows")
+
+
+@test
+def a_source_keeps_no_copy_of_an_object_without_text(place):
+    bucket = Bucket()
+    bucket.put("in/a.zip", MIXED["7.zip"])
+    bucket.put("in/b", b"b\n")
+    with Proxy(bucket) as proxy:
+        proxy.fail(SLOW, "/in/b$")  # so the batch does not end
+        job = Reader(place, bucket.url, proxy.env, 'format = "text", timeout = "1h"')
+        job.start("--once")
+        wait_until(lambda: len(proxy.requests) == 3, "both copies are begun")
+        wait_until(lambda: len(job.copies()) == 1, "the first copy is removed")
+
+
+@test
+def a_source_fetches_the_same_bytes_with_another_etag_once(place):
+    bucket = Bucket()
+    bucket.put("in/a", b"a\n")
+    with Proxy(bucket) as proxy:
+        job = Reader(place, bucket.url, proxy.env)
+        job.once().exits(0)
+        at = {"Bucket": bucket.name, "Key": "in/a"}
+        at["UploadId"] = bucket.client.create_multipart_upload(**at)["UploadId"]
+        etag = bucket.client.upload_part(**at, PartNumber=1, Body=b"a\n")["ETag"]
+        bucket.client.complete_multipart_upload(
+            **at, MultipartUpload={"Parts": [{"PartNumber": 1, "ETag": etag}]})
+        for _ in range(2):
+            job.once().exits(0).says_not("replaced")
+        check_equal(job.rows(), ["a"], "rows")
+        check_equal(sum(bool(re.search(FETCH, line)) for line in proxy.requests), 2, "fetches")
 
 
 @test(each=["plain", "packed"])
@@ -145,6 +208,14 @@ def a_source_skips_an_object_that_it_refuses(place):
     job.once("--skip-file", f"{bucket.url}/in/a").exits(0)
     job.once().exits(0)
     check_equal(job.rows(), [["1", "2"]], "rows")
+
+
+@test
+def a_source_says_why_an_override_is_refused(place):
+    bucket, job = reader(place, {"a": b"a\n"})
+    job.once().exits(0)
+    job.once("--reread", f"{bucket.url}/in/a").exits(2).says("copy it to a new key")
+    job.once("--skip-file", f"{bucket.url}/other/a").exits(2).says("no source .* reads")
 
 
 @test

@@ -9,7 +9,7 @@ import time
 
 from buckets import Bucket, Minio
 from harness import check, check_equal, test, wait_until
-from proxy import BUSY, CUT_ANSWER, FORBIDDEN, LOST_ANSWER, SLOW, Proxy
+from proxy import BUSY, CUT_ANSWER, FORBIDDEN, LOST_ANSWER, SLOW, Proxy, error
 from reading import FETCH, LIST, Reader, lines
 
 NUMBER = ":map(function(line) return tonumber(line:sub(1, 8)) end)"
@@ -131,6 +131,38 @@ def a_source_reads_the_others_if_one_object_is_forbidden(place):
         check_equal(job.rows(), list("acb"), "rows")
 
 
+@test
+def a_source_asks_less_often_for_many_archived_objects(place):
+    bucket = Bucket()
+    for number in range(150):
+        bucket.put(f"in/{number}", b"a\n")
+    with Proxy(bucket) as proxy:
+        proxy.fail(error(403, "InvalidObjectState"), FETCH)
+        job = Reader(place, bucket.url, proxy.env)
+        job.start().wait_for_text("archived")
+        wait_until(lambda: len(proxy.faults) > 300, "it tries again")
+        job.stop()
+        again = [at for at, line in enumerate(proxy.requests) if re.search(FETCH, line)][300]
+        listings = [r for r in proxy.requests[:again] if re.search(LIST, r) and "max-keys" not in r]
+        check_equal(len(listings), 1 + 15, "listings until then")
+
+
+@test
+def a_source_reads_on_once_when_a_listing_misses_an_object(place):
+    bucket = Bucket()
+    bucket.put("in/a", lines(*"abc"))
+    job = Reader(place, bucket.url, bucket.env, 'format = "text", max_records_per_batch = 2')
+    job.start("--once", TIDEMILL_FAILPOINT="commit_after_write:kill@1").wait(may_die=True)
+    bucket.delete("in/a")
+    bucket.put("in/b", lines("x"))
+    job.start()
+    job.wait_for_rows(3)
+    bucket.put("in/a", lines(*"abc"))
+    bucket.put("in/c", lines("y"))
+    job.wait_for_rows(5)
+    check_equal(job.rows(), list("abxcy"), "rows")
+
+
 @test(each=["live", "once"])
 def a_source_stops_while_its_server_hangs(place, how):
     bucket = Bucket()
@@ -173,3 +205,21 @@ def a_source_closes_no_window_in_an_outage(place, name):
         proxy.heal()
         job.wait_for_rows(1)
         check_equal([row[1] for row in job.rows()], [2], "counts")
+
+
+@test
+def a_source_skips_the_object_that_it_waits_for(place):
+    bucket = Bucket()
+    for key in "ab":
+        bucket.put(f"in/{key}", lines(key))
+    with Proxy(bucket) as proxy:
+        proxy.fail(BUSY, "/in/a$")
+        job = Reader(place, bucket.url, proxy.env)
+        job.start().wait_for_text("the job tries again")
+        job.command("reload", "job", "--skip-file", f"{bucket.url}/in/a").exits(2).says("stop the")
+        job.stop()
+        job.start("--skip-file", f"{bucket.url}/in/a")
+        job.wait_for_rows(1)
+        job.write(steps=":map(function(line) return line end)")
+        job.command("reload", "job").exits(0)
+        check_equal(job.rows(), ["b"], "rows")

@@ -93,7 +93,8 @@ static void take_format(struct input_file *file, const char *path, struct known_
     if (file->format.kind == FILE_OLD_MAC && size == FILE_HEAD_BYTES) {
         file->format = detect_with_more(file);
     }
-    if (file->format.kind == FILE_PLAIN && is_blank(path, head, size)) {
+    const char *name = (known->flags & FILE_OBJECT) != 0 ? known->name : path;
+    if (file->format.kind == FILE_PLAIN && is_blank(name, head, size)) {
         file->format = (struct file_format){.kind = FILE_OTHER,
                                             .what = "damaged",
                                             .advice = "it does not begin like a packed file"};

@@ -7,11 +7,18 @@
 #include "base/log.h"
 #include "source/files/s3/object_list.h"
 
+#define NS_PER_MS 1000000
+
+/* Each try of a refused object costs three requests, and an archive may have very many. */
+#define LISTINGS_PER_RETRY  12 /* at least */
+#define RETRIES_PER_LISTING 10 /* on average, at most */
+
 void known_objects_deinit(struct known_objects *k)
 {
     file_watch_deinit(&k->watch);
     texts_clear(&k->skipped);
     memory_free(k->gone);
+    memory_free(k->refused.items);
 }
 
 static void say_gone(struct file_watch *w, struct known_file *f)
@@ -31,43 +38,102 @@ static int compare_keys(const void *left, const void *right)
     return strcmp((*a)->name, (*b)->name);
 }
 
+static bool is_gone(const struct known_file *f)
+{
+    return !f->is_listed && (f->flags & FILE_RETIRED) == 0 &&
+           (f->head.size > 0 || (f->flags & FILE_NEVER) != 0);
+}
+
+/* A version that was read counts before one that was left out. */
+static void keep_one_for_each_key(struct known_objects *k)
+{
+    uint32_t kept = 1;
+    for (uint32_t i = 1; i < k->gone_count; i++) {
+        if (compare_keys(&k->gone[kept - 1], &k->gone[i]) != 0) {
+            k->gone[kept++] = k->gone[i];
+        } else if (k->gone[i]->head.size > 0) {
+            k->gone[kept - 1] = k->gone[i];
+        }
+    }
+    k->gone_count = kept;
+}
+
 static void find_gone(struct known_objects *k)
 {
     struct file_registry *r = &k->watch.registry;
     k->gone_count = 0;
-    for (uint32_t i = 0; i < r->count && r->backlog.bytes > 0; i++) {
+    for (uint32_t i = 0; i < r->count; i++) {
         struct known_file *f = &r->files[i];
-        if (!f->is_listed && f->head.size > 0 && (f->flags & (FILE_NEVER | FILE_RETIRED)) == 0) {
+        if (is_gone(f)) {
             k->gone = memory_room(k->gone, k->gone_count, &k->gone_capacity, sizeof *k->gone);
             k->gone[k->gone_count++] = f;
         }
     }
     if (k->gone_count > 1) {
         qsort(k->gone, k->gone_count, sizeof *k->gone, compare_keys);
+        keep_one_for_each_key(k);
     }
+}
+
+static int compare_with_key(const void *key, const void *item)
+{
+    const struct known_file *const *f = item;
+    return strcmp(key, (*f)->name);
+}
+
+static struct known_file *gone_of(const struct known_objects *k, const char *key)
+{
+    if (k->gone_count == 0) {
+        return NULL;
+    }
+    struct known_file **found =
+        bsearch(key, k->gone, k->gone_count, sizeof *k->gone, compare_with_key);
+    return found == NULL ? NULL : *found;
 }
 
 /* @return NULL: it has none, or was opened already */
 static struct known_file *predecessor_of(const struct known_objects *k, const struct known_file *f)
 {
-    if (k->gone_count == 0 || f->head.size > 0) {
-        return NULL;
+    return f->head.size > 0 ? NULL : gone_of(k, f->name);
+}
+
+/* Between match and finish. If the registry forgot a version before the next one is fetched, as
+ * after a long stop, its bytes would be read twice. */
+static void keep_predecessors(struct known_objects *k)
+{
+    const struct file_registry *r = &k->watch.registry;
+    int64_t now_ms = r->when.now_ms - r->when.offset_ms;
+    bool is_due = false;
+    for (uint32_t i = 0; i < r->count; i++) {
+        const struct known_file *f = &r->files[i];
+        is_due |=
+            is_gone(f) && (f->flags & FILE_MISSED) != 0 && now_ms - f->missed_ms >= FILE_FORGET_MS;
     }
-    struct known_file **found = bsearch(&f, k->gone, k->gone_count, sizeof *k->gone, compare_keys);
-    return found == NULL ? NULL : *found;
+    if (!is_due) {
+        return;
+    }
+    find_gone(k);
+    for (uint32_t i = 0; i < r->list->count; i++) {
+        struct known_file *old = gone_of(k, r->list->files[i].name);
+        if (old != NULL) {
+            old->missed_ms = now_ms;
+        }
+    }
 }
 
 static void succeed(struct file_watch *w, struct known_file *f, struct known_file *old,
                     const struct object_copy *copy)
 {
-    if (copy->prefix_size > 0 && copy->prefix_sum == old->identity.device) {
+    OWNED char *url = file_watch_path(w, f);
+    if ((old->flags & FILE_NEVER) != 0) {
+        log_warn("%s was left out, and has been replaced: it is read from its start", url);
+    } else if (copy->prefix_size > 0 && copy->prefix_sum == old->identity.device) {
         f->flags = (uint8_t)((f->flags & ~FILE_PACKED) | (old->flags & FILE_PACKED));
         f->offset = f->next_offset = old->offset;
         f->packed_size = f->next_packed_size = old->packed_size;
         f->head = old->head;
         f->text = old->text;
     } else if (old->offset > 0) {
-        OWNED char *url = file_watch_path(w, f);
         log_warn("%s was replaced by other content, which is read from its start", url);
     }
     old->flags |= FILE_RETIRED;
@@ -95,6 +161,8 @@ void known_objects_fetched(struct known_objects *k, struct known_file *f,
     struct file_watch *w = &k->watch;
     if (why->code == MILL_ENOENT && !f->was_warned) {
         say_gone(w, f);
+    } else if (why->code != 0) {
+        file_numbers_add(&k->refused, f->serial);
     }
     if (why->code != 0) {
         file_watch_block(w, f, why);
@@ -102,6 +170,7 @@ void known_objects_fetched(struct known_objects *k, struct known_file *f,
         struct known_file *old = predecessor_of(k, f);
         if (old != NULL) {
             succeed(w, f, old, copy);
+            k->has_retired = true;
         }
         f->identity.device = copy->sum;
         f->was_warned = false;
@@ -116,13 +185,11 @@ void known_objects_fetched(struct known_objects *k, struct known_file *f,
 int known_objects_choose(struct known_objects *k, const struct override *c)
 {
     OWNED char *prefix = text_path(k->watch.folder, "");
-    if (c->kind == OVERRIDE_ACCEPT_LOSS || !text_starts_with(c->name, prefix)) {
+    if (c->kind != OVERRIDE_SKIP_FILE || !text_starts_with(c->name, prefix)) {
         return MILL_ENOENT;
     }
-    if (c->kind == OVERRIDE_SKIP_FILE) {
-        texts_add(&k->skipped, memory_text(c->name + strlen(prefix)));
-    }
-    return c->kind == OVERRIDE_SKIP_FILE;
+    texts_add(&k->skipped, memory_text(c->name + strlen(prefix)));
+    return 1;
 }
 
 static void skip(struct file_watch *w, const char *key)
@@ -140,7 +207,7 @@ static void skip(struct file_watch *w, const char *key)
 }
 
 /* Between match and finish. */
-static void compare_with_listing(struct file_watch *w, struct known_file *f, bool tries_refused)
+static void compare_with_listing(struct file_watch *w, struct known_file *f)
 {
     if (f->must_check) { /* only its time differs: it was put again with the same bytes */
         file_registry_accept(&w->registry, f);
@@ -150,11 +217,26 @@ static void compare_with_listing(struct file_watch *w, struct known_file *f, boo
     if (is_unread && !f->is_listed && !f->was_warned && object_list_shows(f->name, w->pattern)) {
         say_gone(w, f);
     }
-    f->is_blocked = f->was_warned && !tries_refused;
+}
+
+/* Objects that were refused get another try only with some listings. */
+static void block_refused(struct known_objects *k)
+{
+    k->listings += k->watch.was_listed;
+    if (k->listings >= LISTINGS_PER_RETRY &&
+        k->listings >= k->refused.count / RETRIES_PER_LISTING) {
+        k->listings = k->refused.count = 0;
+    }
+    for (uint32_t i = 0; i < k->refused.count; i++) {
+        struct known_file *f = file_registry_find(&k->watch.registry, k->refused.items[i]);
+        if (f != NULL) {
+            f->is_blocked = true;
+        }
+    }
 }
 
 int known_objects_list(struct known_objects *k, const struct file_list *list,
-                       const struct file_moment *when, bool tries_refused, struct error *e)
+                       const struct file_moment *when, struct error *e)
 {
     struct file_watch *w = &k->watch;
     struct file_registry *r = &w->registry;
@@ -163,19 +245,27 @@ int known_objects_list(struct known_objects *k, const struct file_list *list,
         log_info("there are no objects to read under %s/ yet", w->folder);
     }
     file_registry_match(r, list, when);
+    keep_predecessors(k);
+    block_refused(k);
     for (uint32_t i = 0; i < r->count; i++) {
-        compare_with_listing(w, &r->files[i], tries_refused);
+        compare_with_listing(w, &r->files[i]);
     }
-    int rc = file_registry_finish(r, r->source.was_polled || !w->new_files_only, e);
+    bool leaves_old = w->new_files_only && !r->source.was_polled;
+    int rc = file_registry_finish(r, true, e);
     for (uint32_t i = r->count; i > 0 && r->files[i - 1].serial >= first_new; i--) {
-        r->files[i - 1].flags |= FILE_OBJECT;
+        struct known_file *f = &r->files[i - 1];
+        bool is_old = f->mtime_ns / NS_PER_MS <= k->started_ms; /* an outage delays the listing */
+        f->flags |= FILE_OBJECT | (leaves_old && is_old ? FILE_NEVER : 0);
     }
     for (uint32_t i = 0; i < k->skipped.count; i++) {
         skip(w, k->skipped.items[i]);
     }
     texts_clear(&k->skipped);
     file_backlog_fill(&r->backlog, r->files, r->count);
-    find_gone(k);
+    k->gone_count = 0;
+    if (r->backlog.bytes > 0) {
+        find_gone(k);
+    }
     w->was_listed = true;
     return rc;
 }

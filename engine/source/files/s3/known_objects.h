@@ -16,18 +16,21 @@
 struct known_objects {
     struct file_watch watch;  /**< its folder is the URL */
     struct texts skipped;     /**< keys of --skip-file, until the first listing */
-    struct known_file **gone; /**< that were read and are not listed, by key */
+    struct known_file **gone; /**< that may be predecessors, by key; one for each */
     uint32_t gone_count;
     uint32_t gone_capacity;
+    struct file_numbers refused; /**< serials of objects that wait for another try */
+    uint32_t listings;           /**< since the last such try */
+    int64_t started_ms;          /**< of the source: later objects are new for new_files_only */
+    bool has_retired;            /**< a predecessor, since the last commit */
 };
 
 void known_objects_deinit(struct known_objects *k);
 
 /** Take a listing, and fill the backlog. No copy is being fetched or read.
- *  @param tries_refused  objects that could not be fetched get another try
  *  @return as file_registry_finish */
 int known_objects_list(struct known_objects *k, const struct file_list *list,
-                       const struct file_moment *when, bool tries_refused, struct error *e);
+                       const struct file_moment *when, struct error *e);
 
 /** What to fetch for a file. It has no path yet. @owns the caller */
 struct object_copy known_objects_want(const struct known_objects *k, const struct known_file *f);

@@ -26,8 +26,6 @@
 /* Stands for the objects that the source may not know. watermark_found_files ignores it. */
 #define UNKNOWN_OBJECTS UINT64_MAX
 
-#define LISTINGS_PER_RETRY 12 /* of objects that were refused */
-
 struct s3_source {
     struct source base;
     struct arena arena;
@@ -45,13 +43,12 @@ struct s3_source {
     char *copies;              /* their paths are this and a serial */
     struct file_numbers spent; /* serials of copies that stay for the lines in messages */
 
-    int64_t now_ms;    /* of the last poll */
-    int64_t apart_ms;  /* least time between two listings */
-    int64_t idle_ms;   /* as in source_options */
-    int64_t asked_us;  /* when the last listing was asked for */
-    uint64_t listings; /* so far */
-    bool is_current;   /* the last one is recent enough for the running epoch */
-    bool has_moved;    /* a partition, since they were noted */
+    int64_t now_ms;   /* of the last poll */
+    int64_t apart_ms; /* least time between two listings */
+    int64_t idle_ms;  /* as in source_options */
+    int64_t asked_us; /* when the last listing was asked for */
+    bool is_current;  /* the last one is recent enough for the running epoch */
+    bool has_moved;   /* a partition, since they were noted */
 };
 
 static struct s3_source *of(struct source *s)
@@ -139,8 +136,7 @@ static int take_listing(struct s3_source *s, struct error *e)
     }
     check(s->plan.count == 0);
     struct file_moment when = {s->now_ms, clock_elapsed_us(), .offset_ms = w->offset_ms};
-    int rc =
-        known_objects_list(&s->known, &list, &when, s->listings++ % LISTINGS_PER_RETRY == 0, e);
+    int rc = known_objects_list(&s->known, &list, &when, e);
     file_list_deinit(&list);
     s->next = s->fetched = s->asked = 0;
     s->is_current = s->has_moved = true;
@@ -258,6 +254,9 @@ static int open_range(struct s3_source *s, struct file_range *range, struct erro
         input_file_close(range->file);
         range->file = NULL;
         file_plan_drop(&s->plan);
+        if (known_file_unread(known) == 0) { /* no limit of a batch counts such copies */
+            downloader_remove_copy(s->downloader, memory_text(path));
+        }
     }
     file_backlog_update(&w->registry.backlog, known);
     return 0;
@@ -321,13 +320,14 @@ static int commit_into(struct source *base, struct store_batch *batch, struct er
 static bool wants_commit(const struct source *base)
 {
     const struct file_watch *w = &of_const(base)->known.watch;
-    return w->new_files_only && w->registry.is_source_dirty;
+    return of_const(base)->known.has_retired || (w->new_files_only && w->registry.is_source_dirty);
 }
 
 static void committed(struct source *base)
 {
     struct s3_source *s = of(base);
     file_registry_committed(&s->known.watch.registry);
+    s->known.has_retired = false;
     for (uint32_t i = 0; i < s->plan.count; i++) {
         struct known_file *known = known_of(s, s->plan.ranges[i].serial);
         file_backlog_update(&s->known.watch.registry.backlog, known);
@@ -414,6 +414,7 @@ static int open_source(const struct source_options *o, struct source **result, s
     s->settings = settings_copy(&o->graph->settings, &s->arena);
     s->copies = object_copy_make_path(o->spill);
     file_watch_init(w, o->graph->target, settings_text(&s->settings, "pattern"));
+    s->known.started_ms = clock_now_ms(&clock_machine); /* also with --clock virtual */
     w->once = o->once;
     w->new_files_only = settings_flag(&s->settings, "new_files_only");
     w->list.by_name = settings_flag(&s->settings, "by_name");
