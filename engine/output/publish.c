@@ -751,20 +751,6 @@ bool publisher_has_local_rows(struct publisher *p)
     return false;
 }
 
-const char *publisher_converting(struct publisher *p)
-{
-    LOCKED(&p->lock);
-    for (uint32_t i = 0; i < p->output_count; i++) {
-        const struct output *o = p->outputs[i];
-        const struct lane *l = p->lanes[i];
-        if (o->form != NULL && !o->ops->manifests[0]->is_shown_only && l->batches > 0 &&
-            l->failures == 0) {
-            return l->label;
-        }
-    }
-    return NULL;
-}
-
 void publisher_backlog(struct publisher *p, uint32_t index, struct output_backlog *b)
 {
     LOCKED(&p->lock);

@@ -123,8 +123,6 @@ uint64_t publisher_waiting_rows(struct publisher *p);
 uint64_t publisher_oldest(struct publisher *p);
 /** Whether manifests wait for files, standard output or charts. */
 bool publisher_has_local_rows(struct publisher *p);
-/** The label of an output that is making files of spools, and does not fail; or NULL. */
-const char *publisher_converting(struct publisher *p);
 /** @param index  below lane_count */
 void publisher_backlog(struct publisher *p, uint32_t index, struct output_backlog *b);
 

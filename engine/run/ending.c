@@ -38,10 +38,25 @@ static void end_with_fault(struct ending *x, enum runner_end otherwise)
     finish(x, ending_has_fault(x) ? RUNNER_FAILED : otherwise);
 }
 
+/* The label of an output that is making files of spools, and does not fail; or NULL. */
+static const char *find_converting(struct publisher *p)
+{
+    for (uint32_t i = 0; i < p->output_count; i++) {
+        const struct output *o = p->outputs[i];
+        struct output_backlog b;
+        publisher_backlog(p, i, &b);
+        if (o->form != NULL && !o->ops->manifests[0]->is_shown_only && b.batches > 0 &&
+            !b.is_down) {
+            return b.label;
+        }
+    }
+    return NULL;
+}
+
 static void on_timer(uv_timer_t *timer)
 {
     struct ending *x = timer->data;
-    const char *label = publisher_converting(&(*x->now)->job.publisher);
+    const char *label = find_converting(&(*x->now)->job.publisher);
     if (label != NULL && x->end == RUNNER_RUNS && ++x->wait_count < STOP_WAITS_MAX) {
         log_warn_once("a stop waits for files",
                       "%s: its files are still being written, so the job stops within a minute",
