@@ -76,7 +76,7 @@ static bool line_content(struct row_view *v, struct slice row, struct buffer *in
     for (uint32_t column = 0; column < l->layout.count; column++) {
         const struct table_value *value = table_row_value(l->row, column);
         if (value != NULL) {
-            (void)!bytes_add_u64(into, hash_value(value->token, column, &l->row->arena));
+            (void)!bytes_add_u64(into, hash_value(value->token.text, column, &l->row->arena));
         }
     }
     return buffer_append_byte(into, '\n') == 0;
