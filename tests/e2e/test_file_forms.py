@@ -215,6 +215,14 @@ def standard_output_has_a_head_for_each_set_of_columns(place):
     check_equal(len(lines), 2003, "lines")
 
 
+@test
+def a_warning_about_a_column_comes_once(place):
+    write_job(place, 'format = "csv", key = "n"', ':key_by("p")')
+    feed(place, *numbered(0, 1000))
+    said = once(place, "--option", "batch_bytes=4KiB").exits(0).err
+    check_equal(said.count("warning: to_files"), 1, said)
+
+
 # --- rows that do not fit
 
 def make_misfits(place, job_options=""):

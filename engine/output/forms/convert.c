@@ -3,6 +3,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "data/cell.h"
+#include "data/doubts.h"
 #include "data/lines.h"
 #include "flow/merge.h"
 #include "format/coding/packer.h"
@@ -130,10 +131,10 @@ static void warn_of_partition(const struct conversion *c, const char *folder)
 {
     if (strstr(folder, NO_VALUE) != NULL) {
         OWNED char *once = text_format("no partition of %s", c->label);
-        log_warn_once(once,
-                      "%s: rows without a value for partition_by go to folders such as %s, where "
-                      "readers see a null. If they should have one, check the field's name",
-                      c->label, folder);
+        doubts_note(once,
+                    "%s: rows without a value for partition_by go to folders such as %s, where "
+                    "readers see a null. If they should have one, check the field's name",
+                    c->label, folder);
     }
     if (c->file_count == MANY_FILES) {
         OWNED char *once = text_format("many partitions of %s", c->label);

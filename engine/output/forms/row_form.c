@@ -1,7 +1,7 @@
 #include "output/forms/row_form.h"
 
 #include "base/check.h"
-#include "base/log.h"
+#include "data/doubts.h"
 #include "data/lines.h"
 #include "format/table/table_schema.h"
 #include "output/forms/spool.h"
@@ -198,7 +198,8 @@ void row_form_committed(struct row_form *f)
     }
     struct lines lines = {.piece = buffer_slice(&f->warnings)};
     for (struct slice line; lines_next(&lines, &line) == 1;) {
-        log_warn("%s: %.*s", f->output->label, (int)line.size, line.data);
+        OWNED char *text = text_format("%s: %.*s", f->output->label, (int)line.size, line.data);
+        doubts_note(text, "%s", text);
     }
     buffer_clear(&f->warnings);
 }
