@@ -1,12 +1,14 @@
 """The test plays the broker, byte by byte, for what mosquitto does only by chance or never."""
+import json
 import socket
 
 import inlet
+import test_writing
 from harness import DEBUG, check_equal, test, wait_until
 from mosquitto import HOST, finish, wait_for_row, write
 
 CONNECT, CONNACK, PUBACK, PUBREC, PUBREL, PUBCOMP = 0x10, 0x20, 0x40, 0x50, 0x62, 0x70
-SUBSCRIBE, SUBACK, PINGREQ, DISCONNECT = 0x82, 0x90, 0xc0, 0xe0
+SUBSCRIBE, SUBACK, PINGREQ, PINGRESP, DISCONNECT = 0x82, 0x90, 0xc0, 0xd0, 0xe0
 
 
 def packet(first, body):
@@ -157,3 +159,52 @@ def a_silent_broker_is_left(place):
     broker.expect(PINGREQ)
     running.wait_for_text("has not answered for 3 s")
     broker.accept()
+
+
+@test
+def subscribing_keeps_to_the_highest_qos_and_to_eight_filters_a_packet(place):
+    """AWS IoT answers no other SUBSCRIBE."""
+    broker = Played()
+    write(place, broker, topics="{%s}" % ", ".join(map(repr, "abcdefghij")))
+    running = place.start("run", "job.lua")
+    broker.accept()
+    broker.send(packet(CONNACK, b"\0\0\2\x24\1"))
+    ids = []
+    for names in b"abcdefgh", b"ij":
+        body = broker.expect(SUBSCRIBE)
+        check_equal(body[3:], b"".join(b"\0\1%c\x21" % name for name in names), "the filters")
+        ids.append(body[:2])
+    broker.send(packet(SUBACK, ids[1] + b"\0\1\1"))
+    broker.send(packet(SUBACK, ids[0] + b"\0" + b"\1" * 7 + b"\x87"))
+    running.wait_for_text("(?s)grants only QoS 1 for j.*refuses to subscribe to h")
+    inlet.finish(place, running, 0).says_not("subscribed at")
+
+
+@test
+def a_subscription_without_an_answer_is_named(place):
+    broker = Played()
+    write(place, broker, "keep_alive = '1s'")
+    running = place.start("run", "job.lua")
+    broker.accept()
+    broker.send(packet(CONNACK, b"\0\0\0"))
+    number = broker.expect(SUBSCRIBE)[:2]
+    broker.expect(PINGREQ)
+    broker.send(packet(PINGRESP, b"") + packet(SUBACK, number + b"\0\2"))
+    running.wait_for_text("subscribed at")
+    inlet.finish(place, running, 0).says("but not the subscription")
+
+
+@test(each=[0x90, 0x95])
+def a_row_that_is_refused_by_a_disconnect_stops_no_others(place, reason):
+    broker = Played()
+    test_writing.write(place, broker, "topic = 't'", rows=[1, 2])
+    running = place.start("run", "--once", "job.lua")
+    for flight in b"12", b"1", b"2":
+        broker.accept()
+        broker.send(packet(CONNACK, b"\0\0\0"))
+        check_equal(bytes(broker.expect(0x32)[-1] for _ in flight), flight, "the rows")
+        is_taken = flight == b"2"
+        broker.send(packet(PUBACK, b"\0\1") if is_taken else packet(DISCONNECT, bytes([reason])))
+    running.wait().says("refused")
+    kept = place.folder.glob(".tidemill/job/refused/*.json")
+    check_equal([json.loads(path.read_text())["row"] for path in kept], [1], "kept rows")

@@ -62,7 +62,7 @@ int mqtt_blame(const struct mqtt *c, int rc, struct error *e);
 
 /** Send `out`. */
 int mqtt_flush(struct mqtt *c, struct error *e);
-/** Take a packet if one has arrived. A DISCONNECT is an error.
+/** Take a packet if one has arrived. A DISCONNECT is an error, and is in `p` too.
  *  @param p  out: borrowed until the next call. @return also 1: there is one */
 int mqtt_next(struct mqtt *c, struct mqtt_packet *p, struct error *e);
 /** Wait for a packet that the broker owes. */

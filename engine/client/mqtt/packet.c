@@ -1,6 +1,8 @@
 #include "client/mqtt/packet.h"
 
-#define VARINT_BYTES_MAX 4
+#define VARINT_BYTES_MAX   4
+#define PACKET_FILTERS_MAX 8  /* AWS IoT takes no more */
+#define TYPES              16 /* the id of a packet with filters has its index and its type */
 
 enum { FLAG_RETAINED = 1, FLAG_QOS_1 = 2, FLAG_DUPLICATE = 8 };
 enum { CONNECT_CLEAN = 0x02, CONNECT_PASSWORD = 0x40, CONNECT_USER = 0x80 };
@@ -186,13 +188,13 @@ const char *mqtt_reason_text(uint8_t reason)
         [0x8d] = "the client was silent for too long",
         [MQTT_TAKEN_OVER] = "another client has the same id; give each its own client_id",
         [0x8f] = "invalid topic filter",
-        [0x90] = "invalid topic",
+        [MQTT_BAD_TOPIC] = "invalid topic",
         [0x93] = "too many messages in flight",
         [MQTT_TOO_LARGE] = "the message is too large for the broker",
         [0x96] = "too many messages a second",
         [MQTT_OVER_QUOTA] = "a quota is exceeded",
         [0x98] = "an administrator has ended the connection",
-        [0x99] = "invalid payload",
+        [MQTT_BAD_PAYLOAD] = "invalid payload",
         [0x9a] = "retained messages are not supported",
         [0x9b] = "this QoS is not supported (option qos)",
         [0x9c] = "use another broker",
@@ -290,15 +292,39 @@ void mqtt_write_empty(struct buffer *b, enum mqtt_type type)
     add_header(b, type, 0, 0);
 }
 
-void mqtt_write_filters(struct buffer *b, enum mqtt_version version, enum mqtt_type type,
-                        struct slice filters, uint8_t options)
+/* Take the filters of one packet. */
+static struct slice take_filters(struct slice *filters)
 {
-    OWNED_BUFFER body = {.max = b->max};
-    (void)!bytes_add_u16(&body, (uint16_t)type);
-    add_no_properties(&body, version);
-    for (struct slice filter; mqtt_next_filter(&filters, &filter);) {
-        add_text(&body, filter);
-        (void)!buffer_append(&body, &options, type == MQTT_SUBSCRIBE ? 1 : 0);
+    struct slice all = *filters;
+    struct slice filter;
+    unsigned count = 0;
+    while (count < PACKET_FILTERS_MAX && mqtt_next_filter(filters, &filter)) {
+        count++;
     }
-    add_packet(b, type, FLAG_QOS_1, &body);
+    return (struct slice){all.data, all.size - filters->size};
+}
+
+uint32_t mqtt_write_filters(struct buffer *b, enum mqtt_version version, enum mqtt_type type,
+                            struct slice filters, uint8_t options)
+{
+    uint32_t count = 0;
+    for (struct slice some; (some = take_filters(&filters)).size > 0; count++) {
+        OWNED_BUFFER body = {.max = b->max};
+        (void)!bytes_add_u16(&body, (uint16_t)(count * TYPES + type));
+        add_no_properties(&body, version);
+        for (struct slice filter; mqtt_next_filter(&some, &filter);) {
+            add_text(&body, filter);
+            (void)!buffer_append(&body, &options, type == MQTT_SUBSCRIBE ? 1 : 0);
+        }
+        add_packet(b, type, FLAG_QOS_1, &body);
+    }
+    return count;
+}
+
+struct slice mqtt_filters_of(struct slice filters, uint16_t id)
+{
+    for (int i = 0; i < id / TYPES; i++) {
+        (void)take_filters(&filters);
+    }
+    return take_filters(&filters);
 }

@@ -35,8 +35,10 @@ enum mqtt_reason {
     MQTT_NOT_AUTHORIZED = 0x87,
     MQTT_UNAVAILABLE = 0x88,
     MQTT_TAKEN_OVER = 0x8e,
+    MQTT_BAD_TOPIC = 0x90,
     MQTT_TOO_LARGE = 0x95,
     MQTT_OVER_QUOTA = 0x97,
+    MQTT_BAD_PAYLOAD = 0x99,
 };
 
 enum mqtt_property_id {
@@ -106,6 +108,8 @@ void mqtt_write_publish(struct buffer *b, enum mqtt_version version, const struc
 void mqtt_write_ack(struct buffer *b, enum mqtt_type type, uint16_t id);
 /** PINGREQ or DISCONNECT. */
 void mqtt_write_empty(struct buffer *b, enum mqtt_type type);
-/** SUBSCRIBE or UNSUBSCRIBE, with the type as its packet id. @param options  of a SUBSCRIBE */
-void mqtt_write_filters(struct buffer *b, enum mqtt_version version, enum mqtt_type type,
-                        struct slice filters, uint8_t options);
+/** SUBSCRIBE or UNSUBSCRIBE. @param options  of a SUBSCRIBE. @return how many packets it took */
+uint32_t mqtt_write_filters(struct buffer *b, enum mqtt_version version, enum mqtt_type type,
+                            struct slice filters, uint8_t options);
+/** Those of the filters that mqtt_write_filters has put into the packet with this id. */
+struct slice mqtt_filters_of(struct slice filters, uint16_t id);

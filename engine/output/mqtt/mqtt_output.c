@@ -199,9 +199,17 @@ static int take_answer(struct flight *f, struct mqtt *c, const struct mqtt_packe
     return mqtt_flush(c, e);
 }
 
+/* A DISCONNECT names no message, so it blames a row only if that was alone in its flight. */
+static bool blames_row(const struct flight *f, const struct mqtt_packet *p)
+{
+    return f->count == 1 && p->type == MQTT_DISCONNECT &&
+           (p->reason == MQTT_BAD_TOPIC || p->reason == MQTT_TOO_LARGE ||
+            p->reason == MQTT_BAD_PAYLOAD);
+}
+
 static int exchange(struct flight *f, struct mqtt *c, struct error *e)
 {
-    struct mqtt_packet p;
+    struct mqtt_packet p = {0};
     if (f->form.qos == 0) { /* its answer shows that the broker has read them */
         mqtt_write_empty(&c->out, MQTT_PINGREQ);
     }
@@ -211,7 +219,13 @@ static int exchange(struct flight *f, struct mqtt *c, struct error *e)
         rc = mqtt_await(c, &p, e);
         rc = rc == 0 ? take_answer(f, c, &p, e) : rc;
     }
-    if (rc == MILL_EDOWN && c->wire.is_hung_up) {
+    if (blames_row(f, &p)) {
+        f->items[0].reason = p.reason;
+        f->awaited = 0;
+        error_clear(e);
+        mqtt_close(c);
+        rc = refresh(c, e);
+    } else if (rc == MILL_EDOWN && c->wire.is_hung_up) {
         error_set(e, rc,
                   "the broker has closed the connection: it has stopped, does not allow "
                   "the size or topic of a message, or another client has the same id");

@@ -46,8 +46,10 @@ struct receive_mqtt {
     uint8_t qos;
     bool takes_retained;
 
-    struct buffer added;   /* filters of the SUBSCRIBE that is not answered yet */
-    struct buffer removed; /* the same of the UNSUBSCRIBE */
+    struct buffer added;   /* filters that this connection subscribes to... */
+    struct buffer removed; /* ...and unsubscribes from */
+    uint32_t unanswered;   /* packets with them */
+    bool is_overdue;       /* a warning has said so */
     bool is_refused;       /* a filter was, on this connection */
     bool was_subscribed;   /* since the start */
     uint32_t failures;     /* in a row */
@@ -111,7 +113,7 @@ static int settle(struct receive_mqtt *m, struct error *e)
 
 static void end_subscribing(struct receive_mqtt *m)
 {
-    if (m->added.size > 0 || m->removed.size > 0 || m->is_refused) {
+    if (m->unanswered > 0 || m->is_refused) {
         return;
     }
     mqtt_session_confirm(m->session, m->topics, m->qos);
@@ -129,7 +131,7 @@ static int take_filter_reasons(struct receive_mqtt *m, const struct mqtt_packet 
     struct receiver *x = &m->thread.base;
     bool is_added = p->type == MQTT_SUBACK;
     struct buffer *asked = is_added ? &m->added : &m->removed;
-    struct slice rest = buffer_slice(asked);
+    struct slice rest = mqtt_filters_of(buffer_slice(asked), p->id);
     struct slice filter;
     for (size_t i = 0; i < p->payload.size && mqtt_next_filter(&rest, &filter); i++) {
         uint8_t reason = (uint8_t)p->payload.data[i];
@@ -150,9 +152,21 @@ static int take_filter_reasons(struct receive_mqtt *m, const struct mqtt_packet 
                      reason == 0 ? "be lost" : "count twice", reason);
         }
     }
-    buffer_clear(asked);
+    m->unanswered -= m->unanswered > 0;
     end_subscribing(m);
     return 0;
+}
+
+/* AWS IoT ignores a SUBSCRIBE with QoS 2, and in 3.1.1 it cannot name its highest QoS. */
+static void warn_if_overdue(struct receive_mqtt *m)
+{
+    if (m->unanswered > 0 && !m->is_overdue) {
+        const char *why = "the broker answers pings, but not the subscription";
+        outage_note(&m->thread.base.source->outage, "%s", why);
+        log_warn("%s: %s; check its access rules, and whether it needs a lower qos",
+                 m->thread.base.name, why);
+        m->is_overdue = true;
+    }
 }
 
 /* Subscribing again does no harm, and mends a session that a crash has left half made. Only in
@@ -160,19 +174,18 @@ static int take_filter_reasons(struct receive_mqtt *m, const struct mqtt_packet 
 static void subscribe(struct receive_mqtt *m)
 {
     struct mqtt *c = &m->client;
-    uint8_t options = m->qos;
+    uint8_t options = m->qos < c->terms.qos_max ? m->qos : (uint8_t)c->terms.qos_max;
     if (c->version == MQTT_5) {
         options |= m->takes_retained ? MQTT_RETAINED_IF_NEW : MQTT_RETAINED_NEVER;
     }
     bool skips_known =
         c->version == MQTT_3_1_1 && m->takes_retained && m->session->confirmed_qos == m->qos;
     mqtt_session_plan(m->session, m->topics, skips_known, &m->added, &m->removed);
-    if (m->added.size > 0) {
+    m->unanswered =
         mqtt_write_filters(&c->out, c->version, MQTT_SUBSCRIBE, buffer_slice(&m->added), options);
-    }
-    if (m->removed.size > 0) {
+    m->unanswered +=
         mqtt_write_filters(&c->out, c->version, MQTT_UNSUBSCRIBE, buffer_slice(&m->removed), 0);
-    }
+    m->is_overdue = false;
     m->is_refused = false;
     end_subscribing(m);
 }
@@ -254,6 +267,8 @@ static int take_packet(struct receive_mqtt *m, const struct mqtt_packet *p, stru
     if (p->type == MQTT_PUBREL) {
         mqtt_session_release(m->session, p->id);
         mqtt_write_ack(&m->client.out, MQTT_PUBCOMP, p->id);
+    } else if (p->type == MQTT_PINGRESP) {
+        warn_if_overdue(m);
     }
     return p->type == MQTT_SUBACK || p->type == MQTT_UNSUBACK ? take_filter_reasons(m, p, e) : 0;
 }
