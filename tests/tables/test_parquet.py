@@ -82,3 +82,26 @@ def declared_columns_tell_once_what_they_lose(place):
 def bytes_that_are_not_utf8_leave_the_file_readable(place):
     convert(place, ["{}"], r':map(function() return { ["a\255"] = "\233", b = { "\233" } } end)', parquet={})
     check_both(place, [[r"\xe9"], [r'["\\xe9"]']])
+
+
+@test
+def a_window_fills_two_columns_of_times(place):
+    convert(place, ['{"k":"a","t":1715594400700}'], ':event_time("t"):key_by("k"):tumbling("500ms"):count()',
+            parquet={}, csv={})
+    check_both(place, [["a"], [1715594400_500_000], [1715594401_000_000], [1]])
+    check_equal((place / files(place, "csv")[0]).read_text(), "key,window_start,window_end,value\n"
+                "a,2024-05-13T10:00:00.500Z,2024-05-13T10:00:01Z,1\n", "CSV")
+
+
+@test
+def a_field_that_the_key_of_its_folder_hides_is_told(place):
+    options = {"through": ':key_by("k")', "parquet": {"partition_by": "key"}}
+    convert(place, ['{"k":"a","key":"a"}'], **options).says_not("two values")
+    convert(place, ['{"k":"a","key":"b"}'], **options).says('"key": a row has two values')
+    check_equal(select(connect(), "FROM read_parquet(?)", str(place / "parquet/*/*.parquet")),
+                [["a", "a"], ["a", "a"]], "k and key")
+
+
+@test
+def the_option_key_needs_pairs(place):
+    convert(place, ['{"id":1}'], code=2, parquet={"key": "id"}).says("key needs pairs")

@@ -11,7 +11,7 @@ def lua(value):
     return str(value).lower()
 
 
-def convert(place, lines, through="", **outputs):
+def convert(place, lines, through="", code=0, **outputs):
     """Add the lines to the input, and run the job once. @param outputs: options by format"""
     place.write(f"in/{place.paths:04}.json", "".join(line + "\n" for line in lines))
     calls = "\n".join(f'rows:to_files("{name}", {lua({"format": name, **options})})'
@@ -22,7 +22,7 @@ local rows = job:file_stream("in", {{ format = "json" }}){through}
 {calls}
 return job
 """)
-    return place.run("run", "--once", "--data", "data", "job.lua").exits(0)
+    return place.run("run", "--once", "--data", "data", "job.lua").exits(code)
 
 
 def files(place, name):

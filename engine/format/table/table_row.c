@@ -78,8 +78,11 @@ static inline void fill(struct table_row *r, uint32_t column)
 
 static void put(struct table_row *r, uint32_t column, struct table_token t, enum rank rank)
 {
-    if (column == TABLE_NO_COLUMN || t.text.size == 0 || r->layout->columns[column].is_left_out) {
+    if (column == TABLE_NO_COLUMN || t.text.size == 0) {
         return;
+    }
+    if (r->layout->columns[column].is_left_out) {
+        t.kind = KIND_NULL; /* it is not written, but its text is compared with a second value */
     }
     struct table_slot *s = &r->slots[column];
     if (s->row != r->number) {

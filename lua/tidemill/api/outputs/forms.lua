@@ -90,6 +90,7 @@ function M.apply(what, node, checked, always)
    node.settings, node.detail = settings, checked.format
    if is_table then
       node.format, settings.keeps_columns = "json", what == "to_files"
+      node.needs_pairs = checked.key and "the option key"
       node.follow = function(input)
          settings.schema = table_format.text(checked, {
             keyed = input.keyed, windowed = input.windowed, leave_out = by and by.fields or {},
