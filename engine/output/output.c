@@ -8,6 +8,7 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "output/forms/row_form.h"
+#include "output/forms/spool.h"
 
 void output_close(struct output *o)
 {
@@ -179,11 +180,50 @@ static int write_piece(void *context, struct slice bytes, struct error *e)
     return rc;
 }
 
+struct direct_writer {
+    struct rows_destination to;
+    struct direct_buffer buffer;
+    size_t size;
+};
+
+/* Only the first and the last bytes go through the page cache, since they are not aligned. */
+static int write_directly(void *context, struct slice bytes, struct error *e)
+{
+    struct direct_writer *w = context;
+    int rc = 0;
+    while (rc == 0 && bytes.size > 0) {
+        size_t excess = w->to.offset % DIRECT_ALIGNMENT;
+        size_t full = DIRECT_BUFFER_BYTES - excess;
+        size_t size = bytes.size < full - w->size ? bytes.size : full - w->size;
+        memcpy(w->buffer.data + w->size, bytes.data, size);
+        bytes = (struct slice){bytes.data + size, bytes.size - size};
+        w->size = (w->size + size) % full;
+        if (w->size > 0) {
+            break;
+        }
+        if (excess == 0 && direct_write(w->to.disk, w->to.file,
+                                        (struct disk_write){w->buffer.data, full, w->to.offset})) {
+            w->to.offset += full;
+        } else {
+            rc = write_piece(&w->to, (struct slice){w->buffer.data, full}, e);
+        }
+    }
+    return rc;
+}
+
+/* A spool, which has a head, is read only once. */
 int rows_file_write(const struct rows_destination *to, struct rows_reader *rows,
                     struct rows_sum *sum, struct error *e)
 {
-    struct rows_destination next = *to;
-    return each_piece(to->file_sum, rows, write_piece, &next, sum, e);
+    struct direct_writer w = {.to = *to};
+    if (rows->head.size == 0 || rows->byte_count < DIRECT_SPOOL_BYTES) {
+        return each_piece(to->file_sum, rows, write_piece, &w.to, sum, e);
+    }
+    direct_buffer_reserve(&w.buffer, DIRECT_BUFFER_BYTES);
+    int rc = each_piece(to->file_sum, rows, write_directly, &w, sum, e);
+    rc = rc == 0 ? write_piece(&w.to, (struct slice){w.buffer.data, w.size}, e) : rc;
+    direct_buffer_deinit(&w.buffer);
+    return rc;
 }
 
 static int collect_piece(void *context, struct slice bytes, struct error *e)

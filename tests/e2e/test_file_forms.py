@@ -56,6 +56,16 @@ def compressed_files_hold_the_rows_as_they_were_read(place, packing):
     oracle.check_nothing_temporary(place / DATA, place / "out")
 
 
+@test(sample=0)
+def large_batches_that_roll_keep_their_bytes(place):
+    write_job(place, 'compress = "zstd", roll = "1h"')
+    feed(place, *({"n": n, "pad": str(n) * 2001} for n in range(5000)))
+    once(place, "--option", "batch_bytes=17MiB").exits(0)
+    part, = file_rows.parts(place / "out")
+    check_equal(file_rows.text_of(part.name, part.read_bytes()),
+                (place / "in/0000.json").read_text(), "rows")
+
+
 @test(each=('"p"', "{ p = function(e) return e.p end }", "function(e) return { p = e.p } end"))
 def no_value_leaves_its_partition(place, by):
     good = ["..", "../../x", "/etc", ".", "a b", "a=b", "a+b", "潮", "%2F", "a\nb\tc\0", "NULL",

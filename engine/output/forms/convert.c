@@ -263,6 +263,25 @@ static int take_piece(void *context, struct slice bytes, struct error *e)
     return c->lines.held.failed ? damaged(c, e) : rc;
 }
 
+static int read_directly(struct conversion *c, const struct publication *p, struct error *e)
+{
+    const struct disk *disk = p->env->disk;
+    struct direct_buffer buffer = {0};
+    struct disk_file file;
+    size_t size = DIRECT_BUFFER_BYTES;
+    direct_buffer_reserve(&buffer, size);
+    int rc = disk_open(disk, p->path, DISK_READ, &file, e);
+    for (uint64_t at = 0; rc == 0 && size == DIRECT_BUFFER_BYTES; at += size) {
+        if (!direct_read(disk, &file, (struct disk_read){buffer.data, size, at})) {
+            rc = disk_read_at(disk, &file, buffer.data, &size, at, e);
+        }
+        rc = rc == 0 ? take_piece(c, (struct slice){buffer.data, size}, e) : rc;
+    }
+    disk_close(disk, &file);
+    direct_buffer_deinit(&buffer);
+    return rc;
+}
+
 int spool_convert(const struct publication *p, struct file_sink *sink, struct error *e)
 {
     OWNED char *label = memory_copy(p->manifest->label.data, p->manifest->label.size);
@@ -280,7 +299,9 @@ int spool_convert(const struct publication *p, struct file_sink *sink, struct er
     };
     int rc = 0;
     for (; p != NULL && rc == 0; p = p->next) {
-        rc = manifest_rows_each(p->env->disk, p->manifest, p->path, take_piece, &c, e);
+        rc = p->manifest->byte_count >= DIRECT_SPOOL_BYTES
+                 ? read_directly(&c, p, e)
+                 : manifest_rows_each(p->env->disk, p->manifest, p->path, take_piece, &c, e);
     }
     if (rc == 0) {
         rc = c.section_bytes > 0 || c.lines.held.size > 0 ? damaged(&c, e) : end_form(&c, e);

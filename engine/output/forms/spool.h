@@ -18,6 +18,8 @@
 /** In manifests, it stands for the format or the extension of a spool. */
 #define SPOOL                "spool"
 #define SPOOL_LINE_BYTES_MAX (2 * LIMIT_RECORD_BYTES_MAX)
+/** From this size on, a spool bypasses the page cache: output/direct_io.h. */
+#define DIRECT_SPOOL_BYTES (16 * MIB)
 
 struct spool_form {
     bool is_partitioned;
