@@ -6,7 +6,7 @@ import shutil
 from harness import RELEASE, REPOSITORY, check, check_equal, test, wait_until
 
 SCRIPTS = REPOSITORY / "scripts"
-NEED_PEERS = {"kafka_wordcount", "network_wordcount", "top_words"}
+NEED_PEERS = {"kafka_wordcount", "network_wordcount", "sensors", "top_words"}
 NOBODY = 65534
 
 JOB = """local mill = require "tidemill"

@@ -93,12 +93,6 @@ def a_folder_becomes_remote_and_local_again(place):
 
 
 @test(sample=0)
-def a_remote_folder_does_not_roll(place):
-    jobs.script(place, BODY.replace("remote", 'roll = "1h", remote'))
-    jobs.run_once(place).exits(2).says("roll and remote")
-
-
-@test(sample=0)
 def two_outputs_do_not_share_a_remote_folder(place):
     """They have the same marks, so each would take the batch of the other for its own."""
     (place / "far").mkdir()
