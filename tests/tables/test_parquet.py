@@ -105,3 +105,10 @@ def a_field_that_the_key_of_its_folder_hides_is_told(place):
 @test
 def the_option_key_needs_pairs(place):
     convert(place, ['{"id":1}'], code=2, parquet={"key": "id"}).says("key needs pairs")
+
+
+@test
+def the_option_types_leaves_the_other_fields(place):
+    convert(place, ['{"id":1,"price":3}'], parquet={"types": {"price": "number"}})
+    check_equal(select(connect(), "SELECT id, typeof(price) FROM read_parquet(?)",
+                       str(place / "parquet/*.parquet")), [[1], ["DOUBLE"]], "id and type")

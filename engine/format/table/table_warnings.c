@@ -49,10 +49,10 @@ void table_warnings_notes(const struct table_column *c, uint32_t notes, struct b
         const char *text;
     } texts[] = {
         {TABLE_NOTE_DIGITS, "a number has more digits than a double keeps, so it is rounded; to "
-                            "keep them, give it the type \"string\" in columns"},
+                            "keep them, give it the type \"string\" in types or columns"},
         {TABLE_NOTE_NANOSECONDS,
          "times keep their microseconds, but lose their nanoseconds; to "
-         "keep them, give it the type \"integer\" or \"string\" in columns"},
+         "keep them, give it the type \"integer\" or \"string\" in types or columns"},
         {TABLE_NOTE_UNIT, "the unit of a time was guessed from its size; give it in units"},
         {TABLE_NOTE_TWICE, "a row has two values for it; that of the key or the window is written, "
                            "or else the first; rename the other one to keep it"},
@@ -79,7 +79,7 @@ void table_warnings_changed(const struct table_column *c, enum table_type before
 {
     (void)!buffer_printf(into,
                          "column %s has %s in earlier files, and the type \"%s\" from now on; give "
-                         "its type in columns, " BY_NAME,
+                         "its type in types or columns, " BY_NAME,
                          name_of(c).text, before == TABLE_OPEN ? "only nulls" : "integers",
                          table_type_name(c->type));
 }

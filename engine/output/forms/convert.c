@@ -132,7 +132,8 @@ static void warn_of_partition(const struct conversion *c, const char *folder)
     if (strstr(folder, NO_VALUE) != NULL) {
         OWNED char *once = text_format("no partition of %s", c->label);
         doubts_note(once,
-                    "%s: rows without a value for partition_by go to folders such as %s, where "
+                    "%s: rows without a value for partition_by, or with an empty one, go to "
+                    "folders such as %s, where "
                     "readers see a null. If they should have one, check the field's name",
                     c->label, folder);
     }

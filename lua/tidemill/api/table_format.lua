@@ -20,7 +20,7 @@ local COLUMNS_FORM = 'columns is a list such as { "page", { "views", "integer" }
 
 local OPTIONS = {
    columns = { type = "table" }, key = { type = "any" }, value = { type = "string" },
-   units = { type = "table" },
+   types = { type = "table" }, units = { type = "table" },
    separator = { type = "string", is_csv = true }, header = { type = "boolean", is_csv = true },
    null = { type = "string", is_csv = true }, formulas = { type = "boolean", is_csv = true },
 }
@@ -161,6 +161,22 @@ end
 
 ---@param what string
 ---@param checked table
+local function check_types(what, checked)
+   for _, name in ipairs(sorted_keys(checked.types or {})) do
+      check_name(what, "types", name)
+      local _, allowed = options.check_value(TYPE, checked.types[name])
+      if checked.columns then
+         options.fail("%s: with columns, give the types there, and remove the option types", what)
+      elseif allowed then
+         options.fail("%s: types: the type of %s is %s", what, name, allowed)
+      elseif (checked.units or {})[name] and checked.types[name] ~= "time" then
+         options.fail('%s: units: %s needs the type "time" in types', what, name)
+      end
+   end
+end
+
+---@param what string
+---@param checked table
 local function check_marks(what, checked)
    local separator, null = checked.separator or ",", checked.null or ""
    if #separator == 0 or #separator > 4 or separator:find('["\r\n%z]')
@@ -186,6 +202,7 @@ function M.check(what, checked)
    if checked.key ~= nil then check_key(what, checked, declared) end
    if checked.value then check_name(what, "value", checked.value, declared) end
    if checked.units then check_units(what, checked.units, declared) end
+   check_types(what, checked)
    check_marks(what, checked)
 end
 
@@ -216,9 +233,11 @@ local function first_columns(checked, rows)
       first.unit, first.is_bound, last.unit, last.is_bound = "ms", true, "ms", true
    end
    if checked.value then find(checked.value) end
-   for _, name in ipairs(sorted_keys(checked.units or {})) do
-      find(name).unit = checked.units[name]
+   local function set(field, values)
+      for _, name in ipairs(sorted_keys(values or {})) do find(name)[field] = values[name] end
    end
+   set("unit", checked.units)
+   set("type", checked.types)
    return list
 end
 

@@ -80,7 +80,7 @@ static void values_decide_the_type(void **state)
         {"", "{\"a\":1,\"\\u0061\":1}", "integer", ""},
         {"", "{\"e\":1,\"E\":\"x\"}", "integer", "\"e\" and \"E\" differ only in case"},
         {"1", "2.0 1e18 {}", "integer", ""},
-        {"1", "2.5", "number", "in columns, or read the files with union_by_name"},
+        {"1", "2.5", "number", "in types or columns, or read the files with union_by_name"},
         {"9007199254740993", "2.5", "number", "more digits than a double"},
         {"1", "\"2\"", "integer", "rejected: column \"value\": \"2\" is a string; its first"},
         {"1", "9223372036854775808", "integer", "rejected"},
