@@ -278,7 +278,7 @@ local function tell_of_next_start(options, is_received)
       engine.log("info", "the next start sets newer results in folders aside, in FOLDER/.newer-N")
    else
       engine.log("info", "the next start takes back newer results in folders, and sends the rest "
-         .. "again")
+         .. "again: S3, remote folders and servers then have them twice")
    end
 end
 
