@@ -338,7 +338,8 @@ static int sync_segment(struct receiver_log *l, const struct receiver_segment *g
     return rc;
 }
 
-/* Copy the first segment that has unsynced bytes. @return false: there is none */
+/* Copy the place of the first segment that has unsynced bytes. The writer opens its file without
+ * the lock. @return false: there is none */
 static bool next_unsynced(struct receiver_log *l, uint64_t end, struct receiver_segment *copy)
 {
     bool found = false;
@@ -346,7 +347,7 @@ static bool next_unsynced(struct receiver_log *l, uint64_t end, struct receiver_
     for (uint32_t i = 0; i < l->segments.count && !found; i++) {
         const struct receiver_segment *g = l->segments.items[i];
         found = g->start < end && g->synced < (g->end < end ? g->end : end);
-        *copy = *g;
+        *copy = (struct receiver_segment){.start = g->start, .end = g->end, .text = g->text};
     }
     pthread_mutex_unlock(&l->lock);
     return found;
