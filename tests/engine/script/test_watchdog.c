@@ -279,6 +279,11 @@ static int wait_for_expiry(lua_State *L)
     while (lua_gethookmask(L) == 0 && clock_elapsed_us() < until) {
     }
     assert_true(watch_expired(w));
+    /* LuaJIT shows the mask before the hook works. The watchdog holds its lock until then. */
+    struct watch other;
+    watchdog_add(&other, luaL_newstate(), w->control, 1);
+    watchdog_remove(&other);
+    lua_close(other.L);
     return 0;
 }
 
