@@ -192,3 +192,19 @@ uint64_t cluster_assignment(const struct cluster *c)
 {
     return c->begun;
 }
+
+uint32_t cluster_current_shards(const struct cluster *c)
+{
+    return c->committer.assignment != NULL && rebalancer_is_member(c->rebalancer) ? c->share.shards
+                                                                                  : 0;
+}
+
+bool cluster_find_wait(const struct cluster *c, struct outage *wait)
+{
+    return c != NULL && rebalancer_find_wait(c->rebalancer, wait);
+}
+
+uint64_t cluster_rejoins(const struct cluster *c)
+{
+    return c == NULL ? 0 : rebalancer_rejoins(c->rebalancer);
+}

@@ -6,9 +6,15 @@
 #include "base/text.h"
 #include "cluster/changelogs.h"
 
-#define LEAVE_US      2000000
-#define LEAVE_STEP_MS 10
-#define REBALANCE_MS  300000 /* how long the others wait for an instance's last epoch */
+#define LEAVE_US          2000000
+#define LEAVE_STEP_MS     10
+#define PATIENCE_SESSIONS 3
+#define REBALANCE_MS      300000 /* how long the others wait for an instance's last epoch */
+
+int64_t group_patience_us(const struct share *share)
+{
+    return (int64_t)settings_count(&share->settings, "session_ms") * PATIENCE_SESSIONS * 1000;
+}
 
 static void ask_for_events(void *context, rd_kafka_conf_t *conf)
 {
@@ -50,6 +56,13 @@ static rd_kafka_t *handle_of(const struct group *g)
     return kafka_client_handle(g->admin.client);
 }
 
+static void enter(struct group *g, enum group_state state)
+{
+    g->state = state;
+    g->since_us = clock_elapsed_us();
+    g->is_overdue = false;
+}
+
 static void forget_assignment(struct group *g)
 {
     if (g->generation != NULL) {
@@ -57,7 +70,7 @@ static void forget_assignment(struct group *g)
     }
     g->generation = NULL;
     g->shards = 0;
-    g->state = GROUP_OUTSIDE;
+    enter(g, GROUP_OUTSIDE);
 }
 
 void group_give_back(struct group *g)
@@ -98,6 +111,7 @@ void group_join(struct group *g)
         kafka.topic_partition_list_add(topics, g->topic, RD_KAFKA_PARTITION_UA);
         g->has_joined = kafka.subscribe(handle_of(g), topics) == 0;
         kafka.topic_partition_list_destroy(topics);
+        enter(g, GROUP_OUTSIDE);
     }
 }
 
@@ -116,7 +130,7 @@ static void take_assignment(struct group *g, const rd_kafka_topic_partition_list
         int32_t partition = assigned->elems[i].partition;
         g->shards |= partition < SHARD_COUNT ? 1u << partition : 0;
     }
-    g->state = GROUP_ASSIGNED;
+    enter(g, GROUP_ASSIGNED);
     rd_kafka_topic_partition_list_t *none = kafka.topic_partition_list_new(0);
     kafka.assign(handle_of(g), none);
     kafka.topic_partition_list_destroy(none);
@@ -146,8 +160,10 @@ int group_poll(struct group *g, int wait_ms, struct error *e)
     if (code == RD_KAFKA_RESP_ERR__ASSIGN_PARTITIONS) {
         take_assignment(g, kafka.event_topic_partition_list(event));
     } else if (kafka.event_type(event) == RD_KAFKA_EVENT_REBALANCE) {
-        g->state = GROUP_REVOKED;
+        enter(g, GROUP_REVOKED);
     }
+    g->is_overdue = g->has_joined && event == NULL &&
+                    clock_elapsed_us() - g->since_us > group_patience_us(g->share);
     kafka.event_destroy(event);
     return take_error(g, code, e);
 }

@@ -10,6 +10,7 @@
 #include "base/thread.h"
 #include "cluster/exchange/kafka_exchange.h"
 #include "cluster/follower.h"
+#include "cluster/members.h"
 #include "cluster/owners.h"
 
 #define REST_MS              1000
@@ -17,6 +18,7 @@
 #define FIRST_REPORT_US      3000000 /* until a wait is worth a line in the log */
 #define REPORT_EVERY_MS      30000
 #define MAINTENANCE_EVERY_MS 30000
+#define DOUBT_US             2000000
 
 enum phase { PHASE_PREPARING, PHASE_READY, PHASE_TAKEN };
 
@@ -30,8 +32,12 @@ struct rebalancer {
     pthread_t thread;
     bool is_started;
     struct assignment assignment;
+    struct outage wait; /* what the next assignment waits for */
+    _Atomic uint64_t rejoins;
+    _Atomic int64_t polled_us;  /* when the thread last looked at the group */
+    _Atomic int64_t doubted_us; /* until when it may not know that its session has ended */
 
-    pthread_mutex_t lock; /* protects these four */
+    pthread_mutex_t lock; /* protects these four, and group_wake from a change of the client */
     enum phase phase;
     struct changelogs *asked; /* NULL: the thread has taken them */
     bool must_reassign;
@@ -45,6 +51,7 @@ struct rebalancer {
     int64_t report_us; /* when to say why the assignment is not ready */
     uint64_t behind;   /* offsets left at the last report on this restore */
     bool has_trouble;  /* a step has failed since start_over */
+    bool must_rejoin;
     int64_t maintenance_us;
 };
 
@@ -120,6 +127,7 @@ static void offer_assignment(struct rebalancer *r)
     r->assignment.shards = r->group.shards;
     r->assignment.generation = r->group.generation;
     r->step = follow_others;
+    outage_end(&r->wait);
     LOCKED(&r->lock);
     if (r->asked == NULL) {
         r->phase = PHASE_READY;
@@ -150,6 +158,8 @@ static void log_progress(struct rebalancer *r, uint64_t offsets_left)
                  "with `kafka-transactions.sh find-hanging`",
                  r->share->label, place);
     }
+    outage_note(&r->wait, "it restores states; %" PRIu64 " offsets of changelogs are left",
+                offsets_left);
     r->behind = offsets_left;
 }
 
@@ -168,11 +178,13 @@ static int catch_up(struct rebalancer *r, struct error *e)
 static int await_shards(struct rebalancer *r, struct error *e)
 {
     if (r->group.state == GROUP_OUTSIDE) {
+        outage_note(&r->wait, "it waits for the group %s to assign the shards", r->share->prefix);
         if (is_time_to_report(r)) {
             log_info("%s: waiting for the group to assign the shards", r->share->label);
         }
         return group_poll(&r->group, REST_MS, e);
     }
+    outage_note(&r->wait, "it takes over its shards");
     r->step = catch_up;
     r->behind = 0;
     r->report_us = r->has_trouble ? r->report_us : clock_elapsed_us() + FIRST_REPORT_US;
@@ -248,6 +260,7 @@ static bool recall_assignment(struct rebalancer *r)
 
 static int start_over(struct rebalancer *r, struct error *e)
 {
+    outage_note(&r->wait, "it waits for the brokers, to check its topics and join its group");
     r->step = set_up;
     r->step_us = 0;
     r->has_trouble = false;
@@ -270,11 +283,78 @@ static int take_request(struct rebalancer *r, struct error *e)
     return rc;
 }
 
+/* No shards are in order only if other members have them all. */
+static bool are_shards_left_over(const struct rebalancer *r)
+{
+    struct members members;
+    struct error e;
+    uint32_t dealt = 0;
+    int rc = members_list(&r->group.admin, r->share->prefix, &members, &e);
+    for (uint32_t i = 0; i < members.count; i++) {
+        dealt |= members.items[i].shards;
+    }
+    members_deinit(&members);
+    return rc == 0 && dealt != SHARDS_ALL;
+}
+
+/* An instance that holds up the group stays in it: a long batch would else never be committed. */
+static void watch_group(struct rebalancer *r)
+{
+    struct group *g = &r->group;
+    if (!g->is_overdue || r->step == NULL) {
+        return;
+    }
+    int64_t seconds = (clock_elapsed_us() - g->since_us) / 1000000;
+    g->since_us = clock_elapsed_us();
+    if (g->state == GROUP_REVOKED) {
+        log_warn("%s: the group waits for this instance to end its batch; if it hangs, kill it",
+                 r->share->label);
+    } else if (g->state == GROUP_OUTSIDE) {
+        log_warn("%s: waited %" PRId64 " s for the group %s to assign the shards: its broker does "
+                 "not answer, or another instance does not end its batch; joining anew",
+                 r->share->label, seconds, r->share->prefix);
+        r->must_rejoin = true;
+    } else if (g->shards == 0 && are_shards_left_over(r)) {
+        log_warn("%s: waited %" PRId64 " s for shards that the group %s has assigned to no "
+                 "instance; joining anew",
+                 r->share->label, seconds, r->share->prefix);
+        r->must_rejoin = true;
+    }
+}
+
+static void swap_group(struct rebalancer *r, struct group *other)
+{
+    LOCKED(&r->lock);
+    struct group old = r->group;
+    r->group = *other;
+    r->follower.admin = r->group.admin;
+    *other = old;
+}
+
+static int rejoin(struct rebalancer *r, struct error *e)
+{
+    struct group other;
+    r->must_rejoin = false;
+    int rc = group_open(&other, r->share, e);
+    if (rc == 0) {
+        swap_group(r, &other);
+        r->rejoins++;
+    }
+    group_close(&other);
+    return rc == 0 && r->step != NULL ? start_over(r, e) : rc;
+}
+
 static int handle_revocation(struct rebalancer *r, struct error *e)
 {
+    if (r->must_rejoin && recall_assignment(r)) {
+        return rejoin(r, e);
+    }
     if (r->group.state == GROUP_REVOKED && recall_assignment(r)) {
         group_give_back(&r->group);
         return r->step != NULL ? start_over(r, e) : 0;
+    }
+    if (r->group.state == GROUP_REVOKED) {
+        outage_note(&r->wait, "the group waits for this instance to end its batch");
     }
     return 0;
 }
@@ -298,6 +378,9 @@ static void try_again(struct rebalancer *r, struct error *e)
     if (is_time_to_report(r) && !*r->share->is_stopped) {
         log_warn("%s: %s; trying again", r->share->label, e->message);
     }
+    if (r->step != stand_by) {
+        outage_note(&r->wait, "%s", e->message);
+    }
     r->has_trouble = true;
     r->step = r->step == stand_by ? follow_others : set_up;
     r->step_us = clock_elapsed_us() + RETRY_US;
@@ -312,6 +395,23 @@ static int ms_until_step(const struct rebalancer *r)
     return ms < 0 ? 0 : ms > REST_MS ? REST_MS : (int)ms;
 }
 
+static bool was_away(const struct rebalancer *r)
+{
+    int64_t session_ms = (int64_t)settings_count(&r->share->settings, "session_ms");
+    return clock_elapsed_us() - r->polled_us > session_ms * 1000 * 3 / 4;
+}
+
+/* After a freeze, the library needs a moment to find that the session has ended. */
+static void note_poll(struct rebalancer *r)
+{
+    if (r->group.state == GROUP_OUTSIDE) {
+        r->doubted_us = 0;
+    } else if (was_away(r)) {
+        r->doubted_us = clock_elapsed_us() + DOUBT_US;
+    }
+    r->polled_us = clock_elapsed_us();
+}
+
 static void *run(void *context)
 {
     struct rebalancer *r = context;
@@ -319,6 +419,8 @@ static void *run(void *context)
     plan_maintenance(r);
     while (!*r->share->is_stopped) {
         int rc = group_poll(&r->group, ms_until_step(r), &e);
+        note_poll(r);
+        watch_group(r);
         int taken = take_request(r, &e);
         rc = taken != 0 ? taken : rc;
         rc = rc == 0 ? handle_revocation(r, &e) : rc;
@@ -353,7 +455,9 @@ int rebalancer_open(struct rebalancer **result, const struct share *share, struc
 void rebalancer_close(struct rebalancer *r)
 {
     if (r->is_started) {
+        pthread_mutex_lock(&r->lock);
         group_wake(&r->group);
+        pthread_mutex_unlock(&r->lock);
         pthread_join(r->thread, NULL);
     }
     kafka_producer_close(r->assignment.producer);
@@ -395,4 +499,20 @@ bool rebalancer_must_reassign(struct rebalancer *r)
 {
     LOCKED(&r->lock);
     return r->must_reassign || r->failure.code != 0;
+}
+
+bool rebalancer_is_member(struct rebalancer *r)
+{
+    return !was_away(r) && clock_elapsed_us() >= r->doubted_us && !rebalancer_must_reassign(r);
+}
+
+bool rebalancer_find_wait(const struct rebalancer *r, struct outage *wait)
+{
+    return outage_read(&r->wait, wait) &&
+           clock_elapsed_us() - wait->since_us > group_patience_us(r->share);
+}
+
+uint64_t rebalancer_rejoins(const struct rebalancer *r)
+{
+    return r->rejoins;
 }

@@ -6,13 +6,15 @@
  *     topics ─► producer ─► shards ─► fence former owners ─► catch up ─► claim
  *
  * During an assignment it polls the group and trims the repartition topic. On a standby it also
- * follows the shards of other instances.
+ * follows the shards of other instances. If the group gives it no shards for three session
+ * time-outs, it joins again with a new client.
  *
  * @thread the coordinator calls these functions, which do not wait
  */
 #pragma once
 
 #include "cluster/assignment.h"
+#include "source/outage.h"
 
 struct rebalancer;
 
@@ -31,3 +33,10 @@ void rebalancer_ask(struct rebalancer *r, struct changelogs *logs);
 int rebalancer_take(struct rebalancer *r, struct assignment **assignment, struct error *e);
 /** Whether the rebalancer wants the assignment back. The wakeup is called when this changes. */
 bool rebalancer_must_reassign(struct rebalancer *r);
+/** Whether the assignment still holds, as far as the instance can know. */
+bool rebalancer_is_member(struct rebalancer *r);
+
+/** @return whether it has waited for more than three session time-outs; `wait` says for what */
+bool rebalancer_find_wait(const struct rebalancer *r, struct outage *wait);
+/** How often it has given up waiting for the group, and joined again. */
+uint64_t rebalancer_rejoins(const struct rebalancer *r);

@@ -21,8 +21,13 @@ static int push_answer(lua_State *L, struct slice answer)
 {
     struct mill_cell hang = cell_of_scalar(cell_find(answer, "hangs"));
     if (hang.kind != MILL_STRING) {
+        struct mill_cell wait = cell_of_scalar(cell_find(answer, "waits"));
         lua_pushliteral(L, "healthy");
-        return 1;
+        if (wait.kind != MILL_STRING) {
+            return 1;
+        }
+        lua_pushlstring(L, wait.ptr, wait.len);
+        return 2;
     }
     lua_pushliteral(L, "hangs");
     lua_pushlstring(L, hang.ptr, hang.len);

@@ -85,7 +85,8 @@ static void report(const struct job_service *s)
 static char *describe(struct runner *r)
 {
     const struct driver *d = &r->now->driver;
-    const char *held_by = status_held_by(r);
+    struct outage wait;
+    const char *held_by = cluster_find_wait(r->cluster, &wait) ? wait.reason : status_held_by(r);
     const char *state = r->ending.stop_wanted ? "stopping, "
                         : r->reloads != NULL  ? "reloading, "
                         : runner_is_held(r)   ? "repairing, "

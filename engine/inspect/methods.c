@@ -34,7 +34,9 @@ static int status(void *context, struct slice request, struct buffer *answer, st
     (void)e;
     char folder[PATH_MAX];
     OWNED char *hang = service_hang();
-    mill_pack_map(answer, 7u + (held_by != NULL) + (hang != NULL));
+    struct outage wait;
+    bool waits = cluster_find_wait(r->cluster, &wait);
+    mill_pack_map(answer, 7u + (held_by != NULL) + (hang != NULL) + waits);
     pack_text(answer, "folder", getcwd(folder, sizeof folder) == NULL ? "" : folder);
     pack_number(answer, "pid", getpid());
     pack_text(answer, "job", r->now->job.graph->name);
@@ -44,6 +46,9 @@ static int status(void *context, struct slice request, struct buffer *answer, st
     pack_number(answer, "records", (double)r->now->driver.total_records);
     if (held_by != NULL) {
         pack_text(answer, "paused", held_by);
+    }
+    if (waits) {
+        pack_text(answer, "waits", wait.reason);
     }
     if (hang != NULL) {
         pack_text(answer, "hangs", hang);

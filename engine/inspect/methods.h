@@ -1,7 +1,7 @@
 /*
  * What clients may ask a running job over its control socket (control/server.h).
  *
- *     status   -> {pid=, job=, script=, epoch=, batch_time=, records=, paused=, hangs=}
+ *     status   -> {pid=, job=, script=, epoch=, batch_time=, records=, paused=, waits=, hangs=}
  *     pause    no epoch begins after the running one -> false: it was paused already
  *     resume   ends that -> false: it was not paused
  *     stop     ends the job as SIGTERM does. There is no answer: the connection closes when the job

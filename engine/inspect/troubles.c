@@ -33,6 +33,7 @@ static const char *const kind_names[TROUBLE_KINDS] = {
     [TROUBLE_DEAD_LETTERS] = "dead_letters_kept",    [TROUBLE_REFUSED_KEPT] = "refused_rows_kept",
     [TROUBLE_VALUES_DOUBTED] = "values_doubted",     [TROUBLE_LOG_LOST] = "log_lost",
     [TROUBLE_METRICS_LEFT_OUT] = "metrics_left_out", [TROUBLE_CERTIFICATE] = "certificate",
+    [TROUBLE_CLUSTER_WAITING] = "cluster_waiting",
 };
 
 /* --- finding them --- */
@@ -298,9 +299,21 @@ static void find_certificates(struct troubles *t)
     }
 }
 
+static void find_cluster(struct troubles *t, const struct runner *r)
+{
+    struct outage wait;
+    if (cluster_find_wait(r->cluster, &wait)) {
+        struct trouble *one =
+            add(t, TROUBLE_CLUSTER_WAITING, "the instance", memory_text(wait.reason));
+        one->since_us = wait.since_us;
+        one->hinders = true;
+    }
+}
+
 static void find_all(struct troubles *t, struct runner *r, bool has_past)
 {
     *t = (struct troubles){.runner = r, .has_past = has_past};
+    find_cluster(t, r);
     find_sources(t, &r->now->job);
     find_lookups(t, &r->now->driver);
     find_outputs(t, r->now);
@@ -446,5 +459,6 @@ void troubles_pack_stats(const struct troubles *t, struct buffer *into)
     pack_number(into, "refused_reloads", (double)notes->refused_reloads);
     pack_number(into, "withdrawn_reloads", (double)notes->withdrawn_reloads);
     pack_number(into, "repairs", (double)notes->repairs);
+    pack_number(into, "rejoins", (double)cluster_rejoins(t->runner->cluster));
     pack_number(into, "lost_log_lines", (double)log_queue_lost());
 }

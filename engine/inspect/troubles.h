@@ -32,6 +32,7 @@ enum trouble_kind {
     TROUBLE_LOG_LOST,
     TROUBLE_METRICS_LEFT_OUT,
     TROUBLE_CERTIFICATE,
+    TROUBLE_CLUSTER_WAITING,
     TROUBLE_KINDS
 };
 
@@ -69,6 +70,6 @@ void trouble_pack(const struct trouble *one, struct buffer *into);
 /** Append them as a list. */
 void troubles_pack(const struct troubles *t, struct buffer *into);
 
-#define TROUBLES_STATS_FIELDS 12
+#define TROUBLES_STATS_FIELDS 13
 /** Append fields to the map of stats_pack: the list, and the figures that it was made from. */
 void troubles_pack_stats(const struct troubles *t, struct buffer *into);

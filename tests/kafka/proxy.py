@@ -8,6 +8,7 @@
         proxy.refuses = True          new connections end at once
         proxy.hides_configs = True    DescribeConfigs fails, as for a user without that right
         trap = proxy.trap(END_TXN, ...)
+        proxy.on_request = function   gets (link, kind, frame), and returns the frame to pass on
 
 The proxy puts its own port into the broker's replies, so it works with any broker without TLS.
 """
@@ -25,6 +26,7 @@ HOST = "127.0.0.1"
 PRODUCE, METADATA, FIND_COORDINATOR = 0, 3, 10
 ADD_OFFSETS_TO_TXN, END_TXN, TXN_OFFSET_COMMIT = 25, 26, 28
 INIT_PRODUCER_ID, DESCRIBE_CONFIGS = 22, 32
+JOIN_GROUP, SYNC_GROUP = 11, 14
 
 
 def in_background(function, *arguments):
@@ -86,6 +88,7 @@ class Link:
 
     def pass_request(self, frame):
         kind = int.from_bytes(frame[4:6], "big")
+        frame = self.proxy.on_request(self, kind, frame)
         if kind == self.proxy.freezes_at:
             self.proxy.freezes_at = None
             self.proxy.freeze()
@@ -136,6 +139,7 @@ class Proxy:
         self.requests = collections.Counter()  # that the broker has got, by kind
         self.delay_s, self.refuses, self.freezes_at = 0, False, None
         self.hides_configs = False
+        self.on_request = lambda link, kind, frame: frame
 
     def __enter__(self):
         self.thaw()

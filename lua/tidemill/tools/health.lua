@@ -28,8 +28,10 @@ function M.main(options)
    local is_healthy = state == "healthy"
    if options.json then
       printing.json { healthy = is_healthy, state = state, reason = reason }
+   elseif is_healthy then -- a new start does not help an instance that waits for its cluster
+      print(reason and "healthy, but waiting: " .. printing.visible(reason) or "healthy")
    else
-      print(is_healthy and "healthy" or "not healthy: " .. reason)
+      print("not healthy: " .. reason)
    end
    return is_healthy and 0 or 1
 end

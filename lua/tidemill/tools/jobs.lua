@@ -19,7 +19,8 @@ local function describe(job)
    if job.is_closed then job.since, job.epoch = nil, nil end
    return {
       job = job.name, data = job.data, state = state_of(job),
-      paused = status.paused, since = job.since, pid = status.pid or job.pid or nil,
+      paused = status.paused and (status.waits or status.paused),
+      since = job.since, pid = status.pid or job.pid or nil,
       script = status.script or job.script or nil, epoch = status.epoch or job.epoch,
       batch_time = status.batch_time, records = status.records,
    }

@@ -239,11 +239,18 @@ local function print_retries(answer)
    end
 end
 
+local function print_rejoins(answer)
+   if (answer.rejoins or 0) > 0 then
+      printing.line("times that the instance has joined its group anew: " .. count(answer.rejoins))
+   end
+end
+
 local function print_stats(answer)
    printing.line(describe_batch(answer))
    if (answer.clock_jumps or 0) > 0 then
       printing.line(("jumps of the machine's clock: %s"):format(count(answer.clock_jumps)))
    end
+   print_rejoins(answer)
    print_past(answer.past)
    for _, t in ipairs(answer.troubles or {}) do printing.trouble(t) end
    print_sources(answer.sources)

@@ -1,0 +1,57 @@
+"""An instance does not wait for its group for long. Without a new client, librdkafka would wait for
+five minutes or more after each of these faults."""
+import json
+import re
+import urllib.request
+
+import broker
+from harness import check, test
+from instances import Counting
+from proxy import JOIN_GROUP, METADATA, Proxy
+
+DIRECT = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+
+
+def check_rejoined(job):
+    job.send().check()
+    stats = json.loads(job.place.run("stats", "--data", "a", "--json").exits(0).out)
+    check(stats["rejoins"] > 0 and not stats["troubles"], "stats: {}", stats)
+    url = re.search(r"is at (http://127.0.0.1:\d+/)", job.running["a"].err())[1]
+    with DIRECT.open(url + "metrics") as answer:
+        check(re.search(rb"\ntidemill_cluster_rejoins_total [1-9]", answer.read()), "not counted")
+    job.stop("a")
+
+
+@test
+def a_cluster_instance_joins_anew_if_its_group_does_not_answer(place):
+    def lose_answers(link, kind, frame):
+        if kind == JOIN_GROUP and is_losing:
+            proxy.trap(kind, is_applied=True, hangs_up=False)
+        return frame
+
+    def says(command):
+        return b"waits for the group" in place.run(command, "--data", "a").exits(0).out
+
+    with Proxy(broker.shared()) as proxy:
+        is_losing, proxy.on_request = True, lose_answers
+        job = Counting(place, broker.shared(), address=proxy.address)
+        job.start("a", "--http", "0").wait_for_text(r"waited \d+ s for the group .*joining anew")
+        job.wait_until(lambda: says("health") and says("why"), "it says what it waits for")
+        is_losing = False
+        check_rejoined(job)
+
+
+@test
+def a_cluster_instance_joins_anew_if_the_leader_has_assigned_nothing(place):
+    def hide_topic(link, kind, frame):
+        """From the first leader, as a broker does that has not heard of the topic yet."""
+        if kind == JOIN_GROUP:
+            joined.append(link)
+        is_leaders = kind == METADATA and link in joined[:1]
+        return frame.replace(b"-shards", b"-absent") if is_leaders else frame
+
+    with Proxy(broker.shared()) as proxy:
+        joined, proxy.on_request = [], hide_topic
+        job = Counting(place, broker.shared(), address=proxy.address)
+        job.start("a", "--http", "0").wait_for_text("assigned to no instance; joining anew")
+        check_rejoined(job)
