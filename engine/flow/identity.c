@@ -13,8 +13,9 @@
  * 2   without versions of states
  * 3   without aggregates
  * 4   without times
- * 5   */
-#define SET_VERSION 5
+ * 5   without origins; still written for a set that has none
+ * 6   */
+#define SET_VERSION 6
 
 struct identity *identity_set_add(struct identity_set *set)
 {
@@ -24,9 +25,22 @@ struct identity *identity_set_add(struct identity_set *set)
     return i;
 }
 
+struct identity *identity_set_add_copy(struct identity_set *set, const struct identity *of)
+{
+    struct identity *i = identity_set_add(set);
+    *i = *of;
+    char **texts[] = {&i->identity, &i->origin, &i->was,     &i->kind, &i->target,
+                      &i->detail,   &i->place,  &i->content, &i->line, &i->aggregates};
+    for (size_t t = 0; t < sizeof texts / sizeof *texts; t++) {
+        *texts[t] = memory_text(*texts[t]);
+    }
+    return i;
+}
+
 static void free_texts(struct identity *i)
 {
     memory_free(i->identity);
+    memory_free(i->origin);
     memory_free(i->was);
     memory_free(i->kind);
     memory_free(i->target);
@@ -248,7 +262,11 @@ uint16_t identity_forget(struct identity_set *set, enum identity_category catego
 
 int identity_set_encode(const struct identity_set *set, struct buffer *into)
 {
-    int rc = bytes_add_u8(into, SET_VERSION);
+    bool has_origins = false;
+    for (uint32_t k = 0; k < set->count; k++) {
+        has_origins = has_origins || set->items[k].origin != NULL;
+    }
+    int rc = bytes_add_u8(into, has_origins ? SET_VERSION : SET_VERSION - 1);
     rc = rc == 0 ? bytes_add_u16(into, set->next_number) : rc;
     rc = rc == 0 ? bytes_add_u32(into, set->count) : rc;
     for (uint32_t k = 0; k < set->count && rc == 0; k++) {
@@ -272,6 +290,8 @@ int identity_set_encode(const struct identity_set *set, struct buffer *into)
         rc = rc == 0 ? bytes_add_u64(into, i->times.events) : rc;
         rc = rc == 0 ? bytes_add_u64(into, (uint64_t)i->times.behind_ms) : rc;
         rc = rc == 0 ? bytes_add_u8(into, i->times.ignores_clock) : rc;
+        const char *origin = i->origin == NULL ? "" : i->origin;
+        rc = rc == 0 && has_origins ? bytes_add_string(into, origin, strlen(origin)) : rc;
     }
     return rc;
 }
@@ -323,6 +343,8 @@ static void read_identity(struct reader *in, uint8_t version, struct identity *i
         i->times.ignores_clock = reader_u8(in) != 0;
         in->failed = in->failed || i->times.behind_ms < 0;
     }
+    struct slice origin = version > 5 ? reader_string(in) : (struct slice){NULL, 0};
+    i->origin = origin.size > 0 ? memory_copy(origin.data, origin.size) : NULL;
     in->failed = in->failed || i->category < IDENTITY_SOURCE || i->category >= IDENTITY_CATEGORIES;
     if (version == 1) {
         split_target(i);

@@ -51,7 +51,8 @@ struct identity {
     uint16_t back_operator; /**< another script's, whose migrate_back is used; 0: none is */
     struct identity_times times;
     char *identity;
-    char *was; /**< identity that it had before, given by the script; or NULL */
+    char *origin; /**< see identity_origin; NULL: the same as `identity` */
+    char *was;    /**< identity that it had before, given by the script; or NULL */
     char *kind;
     char *target;  /**< of a source or output; "" for none */
     char *detail;  /**< a source's options, an output's format: what tells those of a target apart;
@@ -69,12 +70,20 @@ struct identity_set {
     uint16_t next_number; /**< the first that was never given; beyond LIMIT_NUMBERS_MAX: none */
 };
 
+/** The name under which a cluster's brokers know a member. It stays when the member is renamed. */
+static inline const char *identity_origin(const struct identity *i)
+{
+    return i->origin != NULL ? i->origin : i->identity;
+}
+
 /** The identities of a graph, without numbers. @return 0, or MILL_ESCRIPT when two are the same */
 int identity_set_of_graph(const struct graph *g, struct identity_set *set, struct error *e);
 void identity_set_deinit(struct identity_set *set);
 
 /** A new member, all zero, at the end. Earlier members may have moved. */
 struct identity *identity_set_add(struct identity_set *set);
+/** The same with a copy of another set's member. */
+struct identity *identity_set_add_copy(struct identity_set *set, const struct identity *of);
 
 /** Remove a member. Those after it move up by one. */
 void identity_set_remove(struct identity_set *set, uint32_t at);

@@ -364,22 +364,6 @@ static int refuse_removed(const struct identity *o, struct error *e)
                      o->identity, o->line, o->identity, o->identity);
 }
 
-static void add_removed(struct identity_set *set, const struct identity *o)
-{
-    struct identity *removed = identity_set_add(set);
-    *removed = *o;
-    removed->identity = memory_text(o->identity);
-    removed->was = memory_text(o->was);
-    removed->kind = memory_text(o->kind);
-    removed->target = memory_text(o->target);
-    removed->detail = memory_text(o->detail);
-    removed->place = memory_text(o->place);
-    removed->line = memory_text(o->line);
-    removed->content = memory_text(o->content);
-    removed->aggregates = memory_text(o->aggregates);
-    removed->is_present = false;
-}
-
 /* What was removed keeps its number; a stateful operator that was removed is refused. */
 static int keep_removed(const struct identity_set *old, struct identity_set *set, struct error *e)
 {
@@ -393,7 +377,7 @@ static int keep_removed(const struct identity_set *old, struct identity_set *set
         if (o->category == IDENTITY_STATE && o->is_present) {
             rc = refuse_removed(o, e);
         } else {
-            add_removed(set, o);
+            identity_set_add_copy(set, o)->is_present = false;
         }
     }
     return rc;

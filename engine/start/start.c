@@ -35,7 +35,7 @@ static struct source_options source_options_of(struct job *job, uint32_t index)
         .graph = g,
         .label = job->graph->operators[g->operator_id].label,
         .job_name = job->graph->name,
-        .identity = identity_find(&job->identities, IDENTITY_SOURCE, index)->identity,
+        .identity = identity_origin(identity_find(&job->identities, IDENTITY_SOURCE, index)),
         .share = job->options.share,
         .index = index,
         .store_id = identity_find(&job->identities, IDENTITY_SOURCE, index)->number,

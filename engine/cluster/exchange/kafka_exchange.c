@@ -44,7 +44,8 @@ static void renew_watermarks(struct kafka_exchange *x, uint32_t shards)
 {
     char *events[LIMIT_EVENT_TIMES_MAX] = {NULL};
     for (uint32_t i = 0; i < x->job->graph->event_count; i++) {
-        events[i] = identity_find(&x->job->identities, IDENTITY_EVENT, i)->identity;
+        const struct identity *event = identity_find(&x->job->identities, IDENTITY_EVENT, i);
+        events[i] = event->origin != NULL ? event->origin : event->identity;
     }
     watermark_exchange_deinit(&x->watermarks);
     watermark_exchange_init(&x->watermarks, x->job->graph, shards, x->addresses, events);

@@ -23,8 +23,8 @@ static char *name_note(const struct job *job, uint32_t event, const struct sourc
                        const struct source_spot *at)
 {
     return text_format("time\n%s\n%s\n%s-%d",
-                       identity_find(&job->identities, IDENTITY_EVENT, event)->identity,
-                       identity_find(&job->identities, IDENTITY_SOURCE, s->index)->identity,
+                       identity_origin(identity_find(&job->identities, IDENTITY_EVENT, event)),
+                       identity_origin(identity_find(&job->identities, IDENTITY_SOURCE, s->index)),
                        at->topic, at->number);
 }
 

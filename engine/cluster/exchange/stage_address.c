@@ -27,7 +27,8 @@ char *stage_address_of(const struct graph *g, const struct identity_set *identit
     const struct graph_stage *s = &g->stages[stage];
     const struct identity *state =
         s->has_state ? identity_find(identities, IDENTITY_STATE, stage) : NULL;
-    OWNED char *name = state != NULL ? memory_text(state->identity) : name_stateless(g, stage);
+    OWNED char *name =
+        state != NULL ? memory_text(identity_origin(state)) : name_stateless(g, stage);
     OWNED char *form = state != NULL ? text_format("%s %s", state->kind, state->detail)
                                      : text_format("%s %d", s->kind, (int)s->combine);
     uint64_t hash = hash_bytes(form, strlen(form));
