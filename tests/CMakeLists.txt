@@ -67,3 +67,5 @@ file(GLOB SIM CONFIGURE_DEPENDS sim/*.c)
 add_executable(sim ${SIM})
 target_include_directories(sim PRIVATE sim)
 target_link_libraries(sim PRIVATE testing)
+
+add_subdirectory(fake_kafka)

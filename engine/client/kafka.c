@@ -281,6 +281,11 @@ static void warn_of_passwords(const struct kafka_client *c)
     }
 }
 
+int kafka_load(struct error *e)
+{
+    return library_load(&library, e);
+}
+
 int kafka_client_open(struct kafka_client **client, const struct kafka_client_spec *spec,
                       struct error *e)
 {
@@ -295,7 +300,7 @@ int kafka_client_open(struct kafka_client **client, const struct kafka_client_sp
     pthread_mutex_init(&c->lock, NULL);
     warn_of_passwords(c);
     memory_keep_large_blocks();
-    int rc = library_load(&library, e);
+    int rc = kafka_load(e);
     rc = rc != 0 ? rc : make_handle(c, spec, e);
     rc = rc != 0 ? rc : start_tokens(c, e);
     if (rc != 0) {

@@ -165,6 +165,10 @@ struct kafka_client_spec {
 
 struct kafka_client;
 
+/** Fill `kafka`, the first time. A test calls it before it replaces the functions.
+ *  @return as library_load */
+int kafka_load(struct error *e);
+
 /** Load the library and make a client. It does not wait for a broker.
  *  @return 0, MILL_EINVAL for a wrong option, or MILL_EFAILED */
 int kafka_client_open(struct kafka_client **client, const struct kafka_client_spec *spec,

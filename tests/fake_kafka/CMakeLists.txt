@@ -1,0 +1,5 @@
+# Kafka and librdkafka in memory: docs/internals/fake-kafka.md
+file(GLOB FAKE_KAFKA CONFIGURE_DEPENDS *.c)
+add_library(fake_kafka STATIC ${FAKE_KAFKA})
+target_include_directories(fake_kafka INTERFACE . ..)
+target_link_libraries(fake_kafka PUBLIC engine)
