@@ -3,11 +3,8 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/text.h"
+#include "cluster/roster.h"
 #include "cluster/shard_keys.h"
-#include "state/shard_notes.h"
-
-#define EPOCH_NOTE       "epoch" /* number, time and clock, each a u64 */
-#define EPOCH_NOTE_BYTES 24
 
 static void on_delivered(void *context, const rd_kafka_message_t *m)
 {
@@ -108,22 +105,40 @@ int assignment_send(struct assignment *a, const struct store_batch *changes, str
 
 /* --- notes --- */
 
+/* A partition that takes a message at an offset that it had used before has lost messages. */
+static int check_offsets(const struct assignment *a, struct error *e)
+{
+    for (uint32_t i = 0; i < a->logs->count; i++) {
+        FOR_EACH_SHARD (shard, a->changed) {
+            if (a->logs->items[i].replicas[shard].flaw != NULL) {
+                return error_set(e, MILL_EDOWN, "%s has become shorter", a->logs->items[i].topic);
+            }
+        }
+    }
+    return 0;
+}
+
 int assignment_send_notes(struct assignment *a, const struct epoch_record *epoch,
                           struct store_batch *batch, struct error *e)
 {
     OWNED_BATCH *notes = store_batch_create();
-    char value[EPOCH_NOTE_BYTES];
-    bytes_put_u64(value, epoch->number);
-    bytes_put_u64(value + 8, (uint64_t)epoch->time_ms);
-    bytes_put_u64(value + 16, (uint64_t)epoch->clock_ms);
-    FOR_EACH_SHARD (shard, a->changed) {
-        shard_note_put(notes, shard, EPOCH_NOTE, (struct slice){value, sizeof value});
+    const struct epoch_last last = {epoch->number, epoch->time_ms, epoch->clock_ms, 0};
+    uint32_t outdated = a->logs->outdated & a->shards;
+    FOR_EACH_SHARD (shard, a->changed | outdated) {
+        roster_put_epoch(a->logs, shard, &last, notes);
     }
-    FOR_EACH_SHARD (shard, a->logs->outdated & a->shards) {
-        changelogs_put_roster(a->logs, shard, notes);
+    FOR_EACH_SHARD (shard, outdated) {
+        roster_put(a->logs, shard, notes);
     }
     a->logs->outdated = 0;
     int rc = assignment_send(a, notes, e);
+    store_batch_move(batch, notes);
+    rc = rc == 0 ? kafka_producer_flush(a->producer, e) : rc; /* the tips need the offsets */
+    rc = rc == 0 ? check_offsets(a, e) : rc;
+    FOR_EACH_SHARD (shard, a->changed) {
+        roster_put_tips(a->logs, shard, notes);
+    }
+    rc = rc == 0 ? assignment_send(a, notes, e) : rc;
     store_batch_move(batch, notes);
     return rc;
 }
@@ -132,18 +147,12 @@ int assignment_read_epochs(const struct assignment *a, struct store *s, struct e
                            struct error *e)
 {
     FOR_EACH_SHARD (shard, a->shards) {
-        OWNED_BUFFER value = {.max = EPOCH_NOTE_BYTES};
-        int rc = shard_note_find(s, shard, EPOCH_NOTE, &value, e);
-        if (rc < 0) {
+        struct roster roster;
+        int rc = roster_read(a->logs, s, shard, &roster, e);
+        if (rc != 0) {
             return rc;
         }
-        if (rc == 1) {
-            struct reader in;
-            reader_init(&in, value.data, value.size);
-            epochs[shard].number = reader_u64(&in);
-            epochs[shard].time_ms = (int64_t)reader_u64(&in);
-            epochs[shard].clock_ms = (int64_t)reader_u64(&in);
-        }
+        epochs[shard] = roster.epoch.number > 0 ? roster.epoch : epochs[shard];
     }
     return 0;
 }

@@ -3,14 +3,11 @@
 #include <ctype.h>
 #include <inttypes.h>
 
-#include "base/check.h"
-#include "base/log.h"
 #include "base/text.h"
 #include "state/keys.h"
 #include "state/shard_notes.h"
 
 #define NAME_BYTES_MAX 40 /* of an identity in the name of a topic */
-#define ROSTER_NOTE    "changelogs"
 
 /* --- which changelogs a script has --- */
 
@@ -112,76 +109,31 @@ void changelogs_save(struct changelogs *all, uint32_t shards, struct store_batch
     }
 }
 
-/* --- rosters: for each changelog its topic as a string, and its lineage as a u32 --- */
-
-void changelogs_put_roster(const struct changelogs *all, uint32_t shard, struct store_batch *batch)
+int changelogs_create_topics(struct changelogs *all, const struct admin *a,
+                             const struct share *share, struct error *e)
 {
-    OWNED_BUFFER value = {.max = UINT32_MAX};
-    for (uint32_t i = 0; i < all->count; i++) {
-        const struct changelog *log = &all->items[i];
-        int rc = bytes_add_string(&value, log->topic, strlen(log->topic));
-        rc = rc == 0 ? bytes_add_u32(&value, log->replicas[shard].lineage) : rc;
-        check(rc == 0);
-    }
-    shard_note_put(batch, shard, ROSTER_NOTE, buffer_slice(&value));
-}
-
-/* @param lineages  out, by changelog; one more for those that the script does not have */
-static int read_roster(const struct changelogs *all, struct slice roster, uint32_t *lineages,
-                       struct error *e)
-{
-    struct reader in;
-    reader_init(&in, roster.data, roster.size);
-    while (reader_left(&in) > 0 && !in.failed) {
-        struct slice topic = reader_string(&in);
-        uint32_t i = 0;
-        while (i < all->count && !slice_is(topic, all->items[i].topic)) {
-            i++;
-        }
-        lineages[i] = reader_u32(&in);
-        if (i == all->count && !in.failed) {
-            OWNED char *name = memory_copy(topic.data, topic.size);
-            log_warn_once(name, "the script no longer has the state in %s; delete that topic",
-                          name);
-        }
-    }
-    return in.failed ? error_set(e, MILL_ECORRUPT, "a shard's list of changelogs is damaged") : 0;
-}
-
-static int check_lineage(const struct changelog *log, uint32_t shard, uint32_t listed,
-                         struct error *e)
-{
-    if (log->replicas[shard].lineage == listed) {
-        return 0;
-    }
-    return error_set(e, MILL_EREFUSED,
-                     listed == 0
-                         ? "the topic %s is left from an earlier state; delete it, or give "
-                           "the state a new name with named()"
-                         : "the topic %s was deleted or has lost its first messages, so its state "
-                           "is lost; to continue with an empty state, give it a new name with "
-                           "named(), and start with --drop-state OLD_NAME --adopt SCRIPT",
-                     log->topic);
-}
-
-int changelogs_check_roster(struct changelogs *all, struct store *s, uint32_t shard,
-                            struct error *e)
-{
-    OWNED uint32_t *listed = memory_zero(all->count + 1, sizeof *listed);
-    OWNED_BUFFER roster = {.max = UINT32_MAX};
-    int rc = shard_note_find(s, shard, ROSTER_NOTE, &roster, e);
-    if (rc == 0 && shards_have(all->begun, shard)) {
-        return error_set(e, MILL_EREFUSED,
-                         "the topic %s was deleted or has lost its first messages, so the job does "
-                         "not know what it has read; start over with a new id and --fresh",
-                         all->items[0].topic);
-    }
-    rc = rc == 1 ? read_roster(all, buffer_slice(&roster), listed, e) : rc;
-    bool is_outdated = listed[all->count] != 0;
+    static const struct kafka_option trimmed[] = {
+        {"cleanup.policy", "delete"},
+        {"max.message.bytes", TEXT_OF(LIMIT_CLUSTER_MESSAGE_BYTES)},
+        {"retention.bytes", "-1"},
+        {"retention.ms", "-1"},
+        {"segment.bytes", TEXT_OF(LIMIT_CLUSTER_MESSAGE_BYTES)},
+        {NULL, NULL},
+    };
+    static const struct kafka_option compacted[] = {
+        {"cleanup.policy", "compact"},
+        {"max.message.bytes", TEXT_OF(LIMIT_CLUSTER_MESSAGE_BYTES)},
+        {"segment.bytes", TEXT_OF(LIMIT_CLUSTER_MESSAGE_BYTES)},
+        {NULL, NULL},
+    };
+    int replicas = (int)settings_count(&share->settings, "replicas");
+    int rc = topics_create(
+        a, &(struct topic_spec){share->repartition, SHARD_COUNT, replicas, trimmed}, e);
     for (uint32_t i = 0; i < all->count && rc == 0; i++) {
-        rc = check_lineage(&all->items[i], shard, listed[i], e);
-        is_outdated = is_outdated || listed[i] == 0;
+        struct changelog *log = &all->items[i];
+        rc =
+            topics_create(a, &(struct topic_spec){log->topic, SHARD_COUNT, replicas, compacted}, e);
+        rc = rc == 0 ? topics_read_retention(a, log->topic, &log->deletes_ms, e) : rc;
     }
-    all->outdated = (all->outdated & ~(1u << shard)) | (uint32_t)is_outdated << shard;
     return rc;
 }

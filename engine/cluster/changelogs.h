@@ -1,14 +1,12 @@
 /*
  * The changelogs of a script: one for the notes of shards, and one for each stage with state.
  *
- * A shard's *roster* is a note that lists the changelogs which its states are in. So an instance
- * with an empty store can tell a new state from one whose topic was deleted.
- *
  * Owner: the owner of the assignment (cluster/assignment.h).
  */
 #pragma once
 
 #include "cluster/replica.h"
+#include "cluster/topics.h"
 #include "start/job.h"
 
 /** The suffix of the notes' changelog. The group assigns its partitions. */
@@ -17,11 +15,19 @@
 struct changelog {
     char *topic;
     uint32_t stage;
+    bool is_revived; /**< a withdrawn script had dropped its state, so rosters need not list it */
     int64_t deletes_ms; /**< the topic's delete.retention.ms */
     struct replica replicas[SHARD_COUNT];
 };
 
+/** What the group's offsets say of a shard. It outlasts the notes' changelog (cluster/owners.h). */
+struct shard_stamp {
+    uint64_t epoch;    /**< of the shard's last change; 0: not known */
+    char instance[80]; /**< that has committed last */
+};
+
 struct changelogs {
+    struct shard_stamp stamps[SHARD_COUNT];
     uint32_t outdated; /**< shards whose roster lists other changelogs */
     uint32_t begun;    /**< shards that have had a transaction, and so must have a roster */
     uint32_t count;
@@ -34,11 +40,9 @@ int changelogs_create(const struct job *job, struct changelogs **result, struct 
 /** @param all  may be NULL */
 void changelogs_destroy(struct changelogs *all);
 
-/** Compare a shard's roster with its replicas, which have caught up.
- *  @return 0; MILL_EREFUSED: a changelog was deleted, or is left from a state that was dropped */
-int changelogs_check_roster(struct changelogs *all, struct store *s, uint32_t shard,
-                            struct error *e);
-/** Add a shard's roster to a batch. Each of its replicas must have a lineage. */
-void changelogs_put_roster(const struct changelogs *all, uint32_t shard, struct store_batch *batch);
+/** Create those that are missing, and the repartition topic; check the others. This blocks.
+ *  @return as topics_create, topics_read_retention */
+int changelogs_create_topics(struct changelogs *all, const struct admin *a,
+                             const struct share *share, struct error *e);
 /** Add the positions of these shards' replicas to a batch. */
 void changelogs_save(struct changelogs *all, uint32_t shards, struct store_batch *batch);

@@ -10,6 +10,7 @@
 #include "cluster/exchange/kafka_exchange.h"
 #include "cluster/kafka_committer.h"
 #include "cluster/rebalancer.h"
+#include "cluster/roster.h"
 #include "state/keys.h"
 
 struct cluster {
@@ -175,7 +176,7 @@ int cluster_check_states(struct cluster *c, struct store *s, struct error *e)
 {
     struct assignment *a = c->committer.assignment;
     FOR_EACH_SHARD (shard, c->checked == c->begun ? 0 : a->shards) {
-        if (changelogs_check_roster(a->logs, s, shard, e) != 0) {
+        if (roster_check(a->logs, s, shard, e) != 0) {
             return error_prefix(e, "%s: ", c->share.label);
         }
     }

@@ -33,7 +33,7 @@ void cluster_close(struct cluster *c);
 int cluster_poll(struct cluster *c, struct driver *d, struct error *e);
 /** An epoch may begin, and its script is the cluster's: check that the shards have that script's
  *  states. An outdated script would mistake a new state for a dropped one.
- *  @return 1, or as changelogs_check_roster */
+ *  @return 1, or as roster_check */
 int cluster_check_states(struct cluster *c, struct store *s, struct error *e);
 /** Whether the assignment must end. Other instances may wait for it, so cut the running epoch. */
 bool cluster_must_reassign(struct cluster *c);

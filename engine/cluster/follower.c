@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/text.h"
+#include "cluster/roster.h"
 
 #define WAIT_MS        50
 #define WRITE_EVERY_US 250000 /* each write is synced */
@@ -56,18 +57,20 @@ static int write_batch(struct follower *f, struct error *e)
     changelogs_save(f->logs, f->shards, f->batch);
     int rc = store_batch_bytes(f->batch) > 0 ? store_write(f->store, f->batch, false, e) : 0;
     store_batch_clear(f->batch);
+    f->has_new_notes = false;
     f->written_us = clock_elapsed_us();
     return rc;
 }
 
 /* --- fetching --- */
 
-static rd_kafka_topic_partition_list_t *list_partitions(const struct follower *f)
+static rd_kafka_topic_partition_list_t *list_partitions(const struct changelogs *logs,
+                                                        uint32_t shards)
 {
     rd_kafka_topic_partition_list_t *list = kafka.topic_partition_list_new(SHARD_COUNT);
-    for (uint32_t i = 0; i < f->logs->count; i++) {
-        FOR_EACH_SHARD (shard, f->shards) {
-            kafka.topic_partition_list_add(list, f->logs->items[i].topic, (int32_t)shard)->offset =
+    for (uint32_t i = 0; i < logs->count; i++) {
+        FOR_EACH_SHARD (shard, shards) {
+            kafka.topic_partition_list_add(list, logs->items[i].topic, (int32_t)shard)->offset =
                 RD_KAFKA_OFFSET_END;
         }
     }
@@ -78,7 +81,7 @@ static rd_kafka_topic_partition_list_t *list_partitions(const struct follower *f
  * wakes it, so one is sent whose answer nobody waits for. */
 static void wake_library(const struct follower *f)
 {
-    rd_kafka_topic_partition_list_t *list = list_partitions(f);
+    rd_kafka_topic_partition_list_t *list = list_partitions(f->logs, f->shards);
     (void)kafka.offsets_for_times(kafka_client_handle(f->client), list, 0);
     kafka.topic_partition_list_destroy(list);
 }
@@ -93,58 +96,156 @@ static void stop_fetching(struct follower_topic *t, uint32_t shards)
 
 static int rebuild(struct follower *f, uint32_t log, struct replica *r, struct error *e)
 {
-    log_warn("%s: the local copy of %s-%" PRIu32 " %s; rebuilding it", f->label,
-             f->logs->items[log].topic, r->shard, r->flaw);
+    const char *topic = f->logs->items[log].topic;
+    log_warn("%s: the local copy of %s-%" PRIu32 " %s; rebuilding it", f->label, topic, r->shard,
+             r->flaw);
     stop_fetching(&f->topics[log], 1u << r->shard);
     int rc = write_batch(f, e);
     return rc == 0 ? replica_clear(r, f->store, e) : rc;
 }
 
-static int tend(struct follower *f, uint32_t log, uint32_t shard, struct error *e)
+static bool is_undecided(const struct replica *r)
+{
+    return r->flaw != NULL && r->phase == REPLICA_FOLLOWS;
+}
+
+/* The shard's notes have caught up. If they are damaged, they prove nothing. */
+static int judge_states(struct follower *f, uint32_t shard, struct error *e)
+{
+    struct roster roster = {0};
+    int rc = f->has_new_notes ? write_batch(f, e) : 0;
+    rc = rc == 0 ? roster_read(f->logs, f->store, shard, &roster, e) : rc;
+    bool is_sound = roster.exists && roster_find_damage(&roster, f->logs, 0, shard) == NULL;
+    for (uint32_t i = 1; i < f->logs->count && rc == 0; i++) {
+        struct replica *r = &f->logs->items[i].replicas[shard];
+        if (!is_sound && is_undecided(r)) {
+            replica_strand(r);
+        } else if (is_sound && r->phase == REPLICA_FOLLOWS &&
+                   replica_judge(r, roster.entries[i].lineage, roster.entries[i].tip)) {
+            stop_fetching(&f->topics[i], 1u << shard);
+        }
+    }
+    f->judged |= 1u << shard;
+    return rc;
+}
+
+static int fetch(struct follower *f, uint32_t log, uint32_t shard, struct error *e)
 {
     struct follower_topic *t = &f->topics[log];
     struct replica *r = &f->logs->items[log].replicas[shard];
-    replica_reach(r, t->next[shard], clock_now_ms(&clock_machine));
-    int rc = r->flaw != NULL ? rebuild(f, log, r, e) : 0;
+    int rc = r->phase == REPLICA_REPLACED ? rebuild(f, log, r, e) : 0;
+    if (r->phase == REPLICA_STRANDED || is_undecided(r)) {
+        stop_fetching(t, 1u << shard);
+        return rc;
+    }
     if (rc != 0 || shards_have(t->fetched, shard)) {
         return rc;
     }
-    int64_t from = r->lineage == 0 ? RD_KAFKA_OFFSET_BEGINNING : r->last;
+    bool resumes = r->lineage != 0 && r->phase == REPLICA_FOLLOWS;
+    int64_t from = resumes ? r->last : RD_KAFKA_OFFSET_BEGINNING;
     if (kafka.consume_start_queue(t->handle, (int32_t)shard, from, f->queue) != 0) {
         return error_set(e, MILL_EDOWN, "cannot read %s: %s", f->logs->items[log].topic,
                          kafka.err2str(kafka.last_error()));
     }
-    t->next[shard] = r->last;
+    t->next[shard] = resumes ? r->last : 0;
     t->fetched |= 1u << shard;
     return 0;
+}
+
+static int tend(struct follower *f, uint32_t shard, struct error *e)
+{
+    struct replica *notes = &f->logs->items[0].replicas[shard];
+    int64_t now_ms = clock_now_ms(&clock_machine);
+    for (uint32_t i = 0; i < f->logs->count; i++) {
+        struct replica *r = &f->logs->items[i].replicas[shard];
+        replica_reach(r, f->topics[i].next[shard], now_ms);
+        f->judged &= ~((uint32_t)is_undecided(r) << shard);
+    }
+    if (is_undecided(notes)) {
+        replica_judge_notes(notes);
+        stop_fetching(&f->topics[0], 1u << shard);
+    }
+    int rc = fetch(f, 0, shard, e);
+    if (rc == 0 && !notes->is_behind && !shards_have(f->judged, shard)) {
+        rc = judge_states(f, shard, e);
+    }
+    for (uint32_t i = 1; i < f->logs->count && rc == 0; i++) {
+        rc = fetch(f, i, shard, e);
+    }
+    return rc;
 }
 
 static int tend_all(struct follower *f, struct error *e)
 {
     int rc = 0;
-    for (uint32_t i = 0; i < f->logs->count; i++) {
-        FOR_EACH_SHARD (shard, f->shards) {
-            rc = rc == 0 ? tend(f, i, shard, e) : rc;
-        }
+    FOR_EACH_SHARD (shard, f->shards) {
+        rc = rc == 0 ? tend(f, shard, e) : rc;
     }
     return rc;
+}
+
+/* Where partitions begin and end, in the order of list_partitions. */
+struct extents {
+    rd_kafka_topic_partition_list_t *starts;
+    rd_kafka_topic_partition_list_t *ends;
+};
+
+static int extents_find(struct extents *x, const struct follower *f, const struct changelogs *logs,
+                        uint32_t shards, struct error *e)
+{
+    *x = (struct extents){list_partitions(logs, shards), list_partitions(logs, shards)};
+    int rc = topics_find_ends(&f->admin, x->ends, e);
+    return rc == 0 ? topics_find_starts(&f->admin, x->starts, e) : rc;
+}
+
+static void extents_deinit(struct extents *x)
+{
+    kafka.topic_partition_list_destroy(x->starts);
+    kafka.topic_partition_list_destroy(x->ends);
 }
 
 int follower_aim(struct follower *f, struct error *e)
 {
     int64_t now_ms = clock_now_ms(&clock_machine);
-    rd_kafka_topic_partition_list_t *ends = list_partitions(f);
-    int rc = topics_find_ends(&f->admin, ends, e);
-    const rd_kafka_topic_partition_t *end = ends->elems;
-    for (uint32_t i = 0; i < f->logs->count && rc == 0; i++) {
+    struct extents x;
+    int rc = extents_find(&x, f, f->logs, f->shards, e);
+    for (uint32_t i = 0, at = 0; i < f->logs->count && rc == 0; i++) {
         struct changelog *log = &f->logs->items[i];
         FOR_EACH_SHARD (shard, f->shards) {
-            replica_aim(&log->replicas[shard], (struct replica_end){end++->offset, now_ms},
+            struct replica *r = &log->replicas[shard];
+            r->is_cut = r->lineage != 0 && x.starts->elems[at].offset > r->first;
+            replica_aim(r, (struct replica_end){x.ends->elems[at++].offset, now_ms},
                         log->deletes_ms);
         }
     }
-    kafka.topic_partition_list_destroy(ends);
+    extents_deinit(&x);
+    f->judged = 0;
     return rc == 0 ? tend_all(f, e) : rc;
+}
+
+/* The store is read first, since epochs go on meanwhile. */
+int follower_finds_cut(const struct follower *f, const struct changelogs *logs, uint32_t shards,
+                       struct error *e)
+{
+    OWNED struct replica *stored = memory_zero((size_t)logs->count * SHARD_COUNT, sizeof *stored);
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < logs->count; i++) {
+        FOR_EACH_SHARD (shard, shards) {
+            stored[count] =
+                (struct replica){logs->items[i].replicas[shard].operator_number, .shard = shard};
+            if (replica_load(&stored[count++], f->store, e) != 0) {
+                return e->code;
+            }
+        }
+    }
+    struct extents x;
+    int rc = extents_find(&x, f, logs, shards, e);
+    for (uint32_t i = 0; i < count && rc == 0; i++) {
+        rc = stored[i].lineage != 0 && (x.starts->elems[i].offset > stored[i].first ||
+                                        x.ends->elems[i].offset <= stored[i].last);
+    }
+    extents_deinit(&x);
+    return rc;
 }
 
 int follower_start(struct follower *f, struct changelogs *logs, uint32_t shards, struct error *e)
@@ -205,6 +306,7 @@ static void apply(struct follower *f, uint32_t log, const rd_kafka_message_t *m)
     }
     f->topics[log].next[m->partition] = m->offset + 1;
     f->read_bytes += m->len;
+    f->has_new_notes = f->has_new_notes || log == 0;
 }
 
 static void take(struct follower *f, uint32_t log, const rd_kafka_message_t *m)
@@ -213,7 +315,8 @@ static void take(struct follower *f, uint32_t log, const rd_kafka_message_t *m)
     struct replica *r = &f->logs->items[log].replicas[m->partition];
     if (m->err == RD_KAFKA_RESP_ERR__PARTITION_EOF) {
         f->topics[log].next[m->partition] = m->offset;
-    } else if (m->err == RD_KAFKA_RESP_ERR__AUTO_OFFSET_RESET && r->lineage != 0) {
+    } else if (m->err == RD_KAFKA_RESP_ERR__AUTO_OFFSET_RESET && r->lineage != 0 &&
+               r->phase == REPLICA_FOLLOWS) {
         r->flaw = "ends outside the changelog";
     } else if (m->err != 0) {
         error_set(&f->failure, MILL_EDOWN, "cannot read %s: %s", topic, kafka.message_errstr(m));
@@ -257,7 +360,8 @@ uint64_t follower_behind(const struct follower *f)
     FOR_EACH_SHARD (shard, f->shards) {
         for (uint32_t i = 0; i < f->logs->count; i++) {
             const struct replica *r = &f->logs->items[i].replicas[shard];
-            offsets += r->is_behind ? (uint64_t)(r->aim.offset - f->topics[i].next[shard]) : 0;
+            int64_t left = r->aim.offset - f->topics[i].next[shard];
+            offsets += !r->is_behind ? 0 : left > 0 ? (uint64_t)left : 1;
         }
     }
     return offsets;

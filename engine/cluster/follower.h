@@ -18,6 +18,7 @@ struct follower {
 
     struct changelogs *logs; /**< borrowed while any shard is followed */
     uint32_t shards;         /**< that are followed */
+    uint32_t judged; /**< shards whose replicas were compared with the roster since the last aim */
     struct follower_topic {
         rd_kafka_topic_t *handle;
         uint32_t fetched;          /**< shards */
@@ -25,6 +26,7 @@ struct follower {
     } * topics;                    /**< by changelog */
 
     struct store_batch *batch; /**< what was read, and is not in the store yet */
+    bool has_new_notes;        /**< in that batch */
     int64_t written_us;
     uint64_t read_bytes;
     struct buffer key;
@@ -40,10 +42,15 @@ void follower_close(struct follower *f);
 int follower_start(struct follower *f, struct changelogs *logs, uint32_t shards, struct error *e);
 /** Move the targets to the current ends, so that the replicas know how old they are. */
 int follower_aim(struct follower *f, struct error *e);
-/** Apply new messages, and rebuild replicas with a flaw. Waits briefly if there are none. */
+/** Apply new messages, and rebuild replicas with a flaw if their changelog can replace them. Others
+ *  keep the flaw, and count as not behind: see roster_find_damage. Waits briefly for messages. */
 int follower_read(struct follower *f, struct error *e);
 /** How many offsets the replicas are behind their targets. */
 uint64_t follower_behind(const struct follower *f);
+/** Whether a changelog of these shards has lost its beginning or its end, by what the store has of
+ * it. They need not be followed. @return also 1 */
+int follower_finds_cut(const struct follower *f, const struct changelogs *logs, uint32_t shards,
+                       struct error *e);
 /** "TOPIC-5, offset 12" for the first replica that is behind, or NULL. @owns the caller */
 char *follower_first_behind(const struct follower *f);
 /** Write what was read, and stop following, even if that fails. */

@@ -84,6 +84,7 @@ static int send_all(const struct kafka_committer *x, struct commit *c, struct st
              ? kafka_exchange_send(c->exchange, a->producer, offsets, &c->error)
              : rc;
     rc = rc == 0 ? send_changes(a, c, batch) : rc;
+    owners_stamp(x->share, a->logs, offsets);
     rc = rc == 0 ? kafka_producer_add_offsets(a->producer, offsets, a->generation, &c->error) : rc;
     kafka.topic_partition_list_destroy(offsets);
     return rc;

@@ -1,5 +1,9 @@
 #include "cluster/owners.h"
 
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
 #include "base/log.h"
 #include "base/text.h"
 #include "cluster/members.h"
@@ -74,20 +78,50 @@ int owners_fence_gone(const struct group *g, struct error *e)
     return rc;
 }
 
+static void read_stamp(struct slice metadata, struct shard_stamp *stamp)
+{
+    OWNED char *text = memory_copy(metadata.size > 0 ? metadata.data : "", metadata.size);
+    char *rest = NULL;
+    uint64_t epoch = strtoull(text, &rest, 10);
+    stamp->epoch = *rest == ' ' ? epoch : 0;
+    (void)snprintf(stamp->instance, sizeof stamp->instance, "%s", *rest == ' ' ? rest + 1 : "");
+}
+
 /* Each transaction has an offset in the repartition topic for each of its shards. */
-int owners_find_begun(const struct group *g, uint32_t *shards, struct error *e)
+int owners_read_stamps(const struct admin *a, const struct share *share, struct changelogs *logs,
+                       struct error *e)
 {
     rd_kafka_topic_partition_list_t *list = kafka.topic_partition_list_new(SHARD_COUNT);
     FOR_EACH_SHARD (shard, SHARDS_ALL) {
-        kafka.topic_partition_list_add(list, g->share->repartition, (int32_t)shard);
+        kafka.topic_partition_list_add(list, share->repartition, (int32_t)shard);
     }
-    int rc = group_read_offsets(g, list, e);
-    *shards = 0;
+    int rc = topics_read_offsets(a, list, e);
+    logs->begun = 0;
     FOR_EACH_SHARD (shard, SHARDS_ALL) {
-        *shards |= (uint32_t)(list->elems[shard].offset >= 0) << shard;
+        logs->begun |= (uint32_t)(list->elems[shard].offset >= 0) << shard;
+        read_stamp(owner_of(list, shard), &logs->stamps[shard]);
     }
     kafka.topic_partition_list_destroy(list);
     return rc;
+}
+
+static void set_metadata(rd_kafka_topic_partition_t *p, const char *text)
+{
+    p->metadata_size = strlen(text);
+    p->metadata = kafka.mem_malloc(NULL, p->metadata_size); /* the list frees it */
+    memcpy(p->metadata, text, p->metadata_size);
+}
+
+void owners_stamp(const struct share *share, const struct changelogs *logs,
+                  rd_kafka_topic_partition_list_t *offsets)
+{
+    for (rd_kafka_topic_partition_t *p = offsets->elems; p < offsets->elems + offsets->cnt; p++) {
+        if (strcmp(p->topic, share->repartition) == 0) {
+            OWNED char *text =
+                text_format("%" PRIu64 " %s", logs->stamps[p->partition].epoch, share->instance);
+            set_metadata(p, text);
+        }
+    }
 }
 
 rd_kafka_topic_partition_list_t *owners_list(const struct share *share,
@@ -98,9 +132,7 @@ rd_kafka_topic_partition_list_t *owners_list(const struct share *share,
         rd_kafka_topic_partition_t *p =
             kafka.topic_partition_list_add(list, notes->topic, (int32_t)shard);
         p->offset = notes->replicas[shard].whole.offset;
-        p->metadata_size = strlen(share->instance);
-        p->metadata = kafka.mem_malloc(NULL, p->metadata_size); /* the list frees it */
-        memcpy(p->metadata, share->instance, p->metadata_size);
+        set_metadata(p, share->instance);
     }
     return list;
 }

@@ -6,6 +6,9 @@
  * until it times out. So a successor ends it, by taking its transactional id. This only saves time:
  * it is the group's generation that keeps a former owner from committing.
  *
+ * Each transaction also *stamps* its offsets in the repartition topic with "EPOCH INSTANCE". That
+ * shows whether a shard's notes are the newest, even if their changelog is lost.
+ *
  * Functions block, and return what kafka_wait_end does.  @thread the rebalancer's
  */
 #pragma once
@@ -21,8 +24,12 @@ int owners_fence(const struct group *g, const char *instance, struct kafka_produ
                  struct kafka_producer **producer, struct error *e);
 /** Fence the instances that have left the group, and whose first shard is ours now. */
 int owners_fence_gone(const struct group *g, struct error *e);
-/** The shards for which the group remembers a committed transaction. */
-int owners_find_begun(const struct group *g, uint32_t *shards, struct error *e);
+/** Set `begun` and `stamps`, from the transactions that the group remembers. */
+int owners_read_stamps(const struct admin *a, const struct share *share, struct changelogs *logs,
+                       struct error *e);
+/** Stamp the offsets of a transaction whose notes were sent. @thread any */
+void owners_stamp(const struct share *share, const struct changelogs *logs,
+                  rd_kafka_topic_partition_list_t *offsets);
 
 /** Offsets that name this instance as the owner of these shards. @owns the caller. @thread any */
 rd_kafka_topic_partition_list_t *owners_list(const struct share *share,

@@ -91,6 +91,16 @@ static void plan_maintenance(struct rebalancer *r)
     r->maintenance_us = clock_elapsed_us() + (int64_t)every_ms * 1000;
 }
 
+/* The next assignment finds out what is wrong. */
+static void watch_changelogs(struct rebalancer *r, struct error *e)
+{
+    if (follower_finds_cut(&r->follower, r->assignment.logs, r->group.shards, e) == 1) {
+        LOCKED(&r->lock);
+        r->must_reassign = r->phase == PHASE_TAKEN;
+        r->wakeup.ring(r->wakeup.context);
+    }
+}
+
 static int do_maintenance(struct rebalancer *r, struct error *e)
 {
     plan_maintenance(r);
@@ -98,6 +108,9 @@ static int do_maintenance(struct rebalancer *r, struct error *e)
     if (rc != 0 && rc != MILL_EDOWN) {
         log_warn_once(r->share->repartition, "%s: %s; the topic grows until that is allowed",
                       r->share->label, e->message);
+    }
+    if (rc != MILL_EDOWN) {
+        watch_changelogs(r, e);
     }
     return r->follower.shards != 0 ? follower_aim(&r->follower, e) : 0;
 }
@@ -190,37 +203,8 @@ static int await_shards(struct rebalancer *r, struct error *e)
     r->report_us = r->has_trouble ? r->report_us : clock_elapsed_us() + FIRST_REPORT_US;
     int rc = owners_fence_gone(&r->group, e);
     /* Before the ends are found, so that the notes of those transactions lie before them. */
-    rc = rc == 0 ? owners_find_begun(&r->group, &r->assignment.logs->begun, e) : rc;
+    rc = rc == 0 ? owners_read_stamps(&r->group.admin, r->share, r->assignment.logs, e) : rc;
     return rc == 0 ? follower_start(&r->follower, r->assignment.logs, r->group.shards, e) : rc;
-}
-
-static int create_topics(struct rebalancer *r, struct error *e)
-{
-    static const struct kafka_option trimmed[] = {
-        {"cleanup.policy", "delete"},
-        {"max.message.bytes", TEXT_OF(LIMIT_CLUSTER_MESSAGE_BYTES)},
-        {"retention.bytes", "-1"},
-        {"retention.ms", "-1"},
-        {"segment.bytes", TEXT_OF(LIMIT_CLUSTER_MESSAGE_BYTES)},
-        {NULL, NULL},
-    };
-    static const struct kafka_option compacted[] = {
-        {"cleanup.policy", "compact"},
-        {"max.message.bytes", TEXT_OF(LIMIT_CLUSTER_MESSAGE_BYTES)},
-        {"segment.bytes", TEXT_OF(LIMIT_CLUSTER_MESSAGE_BYTES)},
-        {NULL, NULL},
-    };
-    const struct admin *a = &r->group.admin;
-    int replicas = (int)settings_count(&r->share->settings, "replicas");
-    int rc = topics_create(
-        a, &(struct topic_spec){r->share->repartition, SHARD_COUNT, replicas, trimmed}, e);
-    for (uint32_t i = 0; i < r->assignment.logs->count && rc == 0; i++) {
-        struct changelog *log = &r->assignment.logs->items[i];
-        rc =
-            topics_create(a, &(struct topic_spec){log->topic, SHARD_COUNT, replicas, compacted}, e);
-        rc = rc == 0 ? topics_read_retention(a, log->topic, &log->deletes_ms, e) : rc;
-    }
-    return rc;
 }
 
 /* A new producer ends the transaction that this instance may have left open. */
@@ -231,7 +215,7 @@ static int set_up(struct rebalancer *r, struct error *e)
         kafka_producer_close(a->producer);
         *a = (struct assignment){.logs = a->logs};
     }
-    int rc = create_topics(r, e);
+    int rc = changelogs_create_topics(a->logs, &r->group.admin, r->share, e);
     if (rc == 0) {
         group_join(&r->group);
     }

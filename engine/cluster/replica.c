@@ -3,10 +3,18 @@
 #include "base/check.h"
 #include "base/hash.h"
 #include "cluster/shard_keys.h"
+#include "state/shard_notes.h"
 
 #define HEAD_BYTES     5 /* of a message's key */
 #define OPERATOR_BYTES 2
-#define PLACE_BYTES    36
+#define PLACE_BYTES    44
+#define REFILLS_MAX    1024 /* of a shard's notes, while an instance is away */
+#define HOUR_MS        ((int64_t)3600 * 1000)
+
+static const char is_old[] = "is older than delete.retention.ms";
+static const char is_ahead[] = "is ahead of the changelog";
+static const char is_unconfirmed[] = "ends with a message that the changelog does not have";
+static const char is_superseded[] = "is from before the changelog was filled again";
 
 /* These numbers are stored in changelogs, so they must never change. */
 enum kind { KIND_FIRST, KIND_STATE, KIND_DEADLINE, KIND_PART };
@@ -33,6 +41,8 @@ int replica_load(struct replica *r, struct store *s, struct error *e)
     r->last_hash = reader_u64(&in);
     r->whole.offset = (int64_t)reader_u64(&in);
     r->whole.time_ms = (int64_t)reader_u64(&in);
+    r->first = reader_left(&in) > 0 ? (int64_t)reader_u64(&in) : 0; /* not in earlier versions */
+    r->phase = r->last == INT64_MAX ? REPLICA_REPLACED : REPLICA_FOLLOWS;
     return in.failed ? error_set(e, MILL_ECORRUPT, "the position in a changelog is damaged") : 0;
 }
 
@@ -47,6 +57,7 @@ void replica_save(struct replica *r, struct store_batch *batch)
     bytes_put_u64(value + 12, r->last_hash);
     bytes_put_u64(value + 20, (uint64_t)r->whole.offset);
     bytes_put_u64(value + 28, (uint64_t)r->whole.time_ms);
+    bytes_put_u64(value + 36, (uint64_t)r->first);
     meta_put(batch, key_of(r), (struct slice){value, sizeof value});
     r->is_changed = false;
 }
@@ -61,14 +72,15 @@ static int write_place(struct replica *r, struct store *s, struct error *e)
 
 int replica_clear(struct replica *r, struct store *s, struct error *e)
 {
-    r->last = INT64_MAX; /* after a crash in between, it is ahead and is cleared again */
+    r->last = INT64_MAX; /* after a crash in between, it is cleared again */
     int rc = write_place(r, s, e);
     rc = rc == 0 ? shard_keys_remove(s, r->operator_number, r->shard, e) : rc;
     if (rc != 0) {
         return rc;
     }
     struct replica_end aim = r->aim;
-    *r = (struct replica){.operator_number = r->operator_number, .shard = r->shard};
+    *r = (struct replica){
+        .operator_number = r->operator_number, .shard = r->shard, .wanted = r->wanted};
     replica_aim(r, aim, 0);
     return write_place(r, s, e);
 }
@@ -81,8 +93,14 @@ static uint64_t hash_of(const struct replica_message *m)
     return m->value.size == 0 ? hash : hash ^ hash_bytes(m->value.data, m->value.size);
 }
 
+static bool is_first(const struct replica_message *m)
+{
+    return m->key.size == HEAD_BYTES && m->key.data[HEAD_BYTES - 1] == KIND_FIRST;
+}
+
 static void note(struct replica *r, const struct replica_message *m)
 {
+    r->first = is_first(m) ? m->offset : r->first;
     r->last = m->offset;
     r->last_hash = hash_of(m);
     r->is_changed = true;
@@ -123,7 +141,13 @@ struct slice replica_found(struct replica *r, uint64_t seed, struct buffer *into
 /* The transaction's marker takes the offset after its last message. */
 void replica_wrote(struct replica *r, const struct replica_message *m, int64_t now_ms)
 {
-    if (m->offset >= r->last) { /* a message that was sent twice may be reported without one */
+    r->tip.removal_ms = m->value.data == NULL ? now_ms : 0;
+    if (m->offset < 0) { /* a message that was sent twice may be reported without one */
+        r->tip.offset += !is_first(m);
+    } else if (m->offset <= r->last && !is_first(m)) {
+        r->flaw = is_ahead;
+    } else {
+        r->tip.offset = m->offset;
         note(r, m);
         r->whole = (struct replica_end){m->offset + 2, now_ms};
     }
@@ -134,19 +158,22 @@ void replica_wrote(struct replica *r, const struct replica_message *m, int64_t n
 static void check_age(struct replica *r, int64_t now_ms)
 {
     if (r->aim.offset > r->whole.offset && now_ms - r->whole.time_ms >= r->deletes_ms) {
-        r->flaw = "is older than delete.retention.ms";
+        r->flaw = is_old;
     }
 }
 
 void replica_aim(struct replica *r, struct replica_end end, int64_t deletes_ms)
 {
     r->aim = end;
+    if (r->flaw != NULL) {
+        return;
+    }
     r->is_behind = end.offset > 0;
     r->deletes_ms = r->lineage == 0 ? INT64_MAX : deletes_ms;
     if (r->lineage == 0) {
         r->whole = (struct replica_end){0, end.time_ms};
     } else if (r->last >= end.offset) {
-        r->flaw = "is ahead of the changelog";
+        r->flaw = is_ahead;
     } else {
         check_age(r, end.time_ms);
     }
@@ -154,6 +181,9 @@ void replica_aim(struct replica *r, struct replica_end end, int64_t deletes_ms)
 
 void replica_reach(struct replica *r, int64_t offset, int64_t now_ms)
 {
+    if (r->phase == REPLICA_SEARCHES && offset >= r->aim.offset) {
+        replica_strand(r);
+    }
     if (r->is_behind && r->flaw == NULL) {
         check_age(r, now_ms);
     }
@@ -161,7 +191,7 @@ void replica_reach(struct replica *r, int64_t offset, int64_t now_ms)
         return;
     }
     if (r->lineage != 0 && !r->is_confirmed) {
-        r->flaw = "ends with a message that the changelog does not have";
+        r->flaw = is_unconfirmed;
         return;
     }
     r->is_behind = false;
@@ -192,11 +222,6 @@ static bool add_change(const struct replica *r, const struct replica_message *m,
     return true;
 }
 
-static bool is_first(const struct replica_message *m)
-{
-    return m->key.size == HEAD_BYTES && m->key.data[HEAD_BYTES - 1] == KIND_FIRST;
-}
-
 static bool fits(const struct replica *r, const struct replica_message *m)
 {
     return r->lineage == 0 ||
@@ -204,14 +229,32 @@ static bool fits(const struct replica *r, const struct replica_message *m)
             (m->offset != r->last || hash_of(m) == r->last_hash));
 }
 
+/* Notes are filled again in one transaction, so a later lineage of them is always whole. */
+static void meet_lineage(struct replica *r, uint32_t lineage)
+{
+    bool is_later = r->operator_number == SHARD_NOTES_OPERATOR && lineage != r->lineage &&
+                    lineage - r->lineage < REFILLS_MAX;
+    r->passed = lineage;
+    if (is_later || (r->phase == REPLICA_SEARCHES && lineage == r->wanted)) {
+        r->flaw = lineage == r->lineage ? r->flaw : is_superseded;
+        r->phase = REPLICA_REPLACED;
+        r->wanted = lineage;
+    }
+}
+
 enum replica_verdict replica_apply(struct replica *r, const struct replica_message *m,
                                    struct buffer *key, struct store_batch *batch)
 {
-    if (r->flaw != NULL || (r->lineage == 0 && !is_first(m))) {
+    uint32_t lineage = m->key.size >= HEAD_BYTES ? bytes_get_u32(m->key.data) : 0;
+    if (r->lineage != 0 && is_first(m)) {
+        meet_lineage(r, lineage);
+    }
+    bool begins = is_first(m) && (r->wanted == 0 || r->wanted == lineage);
+    if (r->flaw != NULL || (r->lineage == 0 && !begins)) {
         return REPLICA_FINE;
     }
     if (!fits(r, m) && r->is_confirmed) {
-        return REPLICA_FOREIGN;
+        return lineage != 0 && lineage == r->passed ? REPLICA_FINE : REPLICA_FOREIGN;
     }
     if (!fits(r, m)) {
         r->flaw = "differs from the changelog";
@@ -220,8 +263,61 @@ enum replica_verdict replica_apply(struct replica *r, const struct replica_messa
     if (!is_first(m) && !add_change(r, m, key, batch)) {
         return REPLICA_UNREADABLE;
     }
-    r->lineage = bytes_get_u32(m->key.data);
+    r->lineage = lineage;
     r->is_confirmed = true;
     note(r, m);
     return REPLICA_FINE;
+}
+
+/* --- after a flaw --- */
+
+static void search(struct replica *r, uint32_t lineage)
+{
+    r->phase = REPLICA_SEARCHES;
+    r->wanted = lineage;
+    r->is_behind = true;
+}
+
+void replica_strand(struct replica *r)
+{
+    r->phase = REPLICA_STRANDED;
+    r->is_behind = false;
+}
+
+/* The margin is wide, since clocks differ and the topic's configuration may have changed. */
+bool replica_may_lack(const struct replica *r, struct replica_tip tip, int64_t deletes_ms)
+{
+    int64_t age_ms = r->aim.time_ms - tip.removal_ms;
+    bool is_recent = deletes_ms >= 2 * HOUR_MS && age_ms > -HOUR_MS && age_ms < HOUR_MS;
+    return tip.removal_ms != 0 && !is_recent && r->aim.offset > tip.offset;
+}
+
+void replica_judge_notes(struct replica *r)
+{
+    search(r, r->flaw == is_old ? r->lineage : 0);
+}
+
+bool replica_judge(struct replica *r, uint32_t lineage, struct replica_tip tip)
+{
+    r->wanted = lineage;
+    if (r->flaw == NULL && (r->lineage == 0 || lineage == 0 || lineage == r->lineage)) {
+        return false;
+    }
+    if (lineage == 0) { /* its state was dropped */
+        r->phase = REPLICA_REPLACED;
+    } else if (lineage != r->lineage) {
+        r->flaw = is_superseded;
+        search(r, lineage);
+    } else if (r->flaw == is_old && !r->is_confirmed && tip.removal_ms == 0 &&
+               r->last == tip.offset) { /* it has missed only aborted transactions */
+        r->flaw = NULL;
+        r->whole.time_ms = r->aim.time_ms;
+        r->deletes_ms = INT64_MAX;
+    } else if ((r->flaw == is_old && r->aim.offset > tip.offset) ||
+               (r->flaw == is_unconfirmed && replica_may_lack(r, tip, r->deletes_ms))) {
+        search(r, lineage);
+    } else {
+        replica_strand(r);
+    }
+    return true;
 }

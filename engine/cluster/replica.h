@@ -14,6 +14,12 @@
  * Reading resumes at the last message that the store has, not after it. That shows whether the
  * partition is still the same. Applying a message twice does no harm.
  *
+ * A replica with a flaw may be the only copy. So it is cleared only when a search of the partition
+ * has found the first message of the lineage that replaces it:
+ *
+ *     FOLLOWS ─ a flaw ─► SEARCHES ─┬─► REPLACED ─ replica_clear ─► FOLLOWS
+ *                                   └─► STRANDED
+ *
  * Knows no broker and no clock. Owner: the committer if the assignment has the shard; else the
  * follower.
  */
@@ -39,12 +45,23 @@ struct replica_end {
     int64_t time_ms;
 };
 
+/** A partition's newest message. */
+struct replica_tip {
+    int64_t offset;
+    int64_t removal_ms; /**< when it was written, if it is a removal; else 0 */
+};
+
+#define REPLICA_LONG_AGO 1
+
+enum replica_phase { REPLICA_FOLLOWS, REPLICA_SEARCHES, REPLICA_REPLACED, REPLICA_STRANDED };
+
 struct replica {
     uint16_t operator_number;
     uint32_t shard;
 
     /* Stored with the changes that they describe. */
     uint32_t lineage;         /**< 0: the store has nothing of the partition */
+    int64_t first;            /**< the offset at which the lineage begins, or a lower one */
     int64_t last;             /**< the offset of the newest message in the store */
     uint64_t last_hash;       /**< the hash of that message */
     struct replica_end whole; /**< the store has all removals up to here */
@@ -54,7 +71,13 @@ struct replica {
     bool is_behind;     /**< it has not reached `aim` yet */
     bool is_confirmed;  /**< a matching message was read since it was loaded */
     bool is_changed;    /**< since it was saved */
-    const char *flaw;   /**< why it must be rebuilt; or NULL. Completes "the local copy ..." */
+    const char *flaw;   /**< why it cannot follow; or NULL. Completes "the local copy ..." */
+    bool is_cut;        /**< the partition has lost the lineage's first message */
+    enum replica_phase phase;
+    uint32_t wanted; /**< the lineage that it is to have; 0: not known */
+    uint32_t passed; /**< another one, which has begun in the partition */
+
+    struct replica_tip tip; /**< of a shard that the instance owns */
 };
 
 /** Load it by its operator and shard; reset all other fields. @return 0, MILL_ECORRUPT, MILL_EIO */
@@ -75,12 +98,23 @@ enum replica_verdict replica_apply(struct replica *r, const struct replica_messa
 /** All messages before this offset were applied. */
 void replica_reach(struct replica *r, int64_t offset, int64_t now_ms);
 
+/** Decide how a replica of notes goes on after a flaw. */
+void replica_judge_notes(struct replica *r);
+/** The same of a state, with or without a flaw, by what the shard's current notes say of it.
+ *  @return whether it must be read again from another offset */
+bool replica_judge(struct replica *r, uint32_t lineage, struct replica_tip tip);
+/** It stays as it is, since nothing in the partition can replace it. */
+void replica_strand(struct replica *r);
+/** Whether a whole partition may lack its newest message, because of compaction. */
+bool replica_may_lack(const struct replica *r, struct replica_tip tip, int64_t deletes_ms);
+
 /* Writing. */
 
 /** The message's key for a key of the store. @return borrowed from `into` */
 struct slice replica_key(const struct replica *r, enum store_family family, struct slice key,
                          struct buffer *into);
-/** Draw a lineage. @return the key of the first message, which changes nothing in the store */
+/** Draw a lineage. Notes replace those whose lineage is their seed.
+ *  @return the key of the first message, which changes nothing in the store */
 struct slice replica_found(struct replica *r, uint64_t seed, struct buffer *into);
-/** The brokers have taken a message of this instance's transaction. */
+/** The brokers have taken a message of this instance's transaction. It may show a flaw. */
 void replica_wrote(struct replica *r, const struct replica_message *m, int64_t now_ms);

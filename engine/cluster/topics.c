@@ -199,11 +199,11 @@ int topics_read_retention(const struct admin *a, const char *topic, int64_t *del
 
 /* --- offsets --- */
 
-static rd_kafka_resp_err_t ask_for_ends(const struct kafka_wait *w,
+static rd_kafka_resp_err_t ask_for_ends(const struct kafka_wait *w, int64_t which,
                                         rd_kafka_topic_partition_list_t *list)
 {
     for (int i = 0; i < list->cnt; i++) {
-        list->elems[i].offset = RD_KAFKA_OFFSET_END;
+        list->elems[i].offset = which;
         list->elems[i].err = 0;
     }
     rd_kafka_resp_err_t code =
@@ -215,14 +215,26 @@ static rd_kafka_resp_err_t ask_for_ends(const struct kafka_wait *w,
     return code;
 }
 
-int topics_find_ends(const struct admin *a, rd_kafka_topic_partition_list_t *list, struct error *e)
+static int find_ends(const struct admin *a, int64_t which, rd_kafka_topic_partition_list_t *list,
+                     struct error *e)
 {
     struct kafka_wait w = kafka_wait_begin(a->client, a->is_stopped, "find the ends of topics");
     rd_kafka_resp_err_t code = 0;
     do {
-        code = list->cnt > 0 ? ask_for_ends(&w, list) : 0;
+        code = list->cnt > 0 ? ask_for_ends(&w, which, list) : 0;
     } while (kafka_wait_again(&w, code));
     return kafka_wait_end(&w, code, e);
+}
+
+int topics_find_ends(const struct admin *a, rd_kafka_topic_partition_list_t *list, struct error *e)
+{
+    return find_ends(a, RD_KAFKA_OFFSET_END, list, e);
+}
+
+int topics_find_starts(const struct admin *a, rd_kafka_topic_partition_list_t *list,
+                       struct error *e)
+{
+    return find_ends(a, RD_KAFKA_OFFSET_BEGINNING, list, e);
 }
 
 int topics_read_offsets(const struct admin *a, rd_kafka_topic_partition_list_t *list,

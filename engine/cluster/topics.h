@@ -53,6 +53,9 @@ int topics_read_retention(const struct admin *a, const char *topic, int64_t *del
 
 /** Set each offset to its partition's end, as the client's isolation.level sees it. */
 int topics_find_ends(const struct admin *a, rd_kafka_topic_partition_list_t *list, struct error *e);
+/** Set each offset to the oldest one that its partition may have. */
+int topics_find_starts(const struct admin *a, rd_kafka_topic_partition_list_t *list,
+                       struct error *e);
 
 /** Set each offset to what the client's group has committed; negative if there is nothing. */
 int topics_read_offsets(const struct admin *a, rd_kafka_topic_partition_list_t *list,

@@ -34,7 +34,7 @@ def cluster_state_is_restored_rolled_forward_and_missed(place):
     job.run("b", WORDS + [f"{word} -" for word in WORDS[::2]])
     job.run("a").says_not("rebuilding")
     job.kafka.delete_topic(*job.topics("changelog"))
-    job.start("a").wait().exits(3).says("is ahead of the changelog", "its state is lost")
+    job.start("a").wait().exits(3).says("was deleted", "cluster refill").says_not("rebuilding")
     job.write(state_name="others")
     job.counts.clear()
     job.start("a", "--drop-state", "counts", "--adopt", "job.lua")
@@ -76,7 +76,7 @@ def cluster_state_is_rebuilt_when_removals_were_compacted_away(place):
 
 
 @test
-def cluster_state_of_an_earlier_life_is_rebuilt(place):
+def cluster_state_of_an_earlier_life_is_refused(place):
     job = Counting(place, broker.shared())
     job.run("a")
     for topic in [*job.topics(), job.name]:
@@ -85,7 +85,9 @@ def cluster_state_of_an_earlier_life_is_rebuilt(place):
     job.counts.clear()
     for _ in range(3):
         job.run("b", WORDS[:150])
-    job.run("a").says("differs from the changelog; rebuilding")
+    job.start("a").wait().exits(3).says("-shards was deleted").says_not("rebuilding")
+    job.start("a", "--fresh")
+    job.send().check()
 
 
 @test
@@ -228,7 +230,7 @@ def cluster_state_without_its_positions_reads_nothing_again(place):
     for topic in [*job.topics("shards"), *job.topics("changelog")]:
         job.kafka.delete_topic(topic)
     job.start("b")
-    job.ended("b").exits(3).says("-shards was deleted", "new id")
+    job.ended("b").exits(3).says("-shards was deleted", "cluster refill")
     job.check()
 
 

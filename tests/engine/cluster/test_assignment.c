@@ -17,7 +17,9 @@ static void the_epoch_moves_with_the_shards_that_it_changed(void **state)
 
     struct epoch_last last[SHARD_COUNT] = {0};
     assert_int_equal(
-        assignment_read_epochs(&(struct assignment){.shards = 1}, w->store, last, NULL), 0);
+        assignment_read_epochs(&(struct assignment){.shards = 1, .logs = w->assignment.logs},
+                               w->store, last, NULL),
+        0);
     assert_true(last[0].number == 0 && last[1].number == 0);
     assert_int_equal(assignment_read_epochs(&w->assignment, w->store, last, NULL), 0);
     assert_true(last[1].number == 90 && last[1].time_ms == 2000 && last[1].clock_ms == 2100);

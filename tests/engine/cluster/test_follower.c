@@ -14,26 +14,31 @@ static void send_changes(struct cluster_world *w)
     cluster_world_connect(w);
     assert_int_equal(assignment_begin(&w->assignment, 1, &w->error), 0);
     assert_int_equal(assignment_send(&w->assignment, batch, &w->error), 0);
+    w->assignment.logs->outdated = 1;
+    assert_int_equal(assignment_send_notes(&w->assignment, &(struct epoch_record){.number = 1},
+                                           batch, &w->error),
+                     0);
     assert_int_equal(kafka_producer_end(w->assignment.producer, &w->error), KAFKA_DONE);
 }
 
-static void store_ahead(struct cluster_world *w, struct replica *r)
+static void store_ahead(struct cluster_world *w, struct replica *r, uint32_t lineage)
 {
     OWNED_BATCH *batch = store_batch_create();
-    *r = (struct replica){.operator_number = 2, .lineage = 9, .last = 50, .is_changed = true};
+    *r = (struct replica){.operator_number = 2, .lineage = lineage, .last = 50, .is_changed = true};
     store_batch_put(batch, STORE_STATE, SLICE("\0\2\0\0stale"), SLICE("v"));
     replica_save(r, batch);
     assert_int_equal(store_write(w->store, batch, true, NULL), 0);
 }
 
-static void a_shard_that_is_ahead_is_rebuilt(void **state)
+/* @param other  is added to the changelog's lineage, for that of the store */
+static void follow_from_ahead(struct cluster_world *w, uint32_t other)
 {
-    struct cluster_world *w = *state;
+    struct replica *r = w->assignment.logs->items[1].replicas;
     struct group g;
     assert_int_equal(group_open(&g, &w->share, &w->error), 0);
     struct follower f;
     send_changes(w);
-    store_ahead(w, w->assignment.logs->items[1].replicas);
+    store_ahead(w, r, r->lineage + other);
     assert_int_equal(follower_open(&f, &w->share, w->store, g.admin, &w->error), 0);
     assert_int_equal(follower_start(&f, w->assignment.logs, 1, &w->error), 0);
     while (follower_behind(&f) > 0) {
@@ -41,6 +46,20 @@ static void a_shard_that_is_ahead_is_rebuilt(void **state)
     }
     follower_close(&f);
     group_close(&g);
+}
+
+static void a_shard_that_is_ahead_stays(void **state)
+{
+    struct cluster_world *w = *state;
+    follow_from_ahead(w, 0);
+    assert_true(store_has(w->store, SLICE("\0\2\0\0stale")));
+    assert_non_null(w->assignment.logs->items[1].replicas[0].flaw);
+}
+
+static void a_shard_of_another_lineage_is_rebuilt(void **state)
+{
+    struct cluster_world *w = *state;
+    follow_from_ahead(w, 7);
     assert_true(store_has(w->store, SLICE("\x80\2\0\0empty")));
     assert_false(store_has(w->store, SLICE("\0\2\0\0gone")));
     assert_false(store_has(w->store, SLICE("\0\2\0\0stale")));
@@ -50,7 +69,8 @@ static void a_shard_that_is_ahead_is_rebuilt(void **state)
 TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
-        CLUSTER_TEST(a_shard_that_is_ahead_is_rebuilt),
+        CLUSTER_TEST(a_shard_that_is_ahead_stays),
+        CLUSTER_TEST(a_shard_of_another_lineage_is_rebuilt),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

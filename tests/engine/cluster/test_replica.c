@@ -74,8 +74,7 @@ static void expect_verdict(struct slice key, enum replica_verdict verdict)
 static void foreign_messages_are_not_applied(void **state)
 {
     (void)state;
-    const struct slice foreign[] = {
-        {NULL, 0}, SLICE("LINE"), SLICE("ELSE\0"), SLICE("ELSE\1\0\0k")};
+    const struct slice foreign[] = {{NULL, 0}, SLICE("LINE"), SLICE("ELSE\1\0\0k")};
     const struct slice unreadable[] = {SLICE("LINE\4\0\0k"), SLICE("LINE\1\0"),
                                        SLICE("LINE\0\0\0k"), SLICE("LINE\3\0\0k"),
                                        SLICE("LINE\1\1\0k")};
@@ -110,6 +109,35 @@ static void one_that_is_half_cleared_is_not_trusted(void **state)
     store_close(s);
 }
 
+static void it_is_replaced_only_when_the_listed_lineage_is_found(void **state)
+{
+    (void)state;
+    struct replica r = aimed(5, 1000);
+    assert_true(replica_judge(&r, bytes_get_u32("NEXT"), (struct replica_tip){3, 0}));
+    apply(&r, 0, SLICE("HALF\0"), SLICE(""));
+    struct replica in_vain = r;
+    replica_reach(&in_vain, 5, 1000);
+    assert_int_equal(in_vain.phase, REPLICA_STRANDED);
+    apply(&r, 2, SLICE("NEXT\0"), SLICE(""));
+    assert_int_equal(r.phase, REPLICA_REPLACED);
+}
+
+static void an_old_one_that_has_the_tip_goes_on(void **state)
+{
+    (void)state;
+    struct replica r = aimed(20, 9000);
+    assert_true(replica_judge(&r, r.lineage, (struct replica_tip){10, 0}));
+    assert_true(r.flaw == NULL && r.phase == REPLICA_FOLLOWS);
+}
+
+static void an_offset_that_is_used_again_is_a_flaw(void **state)
+{
+    (void)state;
+    struct replica r = aimed(12, 1000);
+    replica_wrote(&r, &(struct replica_message){10, KEY, SLICE("w")}, 1000);
+    assert_non_null(r.flaw);
+}
+
 TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
@@ -118,6 +146,9 @@ TEST_SUITE()
         cmocka_unit_test(another_history_is_a_flaw),
         cmocka_unit_test(foreign_messages_are_not_applied),
         cmocka_unit_test(an_empty_one_takes_nothing_before_the_first_message),
+        cmocka_unit_test(it_is_replaced_only_when_the_listed_lineage_is_found),
+        cmocka_unit_test(an_old_one_that_has_the_tip_goes_on),
+        cmocka_unit_test(an_offset_that_is_used_again_is_a_flaw),
         cmocka_unit_test(one_that_is_half_cleared_is_not_trusted),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,60 @@
+/*
+ * What a shard's notes say of its changelogs. All numbers are big endian.
+ *
+ *     "changelogs"   the *roster*: for each changelog its topic as a string, and its lineage u32
+ *     "tips"         the epoch u64 that wrote it; for each state's changelog its lineage u32 and
+ *                    its struct replica_tip, 2 i64
+ *     "epoch"        of the shard's last change: number, time and clock, each a u64
+ *     "adopting"     only while `tidemill cluster adopt` fills the changelogs
+ *
+ * So an instance can tell a new state from one whose topic was deleted or cut, and a current copy
+ * from an old one. Earlier versions write no tips; then the two epochs differ.
+ *
+ * Owner: the owner of the changelogs.
+ */
+#pragma once
+
+#include "cluster/changelogs.h"
+#include "epoch/epoch.h"
+
+#define ROSTER_ADOPTING_NOTE "adopting"
+
+struct roster {
+    bool exists;
+    bool has_tips; /**< they are those of the last change; else they may be too low */
+    struct epoch_last epoch;
+    struct roster_entry {
+        uint32_t lineage; /**< 0: the changelog is not listed */
+        struct replica_tip tip;
+    } entries[LIMIT_STAGES_MAX + 2]; /**< by changelog; one more for those that the script lacks */
+};
+
+/** @return 0, MILL_ECORRUPT, MILL_EIO */
+int roster_read(const struct changelogs *all, struct store *s, uint32_t shard, struct roster *r,
+                struct error *e);
+
+/* These two need a replica that has caught up, or has failed to. */
+
+/** Why a changelog's partition lacks committed changes. Completes "the topic ...". NULL: it is
+ * whole
+ */
+const char *roster_find_damage(const struct roster *r, const struct changelogs *all, uint32_t log,
+                               uint32_t shard);
+/** Whether the store is proven to have all committed changes of that partition. */
+bool roster_is_current(const struct roster *r, const struct changelogs *all, uint32_t log,
+                       uint32_t shard);
+
+/** Before the first epoch of an assignment: compare a shard's roster with its replicas.
+ *  @return 0; MILL_EREFUSED: a changelog is damaged, or is left from a state that was dropped */
+int roster_check(struct changelogs *all, struct store *s, uint32_t shard, struct error *e);
+
+/** Each of the shard's replicas must have a lineage. */
+void roster_put(const struct changelogs *all, uint32_t shard, struct store_batch *batch);
+/** Give one changelog the lineage and the tip of its replica, and leave all other entries.
+ *  @return 0, MILL_EIO */
+int roster_put_refilled(const struct changelog *log, struct store *s, uint32_t shard,
+                        struct store_batch *batch, struct error *e);
+void roster_put_epoch(struct changelogs *all, uint32_t shard, const struct epoch_last *epoch,
+                      struct store_batch *batch);
+/** After that, and when the brokers have taken all changes of states. */
+void roster_put_tips(const struct changelogs *all, uint32_t shard, struct store_batch *batch);
