@@ -1,6 +1,7 @@
 /*
  * An instance's part in keeping the whole cluster on one script (cluster/vote.h). It loads the
- * scripts of other instances, proposes its own, votes, and holds epochs back.
+ * scripts of other instances, proposes its own, votes, holds epochs back, and withdraws a script
+ * that fails.
  *
  * docs/internals/agreement.md says why no two scripts run at once. @thread the coordinator, which
  * never waits for a broker here
@@ -16,12 +17,12 @@ struct agreement_calls {
     struct source_wakeup wakeup; /**< call agreement_poll. `load` gets the same context */
     /** Load a script and offer it. It is borrowed until agreement_loaded.
      *  @param is_current  the cluster has accepted it already */
-    void (*load)(void *context, const struct source_text *script, bool is_current);
+    void (*load)(void *context, const struct vote_script *script, bool is_current);
 };
 
 /** A script that is ready to take over in this instance. */
 struct offer {
-    const struct source_text *script;
+    struct job *job; /**< compared by an agreement_basis */
     bool is_foreign; /**< it came from another instance, through `load` */
     /** Called once. @param e  the refusal; or NULL: let it take over, then call agreement_swapped
      */
@@ -29,10 +30,22 @@ struct offer {
     void *context;
 };
 
-/** agreement_close is needed in any case. @return as kafka_client_open */
+/** Waits to hear what becomes of a script that the cluster has accepted. */
+struct verdict {
+    uint64_t round;
+    uint64_t epoch; /**< is passed on */
+    void (*says)(void *context, const char *text);
+    /** Called once. @param e  it is withdrawn, or the instance ends; or NULL: it runs */
+    void (*ended)(void *context, uint64_t epoch, const struct error *e);
+    void *context;
+};
+
+/** agreement_leave and agreement_close are needed in any case. @return as kafka_client_open */
 int agreement_open(struct agreement **result, const struct share *share,
                    struct agreement_calls calls, struct error *e);
-/** Refuses a pending offer. @param a  may be NULL */
+/** Refuses a pending offer, and stops reading. @param a  may be NULL */
+void agreement_leave(struct agreement *a);
+/** Call it when no job uses a catalog. @param a  may be NULL */
 void agreement_close(struct agreement *a);
 
 /** Read the control topic, and act on it. @return 0, or why the instance cannot continue */
@@ -40,6 +53,10 @@ int agreement_poll(struct agreement *a, struct error *e);
 /** @return NULL until it has read the control topic as it was when the assignment began, or
  *  at the start */
 const struct vote *agreement_vote(struct agreement *a);
+/** The cluster's script, as far as the instance has read. */
+const struct vote_script *agreement_current(const struct agreement *a);
+/** What to compare a script with. @param round  that has brought it; 0: it is a new one */
+struct job_basis agreement_basis(const struct agreement *a, uint64_t round);
 
 /** The instance has opened its job.
  *  @param imposes  make its script the cluster's, without a vote. @return 0, MILL_ELIMIT */
@@ -53,6 +70,16 @@ void agreement_offer(struct agreement *a, struct offer offer);
 void agreement_loaded(struct agreement *a, const struct error *e);
 /** @param e  why the accepted script failed before its first commit; or NULL: it committed */
 void agreement_swapped(struct agreement *a, const struct error *e);
+/** Only one verdict may be pending; an earlier one is given at once. */
+void agreement_await(struct agreement *a, struct verdict verdict);
+
+/** A job can run no more epochs. @param fault  in and out: may get why it cannot be withdrawn
+ *  @return whether the instance waits for another script, instead of ending */
+bool agreement_withdraw(struct agreement *a, const struct job *job, struct error *fault);
+/** Why the script that ran before this round's was withdrawn; or NULL: it was not. */
+const char *agreement_withdrawal(const struct agreement *a, uint64_t round);
+/** Whether a script that fails now would not end the instance. */
+bool agreement_can_go_back(const struct agreement *a);
 
 /** No epoch runs, and the instance has an assignment.
  *  @return 1: an epoch may begin; 0: wait for the wakeup; or why the script cannot continue */

@@ -2,33 +2,58 @@
 
 #include "client/kafka_producer.h"
 #include "cluster/changelogs.h"
+#include "cluster/exchange/stage_address.h"
+#include "cluster/exchange/watermark_exchange.h"
 #include "cluster/topics.h"
+#include "start/catalog/catalog.h"
 
-/* --- names --- */
+/* --- records on their way --- */
 
-static int check_name(const struct identity *now, const struct identity_set *stored,
-                      struct error *e)
+static bool has_address(const struct job *job, const char *address)
 {
-    const struct identity *before = identity_numbered(stored, now->category, now->number);
-    bool has_notes = now->category == IDENTITY_SOURCE || now->category == IDENTITY_EVENT;
-    if (!has_notes || before == NULL || strcmp(before->identity, now->identity) == 0) {
-        return 0;
+    bool has = false;
+    for (uint32_t i = 0; i < job->graph->stage_count && !has; i++) {
+        OWNED char *own = stage_address_of(job->graph, &job->identities, i);
+        has = strcmp(own, address) == 0;
     }
-    return error_set(e, MILL_EREFUSED,
-                     "%s: in a cluster, \"%s\" cannot become \"%s\", since it would forget its "
-                     "progress; keep its name",
-                     now->line, before->identity, now->identity);
+    return has;
 }
 
-int script_check_names(const struct job *job, struct error *e)
+/* By operator: whether it is, or follows, a stage whose records `before` cannot take.
+ * @owns the caller */
+static bool *find_cut_off(const struct job *job, const struct job *before)
 {
-    struct changelogs *logs = NULL;
-    int rc = changelogs_create(job, &logs, e);
-    changelogs_destroy(logs);
-    for (uint32_t i = 0; i < job->identities.count && rc == 0; i++) {
-        rc = check_name(&job->identities.items[i], &job->changes.before, e);
+    const struct graph *g = job->graph;
+    bool *is_cut_off = memory_zero(g->operator_count + 1, sizeof *is_cut_off);
+    for (uint32_t i = 0; i < g->stage_count; i++) {
+        OWNED char *address = stage_address_of(g, &job->identities, i);
+        is_cut_off[g->stages[i].operator_id] =
+            stage_is_exchanged(&g->stages[i]) && !has_address(before, address);
     }
-    return rc;
+    for (uint32_t id = 1; id <= g->operator_count; id++) { /* each comes after its inputs */
+        for (uint32_t i = 0; i < g->operators[id].input_count; i++) {
+            is_cut_off[id] = is_cut_off[id] || is_cut_off[g->operators[id].inputs[i]];
+        }
+    }
+    return is_cut_off;
+}
+
+bool script_check_can_halt(const struct job *job, const struct job *before)
+{
+    const struct graph *g = job->graph;
+    OWNED bool *is_cut_off = find_cut_off(job, before);
+    for (uint32_t k = 0; k < job->identities.count; k++) {
+        const struct identity *i = &job->identities.items[k];
+        const struct identity *old = catalog_find(&before->identities, i);
+        if (!i->is_present || old == NULL || !old->is_present) {
+            continue;
+        }
+        if ((i->category == IDENTITY_STATE && is_cut_off[i->operator_id]) ||
+            (i->category == IDENTITY_OUTPUT && is_cut_off[g->outputs[i->index].operator_id])) {
+            return false;
+        }
+    }
+    return true;
 }
 
 /* --- topics --- */
@@ -78,7 +103,9 @@ static int check_changelogs(const struct job *job, struct error *e)
     int rc = admin_open(&admin, job->options.share, e);
     rc = rc == 0 ? changelogs_create(job, &logs, e) : rc;
     for (uint32_t i = 1; rc == 0 && i < logs->count; i++) {
-        if (identity_find(&job->identities, IDENTITY_STATE, logs->items[i].stage)->is_new) {
+        const struct identity *state =
+            identity_find(&job->identities, IDENTITY_STATE, logs->items[i].stage);
+        if (state->is_new && catalog_entry_of(job->options.basis.catalog, state) == NULL) {
             rc = check_unused(&admin, logs->items[i].topic, e);
         }
     }

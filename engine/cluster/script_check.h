@@ -1,6 +1,6 @@
 /*
  * Checks a new script before a cluster votes on it. A job that runs alone finds such mistakes in
- * the script's first epoch, and rolls back. A cluster cannot roll back by then.
+ * the script's first epoch, and rolls back. In a cluster, others may have committed by then.
  *
  * Both functions take a job that has a share, and that was compared with the store.
  */
@@ -8,9 +8,9 @@
 
 #include "start/job.h"
 
-/** The brokers know sources, event times and states by name, so the names must not change.
- *  @return 0, MILL_EREFUSED, or an error of the store. @thread the coordinator */
-int script_check_names(const struct job *job, struct error *e);
+/** Whether the script `before` can take over from the job without a drain: it has a stage for every
+ *  record that is on its way to one of its states or outputs. @thread the coordinator */
+bool script_check_can_halt(const struct job *job, const struct job *before);
 
 /** The topics of its outputs must exist, and the changelogs of its new states must not. Blocks.
  *  @return 0, MILL_EREFUSED, or as kafka_producer_topic. @thread any, while the store is open */

@@ -5,6 +5,10 @@
  *     PROPOSE ─► LOADED for all shards ─► DRAINED for all shards ─► the script is the cluster's
  *        └──────────────┴─── one REFUSE ──────────┴───────────────► the previous script stays
  *
+ * Until all shards have SETTLED on a script, one instance can bring the previous one back:
+ *
+ *     WITHDRAW ─► [HALT] ─► DRAINED for all shards ─► the previous script is the cluster's
+ *
  * Votes count by shard, so instances may come and go meanwhile. A message that is late, or that
  * comes twice, changes nothing.
  *
@@ -12,8 +16,10 @@
  */
 #pragma once
 
-#include "flow/share.h"
-#include "script/source_text.h"
+#include "start/catalog/catalog.h"
+
+/** The body of LOADED. Versions that know no catalogs send none. */
+#define VOTE_KNOWS_CATALOGS "c"
 
 enum vote_kind {
     VOTE_IMPOSE = 1, /**< sets the script without a vote, as for a new cluster */
@@ -21,30 +27,52 @@ enum vote_kind {
     VOTE_LOADED,
     VOTE_DRAINED,
     VOTE_REFUSE,
+    VOTE_HALT, /**< a withdrawn script cannot drain: shards only stop before they send DRAINED */
+    /* These are about the current script, and have its round. */
+    VOTE_WITHDRAW,
+    VOTE_STARTED,
+    VOTE_SETTLED,
+    VOTE_MIGRATED, /**< its body is a u8: which of the script's states */
 };
 
 struct vote_message {
     enum vote_kind kind;
     uint64_t round;    /**< the newest one that the sender knew */
-    uint32_t shards;   /**< of LOADED and DRAINED */
-    struct slice body; /**< a script (source_text_encode), or the reason of REFUSE */
+    uint32_t shards;   /**< that it votes for */
+    struct slice body; /**< a script (source_text_encode), or a reason */
+};
+
+/** The shards that have sent each of these votes. */
+struct vote_progress {
+    uint32_t started;
+    uint32_t settled;
+    uint32_t migrated[LIMIT_STAGES_MAX];
 };
 
 struct vote_script {
     uint64_t round; /**< in which it was proposed; 0: there is no script */
     uint64_t hash;
     struct source_text text;
+    struct catalog *catalog; /**< NULL: an earlier version of tidemill has sent it */
+    uint64_t previous;       /**< the round of the script to go back to; 0: there is none */
+    uint64_t withdraws;      /**< it came back in place of this round's script; or 0 */
+    char *fault;             /**< why it was withdrawn; or NULL */
+    bool has_run;
+    struct vote_progress progress;
 };
 
 /** All zero at first. */
 struct vote {
-    uint64_t round; /**< each IMPOSE and PROPOSE begins one */
+    uint64_t round; /**< each IMPOSE, PROPOSE and WITHDRAW begins one */
     struct vote_script current;
     struct vote_script proposed;
+    struct vote_script *others; /**< by round, from 1 on; all zero in the places of these two */
+    uint32_t capacity;
     uint32_t loaded; /**< shards */
     uint32_t drained;
-    char *reason;     /**< of the last refusal; or NULL */
-    uint64_t *hashes; /**< of each round's script */
+    bool is_halted;
+    bool is_mixed; /**< a version that knows no catalogs takes part in the round */
+    char *reason;  /**< of the last refusal; or NULL */
 };
 
 void vote_deinit(struct vote *v);
@@ -53,11 +81,32 @@ void vote_deinit(struct vote *v);
 uint64_t vote_hash(const struct source_text *s);
 /** @return 0, MILL_ELIMIT */
 int vote_encode(const struct vote_message *m, struct buffer *into);
+/** IMPOSE or PROPOSE. @param current  the current script's catalog, if it came without; or NULL
+ *  @return 0, MILL_ELIMIT */
+int vote_encode_script(enum vote_kind kind, uint64_t round, const struct catalog *c,
+                       const struct catalog *current, struct buffer *into, struct error *e);
+/** The first message of a new cluster. @param job  was compared. @return 0, MILL_ELIMIT */
+int vote_encode_first(const struct job *job, struct buffer *into, struct error *e);
 /** @return false: it is not such a message, and changes nothing */
 bool vote_apply(struct vote *v, struct slice message);
 
 /** Whether a script came before the current one, even if it was refused. */
 bool vote_has_passed(const struct vote *v, uint64_t hash);
+/** @param round  1 to v->round. @return borrowed until the next message; what it points to, until
+ *  vote_deinit */
+const struct vote_script *vote_script_of(const struct vote *v, uint64_t round);
+/** Whether WITHDRAW would begin a round. @param e  out: why not, if the script is on probation */
+bool vote_can_withdraw(const struct vote *v, struct error *e);
+
+static inline bool vote_is_on_probation(const struct vote_script *s)
+{
+    return s->previous != 0 && s->progress.settled != SHARDS_ALL;
+}
+
+static inline bool vote_is_withdrawing(const struct vote *v)
+{
+    return v->proposed.withdraws != 0;
+}
 
 static inline bool vote_is_open(const struct vote *v)
 {

@@ -3,9 +3,9 @@
 #include <inttypes.h>
 
 #include "base/log.h"
-#include "cluster/script_check.h"
 #include "reload/candidate.h"
 #include "reload/reload.h"
+#include "reload/withdrawal.h"
 
 /* --- reloads that no client has asked for --- */
 
@@ -30,19 +30,30 @@ static void report(const struct runner *r, uint64_t epoch, const struct error *e
 static void on_foreign_ended(void *context, uint64_t epoch, const struct error *e)
 {
     struct runner *r = context;
-    if (!runner_is_ending(r)) {
-        report(r, epoch, e, LOG_INFO);
-        agreement_loaded(r->agreement, e);
+    if (runner_is_ending(r)) {
+        return;
     }
+    const char *fault =
+        e != NULL ? NULL : agreement_withdrawal(r->agreement, r->now->job.options.basis.round);
+    bool only_drains = agreement_current(r->agreement)->fault != NULL;
+    if (fault != NULL && !only_drains) {
+        withdrawal_report_of_cluster(r, fault, epoch);
+    } else if (!only_drains) {
+        report(r, epoch, e, LOG_INFO);
+    }
+    agreement_loaded(r->agreement, e);
 }
 
-static void load_foreign(void *context, const struct source_text *script, bool is_current)
+static void load_foreign(void *context, const struct vote_script *s, bool is_current)
 {
     struct runner *r = context;
-    log_info("%s: loading the script of another instance", r->now->job.options.share->label);
-    reload_begin_given(r,
-                       (struct reload_given){script, .is_foreign = true, .skips_trial = is_current},
-                       &(struct reload_watcher){r, say, NULL, on_foreign_ended});
+    const char *which = s->fault != NULL    ? "withdrawn script, to finish the records on their way"
+                        : s->withdraws != 0 ? "previous script"
+                                            : "script of another instance";
+    log_info("%s: loading the %s", r->now->job.options.share->label, which);
+    struct reload_given given = {&s->text, .round = s->round, .withdraws = s->withdraws,
+                                 .is_foreign = true, .skips_trial = is_current};
+    reload_begin_given(r, given, &(struct reload_watcher){r, say, NULL, on_foreign_ended});
 }
 
 static void on_own_ended(void *context, uint64_t epoch, const struct error *e)
@@ -61,8 +72,9 @@ static int open_job(struct runner *r, const struct job_options *o, bool imposes,
     struct driver_callbacks callbacks = runner_callbacks(r);
     struct job_options options = *o;
     options.is_agreed = !imposes;
+    options.basis =
+        agreement_basis(r->agreement, imposes ? 0 : agreement_current(r->agreement)->round);
     int rc = script_run_open(r->now, &r->data, &options, &callbacks, e);
-    rc = rc == 0 ? script_check_names(&r->now->job, e) : rc;
     return rc == 0 ? agreement_begin(r->agreement, &r->now->job, imposes, e) : rc;
 }
 
@@ -127,9 +139,16 @@ static int open_by_vote(struct runner *r, const struct job_options *o, struct er
     if (!vote_has_passed(b, hash)) {
         return open_and_reload(r, o, &b->current.text, e);
     }
-    log_warn("%s has a newer script than %s, and this instance runs that one; `tidemill reload` "
-             "brings all instances back to the file",
-             o->share->label, o->source->path);
+    if (b->current.withdraws != 0 && vote_script_of(b, b->current.withdraws)->hash == hash) {
+        log_warn("%s has withdrawn %s, so this instance runs the previous script; `tidemill "
+                 "reload` runs the file all the same",
+                 o->share->label, o->source->path);
+    } else {
+        log_warn(
+            "%s has a newer script than %s, and this instance runs that one; `tidemill reload` "
+            "brings all instances back to the file",
+            o->share->label, o->source->path);
+    }
     return open_foreign(r, o, &b->current.text, e);
 }
 

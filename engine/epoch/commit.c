@@ -110,7 +110,7 @@ int commit_begin(struct commit *c, const struct epoch *epoch, struct error *e)
     c->of = commit_describe(c, epoch);
     c->of.skips = c->skips.now.items;
     c->of.skip_count = c->skips.now.count;
-    c->of.is_trial = c->ratio.on_probation || c->job->changes.has_graph;
+    c->of.is_trial = c->ratio.on_probation || (c->job->changes.has_graph && c->exchange == NULL);
     c->of.is_retry = c->retry.is_on;
     c->retry.is_posted = false;
     c->of.outlets = c->outlets;
@@ -477,7 +477,7 @@ int commit_done(struct commit *c, struct error *e)
         publish(c);
     }
     c->result = COMMIT_NOT_DONE; /* of the next epoch */
-    if (c->retry.is_on) {
+    if (c->retry.is_on || c->ratio.is_waived) {
         return 0;
     }
     int rc = error_ratio_check(&c->record, c->totals.errors, c->job->graph->options.max_error_ratio,

@@ -83,6 +83,7 @@ int driver_reassign(struct driver *d, struct error *e)
     d->rerun = (struct rerun){0};
     driver_hold_sources(d);
     skips_clear(&d->commit.skips); /* they belong to an epoch that will not run again */
+    memset(d->stages.migrations, 0, sizeof d->stages.migrations); /* other shards may be behind */
     d->stages.exchange = d->commit.exchange;
     int rc = d->commit.exchange->ops->reassign(d->commit.exchange, e);
     for (uint32_t i = 0; i < d->job->graph->source_count && rc == 0; i++) {

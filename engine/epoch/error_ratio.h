@@ -21,7 +21,8 @@ struct error_ratio {
     uint64_t records; /**< in the window that ends with the newest committed epoch */
     uint64_t errors;
     bool on_probation;
-    double before;         /**< the previous script's ratio */
+    bool is_waived; /**< max_error_ratio does not apply: a withdrawn script finishes its records */
+    double before;  /**< the previous script's ratio */
     double before_records; /**< how many records that ratio is based on */
 };
 

@@ -128,8 +128,11 @@ static bool has_old_states(struct stages *s, const struct stage_task *t)
     const struct graph *g = s->job->graph;
     uint16_t version = g->stages[t->stage].version;
     struct migration_progress p =
-        migration_read_progress(t->store, t->operator_number, version, s->job->script_hash);
-    if (p.is_over && *migration == MIGRATION_ON && !s->job->options.capture) {
+        migration_read_shards(t->store, t->operator_number, version, s->job->script_hash,
+                              SHARDS_ALL & ~t->ignored_shards);
+    /* A cluster reports its success when all shards have voted. */
+    bool is_quiet = s->job->options.capture || (s->exchange != NULL && p.failed == 0);
+    if (p.is_over && *migration == MIGRATION_ON && !is_quiet) {
         report_end(&g->operators[g->stages[t->stage].operator_id], version, p.failed);
     }
     *migration = p.is_over ? MIGRATION_OVER : MIGRATION_ON;
@@ -201,6 +204,9 @@ static struct stage_task task_of_shard(const struct stages *s, const struct stag
 {
     struct stage_task t = *common;
     t.shard = shard;
+    if (s->exchange == NULL && shards_have(s->job->options.basis.stale_shards, shard)) {
+        t.operator_number = s->job->identities.next_number; /* so a trial finds no state */
+    }
     t.clock_ms += s->clock->shards[shard].ahead_ms;
     t.clock_offset_ms -= s->clock->shards[shard].ahead_ms;
     set_times(s, &t);

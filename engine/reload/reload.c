@@ -50,6 +50,7 @@ struct reload {
     bool keeps_recent; /* the next script can be tried on the same records */
     bool is_check;
     bool is_accepted;              /* by the cluster: the previous script cannot go on */
+    uint64_t round;                /* in which it was accepted */
     bool is_tested;                /* its own tests run first */
     int (*step)(struct reload *x); /* what the other thread does */
     struct error error;
@@ -121,7 +122,14 @@ static void finish(struct reload *x, const struct error *e)
     if (!has_more(x)) { /* before an ExecReload ends */
         service_reloaded();
     }
-    x->watcher.ended(x->watcher.context, has_taken_over ? r->now->driver.last.number : 0, e);
+    const struct reload_watcher *w = &x->watcher;
+    uint64_t epoch = r->now->driver.last.number;
+    if (x->is_accepted && x->given.script == NULL && !runner_is_ending(r)) {
+        agreement_await(r->agreement,
+                        (struct verdict){x->round, epoch, w->says, w->ended, w->context});
+    } else {
+        w->ended(w->context, has_taken_over ? epoch : 0, e);
+    }
     r->reloads = x->next;
     x->next = NULL;
     if (r->reloads != NULL) {
@@ -385,8 +393,11 @@ static void handover(struct reload *x)
 {
     struct script_run *run = x->run;
     x->run = NULL;
-    if (x->back == NULL && x->runner->cluster == NULL) {
+    if (x->back == NULL && !x->given.is_foreign) {
         x->fallback = fallback_create(&x->runner->now->job, &run->job);
+    }
+    if (x->fallback != NULL) {
+        x->fallback->round = x->round;
     }
     if (runner_handover(x->runner, run, on_handed_over, x, &x->error) != 0) {
         x->run = run;
@@ -399,6 +410,7 @@ static void on_decided(void *context, const struct error *e)
     struct reload *x = context;
     x->is_accepted = e == NULL;
     if (x->is_accepted) {
+        x->round = x->run->job.options.basis.round;
         handover(x);
     } else {
         end(x, e);
@@ -420,13 +432,10 @@ static void on_prepared(void *context)
         handover(x);
         return;
     }
-    if (!x->given.is_foreign) {
-        x->watcher.says(x->watcher.context,
-                        "a cluster does not go back by itself if the script fails later, because "
-                        "its instances must agree; use `tidemill undo`");
+    if (!x->given.skips_trial) {
+        x->watcher.says(x->watcher.context, "waiting for all instances to agree");
     }
-    x->watcher.says(x->watcher.context, "waiting for all instances to agree");
-    agreement_offer(a, (struct offer){x->options.source, x->given.is_foreign, on_decided, x});
+    agreement_offer(a, (struct offer){&x->run->job, x->given.is_foreign, on_decided, x});
 }
 
 static int wait_a_little(struct reload *x)
@@ -466,7 +475,7 @@ static int check_cluster(struct reload *x)
         x->watcher.says(x->watcher.context,
                         "the option cluster changes only when an instance starts with this script");
     }
-    return script_check_names(&x->run->job, &x->error);
+    return 0;
 }
 
 /* Compare the script with what the job has committed, which must be something. The store is closed
@@ -477,10 +486,16 @@ static void on_comparable(void *context)
     if (!goes_on(x)) {
         return;
     }
+    const struct runner *r = x->runner;
+    if (r->agreement != NULL) {
+        x->options.basis = x->run->job.options.basis =
+            agreement_basis(r->agreement, x->given.round);
+    }
+    bool needs_store = !x->given.skips_trial || x->options.basis.catalog == NULL;
+    bool is_early = r->now->job.changes.has_graph && needs_store;
     bool asks_in_vain = !handover_is_on_probation(&x->runner->handover) &&
                         stages_wait_for_server(&x->runner->now->driver.stages);
-    if (x->runner->now->job.changes.has_graph &&
-        (asks_in_vain || publishing_cannot_connect(&x->runner->publishing))) {
+    if (is_early && (asks_in_vain || publishing_cannot_connect(&x->runner->publishing))) {
         error_set(&x->error, MILL_EREFUSED,
                   "the running script has not started, because %s is down; stop the job, and "
                   "start it again",
@@ -488,9 +503,7 @@ static void on_comparable(void *context)
         end(x, &x->error);
         return;
     }
-    const struct runner *r = x->runner;
-    if ((r->now->job.changes.has_graph && !agreement_is_waiting(r->agreement)) ||
-        r->data.store == NULL) {
+    if ((is_early && !agreement_is_waiting(r->agreement)) || r->data.store == NULL) {
         run_in_background(x, wait_a_little, on_comparable);
         return;
     }
@@ -522,12 +535,21 @@ static void on_loaded(void *context)
 
 /* --- beginning --- */
 
+/* The instance that has proposed a withdrawn script gets its path and its --option back. */
+static const struct source_text *find_own(const struct reload *x)
+{
+    const struct fallback *f = x->given.withdraws == 0 ? NULL : x->runner->fallbacks;
+    while (f != NULL && f->round != x->given.withdraws) {
+        f = f->earlier;
+    }
+    return f != NULL ? &f->script : x->options.source;
+}
+
 /* What the function that loads takes: the request, and the script that it is about. */
 static int push_arguments(struct reload *x, struct error *e)
 {
     if (x->given.script != NULL) {
-        candidate_push_given(&x->candidate, x->options.source, x->given.script,
-                             x->given.is_foreign);
+        candidate_push_given(&x->candidate, find_own(x), x->given.script, x->given.is_foreign);
         return 0;
     }
     lua_State *L = x->candidate.lua.L;
@@ -587,7 +609,7 @@ static void begin(struct reload *x)
     x->options = r->now->job.options;
     x->options.is_agreed = x->given.is_foreign;
     x->options.shuns_withdrawn = is_true(cell_find(buffer_slice(&x->request), "saved"));
-    x->options.goes_back = x->back != NULL;
+    x->options.goes_back = x->back != NULL || x->given.withdraws != 0;
     x->options.withdrawn_since = x->back != NULL ? x->back->since : 0;
     if (x->back != NULL && !ending_has_fault(&r->ending)) {
         error_set(&e, MILL_EREFUSED, "another script has taken over");

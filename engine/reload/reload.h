@@ -53,6 +53,8 @@ void reload_begin_fallback(struct runner *r, const struct fallback *f,
 struct reload_given {
     const struct source_text *script;  /**< borrowed until the reload has ended */
     const struct overrides *overrides; /**< borrowed while the script runs; or NULL */
+    uint64_t round;                    /**< of a foreign one */
+    uint64_t withdraws;                /**< as in struct vote_script */
     bool is_foreign;                   /**< another instance has proposed it */
     bool skips_trial;                  /**< the cluster runs it already */
 };

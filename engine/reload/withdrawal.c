@@ -78,13 +78,40 @@ static void describe(const struct script_run *s, struct error *e)
     const struct error *fault = &s->driver.fault;
     const char *advice = strstr(fault->message, ". ");
     size_t size = advice == NULL ? strlen(fault->message) : (size_t)(advice - fault->message);
-    error_set(e, fault->code, "%s is withdrawn: %.*s", s->job.options.source->path, (int)size,
-              fault->message);
+    error_set(e, fault->code, "%.*s", (int)size, fault->message);
     rejects_add_main(&s->driver.commit.rejects, e);
+}
+
+/* A fault keeps its own advice, unless the cluster has something to add. */
+static bool begin_in_cluster(struct runner *r)
+{
+    struct error fault;
+    describe(r->now, &fault);
+    bool goes_on = agreement_withdraw(r->agreement, &r->now->job, &fault);
+    if (!goes_on && vote_is_on_probation(agreement_current(r->agreement))) {
+        r->now->driver.fault = fault;
+    }
+    return goes_on;
+}
+
+void withdrawal_report_of_cluster(struct runner *r, const char *fault, uint64_t epoch)
+{
+    struct trouble_notes *notes = &r->notes;
+    error_set(&notes->withdrawal, MILL_EFAILED,
+              "the previous script runs again from batch %" PRIu64
+              " on. What the withdrawn one has committed stays",
+              epoch);
+    log_warn("%s", notes->withdrawal.message);
+    error_prefix(&notes->withdrawal, "the script is withdrawn: %.*s\n", REASON_BYTES_MAX, fault);
+    notes->withdrawn_reloads++;
+    notes->withdrawn_us = clock_elapsed_us();
 }
 
 bool withdrawal_begin(struct runner *r)
 {
+    if (r->agreement != NULL) {
+        return begin_in_cluster(r);
+    }
     if (r->withdrawing != NULL) {
         return true;
     }
@@ -94,6 +121,7 @@ bool withdrawal_begin(struct runner *r)
     }
     r->notes.withdrawn_us = 0;
     describe(r->now, &r->notes.withdrawal);
+    error_prefix(&r->notes.withdrawal, "%s is withdrawn: ", r->now->job.options.source->path);
     log_error("%s", r->notes.withdrawal.message);
     reload_begin_fallback(r, f, &(struct reload_watcher){r, say, NULL, on_ended});
     return true;

@@ -13,6 +13,7 @@ struct fallback {
     struct source_text script; /**< with its values, and its path as it was given */
     struct buffer request;     /**< for a reload: what has to be decided about the states */
     uint64_t since;            /**< the first epoch of the script that has replaced it */
+    uint64_t round;            /**< in a cluster, the one that has brought that script */
     int64_t until_us;
 };
 

@@ -57,7 +57,8 @@ static void fail(void *context, const struct error *e)
 
 static bool may_withdraw(const struct runner *r)
 {
-    return r->options.withdraw != NULL && (r->fallbacks != NULL || r->withdrawing != NULL) &&
+    return r->options.withdraw != NULL &&
+           (r->fallbacks != NULL || r->withdrawing != NULL || r->cluster != NULL) &&
            !runner_is_ending(r) && !handover_is_on_probation(&r->handover);
 }
 
@@ -189,7 +190,9 @@ static bool handover(struct runner *r)
 static bool poll_cluster(struct runner *r)
 {
     struct error e;
-    int rc = r->cluster == NULL ? 1 : cluster_poll(r->cluster, &r->now->driver, &e);
+    bool must_retire = r->cluster != NULL && ending_has_fault(&r->ending);
+    int rc = must_retire ? fallback_retire(&r->now->driver, &e) : 1;
+    rc = rc == 1 && r->cluster != NULL ? cluster_poll(r->cluster, &r->now->driver, &e) : rc;
     if (rc == 1 && r->cluster != NULL) {
         rc = agreement_admit(r->agreement, &r->now->driver, cluster_assignment(r->cluster), &e);
         rc = rc == 1 ? cluster_check_states(r->cluster, r->data.store, &e) : rc;
@@ -202,13 +205,13 @@ static bool poll_cluster(struct runner *r)
     return rc >= 0;
 }
 
-/* An epoch that waits for a server must not hold up a stop, another script, or a rebalance. In a
- * cluster, a script that has taken over cannot go back. */
+/* An epoch that waits for a server must not hold up a stop, another script, or a rebalance. */
 static void set_on_down(struct runner *r)
 {
     bool gives_way = r->ending.stop_wanted || is_awaited(r) ||
                      (r->cluster != NULL && cluster_must_reassign(r->cluster));
-    bool can_go_back = handover_is_on_probation(&r->handover) && r->cluster == NULL;
+    bool can_go_back = handover_is_on_probation(&r->handover) &&
+                       (r->cluster == NULL || agreement_can_go_back(r->agreement));
     enum stage_on_down otherwise = can_go_back ? ON_DOWN_FAILS : ON_DOWN_WAITS;
     (void)stages_set_on_down(&r->now->driver.stages, gives_way ? ON_DOWN_GIVES_WAY : otherwise);
 }
@@ -504,7 +507,7 @@ static void on_news(void *context)
     } else if (is_awaited(r)) {
         go_on(r);
     } else if (ending_has_fault(&r->ending) && r->waits_to_begin && r->reloads == NULL &&
-               !runner_is_ending(r)) { /* no script has taken over */
+               r->cluster == NULL && !runner_is_ending(r)) { /* no script has taken over */
         after_epoch(r);
     }
 }
@@ -769,7 +772,7 @@ void runner_close(struct runner *r)
     publishing_close(&r->publishing);
     receivers_stop(&r->receivers); /* before their sources go, with any script */
     handover_close(&r->handover, &ended);
-    agreement_close(r->agreement);
+    agreement_leave(r->agreement);
     control_server_stop(r->control);
     state_call_clear(&r->state_call);
     driver_close(&r->now->driver); /* before the loop, which workers wake when they end a task */
@@ -783,6 +786,7 @@ void runner_close(struct runner *r)
     script_run_close(r->now);
     memory_free(r->now);
     r->now = NULL;
+    agreement_close(r->agreement);
     cluster_close(r->cluster);
     fallback_destroy(r->fallbacks);
     fallback_destroy(r->withdrawing);

@@ -251,6 +251,9 @@ static int run_script(struct host *h, const struct source_text *source, const ch
     heap_lift(&h->lua.heap);
     source_text_push(h->lua.L, source);
     set_pointer(h->lua.L, "control", &h->control);
+    /* In a cluster, the script with migrate_back has come through the control topic. */
+    lua_pushboolean(h->lua.L, source != h->options.source && h->graph->cluster.count > 0);
+    lua_setfield(h->lua.L, -2, "is_foreign");
     lua_pushnumber(h->lua.L, id);
     heap_lower(&h->lua.heap);
     return script_call(&h->lua, 2, 1, e);

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/check.h"
 #include "base/hash.h"
 #include "base/memory.h"
 
@@ -220,4 +221,12 @@ int source_text_decode(struct slice bytes, struct source_text *s, struct error *
     }
     source_text_deinit(s);
     return error_set(e, MILL_ECORRUPT, "a script's text in the data directory is damaged");
+}
+
+void source_text_copy(struct source_text *s, const struct source_text *of)
+{
+    OWNED_BUFFER bytes = {.max = UINT32_MAX};
+    int rc = source_text_encode(of, &bytes);
+    rc = rc == 0 ? source_text_decode(buffer_slice(&bytes), s, NULL) : rc;
+    check(rc == 0);
 }

@@ -50,6 +50,8 @@ struct source_text {
 /** @param canonical  NULL: the same as path */
 void source_text_init(struct source_text *s, const char *path, const char *canonical,
                       struct slice text);
+/** Copy what source_text_encode keeps. @param s  out: initialised */
+void source_text_copy(struct source_text *s, const struct source_text *of);
 void source_text_deinit(struct source_text *s);
 void named_texts_add(struct named_texts *list, const char *name, const char *path,
                      struct slice text);

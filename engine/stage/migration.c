@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/hash.h"
+#include "flow/share.h"
 #include "stage/shard.h"
 #include "state/keys.h"
 
@@ -197,10 +198,17 @@ static uint32_t groups_done(const struct position *p, uint32_t shard)
 struct migration_progress migration_read_progress(struct store *store, uint16_t operator_number,
                                                   uint16_t version, uint64_t script)
 {
+    return migration_read_shards(store, operator_number, version, script, SHARDS_ALL);
+}
+
+struct migration_progress migration_read_shards(struct store *store, uint16_t operator_number,
+                                                uint16_t version, uint64_t script, uint32_t shards)
+{
+    uint32_t total = (uint32_t)__builtin_popcount(shards) * (KEY_GROUP_COUNT / SHARD_COUNT);
     struct migration_progress all = {.is_over = true};
     uint32_t groups = 0;
     OWNED_BUFFER bytes = {.max = POSITION_BYTES_MAX};
-    for (uint32_t shard = 0; shard < SHARD_COUNT; shard++) {
+    FOR_EACH_SHARD (shard, shards) {
         struct position p;
         bool has_begun = read_position(store, operator_number, shard, &bytes, &p, NULL) == 0 &&
                          is_valid(&p, version, script);
@@ -208,6 +216,6 @@ struct migration_progress migration_read_progress(struct store *store, uint16_t 
         all.failed += has_begun ? p.failed : 0;
         groups += has_begun ? groups_done(&p, shard) : 0;
     }
-    all.percent = groups * 100 / KEY_GROUP_COUNT;
+    all.percent = total == 0 ? 100 : groups * 100 / total;
     return all;
 }

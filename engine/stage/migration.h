@@ -61,3 +61,6 @@ struct migration_progress {
  *  @param script   hash of the text that runs now; 0: of the one that ran last */
 struct migration_progress migration_read_progress(struct store *store, uint16_t operator_number,
                                                   uint16_t version, uint64_t script);
+/** The same for some shards. With none, it is over. */
+struct migration_progress migration_read_shards(struct store *store, uint16_t operator_number,
+                                                uint16_t version, uint64_t script, uint32_t shards);

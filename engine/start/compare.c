@@ -9,6 +9,7 @@
 #include "output/output.h"
 #include "output/remote_notes.h"
 #include "stage/migration.h"
+#include "start/catalog/catalog_store.h"
 #include "start/recorded_match.h"
 #include "start/removed.h"
 #include "start/script_link.h"
@@ -128,10 +129,14 @@ static int load_identities(struct job *job, struct error *e)
     return rc == 1 ? identity_set_decode(buffer_slice(&value), before, e) : rc;
 }
 
-static int check_state(const struct override *c, const struct identity_set *before, struct error *e)
+/* In a cluster, another instance may have dropped it already. */
+static int check_state(const struct job *job, const struct override *c, struct error *e)
 {
+    const struct identity_set *before = &job->changes.before;
+    const struct catalog *catalog = job->options.basis.catalog;
     OWNED_BUFFER names = {.max = OVERRIDE_NAMES_BYTES_MAX};
-    bool is_known = false;
+    bool is_known =
+        catalog != NULL && identity_named(&catalog->members, IDENTITY_STATE, c->name) != NULL;
     for (uint32_t k = 0; k < before->count; k++) {
         const struct identity *i = &before->items[k];
         if (i->category == IDENTITY_STATE && i->is_present) {
@@ -150,8 +155,7 @@ static int check_overrides(const struct job *job, enum override_kind kind, struc
     for (uint32_t i = 0; list != NULL && i < list->count && rc == 0; i++) {
         const struct override *c = &list->items[i];
         if (c->kind == kind) {
-            rc = kind == OVERRIDE_ADOPT ? check_adopted(job, c, e)
-                                        : check_state(c, &job->changes.before, e);
+            rc = kind == OVERRIDE_ADOPT ? check_adopted(job, c, e) : check_state(job, c, e);
         }
     }
     return rc;
@@ -235,10 +239,17 @@ static int match(struct job *job, struct error *e)
                                            : identity_match(before, &job->identities, e);
     }
     rc = rc == 0 ? state_versions_match(before, &job->identities, e) : rc;
-    rc = rc == 0 ? match_initials(job, e) : rc;
-    return rc == 0 ? rollback_script_find(&job->rollback_script, job->data->store, before,
-                                          &job->identities, e)
-                   : rc;
+    return rc == 0 ? match_initials(job, e) : rc;
+}
+
+static int find_backs(struct job *job, struct error *e)
+{
+    if (job->options.basis.catalog != NULL) {
+        catalog_store_find_backs(job);
+        return 0;
+    }
+    return rollback_script_find(&job->rollback_script, job->data->store, &job->changes.before,
+                                &job->identities, e);
 }
 
 /* Take the states that are to be dropped, and that the script does not have, out of the store's
@@ -295,19 +306,58 @@ static bool same_graph(const struct identity_set *a, const struct identity_set *
     return rc == 0 && left.size == right.size && memcmp(left.data, right.data, left.size) == 0;
 }
 
+static int match_or_drop(struct job *job, struct error *e)
+{
+    int rc = check_overrides(job, OVERRIDE_DROP_STATE, e);
+    rc = rc == 0 ? match(job, e) : rc;
+    /* In a cluster, --drop-state also holds if only the name changes: its changelog may be lost. */
+    bool is_cluster = job->graph->cluster.count > 0;
+    if (rc == MILL_EREFUSED || (rc == 0 && is_cluster)) {
+        drop_states(job);
+        drop_agreed_states(job);
+        rc = job->changes.dropped_count > 0 ? match(job, e) : rc;
+    }
+    /* A cluster that has agreed on a script without a catalog knows its members by their names. */
+    if (rc == 0 &&
+        (job->options.basis.catalog != NULL || (is_cluster && !job->options.is_agreed))) {
+        catalog_store_give_origins(job);
+    }
+    return rc == 0 ? find_backs(job, e) : rc;
+}
+
+/* The catalog's members stand in for the store's during the match. */
+static int match_with_catalog(struct job *job, struct error *e)
+{
+    struct job_changes *changes = &job->changes;
+    struct identity_set stored = changes->before;
+    int rc = catalog_store_number(job, &stored, e);
+    rc = rc == 0 ? match_or_drop(job, e) : rc;
+    identity_set_deinit(&changes->before);
+    changes->before = stored;
+    for (uint32_t k = 0; k < job->identities.count; k++) {
+        struct identity *i = &job->identities.items[k];
+        i->is_new = i->is_present && identity_numbered(&stored, i->category, i->number) == NULL;
+    }
+    for (uint32_t k = 0; k < changes->dropped_count; k++) {
+        const struct identity *i =
+            identity_numbered(&changes->before, IDENTITY_STATE, changes->dropped[k]);
+        if (i != NULL) {
+            identity_set_remove(&changes->before, (uint32_t)(i - changes->before.items));
+        }
+    }
+    return rc;
+}
+
 static int compare_members(struct job *job, struct error *e)
 {
     struct job_changes *changes = &job->changes;
     int rc = load_identities(job, e);
     check_migrations(job);
-    rc = rc == 0 ? removed_forget(job->data->store, &changes->before, e) : rc;
-    rc = rc == 0 ? check_overrides(job, OVERRIDE_DROP_STATE, e) : rc;
-    rc = rc == 0 ? match(job, e) : rc;
-    /* In a cluster, a state cannot go on under a new name, which the match would allow. */
-    if (rc == MILL_EREFUSED || (rc == 0 && job->graph->cluster.count > 0)) {
-        drop_states(job);
-        drop_agreed_states(job);
-        rc = changes->dropped_count > 0 ? match(job, e) : rc;
+    if (rc == 0 && job->options.basis.catalog != NULL) {
+        rc = match_with_catalog(job, e);
+    } else if (rc == 0) {
+        rc = removed_forget(job->data->store, &changes->before, e);
+        rc = rc == 0 ? match_or_drop(job, e) : rc;
     }
     if (rc == 0) {
         removed_logs_find(job->data, &job->identities, &changes->removed_logs);
@@ -323,6 +373,7 @@ static int compare_recorded_members(struct job *job, struct error *e)
     int rc = load_identities(job, e);
     check_migrations(job);
     rc = rc == 0 ? match(job, e) : rc;
+    rc = rc == 0 ? find_backs(job, e) : rc;
     job->changes.has_graph = rc == 0 && !same_graph(&job->changes.before, &job->identities);
     return rc;
 }
@@ -394,7 +445,7 @@ int compare_with_store(struct job *job, struct error *e)
 int compare_again(struct job *job, struct error *e)
 {
     struct identity_set before = job->changes.before;
-    bool was_compared = job->identities.count > 0;
+    bool was_compared = job->identities.count > 0 && job->options.basis.catalog == NULL;
     job->changes = (struct job_changes){.has_graph = false};
     int rc = compare_with_store(job, e);
     if (rc == 0 && was_compared && !same_graph(&before, &job->changes.before)) {

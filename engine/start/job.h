@@ -51,6 +51,14 @@ struct job_initial {
     uint16_t version; /**< of their form */
 };
 
+/** What an instance of a cluster compares a script with, in place of its store's members. */
+struct job_basis {
+    const struct catalog *catalog; /**< the script's own, or that of the one before it; or NULL */
+    uint64_t round;                /**< of the catalog's script (cluster/vote.h) */
+    uint32_t stale_shards;         /**< their local states may be old, and have any version */
+    bool is_migrated[LIMIT_STAGES_MAX]; /**< by present state of the catalog: in all shards */
+};
+
 struct job_options {
     const struct embedded_module *modules;
     const struct source_text *source;
@@ -66,6 +74,7 @@ struct job_options {
                                                   outputs (epoch/recorded.h). Else NULL */
     const struct identity_set *known; /**< with that: the members that the job had for them */
     bool is_as_recorded;              /**< with that: it is the script that ran them */
+    struct job_basis basis;
     bool is_agreed;       /**< by its cluster, and so is the loss of the states that it lacks */
     bool shuns_withdrawn; /**< a text that the job went back from is refused (start/withdrawn.h) */
     bool goes_back;       /**< the script that ran last is withdrawn... */

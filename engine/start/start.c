@@ -9,6 +9,7 @@
 #include "source/source_reload.h"
 #include "start/apply_overrides.h"
 #include "start/backups/restored.h"
+#include "start/catalog/catalog_store.h"
 #include "start/changes.h"
 #include "start/compare.h"
 #include "start/outputs.h"
@@ -119,6 +120,7 @@ int job_take_over(struct job *job, struct job *before, struct error *e)
     bool is_again = rc == 0 && before == NULL && has_outputs(job) && restored_is_due(job->data);
     rc = is_again ? restored_resync_folders(job, e) : rc;
     rc = rc == 0 ? open_outputs(job, e) : rc;
+    rc = rc == 0 && job->options.share != NULL ? catalog_store_reserve(job, e) : rc;
     if (rc == 0 && is_again) {
         restored_release_targets(job);
     }

@@ -25,8 +25,6 @@ def a_cluster_refuses_a_script_that_it_could_not_go_on_with(place):
         for old, new, why in [
             ('"-out"', '"-typo"', "-typo does not exist"),
             ("id = name", 'id = "other"', "or change its id"),
-            ('"json" }', '"json" }:named("events")', "keep its name"),
-            ('named("chain")', 'named("links", { was = "chain" })', "cannot change its name"),
             ("return e.words", "return e.no.words", "tried on the latest records"),
             ("return job", f"--{'x' * (8 << 20)}\nreturn job", "at most 8 MiB"),
         ]:
@@ -59,7 +57,6 @@ def a_cluster_brings_instances_that_missed_reloads_up_to_date(place):
         old_count = len(fleet.events.all)
         fleet.reload("a", version(2)).exits(3).says("--drop-state seen")
         fleet.reload("a", version(2), "--drop-state", "seen").exits(0)
-        fleet.reload("a", with_state(3)).exits(3).says("is left from an earlier state")
         fleet.wait_for_results()
         fleet.reload("a", version(2)).exits(0)  # forgets a's latest records
         picky = f"assert(e.id > {old_count}) return e.words"  # c has only older records to try it on
@@ -112,10 +109,8 @@ def a_cluster_gives_up_a_reload_that_takes_too_long(place):
 @test
 def a_cluster_whose_script_cannot_run_takes_an_adopted_one(place):
     with Fleet(place, broker.shared()) as fleet:
-        fleet.start("a")
-        fleet.wait_for_shares("a")
         typo = 'events:to_kafka { brokers = brokers, topic = function() return "typo" end }\n'
-        fleet.begin_reload("a", version(1).replace("return job", typo + "return job"))
+        fleet.start("a", script=version(1).replace("return job", typo + "return job"))
         fleet.wait_for_end(fleet.running.pop("a")).exits(1).says("typo does not exist")
         fleet.start("a", "--adopt", "a/job.lua", script=version(1)).wait_for_text("without a vote")
         fleet.wait_for_shares("a")

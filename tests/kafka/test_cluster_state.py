@@ -322,14 +322,13 @@ def cluster_state_that_was_dropped_does_not_come_back(place):
     def reload(name, *options):
         job.write(state_name=name)
         return place.run("reload", "job.lua", "--data", "a", *options)
-    reload("others").exits(3).says("cannot change its name")
     reload("others", "--drop-state", "counts").exits(0)
     job.counts.clear()
     job.send().check()
-    reload("counts", "--drop-state", "others").exits(3).says("is left from an earlier state")
+    reload("counts", "--drop-state", "others").exits(0)
+    job.counts.clear()
     job.send().check()
     job.stop("a").says("delete that topic")
-    job.write(state_name="others")
     job.run("b")
 
 

@@ -54,10 +54,6 @@ local function check_stage(node, notes)
    local input = node.input or node.inputs[1]
    local way = windowed_way(node, input)
    if way then refuse(node, "no instance has the whole batch; write %s", way) end
-   if node.migrate or node.migrate_back then
-      refuse(node, "a state cannot migrate; let the function accept both forms, or start an empty "
-         .. "state with a new name")
-   end
    local before = input.stage and input or input.last_stage
    if (node.stage == "tables" or node.stage == "lists") and before and before.window then
       notes[#notes + 1] = ("%s: in a cluster, the results of one window come in several batches; "

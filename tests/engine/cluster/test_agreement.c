@@ -15,15 +15,18 @@ struct instance {
 static const struct source_text next = {
     .canonical = (char[]){"next.lua"}, .text = (char[]){"next"}, .size = 4};
 
+static const struct graph no_graph;
+static struct job offered;
+
 static void ring(void *context)
 {
     (void)context;
 }
 
-static void load(void *context, const struct source_text *script, bool is_current)
+static void load(void *context, const struct vote_script *script, bool is_current)
 {
     assert_false(is_current);
-    assert_string_equal(script->text, next.text);
+    assert_string_equal(script->text.text, next.text);
     ((struct instance *)context)->must_load = true;
 }
 
@@ -47,6 +50,18 @@ static void join(struct exchange_world *w, struct instance *i, const char *name,
     assert_int_equal(agreement_begin(i->agreement, w->epochs->driver.job, true, &e), 0);
 }
 
+static void offer(struct instance *i)
+{
+    offered = (struct job){.options = {.source = &next, .basis.round = 1}, .graph = &no_graph};
+    agreement_offer(i->agreement, (struct offer){&offered, false, on_decided, i});
+}
+
+static void leave(struct instance *i)
+{
+    agreement_leave(i->agreement);
+    agreement_close(i->agreement);
+}
+
 static void hear(struct instance *i)
 {
     struct error e;
@@ -63,7 +78,7 @@ static void a_script_is_accepted_when_all_records_have_arrived(void **state)
     kafka_world_send(w->kafka, "in", 0, "ant");
     exchange_world_read(w, 1);
     join(w, &a, "a", SHARDS_ALL);
-    agreement_offer(a.agreement, (struct offer){&next, false, on_decided, &a});
+    offer(&a);
     for (; !a.is_decided; hear(&a)) {
         if (agreement_admit(a.agreement, &w->epochs->driver, 1, &e) == 1 &&
             agreement_is_draining(a.agreement)) {
@@ -74,8 +89,12 @@ static void a_script_is_accepted_when_all_records_have_arrived(void **state)
     assert_int_equal(agreement_admit(a.agreement, &w->epochs->driver, 1, &e), 0);
 
     agreement_swapped(a.agreement, &(struct error){MILL_ESCRIPT, "its first batch fails"});
-    assert_int_equal(agreement_poll(a.agreement, &e), MILL_ESCRIPT);
-    agreement_close(a.agreement);
+    while (!agreement_is_draining(a.agreement)) {
+        hear(&a);
+    }
+    assert_string_equal(agreement_current(a.agreement)->fault,
+                        "on the instance a, its first batch fails");
+    leave(&a);
 }
 
 static void the_proposer_hears_why_another_instance_refuses(void **state)
@@ -85,7 +104,7 @@ static void the_proposer_hears_why_another_instance_refuses(void **state)
     exchange_world_open(*state, "messages:to_stdout()");
     join(*state, &a, "a", 0x00ff);
     join(*state, &b, "b", 0xff00);
-    agreement_offer(a.agreement, (struct offer){&next, false, on_decided, &a});
+    offer(&a);
     for (; !b.must_load; hear(&a)) {
         hear(&b);
     }
@@ -94,8 +113,8 @@ static void the_proposer_hears_why_another_instance_refuses(void **state)
         assert_false(agreement_is_draining(a.agreement));
     }
     assert_string_equal(a.decision.message, "the instance b refuses: a file is missing");
-    agreement_close(a.agreement);
-    agreement_close(b.agreement);
+    leave(&a);
+    leave(&b);
 }
 
 #define TEST(f) cmocka_unit_test_setup_teardown(f, exchange_world_begin, exchange_world_end)

@@ -12,14 +12,14 @@ static const struct job *open_job(struct exchange_world *w, const char *steps)
     return w->epochs->driver.job;
 }
 
-static void a_source_keeps_its_name(void **state)
+static void records_for_a_lost_stage_must_not_lead_to_a_kept_output(void **state)
 {
-    struct error e;
-    assert_int_equal(script_check_names(open_job(*state, "messages:to_stdout()"), &e), 0);
-    exchange_world_step(*state);
-    const struct job *job = open_job(*state, "messages:named('in'):to_stdout()");
-    assert_int_equal(script_check_names(job, &e), MILL_EREFUSED);
-    assert_non_null(strstr(e.message, "cannot become \"in\""));
+    const struct job *job = open_job(*state, "messages:count_by_value():to_stdout()");
+    static const struct graph no_stages;
+    assert_true(script_check_can_halt(job, job));
+    assert_true(script_check_can_halt(job, &(struct job){.graph = &no_stages}));
+    assert_false(script_check_can_halt(
+        job, &(struct job){.graph = &no_stages, .identities = job->identities}));
 }
 
 static void a_new_state_needs_an_empty_changelog(void **state)
@@ -42,7 +42,7 @@ static void a_new_state_needs_an_empty_changelog(void **state)
 TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
-        TEST(a_source_keeps_its_name),
+        TEST(records_for_a_lost_stage_must_not_lead_to_a_kept_output),
         TEST(a_new_state_needs_an_empty_changelog),
     };
     return cmocka_run_group_tests(tests, job_group_begin, job_group_end);

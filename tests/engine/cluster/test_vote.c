@@ -86,6 +86,61 @@ static void a_script_has_passed_once_a_later_one_runs(void **state)
     vote_deinit(&b);
 }
 
+/* With a catalog, which has no members. */
+static void reload(struct vote *v, const char *text, bool is_accepted)
+{
+    OWNED_BUFFER bytes = {.max = KIB};
+    struct catalog c = {0};
+    source_text_init(&c.script, "job.lua", NULL, (struct slice){text, strlen(text)});
+    assert_int_equal(vote_encode_script(VOTE_PROPOSE, v->round, &c, &c, &bytes, NULL), 0);
+    assert_true(vote_apply(v, buffer_slice(&bytes)));
+    source_text_deinit(&c.script);
+    say(v, VOTE_LOADED, v->round, SHARDS_ALL, VOTE_KNOWS_CATALOGS);
+    say(v, VOTE_DRAINED, v->round, is_accepted ? SHARDS_ALL : 1, "");
+}
+
+static void scripts_are_withdrawn_back_to_one_that_has_settled(void **state)
+{
+    (void)state;
+    struct vote v = {0};
+    say(&v, VOTE_IMPOSE, 0, 0, "first");
+    reload(&v, "second", true);
+    say(&v, VOTE_SETTLED, 2, SHARDS_ALL, "");
+    reload(&v, "third", true);
+    say(&v, VOTE_SETTLED, 3, 0x7fff, "");
+    reload(&v, "fourth", true);
+    reload(&v, "fifth", false);
+    say(&v, VOTE_WITHDRAW, 4, 0, "boom");
+    say(&v, VOTE_WITHDRAW, 4, 0, "at the same time");
+    say(&v, VOTE_REFUSE, 6, 0, "nobody can");
+    say(&v, VOTE_DRAINED, 6, 0xfffe, "");
+    say(&v, VOTE_HALT, 6, 0, "");
+    assert_true(v.is_halted && vote_is_withdrawing(&v));
+    assert_string_equal(v.current.fault, "boom");
+    say(&v, VOTE_DRAINED, 6, 1, "");
+    say(&v, VOTE_WITHDRAW, 4, 0, "late");
+    assert_false(v.is_halted || vote_is_open(&v));
+    assert_string_equal(v.current.text.text, "third");
+    say(&v, VOTE_WITHDRAW, 6, 0, "boom");
+    say(&v, VOTE_DRAINED, 7, SHARDS_ALL, "");
+    assert_string_equal(v.current.text.text, "second");
+    assert_false(vote_can_withdraw(&v, NULL));
+    vote_deinit(&v);
+}
+
+static void an_earlier_version_shows_in_its_votes(void **state)
+{
+    (void)state;
+    struct vote v = propose();
+    assert_true(v.is_mixed);
+    say(&v, VOTE_REFUSE, 2, 0, "no");
+    reload(&v, "new", false);
+    assert_false(v.is_mixed);
+    say(&v, VOTE_LOADED, 3, 1, "");
+    assert_true(v.is_mixed);
+    vote_deinit(&v);
+}
+
 static void a_damaged_message_changes_nothing(void **state)
 {
     (void)state;
@@ -108,6 +163,8 @@ TEST_SUITE()
         cmocka_unit_test(all_shards_must_load_and_then_drain),
         cmocka_unit_test(one_refusal_ends_a_round_and_its_votes),
         cmocka_unit_test(a_script_has_passed_once_a_later_one_runs),
+        cmocka_unit_test(scripts_are_withdrawn_back_to_one_that_has_settled),
+        cmocka_unit_test(an_earlier_version_shows_in_its_votes),
         cmocka_unit_test(a_damaged_message_changes_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

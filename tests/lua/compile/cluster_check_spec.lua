@@ -51,7 +51,6 @@ describe("a cluster", function()
       ['job:text_file_stream("in"):print()'] = "only job:kafka",
       ['job:kafka { brokers = "127.0.0.1:2", topics = "t" }:print()'] = "the same brokers",
       ['job:kafka { brokers = B, topics = "t", options = { ["group.id"] = "g" } }:print()'] = "-j",
-      ["keyed:update_state_by_key(f, { version = 2, migrate = f }):print()"] = "cannot migrate",
       ["keyed:reduce_by_key(f):count():print()"] = ":count(), after an event_time",
    } do
       it("refuses " .. text, function() assert.matches(why, refusal(text), 1, true) end)

@@ -1,0 +1,24 @@
+/*
+ * Tells the cluster how far an instance's shards have come with the current script: that they have
+ * run its first epochs, that they have run it for a minute, and which states they have migrated.
+ *
+ * @thread the coordinator
+ */
+#pragma once
+
+#include "cluster/control_topic.h"
+#include "cluster/vote.h"
+#include "epoch/driver.h"
+
+/** All zero when a job begins. */
+struct progress {
+    bool has_begun;
+    int64_t since_us;
+    uint64_t first_epoch; /**< driver.epochs_run at that time... */
+    uint64_t last_epoch;  /**< ...and at the last report */
+    struct vote_progress said;
+};
+
+/** Call it between epochs, when the store has the shards and `d` may run `current`. */
+void progress_report(struct progress *p, const struct vote_script *current, const struct driver *d,
+                     struct control_topic *topic);
