@@ -4,6 +4,7 @@
 #include <inttypes.h>
 
 #include "base/text.h"
+#include "start/catalog/catalog.h"
 #include "state/keys.h"
 #include "state/shard_notes.h"
 
@@ -14,8 +15,8 @@
 /* The hash covers what the form of the state depends on, such as the size of windows. */
 static char *name_topic(const char *prefix, const struct identity *state)
 {
-    OWNED char *all = text_format("%s\n%s\n%s", state->identity, state->kind, state->detail);
-    OWNED char *name = text_format("%.*s", NAME_BYTES_MAX, state->identity);
+    OWNED char *all = text_format("%s\n%s\n%s", identity_origin(state), state->kind, state->detail);
+    OWNED char *name = text_format("%.*s", NAME_BYTES_MAX, identity_origin(state));
     for (char *c = name; *c != '\0'; c++) {
         *c = isascii(*c) && isalnum((unsigned char)*c) ? *c : '_';
     }
@@ -33,45 +34,6 @@ static void add(struct changelogs *all, char *topic, uint32_t stage, uint16_t nu
     }
 }
 
-/* The store knows a state by its number, and the brokers by its topic. They must agree. */
-static int check_state(const struct changelogs *all, const char *prefix,
-                       const struct identity *stored, struct error *e)
-{
-    OWNED char *topic = name_topic(prefix, stored);
-    for (uint32_t i = 1; i < all->count; i++) {
-        bool has_number = all->items[i].replicas[0].operator_number == stored->number;
-        bool has_topic = strcmp(all->items[i].topic, topic) == 0;
-        if (has_number && !has_topic) {
-            return error_set(e, MILL_EREFUSED,
-                             "in a cluster, the state \"%s\" cannot change its name or its form; "
-                             "keep both, or start it empty with a new name and --drop-state",
-                             stored->identity);
-        }
-        if (has_topic && !has_number) {
-            return error_set(e, MILL_EREFUSED,
-                             "the state \"%s\" would come back from its changelog; to start it "
-                             "empty, give it a new name with named()",
-                             stored->identity);
-        }
-    }
-    return 0;
-}
-
-static int check_states(const struct changelogs *all, const struct job *job, struct error *e)
-{
-    struct identity_set stored = {0};
-    OWNED_BUFFER value = {.max = UINT32_MAX};
-    int rc = meta_find(job->data->store, store_key_text("graph"), &value, e);
-    rc = rc == 1 ? identity_set_decode(buffer_slice(&value), &stored, e) : rc;
-    for (uint32_t i = 0; i < stored.count && rc == 0; i++) {
-        if (stored.items[i].category == IDENTITY_STATE) {
-            rc = check_state(all, job->options.share->prefix, &stored.items[i], e);
-        }
-    }
-    identity_set_deinit(&stored);
-    return rc;
-}
-
 int changelogs_create(const struct job *job, struct changelogs **result, struct error *e)
 {
     const char *prefix = job->options.share->prefix;
@@ -82,14 +44,13 @@ int changelogs_create(const struct job *job, struct changelogs **result, struct 
         if (job->graph->stages[i].has_state) {
             const struct identity *state = identity_find(&job->identities, IDENTITY_STATE, i);
             add(all, name_topic(prefix, state), i, state->number);
+            const struct catalog_entry *entry = catalog_entry_of(job->options.basis.catalog, state);
+            all->items[all->count - 1].is_revived = entry != NULL && entry->is_revived;
         }
     }
-    int rc = check_states(all, job, e);
-    if (rc != 0) {
-        changelogs_destroy(all);
-    }
-    *result = rc == 0 ? all : NULL;
-    return rc;
+    (void)e;
+    *result = all;
+    return 0;
 }
 
 void changelogs_destroy(struct changelogs *all)

@@ -35,7 +35,7 @@ struct changelogs {
 };
 
 /** Their replicas are not loaded yet. @param result  out: owned by the caller
- *  @return 0; MILL_EREFUSED: a state would get the wrong changelog; or what the store returns */
+ *  @return 0 */
 int changelogs_create(const struct job *job, struct changelogs **result, struct error *e);
 /** @param all  may be NULL */
 void changelogs_destroy(struct changelogs *all);
