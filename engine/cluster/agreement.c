@@ -288,10 +288,11 @@ const char *agreement_withdrawal(const struct agreement *a, uint64_t round)
     return withdrawn == 0 ? NULL : vote_script_of(&a->vote, withdrawn)->fault;
 }
 
-bool agreement_can_go_back(const struct agreement *a)
+bool agreement_gives_up(const struct agreement *a, bool is_first)
 {
     const struct vote *v = &a->vote;
-    return vote_is_withdrawing(v) ? v->current.catalog->can_halt : vote_can_withdraw(v, NULL);
+    return vote_is_withdrawing(v) ? v->current.catalog->can_halt
+                                  : is_first && vote_can_withdraw(v, NULL);
 }
 
 /* --- verdicts --- */

@@ -78,8 +78,9 @@ void agreement_await(struct agreement *a, struct verdict verdict);
 bool agreement_withdraw(struct agreement *a, const struct job *job, struct error *fault);
 /** Why the script that ran before this round's was withdrawn; or NULL: it was not. */
 const char *agreement_withdrawal(const struct agreement *a, uint64_t round);
-/** Whether a script that fails now would not end the instance. */
-bool agreement_can_go_back(const struct agreement *a);
+/** Whether an epoch fails if a server is down, since the previous script can then come back.
+ *  @param is_first  of its script */
+bool agreement_gives_up(const struct agreement *a, bool is_first);
 
 /** No epoch runs, and the instance has an assignment.
  *  @return 1: an epoch may begin; 0: wait for the wakeup; or why the script cannot continue */

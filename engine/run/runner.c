@@ -210,8 +210,8 @@ static void set_on_down(struct runner *r)
 {
     bool gives_way = r->ending.stop_wanted || is_awaited(r) ||
                      (r->cluster != NULL && cluster_must_reassign(r->cluster));
-    bool can_go_back = handover_is_on_probation(&r->handover) &&
-                       (r->cluster == NULL || agreement_can_go_back(r->agreement));
+    bool is_first = handover_is_on_probation(&r->handover);
+    bool can_go_back = r->cluster == NULL ? is_first : agreement_gives_up(r->agreement, is_first);
     enum stage_on_down otherwise = can_go_back ? ON_DOWN_FAILS : ON_DOWN_WAITS;
     (void)stages_set_on_down(&r->now->driver.stages, gives_way ? ON_DOWN_GIVES_WAY : otherwise);
 }

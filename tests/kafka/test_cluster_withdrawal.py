@@ -35,7 +35,7 @@ BACK = "migrate_back = function(new) return new / FORM * (FORM - 1) end,"
 SEEN = """words:map_with_state(function(word, order, n)
    n:update((n:get() or 0) + 1)
    if order == "?" then return "seen " .. n:get() end
-end):named("%s"):to_stdout()"""
+end):named("{0}"):to_stdout():named("{0}_rows")"""
 BAD = [f"{word} !" for word in WORDS] * 2
 RUNS_AGAIN = "the previous script runs again"
 
@@ -68,9 +68,9 @@ class Changing(Counting):
 
 @test(each=["behind", "before"] if SLOW else ["behind"])
 def a_cluster_goes_back_and_runs_the_failed_batches_again(place, where):
-    job = Changing(place, broker.shared(), more=SEEN % "old").begin()
+    job = Changing(place, broker.shared(), more=SEEN.format("old")).begin()
     job.reload("--drop-state", "old", "--option", "on_error=fail", options=FAILS,
-               more=SEEN % "new", **{where: BOOM}).exits(0)
+               more=SEEN.format("new") + " words:print(1)", **{where: BOOM}).exits(0)
     job.send(BAD[1:200]).check()
     job.wait_for_all(RUNS_AGAIN)
     job.check_seen(2)  # the dropped state is back
@@ -81,7 +81,7 @@ def a_cluster_goes_back_and_runs_the_failed_batches_again(place, where):
     job.stop("b")
     job.start("empty").wait_for_text("has withdrawn job.lua")
     job.wait_for_shares()
-    job.reload("--drop-state", "old", more=SEEN % "new").exits(0)
+    job.reload("--drop-state", "old", more=SEEN.format("new")).exits(0)
     job.check_seen(1)
 
 
@@ -139,6 +139,13 @@ def a_cluster_that_cannot_go_back_says_why_and_loses_nothing(place, case):
     job.write(**parts)
     job.start("empty", "--adopt", "job.lua")
     job.check()
+
+
+@test
+def a_cluster_does_not_go_back_after_the_first_minute(place):
+    job = Changing(place, broker.shared()).begin("a", TIDEMILL_TEST_FALLBACK_MS="1")
+    job.reload(options=FAILS, behind=BOOM).exits(0)
+    job.send(BAD).ended("a").exits(1).says("boom").says_not("withdrawn")
 
 
 @test
