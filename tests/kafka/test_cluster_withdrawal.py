@@ -62,7 +62,7 @@ class Changing(Counting):
 
     def check_seen(self, count):
         self.send(["w0 ?"]).check()
-        self.wait_until(lambda: any(f'"seen {count}"' in one.out()
+        self.wait_until(lambda: any(f'"seen {count}"' in one.out().decode()
                                     for one in self.running.values()), f"seen {count}")
 
 

@@ -90,6 +90,7 @@ local BY_SUBJECT = { data = true, format = true, state = true, cluster = true }
 --- So do these, in folders that also have kinds.
 local SUBJECTS = {
    ["start/backups"] = true, ["script/release"] = true, ["output/forms"] = true,
+   ["start/catalog"] = true,
    ["client/tls"] = true, ["script/letters"] = true, ["epoch/retry"] = true, ["run/service"] = true,
 }
 
