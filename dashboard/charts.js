@@ -118,6 +118,7 @@ function chartsView(report) {
   }
   return [
     report.alerts.length > 0 && h("div.cards", {}, report.alerts.map(alertCard)),
+    report.charts.length > 0 && onlyHere(report, "The charts"),
     h("div.tiles", {}, report.charts.filter(({ kind }) => kind === "number").map(chartCard)),
     h("div.cards", {}, report.charts.filter(({ kind }) => kind !== "number").map(chartCard)),
   ];

@@ -71,15 +71,17 @@ function box({ x, y, label }, stats, errors) {
 function graphView(report) {
   const { nodes, width, height } = layOut(report.graph);
   const { operators } = report.stats;
+  const totals = report.cluster ? clusterOperators(report.cluster) : operators;
+  const rate = `records per second${isInstance(report) ? ", on this instance" : ""}`;
   const size = `min-width: ${width * 0.75}px; max-width: ${width}px`;
   return [
-    card("wide", "Graph", "records per second", h("div.scroll", { tabindex: 0 },
+    card("wide", "Graph", rate, h("div.scroll", { tabindex: 0 },
       h("svg.graph", { viewBox: `0 0 ${width} ${height}`, style: size },
         nodes.map((to) => to.inputs.map((from) => edge(from, to, rateOf(report, from.i)))),
         nodes.map((node) => box(node, operators[node.i], report.errors)))),
       h("ul.legend", {}, h("li.c1", {}, "has state"), h("li.c3", {}, "has failed records"))),
-    card("wide", "Operators", "since the script started",
-      table(["operator", "in", "out", "failed", "late", "keys", "state"], operators.map((o) =>
+    card("wide", "Operators", `${report.cluster ? "all instances, " : ""}since the script started`,
+      table(["operator", "in", "out", "failed", "late", "keys", "state"], totals.map((o) =>
         [o.operator, o.in, o.out, o.dead + o.skipped, o.late, o.state?.keys,
           o.state && format.bytes(o.state.bytes)]))),
   ];

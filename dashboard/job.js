@@ -59,7 +59,8 @@ function outputsCard({ stats }) {
 function jobView(report) {
   const { time, records, errors, late, processing, scheduling, ...lag } = report.samples;
   const hasTopics = report.stats.sources.map((source) => source.lag !== undefined);
-  return [jobTiles(report), h("div.cards", {},
+  const cluster = isInstance(report) && [clusterCard(report), onlyHere(report, "The figures")];
+  return [cluster, jobTiles(report), h("div.cards", {},
     samplesCard("Records per second", "", time, { read: records, late, failed: errors },
       format.rate, format.compact),
     samplesCard("Delays", "", time, { processing, scheduling }, format.duration),
@@ -78,7 +79,7 @@ function firstPlace({ key, partition, line, offset }) {
 }
 
 function errorCard(error) {
-  return card("wide", error.operator, "",
+  return card("wide", placeOf(error), "",
     h("div.failure", {}, figure(format.number(error.count), "", ERROR_KINDS[error.kind]),
       h("div", {}, h("pre", {}, error.reason),
         firstPlace(error) && h("p.faint", {}, `The first: ${firstPlace(error)}`),
@@ -87,7 +88,7 @@ function errorCard(error) {
 
 function troublesCard({ troubles }) {
   const row = (t) => [h(`span.pill.${t.hinders ? "c3" : "c2"}`, {}, t.kind.replaceAll("_", " ")),
-    t.operator, t.age === undefined ? "" : format.time(Date.now() - t.age), h("pre", {}, t.reason)];
+    placeOf(t), t.age === undefined ? "" : format.time(Date.now() - t.age), h("pre", {}, t.reason)];
   return troubles.length > 0
     && card("wide", "Troubles", "", table(["kind", "of", "since", "what"], troubles.map(row)));
 }
@@ -98,7 +99,8 @@ function countErrors({ errors, stats }) {
   const sum = (list) => list.reduce((total, { count }) => total + count, 0);
   const worth = (one) => {
     if (!one.kind.endsWith("_kept")) return one.kind.startsWith("rows_") ? one.count : 1;
-    const told = sum(all.filter((other) => other !== one && other.kept_in === one.kept_in));
+    const told = sum(all.filter((other) => other !== one && other.kept_in === one.kept_in
+      && other.instance === one.instance));
     return Math.max(one.count - told, 0);
   };
   return stats.troubles.reduce((total, one) => total + worth(one), sum(errors));

@@ -49,7 +49,8 @@ function headView(report) {
     h(`span.pill.${colour}`, { id: "status", role: "status" }, status),
     h("nav", {}, TABS.map(link)),
     h("span.faint", { id: "speed" }, report && server.isLive
-      && [format.rate(report.samples.records.at(-1) ?? 0), " records/s"]),
+      && [format.rate(report.samples.records.at(-1) ?? 0), " records/s",
+        isInstance(report) && " here"]),
     h("button", { id: "theme", onclick: switchTheme, "aria-label": "Dark or light",
       title: "Dark or light (key T)" }),
   ];
@@ -84,7 +85,7 @@ function draw() {
   document.title = report ? `${report.job.name} · tidemill` : "tidemill";
   patch(document.getElementById("head"), headView(report));
   patch(document.querySelector("main"), [
-    h("p.notice", { role: "alert" }, !isLocked && notice(report)),
+    h("p.notice", { role: "alert" }, !isLocked && (notice(report) || clusterNotice(report))),
     h("div.stack", { id: `tab-${tab.id}` }, isLocked ? tokenView() : report && tab.view(report)),
   ]);
 }
@@ -99,6 +100,7 @@ function onEvent(name, data) {
     for (const chart of data) charts.set(chart.title, chart);
   } else {
     const before = page.report ?? data;
+    widenReport(data);
     page.report = data;
     pruneCharts(before, data);
     noteCounts(data);

@@ -21,7 +21,8 @@ async function findStates({ operator, key }, next = "") {
   const query = new URLSearchParams({ prefix: key, next, limit: STATES_PER_PAGE });
   const found = await ask(`${path}?${query}`);
   const states = [...(next ? [] : await findOtherKey(path, key)), ...found.states];
-  Object.assign(lookup, { operator, key, states, next: found.next, time: Date.now() });
+  Object.assign(lookup, { operator, key, states, next: found.next, warning: found.warning,
+    time: Date.now() });
 }
 
 async function loadState() {
@@ -46,6 +47,7 @@ function stateView() {
       h("input", { name: "key", value: lookup.key, "aria-label": "Key", autocomplete: "off",
         placeholder: "a key or its prefix" }),
       h("button.primary", {}, "Look up")),
+    lookup.warning && h("p.problem", { role: "alert" }, lookup.warning),
     states.length === 0 ? empty("No state was found.")
       : table(["key", "state"], states.map(({ key, value }) => [code(key), code(value)])),
     next && h("button", { onclick: () => attempt(() => findStates(lookup, next)) }, "Next page"));

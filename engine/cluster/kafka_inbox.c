@@ -25,6 +25,12 @@ static const struct kafka_option defaults[] = {
     {NULL, NULL},
 };
 
+static const struct kafka_option idle_defaults[] = {
+    {"check.crcs", "true"},
+    {"fetch.wait.max.ms", "2000"},
+    {NULL, NULL},
+};
+
 static const struct kafka_option fixed[] = {
     {"auto.offset.reset", "error"},
     {"enable.auto.commit", "false"},
@@ -38,8 +44,10 @@ static const struct kafka_option fixed[] = {
 int kafka_inbox_open(struct kafka_inbox **inbox, const struct kafka_inbox_spec *spec,
                      struct error *e)
 {
-    struct kafka_client_spec consumer = {RD_KAFKA_CONSUMER,    spec->label,    spec->settings,
-                                         .defaults = defaults, .fixed = fixed, .is_quiet = true};
+    struct kafka_client_spec consumer = {
+        RD_KAFKA_CONSUMER, spec->label,
+        spec->settings,    .defaults = spec->is_mostly_idle ? idle_defaults : defaults,
+        .fixed = fixed,    .is_quiet = true};
     struct kafka_client *client = NULL;
     int rc = kafka_client_open(&client, &consumer, e);
     if (rc == 0) {

@@ -16,6 +16,7 @@ struct kafka_inbox_spec {
     const char *topic;
     void (*ring)(void *context); /**< when it stops being empty; or NULL. @thread any */
     void *context;
+    bool is_mostly_idle; /**< ask the brokers less often; a partition then starts more slowly */
 };
 
 struct kafka_inbox;

@@ -13,6 +13,7 @@
 #include "inspect/methods.h"
 #include "inspect/profile.h"
 #include "inspect/state.h"
+#include "inspect/whole_job.h"
 #include "reload/auto_reload.h"
 #include "reload/withdrawal.h"
 #include "run/launch.h"
@@ -35,6 +36,7 @@ struct command_run {
     size_t rows_max; /* bytes of an output's rows in a step; the rest is left out. 0: no limit */
     struct status status;
     struct job_service service;
+    struct whole_job whole;
     struct auto_reload *reload; /* NULL: the script is not watched */
     struct web *web;            /* NULL: without --http */
     bool is_tested;             /* its own tests run before a reload */
@@ -48,6 +50,7 @@ static void end(struct launch *l)
         }
         auto_reload_destroy(l->run->reload);
         web_destroy(l->run->web);
+        whole_job_deinit(&l->run->whole);
         memory_free(l->run);
         l->run = NULL;
     }
@@ -176,11 +179,13 @@ static int run_watched(struct command_run *run, const struct runner_options *opt
         run->reload = auto_reload_start(&run->runner, run->is_tested);
     }
     if (rc == 0) {
+        whole_job_start(&run->whole, &run->runner);
         job_service_start(&run->service, &run->runner);
         rc = runner_run(&run->runner, e);
     }
     auto_reload_stop(run->reload);
     web_stop(run->web);
+    whole_job_stop(&run->whole);
     return rc;
 }
 
@@ -388,7 +393,8 @@ static int launch_state(lua_State *L)
     const struct command_run *run = check_run(l, L);
     struct error e = {0};
     OWNED_BUFFER answer = {.max = LIMIT_CONTROL_ANSWER_BYTES};
-    if (inspect_state(&run->runner.now->job, buffer_slice(&l->value), &answer, &e) != 0) {
+    if (inspect_state(&run->runner.now->job, SHARDS_ALL, buffer_slice(&l->value), &answer, &e) !=
+        0) {
         lua_pushnil(L);
         lua_pushstring(L, e.message);
         return 2;

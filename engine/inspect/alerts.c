@@ -12,7 +12,6 @@
 #define KEYS_DEFAULT    10
 #define KEYS_MAX        10000
 #define TEXT_BYTES_MAX  (64 * KIB)
-#define PAGE_KEYS       20
 #define PAGE_TEXT_BYTES 300
 #define JSON_BYTES_MAX  (8 * (size_t)LIMIT_STATE_VALUE_BYTES_MAX)
 
@@ -179,18 +178,24 @@ static struct query query_of_request(struct slice request)
     };
 }
 
+uint32_t inspect_alerts_limit(struct slice request)
+{
+    return query_of_request(request).limit;
+}
+
 /* In a cluster, the store also has old copies of other instances' keys. */
-static void look_at_job(struct query *q, const struct job *job)
+static void look_at_job(struct query *q, const struct job *job, uint32_t shards)
 {
     q->store = job->data->store;
     q->identities = &job->identities;
-    q->shards = job->options.share == NULL ? SHARDS_ALL : job->options.share->shards;
+    q->shards = shards;
 }
 
-int inspect_alerts_for_page(const struct job *job, struct buffer *into, struct error *e)
+int inspect_alerts_for_page(const struct job *job, uint32_t shards, struct buffer *into,
+                            struct error *e)
 {
-    struct query q = {.limit = PAGE_KEYS, .text_bytes = PAGE_TEXT_BYTES};
-    look_at_job(&q, job);
+    struct query q = {.limit = ALERTS_PAGE_KEYS, .text_bytes = PAGE_TEXT_BYTES};
+    look_at_job(&q, job, shards);
     return pack_alerts(&q, into, e);
 }
 
@@ -218,11 +223,11 @@ static int pack_all(const struct query *q, struct buffer *into, struct error *e)
     return pack_alerts(q, into, e);
 }
 
-int inspect_alerts(const struct job *job, struct slice request, struct buffer *into,
-                   struct error *e)
+int inspect_alerts(const struct job *job, uint32_t shards, struct slice request,
+                   struct buffer *into, struct error *e)
 {
     struct query q = query_of_request(request);
-    look_at_job(&q, job);
+    look_at_job(&q, job, shards);
     return pack_all(&q, into, e);
 }
 

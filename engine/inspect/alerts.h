@@ -14,13 +14,19 @@
 #include "base/buffer.h"
 #include "start/job.h"
 
-/** Append a list with that map for each alert. It is empty while the store is closed. */
-int inspect_alerts_for_page(const struct job *job, struct buffer *into, struct error *e);
+#define ALERTS_PAGE_KEYS 20
+
+/** Append a list with that map for each alert. It is empty while the store is closed.
+ *  @param shards  the keys of others are left out */
+int inspect_alerts_for_page(const struct job *job, uint32_t shards, struct buffer *into,
+                            struct error *e);
 
 /** Append {alerts = such a list, others = names of the other operators that `state` shows}.
  *  @param request  {operator = the name of one, limit = keys of each}; both may be missing */
-int inspect_alerts(const struct job *job, struct slice request, struct buffer *into,
-                   struct error *e);
-/** The same where no job runs. A job_request_reader. */
+int inspect_alerts(const struct job *job, uint32_t shards, struct slice request,
+                   struct buffer *into, struct error *e);
+/** How many keys of each alert a request wants. */
+uint32_t inspect_alerts_limit(struct slice request);
+/** As inspect_alerts, where no job runs. A job_request_reader. */
 int inspect_alerts_stored(const struct data_folder *d, struct slice request, struct buffer *into,
                           struct error *e);

@@ -10,13 +10,12 @@
 #include "data/cell.h"
 #include "data/pack.h"
 #include "epoch/rejects_pack.h"
-#include "epoch/times_text.h"
-#include "inspect/alerts.h"
 #include "inspect/cluster.h"
 #include "inspect/profile.h"
-#include "inspect/state.h"
 #include "inspect/steps.h"
 #include "inspect/troubles.h"
+#include "inspect/whole_job.h"
+#include "inspect/why.h"
 #include "reload/reload.h"
 #include "reload/repair/running.h"
 #include "run/service/service.h"
@@ -75,7 +74,11 @@ static int stats(void *context, struct slice request, struct buffer *answer, str
     (void)e;
     OWNED_TROUBLES troubles;
     troubles_find(&troubles, r);
-    stats_pack(&r->now->stats, &r->now->driver, TROUBLES_STATS_FIELDS, answer);
+    stats_pack(&r->now->stats, &r->now->driver, TROUBLES_STATS_FIELDS + (r->cluster != NULL),
+               answer);
+    if (r->cluster != NULL) {
+        pack_text(answer, "instance", r->now->job.options.share->instance);
+    }
     troubles_pack_stats(&troubles, answer);
     return 0;
 }
@@ -120,18 +123,6 @@ static int errors(void *context, struct slice request, struct buffer *answer, st
     return 0;
 }
 
-static int state(void *context, struct slice request, struct buffer *answer, struct error *e)
-{
-    const struct runner *r = context;
-    return inspect_state(&r->now->job, request, answer, e);
-}
-
-static int alerts(void *context, struct slice request, struct buffer *answer, struct error *e)
-{
-    const struct runner *r = context;
-    return inspect_alerts(&r->now->job, request, answer, e);
-}
-
 /* @return 0; `answer` gets whether that changed anything */
 static int set_paused(struct runner *r, bool is_paused, struct buffer *answer)
 {
@@ -154,64 +145,11 @@ static int resume(void *context, struct slice request, struct buffer *answer, st
     return set_paused(context, false, answer);
 }
 
-/* --- why a job does not go on as somebody expects: what holds event time, so that windows stay
- * open, and what holds its epochs --- */
-
-static void pack_holder(const struct job *job, const struct watermark_partition *p,
-                        struct buffer *into)
+static int why(void *context, struct slice request, struct buffer *answer, struct error *e)
 {
-    static const char *const places[] = {
-        [PARTITION_WAITS] = "waits", [PARTITION_IS_OPEN] = "is open", [PARTITION_ENDED] = "ended"};
-    OWNED char *name = times_name_partition(job, p->source, p->partition);
-    mill_pack_map(into, 4);
-    pack_text(into, "name", name);
-    pack_text(into, "place", places[p->progress]);
-    pack_number(into, "seen", p->now.seen_ms == WATERMARK_NONE ? 0 : (double)p->now.seen_ms);
-    pack_number(into, "idle_ms", (double)p->now.idle_ms);
-}
-
-static void pack_event(const struct job *job, uint32_t index, const struct watermark *w,
-                       struct buffer *into)
-{
-    const struct graph_event *g = &job->graph->events[index];
-    const struct watermark_partition *holder = watermark_holder(w);
-    mill_pack_map(into, (holder == NULL ? 4 : 5) + STATS_BASIS_FIELDS);
-    stats_pack_basis(job, w, into);
-    pack_text(into, "event_time", job->graph->operators[g->operator_id].label);
-    pack_number(into, "watermark", w->now_ms == WATERMARK_NONE ? 0 : (double)w->now_ms);
-    pack_number(into, "max_delay_ms", (double)g->max_delay_ms);
-    pack_number(into, "limit_ms", (double)g->idle_ms);
-    if (holder != NULL) {
-        pack_name(into, "holder");
-        pack_holder(job, holder, into);
-    }
-}
-
-static int why(void *context, struct slice request, struct buffer *into, struct error *e)
-{
-    struct runner *r = context;
     (void)request;
     (void)e;
-    const struct job *job = &r->now->job;
-    const struct times *times = &r->now->driver.commit.times;
-    const struct epoch_report *last = &r->now->stats.last;
-    const char *held_by = status_held_by(r);
-    uint64_t waiting = r->now->job.publisher_open ? publisher_waiting(&r->now->job.publisher) : 0;
-    OWNED_TROUBLES troubles;
-    troubles_find(&troubles, r);
-    mill_pack_map(into, 7);
-    pack_name(into, "troubles");
-    troubles_pack(&troubles, into);
-    pack_text(into, "paused", held_by == NULL ? "" : held_by);
-    pack_number(into, "interval", (double)job->graph->options.batch_ms);
-    pack_number(into, "scheduling_delay", (double)last->scheduling_us / 1e3);
-    pack_number(into, "processing_delay", (double)last->processing_us / 1e3);
-    pack_number(into, "unpublished", (double)waiting);
-    pack_name(into, "event_times");
-    mill_pack_array(into, times->count);
-    for (uint32_t i = 0; i < times->count; i++) {
-        pack_event(job, i, &times->marks[i], into);
-    }
+    inspect_why(context, answer);
     return 0;
 }
 
@@ -325,14 +263,25 @@ static void cluster(void *context, struct control_call *call, struct slice reque
 }
 
 const struct control_method inspect_methods[] = {
-    {"alerts", alerts, NULL},   {"backup", NULL, backup},
-    {"cluster", NULL, cluster}, {"errors", errors, NULL},
-    {"history", history, NULL}, {"past", past, NULL},
-    {"pause", pause_job, NULL}, {"profile", inspect_profile, NULL},
-    {"reload", NULL, reload},   {"repair", NULL, running_repair},
-    {"resume", resume, NULL},   {"retry", NULL, retry},
-    {"state", state, NULL},     {"state_call", NULL, state_call},
-    {"stats", stats, NULL},     {"status", status, NULL},
-    {"steps", NULL, steps},     {"stop", NULL, stop},
-    {"why", why, NULL},         {NULL, NULL, NULL},
+    {"alerts", NULL, whole_job_alerts},
+    {"backup", NULL, backup},
+    {"cluster", NULL, cluster},
+    {"errors", errors, NULL},
+    {"history", history, NULL},
+    {"overview", NULL, whole_job_overview},
+    {"past", past, NULL},
+    {"pause", pause_job, NULL},
+    {"profile", inspect_profile, NULL},
+    {"reload", NULL, reload},
+    {"repair", NULL, running_repair},
+    {"resume", resume, NULL},
+    {"retry", NULL, retry},
+    {"state", NULL, whole_job_state},
+    {"state_call", NULL, state_call},
+    {"stats", stats, NULL},
+    {"status", status, NULL},
+    {"steps", NULL, steps},
+    {"stop", NULL, stop},
+    {"why", why, NULL},
+    {NULL, NULL, NULL},
 };

@@ -60,7 +60,11 @@ static int add_state(struct list *l, const struct key_state *k, struct error *e)
     bool has_more = shown->more_count > 0;
     OWNED_BUFFER text = {.max = (size_t)LIMIT_KEY_BYTES_MAX * 8};
     (void)!json_add_key(&text, k->key.data, k->key.size);
-    mill_pack_map(&l->states, 1u + (shown->value.size > 0) + has_more);
+    bool has_shard = l->look.reader.skipped_shards != 0;
+    mill_pack_map(&l->states, 1u + (shown->value.size > 0) + has_more + has_shard);
+    if (has_shard) {
+        pack_number(&l->states, "shard", shard_of_group(k->group));
+    }
     pack_name(&l->states, "key");
     mill_pack_string(&l->states, text.data, text.size);
     if (shown->value.size > 0) {
@@ -76,14 +80,19 @@ static int add_state(struct list *l, const struct key_state *k, struct error *e)
     return 0;
 }
 
+uint32_t inspect_state_limit(struct slice request)
+{
+    struct mill_cell limit = cell_of_msgpack(cell_find(request, "limit"));
+    bool is_limited = limit.kind == MILL_NUMBER && limit.num >= 0 && limit.num <= LIMIT_MAX;
+    return is_limited ? (uint32_t)limit.num : LIMIT_DEFAULT;
+}
+
 /* That of a key, or those after one; or, without either, the first of the operator. */
 static int add_states(struct list *l, struct slice request, struct error *e)
 {
     struct slice one = cell_find(request, "key");
     struct slice given = one.size > 0 ? one : cell_find(request, "after");
-    struct mill_cell limit = cell_of_msgpack(cell_find(request, "limit"));
-    bool is_limited = limit.kind == MILL_NUMBER && limit.num >= 0 && limit.num <= LIMIT_MAX;
-    uint32_t count_max = is_limited ? (uint32_t)limit.num : LIMIT_DEFAULT;
+    uint32_t count_max = inspect_state_limit(request);
     OWNED_BUFFER key = {.max = LIMIT_KEY_BYTES_MAX};
     struct key_state k;
     int rc = 0;
@@ -124,8 +133,8 @@ static void add_operators(const struct identity_set *members, struct buffer *int
     state_form_add_list(&list, count, into);
 }
 
-static int answer(struct store *store, const struct identity_set *members, struct slice request,
-                  struct buffer *into, struct error *e)
+static int answer(struct store *store, const struct identity_set *members, uint32_t shards,
+                  struct slice request, struct buffer *into, struct error *e)
 {
     if (cell_find(request, "operators").size > 0) {
         add_operators(members, into);
@@ -135,6 +144,7 @@ static int answer(struct store *store, const struct identity_set *members, struc
     struct list l = {.states.max = into->max, .has_held = cell_find(request, "held").size > 0};
     int rc = state_look_open(&l.look, store, members,
                              (struct slice){name.ptr, name.kind == MILL_STRING ? name.len : 0}, e);
+    l.look.reader.skipped_shards = SHARDS_ALL & ~shards;
     rc = rc == 0 ? add_states(&l, request, e) : rc;
     if (rc == 0) {
         state_form_add_list(&l.states, l.count, into);
@@ -144,9 +154,10 @@ static int answer(struct store *store, const struct identity_set *members, struc
     return rc;
 }
 
-int inspect_state(const struct job *job, struct slice request, struct buffer *into, struct error *e)
+int inspect_state(const struct job *job, uint32_t shards, struct slice request, struct buffer *into,
+                  struct error *e)
 {
-    return answer(job->data->store, &job->identities, request, into, e);
+    return answer(job->data->store, &job->identities, shards, request, into, e);
 }
 
 int inspect_state_stored(const struct data_folder *d, struct slice request, struct buffer *into,
@@ -161,7 +172,7 @@ int inspect_state_stored(const struct data_folder *d, struct slice request, stru
                          d->path);
     }
     int rc = state_subject_identities(d->store, &members, e);
-    rc = rc == 0 ? answer(d->store, &members, request, into, e) : rc;
+    rc = rc == 0 ? answer(d->store, &members, SHARDS_ALL, request, into, e) : rc;
     identity_set_deinit(&members);
     return rc;
 }

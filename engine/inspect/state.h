@@ -10,18 +10,21 @@
 #include "stage/state_form.h"
 #include "start/job.h"
 
-/** @param request  {operator = its name, key = value, after = value, limit = number}; names may be
+/** @param shards  the keys of others are left out. Unless it is all, each state has its `shard`
+ *  @param request  {operator = its name, key = value, after = value, limit = number}; names may be
  *      missing. `after` is the last key of a list: those that follow it come. With `held`, so do
  *      keys that have only held records. With `operators`, the answer is a list of {operator,
  *      is_default} instead
  *  @param into  gets a list of {key = JSON text, value = the state, more = what else the key has,
  *      such as timers}; one of the last two may be missing
  *  @return 0; MILL_EINVAL: there is no such operator; what the store says */
-int inspect_state(const struct job *job, struct slice request, struct buffer *into,
+int inspect_state(const struct job *job, uint32_t shards, struct slice request, struct buffer *into,
                   struct error *e);
 /** The same where no job runs. A job_request_reader. */
 int inspect_state_stored(const struct data_folder *d, struct slice request, struct buffer *into,
                          struct error *e);
+/** How many states of a list a request wants. */
+uint32_t inspect_state_limit(struct slice request);
 
 /** Show each key of an operator as a person sees it. @thread any, but for opening */
 struct state_look {

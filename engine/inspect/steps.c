@@ -126,7 +126,11 @@ static void inspect_steps(void *context, const struct driver *d)
         count += step_of(g, i) != NULL;
     }
     capture_rows(&d->commit, take_rows, x);
-    mill_pack_map(&x->answer, 4);
+    mill_pack_map(&x->answer, 4u + (x->runner->cluster != NULL));
+    if (x->runner->cluster != NULL) {
+        pack_name(&x->answer, "in_cluster");
+        mill_pack_boolean(&x->answer, true);
+    }
     pack_holders(g, &x->answer);
     pack_number(&x->answer, "late_by", (double)late_by_ms(d));
     pack_name(&x->answer, "steps");

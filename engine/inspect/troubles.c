@@ -10,6 +10,7 @@
 #include "data/doubts.h"
 #include "data/pack.h"
 #include "inspect/series_sets.h"
+#include "inspect/survey.h"
 #include "output/kept_rows.h"
 #include "receive/tls_server.h"
 #include "run/log_queue.h"
@@ -33,7 +34,7 @@ static const char *const kind_names[TROUBLE_KINDS] = {
     [TROUBLE_DEAD_LETTERS] = "dead_letters_kept",    [TROUBLE_REFUSED_KEPT] = "refused_rows_kept",
     [TROUBLE_VALUES_DOUBTED] = "values_doubted",     [TROUBLE_LOG_LOST] = "log_lost",
     [TROUBLE_METRICS_LEFT_OUT] = "metrics_left_out", [TROUBLE_CERTIFICATE] = "certificate",
-    [TROUBLE_CLUSTER_WAITING] = "cluster_waiting",
+    [TROUBLE_CLUSTER_WAITING] = "cluster_waiting",   [TROUBLE_SURVEY_REFUSED] = "survey_refused",
 };
 
 /* --- finding them --- */
@@ -307,6 +308,10 @@ static void find_cluster(struct troubles *t, const struct runner *r)
             add(t, TROUBLE_CLUSTER_WAITING, "the instance", memory_text(wait.reason));
         one->since_us = wait.since_us;
         one->hinders = true;
+    }
+    if (survey_find_refusal(r->survey, &wait)) {
+        add(t, TROUBLE_SURVEY_REFUSED, "the instance", memory_text(wait.reason))->since_us =
+            wait.since_us;
     }
 }
 

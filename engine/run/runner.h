@@ -85,6 +85,9 @@ struct runner {
     struct control_server *control; /**< NULL: no other program can ask the job */
     struct control_call *backup;    /**< waits for a copy of the data directory; or NULL */
     struct state_call state_call;
+    struct survey *survey;     /**< asks other instances (inspect/whole_job.h); or NULL */
+    struct overview *overview; /**< likewise */
+    struct state_page *pages;  /**< the first is being read, others wait (inspect/state_page.h) */
     uint32_t cluster_status_count; /**< that are being taken (inspect/cluster.h) */
 
     struct loop loop;

@@ -314,6 +314,10 @@ static int read_groups(struct key_reader *r, uint32_t from, uint32_t span, struc
     key_pieces_clear(&r->read);
     r->at = 0;
     r->from = from;
+    if ((r->skipped_shards >> shard & 1) != 0) {
+        r->to = end;
+        return 0;
+    }
     r->to = from + span < end ? from + span : end;
     for (enum key_area area = 0; area < AREA_COUNT && rc == 0; area++) {
         if ((r->areas & AREA_BIT(area)) == 0 || area == AREA_ELEMENT) {
@@ -331,7 +335,8 @@ static int read_span(struct key_reader *r, uint32_t from, struct error *e)
 {
     int rc = read_groups(r, from, r->span, e);
     size_t bytes = r->read.arena.bytes + r->read.count * sizeof *r->read.items;
-    if (bytes < READ_BYTES && r->span < GROUPS_OF_SHARD) {
+    bool is_skipped = (r->skipped_shards >> shard_of_group(from) & 1) != 0;
+    if (!is_skipped && bytes < READ_BYTES && r->span < GROUPS_OF_SHARD) {
         r->span *= 4;
     } else if (bytes > 8 * READ_BYTES && r->span > 1) {
         r->span /= 4;

@@ -75,7 +75,8 @@ void key_piece_change(const struct key_piece *piece, uint16_t operator_number, b
 struct key_reader {
     struct store *store;
     uint16_t operator_number;
-    uint32_t areas; /**< a bit for each that has pieces of this operator */
+    uint32_t areas;          /**< a bit for each that has pieces of this operator */
+    uint32_t skipped_shards; /**< a bit for each that seems empty; the caller may set it */
 
     struct key_pieces read; /**< of the groups from `from` up to `to` */
     uint32_t from;

@@ -1,5 +1,6 @@
 #include "state/key_range.h"
 
+#include "base/hash.h"
 #include "base/limits.h"
 #include "base/memory.h"
 #include "data/key.h"
@@ -71,7 +72,8 @@ int key_range_find(struct key_range *r, struct store *store, struct error *e)
     r->count = 0;
     int next = 0;
     while (next >= 0 && next < KEY_GROUP_COUNT) {
-        next = read_group(r, store, (uint16_t)next, e);
+        bool is_skipped = (r->skipped_shards >> shard_of_group((uint32_t)next) & 1) != 0;
+        next = is_skipped ? next + 1 : read_group(r, store, (uint16_t)next, e);
     }
     return next < 0 ? next : 0;
 }

@@ -10,9 +10,10 @@
 
 struct key_range {
     uint16_t operator_number;
-    struct slice from; /**< an encoded key, which is included; empty: from the first */
-    struct slice to;   /**< is not included; empty: to the last */
-    uint32_t limit;    /**< at least 1 */
+    struct slice from;       /**< an encoded key, which is included; empty: from the first */
+    struct slice to;         /**< is not included; empty: to the last */
+    uint32_t limit;          /**< at least 1 */
+    uint32_t skipped_shards; /**< a bit for each whose keys key_range_find leaves out */
 
     struct buffer *keys; /**< the result, sorted */
     uint32_t count;

@@ -25,3 +25,6 @@ int state_size_of_keys(struct store *s, uint16_t operator_id, struct state_size 
 /** Of windows, with one entry for each pane and key. @return likewise */
 int state_size_of_panes(struct store *s, uint16_t operator_id, struct state_size *result,
                         struct error *e);
+/** Of either kind, in some shards only. @param shards  a bit for each. @return likewise */
+int state_size_of_shards(struct store *s, uint16_t operator_id, bool has_panes, uint32_t shards,
+                         struct state_size *result, struct error *e);

@@ -36,9 +36,9 @@ void answer_error(struct http_call *call, unsigned status, const char *message)
 
 void answer_failure(struct http_call *call, const struct error *e)
 {
-    unsigned status = e->code == MILL_EINVAL   ? 400
-                      : e->code == MILL_ENOENT ? 404
-                      : e->code == MILL_ENOSPC ? 503
-                                               : 500;
+    unsigned status = e->code == MILL_EINVAL                            ? 400
+                      : e->code == MILL_ENOENT                          ? 404
+                      : e->code == MILL_ENOSPC || e->code == MILL_EDOWN ? 503
+                                                                        : 500;
     answer_error(call, status, e->message);
 }

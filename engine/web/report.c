@@ -10,6 +10,7 @@
 #include "data/pack.h"
 #include "epoch/rejects_pack.h"
 #include "inspect/alerts.h"
+#include "inspect/overview.h"
 #include "run/status.h"
 #include "source/source_report.h"
 
@@ -190,13 +191,14 @@ static void pack_charts(const struct graph *g, struct buffer *b)
     }
 }
 
-void report_pack(struct runner *r, const struct time_series *time_series, bool with_alerts,
+void report_pack(struct runner *r, const struct time_series *time_series, bool is_for_page,
                  struct buffer *into)
 {
     struct script_run *now = r->now;
     OWNED_TROUBLES troubles;
     troubles_find(&troubles, r);
-    mill_pack_map(into, 10u + with_alerts);
+    bool with_cluster = is_for_page && r->overview != NULL;
+    mill_pack_map(into, 10u + is_for_page + with_cluster);
     pack_name(into, "job");
     pack_job(&troubles, into);
     pack_name(into, "process");
@@ -218,10 +220,15 @@ void report_pack(struct runner *r, const struct time_series *time_series, bool w
     time_series_pack(time_series, into);
     pack_name(into, "reloads");
     time_series_pack_reloads(time_series, into);
-    if (with_alerts) {
+    if (with_cluster) {
+        pack_name(into, "cluster");
+        overview_pack_recent(r->overview, into);
+    }
+    if (is_for_page) {
+        uint32_t shards = r->cluster == NULL ? SHARDS_ALL : cluster_current_shards(r->cluster);
         struct error e;
         pack_name(into, "alerts");
-        if (inspect_alerts_for_page(&now->job, into, &e) != 0) {
+        if (inspect_alerts_for_page(&now->job, shards, into, &e) != 0) {
             log_warn_once("alerts of the page", "the dashboard lacks some alerts: %s", e.message);
         }
     }

@@ -9,7 +9,8 @@
 #include "inspect/troubles.h"
 #include "web/time_series.h"
 
-void report_pack(struct runner *r, const struct time_series *time_series, bool with_alerts,
+/** @param is_for_page  also the alerts, and the overview of a cluster */
+void report_pack(struct runner *r, const struct time_series *time_series, bool is_for_page,
                  struct buffer *into);
 
 /** Look at the job's watermarks and sources, and add a sample to the time series. */

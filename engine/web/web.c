@@ -314,7 +314,7 @@ void web_stop(struct web *w)
     if (w != NULL && w->listener != NULL) {
         event_stream_stop(&w->event_stream);
         http_listener_stop(w->listener);
-        w->states.count = 0;
+        w->states.is_stopped = true;
         w->script.call = NULL;
         command_route_stop(&w->changes);
         command_route_stop(&w->diff);

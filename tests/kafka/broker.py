@@ -111,6 +111,7 @@ class Broker(Client):
         self.properties = {**PROPERTIES, **(properties or {})}
         self.format_options, self.java_options, self.pom = format_options, java_options, pom
         self.folder = self.process = None
+        self.cluster_id = uuid.uuid4().hex[:21] + "A"
         super().__init__(f"127.0.0.1:{self.ports['PLAINTEXT']}")
 
     def __enter__(self):
@@ -138,7 +139,7 @@ class Broker(Client):
             **self.properties}
         file = self.folder / "server.properties"
         file.write_text("".join(f"{name}={value}\n" for name, value in properties.items()))
-        run_tool("kafka.tools.StorageTool", "format", "--cluster-id", uuid.uuid4().hex[:21] + "A",
+        run_tool("kafka.tools.StorageTool", "format", "--cluster-id", self.cluster_id,
                  "--config", file, *self.format_options, pom=self.pom)
 
     def start(self):

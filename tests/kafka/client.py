@@ -9,6 +9,8 @@ from harness import WAIT_S, check, wait_until
 
 
 class Client:
+    replicas = 1  # of the topics that it makes
+
     def __init__(self, address):
         self.address = address
         self.settings = {"bootstrap.servers": address, "log_level": 0,
@@ -37,7 +39,7 @@ class Client:
 
     def create_topic(self, name, partitions=1, config=None):
         client = self.admin()
-        new = admin.NewTopic(name, partitions, 1, config=config or {})
+        new = admin.NewTopic(name, partitions, self.replicas, config=config or {})
         client.create_topics([new], operation_timeout=WAIT_S)[name].result()
         wait_until(lambda: len(self.partitions(name)) == partitions, f"{name} is made")
         return name

@@ -1,4 +1,4 @@
-"""In a cluster each instance shows its own keys: what fires, and the series of to_metrics."""
+"""In a cluster each instance shows all that fires, but only its own series of to_metrics."""
 import json
 import re
 import urllib.request
@@ -14,7 +14,7 @@ DIRECT = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 
 @test(slow=True)
-def each_instance_of_a_cluster_shows_its_own_alerts_and_series(place):
+def each_instance_of_a_cluster_shows_all_alerts_and_its_own_series(place):
     def firing(data):
         out = place.run("state", "--data", data, "--json", "--limit", "1000").out
         return [json.loads(line)["key"] for line in out.splitlines()]
@@ -29,9 +29,9 @@ def each_instance_of_a_cluster_shows_its_own_alerts_and_series(place):
         job.start(data, "--http", "0").wait_for_text(r"is at http://\S+/")
     job.wait_for_shares()
     job.send().check()
-    for shown in (firing, series):
-        job.wait_until(lambda: sorted(shown("a") + shown("b")) == sorted(WORDS), "each word once")
-    check(firing("a") and firing("b"), "one instance has all")
+    job.wait_until(lambda: sorted(series("a") + series("b")) == sorted(WORDS), "each word once")
+    job.wait_until(lambda: sorted(firing("a")) == sorted(firing("b")) == sorted(WORDS), "all fire")
+    check(series("a") and series("b"), "one instance has all")
     job.stop("a")
     job.wait_until(lambda: sorted(firing("b")) == sorted(WORDS), "the other one has all")
     check(firing("a") == [], "an instance that has stopped lists keys")

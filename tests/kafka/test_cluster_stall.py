@@ -55,3 +55,22 @@ def a_cluster_instance_joins_anew_if_the_leader_has_assigned_nothing(place):
         job = Counting(place, broker.shared(), address=proxy.address)
         job.start("a", "--http", "0").wait_for_text("assigned to no instance; joining anew")
         check_rejoined(job)
+
+
+@test
+def a_cluster_instance_joins_anew_if_the_leader_has_given_up_asking_for_metadata(place):
+    def hang_up(link, kind, frame):
+        """On the group's client, from its first JoinGroup on, as a broker does that restarts."""
+        client = frame[12:14 + int.from_bytes(frame[12:14], "big")]
+        if kind == JOIN_GROUP:
+            members.add(client)
+        if kind == METADATA and client in members and is_failing:
+            link.hang_up()
+        return frame
+
+    with Proxy(broker.shared()) as proxy:
+        members, is_failing, proxy.on_request = set(), True, hang_up
+        job = Counting(place, broker.shared(), address=proxy.address)
+        job.start("a", "--http", "0").wait_for_text("to assign the shards: .*joining anew")
+        is_failing = False
+        check_rejoined(job)

@@ -67,7 +67,7 @@ static int open_exchange(struct exchange **result, const struct job *job, const 
     }
     renew_watermarks(x, 0);
     struct kafka_inbox_spec spec = {share->label, &share->settings, share->repartition,
-                                    pool->notify, pool->context};
+                                    .ring = pool->notify, .context = pool->context};
     return kafka_inbox_open(&x->inbox, &spec, e);
 }
 

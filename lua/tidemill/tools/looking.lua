@@ -4,6 +4,7 @@ local engine = require "tidemill.engine"
 local firing = require "tidemill.tools.firing"
 local grid = require "tidemill.tools.grid"
 local json = require("tidemill.values.records").json
+local overview = require "tidemill.tools.overview"
 local printing = require "tidemill.tools.printing"
 local print_basis = require("tidemill.tools.why").print_basis
 
@@ -14,7 +15,7 @@ local M = {}
 --- Make a command that asks the job and prints its answer. @param print_all function(answer)
 local function command(method, print_all)
    return function(options)
-      local answer, err, code = engine.ask(options.data, method, {})
+      local answer, err, code = overview.ask(options.data, method)
       if not answer then return code, err end
       if options.json then printing.json(answer) else print_all(answer) end
       return 0
@@ -277,6 +278,19 @@ local function print_stats(answer)
    end
 end
 
+local function print_cluster(cluster, own)
+   overview.print_instances(cluster)
+   io.stdout:write("\n")
+   printing.columns(operator_rows(overview.operators(cluster, own.operators)))
+   for _, o in ipairs(cluster.totals.outputs) do
+      if (o.refused or 0) + o.dropped + o.rows > 0 then
+         printing.line(("%s: rows: %s wait, %s refused, %s dropped"):format(o.output, count(o.rows),
+            count(o.refused or 0), count(o.dropped)))
+      end
+   end
+   printing.line("\nthis instance alone; KEYS and STATE include its copies of other shards:")
+end
+
 local function print_failure(e)
    printing.line(printing.failure(e))
    local line = e.line and ":" .. count(e.line) or ""
@@ -305,12 +319,20 @@ local function printed_key(text)
    return text
 end
 
+--- An instance warns if a list lacks the keys of others.
+local function ask_all(options, method, request)
+   return engine.ask(options.data, method, request, function(warning)
+      if not options.is_partial then engine.log("warn", warning) end
+      options.is_partial = true
+   end)
+end
+
 --- Ask for a key as it was typed, and, if there is none, for what it is as JSON.
 --- @param with_held boolean? keys that have only held records count too
 local function ask_state(options, with_held)
    local request = { operator = options.operator, limit = options.limit, key = options.key,
       held = with_held, after = options.after and printed_key(options.after) }
-   local answer, err, code = engine.ask(options.data, "state", request)
+   local answer, err, code = ask_all(options, "state", request)
    if answer and #answer == 0 and options.key then
       request.key = printed_key(options.key)
       if request.key ~= options.key then return engine.ask(options.data, "state", request) end
@@ -321,7 +343,7 @@ end
 --- @return boolean whether the options ask for alerts. A job of an older program has none
 local function print_alerts(options)
    local answer = not options.key and not options.after
-      and engine.ask(options.data, "alerts", { operator = options.operator, limit = options.limit })
+      and ask_all(options, "alerts", { operator = options.operator, limit = options.limit })
    if not (answer and answer.alerts and answer.alerts[1]) then return false end
    firing.print(answer, options)
    return true
@@ -362,6 +384,12 @@ local function find_states(options)
    return answer, err, code
 end
 
+local function describe_nothing(options)
+   if options.is_partial then return "the other shards have no state to show" end
+   return options.key and "there is no state of " .. options.key
+      or options.after and "there are no more" or "there is no state yet"
+end
+
 local function print_states(options)
    local chosen, others = find_others(options)
    local answer, err, code = find_states(options)
@@ -371,8 +399,7 @@ local function print_states(options)
       show_states(answer, options.json)
       return 0
    end
-   local text = options.key and "there is no state of " .. options.key
-      or options.after and "there are no more" or "there is no state yet"
+   local text = describe_nothing(options)
    return options.key and 1 or 0, chosen and ("%s in %s; %s"):format(text, chosen, others) or text
 end
 
@@ -435,6 +462,9 @@ end
 local function look_at_steps(options, request)
    local answer, err, code = engine.ask(options.data, "steps", request)
    if not answer then return code, err end
+   if answer.in_cluster then
+      engine.log("info", "this ran on one instance: keys of the others had an old state, or none")
+   end
    if options.json then printing.json(answer) else print_steps(answer, options.record) end
    return 0
 end
@@ -464,7 +494,11 @@ function M.resume(options)
    return 0, is_new and "the job has resumed" or "the job was not paused"
 end
 
-M.stats = command("stats", print_stats)
+M.stats = command("stats", function(answer)
+   if answer.cluster then print_cluster(answer.cluster, answer) end
+   print_stats(answer)
+end)
+
 --- What a stopped job has: its dead letters, as the trouble that it would report.
 local function stopped_errors(data)
    local letters, err, code = engine.waiting_letters(data)

@@ -1,6 +1,7 @@
 --- `tidemill why JOB [OPERATOR]`: what holds the windows or the batches of a running job, what
 --- makes it slow, and what becomes of an operator's records.
 local engine = require "tidemill.engine"
+local overview = require "tidemill.tools.overview"
 local printing = require "tidemill.tools.printing"
 
 local count, duration = printing.count, printing.duration
@@ -98,8 +99,9 @@ local function is_held_up(troubles)
 end
 
 --- @param stats table what `stats` answers
-local function print_why(answer, stats)
-   if answer.paused ~= "" then printing.line("the job takes no input: " .. answer.paused) end
+--- @param who string "the job", or an instance
+local function print_batches(answer, stats, who)
+   if answer.paused ~= "" then printing.line(who .. " takes no input: " .. answer.paused) end
    local troubles = answer.troubles or {}
    for _, t in ipairs(troubles) do printing.trouble(t) end
    if answer.unpublished > 0 then
@@ -108,14 +110,34 @@ local function print_why(answer, stats)
          .. " to be published, counted for each output")
    end
    if answer.processing_delay > answer.interval then
-      printing.line(("batches take %s, longer than the interval of %s: the job is behind by %s")
-         :format(duration(answer.processing_delay), duration(answer.interval),
+      printing.line(("batches take %s, longer than the interval of %s: %s is behind by %s")
+         :format(duration(answer.processing_delay), duration(answer.interval), who,
             duration(answer.scheduling_delay)))
       print_slowest(stats)
    elseif answer.paused == "" then
       printing.line(("%sbatches take %s of %s"):format(
-         is_held_up(troubles) and "" or "the job keeps up: ",
+         is_held_up(troubles) and "" or who .. " keeps up: ",
          duration(answer.processing_delay), duration(answer.interval)))
+   end
+end
+
+local function print_instances(answer, stats)
+   local cluster = answer.cluster
+   for _, one in ipairs(overview.answering(cluster)) do
+      printing.line(("%s has %d shards"):format(overview.name(cluster, one), #one.shards))
+      print_batches(one.why, one.instance == cluster.instance and stats or { loops = {} }, "it")
+      if one.why.paused ~= "" and #one.shards > 0 and answer.event_times[1] then
+         printing.line("no window closes on any instance until it goes on")
+      end
+      printing.line("")
+   end
+end
+
+local function print_why(answer, stats)
+   if answer.cluster then
+      print_instances(answer, stats)
+   else
+      print_batches(answer, stats, "the job")
    end
    for _, e in ipairs(answer.event_times) do why_event_time(e) end
 end
@@ -181,13 +203,21 @@ end
 function M.main(options)
    local answers = {}
    for i, method in ipairs { "why", "stats", "errors" } do
-      local answer, err, code = engine.ask(options.data, method, {})
+      local ask = method == "why" and overview.ask or engine.ask
+      local answer, err, code = ask(options.data, method, {})
       if not answer then return code, err end
       answers[i] = answer
       if options.json then
          printing.json(answer)
          return 0
       end
+   end
+   local cluster = answers[1].cluster
+   if cluster then
+      overview.print_missing(cluster)
+      for i, e in ipairs(answers[1].event_times) do overview.widen_event_time(cluster, i, e) end
+      answers[2].operators = overview.operators(cluster, answers[2].operators)
+      answers[3] = overview.errors(cluster)
    end
    if options.operator then return explain_operators(options.operator, unpack(answers)) end
    print_why(answers[1], answers[2])

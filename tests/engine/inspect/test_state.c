@@ -28,8 +28,8 @@ static int look_by(struct run *x, const char *name, const char *field, const cha
         buffer_deinit(&value);
     }
     buffer_clear(&answer);
-    int rc = inspect_state(&x->runner.now->job, (struct slice){request.data, request.size}, &answer,
-                           &x->error);
+    int rc = inspect_state(&x->runner.now->job, SHARDS_ALL,
+                           (struct slice){request.data, request.size}, &answer, &x->error);
     buffer_deinit(&request);
     return rc;
 }

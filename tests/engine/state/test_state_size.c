@@ -162,9 +162,42 @@ static void kept_sessions_count_without_their_notes(void **state)
     }
 }
 
+static void check_shards(uint32_t keys, bool has_panes)
+{
+    const uint32_t shards = 0x8422;
+    struct entries x = begin();
+    struct state_size size;
+    double wanted = 0;
+    for (uint32_t i = 0; i < keys; i++) {
+        char text[16];
+        snprintf(text, sizeof text, "%08u", i);
+        wanted += shards >> shard_of_group(group_of(text)) & 1;
+        has_panes ? put_pane(&x, i % 2, i) : put_key(&x, OPERATOR, i);
+    }
+    assert_int_equal(store_write(x.store, x.batch, true, NULL), 0);
+    assert_int_equal(state_size_of_shards(x.store, OPERATOR, has_panes, shards, &size, NULL), 0);
+    if (keys < 1000) {
+        assert_true(size.entries == wanted && size.kind == SIZE_EXACT);
+    } else {
+        is_about(&size, wanted, has_panes ? DEADLINE_KEY_HEADER_BYTES : STATE_KEY_HEADER_BYTES);
+    }
+    store_batch_destroy(x.batch);
+    store_close(x.store);
+}
+
+static void other_shards_are_left_out(void **state)
+{
+    (void)state;
+    for (int has_panes = 0; has_panes <= 1; has_panes++) {
+        check_shards(500, has_panes);
+        check_shards(30000, has_panes);
+    }
+}
+
 TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(other_shards_are_left_out),
         cmocka_unit_test(parts_of_a_state_count_as_bytes),
         cmocka_unit_test(kept_sessions_count_without_their_notes),
         cmocka_unit_test(a_small_state_is_counted),

@@ -1,0 +1,71 @@
+#include "inspect/survey_message.h"
+
+#include "data/cell.h"
+#include "data/msgpack.h"
+#include "data/pack.h"
+#include "flow/share.h"
+
+#define ID_MAX 0x1p53
+
+struct slice survey_text(struct slice map, const char *name)
+{
+    struct mill_cell cell = cell_of_scalar(cell_find(map, name));
+    return cell.kind == MILL_STRING ? (struct slice){cell.ptr, cell.len} : (struct slice){"", 0};
+}
+
+double survey_number(struct slice map, const char *name)
+{
+    struct mill_cell cell = cell_of_scalar(cell_find(map, name));
+    return cell.kind == MILL_NUMBER ? cell.num : 0;
+}
+
+void survey_pack_text(struct buffer *into, const char *name, struct slice text)
+{
+    pack_name(into, name);
+    mill_pack_string(into, text.size > 0 ? text.data : "", text.size);
+}
+
+void survey_pack_value(struct buffer *into, const char *name, struct slice value)
+{
+    pack_name(into, name);
+    if (value.size == 0) {
+        mill_pack_nil(into);
+    } else {
+        (void)!buffer_append(into, value.data, value.size);
+    }
+}
+
+void survey_message_write(const struct survey_message *m, struct buffer *into)
+{
+    mill_pack_map(into, 7);
+    survey_pack_text(into, "asker", m->asker);
+    pack_number(into, "id", (double)m->id);
+    survey_pack_text(into, "method", m->method);
+    survey_pack_text(into, "instance", m->instance);
+    pack_number(into, "shards", m->shards);
+    survey_pack_text(into, "failure", m->failure);
+    survey_pack_value(into, "body", m->body);
+}
+
+bool survey_message_read(struct slice bytes, struct survey_message *m)
+{
+    size_t size = 0;
+    if (bytes.size == 0 || msgpack_scan(bytes.data, bytes.size, &size) != 0) {
+        return false;
+    }
+    double id = survey_number(bytes, "id");
+    double shards = survey_number(bytes, "shards");
+    if (!(id >= 1 && id < ID_MAX && shards >= 0 && shards <= SHARDS_ALL)) {
+        return false;
+    }
+    *m = (struct survey_message){
+        .asker = survey_text(bytes, "asker"),
+        .id = (uint64_t)id,
+        .body = cell_find(bytes, "body"),
+        .method = survey_text(bytes, "method"),
+        .instance = survey_text(bytes, "instance"),
+        .shards = (uint32_t)shards,
+        .failure = survey_text(bytes, "failure"),
+    };
+    return m->asker.size > 0 && m->body.size > 0 && (m->method.size > 0) != (m->instance.size > 0);
+}
