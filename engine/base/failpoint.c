@@ -28,7 +28,15 @@ const char *failpoint_name(int index)
     return index >= 0 && index < FAILPOINT_COUNT ? names[index] : NULL;
 }
 
-enum action { ACTION_NONE, ACTION_KILL, ACTION_EIO, ACTION_ENOSPC, ACTION_HANG, ACTION_DELAY };
+enum action {
+    ACTION_NONE,
+    ACTION_KILL,
+    ACTION_EIO,
+    ACTION_ENOSPC,
+    ACTION_HANG,
+    ACTION_DELAY,
+    ACTION_STOP
+};
 
 /* One configuration for the process: a failpoint is a property of where the code runs. */
 static struct {
@@ -50,8 +58,8 @@ static int find_point(const char *name, size_t length)
 
 static enum action find_action(const char *text, size_t length)
 {
-    static const char *const words[] = {"", "kill", "eio", "enospc", "hang", "delay"};
-    for (int i = ACTION_KILL; i <= ACTION_DELAY; i++) {
+    static const char *const words[] = {"", "kill", "eio", "enospc", "hang", "delay", "stop"};
+    for (int i = ACTION_KILL; i <= ACTION_STOP; i++) {
         if (strlen(words[i]) == length && memcmp(words[i], text, length) == 0) {
             return (enum action)i;
         }
@@ -78,8 +86,8 @@ static int configure_one(const char *text, size_t length, struct error *e)
     long hit = at == NULL ? 0 : read_hit(at + 1, text + length, &and_later);
     if (point < 0 || action == ACTION_NONE || hit <= 0) {
         return error_set(e, MILL_EINVAL,
-                         "failpoint \"%.*s\": write name:kill|eio|enospc|hang|delay@n", (int)length,
-                         text);
+                         "failpoint \"%.*s\": write name:kill|eio|enospc|hang|delay|stop@n",
+                         (int)length, text);
     }
     points[point].action = action;
     points[point].at_hit = hit;
@@ -154,6 +162,9 @@ int failpoint_hit(enum failpoint point)
         }
     case ACTION_DELAY:
         nanosleep(&(struct timespec){.tv_nsec = FAILPOINT_DELAY_MS * 1000000L}, NULL);
+        return 0;
+    case ACTION_STOP: /* until SIGCONT */
+        raise(SIGSTOP);
         return 0;
     case ACTION_NONE:
         break;

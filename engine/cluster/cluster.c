@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "base/log.h"
 #include "base/text.h"
 #include "cluster/exchange/kafka_exchange.h"
@@ -12,6 +13,8 @@
 #include "cluster/rebalancer.h"
 #include "cluster/roster.h"
 #include "state/keys.h"
+
+#define DELIVERY_US 10000000 /* an instance that ends delivers rows for so long, at most */
 
 struct cluster {
     struct arena arena; /* has the share's texts, which outlive the script */
@@ -21,7 +24,8 @@ struct cluster {
     struct rebalancer *rebalancer;
     uint64_t asked; /* assignments; the driver that asked last has this number */
     uint64_t begun;
-    uint64_t checked; /* the last assignment whose rosters were in order */
+    const struct job *job; /* of the assignment that has begun last */
+    uint64_t checked;      /* the last assignment whose rosters were in order */
 };
 
 /* --- opening --- */
@@ -89,6 +93,7 @@ int cluster_open(struct cluster **result, struct data_folder *data, struct job_o
     c->share.settings = settings_copy(settings, &c->arena);
     c->share.is_stopped = &c->is_stopped;
     kafka_committer_init(&c->committer, &c->share);
+    c->committer.couriers = couriers_create(&c->share, data);
     options->share = &c->share;
     options->committer = &c->committer.base;
     options->exchange_ops = &kafka_exchange_ops;
@@ -102,17 +107,30 @@ void cluster_stop(struct cluster *c)
     }
 }
 
+static void await_couriers(struct couriers *all)
+{
+    struct error e;
+    (void)couriers_wait(all, clock_elapsed_us() + DELIVERY_US);
+    if (couriers_check_done(all, &e) != 0) {
+        log_warn("%s; another instance delivers them, or the next start", e.message);
+    }
+}
+
+/* It may be the last instance, so its rows go out now. The others need not wait for that. */
 void cluster_leave(struct cluster *c)
 {
     if (c != NULL) {
         cluster_stop(c);
+        couriers_finish(c->committer.couriers);
         rebalancer_close(c->rebalancer);
+        await_couriers(c->committer.couriers);
     }
 }
 
 void cluster_close(struct cluster *c)
 {
     if (c != NULL) {
+        couriers_destroy(c->committer.couriers);
         arena_deinit(&c->arena);
         memory_free(c);
     }
@@ -148,6 +166,7 @@ static int begin_assignment(struct cluster *c, struct driver *d, struct error *e
 {
     const struct assignment *a = c->committer.assignment;
     c->begun++;
+    c->job = d->job;
     take_shards(&c->share, a);
     log_info("%s: %s has %d of %d shards", c->share.label, c->share.instance,
              __builtin_popcount(a->shards), SHARD_COUNT);
@@ -175,10 +194,17 @@ int cluster_poll(struct cluster *c, struct driver *d, struct error *e)
 int cluster_check_states(struct cluster *c, struct store *s, struct error *e)
 {
     struct assignment *a = c->committer.assignment;
-    FOR_EACH_SHARD (shard, c->checked == c->begun ? 0 : a->shards) {
+    if (c->checked == c->begun) {
+        return 1;
+    }
+    FOR_EACH_SHARD (shard, a->shards) {
         if (roster_check(a->logs, s, shard, e) != 0) {
             return error_prefix(e, "%s: ", c->share.label);
         }
+    }
+    int rc = couriers_assign(c->committer.couriers, c->job, a->shards, e);
+    if (rc != 0) {
+        return rc;
     }
     c->checked = c->begun;
     return 1;

@@ -3,6 +3,7 @@
 #include "base/log.h"
 #include "cluster/exchange/kafka_exchange.h"
 #include "cluster/owners.h"
+#include "output/remote.h"
 
 /* --- whether an epoch needs a transaction --- */
 
@@ -14,11 +15,16 @@ static void find_change(void *found, enum store_change change, enum store_family
     *(bool *)found = *(bool *)found || assignment_sends(change, family);
 }
 
+static bool is_in_transaction(const struct output *o)
+{
+    return o->ops->send != NULL || o->ops == &output_carried;
+}
+
 static bool has_rows_to_send(const struct commit *c, uint32_t output)
 {
     struct rows_reader rows;
     commit_open_rows(c, output, &rows);
-    bool has_rows = rows.row_count > 0 && c->job->outputs[output]->ops->send != NULL;
+    bool has_rows = rows.row_count > 0 && is_in_transaction(c->job->outputs[output]);
     rows_reader_close(&rows);
     return has_rows;
 }
@@ -46,15 +52,18 @@ static bool has_local_rows(const struct commit *c)
 
 /* --- sending --- */
 
-static int send_rows(struct commit *c, struct kafka_producer *producer)
+static int send_rows(const struct kafka_committer *x, struct commit *c)
 {
+    struct kafka_producer *producer = x->assignment->producer;
     int rc = 0;
     for (uint32_t i = 0; i < c->job->output_count && rc == 0; i++) {
         struct output *o = c->job->outputs[i];
-        if (o->ops->send != NULL) {
+        if (is_in_transaction(o)) {
             struct rows_reader rows;
             commit_open_rows(c, i, &rows);
-            rc = o->ops->send(o, c->record.number, &rows, producer, &c->error);
+            rc = o->ops->send != NULL
+                     ? o->ops->send(o, c->record.number, &rows, producer, &c->error)
+                     : couriers_send(x->couriers, i, &rows, producer, &c->error);
             rows_reader_close(&rows);
         }
     }
@@ -79,7 +88,7 @@ static int send_all(const struct kafka_committer *x, struct commit *c, struct st
     struct assignment *a = x->assignment;
     rd_kafka_topic_partition_list_t *offsets = owners_list(x->share, a->logs->items, a->shards);
     int rc = assignment_begin(a, c->record.seed ^ (uint64_t)c->record.clock_ms, &c->error);
-    rc = rc == 0 ? send_rows(c, a->producer) : rc;
+    rc = rc == 0 ? send_rows(x, c) : rc;
     rc = rc == 0 && c->exchange != NULL
              ? kafka_exchange_send(c->exchange, a->producer, offsets, &c->error)
              : rc;
@@ -138,7 +147,8 @@ static enum commit_result give_up(const struct kafka_committer *x, struct commit
 static enum commit_result transact(const struct kafka_committer *x, struct commit *c,
                                    struct store_batch *batch)
 {
-    if (send_all(x, c, batch) != 0) {
+    int rc = x->couriers != NULL ? couriers_prepare(x->couriers, batch, &c->error) : 0;
+    if (rc != 0 || send_all(x, c, batch) != 0) {
         return give_up(x, c, COMMIT_NOT_DONE);
     }
     if (has_local_rows(c) && keep_local_rows(c, batch) != 0) {
@@ -175,5 +185,12 @@ static int ask(struct commit *c, uint64_t epoch, struct error *e)
 
 void kafka_committer_init(struct kafka_committer *x, struct share *share)
 {
-    *x = (struct kafka_committer){{write_epoch, ask}, share, NULL};
+    *x = (struct kafka_committer){{write_epoch, ask}, share, NULL, NULL};
+}
+
+const struct couriers *kafka_committer_couriers(const struct job *job)
+{
+    const struct committer *c = job->options.committer;
+    return c != NULL && c->write == write_epoch ? ((const struct kafka_committer *)c)->couriers
+                                                : NULL;
 }

@@ -1,11 +1,12 @@
 /*
  * The committer of a cluster. An epoch is committed when its transaction is:
  *
- *     rows of to_kafka, shuffled rows, changes of states and notes ─► offsets ─► commit ─► store
+ *     rows for topics, shuffled rows, changes of states and notes ─► offsets ─► commit ─► store
  *
  * If the transaction fails, or its outcome is unknown, the store gets none of its changes and the
  * assignment ends. The next one learns the outcome by reading the changelogs.
  *
+ * Rows for databases and files go into topics too (cluster/courier/couriers.h).
  * Rows of other outputs wait in the local outbox. They are written just before the commit, and are
  * published even if that fails. So they go out at least once.
  *
@@ -14,12 +15,16 @@
 #pragma once
 
 #include "cluster/assignment.h"
+#include "cluster/courier/couriers.h"
 #include "epoch/commit.h"
 
 struct kafka_committer {
     struct committer base;
     struct share *share;
     struct assignment *assignment; /**< NULL: between assignments */
+    struct couriers *couriers;     /**< set by its owner; NULL in tests */
 };
 
 void kafka_committer_init(struct kafka_committer *x, struct share *share);
+/** @return NULL: the job runs alone. @thread the coordinator */
+const struct couriers *kafka_committer_couriers(const struct job *job);

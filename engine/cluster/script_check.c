@@ -2,6 +2,7 @@
 
 #include "client/kafka_producer.h"
 #include "cluster/changelogs.h"
+#include "cluster/courier/route_check.h"
 #include "cluster/exchange/stage_address.h"
 #include "cluster/exchange/watermark_exchange.h"
 #include "cluster/topics.h"
@@ -117,5 +118,6 @@ static int check_changelogs(const struct job *job, struct error *e)
 int script_check_topics(const struct job *job, struct error *e)
 {
     int rc = check_outputs(job, e);
+    rc = rc == 0 ? route_check_job(job, e) : rc;
     return rc == 0 ? check_changelogs(job, e) : rc;
 }

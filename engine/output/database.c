@@ -5,6 +5,7 @@
 
 #include "base/log.h"
 #include "base/memory.h"
+#include "base/text.h"
 #include "data/json/json.h"
 #include "output/row_parts.h"
 
@@ -54,7 +55,8 @@ int database_judge_mark(struct database *d, const struct mark *found, const stru
 {
     const struct remote *r = &d->remote;
     bool has_advanced = found->store_id == r->mark.store_id && found->epoch > r->mark.epoch;
-    if (has_advanced && d->has_committed) { /* so no older commit of ours was on its way */
+    /* After a commit of this connection, no older one of ours is on its way. */
+    if (has_advanced && d->has_committed && r->shared == NULL) {
         return error_set(
             e, MILL_EREFUSED,
             "a job on a copy of this data directory has written to %s too, and may still run. "
@@ -66,8 +68,7 @@ int database_judge_mark(struct database *d, const struct mark *found, const stru
     if (mark_equals(found, wanted)) {
         return 0;
     }
-    /* The next connection judges it. */
-    return error_set(e, MILL_EDOWN, "the mark of %s has changed", r->base.graph->target);
+    return remote_mark_changed(r, e);
 }
 
 static void add_string(struct buffer *entry, const char *before, struct slice text)
@@ -103,10 +104,11 @@ int database_blame_target(struct database *d, uint64_t epoch, struct error *e)
 {
     OWNED char *reason = memory_text(e->message);
     d->remote.wants_later_rows = true;
+    OWNED char *other_way = text_format(", or give them up with --skip-epoch %" PRIu64, epoch);
     error_set(e, MILL_EIO,
-              "%s; no row is taken, so the rows wait. Fix %s, or give them up with --skip-epoch "
-              "%" PRIu64 ". If it takes a later row, those that fail go to tidemill_refused",
-              reason, d->remote.base.graph->target, epoch);
+              "%s; no row is taken, so the rows wait. Fix %s%s. If it takes a later row, those "
+              "that fail go to tidemill_refused",
+              reason, d->remote.base.graph->target, d->remote.shared == NULL ? other_way : "");
     return database_judge_error(d, MILL_EIO, e);
 }
 

@@ -5,6 +5,7 @@
 #include "client/s3/s3.h"
 #include "output/forms/row_form.h"
 #include "output/output.h"
+#include "output/remote.h"
 #include "output/row_view.h"
 
 /* `to_files, lines`: the struct output_ops output_to_files, and its row_view_of_lines. */
@@ -29,6 +30,7 @@
     extern const struct output_ops output_##name;                                                  \
     extern const struct row_view_ops row_view_of_##view;
 KINDS(DECLARE)
+extern const struct output_ops output_to_shared_files;
 
 #define POINT(name, view) &output_##name,
 const struct output_ops *const output_kinds[] = {KINDS(POINT) NULL};
@@ -45,6 +47,15 @@ const struct output_ops *output_ops_of(const struct graph_output *graph)
     }
     bool is_remote = *kind == &output_to_files && settings_flag(&graph->settings, "remote");
     return is_remote ? &output_to_remote_files : *kind;
+}
+
+const struct output_ops *output_carried_ops(const struct graph_output *graph)
+{
+    const struct output_ops *ops = output_ops_of(graph);
+    if (ops == &output_to_files || ops == &output_to_remote_files) {
+        return settings_flag(&graph->settings, "in_data_folder") ? NULL : &output_to_shared_files;
+    }
+    return ops->remote != NULL && ops->remote->swap_mark != NULL ? ops : NULL;
 }
 
 /* NULL when this version does not have it. */
@@ -94,11 +105,12 @@ int manifest_read(struct slice bytes, struct manifest *m, struct error *e)
 int output_open(const struct output_env *env, const struct graph_output *graph, uint16_t number,
                 struct output **result, struct error *e)
 {
-    const struct output_ops *ops = output_ops_of(graph);
+    bool is_carried = env->share != NULL && output_carried_ops(graph) != NULL;
+    const struct output_ops *ops = is_carried ? &output_carried : output_ops_of(graph);
     ops = env->share != NULL && ops->in_cluster != NULL ? ops->in_cluster : ops;
     struct row_form *form = NULL;
     *result = NULL;
-    int rc = row_form_open(graph, number, env->store, &form, e);
+    int rc = is_carried ? 0 : row_form_open(graph, number, env->store, &form, e);
     if (rc != 0) {
         row_form_close(form);
         return rc;

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "base/check.h"
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/memory.h"
@@ -62,6 +63,9 @@ int remote_open(struct output *o, struct error *e)
     r->name = text_format("%s/%s", o->env->job_name, o->graph->target);
     r->has_marks = o->ops->remote->put_mark != NULL;
     r->renew_us = INT64_MAX;
+    if (r->shared != NULL) {
+        return 0;
+    }
     take_override(r, OVERRIDE_ADOPT);
     take_override(r, OVERRIDE_ASSUME_PUBLISHED);
     take_override(r, OVERRIDE_PUBLISH_AGAIN);
@@ -143,6 +147,11 @@ struct mark remote_mark_after(const struct remote *r, const struct manifest *m, 
                          rows < m->row_count ? rows : MARK_ALL_ROWS, m->id};
 }
 
+int remote_mark_changed(const struct remote *r, struct error *e)
+{
+    return error_set(e, MILL_EDOWN, "the mark of %s has changed", r->base.graph->target);
+}
+
 static struct mark_bounds bounds_of(const struct remote *r)
 {
     const struct output_env *env = r->base.env;
@@ -191,7 +200,8 @@ static void report_replacement(const struct remote *r, enum override_kind overri
         log_warn("%s: with %s, %s keeps the rows that it has, and gets those after batch %" PRIu64,
                  g->label, override_option(override), g->target, epoch);
     } else if (r->mark.epoch > 0) {
-        log_warn("%s: %s keeps the rows that it got before --fresh", g->label, g->target);
+        log_warn("%s: %s keeps the rows that it got before --fresh, or from a cluster", g->label,
+                 g->target);
     }
 }
 
@@ -374,4 +384,43 @@ int remote_publish(const struct publication *p, struct error *e)
         r->published = epoch;
     }
     return conclude(r, rc, true, e);
+}
+
+/* --- in a cluster --- */
+
+static int open_carried(struct output *o, struct error *e)
+{
+    take_override((struct remote *)o, OVERRIDE_ADOPT);
+    take_override((struct remote *)o, OVERRIDE_PUBLISH_AGAIN);
+    if (overrides_find_path(o->env->overrides, OVERRIDE_ASSUME_PUBLISHED, o->graph->target)) {
+        return error_set(e, MILL_EINVAL,
+                         "--assume-published: in a cluster, only the marks in %s tell which rows "
+                         "were sent; use --publish-again",
+                         o->graph->target);
+    }
+    return 0;
+}
+
+const struct output_ops output_carried = {
+    .name = "carried",
+    .size = sizeof(struct remote),
+    .open = open_carried,
+    .is_idle = remote_is_idle,
+};
+
+struct remote *remote_open_shared(const struct output_ops *ops, const struct output_env *env,
+                                  const struct graph_output *graph, struct remote_shared *shared)
+{
+    struct remote *r = memory_zero(1, ops->size);
+    r->base = (struct output){.ops = ops, .env = env, .graph = graph};
+    r->shared = shared;
+    int rc = ops->open(&r->base, NULL);
+    check(rc == 0);
+    return r;
+}
+
+void remote_shared_copy(struct buffer *columns, struct slice text)
+{
+    buffer_clear(columns);
+    (void)!buffer_append(columns, text.data, text.size);
 }

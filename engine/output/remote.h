@@ -52,6 +52,11 @@ struct remote_ops {
     int (*send)(struct remote *r, const struct publication *p, uint64_t skipped, struct error *e);
     /** Called once after each connect, also after one that failed. */
     void (*disconnect)(struct remote *r);
+    /** For a cluster: read the mark of remote_mark_name again, as `connect` does. */
+    int (*read_mark)(struct remote *r, struct mark *found, struct error *e);
+    /** For a cluster: replace that mark if it still equals remote.mark, and else fail. NULL: the
+     *  kind's rows go through no topic. */
+    int (*swap_mark)(struct remote *r, const struct mark *mark, struct error *e);
     /** Marks expire: write the mark again after this long without rows. 0: they do not. */
     int64_t renew_ms;
     /** `send` takes the manifests of publication.next too, in as few transactions as it can. After
@@ -59,7 +64,17 @@ struct remote_ops {
     bool takes_many;
 };
 
-/** First member of such an output. Kinds use the first six fields. */
+/** The instances of a cluster share a target, which has a mark for each shard. There a courier
+ *  (cluster/courier/destination.h) calls the kind, and the store is not used. */
+struct remote_shared {
+    char *names[SHARD_COUNT];   /**< of the marks */
+    uint32_t shard;             /**< that remote.mark and the next call are about */
+    uint32_t shards;            /**< ours: `connect` may end what a former owner has left open */
+    struct buffer columns;      /**< learned for files; the kind keeps them with the mark */
+    struct buffer next_columns; /**< ...after the rows that are being sent */
+};
+
+/** First member of such an output. Kinds use the first seven fields. */
 struct remote {
     struct output base;
     char *name;       /**< of its mark: "JOB/TARGET" */
@@ -72,6 +87,7 @@ struct remote {
     /** `connect` sets it: the target may refuse a row until another output has written its own to
      *  the same address. */
     atomic_bool refers_to_others;
+    struct remote_shared *shared; /**< NULL: the job runs alone */
 
     struct buffer settings; /**< encoded, for manifests */
     const atomic_bool *is_stopped;
@@ -122,6 +138,26 @@ static inline bool remote_is_stopped(const struct remote *r)
 {
     return atomic_load(r->is_stopped);
 }
+
+static inline const char *remote_mark_name(const struct remote *r)
+{
+    return r->shared != NULL ? r->shared->names[r->shared->shard] : r->name;
+}
+
+/** The target's mark is not remote.mark. The next connection judges it. @return MILL_EDOWN */
+int remote_mark_changed(const struct remote *r, struct error *e);
+
+/* --- for a cluster --- */
+
+/** The kind with which a courier writes an output's rows; NULL: they go another way. In kinds.c. */
+const struct output_ops *output_carried_ops(const struct graph_output *graph);
+/** What the job has in place of such an output: a struct remote that only takes the overrides. */
+extern const struct output_ops output_carried;
+/** Open an output for a courier. All is borrowed until output_close. */
+struct remote *remote_open_shared(const struct output_ops *ops, const struct output_env *env,
+                                  const struct graph_output *graph, struct remote_shared *shared);
+/** Set one of the buffers of struct remote_shared. */
+void remote_shared_copy(struct buffer *columns, struct slice text);
 
 /* --- for the publisher --- */
 

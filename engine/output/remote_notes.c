@@ -83,18 +83,28 @@ int remote_notes_retire(const struct disk *disk, const char *data_folder, struct
                         uint64_t store_id, struct error *e)
 {
     int rc = store_has_any(store, STORE_META, (struct slice){"o", 1}, (struct slice){"p", 1}, e);
-    if (rc != 1) {
-        return rc;
-    }
+    return rc == 1 ? remote_notes_add_former(disk, data_folder, store_id, e) : rc;
+}
+
+void remote_notes_read_former(const struct disk *disk, const char *data_folder, struct buffer *ids)
+{
     OWNED char *path = text_path(data_folder, FORMER_FILE);
-    OWNED_BUFFER ids = {.max = FORMER_BYTES_MAX};
-    if (disk_read(disk, path, &ids, NULL) != 0 || ids.size % ID_BYTES != 0) {
-        buffer_clear(&ids);
+    buffer_init(ids, FORMER_BYTES_MAX);
+    if (disk_read(disk, path, ids, NULL) != 0 || ids->size % ID_BYTES != 0) {
+        buffer_clear(ids);
     }
+}
+
+int remote_notes_add_former(const struct disk *disk, const char *data_folder, uint64_t store_id,
+                            struct error *e)
+{
+    OWNED char *path = text_path(data_folder, FORMER_FILE);
+    OWNED_BUFFER ids = {0};
+    remote_notes_read_former(disk, data_folder, &ids);
     if (ids.size == FORMER_BYTES_MAX) {
         buffer_drop(&ids, ID_BYTES);
     }
-    rc = bytes_add_u64(&ids, store_id);
+    int rc = bytes_add_u64(&ids, store_id);
     return rc == 0 ? disk_replace(disk, path, ids.data, ids.size, e) : rc;
 }
 

@@ -3,7 +3,8 @@
  *
  *     META "o" target   struct remote_notes, u64 each. Releases without ids wrote the first two
  *     FORMER            a file with the ids of stores that --fresh has removed, u64 each. Their
- *                       marks are still in the targets, and the new store may replace them
+ *                       marks are still in the targets, and the new store may replace them.
+ *                       Also the id of a cluster from which the job has taken over
  *     used/HASH         an empty file for a target that had rows before the store's first. So a
  *                       repair cannot prove that a key is new there
  *
@@ -35,6 +36,11 @@ bool remote_notes_have(struct store *store, const char *target, struct buffer *n
 /** --fresh is about to remove a store. Does nothing unless the store has notes. */
 int remote_notes_retire(const struct disk *disk, const char *data_folder, struct store *store,
                         uint64_t store_id, struct error *e);
+/** Let the data directory replace the marks of a store, or of a cluster. */
+int remote_notes_add_former(const struct disk *disk, const char *data_folder, uint64_t store_id,
+                            struct error *e);
+/** @param ids  out: all of FORMER, or nothing; for buffer_deinit */
+void remote_notes_read_former(const struct disk *disk, const char *data_folder, struct buffer *ids);
 /** Whether --fresh has removed this store from the data directory. @thread any */
 bool remote_notes_is_former(const struct disk *disk, const char *data_folder, uint64_t store_id);
 

@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/text.h"
+#include "cluster/kafka_committer.h"
 #include "data/pack.h"
 #include "output/remote.h"
 
@@ -27,23 +28,46 @@ static int64_t age_ms(const struct script_run *s, const struct output_backlog *b
     return b->batches == 0 || now_ms < b->oldest_time_ms ? 0 : now_ms - b->oldest_time_ms;
 }
 
+static bool is_carried(const struct job *job, uint32_t index)
+{
+    return index < job->output_count && job->outputs[index]->ops == &output_carried;
+}
+
 uint32_t output_figures_count(const struct script_run *s)
 {
-    return s->job.publisher_open ? s->job.publisher.lane_count : 0;
+    const struct couriers *couriers = kafka_committer_couriers(&s->job);
+    uint32_t removed = couriers != NULL ? couriers_removed_count(couriers) : 0;
+    return s->job.publisher_open ? s->job.publisher.lane_count + removed : 0;
+}
+
+static void read_figures(struct job *job, uint32_t index, struct output_figures *f)
+{
+    uint32_t lane_count = job->publisher.lane_count;
+    *f = (struct output_figures){.has_totals = true};
+    if (index >= lane_count) {
+        couriers_figures(kafka_committer_couriers(job), NULL, index - lane_count, &f->backlog,
+                         &f->totals);
+        return;
+    }
+    struct remote *remote = find_remote(job, index);
+    publisher_backlog(&job->publisher, index, &f->backlog);
+    if (is_carried(job, index)) {
+        couriers_figures(kafka_committer_couriers(job), job->graph->outputs[index].target, 0,
+                         &f->backlog, &f->totals);
+    } else if (remote != NULL) {
+        f->totals = row_counts_read(&remote->counts);
+    } else {
+        f->has_totals = false;
+    }
 }
 
 void output_figures_get(struct script_run *s, uint32_t index, struct output_figures *f)
 {
     struct job *job = &s->job;
-    struct remote *remote = find_remote(job, index);
-    *f = (struct output_figures){.has_totals = remote != NULL};
-    publisher_backlog(&job->publisher, index, &f->backlog);
+    read_figures(job, index, f);
     f->age_ms = age_ms(s, &f->backlog);
     f->operator_id = index < job->output_count ? job->graph->outputs[index].operator_id : 0;
-    if (remote != NULL) {
-        f->totals = row_counts_read(&remote->counts);
-    }
-    if (remote != NULL && f->operator_id != 0) {
+    if (f->has_totals && f->operator_id != 0) {
         struct refusal_count totals = {f->totals.sent, f->totals.refused};
         f->recent = refusal_ratio_update(&s->stats.refusals[index], totals, clock_elapsed_us());
         f->is_refusing = refusal_ratio_is_above(f->recent, job->graph->options.max_error_ratio);
@@ -62,7 +86,7 @@ void output_figures_warn(struct script_run *s)
 {
     for (uint32_t i = 0; i < s->job.output_count && s->job.publisher_open; i++) {
         struct output_figures f;
-        if (find_remote(&s->job, i) == NULL) {
+        if (find_remote(&s->job, i) == NULL && !is_carried(&s->job, i)) {
             continue;
         }
         output_figures_get(s, i, &f);

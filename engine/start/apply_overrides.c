@@ -13,7 +13,7 @@
 #include "output/files/target.h"
 #include "output/give_up.h"
 #include "output/output.h"
-#include "output/remote_notes.h"
+#include "output/remote.h"
 #include "source/source_overrides.h"
 
 /* --- files and topics of sources --- */
@@ -85,11 +85,27 @@ static int scan_folder(void *context, const char *folder)
     return 0;
 }
 
+static bool is_carried(const struct job *job, const char *name, struct buffer *names)
+{
+    bool is_found = false;
+    for (uint32_t i = 0; job->options.share != NULL && i < job->graph->output_count; i++) {
+        const struct graph_output *o = &job->graph->outputs[i];
+        if (output_carried_ops(o) != NULL) {
+            override_add_name(names, o->target);
+            is_found = is_found || text_same_path(o->target, name);
+        }
+    }
+    return is_found;
+}
+
 /* @param folder  out: as META has it, owned by the caller; NULL: the override names a remote
  * target, whose output takes it (output/remote.h) */
 static int find_folder(struct job *job, const struct override *c, char **folder, struct error *e)
 {
     OWNED_BUFFER names = {.max = OVERRIDE_NAMES_BYTES_MAX};
+    if (is_carried(job, c->name, &names)) {
+        return 0;
+    }
     struct folder_search search = {c->name, &names, NULL};
     int rc = target_each(job->data->store, scan_folder, &search, e);
     *folder = search.found;

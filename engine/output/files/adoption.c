@@ -48,16 +48,21 @@ bool adoption_takes(struct adoption *a, const char *store8)
     return true;
 }
 
+void adoption_put(const struct adoption *a, const char *folder, struct store_batch *batch)
+{
+    struct buffer key;
+    store_batch_put(batch, STORE_META, folder_key('a', folder, &key), buffer_slice(&a->stores));
+    buffer_deinit(&key);
+}
+
 int adoption_save(struct adoption *a, struct store *store, const char *folder, struct error *e)
 {
     if (!a->is_changed) {
         return 0;
     }
-    struct buffer key;
     OWNED_BATCH *batch = store_batch_create();
-    store_batch_put(batch, STORE_META, folder_key('a', folder, &key), buffer_slice(&a->stores));
+    adoption_put(a, folder, batch);
     int rc = store_write(store, batch, true, e);
-    buffer_deinit(&key);
     if (rc == 0) {
         log_warn("%s is taken over; files written from another data directory stay", folder);
         a->is_changed = false;

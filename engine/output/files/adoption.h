@@ -30,5 +30,6 @@ int adoption_load(struct adoption *a, struct store *store, const char *folder, b
                   struct error *e);
 /** Whether files of another store may stay in the folder. @param store8  names the store */
 bool adoption_takes(struct adoption *a, const char *store8);
+void adoption_put(const struct adoption *a, const char *folder, struct store_batch *batch);
 /** Write to META what was added; synced. */
 int adoption_save(struct adoption *a, struct store *store, const char *folder, struct error *e);

@@ -80,7 +80,7 @@ int remote_roll_open(struct output *o, struct error *e)
     r->now.sum = hash_sum_create();
     r->next.sum = hash_sum_create();
     int rc = remote_open(o, e);
-    rc = rc == 0 ? load(r, e) : rc;
+    rc = rc == 0 && r->remote.shared == NULL ? load(r, e) : rc;
     copy_state(&r->next, &r->now);
     remote_roll_committed(o);
     return rc;

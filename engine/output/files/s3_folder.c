@@ -10,6 +10,9 @@
  *
  * The mark is only ever written on the condition that it has not changed: before the first file,
  * now and then, and after the last. So a job that has lost the target begins no other epoch.
+ *
+ * In a cluster, a blank and the learned columns follow the number of files. While an epoch is only
+ * begun they are those from before it, so another instance makes the same files.
  */
 #include <inttypes.h>
 #include <stdlib.h>
@@ -23,7 +26,7 @@
 #include "output/forms/convert.h"
 
 #define MARK_KEY       REMOTE_HIDDEN_FOLDER "/MARK"
-#define MARK_BYTES_MAX (256 + S3_KEY_BYTES_MAX)
+#define MARK_BYTES_MAX (256 + S3_KEY_BYTES_MAX + LIMIT_RECORD_BYTES_MAX)
 #define FILES_PER_MARK 100
 #define HELD_BYTES_MAX (4 * MIB) /* of a file in memory; less than any part */
 #define PUT_TRIES      3
@@ -70,8 +73,25 @@ static int read_mark(struct s3_folder *f, struct mark *found, struct error *e)
     OWNED char *text = memory_copy(bytes.size > 0 ? bytes.data : "", bytes.size);
     char *rest = text + mark_from_line(text, found);
     note_begun(f, found, strtoull(rest, &rest, 10));
+    size_t size = strcspn(rest, "\n");
+    if (f->base.remote.shared != NULL && size > 0) {
+        remote_shared_copy(&f->base.remote.shared->columns, (struct slice){rest + 1, size - 1});
+    }
+    rest += size;
+    memory_free(f->upload);
     f->upload = rest[0] == '\n' && rest[1] != '\0' ? memory_text(rest + 1) : NULL;
     return 0;
+}
+
+/* @owns the caller */
+static char *columns_for(const struct remote_shared *shared, const struct mark *mark)
+{
+    if (shared == NULL) {
+        return memory_text("");
+    }
+    bool follows_rows = mark->rows == MARK_ALL_ROWS && mark->id != 0;
+    const struct buffer *columns = follows_rows ? &shared->next_columns : &shared->columns;
+    return text_format(" %.*s", (int)columns->size, columns->size > 0 ? columns->data : "");
 }
 
 /* The mark names an upload until that is complete or aborted. @param upload  the next; or "" */
@@ -90,7 +110,8 @@ static int write_mark(struct s3_folder *f, const struct mark *mark, const char *
     note_begun(f, mark, 0);
     struct s3_object last = f->mark;
     OWNED char *line = mark_to_line(mark);
-    OWNED char *text = text_format("%s\n%" PRIu64 "\n%s", line, f->sent_count, upload);
+    OWNED char *columns = columns_for(f->base.remote.shared, mark);
+    OWNED char *text = text_format("%s\n%" PRIu64 "%s\n%s", line, f->sent_count, columns, upload);
     struct s3_write write = {.key = MARK_KEY,
                              .if_absent = last.etag[0] == '\0',
                              .if_match = last.etag[0] == '\0' ? NULL : last.etag,
@@ -210,6 +231,11 @@ static int connect_bucket(struct remote *r, struct mark *found, struct error *e)
     return judge(of(r), rc == 0 ? read_mark(of(r), found, e) : rc, e);
 }
 
+static int read_mark_again(struct remote *r, struct mark *found, struct error *e)
+{
+    return judge(of(r), read_mark(of(r), found, e), e);
+}
+
 static int put_mark(struct remote *r, const struct mark *mark, struct error *e)
 {
     return judge(of(r), write_mark(of(r), mark, "", e), e);
@@ -259,6 +285,8 @@ static const struct remote_ops bucket_ops = {
     .put_mark = put_mark,
     .send = send_rows,
     .disconnect = disconnect,
+    .read_mark = read_mark_again,
+    .swap_mark = put_mark,
 };
 
 static const struct manifest_ops manifests = {

@@ -206,8 +206,8 @@ static int scan_partition(void *context, const char *name)
     return disk_list(inner.t->disk, path, scan_partition, &inner, inner.e);
 }
 
-/* They may be many, so this is done only before the folder is claimed. Later its mark tells. */
-static int refuse_in_partitions(const struct target *t, struct error *e)
+/* Partitions may be many, so this is done only before a claim. Later the folder's mark tells. */
+int target_find_others(const struct target *t, struct error *e)
 {
     struct scan scan = {.t = t, .e = e, .folder = t->folder};
     int rc = disk_list(t->disk, t->folder, scan_partition, &scan, e);
@@ -349,7 +349,7 @@ int target_open(struct target *t, struct store *store, uint64_t epoch, const cha
     }
     int rc = noted == NOTED_CLAIMED ? target_check(t, e) : 0;
     rc = rc == 0 ? refuse_others(t, epoch, prefix, e) : rc;
-    rc = rc == 0 && noted != NOTED_CLAIMED && prefix == NULL ? refuse_in_partitions(t, e) : rc;
+    rc = rc == 0 && noted != NOTED_CLAIMED && prefix == NULL ? target_find_others(t, e) : rc;
     return rc == 0 && noted != NOTED_CLAIMED ? target_claim(t, store, e) : rc;
 }
 

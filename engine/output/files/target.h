@@ -58,6 +58,10 @@ void target_deinit(struct target *t);
 int target_open(struct target *t, struct store *store, uint64_t epoch, const char *prefix,
                 struct error *e);
 
+/** Look for files of other stores, also in partitions. An open adoption takes them.
+ *  @return 0; MILL_EREFUSED: there is one that is not adopted; what the disk says */
+int target_find_others(const struct target *t, struct error *e);
+
 /** Check that STORE is there and has the store's id. @return 0, or MILL_EREFUSED */
 int target_check(const struct target *t, struct error *e);
 

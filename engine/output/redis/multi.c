@@ -23,6 +23,13 @@ static int ask(struct redis_output *o, const char *const *words, const char **re
 
 /* --- the mark, and the types of keys --- */
 
+/* In a cluster, each call may be about another shard. */
+static void name_mark(struct redis_output *o)
+{
+    memory_free(o->mark_key);
+    o->mark_key = text_format("tidemill_marks:%s", remote_mark_name(&o->database.remote));
+}
+
 static char *text_of_mark(const struct mark *mark)
 {
     OWNED char *head = mark_to_text(mark);
@@ -51,6 +58,7 @@ int multi_look(struct redis_output *o, bool is_keyed, struct mark *found, struct
 {
     struct commands c;
     const char *text = NULL;
+    name_mark(o);
     commands_init(&c, &o->database.remote.base.graph->settings, is_keyed);
     int rc = check_type(o, c.key.data, c.needed_type, e);
     commands_deinit(&c);
@@ -61,6 +69,27 @@ int multi_look(struct redis_output *o, bool is_keyed, struct mark *found, struct
         *found = mark_from_text((struct slice){text, size}, strtoull(text + size, NULL, 10));
     }
     return rc;
+}
+
+static int watch_mark(struct redis_output *o, bool is_keyed, struct mark *found, struct error *e)
+{
+    name_mark(o);
+    int rc = ask(o, WORDS("WATCH", o->mark_key), NULL, e);
+    return rc == 0 ? multi_look(o, is_keyed, found, e) : rc;
+}
+
+int multi_swap_mark(struct remote *r, const struct mark *mark, struct error *e)
+{
+    struct redis_output *o = (struct redis_output *)r;
+    struct mark found = {0};
+    const char *reply = NULL;
+    int rc = watch_mark(o, r->base.graph->is_keyed, &found, e);
+    if (rc == 0 && mark_equals(&found, &r->mark)) {
+        rc = ask(o, WORDS("MULTI"), NULL, e);
+        rc = rc == 0 ? multi_put_mark(r, mark, e) : rc;
+        rc = rc == 0 ? ask(o, WORDS("EXEC"), &reply, e) : rc;
+    }
+    return rc == 0 && reply == NULL ? remote_mark_changed(r, e) : rc;
 }
 
 /* --- one try of a transaction --- */
@@ -410,8 +439,7 @@ static int watch_and_transact(struct sending *s, struct error *e)
     struct redis_output *o = s->output;
     struct remote *r = &o->database.remote;
     struct mark found = {0};
-    int rc = ask(o, WORDS("WATCH", o->mark_key), NULL, e);
-    rc = rc == 0 ? multi_look(o, s->first->manifest->is_keyed, &found, e) : rc;
+    int rc = watch_mark(o, s->first->manifest->is_keyed, &found, e);
     if (rc != 0 || mark_equals(&found, &r->mark)) {
         return rc == 0 ? transact(s, e) : rc;
     }

@@ -35,4 +35,5 @@ int multi_look(struct redis_output *o, bool is_keyed, struct mark *found, struct
 /* --- for remote_ops --- */
 
 int multi_put_mark(struct remote *r, const struct mark *mark, struct error *e);
+int multi_swap_mark(struct remote *r, const struct mark *mark, struct error *e);
 int multi_send(struct remote *r, const struct publication *p, uint64_t skipped, struct error *e);

@@ -25,8 +25,8 @@ static int check_persistence(struct redis_output *o, struct error *e)
     const char *info = NULL;
     int rc = inquire(o, WORDS("INFO", "persistence"), &info, e);
     if (strstr(info, "aof_enabled:0") != NULL) {
-        log_warn_once(o->mark_key,
-                      "%s: Redis runs without appendonly, so it loses rows if it crashes",
+        OWNED char *topic = text_format("persistence of %s", o->database.remote.name);
+        log_warn_once(topic, "%s: Redis runs without appendonly, so it loses rows if it crashes",
                       o->database.remote.base.graph->label);
     }
     return rc;
@@ -51,7 +51,7 @@ static int check_memory(struct redis_output *o, struct error *e)
         (text_starts_with(policy, "volatile") && settings_count_or_zero(&g->settings, "ttl") > 0);
     o->memory_max = strtoull(find_field(info, "\nmaxmemory:"), NULL, 10);
     if (evicts && o->memory_max > 0) {
-        OWNED char *topic = text_format("eviction of %s", o->mark_key);
+        OWNED char *topic = text_format("eviction of %s", o->database.remote.name);
         log_warn_once(topic,
                       "%s: Redis evicts keys when it is full (%.*s), so it can lose rows without "
                       "an error; set its maxmemory-policy to noeviction",
@@ -79,7 +79,6 @@ static int connect_to(struct remote *r, struct mark *found, struct error *e)
 {
     struct redis_output *o = (struct redis_output *)r;
     const struct graph_output *g = r->base.graph;
-    o->mark_key = text_format("tidemill_marks:%s", r->name);
     int rc = redis_open(&o->client, &g->settings, r->is_stopped, e);
     rc = rc == 0 ? multi_look(o, g->is_keyed, found, e) : database_judge_error(&o->database, rc, e);
     rc = rc == 0 ? check_persistence(o, e) : rc;
@@ -88,11 +87,19 @@ static int connect_to(struct remote *r, struct mark *found, struct error *e)
     return database_connected(&o->database, found, rc);
 }
 
+static int read_mark(struct remote *r, struct mark *found, struct error *e)
+{
+    struct redis_output *o = (struct redis_output *)r;
+    int rc = multi_look(o, r->base.graph->is_keyed, found, e);
+    return database_connected(&o->database, found, rc);
+}
+
 static void disconnect(struct remote *r)
 {
     struct redis_output *o = (struct redis_output *)r;
     redis_close(o->client);
     memory_free(o->mark_key);
+    o->mark_key = NULL;
 }
 
 /* --- the kind --- */
@@ -102,6 +109,8 @@ static const struct remote_ops server = {
     .put_mark = multi_put_mark,
     .send = multi_send,
     .disconnect = disconnect,
+    .read_mark = read_mark,
+    .swap_mark = multi_swap_mark,
     .takes_many = true,
 };
 

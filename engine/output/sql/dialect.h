@@ -42,8 +42,11 @@ struct sql_output {
     struct database database;
     const struct dialect *dialect;
     struct row_search search;
-    uint64_t tried_epoch;   /**< while the table takes no row: the newest epoch that was tried */
-    uint64_t retried_epoch; /**< ...and the older one that the last attempt has tried again */
+    /** While the table takes no row. A job that runs alone uses the first. */
+    struct sql_trial {
+        uint64_t tried_epoch;   /**< the newest epoch that was tried */
+        uint64_t retried_epoch; /**< the older one that the last attempt has tried again */
+    } trials[SHARD_COUNT];
 };
 
 #define OWNED_TEXTS __attribute__((cleanup(texts_clear))) struct texts

@@ -16,6 +16,25 @@ struct postgres_output {
     struct postgres *client;
 };
 
+/* An instance that freezes within a statement keeps its locks, and no time-out of the server ends
+ * that. Its transaction began with the mark, so the mark's row names it. If this fails, the table
+ * does not exist yet, or we wait for the locks. */
+static void end_former_owners(struct postgres *client, const struct remote_shared *shared)
+{
+    static const char statement[] =
+        "SELECT pg_terminate_backend(a.pid) FROM pg_stat_activity a, tidemill_marks m "
+        "WHERE m.output = $1 AND a.backend_xid = m.xmax AND a.usename = session_user "
+        "AND a.application_name = current_setting('application_name') "
+        "AND a.xact_start < now() - interval '2 seconds'";
+    struct error unused;
+    FOR_EACH_SHARD (shard, shared->shards) {
+        const char *name = shared->names[shard];
+        if (postgres_run(client, statement, &name, 1, NULL, &unused) != 0) {
+            return;
+        }
+    }
+}
+
 static int connect_to(struct sql_output *o, struct error *e)
 {
     struct postgres_output *p = (struct postgres_output *)o;
@@ -25,6 +44,9 @@ static int connect_to(struct sql_output *o, struct error *e)
     int rc = postgres_open(&p->client, &r->base.graph->settings, r->is_stopped, e);
     rc = rc == 0 ? postgres_run(p->client, postgres_catalog_references, &table, 1, &found, e) : rc;
     r->refers_to_others = rc == 0 ? found.count > 0 : r->refers_to_others;
+    if (rc == 0 && r->shared != NULL) {
+        end_former_owners(p->client, r->shared);
+    }
     return rc;
 }
 

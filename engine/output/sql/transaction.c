@@ -21,7 +21,7 @@ static int read_mark(struct sql_output *o, struct mark *found, struct error *e)
 {
     OWNED_TEXTS row = {0};
     int rc = dialect_run(o, "SELECT store, epoch FROM tidemill_marks WHERE output = $1",
-                         (const char *[]){o->database.remote.name, NULL}, &row, e);
+                         (const char *[]){remote_mark_name(&o->database.remote), NULL}, &row, e);
     if (rc == 0 && row.count > 0) {
         struct slice text = {row.items[0], strlen(row.items[0])};
         *found = mark_from_text(text, strtoull(row.items[1], NULL, 10));
@@ -35,6 +35,12 @@ static int connect_to(struct remote *r, struct mark *found, struct error *e)
     int rc = database_judge_error(&o->database, o->dialect->connect(o, e), e);
     rc = rc == 0 ? schema_check(o, e) : rc;
     return database_connected(&o->database, found, rc == 0 ? read_mark(o, found, e) : rc);
+}
+
+static int read_mark_again(struct remote *r, struct mark *found, struct error *e)
+{
+    struct sql_output *o = (struct sql_output *)r;
+    return database_connected(&o->database, found, read_mark(o, found, e));
 }
 
 static void disconnect(struct remote *r)
@@ -55,7 +61,8 @@ static int begin_with(struct sql_output *o, const char *statement, const struct 
     OWNED char *epoch = text_format("%" PRIu64, mark->epoch);
     OWNED char *next_text = next == NULL ? NULL : mark_to_text(next);
     OWNED char *next_epoch = next == NULL ? NULL : text_format("%" PRIu64, next->epoch);
-    const char *parameters[] = {o->database.remote.name, text, epoch, next_text, next_epoch, NULL};
+    const char *parameters[] = {
+        remote_mark_name(&o->database.remote), text, epoch, next_text, next_epoch, NULL};
     int rc = database_judge_error(&o->database, o->dialect->begin(o, e), e);
     return rc == 0 ? dialect_run(o, statement, parameters, values, e) : rc;
 }
@@ -70,14 +77,40 @@ static int put_mark(struct remote *r, const struct mark *mark, struct error *e)
     return rc == 0 ? dialect_run(o, "COMMIT", NULL, NULL, e) : rc;
 }
 
-/* @param written  gets the mark's columns, unless the mark is not the expected one */
+/* One statement without a transaction, so an instance that freezes holds no lock. */
+static int swap_mark(struct remote *r, const struct mark *mark, struct error *e)
+{
+    OWNED_TEXTS changed = {0};
+    OWNED char *text = mark_to_text(mark);
+    OWNED char *epoch = text_format("%" PRIu64, mark->epoch);
+    OWNED char *old_text = mark_to_text(&r->mark);
+    OWNED char *old_epoch = text_format("%" PRIu64, r->mark.epoch);
+    const char *parameters[] = {remote_mark_name(r), text, epoch, old_text, old_epoch, NULL};
+    int rc =
+        dialect_run((struct sql_output *)r,
+                    "INSERT INTO tidemill_marks AS m (output, store, epoch) "
+                    "VALUES ($1, $2, $3) ON CONFLICT (output) DO UPDATE "
+                    "SET store = $2, epoch = $3 WHERE m.store = $4 AND m.epoch = $5 RETURNING 1",
+                    parameters, &changed, e);
+    return rc == 0 && changed.count == 0 ? remote_mark_changed(r, e) : rc;
+}
+
+/* All shards of a cluster keep their columns in the mark that has the output's own name.
+ * @param written  gets the mark's columns, unless the mark is not the expected one */
 static int advance_mark(struct sql_output *o, const struct mark *next, struct texts *written,
                         struct error *e)
 {
-    return begin_with(o,
-                      "UPDATE tidemill_marks SET store = $4, epoch = $5 "
-                      "WHERE output = $1 AND store = $2 AND epoch = $3 RETURNING columns",
-                      &o->database.remote.mark, next, written, e);
+    const struct remote *r = &o->database.remote;
+    int rc = begin_with(o,
+                        "UPDATE tidemill_marks SET store = $4, epoch = $5 "
+                        "WHERE output = $1 AND store = $2 AND epoch = $3 RETURNING columns",
+                        &r->mark, next, written, e);
+    if (rc != 0 || written->count == 0 || strcmp(remote_mark_name(r), r->name) == 0) {
+        return rc;
+    }
+    texts_clear(written);
+    return dialect_run(o, "SELECT columns FROM tidemill_marks WHERE output = $1",
+                       (const char *[]){r->name, NULL}, written, e);
 }
 
 static int back_out(struct sql_output *o, const struct mark *next, struct error *e)
@@ -99,7 +132,7 @@ struct transaction {
     char reason[ROW_REASON_BYTES];
     struct columns columns;
     struct row_batch row_batch;
-    bool is_first; /* the output has never written a row */
+    bool is_first; /* the output has never written a row; one shard cannot tell that */
 };
 
 /* Write each character beyond ASCII as an escape, which stays one when the list is decoded.
@@ -254,22 +287,28 @@ static int write_epoch(struct transaction *t, struct publication one, struct err
     return rc;
 }
 
+static struct sql_trial *trial_of(struct sql_output *o)
+{
+    const struct remote_shared *shared = o->database.remote.shared;
+    return &o->trials[shared != NULL ? shared->shard : 0];
+}
+
 /* Try the epochs that no attempt has tried yet, and one of the others in turn. */
 static int try_later_epochs(struct transaction *t, const struct publication *p, struct error *e)
 {
-    struct sql_output *o = t->output;
-    uint64_t tried = o->tried_epoch;
-    uint64_t in_turn = o->retried_epoch;
+    struct sql_trial *trial = trial_of(t->output);
+    uint64_t tried = trial->tried_epoch;
+    uint64_t in_turn = trial->retried_epoch;
     uint32_t left = TRIAL_EPOCHS;
     int rc = 0;
-    o->retried_epoch = 0;
+    trial->retried_epoch = 0;
     for (; rc == 0 && p != NULL && left > 0 && !has_found_proof(t); p = p->next) {
         uint64_t epoch = p->manifest->epoch;
         if (epoch > tried) {
-            o->tried_epoch = epoch;
+            trial->tried_epoch = epoch;
             left--;
-        } else if (epoch > in_turn && o->retried_epoch == 0) {
-            o->retried_epoch = epoch;
+        } else if (epoch > in_turn && trial->retried_epoch == 0) {
+            trial->retried_epoch = epoch;
         } else {
             continue;
         }
@@ -314,8 +353,12 @@ static int write_rows(struct transaction *t, const struct publication *p, const 
     OWNED char *now = columns_written(&t->columns);
     columns_deinit(&t->columns);
     if (rc == 0 && strcmp(now, written) != 0) {
-        rc = dialect_run(o, "UPDATE tidemill_marks SET columns = $2 WHERE output = $1",
-                         (const char *[]){r->name, now, NULL}, NULL, e);
+        OWNED_TEXTS changed = {0};
+        rc = dialect_run(o,
+                         "UPDATE tidemill_marks SET columns = $2 "
+                         "WHERE output = $1 AND columns IN ($2, $3) RETURNING 1",
+                         (const char *[]){r->name, now, written, NULL}, &changed, e);
+        rc = rc == 0 && changed.count == 0 ? remote_mark_changed(r, e) : rc;
     }
     return rc;
 }
@@ -331,7 +374,7 @@ static int commit(struct transaction *t, const struct mark *next, struct error *
     if (rc == 0) {
         database_committed(&o->database);
         o->search.is_stuck = false;
-        o->tried_epoch = 0;
+        trial_of(o)->tried_epoch = 0;
     }
     return rc;
 }
@@ -341,7 +384,7 @@ static int transact(struct sql_output *o, const struct publication *p, enum row_
                     struct error *e)
 {
     struct remote *r = &o->database.remote;
-    struct transaction t = {.output = o, .is_first = r->mark.epoch == 0};
+    struct transaction t = {.output = o, .is_first = r->mark.epoch == 0 && r->shared == NULL};
     struct mark next = remote_mark_after(r, remote_last_manifest(r, p), MARK_ALL_ROWS);
     OWNED_TEXTS written = {0};
     o->database.open = (struct database_rows){0};
@@ -382,5 +425,7 @@ const struct remote_ops transaction_ops = {
     .put_mark = put_mark,
     .send = send_epochs,
     .disconnect = disconnect,
+    .read_mark = read_mark_again,
+    .swap_mark = swap_mark,
     .takes_many = true,
 };

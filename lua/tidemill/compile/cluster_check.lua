@@ -32,6 +32,9 @@ local AT_LEAST_ONCE = {
    to_stdout = true,
 }
 
+--- Outputs whose rows go through a topic (engine/cluster/courier).
+local CARRIED = { to_files = true, to_postgres = true, to_redis = true, to_sqlite = true }
+
 local function refuse(node, text, ...)
    error(("%s: in a cluster, " .. text):format(graph.label(node), ...), 0)
 end
@@ -91,7 +94,19 @@ local function check_to_kafka(node, cluster)
    end
 end
 
-local function check_output(node, cluster)
+---@param node table
+---@param notes string[]
+local function check_carried(node, notes)
+   if node.settings.drops_oldest then
+      refuse(node, "rows wait in a topic, which drops none; remove when_full")
+   elseif node.settings.backlog_bytes then
+      notes[#notes + 1] = ("%s: in a cluster, rows wait in a topic, and backlog does not limit "
+         .. "them"):format(graph.label(node))
+   end
+end
+
+local function check_output(node, cluster, notes)
+   if CARRIED[node.kind] then return check_carried(node, notes) end
    if node.settings and node.settings.backlog_bytes then
       refuse(node, "rows that wait would be lost with their instance; remove backlog and "
          .. "when_full, or write to a topic, and let a job without cluster read it")
@@ -101,8 +116,8 @@ local function check_output(node, cluster)
    elseif node.kind == "to_mqtt" and node.settings.client_id then
       refuse(node, "instances with one id would throw each other out; remove client_id")
    elseif not AT_LEAST_ONCE[node.kind] then
-      refuse(node, "only to_kafka can write exactly once; write to a topic, and let a job without "
-         .. "cluster copy it with %s", node.kind)
+      refuse(node, "no instance has the whole batch for a folder of its own; write "
+         .. 'to_files(folder, { format = "text" })')
    end
 end
 
@@ -110,7 +125,7 @@ end
 function M.check(plan)
    for _, source in ipairs(plan.sources) do check_source(source.node, plan.cluster) end
    for _, stage in ipairs(plan.stages) do check_stage(stage.node, plan.notes) end
-   for _, output in ipairs(plan.outputs) do check_output(output.node, plan.cluster) end
+   for _, output in ipairs(plan.outputs) do check_output(output.node, plan.cluster, plan.notes) end
 end
 
 return M

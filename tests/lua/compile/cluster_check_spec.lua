@@ -42,9 +42,8 @@ describe("a cluster", function()
    end
 
    for text, why in pairs {
-      ['records:to_files("out")'] = "only to_kafka can write exactly once",
-      ['records:save_as_text_files("out")'] = "only to_kafka",
-      ['records:to_sqlite { file = "x", table = "t" }'] = "copy it with to_sqlite",
+      ['records:save_as_text_files("out")'] = "write to_files",
+      ['records:to_sqlite { file = "x", table = "t", when_full = "drop_oldest" }'] = "drops none",
       ['records:to_kafka { brokers = "127.0.0.1:2", topic = "t" }'] = 'brokers = "127.0.0.1:1"',
       ['records:to_kafka { brokers = B, topic = "t", exactly_once = false }'] = "remove exactly",
       ['records:to_kafka { brokers = B, topic = "t", options = { debug = "all" } }'] = '"debug"',

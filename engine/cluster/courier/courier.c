@@ -1,0 +1,202 @@
+#include "cluster/courier/courier.h"
+
+#include "base/clock.h"
+#include "base/lock.h"
+#include "base/thread.h"
+
+/* A spec, and what it would borrow. */
+struct order {
+    struct delivery_spec spec;
+    char *heritage;
+};
+
+struct courier {
+    pthread_t thread;
+    atomic_bool is_interrupted;
+
+    pthread_mutex_t lock; /* protects the rest */
+    pthread_cond_t changed;
+    struct order *next; /* NULL: the thread has taken it */
+    bool overrides[OVERRIDE_COUNT];
+    struct delivery_status status;
+    bool has_news;
+    bool must_finish;
+    bool must_end;
+};
+
+/* The thread's own. */
+struct work {
+    struct order *order;
+    struct delivery *delivery;
+    struct delivery_status status;
+    bool must_finish;
+};
+
+static void destroy_order(struct order *o)
+{
+    if (o != NULL) {
+        route_destroy(o->spec.destination.route);
+        memory_free(o->heritage);
+        memory_free(o);
+    }
+}
+
+static void announce(struct courier *c)
+{
+    c->has_news = true;
+    pthread_cond_broadcast(&c->changed);
+}
+
+static void ring(void *context)
+{
+    struct courier *c = context;
+    LOCKED(&c->lock);
+    announce(c);
+}
+
+/* @return false: the time has come */
+static bool wait_until(struct courier *c, int64_t until_us)
+{
+    if (until_us == INT64_MAX) {
+        return pthread_cond_wait(&c->changed, &c->lock) == 0;
+    }
+    struct timespec until = {until_us / 1000000, until_us % 1000000 * 1000};
+    return clock_elapsed_us() < until_us &&
+           pthread_cond_clockwait(&c->changed, &c->lock, CLOCK_MONOTONIC, &until) == 0;
+}
+
+/* --- the thread --- */
+
+/* Show the status, and wait for work. @param next  out: a new order, or NULL
+ * @return false: the thread must end */
+static bool await_work(struct courier *c, struct work *w, int64_t due_us, struct order **next)
+{
+    LOCKED(&c->lock);
+    c->status = w->status;
+    c->status.is_done = w->status.is_done && c->next == NULL;
+    pthread_cond_broadcast(&c->changed);
+    while (!c->has_news && wait_until(c, due_us)) {
+    }
+    if (c->must_end) {
+        return false;
+    }
+    for (enum override_kind kind = 0; kind < OVERRIDE_COUNT; kind++) {
+        w->status.overrides[kind] = w->status.overrides[kind] || c->overrides[kind];
+        c->overrides[kind] = false;
+    }
+    w->must_finish = c->must_finish;
+    *next = c->next;
+    c->next = NULL;
+    c->has_news = c->is_interrupted = false;
+    return true;
+}
+
+static void end_delivery(struct work *w)
+{
+    delivery_destroy(w->delivery);
+    destroy_order(w->order);
+    w->delivery = NULL;
+    w->order = NULL;
+}
+
+static int64_t step(struct work *w)
+{
+    if (w->must_finish || w->order->spec.is_removed) {
+        delivery_finish(w->delivery);
+    }
+    int64_t due_us = delivery_step(w->delivery);
+    if (w->status.is_done) {
+        end_delivery(w);
+    }
+    return due_us;
+}
+
+static void *run(void *context)
+{
+    struct courier *c = context;
+    struct work w = {0};
+    struct order *next = NULL;
+    int64_t due_us = INT64_MAX;
+    while (await_work(c, &w, due_us, &next)) {
+        if (next != NULL) {
+            end_delivery(&w);
+            next->spec.status = &w.status;
+            w.order = next;
+            w.delivery = delivery_create(&next->spec);
+        }
+        due_us = w.order != NULL ? step(&w) : INT64_MAX;
+    }
+    end_delivery(&w);
+    return NULL;
+}
+
+/* --- the other side --- */
+
+struct courier *courier_create(void)
+{
+    struct courier *c = memory_zero(1, sizeof *c);
+    pthread_mutex_init(&c->lock, NULL);
+    pthread_cond_init(&c->changed, NULL);
+    thread_start(&c->thread, run, c);
+    return c;
+}
+
+void courier_destroy(struct courier *c)
+{
+    pthread_mutex_lock(&c->lock);
+    c->must_end = c->is_interrupted = true;
+    announce(c);
+    pthread_mutex_unlock(&c->lock);
+    pthread_join(c->thread, NULL);
+    destroy_order(c->next);
+    pthread_cond_destroy(&c->changed);
+    pthread_mutex_destroy(&c->lock);
+    memory_free(c);
+}
+
+void courier_assign(struct courier *c, const struct delivery_spec *spec, const bool *overrides)
+{
+    struct order *o = memory_alloc(sizeof *o);
+    struct destination_spec *to = &o->spec.destination;
+    o->spec = *spec;
+    o->spec.ring = ring;
+    o->spec.context = c;
+    o->heritage = memory_copy(to->heritage.size > 0 ? to->heritage.data : "", to->heritage.size);
+    to->heritage.data = o->heritage;
+    to->route = route_copy(to->share, to->route);
+    to->is_stopped = &c->is_interrupted;
+
+    LOCKED(&c->lock);
+    for (enum override_kind kind = 0; overrides != NULL && kind < OVERRIDE_COUNT; kind++) {
+        c->overrides[kind] = c->overrides[kind] || overrides[kind];
+    }
+    destroy_order(c->next);
+    c->next = o;
+    c->status.is_done = false;
+    c->is_interrupted = true;
+    announce(c);
+}
+
+void courier_finish(struct courier *c)
+{
+    LOCKED(&c->lock);
+    c->must_finish = true;
+    announce(c);
+}
+
+bool courier_wait(struct courier *c, int64_t until_us)
+{
+    LOCKED(&c->lock);
+    while (!c->status.is_done && c->status.down_since_us == 0) {
+        if (!wait_until(c, until_us)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+void courier_status(struct courier *c, struct delivery_status *status)
+{
+    LOCKED(&c->lock);
+    *status = c->status;
+}

@@ -1,0 +1,47 @@
+/*
+ * A delivery takes the rows of some shards from a route's topic to its target, for the length of
+ * one assignment. It keeps nothing: after any failure it reads the marks, and the topic from there.
+ *
+ *     read the marks ─► gather messages ─► send a parcel for each shard ─► trim the topic
+ *           ▲                  ▲───────────────────────┘ │ any failure
+ *           └────────────────────────────────────────────┘
+ *
+ * A shard that fails rests, and the others go on. No failure ends the instance, because its
+ * successor would meet the same one. The topic holds the backlog meanwhile.
+ *
+ * @thread a courier's
+ */
+#pragma once
+
+#include "cluster/courier/destination.h"
+
+/** What outlasts a delivery, so that the next one goes on from it. All zero at first. */
+struct delivery_status {
+    bool overrides[OVERRIDE_COUNT]; /**< given for the target, and not yet applied */
+    struct row_load waiting;
+    struct row_totals totals;
+    int64_t down_since_us; /**< 0: it works, or has failed only briefly */
+    struct error failure;  /**< ...and why */
+    bool is_done;          /**< since delivery_finish, the target has got all that the topic had */
+};
+
+struct delivery_spec {
+    struct destination_spec destination;
+    uint64_t script; /**< as in a row_message */
+    bool is_removed; /**< the script does not have the output */
+    struct delivery_status *status;
+    void (*ring)(void *context); /**< messages have arrived. @thread any */
+    void *context;
+};
+
+struct delivery;
+
+struct delivery *delivery_create(const struct delivery_spec *spec);
+/** @param d  may be NULL */
+void delivery_destroy(struct delivery *d);
+
+/** Do the next thing, and update the status. It may block.
+ *  @return when to call it again unless it rings before, by clock_elapsed_us */
+int64_t delivery_step(struct delivery *d);
+/** Send all that the topic has now, without waiting for `roll`, and then rest for good. */
+void delivery_finish(struct delivery *d);

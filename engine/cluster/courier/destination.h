@@ -1,0 +1,49 @@
+/*
+ * The target of a route, with the marks of all its shards, over one connection.
+ *
+ * A mark changes only if it is still what was read here. That is the whole fence: any number of
+ * instances may work on a shard at once, and each row still arrives once, and in order.
+ *
+ * Functions block, and return what those of remote_ops do. They connect if that is needed, and
+ * disconnect after a failure.  @thread one at a time
+ */
+#pragma once
+
+#include "cluster/courier/parcel.h"
+#include "cluster/courier/route.h"
+#include "cluster/courier/shard_mark.h"
+
+/** All is borrowed. */
+struct destination_spec {
+    const struct share *share;
+    const struct disk *disk;
+    const char *data_folder;
+    struct route *route;
+    struct slice heritage;
+    uint32_t shards; /**< that the instance owns */
+    const atomic_bool *is_stopped;
+};
+
+struct destination {
+    struct destination_spec spec;
+    struct output_env env;
+    struct remote_shared shared;
+    struct remote *remote;
+    struct mark marks[SHARD_COUNT]; /**< as they were last read or written */
+};
+
+/** Does not touch the target. @param d  must not move afterwards */
+void destination_open(struct destination *d, const struct destination_spec *spec);
+void destination_close(struct destination *d);
+
+int destination_read_mark(struct destination *d, uint32_t shard, struct error *e);
+/** Judge the mark that was read. Judge the home's first: others count only if that is ours. */
+enum mark_verdict destination_judge(const struct destination *d, uint32_t shard,
+                                    struct offset_range range);
+/** Whether the mark that was read is the cluster's. */
+bool destination_has_mark(const struct destination *d, uint32_t shard);
+/** Give the shard a mark from which it gets all of the range. */
+int destination_claim(struct destination *d, uint32_t shard, struct offset_range range,
+                      struct error *e);
+/** @param p  follows the shard's mark */
+int destination_send(struct destination *d, uint32_t shard, struct parcel *p, struct error *e);

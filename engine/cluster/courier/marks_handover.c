@@ -1,0 +1,130 @@
+#include "cluster/courier/marks_handover.h"
+
+#include "base/clock.h"
+#include "base/text.h"
+#include "cluster/courier/couriers.h"
+#include "cluster/courier/destination.h"
+#include "cluster/courier/heritage.h"
+#include "output/files/target.h"
+#include "state/keys.h"
+#include "state/shard_notes.h"
+
+#define LOOK_US 200000 /* for a stop */
+
+static struct store_key columns_key(const struct job *job, uint32_t output)
+{
+    return store_key_columns(identity_find(&job->identities, IDENTITY_OUTPUT, output)->number);
+}
+
+int marks_hand_to_cluster(const struct job *single, struct store_batch *notes, struct error *e)
+{
+    const struct data_folder *data = single->data;
+    OWNED_BUFFER heritage = {.max = SIZE_MAX};
+    OWNED_BUFFER former = {0};
+    remote_notes_read_former(&data->disk, data->path, &former);
+    heritage_begin(&heritage, data->store_id, data->last.number, buffer_slice(&former));
+    for (uint32_t i = 0; i < single->graph->output_count; i++) {
+        const struct graph_output *g = &single->graph->outputs[i];
+        OWNED_BUFFER columns = {.max = LIMIT_RECORD_BYTES_MAX};
+        bool has_columns = settings_flag(&g->settings, "keeps_columns");
+        int rc = has_columns ? meta_find(data->store, columns_key(single, i), &columns, e) : 0;
+        if (rc < 0) {
+            return rc;
+        }
+        if (rc == 1) {
+            heritage_add_columns(&heritage, g->target, buffer_slice(&columns));
+        }
+    }
+    FOR_EACH_SHARD (shard, SHARDS_ALL) {
+        shard_note_put(notes, shard, HERITAGE_NOTE, buffer_slice(&heritage));
+    }
+    return 0;
+}
+
+/* --- back --- */
+
+static int deliver_all(const struct share *share, const struct data_folder *data, struct error *e)
+{
+    struct couriers *all = couriers_create(share, data);
+    int rc = couriers_assign(all, NULL, SHARDS_ALL, e);
+    while (rc == 0 && !couriers_wait(all, clock_elapsed_us() + LOOK_US)) {
+        rc = *share->is_stopped ? error_set(e, MILL_ESTOPPED, "stopped") : 0;
+    }
+    rc = rc == 0 ? couriers_check_done(all, e) : rc;
+    couriers_destroy(all);
+    return rc;
+}
+
+/* The parts of all who have written there may stay, as after --adopt. */
+static int release_folder(const struct data_folder *data, const char *folder, bool is_final,
+                          struct store_batch *batch, struct error *e)
+{
+    struct target t;
+    struct adoption adoption;
+    target_init(&t, &data->disk, folder, data->store_id);
+    target_note_into(&t, batch);
+    int rc = adoption_load(&adoption, data->store, folder, true, e);
+    t.adoption = &adoption;
+    rc = rc == 0 && is_final ? target_find_others(&t, e) : rc;
+    if (adoption.is_changed) {
+        adoption_put(&adoption, folder, batch);
+    }
+    buffer_deinit(&adoption.stores);
+    target_deinit(&t);
+    return rc;
+}
+
+/* The store may remember the target from before the cluster. That counts only if the mark is still
+ * its own. */
+static int release_target(struct destination *d, const struct job *single, uint32_t output,
+                          bool is_final, struct error *e)
+{
+    const struct graph_output *g = &single->graph->outputs[output];
+    const struct data_folder *data = single->data;
+    const struct mark *mark = &d->marks[d->spec.route->home];
+    int rc = destination_read_mark(d, d->spec.route->home, e);
+    if (rc != 0 || mark->store_id == data->store_id) {
+        return rc;
+    }
+    bool may_take = is_final && (mark->store_id == d->env.store_id ||
+                                 heritage_has_mark(d->spec.heritage, mark));
+    OWNED_BATCH *batch = store_batch_create();
+    if (d->shared.columns.size > 0) {
+        meta_put(batch, columns_key(single, output), buffer_slice(&d->shared.columns));
+    }
+    if (output_ops_of(g)->remote != NULL) {
+        remote_notes_put(batch, g->target, &(struct remote_notes){0});
+    } else {
+        rc = release_folder(data, g->target, may_take, batch, e);
+    }
+    if (rc == 0 && may_take && !remote_notes_is_former(&data->disk, data->path, mark->store_id)) {
+        rc = remote_notes_add_former(&data->disk, data->path, mark->store_id, e);
+    }
+    return rc == 0 ? store_write(data->store, batch, true, e) : rc;
+}
+
+int marks_hand_to_job(const struct share *share, const struct job *single, bool is_final,
+                      struct error *e)
+{
+    const struct data_folder *data = single->data;
+    OWNED_BUFFER heritage = {.max = SIZE_MAX};
+    int rc = shard_note_find(data->store, 0, HERITAGE_NOTE, &heritage, e);
+    rc = rc >= 0 ? deliver_all(share, data, e) : rc;
+    for (uint32_t i = 0; i < single->graph->output_count && rc == 0; i++) {
+        const struct graph_output *g = &single->graph->outputs[i];
+        if (output_carried_ops(g) == NULL) {
+            continue;
+        }
+        struct destination d;
+        struct route *route = route_create(share, single->graph->name, g);
+        destination_open(&d,
+                         &(struct destination_spec){share, &data->disk, data->path, route,
+                                                    buffer_slice(&heritage), 0, share->is_stopped});
+        if (release_target(&d, single, i, is_final, e) != 0) {
+            rc = error_prefix(e, "%s: ", g->label);
+        }
+        destination_close(&d);
+        route_destroy(route);
+    }
+    return rc;
+}

@@ -1,0 +1,21 @@
+/*
+ * Hands the databases and folders of a job that ran alone to a cluster, and back. No mark changes
+ * here: the new owner gets the right to replace them, and from then on the former one is refused.
+ *
+ * Both functions take a job that does not run, and that was compared with its store.
+ */
+#pragma once
+
+#include "start/job.h"
+
+/** @param single  has published all its rows  @param notes  gets a note for each shard
+ *  @return 0, MILL_ECORRUPT, MILL_EIO */
+int marks_hand_to_cluster(const struct job *single, struct store_batch *notes, struct error *e);
+
+/** Deliver all rows that the cluster's topics have now, and prepare the job's data directory. It
+ *  blocks, and is safe beside running instances.
+ *  @param single    its store has the notes of all shards
+ *  @param is_final  the cluster commits nothing more, so the job needs no --adopt
+ *  @return 0; MILL_EDOWN: a target does not take its rows; MILL_ESTOPPED; what the store says */
+int marks_hand_to_job(const struct share *share, const struct job *single, bool is_final,
+                      struct error *e);

@@ -1,0 +1,47 @@
+/*
+ * A parcel: messages of one shard that go to the target together. It presents them as manifests, so
+ * a kind of output sends them like the epochs of a job that runs alone.
+ *
+ * For a database, each message is a manifest, in memory. For files, all messages become one spool
+ * (output/forms/spool.h) in the data directory, and columns are learned on the way. The same
+ * messages after the same mark give the same spool. Nothing is synced, since the topic has it all.
+ *
+ * @thread a courier's
+ */
+#pragma once
+
+#include "cluster/courier/row_message.h"
+#include "output/remote.h"
+
+/** How much some messages hold. */
+struct row_load {
+    uint64_t messages;
+    uint64_t rows;
+    uint64_t bytes;
+    int64_t oldest_ms;
+};
+
+/** Zero it, and set `remote`. */
+struct parcel {
+    struct remote *remote;
+    struct row_load load;
+    int64_t first; /**< the offset of its first message */
+
+    struct manifest *manifests;
+    uint32_t count;
+    uint32_t capacity;
+    struct buffer rows; /* of all manifests */
+    char *path;         /* of the spool; or NULL */
+    struct disk_file file;
+};
+
+void row_load_add(struct row_load *sum, struct row_load more);
+struct row_load row_load_of(const struct row_message *m);
+
+/** After a failure, clear it. @param m  has rows; is copied
+ *  @return 0, MILL_ECORRUPT, or what the disk says */
+int parcel_add(struct parcel *p, int64_t offset, const struct row_message *m, struct error *e);
+/** Send it, and advance remote.mark. @return as remote_ops.send */
+int parcel_send(struct parcel *p, struct error *e);
+/** Empty it, and free all that it has. */
+void parcel_clear(struct parcel *p);

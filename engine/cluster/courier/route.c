@@ -1,0 +1,222 @@
+#include "cluster/courier/route.h"
+
+#include <ctype.h>
+#include <inttypes.h>
+
+#include "base/check.h"
+#include "base/text.h"
+#include "output/remote.h"
+#include "state/shard_notes.h"
+
+#define NAME_BYTES_MAX 40
+
+static const struct kafka_option topic_config[] = {
+    {"cleanup.policy", "delete"},
+    {"max.message.bytes", TEXT_OF(LIMIT_CLUSTER_MESSAGE_BYTES)},
+    {"retention.bytes", "-1"},
+    {"retention.ms", "-1"},
+    {"segment.bytes", TEXT_OF(LIMIT_CLUSTER_MESSAGE_BYTES)},
+    {NULL, NULL},
+};
+
+static const char *keep_slice(struct arena *arena, struct slice text)
+{
+    OWNED char *ended = memory_copy(text.size > 0 ? text.data : "", text.size);
+    return arena_copy(arena, ended, text.size + 1);
+}
+
+static const char *keep(struct route *r, const char *text)
+{
+    return arena_copy(&r->arena, text, strlen(text) + 1);
+}
+
+/* "./out//a/" and "out/a" have one mark, so they need one topic. @owns the caller */
+static char *plain_path(const char *path)
+{
+    OWNED_BUFFER plain = {.max = SIZE_MAX};
+    for (const char *at = path; *at != '\0'; at += strspn(at, "/")) {
+        size_t size = strcspn(at, "/");
+        if (size != 1 || *at != '.') {
+            (void)!buffer_printf(&plain, "%.*s/", (int)size, at);
+        }
+        at += size;
+    }
+    return plain.size > 0 ? memory_copy(plain.data, plain.size - 1) : memory_text(".");
+}
+
+static void name_topic(struct route *r, const struct share *share)
+{
+    OWNED char *name = r->is_files ? plain_path(r->output.target) : memory_text(r->output.target);
+    uint32_t hash = (uint32_t)hash_bytes_seeded(name, strlen(name), r->is_files);
+    for (char *c = name; *c != '\0'; c++) {
+        *c = isascii(*c) && isalnum((unsigned char)*c) ? *c : '_';
+    }
+    OWNED char *topic =
+        text_format("%s-output-%.*s-%08" PRIx32, share->prefix, NAME_BYTES_MAX, name, hash);
+    r->topic = keep(r, topic);
+    r->home = hash % SHARD_COUNT;
+}
+
+struct route *route_create(const struct share *share, const char *job_name,
+                           const struct graph_output *output)
+{
+    const struct output_ops *ops = output_carried_ops(output);
+    struct route *r = memory_zero(1, sizeof *r);
+    arena_init(&r->arena);
+    r->output = (struct graph_output){.kind = keep(r, output->kind),
+                                      .label = keep(r, output->label),
+                                      .format = keep(r, output->format),
+                                      .target = keep(r, output->target),
+                                      .detail = "",
+                                      .is_keyed = output->is_keyed,
+                                      .settings = settings_copy(&output->settings, &r->arena)};
+    r->job_name = keep(r, job_name);
+    r->is_files = ops->framing == ROWS_LINES;
+    name_topic(r, share);
+    bool has_one_writer = r->is_files || strcmp(output->kind, "to_sqlite") == 0;
+    r->shards = has_one_writer ? 1u << r->home : SHARDS_ALL;
+    return r;
+}
+
+struct route *route_copy(const struct share *share, const struct route *r)
+{
+    struct route *copy = route_create(share, r->job_name, &r->output);
+    copy->has_topic = r->has_topic;
+    return copy;
+}
+
+void route_destroy(struct route *r)
+{
+    if (r != NULL) {
+        arena_deinit(&r->arena);
+        memory_free(r);
+    }
+}
+
+/* --- in a note --- */
+
+void route_encode(const struct route *r, struct buffer *into)
+{
+    const struct graph_output *g = &r->output;
+    const char *texts[] = {r->job_name, g->kind, g->label, g->format, g->target};
+    for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
+        (void)!bytes_add_string(into, texts[i], strlen(texts[i]));
+    }
+    OWNED_BUFFER settings = {.max = SIZE_MAX};
+    int rc = settings_encode(&g->settings, &settings);
+    (void)!bytes_add_u8(into, g->is_keyed);
+    (void)!bytes_add_string(into, settings.data, settings.size);
+    check(rc == 0 && !into->failed);
+}
+
+static bool is_carried(const struct graph_output *g)
+{
+    const struct output_ops *const *kind = output_kinds;
+    while (*kind != NULL && strcmp((*kind)->name, g->kind) != 0) {
+        kind++;
+    }
+    return *kind != NULL && output_carried_ops(g) != NULL;
+}
+
+/* @return NULL: it is damaged */
+static struct route *decode(const struct share *share, struct reader *in)
+{
+    struct arena arena;
+    struct graph_output g = {0};
+    const char *job_name = NULL;
+    const char **texts[] = {&job_name, &g.kind, &g.label, &g.format, &g.target};
+    arena_init(&arena);
+    for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
+        *texts[i] = keep_slice(&arena, reader_string(in));
+    }
+    g.is_keyed = reader_u8(in) != 0;
+    struct slice settings = reader_string(in);
+    struct route *r = NULL;
+    if (!in->failed && settings_decode(settings, &arena, &g.settings) && is_carried(&g)) {
+        r = route_create(share, job_name, &g);
+        r->has_topic = true;
+    }
+    arena_deinit(&arena);
+    return r;
+}
+
+int route_each_noted(const struct share *share, struct store *store, uint32_t shard,
+                     void (*take)(void *context, struct route *r), void *context, struct error *e)
+{
+    OWNED_BUFFER note = {.max = SIZE_MAX};
+    int rc = shard_note_find(store, shard, ROUTES_NOTE, &note, e);
+    if (rc < 0 || note.size == 0) {
+        return rc < 0 ? rc : 0;
+    }
+    struct reader in;
+    reader_init(&in, note.data, note.size);
+    while (reader_left(&in) > 0) {
+        struct route *route = decode(share, &in);
+        if (route == NULL) {
+            return error_set(e, MILL_ECORRUPT,
+                             "%s: the list of outputs of shard %u is damaged, or is from a newer "
+                             "version of tidemill",
+                             share->label, shard);
+        }
+        take(context, route);
+    }
+    return 0;
+}
+
+/* --- the topic --- */
+
+/* A broker may have created it again, in its own way, because a producer asked for it. */
+static int check_topic(const struct route *r, const struct admin *a, struct error *e)
+{
+    rd_kafka_topic_partition_list_t *all = kafka.topic_partition_list_new(SHARD_COUNT);
+    int rc = topics_add_partitions(a, r->topic, all, e);
+    if (rc == 0 && all->cnt < SHARD_COUNT) {
+        OWNED char *word = text_shell_word(r->output.target);
+        rc = error_set(e, MILL_ENOENT,
+                       "the topic %s was deleted, so rows that waited there are lost. To go on "
+                       "without them, start one instance with --publish-again %s",
+                       r->topic, word);
+    }
+    kafka.topic_partition_list_destroy(all);
+    return rc;
+}
+
+int route_provide_topic(struct route *r, const struct share *share, const struct admin *a,
+                        struct error *e)
+{
+    int replicas = (int)settings_count(&share->settings, "replicas");
+    struct topic_spec spec = {r->topic, SHARD_COUNT, replicas, topic_config};
+    int rc = r->has_topic ? check_topic(r, a, e) : topics_create(a, &spec, e);
+    r->has_topic = r->has_topic || rc == 0;
+    return rc;
+}
+
+int route_find_offsets(const struct route *r, const struct admin *a, int64_t which,
+                       int64_t *offsets, struct error *e)
+{
+    rd_kafka_topic_partition_list_t *list = kafka.topic_partition_list_new(SHARD_COUNT);
+    FOR_EACH_SHARD (shard, r->shards) {
+        kafka.topic_partition_list_add(list, r->topic, (int32_t)shard);
+    }
+    int rc = which == RD_KAFKA_OFFSET_END ? topics_find_ends(a, list, e)
+                                          : topics_find_starts(a, list, e);
+    for (int i = 0; i < list->cnt && rc == 0; i++) {
+        offsets[list->elems[i].partition] = list->elems[i].offset;
+    }
+    kafka.topic_partition_list_destroy(list);
+    return rc;
+}
+
+int route_trim(const struct route *r, const struct admin *a, const int64_t *offsets,
+               struct error *e)
+{
+    rd_kafka_topic_partition_list_t *list = kafka.topic_partition_list_new(SHARD_COUNT);
+    FOR_EACH_SHARD (shard, r->shards) {
+        if (offsets[shard] > 0) {
+            kafka.topic_partition_list_add(list, r->topic, (int32_t)shard)->offset = offsets[shard];
+        }
+    }
+    int rc = list->cnt > 0 ? topics_trim(a, list, e) : 0;
+    kafka.topic_partition_list_destroy(list);
+    return rc;
+}
