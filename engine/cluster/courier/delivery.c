@@ -84,7 +84,7 @@ static struct kafka_inbox_spec inbox_spec(const struct delivery *d)
 {
     const struct share *share = d->spec.destination.share;
     return (struct kafka_inbox_spec){share->label, &share->settings, d->route->topic, d->spec.ring,
-                                     d->spec.context};
+                                     .context = d->spec.context};
 }
 
 static bool has_reached(const struct delivery *d, uint32_t shard, const int64_t *ends)
