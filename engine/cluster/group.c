@@ -6,14 +6,14 @@
 #include "base/text.h"
 #include "cluster/changelogs.h"
 
-#define LEAVE_US          2000000
-#define LEAVE_STEP_MS     10
-#define PATIENCE_SESSIONS 3
-#define REBALANCE_MS      300000 /* how long the others wait for an instance's last epoch */
+#define LEAVE_US         2000000
+#define LEAVE_STEP_MS    10
+#define TIMEOUT_SESSIONS 3
+#define REBALANCE_MS     300000 /* how long the others wait for an instance's last epoch */
 
-int64_t group_patience_us(const struct share *share)
+int64_t group_timeout_us(const struct share *share)
 {
-    return (int64_t)settings_count(&share->settings, "session_ms") * PATIENCE_SESSIONS * 1000;
+    return (int64_t)settings_count(&share->settings, "session_ms") * TIMEOUT_SESSIONS * 1000;
 }
 
 static void ask_for_events(void *context, rd_kafka_conf_t *conf)
@@ -163,7 +163,7 @@ int group_poll(struct group *g, int wait_ms, struct error *e)
         enter(g, GROUP_REVOKED);
     }
     g->is_overdue = g->has_joined && event == NULL &&
-                    clock_elapsed_us() - g->since_us > group_patience_us(g->share);
+                    clock_elapsed_us() - g->since_us > group_timeout_us(g->share);
     kafka.event_destroy(event);
     return take_error(g, code, e);
 }

@@ -25,7 +25,7 @@ struct group {
 
     enum group_state { GROUP_OUTSIDE, GROUP_ASSIGNED, GROUP_REVOKED } state;
     int64_t since_us; /**< when the state began; the caller may set it, to wait once more */
-    bool is_overdue;  /**< the last poll found no news, and group_patience_us has passed since */
+    bool is_overdue;  /**< the last poll found no news, and group_timeout_us has passed since */
     uint32_t shards;
     /** Brokers refuse a transaction with it once the shards were reassigned (KIP-447). */
     rd_kafka_consumer_group_metadata_t *generation;
@@ -33,7 +33,7 @@ struct group {
 
 /** Three session time-outs. A rebalance needs one to drop a dead member, and one more if another
  *  dies meanwhile. @thread any */
-int64_t group_patience_us(const struct share *share);
+int64_t group_timeout_us(const struct share *share);
 
 /** Does not wait for a broker. group_close is needed in any case. */
 int group_open(struct group *g, const struct share *share, struct error *e);

@@ -493,7 +493,7 @@ bool rebalancer_is_member(struct rebalancer *r)
 bool rebalancer_find_wait(const struct rebalancer *r, struct outage *wait)
 {
     return outage_read(&r->wait, wait) &&
-           clock_elapsed_us() - wait->since_us > group_patience_us(r->share);
+           clock_elapsed_us() - wait->since_us > group_timeout_us(r->share);
 }
 
 uint64_t rebalancer_rejoins(const struct rebalancer *r)

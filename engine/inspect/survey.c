@@ -8,7 +8,7 @@
 #define STEP_MS           50
 #define LINGER_US         250000  /* for instances without shards */
 #define SUSPECT_US        1500000 /* then the brokers are asked who should have answered */
-#define PATIENCE_US       3000000
+#define TIMEOUT_US        3000000
 #define MESSAGE_BYTES_MAX (LIMIT_CONTROL_ANSWER_BYTES + 64 * KIB)
 
 struct pending {
@@ -129,7 +129,7 @@ static bool is_over(const struct survey *s, const struct pending *p)
     if (missing_of(p) == 0) {
         return !p->question.is_for_all || now_us >= p->whole_us + LINGER_US;
     }
-    return (p->suspect_us != 0 && now_us >= p->begun_us + PATIENCE_US) ||
+    return (p->suspect_us != 0 && now_us >= p->begun_us + TIMEOUT_US) ||
            (knows_members(s, p) && survey_find_refusal(s, &refusal));
 }
 

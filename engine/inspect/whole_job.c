@@ -85,14 +85,24 @@ static struct asking *copy_asking(struct asking a)
     return copy;
 }
 
+static uint32_t count_items(const struct buffer *map, const char *name)
+{
+    uint32_t count = 0;
+    struct slice list = cell_find(buffer_slice(map), name);
+    return msgpack_array_header(list.data, list.size, &count) > 0 ? count : 0;
+}
+
 static void on_result(void *context, const struct survey_result *result)
 {
     struct asking *a = context;
     OWNED_BUFFER answer = {.max = LIMIT_CONTROL_ANSWER_BYTES};
     struct error e;
+    a->merge(&result->answers, a->limit, &answer);
+    /* The two forms of a key in a URL are in different shards, and one of them is enough. */
+    bool is_found = count_items(&answer, "states") > 0;
     if (result->error != NULL) {
         a->done(a->context, NULL, NULL, result->error);
-    } else if (result->missing != 0 && a->wanted != SHARDS_ALL) {
+    } else if (result->missing != 0 && a->wanted != SHARDS_ALL && !is_found) {
         error_set(&e, MILL_EDOWN, "the key is in shard %u, and %s", shards_next(result->missing, 0),
                   result->why_missing);
         a->done(a->context, NULL, NULL, &e);
@@ -100,7 +110,6 @@ static void on_result(void *context, const struct survey_result *result)
         OWNED char *warning =
             text_format("the keys of %d of %d shards are missing: %s",
                         __builtin_popcount(result->missing), SHARD_COUNT, result->why_missing);
-        a->merge(&result->answers, a->limit, &answer);
         a->done(a->context, &answer, result->missing != 0 ? warning : NULL, NULL);
     }
     memory_free(a);
@@ -196,14 +205,11 @@ void whole_job_alerts(void *runner, struct control_call *call, struct slice requ
     struct runner *r = runner;
     OWNED_BUFFER answer = {.max = LIMIT_CONTROL_ANSWER_BYTES};
     struct error e;
-    uint32_t count = 0;
     int rc = r->survey == NULL ? check_alone(r, &e) : 0;
     rc = rc == 0 ? inspect_alerts(&r->now->job, r->survey == NULL ? SHARDS_ALL : 0, request,
                                   &answer, &e)
                  : rc;
-    struct slice list = cell_find(buffer_slice(&answer), "alerts");
-    (void)msgpack_array_header(list.data, list.size, &count);
-    if (rc != 0 || r->survey == NULL || count == 0) {
+    if (rc != 0 || r->survey == NULL || count_items(&answer, "alerts") == 0) {
         control_answer(call, &answer, rc == 0 ? NULL : &e);
         return;
     }

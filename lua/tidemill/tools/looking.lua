@@ -333,11 +333,12 @@ local function ask_state(options, with_held)
    local request = { operator = options.operator, limit = options.limit, key = options.key,
       held = with_held, after = options.after and printed_key(options.after) }
    local answer, err, code = ask_all(options, "state", request)
-   if answer and #answer == 0 and options.key then
-      request.key = printed_key(options.key)
-      if request.key ~= options.key then return engine.ask(options.data, "state", request) end
-   end
-   return answer, err, code
+   request.key = options.key and printed_key(options.key)
+   if answer and answer[1] or request.key == options.key then return answer, err, code end
+   -- Also after an error: in a cluster, another instance may have the key in this form.
+   local other, its_err, its_code = engine.ask(options.data, "state", request)
+   if other and not other[1] then return answer, err, code end
+   return other, its_err, its_code
 end
 
 --- @return boolean whether the options ask for alerts. A job of an older program has none
