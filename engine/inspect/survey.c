@@ -81,7 +81,7 @@ static void describe_member(const struct survey *s, const struct pending *p, con
     if (failed != NULL) {
         (void)!buffer_printf(b, "says: %.*s", (int)failed->failure.size, failed->failure.data);
     } else if (find_answer(&p->answers, slice_of(name)) != NULL) {
-        (void)!buffer_append_text(b, "is taking over its shards; try again");
+        (void)!buffer_append_text(b, "waits for its shards; try again");
     } else {
         (void)!buffer_printf(b, "%s; on the host %.*s, run `%s`",
                              survey_find_refusal(s, &refusal) ? "cannot be asked"
