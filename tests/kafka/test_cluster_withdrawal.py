@@ -1,7 +1,9 @@
 """A cluster goes back from a script that fails, and renames and migrates its states. Scripts fail
 only for messages with "!", which come after their trial."""
 import json
+import random
 import signal
+import time
 
 import broker
 from fleet import Fleet, version
@@ -180,6 +182,8 @@ def a_cluster_finds_what_was_renamed_with_an_old_or_empty_store(place):
         script = version(number).replace(':named("chain")', named("chain"))
         for end, name in [('"json" }', "in"), ('"1d" })', "time"), (":count()", "counts")]:
             script = script.replace(end, end + named(name))
+        form = ", { version = 2, migrate = function(n) return n end }" if number > 1 else ""
+        script = script.replace(":sum()", f":reduce(function(a, b) return a + b end{form})")
         more = f'words:print(1){named("shown")}\n' + ('words:print(2)\n' if number > 1 else "")
         return script.replace("return job", more + "return job")
 
@@ -195,3 +199,17 @@ def a_cluster_finds_what_was_renamed_with_an_old_or_empty_store(place):
         fleet.start("empty", script=renamed(3, "2"))
         fleet.wait_for_shares(["b", "empty"])
         fleet.finish()
+
+
+@test(each=range(1, 7), slow=True)
+def a_cluster_goes_back_while_instances_die_at_random(place, seed):
+    chance = random.Random(seed)
+    job = Changing(place, broker.shared()).begin("abc")
+    job.reload(options=FAILS, form=2, state=FORTH + BACK, state_name="others",
+               **{chance.choice(["before", "behind"]): BOOM}).exits(0)
+    job.send().send(BAD)
+    time.sleep(chance.uniform(0, 1.5))
+    for name in chance.sample("abc", chance.randint(1, 3)):
+        job.running.pop(name).kill()
+        job.start(chance.choice([name, f"{name}-empty"]))
+    job.send().check()
