@@ -11,7 +11,7 @@
 #pragma once
 
 #include "backup/bucket.h"
-#include "backup/progress.h"
+#include "base/progress.h"
 
 struct bucket_send {
     const struct bucket *bucket;

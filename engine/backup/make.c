@@ -42,6 +42,9 @@ static int take_links(struct making *m, struct error *e)
     m->contents.owner = owner_name(uid);
     m->contents.from = memory_text(realpath(m->o->data, absolute) == NULL ? m->o->data : absolute);
     int rc = backup_ask(m->o->data, true, &m->contents.epoch, e);
+    if (rc == 0 && m->o->complete != NULL) {
+        rc = m->o->complete(m->o->context, m->links.folder, &m->contents.epoch, e);
+    }
     m->contents.store_id = published_epoch_read_id(&disk_real, m->links.folder);
     return rc == 0 ? progress_add(m->o->progress, 0, e) : rc;
 }

@@ -12,7 +12,7 @@
 
 #include "backup/bucket.h"
 #include "backup/findings.h"
-#include "backup/progress.h"
+#include "base/progress.h"
 
 struct make_options {
     const char *data;
@@ -22,6 +22,9 @@ struct make_options {
     bool verifies;
     struct progress *progress;
     const struct bucket *bucket; /**< `folder` is on S3 (bucket_send.h), and needs `job`; or NULL */
+    /** Turns the links of an instance into the backup of its cluster; or NULL. */
+    int (*complete)(void *context, const char *folder, uint64_t *epoch, struct error *e);
+    void *context;
 };
 
 struct made {

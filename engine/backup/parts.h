@@ -5,7 +5,7 @@
 #pragma once
 
 #include "backup/findings.h"
-#include "backup/progress.h"
+#include "base/progress.h"
 #include "base/text.h"
 #include "past/folder.h"
 #include "start/backups/store_scratch.h"

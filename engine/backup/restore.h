@@ -8,7 +8,7 @@
 
 #include "backup/bucket.h"
 #include "backup/findings.h"
-#include "backup/progress.h"
+#include "base/progress.h"
 
 struct restore_options {
     const char *backup;

@@ -5,7 +5,7 @@
  */
 #pragma once
 
-#include "backup/progress.h"
+#include "base/progress.h"
 #include "start/backups/backup_copy.h"
 
 /** As backup_begin, but it waits some minutes for the command that is at work. */

@@ -5,6 +5,7 @@
 #include "backup/parts.h"
 #include "base/limits.h"
 #include "base/memory.h"
+#include "cluster/move/descent.h"
 #include "output/batch_ids.h"
 #include "output/published_epoch.h"
 #include "past/repaired.h"
@@ -162,6 +163,8 @@ static int find_lost_batches(const struct data_folder *d, uint64_t repaired, str
     bool has_begun = false;
     uint64_t first =
         d->last.number < LIMIT_EPOCHS_KEPT ? 1 : d->last.number - LIMIT_EPOCHS_KEPT + 1;
+    uint64_t gathered = descent_first_epoch(d);
+    first = gathered > first ? gathered : first;
     for (uint64_t n = first > repaired ? first : repaired; n <= d->last.number; n++) {
         OWNED_BUFFER record = {.max = SIZE_MAX / 2};
         rc = meta_find(d->store, store_key_history(n), &record, e);

@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "cluster/control_topic.h"
 #include "cluster/exchange/kafka_exchange.h"
+#include "cluster/move/cut.h"
 #include "cluster/script/history.h"
 #include "cluster/script/progress.h"
 #include "cluster/script_check.h"
@@ -34,6 +35,8 @@ struct agreement {
     struct control_topic *control_topic;
     struct vote vote;
     struct part part;
+    struct cut cut;
+    int64_t cut_us; /* when this instance heard of it; 0: it has sent RESUME */
     struct error failure;
 
     bool has_begun;
@@ -435,7 +438,7 @@ static int read_messages(struct agreement *a, struct error *e)
     int rc = 0;
     while ((rc = control_topic_take(a->control_topic, &message, e)) == 1) {
         struct job_basis before = agreement_basis(a, 0);
-        if (!vote_apply(&a->vote, message)) {
+        if (!cut_apply(&a->cut, &a->vote, message)) {
             log_warn_once("control topic",
                           "%s: ignoring what another program wrote to its control topic",
                           a->share->label);
@@ -451,13 +454,44 @@ static int read_messages(struct agreement *a, struct error *e)
     return rc;
 }
 
+/* The backup that has begun a cut may have been killed. */
+static int follow_cut(struct agreement *a, const struct cut *before, struct error *e)
+{
+    const char *label = a->share->label;
+    if (a->cut.is_final && !a->has_begun) {
+        return error_set(e, MILL_EREFUSED,
+                         "%s was ended by `tidemill backup --end-cluster`; go on from that backup, "
+                         "as a single job or with `tidemill cluster adopt`",
+                         label);
+    }
+    a->cut_us = a->cut.number != before->number ? clock_elapsed_us() : a->cut_us;
+    if (a->cut.is_final && !before->is_final) {
+        log_info("%s has ended with a backup", label);
+    } else if (a->cut.is_open && !a->cut.is_final && a->cut_us != 0 &&
+               clock_elapsed_us() - a->cut_us > timeout_ms(a) * 1000) {
+        char message[CUT_MESSAGE_BYTES];
+        log_warn("%s: a backup has not finished in time; the sources go on", label);
+        cut_encode(&a->cut, CUT_RESUME, 0, message);
+        control_topic_send(a->control_topic, (struct slice){message, sizeof message});
+        a->cut_us = 0;
+    }
+    return 0;
+}
+
+bool agreement_has_ended(const struct agreement *a)
+{
+    return a->cut.is_final;
+}
+
 int agreement_poll(struct agreement *a, struct error *e)
 {
     if (a->failure.code != 0) {
         *e = a->failure;
         return e->code;
     }
+    struct cut before = a->cut;
     int rc = read_messages(a, e);
+    rc = rc == 0 ? follow_cut(a, &before, e) : rc;
     if (rc == 0 && a->has_begun && a->vote.round >= a->awaited_round) {
         follow(a);
     }
@@ -520,6 +554,10 @@ static int let_run(struct agreement *a, struct driver *d, struct error *e)
 /* @return whether the shards are drained, and so wait for the end of the round */
 static bool drain(struct agreement *a, struct exchange *x)
 {
+    if (a->cut.is_open) {
+        kafka_exchange_drain(x, cut_token(&a->cut));
+        return kafka_exchange_is_drained(x);
+    }
     bool is_draining = vote_is_draining(&a->vote);
     kafka_exchange_drain(x, is_draining ? a->vote.round : a->hold_token);
     if (!is_draining || !kafka_exchange_is_drained(x)) {
@@ -535,10 +573,15 @@ static bool drain(struct agreement *a, struct exchange *x)
 }
 
 /* A stage takes up to two batches, and an instance may die meanwhile. */
-static int64_t longest_drain_ms(const struct agreement *a, const struct graph *g)
+static int64_t longest_drain_ms(const struct share *share, const struct graph *g)
 {
     return 2 * (g->stage_count + (int64_t)2) * g->options.batch_ms +
-           (int64_t)settings_count(&a->share->settings, "session_ms");
+           (int64_t)settings_count(&share->settings, "session_ms");
+}
+
+int64_t agreement_timeout_ms(const struct share *share, const struct graph *g)
+{
+    return LIMIT_CLUSTER_VOTE_MS + longest_drain_ms(share, g);
 }
 
 int agreement_admit(struct agreement *a, struct driver *d, uint64_t assignment, struct error *e)
@@ -546,7 +589,7 @@ int agreement_admit(struct agreement *a, struct driver *d, uint64_t assignment, 
     bool is_its_script = d->job == a->job;
     if (assignment != a->assignment) { /* the shards' previous owners may have read further */
         a->assignment = assignment;
-        a->drain_ms = longest_drain_ms(a, d->job->graph);
+        a->drain_ms = longest_drain_ms(a->share, d->job->graph);
         control_topic_catch_up(a->control_topic);
     }
     if (is_its_script && a->is_swapping && is_outdated(a)) {
@@ -566,7 +609,7 @@ int agreement_admit(struct agreement *a, struct driver *d, uint64_t assignment, 
 
 bool agreement_is_draining(const struct agreement *a)
 {
-    return a != NULL && vote_is_draining(&a->vote);
+    return a != NULL && (vote_is_draining(&a->vote) || a->cut.is_open);
 }
 
 bool agreement_is_waiting(const struct agreement *a)
@@ -595,7 +638,7 @@ int agreement_begin(struct agreement *a, const struct job *job, bool imposes, st
 {
     a->has_begun = true;
     a->job = job;
-    a->drain_ms = longest_drain_ms(a, job->graph);
+    a->drain_ms = longest_drain_ms(a->share, job->graph);
     a->round = imposes ? 0 : a->vote.current.round;
     a->awaited_round = a->vote.round + imposes;
     return imposes ? say_script(a, VOTE_IMPOSE, job, e) : 0;

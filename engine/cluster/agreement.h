@@ -85,6 +85,10 @@ bool agreement_gives_up(const struct agreement *a, bool is_first);
 /** No epoch runs, and the instance has an assignment.
  *  @return 1: an epoch may begin; 0: wait for the wakeup; or why the script cannot continue */
 int agreement_admit(struct agreement *a, struct driver *d, uint64_t assignment, struct error *e);
+/** How long instances wait for a round of the vote, or in a cut (cluster/move/cut.h). */
+int64_t agreement_timeout_ms(const struct share *share, const struct graph *g);
+/** Whether a backup has ended the cluster, so that the instance should stop. */
+bool agreement_has_ended(const struct agreement *a);
 /** Whether other instances need its epochs, even if it is paused. @param a  may be NULL */
 bool agreement_is_draining(const struct agreement *a);
 /** Whether epochs wait until a script is accepted or refused. @param a  may be NULL */

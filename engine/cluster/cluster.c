@@ -10,8 +10,10 @@
 #include "base/text.h"
 #include "cluster/exchange/kafka_exchange.h"
 #include "cluster/kafka_committer.h"
+#include "cluster/move/descent.h"
 #include "cluster/rebalancer.h"
 #include "cluster/roster.h"
+#include "start/lock_file.h"
 #include "state/keys.h"
 
 #define DELIVERY_US 10000000 /* an instance that ends delivers rows for so long, at most */
@@ -30,7 +32,8 @@ struct cluster {
 
 /* --- opening --- */
 
-/* For its whole life, a store belongs either to a job that runs alone or to one cluster.
+/* A store belongs either to a job that runs alone or to one cluster. Only cluster/move/ changes
+ * that.
  * @param id  NULL: the job runs alone */
 static int claim_store(const struct data_folder *data, const char *id, struct error *e)
 {
@@ -38,17 +41,21 @@ static int claim_store(const struct data_folder *data, const char *id, struct er
     int rc = meta_find(data->store, store_key_text("cluster"), &stored, e);
     if (rc == 1 && (id == NULL || !slice_is(buffer_slice(&stored), id))) {
         return error_set(e, MILL_EREFUSED,
-                         "%s belongs to an instance of the cluster \"%.*s\"; use another data "
+                         "%s belongs to an instance of the cluster \"%.*s\"; go on from a backup "
+                         "of that cluster (`tidemill backup --end-cluster`), use another data "
                          "directory, or empty this one with --fresh",
                          data->path, (int)stored.size, stored.data);
     }
-    if (rc != 0 || id == NULL) {
+    if (rc != 0) {
         return rc < 0 ? rc : 0;
+    }
+    if (id == NULL) {
+        return descent_check(data, false, e);
     }
     if (data->last.number > 0) {
         return error_set(e, MILL_EREFUSED,
-                         "%s belongs to a job that ran alone, and a cluster cannot take over its "
-                         "state; use another data directory, or start over with --fresh",
+                         "%s belongs to a job that ran alone; give its state to the cluster with "
+                         "`tidemill cluster adopt JOB`, or use another data directory",
                          data->path);
     }
     OWNED_BATCH *batch = store_batch_create();
@@ -67,11 +74,20 @@ static char *name_instance(const struct data_folder *data)
     return text_format("%s-%08" PRIx32, host, (uint32_t)hash);
 }
 
-static const char *keep(struct cluster *c, char *text)
+static const char *keep(struct arena *arena, char *text)
 {
-    const char *kept = arena_copy(&c->arena, text, strlen(text) + 1);
+    const char *kept = arena_copy(arena, text, strlen(text) + 1);
     memory_free(text);
     return kept;
+}
+
+void cluster_name_share(struct share *share, const struct settings *settings, struct arena *arena)
+{
+    const char *id = settings_text(settings, "id");
+    share->label = keep(arena, text_format("cluster %s", id));
+    share->prefix = keep(arena, text_format("tidemill-%s", id));
+    share->repartition = keep(arena, text_format("%s-repartition", share->prefix));
+    share->settings = settings_copy(settings, arena);
 }
 
 int cluster_open(struct cluster **result, struct data_folder *data, struct job_options *options,
@@ -81,16 +97,16 @@ int cluster_open(struct cluster **result, struct data_folder *data, struct job_o
     const char *id = settings_text(settings, "id");
     *result = NULL;
     int rc = options->capture ? 0 : claim_store(data, id, e);
+    if (rc == 0 && !options->capture && data->lock >= 0) {
+        lock_file_note(data->lock, "cluster", id); /* for `tidemill backup` */
+    }
     if (rc != 0 || options->capture || id == NULL) {
         return rc;
     }
     struct cluster *c = *result = memory_zero(1, sizeof *c);
     arena_init(&c->arena);
-    c->share.label = keep(c, text_format("cluster %s", id));
-    c->share.prefix = keep(c, text_format("tidemill-%s", id));
-    c->share.instance = keep(c, name_instance(data));
-    c->share.repartition = keep(c, text_format("%s-repartition", c->share.prefix));
-    c->share.settings = settings_copy(settings, &c->arena);
+    cluster_name_share(&c->share, settings, &c->arena);
+    c->share.instance = keep(&c->arena, name_instance(data));
     c->share.is_stopped = &c->is_stopped;
     kafka_committer_init(&c->committer, &c->share);
     c->committer.couriers = couriers_create(&c->share, data);

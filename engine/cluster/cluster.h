@@ -21,6 +21,8 @@ struct cluster;
  *  @return 0; MILL_EREFUSED: the data directory is not this cluster's; as kafka_client_open */
 int cluster_open(struct cluster **result, struct data_folder *data, struct job_options *options,
                  struct source_wakeup wakeup, struct error *e);
+/** Set a share's label, prefix, repartition topic and settings. They live as long as the arena. */
+void cluster_name_share(struct share *share, const struct settings *settings, struct arena *arena);
 /** The job is ending: a transaction stops waiting for the brokers. @param c  may be NULL */
 void cluster_stop(struct cluster *c);
 /** Leave the group. No transaction runs. @param c  may be NULL */

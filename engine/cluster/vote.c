@@ -85,14 +85,6 @@ int vote_encode_script(enum vote_kind kind, uint64_t round, const struct catalog
     return 0;
 }
 
-int vote_encode_first(const struct job *job, struct buffer *into, struct error *e)
-{
-    struct catalog *c = catalog_create(job, NULL);
-    int rc = vote_encode_script(VOTE_IMPOSE, 0, c, NULL, into, e);
-    catalog_destroy(c);
-    return rc;
-}
-
 static bool decode(struct reader *in, struct vote_message *m)
 {
     uint8_t version = reader_u8(in);

@@ -85,8 +85,6 @@ int vote_encode(const struct vote_message *m, struct buffer *into);
  *  @return 0, MILL_ELIMIT */
 int vote_encode_script(enum vote_kind kind, uint64_t round, const struct catalog *c,
                        const struct catalog *current, struct buffer *into, struct error *e);
-/** The first message of a new cluster. @param job  was compared. @return 0, MILL_ELIMIT */
-int vote_encode_first(const struct job *job, struct buffer *into, struct error *e);
 /** @return false: it is not such a message, and changes nothing */
 bool vote_apply(struct vote *v, struct slice message);
 

@@ -12,6 +12,7 @@
 #include "backup/series.h"
 #include "base/memory.h"
 #include "command/comparing.h"
+#include "command/moving.h"
 #include "output/published_epoch.h"
 #include "script/plan_read.h"
 #include "script/values.h"
@@ -160,6 +161,40 @@ static int open_bucket(lua_State *L)
     return 1;
 }
 
+/* The options keep the launch alive. It is NULL if they have none. */
+static struct moving get_moving(lua_State *L, struct progress *progress)
+{
+    lua_getfield(L, 1, "launch");
+    struct launch *l = lua_isnil(L, -1) ? NULL : launch_check(L, -1);
+    lua_pop(L, 1);
+    if (l != NULL) {
+        launch_read_overrides(L, 1, &l->overrides);
+    }
+    return (struct moving){l, progress, values_flag(L, 1, "publish_again"),
+                           values_flag(L, 1, "accept_stale"), values_flag(L, 1, "end_cluster")};
+}
+
+static int move(lua_State *L, int (*fn)(const struct moving *o, const char *data, struct error *e))
+{
+    struct error e = {0};
+    const char *data = need_text(L, "data");
+    struct progress progress = begin(L);
+    struct moving o = get_moving(L, &progress);
+    luaL_argcheck(L, o.launch != NULL, 1, "launch");
+    end(L, fn(&o, data, &e), &e);
+    return 1;
+}
+
+static int adopt(lua_State *L)
+{
+    return move(L, moving_adopt);
+}
+
+static int refill(lua_State *L)
+{
+    return move(L, moving_refill);
+}
+
 static int backup(lua_State *L)
 {
     struct error e = {0};
@@ -173,6 +208,9 @@ static int backup(lua_State *L)
     o.keep = (uint32_t)lua_tointeger(L, -1);
     struct progress progress = begin(L);
     o.progress = &progress;
+    struct moving moving = get_moving(L, &progress);
+    o.complete = moving.launch != NULL ? moving_gather : NULL;
+    o.context = &moving;
     end(L, make_backup(&o, &made, &e), &e);
     set_findings(L, &made.findings);
     set_text(L, "path", made.path);
@@ -285,11 +323,13 @@ static int backup_origin(lua_State *L)
 void backups_register(lua_State *L)
 {
     static const luaL_Reg functions[] = {
+        {"adopt", adopt},
         {"backup", backup},
         {"backup_origin", backup_origin},
         {"check", check_path},
         {"list_backups", list_backups},
         {"open_bucket", open_bucket},
+        {"refill", refill},
         {"restore", restore},
         {NULL, NULL},
     };

@@ -15,8 +15,11 @@
  *         -> from, owner, store: what is known of them; is_data: it is a data directory or a backup
  *     engine.open_bucket{url=, settings=}                        (backup/bucket.h)
  *         -> bucket; is_backup: the URL names one, and not a folder of them
+ *     engine.adopt{launch=, data=, choices=, publish_again=}     (command/moving.h)
+ *     engine.refill{launch=, data=, accept_stale=}
  *
- * The others take that as `bucket`, if the backup or its folder is on S3.
+ * For a cluster, backup also takes `launch` and `end_cluster`.
+ * The first five take `bucket`, if the backup or its folder is on S3.
  * With `progress = true` they show a line of progress on a terminal.
  *
  * @thread the main thread

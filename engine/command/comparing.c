@@ -40,7 +40,7 @@ static void on_signal(int number)
     atomic_store(&is_stopped, true);
 }
 
-const atomic_bool *comparing_stop_flag(void)
+atomic_bool *comparing_stop_flag(void)
 {
     return &is_stopped;
 }

@@ -17,7 +17,7 @@ struct comparison_watcher comparing_begin(bool shows_progress);
 /** @return 0, or MILL_ESTOPPED: a signal has come */
 int comparing_check(struct error *e);
 /** The same as a flag, for the clients of servers. */
-const atomic_bool *comparing_stop_flag(void);
+atomic_bool *comparing_stop_flag(void);
 /** Whether it is time for another line of progress. */
 bool comparing_is_due(void);
 /** Then show one of the caller's own. @param text  ASCII */

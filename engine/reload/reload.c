@@ -467,9 +467,10 @@ static int check_cluster(struct reload *x)
     }
     if (share == NULL || new->count == 0 ||
         strcmp(settings_text(new, "id"), settings_text(&share->settings, "id")) != 0) {
-        return error_set(&x->error, MILL_EREFUSED,
-                         "a reload cannot add or remove the option cluster, or change its id; "
-                         "start the script with another data directory");
+        return error_set(
+            &x->error, MILL_EREFUSED,
+            "a reload cannot add or remove the option cluster, or change its id; "
+            "`tidemill cluster adopt` and `tidemill backup --end-cluster` move the state");
     }
     if (!settings_are_equal(new, &share->settings)) {
         x->watcher.says(x->watcher.context,

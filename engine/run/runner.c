@@ -482,6 +482,8 @@ static void hear_cluster(struct runner *r)
     struct error e;
     if (!runner_is_ending(r) && agreement_poll(r->agreement, &e) != 0) {
         fail_job(r, &e);
+    } else if (!runner_is_ending(r) && agreement_has_ended(r->agreement)) {
+        runner_stop(r);
     } else if (!r->waits_to_begin && cluster_must_reassign(r->cluster)) {
         driver_wake(&r->now->driver);
     } else if (r->waits_to_begin && poll_cluster(r)) {

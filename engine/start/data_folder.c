@@ -24,7 +24,7 @@ static int make_folders(struct data_folder *d, struct error *e)
     return rc;
 }
 
-static int write_version(struct data_folder *d, struct error *e)
+int data_folder_write_version(struct data_folder *d, struct error *e)
 {
     char value[sizeof(uint32_t) + sizeof(uint64_t)];
     bytes_put_u32(value, STORE_FORMAT_VERSION);
@@ -40,7 +40,7 @@ static int make_identity(struct data_folder *d, struct error *e)
     if (getrandom(&d->store_id, sizeof d->store_id, 0) != (ssize_t)sizeof d->store_id) {
         return error_set_system(e, errno, "cannot make an id for the data directory");
     }
-    int rc = write_version(d, e);
+    int rc = data_folder_write_version(d, e);
     return rc == 0 ? FAILPOINT_RESULT(store_after_create, e) : rc;
 }
 
@@ -72,7 +72,7 @@ static int read_version(struct data_folder *d, struct error *e)
     }
     /* The values of an older release are read as they are: state/keys.h */
     d->store->keeps_format = version < STORE_FORMAT_VERSION && d->is_only_read;
-    return version < STORE_FORMAT_VERSION && !d->is_only_read ? write_version(d, e) : 0;
+    return version < STORE_FORMAT_VERSION && !d->is_only_read ? data_folder_write_version(d, e) : 0;
 }
 
 void data_folder_committed(struct data_folder *d, const struct epoch_record *record)

@@ -73,6 +73,8 @@ int data_folder_check(const char *path, struct error *e);
 int data_folder_open_store(struct data_folder *d, struct error *e);
 /** Read what the open store says of itself, and finish what its newest epoch has left to do. */
 int data_folder_read_store(struct data_folder *d, struct error *e);
+/** Write the format's version and `store_id` to the store, with a sync. */
+int data_folder_write_version(struct data_folder *d, struct error *e);
 /** Remove the files in a folder; folders in it stay. One that is not there is no error. */
 int data_folder_empty(struct data_folder *d, const char *folder, struct error *e);
 /** A store in memory, and a temporary folder to spill to. */

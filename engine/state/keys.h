@@ -11,6 +11,7 @@
  *     "gone_back"                   the texts that the job went back from (start/withdrawn.h)
  *     "given_path"                  the script's path with its links (start/script_link.h)
  *     "cluster"                     the id of the cluster whose cache the store is
+ *     "descent"                     the cluster whose backup it was (cluster/move/descent.h)
  *     "c" u16, shard u16            how far a changelog was applied (cluster/replica.h)
  *     "epoch"                       newest epoch record
  *     "clock"                       what the machine's clock has done (epoch/stored_clock.h)

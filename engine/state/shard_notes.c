@@ -25,6 +25,14 @@ void shard_note_put(struct store_batch *b, uint32_t shard, const char *name, str
     memory_free(bytes);
 }
 
+void shard_note_remove(struct store_batch *b, uint32_t shard, const char *name)
+{
+    struct slice key;
+    char *bytes = make_key(shard, name, &key);
+    store_batch_remove(b, STORE_STATE, key);
+    memory_free(bytes);
+}
+
 int shard_note_find(struct store *s, uint32_t shard, const char *name, struct buffer *value,
                     struct error *e)
 {

@@ -12,6 +12,7 @@
 #define SHARD_NOTES_OPERATOR 0
 
 void shard_note_put(struct store_batch *b, uint32_t shard, const char *name, struct slice value);
+void shard_note_remove(struct store_batch *b, uint32_t shard, const char *name);
 /** Append a note's value. @return 1; 0: there is no such note; or what store_get returns */
 int shard_note_find(struct store *s, uint32_t shard, const char *name, struct buffer *value,
                     struct error *e);

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/log.h"
+#include "base/text.h"
 #include "cluster/exchange/shard_times.h"
 #include "cluster/exchange/stage_address.h"
 #include "cluster/kafka_inbox.h"
@@ -40,15 +41,27 @@ struct kafka_exchange {
 
 /* --- opening --- */
 
+void kafka_exchange_init_watermarks(struct watermark_exchange *w, const struct job *job,
+                                    uint32_t shards)
+{
+    struct texts stages = {0};
+    struct texts events = {0};
+    for (uint32_t i = 0; i < job->graph->stage_count; i++) {
+        texts_add(&stages, stage_address_of(job->graph, &job->identities, i));
+    }
+    for (uint32_t i = 0; i < job->graph->event_count; i++) {
+        texts_add(&events,
+                  memory_text(identity_origin(identity_find(&job->identities, IDENTITY_EVENT, i))));
+    }
+    watermark_exchange_init(w, job->graph, shards, stages.items, events.items);
+    texts_clear(&stages);
+    texts_clear(&events);
+}
+
 static void renew_watermarks(struct kafka_exchange *x, uint32_t shards)
 {
-    char *events[LIMIT_EVENT_TIMES_MAX] = {NULL};
-    for (uint32_t i = 0; i < x->job->graph->event_count; i++) {
-        const struct identity *event = identity_find(&x->job->identities, IDENTITY_EVENT, i);
-        events[i] = event->origin != NULL ? event->origin : event->identity;
-    }
     watermark_exchange_deinit(&x->watermarks);
-    watermark_exchange_init(&x->watermarks, x->job->graph, shards, x->addresses, events);
+    kafka_exchange_init_watermarks(&x->watermarks, x->job, shards);
 }
 
 static int open_exchange(struct exchange **result, const struct job *job, const struct pool *pool,
@@ -103,21 +116,22 @@ int kafka_exchange_find_offset(struct store *s, uint32_t shard, int64_t *offset,
     return rc < 0 ? rc : 0;
 }
 
-static int load_note(struct kafka_exchange *x, uint32_t shard, struct error *e)
+int kafka_exchange_load_note(struct watermark_exchange *w, const struct job *job, uint32_t shard,
+                             int64_t *offset, struct error *e)
 {
     OWNED_BUFFER note = {.max = SIZE_MAX};
-    x->offsets[shard] = 0;
-    int rc = shard_note_find(x->job->data->store, shard, NOTE, &note, e);
+    *offset = 0;
+    int rc = shard_note_find(job->data->store, shard, NOTE, &note, e);
     if (rc != 1) {
         return rc;
     }
     struct reader r;
     reader_init(&r, note.data, note.size);
-    x->offsets[shard] = (int64_t)reader_u64(&r);
-    if (r.failed || x->offsets[shard] < 0 ||
-        !watermark_exchange_load(&x->watermarks, shard, reader_bytes(&r, reader_left(&r)))) {
+    *offset = (int64_t)reader_u64(&r);
+    if (r.failed || *offset < 0 ||
+        !watermark_exchange_load(w, shard, reader_bytes(&r, reader_left(&r)))) {
         return error_set(e, MILL_ECORRUPT, "%s: the stored position of shard %u is damaged",
-                         x->share->label, shard);
+                         job->options.share->label, shard);
     }
     return 0;
 }
@@ -129,7 +143,7 @@ static int reassign(struct exchange *base, struct error *e)
     kafka_inbox_reset(x->inbox);
     renew_watermarks(x, x->share->shards);
     FOR_EACH_SHARD (shard, x->share->shards) {
-        int rc = load_note(x, shard, e);
+        int rc = kafka_exchange_load_note(&x->watermarks, x->job, shard, &x->offsets[shard], e);
         if (rc != 0) {
             return rc;
         }
@@ -396,16 +410,21 @@ static bool has_messages(const struct kafka_exchange *x)
     return watermark_exchange_has_changes(&x->watermarks);
 }
 
+void kafka_exchange_put_note(const struct watermark_exchange *w, uint32_t shard, int64_t offset,
+                             struct store_batch *batch)
+{
+    OWNED_BUFFER note = {.max = SIZE_MAX};
+    (void)!bytes_add_u64(&note, (uint64_t)offset);
+    watermark_exchange_save(w, shard, &note);
+    shard_note_put(batch, shard, NOTE, buffer_slice(&note));
+}
+
 static void commit_into(const struct exchange *base, struct store_batch *batch)
 {
     const struct kafka_exchange *x = (const struct kafka_exchange *)base;
-    OWNED_BUFFER note = {.max = SIZE_MAX};
     uint32_t changed = has_messages(x) ? x->watermarks.shards : x->moved_shards;
     FOR_EACH_SHARD (shard, changed) {
-        buffer_clear(&note);
-        (void)!bytes_add_u64(&note, (uint64_t)x->offsets[shard]);
-        watermark_exchange_save(&x->watermarks, shard, &note);
-        shard_note_put(batch, shard, NOTE, buffer_slice(&note));
+        kafka_exchange_put_note(&x->watermarks, shard, x->offsets[shard], batch);
     }
 }
 

@@ -24,6 +24,14 @@ extern const struct exchange_ops kafka_exchange_ops;
 /** How far committed epochs have read a shard's partition, according to the store.
  *  @return 0, or as store_get. @thread any */
 int kafka_exchange_find_offset(struct store *s, uint32_t shard, int64_t *offset, struct error *e);
+/** Blank watermarks for a job that was compared with its store. */
+void kafka_exchange_init_watermarks(struct watermark_exchange *w, const struct job *job,
+                                    uint32_t shards);
+/** Read a shard's note into them. @return 0, MILL_ECORRUPT, MILL_EIO */
+int kafka_exchange_load_note(struct watermark_exchange *w, const struct job *job, uint32_t shard,
+                             int64_t *offset, struct error *e);
+void kafka_exchange_put_note(const struct watermark_exchange *w, uint32_t shard, int64_t offset,
+                             struct store_batch *batch);
 /** Valid until the exchange is closed. Open to tests. */
 struct watermark_exchange *kafka_exchange_watermarks(struct exchange *base);
 

@@ -18,14 +18,13 @@ static const struct source *locate(const struct job *job, const struct watermark
     return NULL;
 }
 
-/* @owns the caller */
-static char *name_note(const struct job *job, uint32_t event, const struct source *s,
-                       const struct source_spot *at)
+char *shard_times_name_note(const struct job *job, uint32_t event, uint32_t source,
+                            const char *topic, int32_t partition)
 {
     return text_format("time\n%s\n%s\n%s-%d",
                        identity_origin(identity_find(&job->identities, IDENTITY_EVENT, event)),
-                       identity_origin(identity_find(&job->identities, IDENTITY_SOURCE, s->index)),
-                       at->topic, at->number);
+                       identity_origin(identity_find(&job->identities, IDENTITY_SOURCE, source)),
+                       topic, partition);
 }
 
 /* --- notes --- */
@@ -47,7 +46,8 @@ static void load_partition(void *context, uint64_t partition, enum watermark_pro
     if (l->rc != 0 || !l->source->ops->cluster->locate(l->source, partition, &at)) {
         return;
     }
-    OWNED char *name = name_note(l->job, l->event, l->source, &at);
+    OWNED char *name =
+        shard_times_name_note(l->job, l->event, l->source->index, at.topic, at.number);
     OWNED_BUFFER note = {.max = SIZE_MAX};
     l->rc = shard_note_find(l->job->data->store, at.shard, name, &note, l->error);
     if (l->rc == 1) {
@@ -78,7 +78,7 @@ void shard_times_commit_into(const struct job *job, uint32_t event, const struct
         const struct source *s = p->is_dirty && p->was_found ? locate(job, p, &at) : NULL;
         if (s != NULL) {
             char note[WATERMARK_PARTITION_BYTES];
-            OWNED char *name = name_note(job, event, s, &at);
+            OWNED char *name = shard_times_name_note(job, event, s->index, at.topic, at.number);
             watermark_partition_encode(p, note); /* all versions read the short form */
             shard_note_put(batch, at.shard, name,
                            (struct slice){note, WATERMARK_PARTITION_SHORT_BYTES});

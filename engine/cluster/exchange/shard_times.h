@@ -9,6 +9,9 @@
 #include "cluster/exchange/watermark_exchange.h"
 #include "start/job.h"
 
+/** The note with a partition's times. @owns the caller */
+char *shard_times_name_note(const struct job *job, uint32_t event, uint32_t source,
+                            const char *topic, int32_t partition);
 /** Fill an empty watermark from the notes. The sources and `x` already have their new shards.
  *  @return 0, MILL_ECORRUPT, MILL_EIO */
 int shard_times_load(const struct job *job, const struct watermark_exchange *x, uint32_t event,

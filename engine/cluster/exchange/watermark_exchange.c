@@ -148,12 +148,19 @@ static void drain_further(struct watermark_exchange *x)
     }
 }
 
+static bool has_moved(const struct watermark_exchange *x, uint32_t shard, uint32_t stage)
+{
+    const struct shard_table_pair *received = &x->received[shard];
+    uint32_t first = row_of(x, EVENT_WATERMARKS + stage, 0);
+    return shard_table_rows_differ(&received->now, &received->next, first,
+                                   first + x->graph->event_count);
+}
+
 /* An instance that has left the drain earlier than this one may move the watermark again. */
 static bool has_finished(const struct watermark_exchange *x, uint32_t shard, uint32_t stage)
 {
-    const struct shard_table_pair *received = &x->received[shard];
-    return level_of(x, &x->sent.now, 1u << shard) > stage + 1 &&
-           !shard_table_rows_differ(&received->now, &received->next, ROW_EVENTS, row_count(x));
+    return level_of(x, &x->sent.now, 1u << shard) > stage + 1 && !has_moved(x, shard, stage) &&
+           !has_moved(x, shard, watermark_exchange_earned(x, stage));
 }
 
 uint32_t watermark_exchange_running(const struct watermark_exchange *x, uint32_t stage)
@@ -171,6 +178,16 @@ uint32_t watermark_exchange_running(const struct watermark_exchange *x, uint32_t
 bool watermark_exchange_is_drained(const struct watermark_exchange *x)
 {
     return level_of(x, &x->sent.now, x->shards) > x->graph->stage_count;
+}
+
+uint32_t watermark_exchange_drained_shards(const struct watermark_exchange *x)
+{
+    uint32_t drained = 0;
+    FOR_EACH_SHARD (shard, x->shards) {
+        drained |= (uint32_t)(level_of(x, &x->sent.now, 1u << shard) > x->graph->stage_count)
+                   << shard;
+    }
+    return drained;
 }
 
 /* --- event time --- */
@@ -223,24 +240,35 @@ static void report(struct watermark_exchange *x, uint32_t event, const struct wa
     shard_table_set(t, row_of(x, EVENT_EARNED, event), x->shards, w->next_earned_ms);
 }
 
-/* Set the output watermark for a stage, whose input has reached `ms` in this instance.
+/* The output watermarks that some shards send for one event time. */
+struct passage {
+    uint32_t event;
+    uint32_t shards;
+    bool is_earned;
+};
+
+static uint32_t stage_of(const struct watermark_exchange *x, struct passage p, uint32_t stage)
+{
+    return p.is_earned ? watermark_exchange_earned(x, stage) : stage;
+}
+
+/* Set the output watermark for a stage, whose input has reached `ms` in these shards.
  * @return the watermark of the stage's results */
-static int64_t pass_stage(struct watermark_exchange *x, uint32_t operator_id, uint32_t event,
-                          int64_t ms, bool is_earned)
+static int64_t pass_stage(struct watermark_exchange *x, uint32_t operator_id, struct passage p,
+                          int64_t ms)
 {
     uint32_t stage = graph_stage_of(x->graph, operator_id);
     bool is_exchanged = stage_is_exchanged(&x->graph->stages[stage]);
-    stage = is_earned ? watermark_exchange_earned(x, stage) : stage;
-    shard_table_raise(&x->sent.next, row_of(x, EVENT_WATERMARKS + stage, event), x->shards, ms);
-    FOR_EACH_SHARD (shard, is_exchanged ? x->shards : 0) {
-        ms = smaller(ms, watermark_exchange_received(x, shard, stage, event, true));
+    stage = stage_of(x, p, stage);
+    shard_table_raise(&x->sent.next, row_of(x, EVENT_WATERMARKS + stage, p.event), p.shards, ms);
+    FOR_EACH_SHARD (shard, is_exchanged ? p.shards : 0) {
+        ms = smaller(ms, watermark_exchange_received(x, shard, stage, p.event, true));
     }
     return ms;
 }
 
 /* Follow a watermark through the operators. Each one comes after its inputs. */
-static void propagate(struct watermark_exchange *x, uint32_t event, int64_t watermark_ms,
-                      bool is_earned)
+static void propagate(struct watermark_exchange *x, struct passage p, int64_t watermark_ms)
 {
     OWNED int64_t *reached = memory_zero(x->graph->operator_count + 1, sizeof *reached);
     for (uint32_t id = 1; id <= x->graph->operator_count; id++) {
@@ -249,7 +277,7 @@ static void propagate(struct watermark_exchange *x, uint32_t event, int64_t wate
         for (uint32_t i = 0; i < o->input_count; i++) {
             ms = smaller(ms, reached[o->inputs[i]]);
         }
-        reached[id] = o->role == ROLE_STAGE ? pass_stage(x, id, event, ms, is_earned) : ms;
+        reached[id] = o->role == ROLE_STAGE ? pass_stage(x, id, p, ms) : ms;
     }
 }
 
@@ -270,11 +298,37 @@ static bool is_worth_sending(const struct watermark_exchange *x, bool waits)
            shard_table_rows_differ(&x->sent.now, &x->sent.next, 0, row_of(x, EVENT_WATERMARK, 0));
 }
 
+static void repeat_furthest(struct watermark_exchange *x, struct passage p)
+{
+    int64_t furthest_ms = WATERMARK_NONE;
+    for (uint32_t i = 0; i < x->graph->stage_count; i++) {
+        uint32_t row = row_of(x, EVENT_WATERMARKS + stage_of(x, p, i), p.event);
+        int64_t ms = shard_table_most(&x->sent.now, row, p.shards);
+        furthest_ms = ms > furthest_ms ? ms : furthest_ms;
+    }
+    propagate(x, p, furthest_ms);
+}
+
+/* Let later stages catch up with the first ones. Each shard does so for itself, so that its
+ * watermark for a stage is final together with its records for it. */
+static void align_stages(struct watermark_exchange *x)
+{
+    for (uint32_t i = 0; i < x->graph->event_count; i++) {
+        FOR_EACH_SHARD (shard, x->shards) {
+            repeat_furthest(x, (struct passage){i, 1u << shard, false});
+            repeat_furthest(x, (struct passage){i, 1u << shard, true});
+        }
+    }
+}
+
 /* Event time stands still in a drain, since a stage that has finished closes no windows. */
 void watermark_exchange_announce(struct watermark_exchange *x, const struct watermark *marks,
                                  bool waits)
 {
     shard_table_copy(&x->sent.next, &x->sent.now);
+    if ((x->drain & DRAIN_ALIGNS) != 0) {
+        align_stages(x);
+    }
     if (x->drain != 0) {
         drain_further(x);
         return;
@@ -283,9 +337,9 @@ void watermark_exchange_announce(struct watermark_exchange *x, const struct wate
     shard_table_set(&x->sent.next, ROW_WAITS, x->shards, waits ? 1 : SHARD_TABLE_BLANK);
     for (uint32_t i = 0; i < x->graph->event_count; i++) {
         report(x, i, &marks[i]);
-        propagate(x, i, marks[i].next_ms, false);
+        propagate(x, (struct passage){i, x->shards, false}, marks[i].next_ms);
         if (takes_corrections(x->graph)) {
-            propagate(x, i, marks[i].next_earned_ms, true);
+            propagate(x, (struct passage){i, x->shards, true}, marks[i].next_earned_ms);
         }
     }
     if (!is_worth_sending(x, waits)) {
@@ -304,4 +358,51 @@ void watermark_exchange_committed(struct watermark_exchange *x)
     FOR_EACH_SHARD (shard, x->shards) {
         shard_table_copy(&x->received[shard].now, &x->received[shard].next);
     }
+}
+
+/* --- between a single job and a cluster --- */
+
+void watermark_exchange_spread(struct watermark_exchange *x, uint32_t event,
+                               const struct watermark *w)
+{
+    struct shard_table *t = &x->sent.next;
+    shard_table_set(t, row_of(x, EVENT_LARGEST, event), SHARDS_ALL, w->basis.believed.time_ms);
+    shard_table_set(t, row_of(x, EVENT_WATERMARK, event), SHARDS_ALL, w->now_ms);
+    shard_table_set(t, row_of(x, EVENT_EARNED, event), SHARDS_ALL, w->earned_ms);
+    for (uint32_t i = 0; i < x->graph->stage_count; i++) {
+        int64_t ms = x->graph->stages[i].ignores_clock ? watermark_without_clock(w, w->earned_ms)
+                                                       : w->now_ms;
+        shard_table_set(t, row_of(x, EVENT_WATERMARKS + i, event), SHARDS_ALL, ms);
+        if (takes_corrections(x->graph)) {
+            uint32_t row = row_of(x, EVENT_WATERMARKS + watermark_exchange_earned(x, i), event);
+            shard_table_set(t, row, SHARDS_ALL, w->earned_ms);
+        }
+    }
+    FOR_EACH_SHARD (shard, SHARDS_ALL) {
+        shard_table_copy(&x->received[shard].next, t);
+    }
+}
+
+bool watermark_exchange_join(const struct watermark_exchange *x, uint32_t event,
+                             struct watermark *w)
+{
+    const struct graph *g = x->graph;
+    watermark_exchange_resume(x, event, w);
+    if (g->stage_count > 0) {
+        uint32_t earned = takes_corrections(g) ? watermark_exchange_earned(x, 0) : 0;
+        w->now_ms = watermark_exchange_received(x, 0, 0, event, false);
+        w->earned_ms = watermark_exchange_received(x, 0, earned, event, false);
+    }
+    bool is_aligned = true;
+    for (uint32_t i = 0; i < g->stage_count; i++) {
+        FOR_EACH_SHARD (shard, SHARDS_ALL) {
+            is_aligned =
+                is_aligned && watermark_exchange_received(x, shard, i, event, false) == w->now_ms;
+        }
+        if (g->stages[i].ignores_clock && w->earned_ms < w->now_ms) { /* it has closed that far */
+            w->basis.ended_ms = w->now_ms;
+        }
+    }
+    watermark_abandon(w);
+    return is_aligned;
 }

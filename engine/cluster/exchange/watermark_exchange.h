@@ -19,6 +19,9 @@
 #include "flow/graph.h"
 #include "flow/watermark.h"
 
+/** A bit of a drain's token: it also brings all stages to one watermark, as a single job has. */
+#define DRAIN_ALIGNS ((uint64_t)1 << 47)
+
 /** A shard table as it was committed, and as the running epoch makes it. */
 struct shard_table_pair {
     struct shard_table now;
@@ -87,3 +90,14 @@ void watermark_exchange_committed(struct watermark_exchange *x);
 
 /** Whether all stages of this instance's shards have had their last record in the drain. */
 bool watermark_exchange_is_drained(const struct watermark_exchange *x);
+/** Those of its shards for which that holds. */
+uint32_t watermark_exchange_drained_shards(const struct watermark_exchange *x);
+
+/* Between a single job and a cluster. `x` has all shards. */
+
+/** Set the tables as if all shards had sent and received a single job's watermark. */
+void watermark_exchange_spread(struct watermark_exchange *x, uint32_t event,
+                               const struct watermark *w);
+/** The reverse, after a drain with DRAIN_ALIGNS. @return false: stages or shards differ */
+bool watermark_exchange_join(const struct watermark_exchange *x, uint32_t event,
+                             struct watermark *w);

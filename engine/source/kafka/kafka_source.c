@@ -486,7 +486,7 @@ static int open_source(const struct source_options *o, struct source **result, s
     s->block_queue = (struct block_queue){.positions = &s->positions, .once = o->once};
     s->reports = !o->capture && o->share == NULL;
     s->share = o->share;
-    s->note = o->share == NULL ? NULL : text_format("source\n%s", o->identity);
+    s->note = o->share == NULL ? NULL : text_format(POSITIONS_NOTE, o->identity);
     arena_init(&s->arena);
     int rc = s->share == NULL ? load_positions(s, o->store, e) : 0;
     rc = rc == 0 ? start_threads(s, o, e) : rc;

@@ -17,6 +17,7 @@
 #include "flow/share.h"
 
 #define OFFSET_UNKNOWN UINT64_MAX
+#define POSITIONS_NOTE "source\n%s" /**< with the source's identity */
 
 struct kafka_position {
     uint64_t next;     /**< the first offset that was not read */

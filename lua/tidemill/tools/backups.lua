@@ -169,7 +169,7 @@ end
 local function tell_of_backup(options, made)
    local function tell(text, ...) engine.log("info", text:format(...)) end
    tell("%s is a %sbackup of %s, up to batch %d", made.path, options.verify and "verified " or "",
-      options.data, made.batch)
+      (options.is_cluster and "the cluster of " or "") .. options.data, made.batch)
    if options.bucket then
       tell("sent %s of its %s", printing.size(made.bytes - made.shared), printing.size(made.bytes))
    elseif made.shared >= LARGE_BYTES and not options.into then
@@ -202,8 +202,12 @@ function M.open_target(options)
 end
 
 function M.make(options)
+   local launch, err, code = require("tidemill.tools.moving").load_for_backup(options)
+   if code then return code, err end
+   options.is_cluster = launch ~= nil
    local made = engine.backup { data = options.data, folder = options.into or options.folder,
       job = options.into and name_of(options.data), keep = options.keep, verify = options.verify,
+      launch = launch, end_cluster = options.end_cluster,
       bucket = options.bucket, progress = shows_progress(options) }
    log_findings(made.path or options.data, made)
    if made.path then tell_of_backup(options, made) end
@@ -212,6 +216,9 @@ end
 
 local function contradiction(options)
    if options.keep and not options.into then return "backup: --keep needs --into" end
+   if options.end_cluster and not (options.into or options.folder) then
+      return "backup: --end-cluster needs a folder for the backup"
+   end
    if options.into and options.folder then
       return "backup: give a new folder, or --into with a folder of backups, but not both"
    end

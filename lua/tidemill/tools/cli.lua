@@ -468,6 +468,21 @@ function commands.retry(options)
    end)(options)
 end
 
+--- A script may stand for its job. With --data, the only word is the script.
+function commands.cluster(options)
+   if options.job and not options.script and options.job:match("%.lua$") then
+      local data, err = stored_data { script = options.job, data = options.data, set = options.set,
+         option = {}, allow = {}, command = "cluster" }
+      if not data then return ending(2, err) end
+      options.script = options.action == "adopt" and options.job or nil
+      options.job, options.data = nil, data
+   end
+   return with_data("cluster", require("tidemill.tools.moving").main, function()
+      options.script = options.owner and options.script and finding.absolute(options.script)
+         or options.script
+   end)(options)
+end
+
 commands.history = with_data("history", function(options)
    return require("tidemill.tools.history").main(options)
 end)

@@ -169,6 +169,8 @@ local function add_backups(parser)
       .. "backups."):argname("N"):convert(keep_of)
    backup:flag("--verify", "Read the copy back, and check it. Without a folder, JOB is a backup, "
       .. "or a folder of them, which is only verified.")
+   backup:flag("--end-cluster", "Of a cluster: end all instances for good, exactly at the backup, "
+      .. "so that a single job or a new cluster can go on from it.")
    add_s3_options(backup)
    add_log_options(backup)
 
@@ -187,6 +189,23 @@ local function add_backups(parser)
       "Read all of a job's data directory, and say whether it is sound. Nothing is changed.")
    check:flag("--json", "Print the answer as JSON.")
    add_log_options(check)
+end
+
+local function add_cluster(parser)
+   local cluster = parser:command("cluster", "Give a job's state to a new cluster, or fill a "
+      .. "cluster's damaged changelogs again.")
+   cluster:argument("action", "adopt: stop a single job, and give its state to the cluster that "
+      .. "its script now names. refill: fill changelogs that were deleted or cut, from a stopped "
+      .. "instance."):choices { "adopt", "refill" }
+   cluster:argument("job", "The job's name: one in .tidemill, or a service."):args("?")
+   cluster:argument("script", "adopt: the script, if it is not the job's own file."):args("?")
+   cluster:option("--data", "The data directory, in place of the job's name.")
+   cluster:option("--set", "adopt: give the script an argument, NAME=VALUE; the others stay as "
+      .. "they were."):count("*"):argname("NAME=VALUE")
+   cluster:flag("--publish-again", "adopt: accept data that is older than the results; the newer "
+      .. "rows are written again.")
+   cluster:flag("--accept-stale", "refill: also use copies that may be out of date.")
+   add_log_options(cluster)
 end
 
 --- @param has_failpoints boolean a test build
@@ -371,6 +390,7 @@ function M.make(has_failpoints)
    add_log_options(undo)
 
    add_backups(parser)
+   add_cluster(parser)
 
    local test = parser:command("test", "Run the tests in job scripts and golden cases.")
    test:argument("files", "Job scripts (*.lua) and cases (*.case)."):args("+")

@@ -45,8 +45,10 @@ end
 function makers.zsh(made, commands)
    for _, name in ipairs(commands) do
       for _, command in ipairs(made._commands) do
-         local argument = command._name == name and command._arguments[1]
-         if argument then argument._choices = { "JOBS" } end -- argparse allows no blanks here
+         for _, argument in ipairs(command._name == name and command._arguments or {}) do
+            -- argparse allows no blanks here
+            if argument._name == "job" then argument._choices = { "JOBS" } end
+         end
       end
    end
    return (made:get_zsh_complete():gsub("%(JOBS%)", ("($(%s))"):format(NAMES)))

@@ -276,10 +276,30 @@ static void a_drain_leaves_nothing_on_its_way(void **state)
     }
 }
 
+static void a_drain_for_a_backup_leaves_one_watermark(void **state)
+{
+    (void)state;
+    for (uint32_t seed = 0; seed < rounds(30); seed++) {
+        struct world *w = world_create(seed);
+        for (w->drain = DRAIN_ALIGNS | 1; !is_drained(w);) {
+            run_epochs(w, 1);
+        }
+        assert_int_equal(w->at.on_the_way, 0);
+        assign(w, 0, SHARDS_ALL);
+        assert_true(watermark_exchange_join(&w->exchanges[0], 0, &w->marks[0]));
+        FOR_EACH_SHARD (shard, SHARDS_ALL) {
+            assert_int_equal(w->at.closed_ms[shard][0], w->marks[0].now_ms);
+            assert_int_equal(w->at.closed_ms[shard][1], w->marks[0].now_ms);
+        }
+        world_destroy(w);
+    }
+}
+
 TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_slowest_partition_counts_and_the_clock_only_while_a_shard_waits),
+        cmocka_unit_test(a_drain_for_a_backup_leaves_one_watermark),
         cmocka_unit_test(a_drain_leaves_nothing_on_its_way),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,80 @@
+#include "cluster/move/topic_marks.h"
+
+#include "base/text.h"
+#include "output/kafka/marker.h"
+#include "output/remote_notes.h"
+
+typedef int (*marker_fn)(const struct mover *m, const struct marker *marker, struct error *e);
+
+static uint64_t id_of_cluster(const struct mover *m)
+{
+    return hash_bytes(m->share.prefix, strlen(m->share.prefix)) | 1;
+}
+
+static int each_marker(const struct mover *m, marker_fn fn, struct error *e)
+{
+    const struct graph *g = m->job.graph;
+    int rc = 0;
+    for (uint32_t i = 0; i < g->output_count && rc == 0; i++) {
+        const struct graph_output *o = &g->outputs[i];
+        const char *topic = settings_text(&o->settings, "mark_topic");
+        if (topic != NULL && settings_flag(&o->settings, "exactly_once")) {
+            OWNED char *id = text_format("tidemill-%s/%s", g->name, o->target);
+            const struct marker marker = {
+                {o->label, &m->share.settings, id, .is_stopped = m->share.is_stopped}, topic};
+            rc = fn(m, &marker, e) == 0 ? 0 : error_prefix(e, "%s: ", o->label);
+        }
+    }
+    return rc;
+}
+
+static int check_one(const struct mover *m, const struct marker *marker, struct error *e)
+{
+    const struct data_folder *d = m->job.data;
+    OWNED struct batch_ids *ids = memory_zero(1, sizeof *ids);
+    struct mark found = {0};
+    int rc = batch_ids_open(ids, d->store, d->last.number, m->seed, e);
+    rc = rc == 0 ? marker_read(marker, false, &found, e) : rc;
+    if (rc != 0 || found.store_id == 0 ||
+        remote_notes_is_former(&d->disk, d->path, found.store_id)) {
+        return rc;
+    }
+    if (found.store_id == d->store_id && found.epoch <= d->last.number &&
+        (found.id == 0 || batch_ids_have(ids, found.epoch, found.id))) {
+        return 0;
+    }
+    return error_set(e, MILL_EREFUSED,
+                     "another data directory or a cluster has written there after %s, so rows "
+                     "would come twice; adopt the newest data, or add --publish-again",
+                     d->path);
+}
+
+int topic_marks_check(const struct mover *m, struct error *e)
+{
+    return each_marker(m, check_one, e);
+}
+
+static int take_one(const struct mover *m, const struct marker *marker, struct error *e)
+{
+    const struct mark ours = {id_of_cluster(m), .rows = MARK_ALL_ROWS};
+    const struct slice name = {marker->topic, strlen(marker->topic)};
+    struct kafka_producer *p = NULL;
+    rd_kafka_topic_t *unused = NULL;
+    int rc = kafka_producer_open(&p, &marker->client, e);
+    rc = rc == 0 ? kafka_producer_topic(p, name, &unused, e) : rc;
+    rc = rc == 0 ? kafka_producer_fence(p, e) : rc;
+    rc = rc == 0 ? kafka_producer_begin(p, e) : rc;
+    rc = rc != 0 || marker_commit(marker, p, &ours, e) == KAFKA_DONE ? rc : e->code;
+    kafka_producer_close(p);
+    return rc;
+}
+
+int topic_marks_take(const struct mover *m, struct error *e)
+{
+    return each_marker(m, take_one, e);
+}
+
+int topic_marks_bequeath(const struct mover *m, const struct data_folder *heir, struct error *e)
+{
+    return remote_notes_add_former(&heir->disk, heir->path, id_of_cluster(m), e);
+}

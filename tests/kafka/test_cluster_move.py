@@ -1,0 +1,178 @@
+"""A single job becomes a cluster, and a cluster a single job or another cluster. The rows must be
+those of a job that has never moved."""
+import json
+import random
+import re
+import shutil
+import signal
+
+import broker
+from harness import DEBUG, check, check_equal, test
+from instances import WORDS, Counting
+from test_cluster_exchange import EVERY_KIND, Timed
+
+
+def command(job, *words, **env):
+    return job.place.run(*words, program=DEBUG, env=env, may_die=True)
+
+
+def adopt(job, data, *options, **env):
+    return command(job, "cluster", "adopt", "--data", data, *options, **env)
+
+
+def write_single(job, **parts):
+    job.write(**parts)
+    text = (job.place / "job.lua").read_text()
+    job.place.write("job.lua", re.sub(r"cluster = .* \}\)", "})", text))
+    return job
+
+
+def end(job, data, folder):
+    command(job, "backup", "--data", data, folder, "--end-cluster", "--verify").exits(0)
+    for name in list(job.running):
+        job.ended(name).exits(0).says("has ended with a backup")
+
+
+def is_refused(job, data, why):
+    job.start(data)
+    job.ended(data).exits(3).says(why)
+
+
+MORE_KINDS = """
+show("deep", all:tumbling("100ms"):count():named("first"):map_to_pair(by_rest)
+   :sliding("600ms", "200ms"):sum():named("second"), true)
+show("large", even:map_values(function(n) return { n, ("x"):rep(9000) } end)
+   :join(odd, { within = "300ms" }):named("large")
+   :map_values(function(v) return { v.left[1], #v.left[2], v.right } end))
+"""
+
+
+@test
+def cluster_move_keeps_every_kind_of_state_while_input_flows(place):
+    job, chance = write_single(Timed(place, EVERY_KIND + MORE_KINDS)), random.Random(1)
+    numbers = iter(range(10**6))
+
+    def send(count):
+        job.send_events((n % 3 + 3 * chance.randrange(8), n // 3 * 10 + chance.randrange(3) * 10, n)
+                        for _, n in zip(range(count), numbers))
+
+    def flow():
+        before = len(job.rows())
+        send(300)
+        job.wait_until(lambda: len(job.rows()) > before, "more rows come")
+
+    def move(*words):
+        moving = place.start(*words, program=DEBUG)
+        for _ in range(100):
+            send(30)
+            if moving.wait_within(0.1):
+                break
+        moving.wait().exits(0)
+        for data in list(job.running):
+            job.ended(data).exits(0).says_not("late")
+    job.start("a")
+    flow()
+    job.write()
+    move("cluster", "adopt", "--data", "a")
+    job.start("a"), job.start("b")
+    job.wait_for_shares()
+    flow()
+    move("backup", "--data", "b", "single", "--end-cluster", "--verify")
+    write_single(job).start("single")
+    flow()
+    job.send_events((key, 1_000_000, -10 - key) for key in range(3))
+    alone = command(job, "run", "alone.lua", "--once", "--keep-open", "--data", "alone")
+    job.wanted = alone.exits(0).out.decode().splitlines()
+    check_equal(len({json.loads(row)[0] for row in job.wanted}), 11, "kinds of rows")
+    job.check()
+    job.stop("single").says_not("warning")
+    command(job, "check", "--data", "single").exits(0)
+
+
+@test
+def cluster_move_keeps_watermarks_and_the_times_of_partitions(place):
+    job = write_single(Timed(place, 'show("count", all:tumbling("1s"):count(), true)'))
+    job.send_events([(0, 0, 0), (0, 9000, 0), (1, 1500, 0), (2, 9000, 0)])
+    job.start("a")
+    job.expect(0, 1, 0).check()
+    job.stop("a")
+    job.write()
+    adopt(job, "a").exits(0)
+    job.send_events([(2, 10, 0), (1, 2500, 0)])
+    job.start("b").wait_for_text("late")
+    job.expect(1, 1, 1000).check()
+    end(job, "b", "single")
+    job.send_events([(2, 1010, 0), (1, 3500, 0)])
+    write_single(job).start("single").wait_for_text("late")
+    job.expect(1, 1, 2000).check()
+
+
+@test
+def cluster_move_that_is_killed_lets_only_one_side_run(place):
+    job = write_single(Counting(place, broker.shared()))
+    job.run("a")
+    shutil.copytree(place / "a", place / "old")
+    adopt(job, "a").exits(2).says("has no cluster")
+    job.write()
+    is_refused(job, "a", "tidemill cluster adopt")
+    check(adopt(job, "a", TIDEMILL_FAILPOINT="kafka_after_commit:kill@4",
+                TIDEMILL_TEST_FILL_BYTES="500").code < 0, "it was not killed in the states")
+    is_refused(job, "b", "only a part of the job's state")
+    write_single(job).run("a", [f"{word} -" for word in WORDS[::2]])
+    shutil.copytree(place / "a", place / "copy")
+    job.write()
+    adopt(job, "old").exits(3).says("rows would come twice")
+    check(adopt(job, "a", TIDEMILL_FAILPOINT="kafka_before_commit:kill@3").code < 0,
+          "it was not killed before the notes")
+    is_refused(write_single(job), "a", "belongs to an instance")
+    job.write()
+    adopt(job, "a").exits(0).says("100 entries")
+    adopt(job, "a").exits(0).says("already")
+    adopt(job, "copy").exits(3).says("has run before")
+    job.run("b")
+    job.run("a").says_not("rebuilding")
+    is_refused(write_single(job), "copy", "was taken over")
+    job.check()
+
+
+@test
+def cluster_move_by_a_backup_repeats_no_row_unless_told(place):
+    job = Counting(place, broker.shared())
+    job.start("a")
+    job.send().check()
+    for _ in range(2):
+        command(job, "backup", "--data", "a", "--into", "all", "--keep", "1", "--verify").exits(0)
+    earlier, = (place / "all").iterdir()
+    job.send().check()
+    end(job, "a", "lost")
+    is_refused(job, "a", "was ended by")
+    command(job, "backup", "--data", "a", "last").exits(0)
+    adopt(job, "last").exits(3).says("has run before")
+    job.write(cluster=f'id = "{job.name}-2"')
+    command(job, "restore", earlier, "--data", "single").exits(0)
+    adopt(job, "single").exits(3).says("which went on afterwards")
+    is_refused(write_single(job), "single", "which went on afterwards")
+    command(job, "restore", earlier, "--data", "single", "--publish-again").exits(0)
+    job.wanted += job.wanted[len(WORDS):]
+    job.run("single", []).says("are written again")
+
+
+@test(slow=True)
+def cluster_move_to_another_cluster_outlives_a_killed_backup_and_instance(place):
+    job = Counting(place, broker.shared())
+    job.run("a")
+    command(job, "backup", "--data", "a", "none").exits(3).says("start one")
+    job.start("a", TIDEMILL_TEST_VOTE_MS="8000")
+    job.send().check()
+    command(job, "backup", "--data", "a", "none", TIDEMILL_FAILPOINT="cluster_after_drain:kill@1")
+    job.send().check()
+    job.stop("a").says("a backup has not finished in time")
+    job.start("a"), job.start("b")
+    job.wait_for_shares()
+    command(job, "pause", "--data", "a").exits(0)
+    job.send().running["b"].signal(signal.SIGKILL)
+    job.ended("b")
+    end(job, "a", "last")
+    job.write(cluster=f'id = "{job.name}-2"')
+    adopt(job, "last").exits(0)
+    job.run("c")
