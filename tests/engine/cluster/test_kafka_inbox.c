@@ -15,7 +15,7 @@ static void ring(void *context)
 static struct kafka_inbox *open_inbox(struct kafka_world *w)
 {
     struct kafka_inbox *in = NULL;
-    struct kafka_inbox_spec spec = {"in", &w->settings, "t", ring, &wakeup};
+    struct kafka_inbox_spec spec = {"in", &w->settings, "t", .ring = ring, .context = &wakeup};
     sem_init(&wakeup, 0, 0);
     assert_int_equal(kafka_inbox_open(&in, &spec, &w->error), 0);
     return in;
