@@ -109,7 +109,7 @@ int cluster_open(struct cluster **result, struct data_folder *data, struct job_o
     c->share.instance = keep(&c->arena, name_instance(data));
     c->share.is_stopped = &c->is_stopped;
     kafka_committer_init(&c->committer, &c->share);
-    c->committer.couriers = couriers_create(&c->share, data);
+    c->committer.forwarders = forwarders_create(&c->share, data);
     options->share = &c->share;
     options->committer = &c->committer.base;
     options->exchange_ops = &kafka_exchange_ops;
@@ -123,11 +123,11 @@ void cluster_stop(struct cluster *c)
     }
 }
 
-static void await_couriers(struct couriers *all)
+static void await_forwarders(struct forwarders *all)
 {
     struct error e;
-    (void)couriers_wait(all, clock_elapsed_us() + DELIVERY_US);
-    if (couriers_check_done(all, &e) != 0) {
+    (void)forwarders_wait(all, clock_elapsed_us() + DELIVERY_US);
+    if (forwarders_check_done(all, &e) != 0) {
         log_warn("%s; another instance delivers them, or the next start", e.message);
     }
 }
@@ -137,16 +137,16 @@ void cluster_leave(struct cluster *c)
 {
     if (c != NULL) {
         cluster_stop(c);
-        couriers_finish(c->committer.couriers);
+        forwarders_finish(c->committer.forwarders);
         rebalancer_close(c->rebalancer);
-        await_couriers(c->committer.couriers);
+        await_forwarders(c->committer.forwarders);
     }
 }
 
 void cluster_close(struct cluster *c)
 {
     if (c != NULL) {
-        couriers_destroy(c->committer.couriers);
+        forwarders_destroy(c->committer.forwarders);
         arena_deinit(&c->arena);
         memory_free(c);
     }
@@ -218,7 +218,7 @@ int cluster_check_states(struct cluster *c, struct store *s, struct error *e)
             return error_prefix(e, "%s: ", c->share.label);
         }
     }
-    int rc = couriers_assign(c->committer.couriers, c->job, a->shards, e);
+    int rc = forwarders_assign(c->committer.forwarders, c->job, a->shards, e);
     if (rc != 0) {
         return rc;
     }

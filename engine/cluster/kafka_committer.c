@@ -17,7 +17,7 @@ static void find_change(void *found, enum store_change change, enum store_family
 
 static bool is_in_transaction(const struct output *o)
 {
-    return o->ops->send != NULL || o->ops == &output_carried;
+    return o->ops->send != NULL || o->ops == &output_forwarded;
 }
 
 static bool has_rows_to_send(const struct commit *c, uint32_t output)
@@ -63,7 +63,7 @@ static int send_rows(const struct kafka_committer *x, struct commit *c)
             commit_open_rows(c, i, &rows);
             rc = o->ops->send != NULL
                      ? o->ops->send(o, c->record.number, &rows, producer, &c->error)
-                     : couriers_send(x->couriers, i, &rows, producer, &c->error);
+                     : forwarders_send(x->forwarders, i, &rows, producer, &c->error);
             rows_reader_close(&rows);
         }
     }
@@ -147,7 +147,7 @@ static enum commit_result give_up(const struct kafka_committer *x, struct commit
 static enum commit_result transact(const struct kafka_committer *x, struct commit *c,
                                    struct store_batch *batch)
 {
-    int rc = x->couriers != NULL ? couriers_prepare(x->couriers, batch, &c->error) : 0;
+    int rc = x->forwarders != NULL ? forwarders_prepare(x->forwarders, batch, &c->error) : 0;
     if (rc != 0 || send_all(x, c, batch) != 0) {
         return give_up(x, c, COMMIT_NOT_DONE);
     }
@@ -188,9 +188,9 @@ void kafka_committer_init(struct kafka_committer *x, struct share *share)
     *x = (struct kafka_committer){{write_epoch, ask}, share, NULL, NULL};
 }
 
-const struct couriers *kafka_committer_couriers(const struct job *job)
+const struct forwarders *kafka_committer_forwarders(const struct job *job)
 {
     const struct committer *c = job->options.committer;
-    return c != NULL && c->write == write_epoch ? ((const struct kafka_committer *)c)->couriers
+    return c != NULL && c->write == write_epoch ? ((const struct kafka_committer *)c)->forwarders
                                                 : NULL;
 }

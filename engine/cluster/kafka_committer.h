@@ -6,7 +6,7 @@
  * If the transaction fails, or its outcome is unknown, the store gets none of its changes and the
  * assignment ends. The next one learns the outcome by reading the changelogs.
  *
- * Rows for databases and files go into topics too (cluster/courier/couriers.h).
+ * Rows for databases and files go into topics too (cluster/forward/forwarders.h).
  * Rows of other outputs wait in the local outbox. They are written just before the commit, and are
  * published even if that fails. So they go out at least once.
  *
@@ -15,16 +15,16 @@
 #pragma once
 
 #include "cluster/assignment.h"
-#include "cluster/courier/couriers.h"
+#include "cluster/forward/forwarders.h"
 #include "epoch/commit.h"
 
 struct kafka_committer {
     struct committer base;
     struct share *share;
     struct assignment *assignment; /**< NULL: between assignments */
-    struct couriers *couriers;     /**< set by its owner; NULL in tests */
+    struct forwarders *forwarders; /**< set by its owner; NULL in tests */
 };
 
 void kafka_committer_init(struct kafka_committer *x, struct share *share);
 /** @return NULL: the job runs alone. @thread the coordinator */
-const struct couriers *kafka_committer_couriers(const struct job *job);
+const struct forwarders *kafka_committer_forwarders(const struct job *job);

@@ -2,9 +2,9 @@
 
 #include "client/kafka_producer.h"
 #include "cluster/changelogs.h"
-#include "cluster/courier/route_check.h"
 #include "cluster/exchange/stage_address.h"
 #include "cluster/exchange/watermark_exchange.h"
+#include "cluster/forward/route_check.h"
 #include "cluster/topics.h"
 #include "start/catalog/catalog.h"
 

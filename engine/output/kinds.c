@@ -49,7 +49,7 @@ const struct output_ops *output_ops_of(const struct graph_output *graph)
     return is_remote ? &output_to_remote_files : *kind;
 }
 
-const struct output_ops *output_carried_ops(const struct graph_output *graph)
+const struct output_ops *output_forwarded_ops(const struct graph_output *graph)
 {
     const struct output_ops *ops = output_ops_of(graph);
     if (ops == &output_to_files || ops == &output_to_remote_files) {
@@ -105,12 +105,12 @@ int manifest_read(struct slice bytes, struct manifest *m, struct error *e)
 int output_open(const struct output_env *env, const struct graph_output *graph, uint16_t number,
                 struct output **result, struct error *e)
 {
-    bool is_carried = env->share != NULL && output_carried_ops(graph) != NULL;
-    const struct output_ops *ops = is_carried ? &output_carried : output_ops_of(graph);
+    bool is_forwarded = env->share != NULL && output_forwarded_ops(graph) != NULL;
+    const struct output_ops *ops = is_forwarded ? &output_forwarded : output_ops_of(graph);
     ops = env->share != NULL && ops->in_cluster != NULL ? ops->in_cluster : ops;
     struct row_form *form = NULL;
     *result = NULL;
-    int rc = is_carried ? 0 : row_form_open(graph, number, env->store, &form, e);
+    int rc = is_forwarded ? 0 : row_form_open(graph, number, env->store, &form, e);
     if (rc != 0) {
         row_form_close(form);
         return rc;

@@ -388,7 +388,7 @@ int remote_publish(const struct publication *p, struct error *e)
 
 /* --- in a cluster --- */
 
-static int open_carried(struct output *o, struct error *e)
+static int open_forwarded(struct output *o, struct error *e)
 {
     take_override((struct remote *)o, OVERRIDE_ADOPT);
     take_override((struct remote *)o, OVERRIDE_PUBLISH_AGAIN);
@@ -401,10 +401,10 @@ static int open_carried(struct output *o, struct error *e)
     return 0;
 }
 
-const struct output_ops output_carried = {
-    .name = "carried",
+const struct output_ops output_forwarded = {
+    .name = "forwarded",
     .size = sizeof(struct remote),
-    .open = open_carried,
+    .open = open_forwarded,
     .is_idle = remote_is_idle,
 };
 

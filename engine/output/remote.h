@@ -64,8 +64,8 @@ struct remote_ops {
     bool takes_many;
 };
 
-/** The instances of a cluster share a target, which has a mark for each shard. There a courier
- *  (cluster/courier/destination.h) calls the kind, and the store is not used. */
+/** The instances of a cluster share a target, which has a mark for each shard. There a forwarder
+ *  (cluster/forward/destination.h) calls the kind, and the store is not used. */
 struct remote_shared {
     char *names[SHARD_COUNT];   /**< of the marks */
     uint32_t shard;             /**< that remote.mark and the next call are about */
@@ -149,11 +149,12 @@ int remote_mark_changed(const struct remote *r, struct error *e);
 
 /* --- for a cluster --- */
 
-/** The kind with which a courier writes an output's rows; NULL: they go another way. In kinds.c. */
-const struct output_ops *output_carried_ops(const struct graph_output *graph);
+/** The kind with which a forwarder writes an output's rows; NULL: they go another way. In kinds.c.
+ */
+const struct output_ops *output_forwarded_ops(const struct graph_output *graph);
 /** What the job has in place of such an output: a struct remote that only takes the overrides. */
-extern const struct output_ops output_carried;
-/** Open an output for a courier. All is borrowed until output_close. */
+extern const struct output_ops output_forwarded;
+/** Open an output for a forwarder. All is borrowed until output_close. */
 struct remote *remote_open_shared(const struct output_ops *ops, const struct output_env *env,
                                   const struct graph_output *graph, struct remote_shared *shared);
 /** Set one of the buffers of struct remote_shared. */

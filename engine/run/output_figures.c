@@ -28,15 +28,15 @@ static int64_t age_ms(const struct script_run *s, const struct output_backlog *b
     return b->batches == 0 || now_ms < b->oldest_time_ms ? 0 : now_ms - b->oldest_time_ms;
 }
 
-static bool is_carried(const struct job *job, uint32_t index)
+static bool is_forwarded(const struct job *job, uint32_t index)
 {
-    return index < job->output_count && job->outputs[index]->ops == &output_carried;
+    return index < job->output_count && job->outputs[index]->ops == &output_forwarded;
 }
 
 uint32_t output_figures_count(const struct script_run *s)
 {
-    const struct couriers *couriers = kafka_committer_couriers(&s->job);
-    uint32_t removed = couriers != NULL ? couriers_removed_count(couriers) : 0;
+    const struct forwarders *forwarders = kafka_committer_forwarders(&s->job);
+    uint32_t removed = forwarders != NULL ? forwarders_removed_count(forwarders) : 0;
     return s->job.publisher_open ? s->job.publisher.lane_count + removed : 0;
 }
 
@@ -45,15 +45,15 @@ static void read_figures(struct job *job, uint32_t index, struct output_figures 
     uint32_t lane_count = job->publisher.lane_count;
     *f = (struct output_figures){.has_totals = true};
     if (index >= lane_count) {
-        couriers_figures(kafka_committer_couriers(job), NULL, index - lane_count, &f->backlog,
-                         &f->totals);
+        forwarders_figures(kafka_committer_forwarders(job), NULL, index - lane_count, &f->backlog,
+                           &f->totals);
         return;
     }
     struct remote *remote = find_remote(job, index);
     publisher_backlog(&job->publisher, index, &f->backlog);
-    if (is_carried(job, index)) {
-        couriers_figures(kafka_committer_couriers(job), job->graph->outputs[index].target, 0,
-                         &f->backlog, &f->totals);
+    if (is_forwarded(job, index)) {
+        forwarders_figures(kafka_committer_forwarders(job), job->graph->outputs[index].target, 0,
+                           &f->backlog, &f->totals);
     } else if (remote != NULL) {
         f->totals = row_counts_read(&remote->counts);
     } else {
@@ -86,7 +86,7 @@ void output_figures_warn(struct script_run *s)
 {
     for (uint32_t i = 0; i < s->job.output_count && s->job.publisher_open; i++) {
         struct output_figures f;
-        if (find_remote(&s->job, i) == NULL && !is_carried(&s->job, i)) {
+        if (find_remote(&s->job, i) == NULL && !is_forwarded(&s->job, i)) {
             continue;
         }
         output_figures_get(s, i, &f);

@@ -85,12 +85,12 @@ static int scan_folder(void *context, const char *folder)
     return 0;
 }
 
-static bool is_carried(const struct job *job, const char *name, struct buffer *names)
+static bool is_forwarded(const struct job *job, const char *name, struct buffer *names)
 {
     bool is_found = false;
     for (uint32_t i = 0; job->options.share != NULL && i < job->graph->output_count; i++) {
         const struct graph_output *o = &job->graph->outputs[i];
-        if (output_carried_ops(o) != NULL) {
+        if (output_forwarded_ops(o) != NULL) {
             override_add_name(names, o->target);
             is_found = is_found || text_same_path(o->target, name);
         }
@@ -103,7 +103,7 @@ static bool is_carried(const struct job *job, const char *name, struct buffer *n
 static int find_folder(struct job *job, const struct override *c, char **folder, struct error *e)
 {
     OWNED_BUFFER names = {.max = OVERRIDE_NAMES_BYTES_MAX};
-    if (is_carried(job, c->name, &names)) {
+    if (is_forwarded(job, c->name, &names)) {
         return 0;
     }
     struct folder_search search = {c->name, &names, NULL};

@@ -194,7 +194,8 @@ static void warn_of_repeats(struct job *job)
     for (uint32_t i = 0; i < job->output_count; i++) {
         const struct output *o = job->outputs[i];
         bool has_marks = o->ops->remote != NULL && ((const struct remote *)o)->has_marks;
-        if (o->folder == NULL && !has_marks && o->ops->send == NULL && o->ops != &output_carried) {
+        if (o->folder == NULL && !has_marks && o->ops->send == NULL &&
+            o->ops != &output_forwarded) {
             override_add_name(&names, o->graph->label);
         }
     }

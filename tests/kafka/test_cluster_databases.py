@@ -5,11 +5,12 @@ import random
 import shutil
 import signal
 import sqlite3
+import time
 
 import psycopg2
 
 import servers
-from delivering import WORDS, Delivering
+from delivering import WORDS, Delivering, Taker
 from harness import check_equal, test
 from relay import Relay
 from targets import Postgres, Redis, Sqlite
@@ -252,3 +253,56 @@ def cluster_to_another_database_fences_an_owner_that_freezes(place, kind):
     job.command("b", "reload").exits(0)
     job.send().send(mixed(chance)).check_totals(if_there(db.totals))
     job.check_log(rows)
+
+
+@test
+def cluster_instance_that_has_missed_a_reload_leaves_the_new_rows_alone(place):
+    db = with_tables(place)
+    columns = 'columns = { k = "string", n = "integer", %s }'
+    job = Delivering(place, to_log(db, columns % ""))
+    job.start("a")
+    job.send().check_log(log_of(db))
+    job.running["a"].signal(signal.SIGSTOP)
+    job.start("b", TIDEMILL_FAILPOINT="publish_before:eio@1+").wait_for_text("has 16 of 16")
+    job.write(more=to_log(db, columns % 'more = "integer"'))
+    job.command("b", "reload").exits(0)
+    job.send([f"{word} 1" for word in WORDS]).running["b"].wait_for_text("its rows wait")
+    job.stop("b")
+    job.running["a"].signal(signal.SIGCONT)
+    job.check_log(log_of(db))
+    check_equal(db.sql("SELECT sum(more) FROM log"), [(200,)], "the new column")
+
+
+@test(slow=True)
+def cluster_outputs_are_exact_through_random_faults(place):
+    with servers.Postgres() as server:
+        db, chance = with_tables(place, server), random.Random(3)
+        job = Delivering(place, to_log(db) + to_totals(db) + 'log():to_files("out")',
+                         env={"TIDEMILL_TEST_CHORES_MS": "1000"})
+
+        def feed(rounds):
+            for _ in range(rounds):
+                job.send(mixed(chance) * 10)
+                time.sleep(chance.random() / 2)
+        for data in "abc":
+            job.start(data)
+        for fault in ["kill", "freeze", "database", "disk"] * 2:
+            job.wait_for_shares()
+            feed(8)
+            data = chance.choice("abc")
+            if fault == "database":
+                server.kill()
+                feed(10)
+                server.start()
+            elif fault == "freeze":
+                job.running[data].signal(signal.SIGSTOP)
+                feed(40)
+                job.running[data].signal(signal.SIGCONT)
+            else:
+                job.kill(data)
+                if fault == "disk":
+                    shutil.rmtree(place / data)
+                job.start(data)
+        check_totals(job, db)
+        job.check_log(log_of(db))
+        job.check_log(Taker(place / "out"))

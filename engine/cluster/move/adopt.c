@@ -3,7 +3,7 @@
 #include <inttypes.h>
 
 #include "base/log.h"
-#include "cluster/courier/marks_handover.h"
+#include "cluster/forward/marks_handover.h"
 #include "cluster/move/descent.h"
 #include "cluster/move/filler.h"
 #include "cluster/move/places.h"

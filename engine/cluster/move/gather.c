@@ -6,7 +6,7 @@
 #include "base/text.h"
 #include "base/tree.h"
 #include "cluster/agreement.h"
-#include "cluster/courier/marks_handover.h"
+#include "cluster/forward/marks_handover.h"
 #include "cluster/members.h"
 #include "cluster/move/descent.h"
 #include "cluster/move/places.h"

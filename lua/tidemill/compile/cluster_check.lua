@@ -32,8 +32,8 @@ local AT_LEAST_ONCE = {
    to_stdout = true,
 }
 
---- Outputs whose rows go through a topic (engine/cluster/courier).
-local CARRIED = { to_files = true, to_postgres = true, to_redis = true, to_sqlite = true }
+--- Outputs whose rows go through a topic (engine/cluster/forward).
+local FORWARDED = { to_files = true, to_postgres = true, to_redis = true, to_sqlite = true }
 
 local function refuse(node, text, ...)
    error(("%s: in a cluster, " .. text):format(graph.label(node), ...), 0)
@@ -96,7 +96,7 @@ end
 
 ---@param node table
 ---@param notes string[]
-local function check_carried(node, notes)
+local function check_forwarded(node, notes)
    if node.settings.drops_oldest then
       refuse(node, "rows wait in a topic, which drops none; remove when_full")
    elseif node.settings.backlog_bytes then
@@ -106,7 +106,7 @@ local function check_carried(node, notes)
 end
 
 local function check_output(node, cluster, notes)
-   if CARRIED[node.kind] then return check_carried(node, notes) end
+   if FORWARDED[node.kind] then return check_forwarded(node, notes) end
    if node.settings and node.settings.backlog_bytes then
       refuse(node, "rows that wait would be lost with their instance; remove backlog and "
          .. "when_full, or write to a topic, and let a job without cluster read it")
@@ -121,11 +121,30 @@ local function check_output(node, cluster, notes)
    end
 end
 
+--- In a job that runs alone, such outputs take turns.
+---@param plan table
+local function check_same_keys(plan)
+   local writers = {}
+   for _, output in ipairs(plan.outputs) do
+      local node, settings = output.node, output.node.settings
+      if FORWARDED[node.kind] and settings.key then
+         local place = (settings.url or settings.file) .. " " .. (settings.table or settings.key)
+         if writers[place] then
+            plan.notes[#plan.notes + 1] = ("%s: in a cluster, its rows keep no order with those of "
+               .. "%s; if both write one key, use union() and one output")
+               :format(graph.label(node), graph.label(writers[place]))
+         end
+         writers[place] = node
+      end
+   end
+end
+
 --- Raise an error unless a plan can run in its cluster. What is only doubtful goes into its notes.
 function M.check(plan)
    for _, source in ipairs(plan.sources) do check_source(source.node, plan.cluster) end
    for _, stage in ipairs(plan.stages) do check_stage(stage.node, plan.notes) end
    for _, output in ipairs(plan.outputs) do check_output(output.node, plan.cluster, plan.notes) end
+   check_same_keys(plan)
 end
 
 return M

@@ -8,7 +8,7 @@
 #pragma once
 
 #include "client/kafka_producer.h"
-#include "cluster/courier/route.h"
+#include "cluster/forward/route.h"
 #include "flow/rows.h"
 
 struct dispatch;

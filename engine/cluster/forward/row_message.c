@@ -1,4 +1,4 @@
-#include "cluster/courier/row_message.h"
+#include "cluster/forward/row_message.h"
 
 #include "base/check.h"
 #include "base/hash.h"

@@ -1,4 +1,4 @@
-#include "cluster/courier/shard_mark.h"
+#include "cluster/forward/shard_mark.h"
 
 #include "base/check.h"
 #include "base/memory.h"

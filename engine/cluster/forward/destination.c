@@ -1,10 +1,10 @@
-#include "cluster/courier/destination.h"
+#include "cluster/forward/destination.h"
 
 #include "base/check.h"
 #include "base/failpoint.h"
 #include "base/log.h"
 #include "base/text.h"
-#include "cluster/courier/heritage.h"
+#include "cluster/forward/predecessor.h"
 
 /* The home's mark has the name that a job without a cluster uses, so each sees the other. */
 void destination_open(struct destination *d, const struct destination_spec *spec)
@@ -15,13 +15,13 @@ void destination_open(struct destination *d, const struct destination_spec *spec
         .env = {.disk = spec->disk,
                 .job_name = route->job_name,
                 .data_folder = spec->data_folder,
-                .store_id = heritage_writer(spec->heritage, spec->share->prefix)},
+                .store_id = predecessor_writer(spec->predecessor, spec->share->prefix)},
         .shared = {.shards = spec->shards & route->shards,
                    .columns = {.max = LIMIT_RECORD_BYTES_MAX},
                    .next_columns = {.max = LIMIT_RECORD_BYTES_MAX}},
     };
-    d->remote =
-        remote_open_shared(output_carried_ops(&route->output), &d->env, &route->output, &d->shared);
+    d->remote = remote_open_shared(output_forwarded_ops(&route->output), &d->env, &route->output,
+                                   &d->shared);
     d->remote->is_stopped = spec->is_stopped;
     FOR_EACH_SHARD (shard, route->shards) {
         d->shared.names[shard] = shard == route->home
@@ -76,7 +76,7 @@ int destination_read_mark(struct destination *d, uint32_t shard, struct error *e
     r->mark = found;
     if (d->shared.columns.size == 0) {
         remote_shared_copy(&d->shared.columns,
-                           heritage_columns(d->spec.heritage, r->base.graph->target));
+                           predecessor_columns(d->spec.predecessor, r->base.graph->target));
     }
     return conclude(d, rc);
 }
@@ -96,7 +96,7 @@ enum mark_verdict destination_judge(const struct destination *d, uint32_t shard,
                                     struct offset_range range)
 {
     const struct mark *m = &d->marks[shard];
-    bool is_void = shard != d->spec.route->home || heritage_has_mark(d->spec.heritage, m);
+    bool is_void = shard != d->spec.route->home || predecessor_has_mark(d->spec.predecessor, m);
     return shard_mark_judge(m, d->env.store_id, is_void, range);
 }
 
@@ -115,11 +115,12 @@ int destination_claim(struct destination *d, uint32_t shard, struct offset_range
     return conclude(d, rc);
 }
 
-int destination_send(struct destination *d, uint32_t shard, struct parcel *p, struct error *e)
+int destination_send(struct destination *d, uint32_t shard, struct message_batch *p,
+                     struct error *e)
 {
     check(destination_has_mark(d, shard));
     int rc = turn_to(d, shard, e);
     rc = rc == 0 ? FAILPOINT_RESULT(publish_before, e) : rc;
-    rc = rc == 0 ? parcel_send(p, e) : rc;
+    rc = rc == 0 ? message_batch_send(p, e) : rc;
     return conclude(d, rc == 0 ? FAILPOINT_RESULT(publish_after, e) : rc);
 }

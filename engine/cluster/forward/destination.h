@@ -9,9 +9,9 @@
  */
 #pragma once
 
-#include "cluster/courier/parcel.h"
-#include "cluster/courier/route.h"
-#include "cluster/courier/shard_mark.h"
+#include "cluster/forward/message_batch.h"
+#include "cluster/forward/route.h"
+#include "cluster/forward/shard_mark.h"
 
 /** All is borrowed. */
 struct destination_spec {
@@ -19,7 +19,7 @@ struct destination_spec {
     const struct disk *disk;
     const char *data_folder;
     struct route *route;
-    struct slice heritage;
+    struct slice predecessor;
     uint32_t shards; /**< that the instance owns */
     const atomic_bool *is_stopped;
 };
@@ -46,4 +46,5 @@ bool destination_has_mark(const struct destination *d, uint32_t shard);
 int destination_claim(struct destination *d, uint32_t shard, struct offset_range range,
                       struct error *e);
 /** @param p  follows the shard's mark */
-int destination_send(struct destination *d, uint32_t shard, struct parcel *p, struct error *e);
+int destination_send(struct destination *d, uint32_t shard, struct message_batch *p,
+                     struct error *e);

@@ -1,10 +1,10 @@
-#include "cluster/courier/marks_handover.h"
+#include "cluster/forward/marks_handover.h"
 
 #include "base/clock.h"
 #include "base/text.h"
-#include "cluster/courier/couriers.h"
-#include "cluster/courier/destination.h"
-#include "cluster/courier/heritage.h"
+#include "cluster/forward/destination.h"
+#include "cluster/forward/forwarders.h"
+#include "cluster/forward/predecessor.h"
 #include "output/files/target.h"
 #include "state/keys.h"
 #include "state/shard_notes.h"
@@ -19,10 +19,10 @@ static struct store_key columns_key(const struct job *job, uint32_t output)
 int marks_hand_to_cluster(const struct job *single, struct store_batch *notes, struct error *e)
 {
     const struct data_folder *data = single->data;
-    OWNED_BUFFER heritage = {.max = SIZE_MAX};
+    OWNED_BUFFER predecessor = {.max = SIZE_MAX};
     OWNED_BUFFER former = {0};
     remote_notes_read_former(&data->disk, data->path, &former);
-    heritage_begin(&heritage, data->store_id, data->last.number, buffer_slice(&former));
+    predecessor_begin(&predecessor, data->store_id, data->last.number, buffer_slice(&former));
     for (uint32_t i = 0; i < single->graph->output_count; i++) {
         const struct graph_output *g = &single->graph->outputs[i];
         OWNED_BUFFER columns = {.max = LIMIT_RECORD_BYTES_MAX};
@@ -32,11 +32,11 @@ int marks_hand_to_cluster(const struct job *single, struct store_batch *notes, s
             return rc;
         }
         if (rc == 1) {
-            heritage_add_columns(&heritage, g->target, buffer_slice(&columns));
+            predecessor_add_columns(&predecessor, g->target, buffer_slice(&columns));
         }
     }
     FOR_EACH_SHARD (shard, SHARDS_ALL) {
-        shard_note_put(notes, shard, HERITAGE_NOTE, buffer_slice(&heritage));
+        shard_note_put(notes, shard, PREDECESSOR_NOTE, buffer_slice(&predecessor));
     }
     return 0;
 }
@@ -45,13 +45,13 @@ int marks_hand_to_cluster(const struct job *single, struct store_batch *notes, s
 
 static int deliver_all(const struct share *share, const struct data_folder *data, struct error *e)
 {
-    struct couriers *all = couriers_create(share, data);
-    int rc = couriers_assign(all, NULL, SHARDS_ALL, e);
-    while (rc == 0 && !couriers_wait(all, clock_elapsed_us() + LOOK_US)) {
+    struct forwarders *all = forwarders_create(share, data);
+    int rc = forwarders_assign(all, NULL, SHARDS_ALL, e);
+    while (rc == 0 && !forwarders_wait(all, clock_elapsed_us() + LOOK_US)) {
         rc = *share->is_stopped ? error_set(e, MILL_ESTOPPED, "stopped") : 0;
     }
-    rc = rc == 0 ? couriers_check_done(all, e) : rc;
-    couriers_destroy(all);
+    rc = rc == 0 ? forwarders_check_done(all, e) : rc;
+    forwarders_destroy(all);
     return rc;
 }
 
@@ -87,7 +87,7 @@ static int release_target(struct destination *d, const struct job *single, uint3
         return rc;
     }
     bool may_take = is_final && (mark->store_id == d->env.store_id ||
-                                 heritage_has_mark(d->spec.heritage, mark));
+                                 predecessor_has_mark(d->spec.predecessor, mark));
     OWNED_BATCH *batch = store_batch_create();
     if (d->shared.columns.size > 0) {
         meta_put(batch, columns_key(single, output), buffer_slice(&d->shared.columns));
@@ -107,19 +107,19 @@ int marks_hand_to_job(const struct share *share, const struct job *single, bool 
                       struct error *e)
 {
     const struct data_folder *data = single->data;
-    OWNED_BUFFER heritage = {.max = SIZE_MAX};
-    int rc = shard_note_find(data->store, 0, HERITAGE_NOTE, &heritage, e);
+    OWNED_BUFFER predecessor = {.max = SIZE_MAX};
+    int rc = shard_note_find(data->store, 0, PREDECESSOR_NOTE, &predecessor, e);
     rc = rc >= 0 ? deliver_all(share, data, e) : rc;
     for (uint32_t i = 0; i < single->graph->output_count && rc == 0; i++) {
         const struct graph_output *g = &single->graph->outputs[i];
-        if (output_carried_ops(g) == NULL) {
+        if (output_forwarded_ops(g) == NULL) {
             continue;
         }
         struct destination d;
         struct route *route = route_create(share, single->graph->name, g);
-        destination_open(&d,
-                         &(struct destination_spec){share, &data->disk, data->path, route,
-                                                    buffer_slice(&heritage), 0, share->is_stopped});
+        destination_open(&d, &(struct destination_spec){share, &data->disk, data->path, route,
+                                                        buffer_slice(&predecessor), 0,
+                                                        share->is_stopped});
         if (release_target(&d, single, i, is_final, e) != 0) {
             rc = error_prefix(e, "%s: ", g->label);
         }

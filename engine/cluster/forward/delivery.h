@@ -2,18 +2,18 @@
  * A delivery takes the rows of some shards from a route's topic to its target, for the length of
  * one assignment. It keeps nothing: after any failure it reads the marks, and the topic from there.
  *
- *     read the marks ─► gather messages ─► send a parcel for each shard ─► trim the topic
+ *     read the marks ─► gather messages ─► send a batch for each shard ─► trim the topic
  *           ▲                  ▲───────────────────────┘ │ any failure
  *           └────────────────────────────────────────────┘
  *
  * A shard that fails rests, and the others go on. No failure ends the instance, because its
  * successor would meet the same one. The topic holds the backlog meanwhile.
  *
- * @thread a courier's
+ * @thread a forwarder's
  */
 #pragma once
 
-#include "cluster/courier/destination.h"
+#include "cluster/forward/destination.h"
 
 /** What outlasts a delivery, so that the next one goes on from it. All zero at first. */
 struct delivery_status {

@@ -1,10 +1,10 @@
-#include "cluster/courier/heritage.h"
+#include "cluster/forward/predecessor.h"
 
 #include "base/hash.h"
 #include "base/memory.h"
 #include "base/text.h"
 
-void heritage_begin(struct buffer *into, uint64_t store_id, uint64_t epoch, struct slice former)
+void predecessor_begin(struct buffer *into, uint64_t store_id, uint64_t epoch, struct slice former)
 {
     size_t count = former.size / sizeof store_id;
     (void)!bytes_add_u64(into, epoch);
@@ -13,25 +13,25 @@ void heritage_begin(struct buffer *into, uint64_t store_id, uint64_t epoch, stru
     (void)!buffer_append(into, former.data, count * sizeof store_id);
 }
 
-void heritage_add_columns(struct buffer *into, const char *target, struct slice columns)
+void predecessor_add_columns(struct buffer *into, const char *target, struct slice columns)
 {
     (void)!bytes_add_string(into, target, strlen(target));
     (void)!bytes_add_string(into, columns.data, columns.size);
 }
 
-uint64_t heritage_writer(struct slice heritage, const char *prefix)
+uint64_t predecessor_writer(struct slice predecessor, const char *prefix)
 {
-    uint64_t seed = heritage.size > 0 ? hash_bytes(heritage.data, heritage.size) : 0;
+    uint64_t seed = predecessor.size > 0 ? hash_bytes(predecessor.data, predecessor.size) : 0;
     return hash_bytes_seeded(prefix, strlen(prefix), seed) | 1;
 }
 
-bool heritage_has_mark(struct slice heritage, const struct mark *m)
+bool predecessor_has_mark(struct slice predecessor, const struct mark *m)
 {
-    if (heritage.size == 0) {
+    if (predecessor.size == 0) {
         return false;
     }
     struct reader in;
-    reader_init(&in, heritage.data, heritage.size);
+    reader_init(&in, predecessor.data, predecessor.size);
     uint64_t epoch = reader_u64(&in);
     uint32_t count = reader_u32(&in);
     for (uint32_t i = 0; i < count && !in.failed; i++) {
@@ -42,10 +42,10 @@ bool heritage_has_mark(struct slice heritage, const struct mark *m)
     return false;
 }
 
-struct slice heritage_columns(struct slice heritage, const char *target)
+struct slice predecessor_columns(struct slice predecessor, const char *target)
 {
     struct reader in;
-    reader_init(&in, heritage.size > 0 ? heritage.data : "", heritage.size);
+    reader_init(&in, predecessor.size > 0 ? predecessor.data : "", predecessor.size);
     (void)reader_u64(&in);
     (void)reader_bytes(&in, reader_u32(&in) * sizeof(uint64_t));
     while (!in.failed) {

@@ -23,7 +23,7 @@ struct route {
     struct arena arena;
 };
 
-/** @param output  one for which output_carried_ops has a kind; it is copied */
+/** @param output  one for which output_forwarded_ops has a kind; it is copied */
 struct route *route_create(const struct share *share, const char *job_name,
                            const struct graph_output *output);
 struct route *route_copy(const struct share *share, const struct route *r);

@@ -1,7 +1,7 @@
-#include "cluster/courier/route_check.h"
+#include "cluster/forward/route_check.h"
 
-#include "cluster/courier/destination.h"
-#include "cluster/courier/heritage.h"
+#include "cluster/forward/destination.h"
+#include "cluster/forward/predecessor.h"
 #include "state/shard_notes.h"
 
 /* What the notes in the store say of a route. */
@@ -21,14 +21,14 @@ static void compare(void *context, struct route *noted)
     route_destroy(noted);
 }
 
-static int try_target(const struct job *job, struct route *route, struct slice heritage,
+static int try_target(const struct job *job, struct route *route, struct slice predecessor,
                       struct error *e)
 {
     const struct share *share = job->options.share;
     const char *target = route->output.target;
     struct destination d;
     destination_open(&d, &(struct destination_spec){share, &job->data->disk, job->data->path, route,
-                                                    heritage, 0, share->is_stopped});
+                                                    predecessor, 0, share->is_stopped});
     int rc = destination_read_mark(&d, route->home, e);
     if (rc == 0 && destination_judge(&d, route->home, (struct offset_range){0}) == MARK_FOREIGN &&
         overrides_find_path(job->options.overrides, OVERRIDE_ADOPT, target) == NULL) {
@@ -42,17 +42,17 @@ static int check_route(const struct job *job, struct route *route, struct error 
 {
     struct store *store = job->data->store;
     struct knowledge k = {.route = route};
-    OWNED_BUFFER heritage = {.max = SIZE_MAX};
+    OWNED_BUFFER predecessor = {.max = SIZE_MAX};
     FOR_EACH_SHARD (shard, SHARDS_ALL) {
         int rc = route_each_noted(job->options.share, store, shard, compare, &k, e);
-        if (rc == 0 && heritage.size == 0) {
-            rc = shard_note_find(store, shard, HERITAGE_NOTE, &heritage, e);
+        if (rc == 0 && predecessor.size == 0) {
+            rc = shard_note_find(store, shard, PREDECESSOR_NOTE, &predecessor, e);
         }
         if (rc < 0) {
             return rc;
         }
     }
-    int rc = k.is_same ? 0 : try_target(job, route, buffer_slice(&heritage), e);
+    int rc = k.is_same ? 0 : try_target(job, route, buffer_slice(&predecessor), e);
     if (rc == 0 || (rc == MILL_EDOWN && k.is_known)) {
         error_clear(e);
         return 0;
@@ -65,7 +65,7 @@ int route_check_job(const struct job *job, struct error *e)
     int rc = 0;
     for (uint32_t i = 0; i < job->graph->output_count && rc == 0; i++) {
         const struct graph_output *g = &job->graph->outputs[i];
-        if (output_carried_ops(g) != NULL) {
+        if (output_forwarded_ops(g) != NULL) {
             struct route *route = route_create(job->options.share, job->graph->name, g);
             rc = check_route(job, route, e);
             route_destroy(route);

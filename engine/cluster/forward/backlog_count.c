@@ -1,14 +1,14 @@
-#include "cluster/courier/tally.h"
+#include "cluster/forward/backlog_count.h"
 
 #define STEP_BYTES (64 * MIB)
 
-void tally_close(struct tally *t)
+void backlog_count_close(struct backlog_count *t)
 {
     kafka_inbox_close(t->inbox);
-    *t = (struct tally){0};
+    *t = (struct backlog_count){0};
 }
 
-static int aim(struct tally *t, const struct kafka_inbox_spec *spec, uint32_t shards,
+static int aim(struct backlog_count *t, const struct kafka_inbox_spec *spec, uint32_t shards,
                const int64_t *from, struct error *e)
 {
     bool is_right = t->inbox != NULL;
@@ -19,7 +19,8 @@ static int aim(struct tally *t, const struct kafka_inbox_spec *spec, uint32_t sh
     if (rc == 0 && !is_right) {
         kafka_inbox_reset(t->inbox);
         FOR_EACH_SHARD (shard, shards) {
-            t->shards[shard] = (struct tally_shard){.from = from[shard], .next = from[shard]};
+            t->shards[shard] =
+                (struct backlog_count_shard){.from = from[shard], .next = from[shard]};
             kafka_inbox_start(t->inbox, (int32_t)shard, from[shard]);
         }
     }
@@ -27,8 +28,8 @@ static int aim(struct tally *t, const struct kafka_inbox_spec *spec, uint32_t sh
 }
 
 /* What is wrong with the topic is for the delivery to report. */
-bool tally_count(struct tally *t, const struct kafka_inbox_spec *spec, uint32_t shards,
-                 const int64_t *from)
+bool backlog_count_more(struct backlog_count *t, const struct kafka_inbox_spec *spec,
+                        uint32_t shards, const int64_t *from)
 {
     struct error unused;
     if (aim(t, spec, shards, from, &unused) != 0) {
@@ -37,7 +38,7 @@ bool tally_count(struct tally *t, const struct kafka_inbox_spec *spec, uint32_t 
     const rd_kafka_message_t *m = NULL;
     uint64_t bytes = 0;
     while (bytes < STEP_BYTES && kafka_inbox_take(t->inbox, &m, &unused) == 1) {
-        struct tally_shard *s = &t->shards[m->partition];
+        struct backlog_count_shard *s = &t->shards[m->partition];
         struct row_message rows;
         if (m->offset >= s->next &&
             row_message_decode((struct slice){m->payload, m->len}, &rows) == ROW_MESSAGE_GOOD &&
@@ -52,11 +53,12 @@ bool tally_count(struct tally *t, const struct kafka_inbox_spec *spec, uint32_t 
     return bytes >= STEP_BYTES;
 }
 
-void tally_remove(struct tally *t, uint32_t shard, struct row_load sent, int64_t end)
+void backlog_count_remove(struct backlog_count *t, uint32_t shard, struct row_load sent,
+                          int64_t end)
 {
-    struct tally_shard *s = &t->shards[shard];
+    struct backlog_count_shard *s = &t->shards[shard];
     if (s->next <= end || s->load.messages <= sent.messages) {
-        *s = (struct tally_shard){.from = end, .next = end};
+        *s = (struct backlog_count_shard){.from = end, .next = end};
         return;
     }
     s->from = end;

@@ -1,6 +1,6 @@
 /*
  * What a cluster has inherited from the job that ran alone before it. Each shard has it in the note
- * "heritage", which never changes:
+ * "predecessor", which never changes:
  *
  *     the job's last epoch u64, a count u32, so many store ids u64 (the job's own is the first),
  *     then for each output that has learned columns: its target and those, as strings
@@ -11,15 +11,15 @@
 
 #include "output/mark.h"
 
-#define HERITAGE_NOTE "heritage"
+#define PREDECESSOR_NOTE "predecessor"
 
 /** @param former  ids of stores whose marks the job may replace, u64 each */
-void heritage_begin(struct buffer *into, uint64_t store_id, uint64_t epoch, struct slice former);
-void heritage_add_columns(struct buffer *into, const char *target, struct slice columns);
+void predecessor_begin(struct buffer *into, uint64_t store_id, uint64_t epoch, struct slice former);
+void predecessor_add_columns(struct buffer *into, const char *target, struct slice columns);
 
 /** The id that the cluster has in marks and in the names of files. Never 0. */
-uint64_t heritage_writer(struct slice heritage, const char *prefix);
+uint64_t predecessor_writer(struct slice predecessor, const char *prefix);
 /** Whether the cluster may replace a mark. Not if the job has gone on since. */
-bool heritage_has_mark(struct slice heritage, const struct mark *m);
+bool predecessor_has_mark(struct slice predecessor, const struct mark *m);
 /** @return borrowed; empty: there are none */
-struct slice heritage_columns(struct slice heritage, const char *target);
+struct slice predecessor_columns(struct slice predecessor, const char *target);

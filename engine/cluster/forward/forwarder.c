@@ -1,4 +1,4 @@
-#include "cluster/courier/courier.h"
+#include "cluster/forward/forwarder.h"
 
 #include "base/clock.h"
 #include "base/lock.h"
@@ -7,10 +7,10 @@
 /* A spec, and what it would borrow. */
 struct order {
     struct delivery_spec spec;
-    char *heritage;
+    char *predecessor;
 };
 
-struct courier {
+struct forwarder {
     pthread_t thread;
     atomic_bool is_interrupted;
 
@@ -36,12 +36,12 @@ static void destroy_order(struct order *o)
 {
     if (o != NULL) {
         route_destroy(o->spec.destination.route);
-        memory_free(o->heritage);
+        memory_free(o->predecessor);
         memory_free(o);
     }
 }
 
-static void announce(struct courier *c)
+static void announce(struct forwarder *c)
 {
     c->has_news = true;
     pthread_cond_broadcast(&c->changed);
@@ -49,13 +49,13 @@ static void announce(struct courier *c)
 
 static void ring(void *context)
 {
-    struct courier *c = context;
+    struct forwarder *c = context;
     LOCKED(&c->lock);
     announce(c);
 }
 
 /* @return false: the time has come */
-static bool wait_until(struct courier *c, int64_t until_us)
+static bool wait_until(struct forwarder *c, int64_t until_us)
 {
     if (until_us == INT64_MAX) {
         return pthread_cond_wait(&c->changed, &c->lock) == 0;
@@ -69,7 +69,7 @@ static bool wait_until(struct courier *c, int64_t until_us)
 
 /* Show the status, and wait for work. @param next  out: a new order, or NULL
  * @return false: the thread must end */
-static bool await_work(struct courier *c, struct work *w, int64_t due_us, struct order **next)
+static bool await_work(struct forwarder *c, struct work *w, int64_t due_us, struct order **next)
 {
     LOCKED(&c->lock);
     c->status = w->status;
@@ -113,7 +113,7 @@ static int64_t step(struct work *w)
 
 static void *run(void *context)
 {
-    struct courier *c = context;
+    struct forwarder *c = context;
     struct work w = {0};
     struct order *next = NULL;
     int64_t due_us = INT64_MAX;
@@ -132,16 +132,16 @@ static void *run(void *context)
 
 /* --- the other side --- */
 
-struct courier *courier_create(void)
+struct forwarder *forwarder_create(void)
 {
-    struct courier *c = memory_zero(1, sizeof *c);
+    struct forwarder *c = memory_zero(1, sizeof *c);
     pthread_mutex_init(&c->lock, NULL);
     pthread_cond_init(&c->changed, NULL);
     thread_start(&c->thread, run, c);
     return c;
 }
 
-void courier_destroy(struct courier *c)
+void forwarder_destroy(struct forwarder *c)
 {
     pthread_mutex_lock(&c->lock);
     c->must_end = c->is_interrupted = true;
@@ -154,15 +154,16 @@ void courier_destroy(struct courier *c)
     memory_free(c);
 }
 
-void courier_assign(struct courier *c, const struct delivery_spec *spec, const bool *overrides)
+void forwarder_assign(struct forwarder *c, const struct delivery_spec *spec, const bool *overrides)
 {
     struct order *o = memory_alloc(sizeof *o);
     struct destination_spec *to = &o->spec.destination;
     o->spec = *spec;
     o->spec.ring = ring;
     o->spec.context = c;
-    o->heritage = memory_copy(to->heritage.size > 0 ? to->heritage.data : "", to->heritage.size);
-    to->heritage.data = o->heritage;
+    o->predecessor =
+        memory_copy(to->predecessor.size > 0 ? to->predecessor.data : "", to->predecessor.size);
+    to->predecessor.data = o->predecessor;
     to->route = route_copy(to->share, to->route);
     to->is_stopped = &c->is_interrupted;
 
@@ -177,14 +178,14 @@ void courier_assign(struct courier *c, const struct delivery_spec *spec, const b
     announce(c);
 }
 
-void courier_finish(struct courier *c)
+void forwarder_finish(struct forwarder *c)
 {
     LOCKED(&c->lock);
     c->must_finish = true;
     announce(c);
 }
 
-bool courier_wait(struct courier *c, int64_t until_us)
+bool forwarder_wait(struct forwarder *c, int64_t until_us)
 {
     LOCKED(&c->lock);
     while (!c->status.is_done && c->status.down_since_us == 0) {
@@ -195,7 +196,7 @@ bool courier_wait(struct courier *c, int64_t until_us)
     return true;
 }
 
-void courier_status(struct courier *c, struct delivery_status *status)
+void forwarder_status(struct forwarder *c, struct delivery_status *status)
 {
     LOCKED(&c->lock);
     *status = c->status;

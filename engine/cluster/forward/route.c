@@ -1,4 +1,4 @@
-#include "cluster/courier/route.h"
+#include "cluster/forward/route.h"
 
 #include <ctype.h>
 #include <inttypes.h>
@@ -60,7 +60,7 @@ static void name_topic(struct route *r, const struct share *share)
 struct route *route_create(const struct share *share, const char *job_name,
                            const struct graph_output *output)
 {
-    const struct output_ops *ops = output_carried_ops(output);
+    const struct output_ops *ops = output_forwarded_ops(output);
     struct route *r = memory_zero(1, sizeof *r);
     arena_init(&r->arena);
     r->output = (struct graph_output){.kind = keep(r, output->kind),
@@ -109,13 +109,13 @@ void route_encode(const struct route *r, struct buffer *into)
     check(rc == 0 && !into->failed);
 }
 
-static bool is_carried(const struct graph_output *g)
+static bool is_forwarded(const struct graph_output *g)
 {
     const struct output_ops *const *kind = output_kinds;
     while (*kind != NULL && strcmp((*kind)->name, g->kind) != 0) {
         kind++;
     }
-    return *kind != NULL && output_carried_ops(g) != NULL;
+    return *kind != NULL && output_forwarded_ops(g) != NULL;
 }
 
 /* @return NULL: it is damaged */
@@ -132,7 +132,7 @@ static struct route *decode(const struct share *share, struct reader *in)
     g.is_keyed = reader_u8(in) != 0;
     struct slice settings = reader_string(in);
     struct route *r = NULL;
-    if (!in->failed && settings_decode(settings, &arena, &g.settings) && is_carried(&g)) {
+    if (!in->failed && settings_decode(settings, &arena, &g.settings) && is_forwarded(&g)) {
         r = route_create(share, job_name, &g);
         r->has_topic = true;
     }

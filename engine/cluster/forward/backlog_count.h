@@ -2,17 +2,17 @@
  * Counts the rows that wait in a route's topic, for `stats`. Offsets cannot tell that, so it reads
  * the messages once more, and keeps none. It is open only while the target is down or far behind.
  *
- * No function waits for a broker.  @thread a courier's
+ * No function waits for a broker.  @thread a forwarder's
  */
 #pragma once
 
-#include "cluster/courier/parcel.h"
+#include "cluster/forward/message_batch.h"
 #include "cluster/kafka_inbox.h"
 
 /** All zero: closed. */
-struct tally {
+struct backlog_count {
     struct kafka_inbox *inbox;
-    struct tally_shard {
+    struct backlog_count_shard {
         int64_t from;
         int64_t next;
         struct row_load load; /**< of the messages between the two */
@@ -21,8 +21,9 @@ struct tally {
 
 /** Count some more. It opens, or begins again, unless it counts from these offsets already.
  *  @param from  by shard  @return whether more messages may be ready */
-bool tally_count(struct tally *t, const struct kafka_inbox_spec *spec, uint32_t shards,
-                 const int64_t *from);
+bool backlog_count_more(struct backlog_count *t, const struct kafka_inbox_spec *spec,
+                        uint32_t shards, const int64_t *from);
 /** The target has taken a shard's messages up to an offset. */
-void tally_remove(struct tally *t, uint32_t shard, struct row_load sent, int64_t end);
-void tally_close(struct tally *t);
+void backlog_count_remove(struct backlog_count *t, uint32_t shard, struct row_load sent,
+                          int64_t end);
+void backlog_count_close(struct backlog_count *t);

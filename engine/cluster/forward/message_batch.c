@@ -1,10 +1,10 @@
-#include "cluster/courier/parcel.h"
+#include "cluster/forward/message_batch.h"
 
 #include <inttypes.h>
 
 #include "base/backoff.h"
 #include "base/text.h"
-#include "cluster/courier/shard_mark.h"
+#include "cluster/forward/shard_mark.h"
 #include "data/doubts.h"
 #include "data/lines.h"
 #include "format/table/table_schema.h"
@@ -26,7 +26,7 @@ struct row_load row_load_of(const struct row_message *m)
     return (struct row_load){1, m->row_count, m->rows.size, m->time_ms};
 }
 
-void parcel_clear(struct parcel *p)
+void message_batch_clear(struct message_batch *p)
 {
     if (p->path != NULL) {
         const struct disk *disk = p->remote->base.env->disk;
@@ -36,10 +36,10 @@ void parcel_clear(struct parcel *p)
     memory_free(p->path);
     memory_free(p->manifests);
     buffer_deinit(&p->rows);
-    *p = (struct parcel){.remote = p->remote};
+    *p = (struct message_batch){.remote = p->remote};
 }
 
-static void add_manifest(struct parcel *p, const struct manifest *m)
+static void add_manifest(struct message_batch *p, const struct manifest *m)
 {
     p->manifests = memory_room(p->manifests, p->count, &p->capacity, sizeof *p->manifests);
     p->manifests[p->count++] = *m;
@@ -62,7 +62,7 @@ static int open_schema(struct slice of_script, struct slice learned, struct tabl
 
 /* Leave in a manifest the rows that fit. The epoch is over, so the others cannot become its dead
  * letters. */
-static int sift(struct parcel *p, struct table_schema *schema, bool is_partitioned,
+static int sift(struct message_batch *p, struct table_schema *schema, bool is_partitioned,
                 struct manifest *m, struct error *e)
 {
     struct kept_rows kept = {.remote = p->remote};
@@ -99,7 +99,8 @@ static void settle(struct table_schema *schema, const char *label)
     }
 }
 
-static int learn(struct parcel *p, struct spool_form *form, struct manifest *m, struct error *e)
+static int learn(struct message_batch *p, struct spool_form *form, struct manifest *m,
+                 struct error *e)
 {
     struct buffer *columns = &p->remote->shared->next_columns;
     struct table_schema *schema = NULL;
@@ -121,25 +122,25 @@ static int learn(struct parcel *p, struct spool_form *form, struct manifest *m, 
 
 /* --- the spool --- */
 
-static int begin_spool(struct parcel *p, struct slice label, struct error *e)
+static int begin_spool(struct message_batch *p, struct slice label, struct error *e)
 {
     const struct remote *r = p->remote;
     remote_shared_copy(&r->shared->next_columns, buffer_slice(&r->shared->columns));
     add_manifest(p, &(struct manifest){.label = label});
-    p->path = text_format("%s/spill/parcel-%016" PRIx64, r->base.env->data_folder,
+    p->path = text_format("%s/spill/messages-%016" PRIx64, r->base.env->data_folder,
                           hash_bytes_seeded(r->name, strlen(r->name), backoff_random()));
     p->file = (struct disk_file){.fd = -1};
     return disk_open(r->base.env->disk, p->path, DISK_CREATE, &p->file, e);
 }
 
-static int append(struct parcel *p, struct slice bytes, struct error *e)
+static int append(struct message_batch *p, struct slice bytes, struct error *e)
 {
     uint64_t at = p->manifests->byte_count;
     p->manifests->byte_count += bytes.size;
     return disk_write(p->remote->base.env->disk, &p->file, bytes.data, bytes.size, at, e);
 }
 
-static int add_section(struct parcel *p, struct slice form_text, struct manifest *m,
+static int add_section(struct message_batch *p, struct slice form_text, struct manifest *m,
                        struct error *e)
 {
     OWNED_BUFFER head = {.max = SIZE_MAX};
@@ -162,7 +163,8 @@ static int add_section(struct parcel *p, struct slice form_text, struct manifest
 
 /* --- adding and sending --- */
 
-int parcel_add(struct parcel *p, int64_t offset, const struct row_message *m, struct error *e)
+int message_batch_add(struct message_batch *p, int64_t offset, const struct row_message *m,
+                      struct error *e)
 {
     const char *label = p->remote->base.graph->label;
     struct manifest one = {.epoch = (uint64_t)offset + 1,
@@ -197,7 +199,7 @@ static int send_list(struct remote *r, const struct publication *first, struct e
 }
 
 /* One call takes either pairs or records. */
-int parcel_send(struct parcel *p, struct error *e)
+int message_batch_send(struct message_batch *p, struct error *e)
 {
     struct remote *r = p->remote;
     OWNED struct publication *list = memory_zero(p->count, sizeof *list);

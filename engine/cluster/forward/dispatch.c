@@ -1,9 +1,9 @@
-#include "cluster/courier/dispatch.h"
+#include "cluster/forward/dispatch.h"
 
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/text.h"
-#include "cluster/courier/row_message.h"
+#include "cluster/forward/row_message.h"
 #include "output/files/part.h"
 #include "output/row_view.h"
 

@@ -1,4 +1,4 @@
-#include "cluster/courier/delivery.h"
+#include "cluster/forward/delivery.h"
 
 #include <inttypes.h>
 
@@ -6,7 +6,7 @@
 #include "base/clock.h"
 #include "base/failpoint.h"
 #include "base/log.h"
-#include "cluster/courier/tally.h"
+#include "cluster/forward/backlog_count.h"
 #include "output/row_view.h"
 
 #define ROUND_BYTES     (16 * MIB) /* of messages that are gathered before they are sent */
@@ -16,7 +16,7 @@
 #define REST_MS_MIN     50
 #define REST_MS_MAX     6400
 #define LOOK_US         200000  /* the ends of transactions arrive without a ring */
-#define PATIENCE_US     2000000 /* for the later rows of a shard that has failed */
+#define LATER_ROWS_US   2000000 /* a shard that has failed waits so long for them */
 #define BEHIND_MS       10000
 #define CHORES_EVERY_MS 30000
 
@@ -29,18 +29,18 @@ struct delivery {
     struct destination target;
     struct admin admin;
     struct kafka_inbox *inbox;
-    struct tally tally;
+    struct backlog_count backlog;
 
     /* Sets of shards */
     uint32_t reading;
     uint32_t unproven; /* the message that the mark names has not come yet */
-    uint32_t due;      /* the next step sends their parcels */
+    uint32_t due;      /* the next step sends their batches */
     uint32_t resting;  /* until retry_us */
     uint32_t failing;  /* they have not worked since they failed */
     uint32_t refused;  /* for their marks */
 
     /* By shard */
-    struct parcel parcels[SHARD_COUNT];
+    struct message_batch batches[SHARD_COUNT];
     int64_t starts[SHARD_COUNT];
     int64_t ends[SHARD_COUNT];       /* when they were last asked for */
     int64_t first_ends[SHARD_COUNT]; /* rows of earlier scripts lie before these */
@@ -52,6 +52,7 @@ struct delivery {
     bool is_finishing;
     bool has_last_ends;
     bool is_behind;
+    bool takes_all_shards;
     uint32_t failures; /* attempts in a row */
     int64_t retry_us;
     int64_t resumed_us;
@@ -72,7 +73,7 @@ static bool has_override(const struct delivery *d)
 /* One instance applies an override for all. */
 static uint32_t wanted_shards(const struct delivery *d)
 {
-    return has_override(d) ? d->route->shards : d->target.shared.shards;
+    return has_override(d) || d->takes_all_shards ? d->route->shards : d->target.shared.shards;
 }
 
 static struct offset_range range_of(const struct delivery *d, uint32_t shard)
@@ -93,12 +94,24 @@ static bool has_reached(const struct delivery *d, uint32_t shard, const int64_t 
            kafka_inbox_position(d->inbox, (int32_t)shard) >= ends[shard];
 }
 
+/* Another instance may never have run the script that had a removed output. So whoever knows that
+ * output goes on to all shards. */
+static void complete(struct delivery *d)
+{
+    if (d->spec.is_removed && d->spec.destination.shards != 0 &&
+        wanted_shards(d) != d->route->shards) {
+        d->takes_all_shards = d->must_resume = true;
+    } else {
+        d->status->is_done = true;
+    }
+}
+
 /* --- failures --- */
 
 static void stop_reading(struct delivery *d, uint32_t shards)
 {
     FOR_EACH_SHARD (shard, shards) {
-        parcel_clear(&d->parcels[shard]);
+        message_batch_clear(&d->batches[shard]);
     }
     d->must_resume = d->must_resume || (d->reading & shards) != 0;
     d->reading &= ~shards;
@@ -110,10 +123,10 @@ static void report_failure(struct delivery *d, const struct error *e)
 {
     struct delivery_status *s = d->status;
     if (s->down_since_us == 0 || (e->code != s->failure.code && e->code != MILL_EDOWN)) {
-        log_warn("%s: %s; its rows wait in the topic, and the job goes on%s", label_of(d),
-                 e->message,
-                 d->spec.is_removed ? ". The script no longer has this output: to give the rows "
-                                      "up, delete that topic"
+        log_warn("%s: %s; its rows wait in the topic %s, and the job goes on%s", label_of(d),
+                 e->message, d->route->topic,
+                 d->spec.is_removed ? ". To give up those of an output that the script no longer "
+                                      "has, delete the topic"
                                     : "");
     }
     s->down_since_us = s->down_since_us != 0 ? s->down_since_us : clock_elapsed_us();
@@ -173,6 +186,9 @@ static int read_marks(struct delivery *d, uint32_t shards, struct error *e)
         struct mark before = *now;
         rc = rc == 0 ? destination_read_mark(&d->target, shard, e) : rc;
         went_back = went_back || (now->store_id == before.store_id && now->epoch < before.epoch);
+        if (now->store_id == before.store_id && now->epoch > before.epoch) {
+            succeed(d, d->failing & 1u << shard); /* another instance has sent the rows */
+        }
         stop_reading(d, mark_equals(now, &before) ? 0 : 1u << shard);
     }
     if (went_back) {
@@ -238,7 +254,7 @@ static int find_ends(struct delivery *d, struct error *e)
 static bool is_topic_unused(const struct delivery *d)
 {
     bool is_unused = true;
-    FOR_EACH_SHARD (shard, wanted_shards(d)) {
+    FOR_EACH_SHARD (shard, d->route->shards) {
         is_unused = is_unused && d->ends[shard] == 0;
     }
     return is_unused;
@@ -338,7 +354,7 @@ static void plan_roll(struct delivery *d, int64_t sent_ms)
     d->roll_us = is_by_size ? INT64_MAX : clock_elapsed_us() + left_ms * 1000;
 }
 
-static bool is_file_full(const struct delivery *d, const struct parcel *p)
+static bool is_file_full(const struct delivery *d, const struct message_batch *p)
 {
     uint64_t roll_bytes = settings_count_or_zero(&d->route->output.settings, "roll_bytes");
     return p->load.bytes >= FILE_BYTES_MAX || (roll_bytes > 0 && p->load.bytes >= roll_bytes);
@@ -350,7 +366,10 @@ static int take_rows(struct delivery *d, const rd_kafka_message_t *m,
 {
     uint32_t shard = (uint32_t)m->partition;
     const struct mark *mark = &d->target.marks[shard];
-    struct parcel *p = &d->parcels[shard];
+    struct message_batch *p = &d->batches[shard];
+    if (d->has_last_ends && m->offset >= d->last_ends[shard] && !shards_have(d->unproven, shard)) {
+        return 0;
+    }
     bool is_named = shards_have(d->unproven, shard) && (uint64_t)m->offset + 1 >= mark->epoch;
     if (is_named && !shard_mark_names(mark, m->offset, rows->checksum)) {
         return diverge(d, shard, e);
@@ -363,7 +382,7 @@ static int take_rows(struct delivery *d, const rd_kafka_message_t *m,
         plan_roll(d, rows->time_ms);
     }
     int rc = check_script(d, m, rows, e);
-    rc = rc == 0 ? parcel_add(p, m->offset, rows, e) : rc;
+    rc = rc == 0 ? message_batch_add(p, m->offset, rows, e) : rc;
     if (d->route->is_files && d->unproven == 0 && (is_named || is_file_full(d, p))) {
         d->due = 1u << shard;
     }
@@ -397,7 +416,7 @@ static int gather(struct delivery *d, struct error *e)
 {
     uint64_t bytes = 0;
     FOR_EACH_SHARD (shard, d->route->is_files ? 0 : d->reading) {
-        bytes += d->parcels[shard].load.bytes + d->parcels[shard].load.messages * MESSAGE_COST;
+        bytes += d->batches[shard].load.bytes + d->batches[shard].load.messages * MESSAGE_COST;
     }
     int rc = 1;
     while (rc == 1 && bytes < ROUND_BYTES && d->due == 0) {
@@ -421,7 +440,7 @@ static bool is_due(const struct delivery *d, uint32_t shard, bool is_full)
         return now_us >= d->roll_us || (d->has_last_ends && has_reached(d, shard, d->last_ends));
     }
     return !shards_have(d->failing, shard) || is_full || has_reached(d, shard, d->ends) ||
-           now_us - d->resumed_us >= PATIENCE_US;
+           now_us - d->resumed_us >= LATER_ROWS_US;
 }
 
 static void review_shard(struct delivery *d, uint32_t shard, bool is_full)
@@ -431,7 +450,7 @@ static void review_shard(struct delivery *d, uint32_t shard, bool is_full)
         if (has_reached(d, shard, d->ends) && diverge(d, shard, &e) != 0) {
             fail(d, 1u << shard, &e);
         }
-    } else if (d->parcels[shard].load.messages > 0 && is_due(d, shard, is_full)) {
+    } else if (d->batches[shard].load.messages > 0 && is_due(d, shard, is_full)) {
         d->due |= 1u << shard;
     } else if (shards_have(d->failing & ~d->due, shard) && has_reached(d, shard, d->ends)) {
         succeed(d, 1u << shard);
@@ -446,7 +465,7 @@ static int provide_mark(struct delivery *d, uint32_t shard, struct error *e)
     int rc = destination_has_mark(&d->target, shard)
                  ? 0
                  : destination_claim(&d->target, shard, range_of(d, shard), e);
-    if (rc == 0 && d->starts[shard] == 0 && d->parcels[shard].first > 0) {
+    if (rc == 0 && d->starts[shard] == 0 && d->batches[shard].first > 0) {
         int64_t offsets[SHARD_COUNT] = {0};
         offsets[shard] = d->starts[shard] = 1;
         rc = route_trim(d->route, &d->admin, offsets, e);
@@ -458,14 +477,14 @@ static int provide_mark(struct delivery *d, uint32_t shard, struct error *e)
 static int send_next(struct delivery *d, struct error *e)
 {
     uint32_t shard = shards_next(d->due, 0);
-    struct parcel *p = &d->parcels[shard];
+    struct message_batch *p = &d->batches[shard];
     d->due &= ~(1u << shard);
     if (provide_mark(d, shard, e) != 0 || destination_send(&d->target, shard, p, e) != 0) {
         fail(d, 1u << shard, e);
         return d->due != 0 ? read_marks(d, 1u << shard, e) : 0;
     }
-    tally_remove(&d->tally, shard, p->load, (int64_t)d->target.marks[shard].epoch);
-    parcel_clear(p);
+    backlog_count_remove(&d->backlog, shard, p->load, (int64_t)d->target.marks[shard].epoch);
+    message_batch_clear(p);
     succeed(d, 1u << shard);
     return 0;
 }
@@ -501,7 +520,7 @@ static bool has_sent_all(const struct delivery *d)
     bool has_all = d->has_last_ends && d->reading == wanted_shards(d) && d->unproven == 0;
     FOR_EACH_SHARD (shard, d->reading) {
         has_all =
-            has_all && d->parcels[shard].load.messages == 0 && has_reached(d, shard, d->last_ends);
+            has_all && d->batches[shard].load.messages == 0 && has_reached(d, shard, d->last_ends);
     }
     return has_all && !has_override(d);
 }
@@ -511,7 +530,7 @@ static int read_on(struct delivery *d, struct error *e)
 {
     int rc = d->is_finishing && !d->has_last_ends ? find_ends(d, e) : 0;
     if (rc == 0 && has_sent_all(d)) {
-        d->status->is_done = true;
+        complete(d);
         return 0;
     }
     rc = rc == 0 ? gather(d, e) : rc;
@@ -557,7 +576,7 @@ static bool count_waiting(struct delivery *d)
         bool is_known = destination_has_mark(&d->target, shard) && sent > d->starts[shard];
         from[shard] = is_known ? sent : d->starts[shard];
         if (shards_have(d->due, shard)) {
-            row_load_add(&s->waiting, d->parcels[shard].load);
+            row_load_add(&s->waiting, d->batches[shard].load);
         }
     }
     if (d->due != 0) {
@@ -565,16 +584,16 @@ static bool count_waiting(struct delivery *d)
         s->waiting.oldest_ms += roll_ms;
         d->is_behind = clock_now_ms(&clock_machine) - s->waiting.oldest_ms > BEHIND_MS;
     }
-    bool is_late = d->is_behind && (d->due != 0 || d->tally.inbox != NULL);
+    bool is_late = d->is_behind && (d->due != 0 || d->backlog.inbox != NULL);
     if (shards == 0 || (s->down_since_us == 0 && !is_late)) {
-        tally_close(&d->tally);
+        backlog_count_close(&d->backlog);
         return false;
     }
     struct kafka_inbox_spec spec = inbox_spec(d);
     struct row_load counted = {0};
-    bool has_more = tally_count(&d->tally, &spec, shards, from);
+    bool has_more = backlog_count_more(&d->backlog, &spec, shards, from);
     FOR_EACH_SHARD (shard, shards) {
-        row_load_add(&counted, d->tally.shards[shard].load);
+        row_load_add(&counted, d->backlog.shards[shard].load);
     }
     s->waiting = counted.rows > s->waiting.rows ? counted : s->waiting;
     return has_more;
@@ -596,7 +615,7 @@ static int64_t next_time(const struct delivery *d)
         due_us = d->retry_us;
     }
     bool is_rolling =
-        d->route->is_files && d->unproven == 0 && d->parcels[d->route->home].load.messages > 0;
+        d->route->is_files && d->unproven == 0 && d->batches[d->route->home].load.messages > 0;
     return is_rolling && d->roll_us < due_us ? d->roll_us : due_us;
 }
 
@@ -617,7 +636,9 @@ void delivery_finish(struct delivery *d)
     if (!d->is_finishing) {
         d->is_finishing = true;
         d->retry_us = 0;
-        d->status->is_done = wanted_shards(d) == 0;
+        if (wanted_shards(d) == 0) {
+            complete(d);
+        }
     }
 }
 
@@ -633,7 +654,7 @@ struct delivery *delivery_create(const struct delivery_spec *spec)
     row_view_destroy(view);
     destination_open(&d->target, &spec->destination);
     FOR_EACH_SHARD (shard, SHARDS_ALL) {
-        d->parcels[shard].remote = d->target.remote;
+        d->batches[shard].remote = d->target.remote;
     }
     plan_chores(d);
     return d;
@@ -644,7 +665,7 @@ void delivery_destroy(struct delivery *d)
     if (d != NULL) {
         stop_reading(d, SHARDS_ALL);
         destination_close(&d->target);
-        tally_close(&d->tally);
+        backlog_count_close(&d->backlog);
         kafka_inbox_close(d->inbox);
         kafka_client_close(d->admin.client);
         memory_free(d);

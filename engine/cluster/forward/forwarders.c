@@ -1,56 +1,56 @@
-#include "cluster/courier/couriers.h"
+#include "cluster/forward/forwarders.h"
 
 #include <stdio.h>
 
 #include "base/check.h"
 #include "base/log.h"
-#include "cluster/courier/courier.h"
-#include "cluster/courier/dispatch.h"
-#include "cluster/courier/heritage.h"
+#include "cluster/forward/dispatch.h"
+#include "cluster/forward/forwarder.h"
+#include "cluster/forward/predecessor.h"
 #include "state/shard_notes.h"
 
 struct entry {
     struct route *route;
-    struct courier *courier;
+    struct forwarder *forwarder;
     struct dispatch *dispatch; /* NULL: the script does not have the output */
     uint32_t output;           /* with that: its index in the graph */
     bool may_lack_topic;       /* the user has accepted that it was deleted */
     bool is_left_out;          /* of the notes: it was removed, and has nothing left */
 };
 
-struct couriers {
+struct forwarders {
     const struct share *share;
     const struct data_folder *data;
     struct entry *entries;
     uint32_t count;
     uint32_t capacity;
-    struct buffer heritage;
+    struct buffer predecessor;
     uint32_t shards;
     bool is_prepared; /* this assignment has checked the topics, and written the notes */
 };
 
-struct couriers *couriers_create(const struct share *share, const struct data_folder *data)
+struct forwarders *forwarders_create(const struct share *share, const struct data_folder *data)
 {
-    struct couriers *all = memory_alloc(sizeof *all);
-    *all = (struct couriers){share, data, .heritage = {.max = SIZE_MAX}};
+    struct forwarders *all = memory_alloc(sizeof *all);
+    *all = (struct forwarders){share, data, .predecessor = {.max = SIZE_MAX}};
     return all;
 }
 
-static void remove_entry(struct couriers *all, uint32_t index)
+static void remove_entry(struct forwarders *all, uint32_t index)
 {
     struct entry *one = &all->entries[index];
-    courier_destroy(one->courier);
+    forwarder_destroy(one->forwarder);
     dispatch_destroy(one->dispatch);
     route_destroy(one->route);
     *one = all->entries[--all->count];
 }
 
-void couriers_destroy(struct couriers *all)
+void forwarders_destroy(struct forwarders *all)
 {
     while (all->count > 0) {
         remove_entry(all, 0);
     }
-    buffer_deinit(&all->heritage);
+    buffer_deinit(&all->predecessor);
     memory_free(all->entries);
     memory_free(all);
 }
@@ -58,14 +58,14 @@ void couriers_destroy(struct couriers *all)
 static bool is_done(const struct entry *one)
 {
     struct delivery_status status;
-    courier_status(one->courier, &status);
+    forwarder_status(one->forwarder, &status);
     return status.is_done;
 }
 
 /* --- an assignment --- */
 
 /* @param route  taken; it replaces the one with the same topic */
-static struct entry *put_route(struct couriers *all, struct route *route)
+static struct entry *put_route(struct forwarders *all, struct route *route)
 {
     uint32_t i = 0;
     while (i < all->count && strcmp(all->entries[i].route->topic, route->topic) != 0) {
@@ -73,7 +73,7 @@ static struct entry *put_route(struct couriers *all, struct route *route)
     }
     if (i == all->count) {
         all->entries = memory_room(all->entries, i, &all->capacity, sizeof *all->entries);
-        all->entries[all->count++] = (struct entry){.courier = courier_create()};
+        all->entries[all->count++] = (struct entry){.forwarder = forwarder_create()};
     }
     struct entry *one = &all->entries[i];
     check(one->dispatch == NULL);
@@ -88,10 +88,10 @@ static void take_noted(void *all, struct route *route)
     put_route(all, route);
 }
 
-static int read_notes(struct couriers *all, uint32_t shard, struct error *e)
+static int read_notes(struct forwarders *all, uint32_t shard, struct error *e)
 {
-    buffer_clear(&all->heritage);
-    int rc = shard_note_find(all->data->store, shard, HERITAGE_NOTE, &all->heritage, e);
+    buffer_clear(&all->predecessor);
+    int rc = shard_note_find(all->data->store, shard, PREDECESSOR_NOTE, &all->predecessor, e);
     return rc < 0 ? rc : route_each_noted(all->share, all->data->store, shard, take_noted, all, e);
 }
 
@@ -108,18 +108,19 @@ static uint64_t hash_script(const struct job *job)
 }
 
 /* An instance without shards has no notes, so it cannot tell whose a mark is. */
-static void assign(struct couriers *all, struct entry *one, uint64_t script, const bool *overrides)
+static void assign(struct forwarders *all, struct entry *one, uint64_t script,
+                   const bool *overrides)
 {
     struct delivery_spec spec = {
-        {all->share, &all->data->disk, all->data->path, one->route, buffer_slice(&all->heritage),
+        {all->share, &all->data->disk, all->data->path, one->route, buffer_slice(&all->predecessor),
          .shards = all->shards},
         script,
         .is_removed = one->dispatch == NULL || all->shards == 0,
     };
-    courier_assign(one->courier, &spec, overrides);
+    forwarder_assign(one->forwarder, &spec, overrides);
 }
 
-static void assign_output(struct couriers *all, const struct job *job, uint32_t output)
+static void assign_output(struct forwarders *all, const struct job *job, uint32_t output)
 {
     struct remote *r = (struct remote *)job->outputs[output];
     struct entry *one = put_route(all, route_create(all->share, job->graph->name, r->base.graph));
@@ -133,7 +134,8 @@ static void assign_output(struct couriers *all, const struct job *job, uint32_t 
     }
 }
 
-int couriers_assign(struct couriers *all, const struct job *job, uint32_t shards, struct error *e)
+int forwarders_assign(struct forwarders *all, const struct job *job, uint32_t shards,
+                      struct error *e)
 {
     all->shards = shards;
     all->is_prepared = false;
@@ -149,7 +151,7 @@ int couriers_assign(struct couriers *all, const struct job *job, uint32_t shards
         rc = rc == 0 ? read_notes(all, shard, e) : rc;
     }
     for (uint32_t i = 0; rc == 0 && job != NULL && i < job->output_count; i++) {
-        if (job->outputs[i]->ops == &output_carried) {
+        if (job->outputs[i]->ops == &output_forwarded) {
             assign_output(all, job, i);
         }
     }
@@ -163,7 +165,7 @@ int couriers_assign(struct couriers *all, const struct job *job, uint32_t shards
 
 /* --- a transaction --- */
 
-static int provide_topics(struct couriers *all, struct error *e)
+static int provide_topics(struct forwarders *all, struct error *e)
 {
     struct admin admin;
     int rc = admin_open(&admin, all->share, e);
@@ -176,7 +178,7 @@ static int provide_topics(struct couriers *all, struct error *e)
     return rc == MILL_ENOENT ? e->code = MILL_EREFUSED : rc;
 }
 
-static void put_notes(const struct couriers *all, struct store_batch *batch)
+static void put_notes(const struct forwarders *all, struct store_batch *batch)
 {
     OWNED_BUFFER note = {.max = SIZE_MAX};
     for (uint32_t i = 0; i < all->count; i++) {
@@ -190,7 +192,7 @@ static void put_notes(const struct couriers *all, struct store_batch *batch)
     }
 }
 
-int couriers_prepare(struct couriers *all, struct store_batch *batch, struct error *e)
+int forwarders_prepare(struct forwarders *all, struct store_batch *batch, struct error *e)
 {
     bool has_changed = !all->is_prepared && all->count > 0;
     int rc = has_changed ? provide_topics(all, e) : 0;
@@ -198,8 +200,8 @@ int couriers_prepare(struct couriers *all, struct store_batch *batch, struct err
         struct entry *one = &all->entries[i];
         if (one->dispatch == NULL && !one->is_left_out && is_done(one)) {
             one->is_left_out = has_changed = true;
-            log_info("%s: no rows of this instance's shards wait for %s, which the script no "
-                     "longer has. When all instances say so, you can delete the topic %s",
+            log_info("%s: the script no longer writes to %s, and no rows wait for it; you can "
+                     "delete the topic %s",
                      all->share->label, one->route->output.target, one->route->topic);
         }
     }
@@ -210,8 +212,8 @@ int couriers_prepare(struct couriers *all, struct store_batch *batch, struct err
     return rc;
 }
 
-int couriers_send(struct couriers *all, uint32_t output, struct rows_reader *rows,
-                  struct kafka_producer *producer, struct error *e)
+int forwarders_send(struct forwarders *all, uint32_t output, struct rows_reader *rows,
+                    struct kafka_producer *producer, struct error *e)
 {
     uint32_t i = 0;
     while (i < all->count &&
@@ -225,29 +227,29 @@ int couriers_send(struct couriers *all, uint32_t output, struct rows_reader *row
 
 /* --- the end --- */
 
-void couriers_finish(struct couriers *all)
+void forwarders_finish(struct forwarders *all)
 {
     for (uint32_t i = 0; i < all->count; i++) {
-        courier_finish(all->entries[i].courier);
+        forwarder_finish(all->entries[i].forwarder);
     }
 }
 
-bool couriers_wait(struct couriers *all, int64_t until_us)
+bool forwarders_wait(struct forwarders *all, int64_t until_us)
 {
     bool has_ended = true;
     for (uint32_t i = 0; i < all->count && has_ended; i++) {
-        has_ended = courier_wait(all->entries[i].courier, until_us);
+        has_ended = forwarder_wait(all->entries[i].forwarder, until_us);
     }
     return has_ended;
 }
 
-int couriers_check_done(const struct couriers *all, struct error *e)
+int forwarders_check_done(const struct forwarders *all, struct error *e)
 {
     int rc = 0;
     for (uint32_t i = 0; i < all->count; i++) {
         const struct entry *one = &all->entries[i];
         struct delivery_status status;
-        courier_status(one->courier, &status);
+        forwarder_status(one->forwarder, &status);
         if (!status.is_done && (one->route->shards & all->shards) != 0) {
             bool is_down = status.down_since_us != 0;
             rc = error_set(e, MILL_EDOWN, "%s: rows may be left in the topic %s%s%s",
@@ -260,7 +262,7 @@ int couriers_check_done(const struct couriers *all, struct error *e)
 
 /* --- figures --- */
 
-uint32_t couriers_removed_count(const struct couriers *all)
+uint32_t forwarders_removed_count(const struct forwarders *all)
 {
     uint32_t count = 0;
     for (uint32_t i = 0; i < all->count; i++) {
@@ -272,7 +274,7 @@ uint32_t couriers_removed_count(const struct couriers *all)
 static void describe(const struct entry *one, struct output_backlog *b, struct row_totals *totals)
 {
     struct delivery_status s;
-    courier_status(one->courier, &s);
+    forwarder_status(one->forwarder, &s);
     *totals = s.totals;
     *b = (struct output_backlog){.label = one->route->output.label,
                                  .target = one->route->output.target,
@@ -289,8 +291,8 @@ static void describe(const struct entry *one, struct output_backlog *b, struct r
     }
 }
 
-void couriers_figures(const struct couriers *all, const char *target, uint32_t removed,
-                      struct output_backlog *b, struct row_totals *totals)
+void forwarders_figures(const struct forwarders *all, const char *target, uint32_t removed,
+                        struct output_backlog *b, struct row_totals *totals)
 {
     for (uint32_t i = 0; i < all->count; i++) {
         const struct entry *one = &all->entries[i];

@@ -1,16 +1,16 @@
 /*
- * A parcel: messages of one shard that go to the target together. It presents them as manifests, so
- * a kind of output sends them like the epochs of a job that runs alone.
+ * A message batch: messages of one shard that go to the target together. It presents them as
+ * manifests, so a kind of output sends them like the epochs of a job that runs alone.
  *
  * For a database, each message is a manifest, in memory. For files, all messages become one spool
  * (output/forms/spool.h) in the data directory, and columns are learned on the way. The same
  * messages after the same mark give the same spool. Nothing is synced, since the topic has it all.
  *
- * @thread a courier's
+ * @thread a forwarder's
  */
 #pragma once
 
-#include "cluster/courier/row_message.h"
+#include "cluster/forward/row_message.h"
 #include "output/remote.h"
 
 /** How much some messages hold. */
@@ -22,7 +22,7 @@ struct row_load {
 };
 
 /** Zero it, and set `remote`. */
-struct parcel {
+struct message_batch {
     struct remote *remote;
     struct row_load load;
     int64_t first; /**< the offset of its first message */
@@ -40,8 +40,9 @@ struct row_load row_load_of(const struct row_message *m);
 
 /** After a failure, clear it. @param m  has rows; is copied
  *  @return 0, MILL_ECORRUPT, or what the disk says */
-int parcel_add(struct parcel *p, int64_t offset, const struct row_message *m, struct error *e);
+int message_batch_add(struct message_batch *p, int64_t offset, const struct row_message *m,
+                      struct error *e);
 /** Send it, and advance remote.mark. @return as remote_ops.send */
-int parcel_send(struct parcel *p, struct error *e);
+int message_batch_send(struct message_batch *p, struct error *e);
 /** Empty it, and free all that it has. */
-void parcel_clear(struct parcel *p);
+void message_batch_clear(struct message_batch *p);

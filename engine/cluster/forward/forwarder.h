@@ -1,0 +1,24 @@
+/*
+ * A forwarder: the thread that runs the deliveries of one route, one for each assignment. Nobody
+ * waits for it before the instance ends, so a target that hangs holds up no epoch and no rebalance.
+ *
+ * @thread any, but one at a time; forwarder_status at any time
+ */
+#pragma once
+
+#include "cluster/forward/delivery.h"
+
+struct forwarder;
+
+struct forwarder *forwarder_create(void);
+/** Interrupts what it does. */
+void forwarder_destroy(struct forwarder *c);
+
+/** Replace its delivery. The route and the predecessor are copied; the forwarder has its own
+ * status, ring and flag to stop. @param overrides  OVERRIDE_COUNT of them; or NULL */
+void forwarder_assign(struct forwarder *c, const struct delivery_spec *spec, const bool *overrides);
+/** As delivery_finish; it does not wait. */
+void forwarder_finish(struct forwarder *c);
+/** Wait until it is done or down. @return false: this time of clock_elapsed_us came first */
+bool forwarder_wait(struct forwarder *c, int64_t until_us);
+void forwarder_status(struct forwarder *c, struct delivery_status *status);
