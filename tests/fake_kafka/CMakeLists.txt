@@ -3,3 +3,7 @@ file(GLOB FAKE_KAFKA CONFIGURE_DEPENDS *.c)
 add_library(fake_kafka STATIC ${FAKE_KAFKA})
 target_include_directories(fake_kafka INTERFACE . ..)
 target_link_libraries(fake_kafka PUBLIC engine)
+
+file(GLOB CONTRACT CONFIGURE_DEPENDS contract/*.c)
+add_executable(kafka_contract ${CONTRACT})
+target_link_libraries(kafka_contract PRIVATE fake_kafka)

@@ -40,7 +40,7 @@ static void ask(rd_kafka_t *k, enum fake_request_kind kind, void (*serve)(struct
                 void *question, rd_kafka_queue_t *q)
 {
     fake_send(k, &(struct request){kind, serve, post_answer, question,
-                                   .patience_us = k->socket_timeout_us, .queue = q});
+                                   .retry_us = k->socket_timeout_us, .queue = q});
 }
 
 /* --- creating topics --- */

@@ -68,13 +68,11 @@ static void release(struct group_member *m, code_t code, void *result)
     }
 }
 
-/* A late copy does not take the place of the try that the client waits for. */
+/* A late copy takes the place of the try that the client waits for, which gets no answer. */
 static void hold(struct group_member *m, struct request *r)
 {
     r->is_held = true;
-    if (m->held == NULL || r->connection->awaited == r) {
-        m->held = r;
-    }
+    m->held = r;
 }
 
 /* --- rebalances --- */
@@ -102,7 +100,6 @@ static void end_joining(void *group)
     g->phase = g->members.count > 0 ? GROUP_SYNCING : GROUP_STABLE;
     TRACE("group %s: generation %d has %u members", g->name, g->generation, g->members.count);
     EACH (struct group_member, m, g->members) {
-        m->assigned = NULL;
         release(m, 0, NEW(int32_t, g->generation));
         fake_timer_hasten(m->application.news, 0);
     }

@@ -51,7 +51,7 @@ static void go_outside(rd_kafka_t *k, int64_t pause_us)
     } else if (*m->application.identity.member != '\0' && fake_is_reachable(k)) {
         m->state = LEAVING;
         fake_send(k, &(struct request){FAKE_LEAVE_GROUP, fake_group_leave, finish_leave,
-                                       copy_identity(m), .patience_us = 5000 * MS});
+                                       copy_identity(m), .retry_us = 5000 * MS});
     } else {
         m->state = CLOSED;
     }
@@ -367,7 +367,7 @@ static code_t api_commit_queue(rd_kafka_t *k, const list_t *list, rd_kafka_queue
     struct offset_commit *c = NEW(struct offset_commit, a->identity, fake_list_copy(list));
     if (fake_has_offset(list)) {
         fake_send(k, &(struct request){FAKE_COMMIT_OFFSETS, serve_commit, finish_commit, c,
-                                       .retries = 2, .patience_us = a->session_us, .queue = q});
+                                       .retries = 2, .retry_us = a->session_us, .queue = q});
     } else {
         fake_queue_post(q, RD_KAFKA_EVENT_OFFSET_COMMIT, ERR(_NO_OFFSET), c->list);
     }

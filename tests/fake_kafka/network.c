@@ -102,7 +102,7 @@ static void finish(struct request *r)
     fake.host.wake(r->client);
 }
 
-static void lose_patience(void *request)
+static void end_retries(void *request)
 {
     struct request *r = request;
     r->retries = 0;
@@ -200,9 +200,35 @@ static void reach_broker(void *request)
     }
 }
 
+void fake_kafka_trap(uint32_t process, enum fake_request_kind kind, bool is_served)
+{
+    fake.trap = (struct trap){process, kind, is_served, .is_set = true};
+}
+
+void fake_kafka_release(void)
+{
+    check(fake.trap.caught != NULL);
+    reach_broker(fake.trap.caught);
+    fake.trap.caught = NULL;
+}
+
+static bool springs_trap(const struct request *r)
+{
+    struct trap *t = &fake.trap;
+    if (!t->is_set || t->kind != r->kind || t->process != r->client->life.process) {
+        return false;
+    }
+    t->is_set = false;
+    t->caught = fake_copy(r, sizeof *r);
+    if (t->is_served) {
+        fake_kafka_release();
+    }
+    return true;
+}
+
 static void transmit(struct connection *c, const struct request *r)
 {
-    if (strikes(r, fake.network.lost_requests)) {
+    if (springs_trap(r) || strikes(r, fake.network.lost_requests)) {
         trace(r, "is lost");
         break_connection(c);
         return;
@@ -273,9 +299,9 @@ struct request *fake_send(rd_kafka_t *client, const struct request *request)
     struct request *r = fake_copy(request, sizeof *r);
     r->client = client;
     r->connection = &client->connections[kinds[r->kind].route];
-    r->timer = (struct timer){lose_patience, r, .life = &client->life};
-    if (r->patience_us != 0) {
-        fake_timer_set(&r->timer, r->patience_us);
+    r->timer = (struct timer){end_retries, r, .life = &client->life};
+    if (r->retry_us != 0) {
+        fake_timer_set(&r->timer, r->retry_us);
     }
     fake_push(&r->connection->waiting, r);
     send_next_after(r->connection, 0);

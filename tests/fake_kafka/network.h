@@ -18,8 +18,8 @@ struct request {
     void (*finish)(struct request *r);
     void *question;
     int retries;
-    int64_t patience_us; /**< no try begins after so long; 0: no limit */
-    int64_t timeout_us;  /**< of a try; 0: socket.timeout.ms */
+    int64_t retry_us;   /**< no try begins after so long; 0: no limit */
+    int64_t timeout_us; /**< of a try; 0: socket.timeout.ms */
     rd_kafka_queue_t *queue;
 
     code_t code;
@@ -28,7 +28,7 @@ struct request {
 
     rd_kafka_t *client;
     struct connection *connection;
-    struct timer timer; /**< the end of its patience; of a copy: its arrival */
+    struct timer timer; /**< the end of its retries; of a copy: its arrival */
     bool is_over;
 };
 

@@ -125,7 +125,7 @@ static void serve_group(struct request *r)
         one->member_id = fake_text(m->application.identity.member);
         one->client_id = m->application.client_id;
         one->client_host = fake_text("/127.0.0.1");
-        if (g->phase == GROUP_STABLE) {
+        if (m->assigned != NULL) { /* during a rebalance, the old one */
             pack_assignment(m, one);
         }
     }

@@ -99,9 +99,15 @@ static rd_kafka_event_t *api_queue_poll(rd_kafka_queue_t *q, int timeout_ms)
     return event;
 }
 
+/* The library only logs that a partition is missing; consume_callback_queue passes it on. */
 static rd_kafka_message_t *api_consume_queue(rd_kafka_queue_t *q, int timeout_ms)
 {
-    return (rd_kafka_message_t *)api_queue_poll(q, timeout_ms);
+    rd_kafka_event_t *event = api_queue_poll(q, timeout_ms);
+    while (event != NULL && event->message.err == ERR(_UNKNOWN_PARTITION)) {
+        kafka.event_destroy(event);
+        event = api_queue_poll(q, timeout_ms);
+    }
+    return (rd_kafka_message_t *)event;
 }
 
 static int api_consume_callback_queue(rd_kafka_queue_t *q, int timeout_ms,

@@ -86,7 +86,7 @@ static void serve_offsets(struct request *r)
 static code_t insist(rd_kafka_t *k, struct request *r, int64_t until_us)
 {
     r->retries = FOREVER;
-    r->patience_us = until_us == FAKE_NEVER ? 0 : until_us - fake.host.now_us();
+    r->retry_us = until_us == FAKE_NEVER ? 0 : until_us - fake.host.now_us();
     return until_us <= fake.host.now_us() ? ERR(_TIMED_OUT) : fake_call(k, r, -1);
 }
 

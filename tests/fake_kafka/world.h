@@ -67,6 +67,12 @@ extern struct fake_world {
     bool is_frozen[FAKE_PROCESSES_MAX];
     bool is_cut_off[FAKE_PROCESSES_MAX];
     code_t last_error;
+    struct trap {
+        uint32_t process;
+        enum fake_request_kind kind;
+        bool is_served, is_set;
+        struct request *caught;
+    } trap;
 } fake;
 
 void *fake_zero(size_t count, size_t size);
