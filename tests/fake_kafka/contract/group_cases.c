@@ -23,7 +23,8 @@ static struct peer *found_group(enum side side, int session_ms)
 static int64_t listed(const char *name)
 {
     struct peer *p = open_consumer(NEAR, NULL);
-    struct admin admin = {p->client, &(atomic_bool){false}};
+    static atomic_bool is_stopped;
+    struct admin admin = {p->client, &is_stopped};
     struct members all;
     struct error e;
     int64_t partitions = -1;

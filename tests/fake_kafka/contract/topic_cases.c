@@ -117,7 +117,7 @@ CASE(a_queue_announces_news_and_drops_those_of_a_stopped_partition)
     kafka.queue_cb_event_enable(reader->queue, count_news, &news);
     start_reading(reader, 0);
     EXPECT(put(open_producer(NEAR, NULL), "a", "1"), 0);
-    EVENTUALLY(news > 0);
+    EVENTUALLY(atomic_load(&news) > 0);
     stop_reading(reader);
     check(kafka.consume_queue(reader->queue, STEP_MS) == NULL);
     kafka.queue_cb_event_enable(reader->queue, NULL, NULL);
