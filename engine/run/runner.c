@@ -88,7 +88,7 @@ static void fail_epoch(void *context, const struct error *e)
     driver_drop(d);
     d->fault = *e;
     if (!withdraw(r)) {
-        fail(r, e);
+        fail(r, &d->fault);
     }
 }
 
