@@ -27,6 +27,7 @@ sys.path.append(str(REPOSITORY / "tests/databases"))
 from servers import HOST, Postgres  # noqa: E402
 
 STEP_S = 0.4  # with the fleet's own wait, about 40 events a second
+PATIENCE_S = 600  # on a loaded machine, a batch on three brokers can take 20 s
 
 # A row that is written twice shows in a table without a key, and one out of order in one with a key.
 DATABASE = """local function store(stream, table_name, key)
@@ -106,6 +107,10 @@ class WatchedFleet(Fleet):
             self.queried = time.monotonic()
             self.in_postgres.note(sum(n for n, in self.query("select count(*) from events")))
 
+    def wait_until(self, condition, what):
+        is_met = self.flow(PATIENCE_S, condition)
+        check(is_met, "this has not happened: {}\n{}", what, self.describe())
+
     def finish(self):
         def stored():
             return collections.Counter(self.query("select id, ad from events")
@@ -113,7 +118,7 @@ class WatchedFleet(Fleet):
         self.flows = False
         wanted = collections.Counter([(e["id"], e["ad"]) for e in self.events.all]
                                      + [(word, n) for word, _, n in clicks.totals(self.events.all)])
-        self.flow(300, lambda: stored() >= wanted)
+        self.flow(PATIENCE_S, lambda: stored() >= wanted)
         story = self.describe()
         super().finish()
         came = stored()
@@ -130,7 +135,7 @@ class Faults(Chaos):
 
     def script(self):
         text = replaced(version(self.version), "return job", DATABASE.replace("URL", self.fleet.url))
-        text = replaced(text, 'batch = "300ms", workers = 2,', 'batch = "1s", workers = 1,')
+        text = replaced(text, 'batch = "300ms", workers = 2,', 'batch = "2s", workers = 1,')
         text = replaced(text, 'session_timeout = "6s"', 'session_timeout = "10s"')
         return replaced(text, TOTALS, MIGRATED) if self.is_migrated else text
 
@@ -176,7 +181,9 @@ class Faults(Chaos):
     # --- scripts ---
 
     def complete_reload(self, name):
-        """Versions must ascend, so a reload that a fault has ended is repeated."""
+        """Versions must ascend, so a reload that a fault has ended is repeated. An instance
+        that is starting must read its file before the next reload changes it."""
+        self.fleet.wait_until(lambda: "of 16" in self.fleet.running[name].err(), f"{name} runs")
         if self.reloading and self.fleet.wait_for_end(self.reloading).code != 0:
             self.outcomes["good, interrupted"] += 1
             self.fleet.wait_until(lambda: self.fleet.results.version == self.version
@@ -195,24 +202,31 @@ class Faults(Chaos):
         self.reload(name, migrates=True)
 
     def refused_reload(self, name):
+        def is_refused():
+            result = self.fleet.reload(name, replaced(self.script(), '"chain"))', '"another"))'))
+            check(result.code != 0, "the script was taken\n{}", result.describe())
+            return "--drop-state" in result.err
         self.complete_reload(name)
-        result = self.fleet.reload(name, replaced(self.script(), '"chain"))', '"another"))'))
-        check(result.code != 0, "a script that loses a state was taken\n{}", result.describe())
+        self.fleet.wait_until(is_refused, "a script that would lose a state is refused")
         self.fleet.place.write(f"{name}/job.lua", self.script())
 
     def bad_reload(self, name):
         """The script passes its trial, and fails for later events. They come through only if the
         cluster goes back. If it is refused, as it may be among faults, it is tried again."""
+        def count_withdrawals():
+            return sum(one.err().count("is withdrawn") for one in self.fleet.running.values())
+
         def takes_over():
             nonlocal first_bad
             first_bad = len(self.fleet.events.all) + 600
             bad = replaced(self.script(), place, f'assert({number} < {first_bad}, "bad") {place}')
             result = self.fleet.reload(name, replaced(bad, "batch =", 'on_error = "fail", batch ='))
-            has_run = result.code == 0 or "withdrawn" in result.err
+            has_run = result.code == 0 or count_withdrawals() > before
             self.outcomes["bad, gone back" if has_run else "bad, refused"] += 1
             return has_run
         (place, number), first_bad = self.chance.choice(PLACES), 0
         self.complete_reload(name)
+        before = count_withdrawals()
         self.fleet.wait_until(takes_over, "a bad script takes over")
         self.fleet.wait_until(lambda: self.fleet.results.event_count > first_bad, "it goes back")
         self.fleet.place.write(f"{name}/job.lua", self.script())
