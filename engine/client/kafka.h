@@ -16,6 +16,9 @@
 #include "flow/settings.h"
 
 #define KAFKA_FUNCTIONS(X, p)                                                                      \
+    X(p, AdminOptions_destroy)                                                                     \
+    X(p, AdminOptions_new)                                                                         \
+    X(p, AdminOptions_set_validate_only)                                                           \
     X(p, ConfigEntry_name)                                                                         \
     X(p, ConfigEntry_value)                                                                        \
     X(p, ConfigResource_configs)                                                                   \

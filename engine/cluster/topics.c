@@ -104,7 +104,9 @@ int topics_add_partitions(const struct admin *a, const char *topic,
     return rc;
 }
 
-static int create(const struct admin *a, const struct topic_spec *spec, struct error *e)
+/* @param is_free  NULL: create it. Else it is only tried; out: whether that would succeed */
+static int create(const struct admin *a, const struct topic_spec *spec, bool *is_free,
+                  struct error *e)
 {
     char reason[REASON_BYTES_MAX];
     OWNED char *action = text_format("create the topic %s", spec->name);
@@ -118,7 +120,11 @@ static int create(const struct admin *a, const struct topic_spec *spec, struct e
         kafka.NewTopic_set_config(topic, o->name, o->value);
     }
     struct admin_request r = admin_begin(a, action);
-    kafka.CreateTopics(r.handle, &topic, 1, NULL, r.queue);
+    rd_kafka_AdminOptions_t *options =
+        kafka.AdminOptions_new(r.handle, RD_KAFKA_ADMIN_OP_CREATETOPICS);
+    (void)kafka.AdminOptions_set_validate_only(options, is_free != NULL, reason, sizeof reason);
+    kafka.CreateTopics(r.handle, &topic, 1, options, r.queue);
+    kafka.AdminOptions_destroy(options);
     kafka.NewTopic_destroy(topic);
     int rc = admin_wait(&r, e);
     size_t count = 0;
@@ -126,6 +132,9 @@ static int create(const struct admin *a, const struct topic_spec *spec, struct e
         rc == 0 ? kafka.CreateTopics_result_topics(r.answer, &count) : NULL;
     if (count > 0) {
         rc = judge(&r, kafka.topic_result_error(*all), kafka.topic_result_error_string(*all), e);
+    }
+    if (is_free != NULL) {
+        *is_free = count > 0 && kafka.topic_result_error(*all) == 0;
     }
     admin_end(&r);
     return rc;
@@ -136,7 +145,7 @@ int topics_create(const struct admin *a, const struct topic_spec *spec, struct e
     int count = 0;
     int rc = count_partitions(a, spec->name, false, &count, e);
     if (rc == 0 && count == 0) {
-        rc = create(a, spec, e);
+        rc = create(a, spec, NULL, e);
         rc = rc == 0 ? count_partitions(a, spec->name, true, &count, e) : rc;
     }
     if (rc == 0 && count != spec->partitions) {
@@ -145,6 +154,20 @@ int topics_create(const struct admin *a, const struct topic_spec *spec, struct e
                          spec->name, spec->partitions, count);
     }
     return rc;
+}
+
+int topics_confirm(const struct admin *a, const struct topic_spec *spec, struct error *e)
+{
+    int count = 0;
+    bool is_free = false;
+    int rc = count_partitions(a, spec->name, false, &count, e);
+    if (rc == 0 && count == 0) {
+        rc = create(a, spec, &is_free, e);
+        rc = rc == 0 && !is_free ? count_partitions(a, spec->name, true, &count, e) : rc;
+    }
+    return rc == 0 && count < spec->partitions
+               ? error_set(e, MILL_ENOENT, "the topic %s was deleted", spec->name)
+               : rc;
 }
 
 /* --- retention --- */

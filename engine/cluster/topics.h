@@ -42,6 +42,10 @@ struct topic_spec {
  *  partitions, or the brokers refuse to create it */
 int topics_create(const struct admin *a, const struct topic_spec *spec, struct error *e);
 
+/** Check a topic that has existed. A broker that lags may not know it, so only the controller is
+ *  believed. @return also MILL_ENOENT: it was deleted, and perhaps created with fewer partitions */
+int topics_confirm(const struct admin *a, const struct topic_spec *spec, struct error *e);
+
 /** Add a topic's partitions to a list, if it exists. */
 int topics_add_partitions(const struct admin *a, const char *topic,
                           rd_kafka_topic_partition_list_t *list, struct error *e);

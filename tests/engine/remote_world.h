@@ -72,8 +72,8 @@ static inline void fake_disconnect(struct remote *r)
 static inline void fake_open(struct fake_remote *f, struct output_world *w,
                              struct fake_target *target, enum override_kind override)
 {
-    static const struct remote_ops remote = {fake_connect,    fake_fence, fake_put_mark, fake_send,
-                                             fake_disconnect, 60000,      false};
+    static const struct remote_ops remote = {fake_connect, fake_fence,      fake_put_mark,
+                                             fake_send,    fake_disconnect, .renew_ms = 60000};
     static const struct output_ops ops = {.remote = &remote};
     struct overrides overrides = {&(struct override){override, "db:t", false}, 1};
     world_close(w);

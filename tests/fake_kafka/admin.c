@@ -5,6 +5,11 @@ struct rd_kafka_NewTopic_s {
     struct topic *topic;
     int partitions;
     struct vector config;
+    bool is_only_tried;
+};
+
+struct rd_kafka_AdminOptions_s {
+    bool validates_only;
 };
 
 struct rd_kafka_topic_result_s {
@@ -65,17 +70,39 @@ static void api_NewTopic_destroy(rd_kafka_NewTopic_t *t)
     t->topic = NULL;
 }
 
+static rd_kafka_AdminOptions_t *api_AdminOptions_new(rd_kafka_t *k, rd_kafka_admin_op_t operation)
+{
+    check(k != NULL && operation == RD_KAFKA_ADMIN_OP_CREATETOPICS);
+    return NEW(rd_kafka_AdminOptions_t, false);
+}
+
+static code_t api_AdminOptions_set_validate_only(rd_kafka_AdminOptions_t *options, int is_on,
+                                                 char *reason, size_t size)
+{
+    (void)size;
+    *reason = '\0';
+    options->validates_only = is_on != 0;
+    return 0;
+}
+
+static void api_AdminOptions_destroy(rd_kafka_AdminOptions_t *options)
+{
+    (void)options;
+}
+
 static void serve_create(struct request *r)
 {
     const rd_kafka_NewTopic_t *t = r->question;
-    code_t code = fake_topic_create(t->topic, t->partitions, &t->config);
+    code_t code = t->topic->count > 0 ? ERR(TOPIC_ALREADY_EXISTS) : 0;
+    code = t->is_only_tried ? code : fake_topic_create(t->topic, t->partitions, &t->config);
     r->result = NEW(rd_kafka_topic_result_t *, NEW(rd_kafka_topic_result_t, code));
 }
 
 static void api_CreateTopics(rd_kafka_t *k, rd_kafka_NewTopic_t **all, size_t count,
                              const rd_kafka_AdminOptions_t *options, rd_kafka_queue_t *q)
 {
-    check(count == 1 && options == NULL);
+    check(count == 1);
+    all[0]->is_only_tried = options != NULL && options->validates_only;
     ask(k, FAKE_CREATE_TOPICS, serve_create, fake_copy(*all, sizeof **all), q);
 }
 
@@ -204,6 +231,9 @@ static const list_t *api_DeleteRecords_result_offsets(const rd_kafka_event_t *ev
 
 void fake_install_admin(void)
 {
+    kafka.AdminOptions_new = api_AdminOptions_new;
+    kafka.AdminOptions_set_validate_only = api_AdminOptions_set_validate_only;
+    kafka.AdminOptions_destroy = api_AdminOptions_destroy;
     kafka.NewTopic_new = api_NewTopic_new;
     kafka.NewTopic_set_config = api_NewTopic_set_config;
     kafka.NewTopic_destroy = api_NewTopic_destroy;

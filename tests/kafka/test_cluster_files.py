@@ -5,7 +5,9 @@ import signal
 from buckets import Bucket
 from delivering import WORDS, Delivering, Taker, records_of
 from harness import check, check_equal, test
+from proxy import METADATA, Proxy
 
+CREATE_TOPICS = 19
 PLAIN = 'log():to_files("out")'
 PARTITIONED = ('format = "csv", compress = "gzip", roll = "1s", '
                'partition_by = { { digit = function(r) return r.k:sub(-1) end } }')
@@ -103,3 +105,22 @@ def cluster_and_single_job_never_share_a_folder(place):
     job.check_log(Taker(place / "out"))
     job.write(is_cluster="nil")
     job.start("single").wait().exits(3)
+
+
+@test
+def cluster_takes_no_topic_for_deleted_because_a_broker_lags(place):
+    job, rows = Delivering(place, PLAIN), Taker(place / "out")
+    with Proxy(job.kafka) as proxy:
+        job.write(address=proxy.address)
+        job.start("a")
+        job.send().check_log(rows)
+        job.stop("a")
+        asked = proxy.requests[CREATE_TOPICS]
+
+        def hide(_, kind, frame):
+            lags = kind == METADATA and proxy.requests[CREATE_TOPICS] == asked
+            return frame.replace(b"-output-", b"-hidden-") if lags else frame
+        proxy.on_request = hide
+        job.start("a")
+        job.send().check_log(rows)
+        job.stop("a").says_not("was deleted")

@@ -117,6 +117,9 @@ int dispatch_send(struct dispatch *d, struct rows_reader *rows, struct kafka_pro
     }
     struct slice topic = {d->route->topic, strlen(d->route->topic)};
     int rc = kafka_producer_topic(producer, topic, &s.topic, e);
+    if (rc == MILL_EREJECTED) { /* a broker may lag; the next assignment asks the controller */
+        rc = e->code = MILL_EDOWN;
+    }
     rc = rc == 0 ? add_rows(&s, rows, e) : rc;
     FOR_EACH_SHARD (shard, SHARDS_ALL) {
         rc = rc == 0 && s.counts[shard] > 0 ? flush(&s, shard, e) : rc;

@@ -165,29 +165,20 @@ int route_each_noted(const struct share *share, struct store *store, uint32_t sh
 
 /* --- the topic --- */
 
-/* A broker may have created it again, in its own way, because a producer asked for it. */
-static int check_topic(const struct route *r, const struct admin *a, struct error *e)
-{
-    rd_kafka_topic_partition_list_t *all = kafka.topic_partition_list_new(SHARD_COUNT);
-    int rc = topics_add_partitions(a, r->topic, all, e);
-    if (rc == 0 && all->cnt < SHARD_COUNT) {
-        OWNED char *word = text_shell_word(r->output.target);
-        rc = error_set(e, MILL_ENOENT,
-                       "the topic %s was deleted, so rows that waited there are lost. To go on "
-                       "without them, start one instance with --publish-again %s",
-                       r->topic, word);
-    }
-    kafka.topic_partition_list_destroy(all);
-    return rc;
-}
-
 int route_provide_topic(struct route *r, const struct share *share, const struct admin *a,
                         struct error *e)
 {
     int replicas = (int)settings_count(&share->settings, "replicas");
     struct topic_spec spec = {r->topic, SHARD_COUNT, replicas, topic_config};
-    int rc = r->has_topic ? check_topic(r, a, e) : topics_create(a, &spec, e);
+    int rc = r->has_topic ? topics_confirm(a, &spec, e) : topics_create(a, &spec, e);
     r->has_topic = r->has_topic || rc == 0;
+    if (rc == MILL_ENOENT) {
+        OWNED char *word = text_shell_word(r->output.target);
+        error_set(e, rc,
+                  "the topic %s was deleted, so rows that waited there are lost. To go on "
+                  "without them, start one instance with --publish-again %s",
+                  r->topic, word);
+    }
     return rc;
 }
 

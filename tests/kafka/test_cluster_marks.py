@@ -1,0 +1,54 @@
+"""Databases, folders and buckets follow a job into a cluster and back, without --adopt."""
+import shutil
+
+from buckets import Bucket
+from delivering import Delivering, Taker, records_of
+from harness import check_equal, test
+from test_cluster_databases import check_totals, log_of, to_log, to_totals, with_tables
+
+
+@test
+def cluster_marks_are_handed_over_in_both_directions(place):
+    db, bucket = with_tables(place), Bucket()
+    rolled, remote = Taker(place / "out"), Taker(place / "far")
+    job = Delivering(place, to_log(db) + to_totals(db) + f"""
+        log():to_files("out", {{ format = "csv", roll = "1h" }})
+        log():to_files("far", {{ remote = true }})
+        log():to_files("{bucket.url}/out", {{ format = "csv" }})""", "nil", bucket.env)
+
+    def objects():
+        return [row for key in bucket.keys("out/part") for row in records_of(key, bucket.get(key))]
+
+    def flow():
+        job.send().check_log(log_of(db))
+        check_totals(job, db)
+        job.check_log(remote)
+        job.check_log(lambda: sorted((row["k"], row["n"]) for row in objects()))
+
+    def adopt(data, name):
+        job.stop(data)
+        job.check_log(rolled)
+        shutil.copytree(place / data, place / f"before_{name}")
+        job.write(is_cluster="cluster", cluster=f'id = "{job.name}-{name}"')
+        job.command(data, "cluster", "adopt").exits(0)
+    job.send(["x 1"]).start("a")
+    job.check_log(remote)
+    adopt("a", "first")
+    job.start("b")
+    flow()
+    job.command("b", "backup", "single", "--end-cluster").exits(0)
+    job.ended("b").exits(0).says_not("rows wait", "may be left")
+    job.check_log(rolled)
+
+    job.write(is_cluster="nil")
+    job.start("before_first")
+    job.ended("before_first").exits(3)
+    job.start("single")
+    flow()
+    adopt("single", "second")
+    job.start("single")
+    flow()
+    job.stop("single").says_not("rows wait")
+    job.check_log(rolled)
+    rows = objects() + [row for _, file in rolled.files for row in file]
+    check_equal({tuple(sorted(row)) for row in rows}, {("k", "more", "n")}, "the columns")
