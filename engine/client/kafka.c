@@ -3,12 +3,14 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #include "base/clock.h"
 #include "base/lock.h"
 #include "base/log.h"
 #include "base/secret.h"
 #include "base/text.h"
+#include "base/thread.h"
 #include "client/kafka_report.h"
 #include "client/kafka_token.h"
 
@@ -18,12 +20,23 @@
 #define FRAMING_BYTES    512 /* the library wants this much room around what it fetches */
 #define REASON_BYTES_MAX 512
 #define WARNING_PAUSE_US (30 * 1000000LL)
+#define DESTROY_S        3
 
 struct kafka_functions kafka;
 
+static __typeof__(kafka.destroy_flags) library_destroy; /* tests may put another into `kafka` */
+
+static void set_up(void)
+{
+    library_destroy = kafka.destroy_flags;
+}
+
 static const char *const names[] = {KAFKA_FUNCTIONS(LIBRARY_NAME, rd_kafka_) NULL};
-static struct library library = {
-    .file = "librdkafka.so.1", .package = "librdkafka1", .names = names, .functions = &kafka};
+static struct library library = {.file = "librdkafka.so.1",
+                                 .package = "librdkafka1",
+                                 .names = names,
+                                 .functions = &kafka,
+                                 .set_up = set_up};
 
 struct kafka_client {
     rd_kafka_t *handle;
@@ -33,6 +46,7 @@ struct kafka_client {
     void *context;
     struct arena arena;
     struct settings settings; /**< a copy in the arena */
+    bool may_linger;          /**< a consumer whose threads use nothing of its owner's */
     atomic_bool is_closing;
     atomic_bool lacks_token; /**< the token endpoint is down, so our token may have expired */
     pthread_mutex_t lock;    /**< for the fields below, which the library's threads write */
@@ -294,6 +308,7 @@ int kafka_client_open(struct kafka_client **client, const struct kafka_client_sp
     c->on_delivery = spec->on_delivery;
     c->on_throttle = spec->on_throttle;
     c->context = spec->context;
+    c->may_linger = spec->type == RD_KAFKA_CONSUMER && spec->context == NULL;
     arena_init(&c->arena);
     c->settings = settings_copy(spec->settings, &c->arena);
     c->quiet_until_us = spec->is_quiet ? INT64_MAX : 0;
@@ -311,12 +326,9 @@ int kafka_client_open(struct kafka_client **client, const struct kafka_client_sp
     return rc;
 }
 
-void kafka_client_close(struct kafka_client *c)
+static void *destroy(void *client)
 {
-    if (c == NULL) {
-        return;
-    }
-    c->is_closing = true;
+    struct kafka_client *c = client;
     if (c->handle != NULL) {
         kafka.destroy_flags(c->handle, RD_KAFKA_DESTROY_F_NO_CONSUMER_CLOSE);
     }
@@ -325,6 +337,29 @@ void kafka_client_close(struct kafka_client *c)
     memory_free(c->label);
     memory_free(c->trouble);
     memory_free(c);
+    return NULL;
+}
+
+/* librdkafka 2.0 may never end a consumer that has read a topic which was deleted later (its pull
+ * request 4724). Such a client is left behind, so that the job can end and say why. */
+void kafka_client_close(struct kafka_client *c)
+{
+    if (c == NULL) {
+        return;
+    }
+    c->is_closing = true;
+    pthread_t thread;
+    if (!c->may_linger || kafka.destroy_flags != library_destroy ||
+        thread_try_start(&thread, destroy, c) != 0) {
+        (void)destroy(c);
+        return;
+    }
+    struct timespec until;
+    clock_gettime(CLOCK_REALTIME, &until);
+    until.tv_sec += DESTROY_S;
+    if (pthread_timedjoin_np(thread, NULL, &until) != 0) {
+        pthread_detach(thread);
+    }
 }
 
 rd_kafka_t *kafka_client_handle(const struct kafka_client *c)
