@@ -85,7 +85,7 @@ def cluster_move_keeps_every_kind_of_state_while_input_flows(place):
     job.wanted = alone.exits(0).out.decode().splitlines()
     check_equal(len({json.loads(row)[0] for row in job.wanted}), 11, "kinds of rows")
     job.check()
-    job.stop("single").says_not("warning")
+    job.stop("single").says_not("late", "--fresh")
     command(job, "check", "--data", "single").exits(0)
 
 
@@ -135,7 +135,7 @@ def cluster_move_that_is_killed_lets_only_one_side_run(place):
     job.check()
 
 
-@test
+@test(slow=True)
 def cluster_move_by_a_backup_repeats_no_row_unless_told(place):
     job = Counting(place, broker.shared())
     job.start("a")
@@ -176,3 +176,68 @@ def cluster_move_to_another_cluster_outlives_a_killed_backup_and_instance(place)
     job.write(cluster=f'id = "{job.name}-2"')
     adopt(job, "last").exits(0)
     job.run("c")
+
+
+@test(slow=True)
+def cluster_move_keeps_a_migration_that_is_under_way_and_a_new_name(place):
+    job = write_single(Counting(place, broker.shared()))
+    job.run("a")
+    job.write(state="version = 2, migrate = function(v) return { v[1] + 100 } end")
+    job.counts.update({word: 100 for word in WORDS})
+    adopt(job, "a").exits(0)
+    job.start("b")
+    job.send(WORDS[::2]).check()
+    job.write(state_name="totals")
+    command(job, "reload", "job.lua", "--data", "b", "--was", "totals=counts").exits(0)
+    end(job, "b", "single")
+    write_single(job).run("single")
+
+
+@test(slow=True)
+def cluster_move_by_name_refuses_waiting_rows_and_stops_no_job_in_vain(place):
+    job = write_single(Counting(place, broker.shared()))
+    data = f".tidemill/{job.name}"
+    job.run(data)
+    job.send().start(data, TIDEMILL_FAILPOINT="kafka_before_commit:kill@1")
+    job.ended(data)
+    job.write()
+    command(job, "cluster", "adopt", job.name).exits(3).says("not published yet")
+    job.start(data, "--stored")
+    job.check()
+    job.write(state="version = 2")
+    command(job, "cluster", "adopt", job.name).exits(2, 3).says_not("stopping")
+    job.send([f"k{n}" for n in range(3000)]).check()
+    job.write(state="")
+    slow = place.start("cluster", "adopt", job.name, program=DEBUG,
+                       env={"TIDEMILL_TEST_FILL_BYTES": "1"})
+    slow.wait_for_text("filling")
+    slow.signal(signal.SIGINT).wait(may_die=True).says("not adopted yet")
+    job.ended(data).exits(0)
+    command(job, "cluster", "adopt", "job.lua").exits(0)
+    job.run("b")
+
+
+TIMEOUTS = """show("gone", all:map_with_state(function(key, n, state)
+   if n == nil then return { key, state:get() } end
+   state:update(n)
+end, { timeout = "20s" }):named("waits"):map_to_pair(function(row) return row[1], row[2] end))
+show("seen", all)"""
+
+
+@test(slow=True)
+def cluster_move_keeps_timeouts(place):
+    job = write_single(Timed(place, TIMEOUTS))
+
+    def see(data, keys):
+        job.start(data)
+        job.send_events((key, 0, 1) for key in keys)
+        job.wanted += [f'["{kind}","k{key}",1]' for key in keys for kind in ("seen", "gone")]
+        job.wait_until(lambda: f'["seen","k{keys[-1]}",1]' in job.rows(), "the keys are seen")
+    see("a", range(30))
+    job.stop("a")
+    job.write()
+    adopt(job, "a").exits(0)
+    see("b", range(30, 60))
+    end(job, "b", "single")
+    write_single(job).start("single")
+    job.check()

@@ -70,7 +70,7 @@ def cluster_refill_takes_each_shard_from_its_last_owner(place):
     job.run("a").says("from before the changelog was filled again")
 
 
-@test
+@test(slow=True)
 def cluster_refill_of_states_and_notes_may_be_killed(place):
     job = Counting(place, broker.shared())
     job.run("old")
@@ -82,7 +82,7 @@ def cluster_refill_of_states_and_notes_may_be_killed(place):
         check(killed.code < 0, "it was not killed: {}", killed.describe())
     is_refused(job, "a", "changelog-counts").says_not("rebuilding")
     is_refused(job, "c", "changelog-counts")
-    refill(job, "c", "--accept-stale").exits(3).says("there is no copy here")
+    refill(job, "c", "--accept-stale").exits(3).says("no state to give")
     refill(job, "a").exits(0)
     job.run("c")
     job.run("old")
@@ -116,6 +116,23 @@ def cluster_refill_mends_the_tail_of(place, part):
     refill(job, "a").exits(0)
     job.run("c")
     job.run("d")
+
+
+@test(slow=True)
+def cluster_refill_needs_only_one_standby(place):
+    job = Counting(place, broker.shared(), cluster="standby = true")
+    job.start("a"), job.start("b", TIDEMILL_TEST_CHORES_MS="300")
+    job.wait_for_shares()
+    job.send().check()
+    job.stop("a")
+    job.wait_for_shares()
+    job.start("a")
+    job.wait_for_shares()
+    delete(job, "changelog")
+    for data in "ab":
+        is_refused(job, data, "was deleted").says_not("rebuilding")
+    refill(job, "b").exits(0)
+    job.run("a")
 
 
 @test(slow=True)

@@ -22,6 +22,9 @@ end
 ---@return table? spec, string? err, integer? exit code
 local function read_stored(data)
    local version, err, code = engine.ask(data, "history", { number = 1 })
+   if not version and err:find("no version 1") then
+      return nil, data .. " has committed no batch, so it has no state to give", 3
+   end
    if not version then return nil, err, code end
    local allow = {}
    for _, name in ipairs(version.allow or {}) do allow[name] = true end
