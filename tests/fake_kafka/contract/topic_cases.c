@@ -44,6 +44,30 @@ CASE(a_topic_is_created_once_with_its_configuration)
     expect_config(p, "max.message.bytes", "1048588");
 }
 
+static code_t try_creation(const struct peer *p)
+{
+    char reason[100];
+    rd_kafka_NewTopic_t *t = kafka.NewTopic_new(venue.name, 1, -1, reason, sizeof reason);
+    rd_kafka_AdminOptions_t *options = kafka.AdminOptions_new(p->k, RD_KAFKA_ADMIN_OP_CREATETOPICS);
+    EXPECT(kafka.AdminOptions_set_validate_only(options, 1, reason, sizeof reason), 0);
+    kafka.CreateTopics(p->k, &t, 1, options, p->queue);
+    kafka.AdminOptions_destroy(options);
+    kafka.NewTopic_destroy(t);
+    rd_kafka_event_t *event = await_event(p);
+    EXPECT(kafka.event_error(event), 0);
+    code_t code = kafka.topic_result_error(*kafka.CreateTopics_result_topics(event, &(size_t){0}));
+    kafka.event_destroy(event);
+    return code;
+}
+
+CASE(a_creation_that_is_only_validated_creates_nothing)
+{
+    struct peer *p = open_consumer(NEAR, NULL);
+    EXPECT(try_creation(p), 0);
+    EXPECT(create_topic(1, NULL), 0);
+    EXPECT(try_creation(p), ERR(TOPIC_ALREADY_EXISTS));
+}
+
 CASE(a_missing_topic_is_named_as_such)
 {
     struct peer *p = open_consumer(NEAR, OPTIONS("group.id", venue.name));
