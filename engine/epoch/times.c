@@ -456,9 +456,10 @@ static void fill_event_windows(const struct times *t, const struct stage_task *o
     task->before_ms = window_scaled(&s->window, least_of(t, of, STAGE_WATERMARK_BEFORE));
     task->watermark_ms = window_scaled(&s->window, next_ms);
     task->final_ms = task->watermark_ms;
-    /* In a cluster, records may arrive before the report of their times. */
-    task->stored_until_ms =
-        t->exchange != NULL ? WATERMARK_END : window_scaled(&s->window, stored_until_ms);
+    /* In a cluster, records may arrive before the report of their times. Its trials know no times.
+     */
+    bool is_unknown = t->exchange != NULL || t->job->options.basis.round != 0;
+    task->stored_until_ms = is_unknown ? WATERMARK_END : window_scaled(&s->window, stored_until_ms);
 }
 
 /* See stage_task.last_record_ms. */

@@ -191,7 +191,10 @@ def a_cluster_finds_what_was_renamed_with_an_old_or_empty_store(place):
         for name in "ab":
             fleet.start(name, script=renamed(1, "1"))
         fleet.wait_for_shares("ab")
+        fleet.wait_until(lambda: any(row[0] == "sums" for row in fleet.results.rows),
+                         "there are windows to migrate")
         fleet.stop("b").exits(0)
+        fleet.wait_for_shares("a")
         fleet.reload("a", renamed(2, "2", was="1")).exits(0)
         fleet.reload("a", renamed(3, "2")).exits(0)
         fleet.stop("a").exits(0)
