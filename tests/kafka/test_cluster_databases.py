@@ -2,10 +2,12 @@
 import contextlib
 import json
 import random
+import re
 import shutil
 import signal
 import sqlite3
 import time
+import urllib.request
 
 import psycopg2
 
@@ -271,6 +273,27 @@ def cluster_instance_that_has_missed_a_reload_leaves_the_new_rows_alone(place):
     job.running["a"].signal(signal.SIGCONT)
     job.check_log(log_of(db))
     check_equal(db.sql("SELECT sum(more) FROM log"), [(200,)], "the new column")
+
+
+@test
+def cluster_shard_that_takes_no_row_shows_in_monitoring_and_stops_no_other(place):
+    db = with_tables(place)
+    db.sql("""CREATE FUNCTION fail() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RAISE ''no''; END';
+       CREATE TRIGGER fail BEFORE INSERT ON totals FOR EACH ROW WHEN (NEW.k = 'bad')
+       EXECUTE FUNCTION fail()""")
+    job = Delivering(place, to_totals(db))
+    running = job.send(["bad"]).start("a", "--http", 0)
+    del job.totals["bad"]
+    running.wait_for_text("no row is taken")
+    job.send(["w1", "w2"]).check_totals(db.totals)
+    url = re.search(r"http://127.0.0.1:\d+/", running.err())[0] + "metrics"
+    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+    job.wait_until(lambda: re.search(rb"output_backlog_rows\{.*\} 1\n", opener.open(url).read()),
+                   "a metric counts the row")
+    job.wait_until(lambda: b"1 row waits" in job.command("a", "why").out, "why says so")
+    check_totals(job.send(), db)
+    check_equal(db.refused(), [["bad", 1]], "refused rows")
+    running.wait_for_text("works again")
 
 
 @test(slow=True)

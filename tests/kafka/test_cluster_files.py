@@ -4,7 +4,7 @@ import signal
 
 from buckets import Bucket
 from delivering import WORDS, Delivering, Taker, records_of
-from harness import check, check_equal, test
+from harness import SLOW, check, check_equal, test
 from proxy import METADATA, Proxy
 
 CREATE_TOPICS = 19
@@ -32,8 +32,8 @@ def interrupt(job, failpoint, rows):
     job.check_log(rows)
 
 
-@test(each=["publish_before:stop@1", "file_output_after_sync:stop@1",
-            "file_output_before_rename:stop@2", "file_output_after_rename:kill@3"])
+@test(each=["file_output_after_sync:stop@1", "file_output_before_rename:stop@2",
+            "file_output_after_rename:kill@3"] + SLOW * ["publish_before:stop@1"])
 def cluster_to_files_gives_each_part_once(place, failpoint):
     job = Delivering(place, f'log():to_files("out", {{ {PARTITIONED} }})')
     interrupt(job, failpoint, Taker(place / "out"))
@@ -41,7 +41,7 @@ def cluster_to_files_gives_each_part_once(place, failpoint):
     check_equal(len(left), 5, f"hidden files ({left})")
 
 
-@test(each=["file_output_before_rename:stop@3", "file_output_after_rename:kill@3"])
+@test(each=["file_output_before_rename:stop@3"] + SLOW * ["file_output_after_rename:kill@3"])
 def cluster_to_s3_gives_each_object_once(place, failpoint):
     bucket = Bucket()
     job = Delivering(place, f'log():to_files("{bucket.url}/out", {{ {PARTITIONED} }})',
@@ -124,3 +124,16 @@ def cluster_takes_no_topic_for_deleted_because_a_broker_lags(place):
         job.start("a")
         job.send().check_log(rows)
         job.stop("a").says_not("was deleted")
+
+
+@test
+def cluster_rolls_a_large_backlog_by_size(place):
+    job = Delivering(place, 'log():map(function(r) return { k = r.k, n = r.n, x = ("x"):rep(9000) } '
+                     'end):to_files("out", { roll = "20MiB" })\nlog():to_files("now")')
+    job.send(WORDS * 25).start("a")
+    job.check_log(Taker(place / "now"))
+    job.wait_until(lambda: len(list(place.folder.glob("out/part-*"))) == 2, "two files are full")
+    job.stop("a")
+    sizes = [path.stat().st_size >> 20 for path in sorted(place.folder.glob("out/part-*"))]
+    check_equal(sizes[:-1], [20, 20], "MiB of the full files")
+    job.check_log(Taker(place / "out"))

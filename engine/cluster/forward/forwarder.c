@@ -87,7 +87,8 @@ static bool await_work(struct forwarder *c, struct work *w, int64_t due_us, stru
     w->must_finish = c->must_finish;
     *next = c->next;
     c->next = NULL;
-    c->has_news = c->is_interrupted = false;
+    c->has_news = false;
+    c->is_interrupted = false;
     return true;
 }
 
@@ -144,7 +145,8 @@ struct forwarder *forwarder_create(void)
 void forwarder_destroy(struct forwarder *c)
 {
     pthread_mutex_lock(&c->lock);
-    c->must_end = c->is_interrupted = true;
+    c->must_end = true;
+    c->is_interrupted = true;
     announce(c);
     pthread_mutex_unlock(&c->lock);
     pthread_join(c->thread, NULL);

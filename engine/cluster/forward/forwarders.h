@@ -1,8 +1,7 @@
 /*
  * An instance's outputs to databases and files. docs/internals/forwarding.md explains them.
  *
- *     epoch ─► forwarders_send ─► the output's topic ─► a forwarder of the shard's owner ─► the
- * target
+ *     epoch ─► forwarders_send ─► the output's topic ─► the owner's forwarder ─► the target
  *
  * Each shard's note "outputs" lists the routes that have a topic. So an instance with an empty disk
  * notices a topic that was deleted, and delivers the rows of an output that the script has lost.

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "base/log.h"
 #include "base/text.h"
 #include "output/kept_rows.h"
 #include "output/outbox_rows.h"
@@ -54,16 +55,11 @@ static int check_type(struct redis_output *o, const char *key, const char *neede
     return database_judge_error(&o->database, rc, e);
 }
 
-int multi_look(struct redis_output *o, bool is_keyed, struct mark *found, struct error *e)
+static int read_mark(struct redis_output *o, struct mark *found, struct error *e)
 {
-    struct commands c;
     const char *text = NULL;
     name_mark(o);
-    commands_init(&c, &o->database.remote.base.graph->settings, is_keyed);
-    int rc = check_type(o, c.key.data, c.needed_type, e);
-    commands_deinit(&c);
-    rc = rc == 0 ? check_type(o, REFUSED, "list", e) : rc;
-    rc = rc == 0 ? ask(o, WORDS("GET", o->mark_key), &text, e) : rc;
+    int rc = ask(o, WORDS("GET", o->mark_key), &text, e);
     if (rc == 0 && text != NULL) {
         size_t size = strcspn(text, " ");
         *found = mark_from_text((struct slice){text, size}, strtoull(text + size, NULL, 10));
@@ -71,11 +67,20 @@ int multi_look(struct redis_output *o, bool is_keyed, struct mark *found, struct
     return rc;
 }
 
-static int watch_mark(struct redis_output *o, bool is_keyed, struct mark *found, struct error *e)
+int multi_look(struct redis_output *o, bool is_keyed, struct mark *found, struct error *e)
+{
+    struct commands c;
+    commands_init(&c, &o->database.remote.base.graph->settings, is_keyed);
+    int rc = check_type(o, c.key.data, c.needed_type, e);
+    commands_deinit(&c);
+    rc = rc == 0 ? check_type(o, REFUSED, "list", e) : rc;
+    return rc == 0 ? read_mark(o, found, e) : rc;
+}
+
+static int watch_mark(struct redis_output *o, struct error *e)
 {
     name_mark(o);
-    int rc = ask(o, WORDS("WATCH", o->mark_key), NULL, e);
-    return rc == 0 ? multi_look(o, is_keyed, found, e) : rc;
+    return ask(o, WORDS("WATCH", o->mark_key), NULL, e);
 }
 
 int multi_swap_mark(struct remote *r, const struct mark *mark, struct error *e)
@@ -83,7 +88,8 @@ int multi_swap_mark(struct remote *r, const struct mark *mark, struct error *e)
     struct redis_output *o = (struct redis_output *)r;
     struct mark found = {0};
     const char *reply = NULL;
-    int rc = watch_mark(o, r->base.graph->is_keyed, &found, e);
+    int rc = watch_mark(o, e);
+    rc = rc == 0 ? read_mark(o, &found, e) : rc;
     if (rc == 0 && mark_equals(&found, &r->mark)) {
         rc = ask(o, WORDS("MULTI"), NULL, e);
         rc = rc == 0 ? multi_put_mark(r, mark, e) : rc;
@@ -367,12 +373,21 @@ static int judge_failures(struct sending *s, struct error *e)
 
 /* Somebody has changed the key's type since we checked it. So all rows have failed, but the mark
  * has moved. We cannot WATCH that key: a reader that pops from a list would starve us. */
-static int take_mark_back(struct remote *r, struct error *e)
+static int take_mark_back(struct remote *r, const struct mark *moved, struct error *e)
 {
     struct error unused;
-    if (multi_put_mark(r, &r->mark, &unused) != 0) {
+    struct mark before = r->mark;
+    r->mark = *moved;
+    int rc = r->shared != NULL ? multi_swap_mark(r, &before, &unused)
+                               : multi_put_mark(r, &before, &unused);
+    r->mark = before;
+    if (rc != 0) {
         e->code = MILL_EIO;
-        return error_prefix(e, "the rows of a batch are lost: ");
+        error_prefix(e, "the rows of a batch are lost: ");
+        if (r->shared != NULL) { /* the instance goes on, and reports only what lasts */
+            log_error("%s: %s", r->base.graph->label, e->message);
+        }
+        return MILL_EIO;
     }
     return e->code = MILL_EDOWN;
 }
@@ -403,7 +418,7 @@ static int commit(struct sending *s, struct error *e)
     database_committing(d, &mark, s->row_count - s->kept_count);
     rc = redis_ask(s->output->client, WORDS("EXEC"), &reply, e);
     if (rc == MILL_EREJECTED) {
-        return take_mark_back(&d->remote, e);
+        return take_mark_back(&d->remote, &mark, e);
     }
     if (rc != 0) {
         return redis_is_full(e) ? shrink(s, e) : database_judge_error(d, rc, e);
@@ -439,7 +454,8 @@ static int watch_and_transact(struct sending *s, struct error *e)
     struct redis_output *o = s->output;
     struct remote *r = &o->database.remote;
     struct mark found = {0};
-    int rc = watch_mark(o, s->first->manifest->is_keyed, &found, e);
+    int rc = watch_mark(o, e);
+    rc = rc == 0 ? multi_look(o, s->first->manifest->is_keyed, &found, e) : rc;
     if (rc != 0 || mark_equals(&found, &r->mark)) {
         return rc == 0 ? transact(s, e) : rc;
     }
