@@ -223,10 +223,26 @@ int follower_aim(struct follower *f, struct error *e)
     return rc == 0 ? tend_all(f, e) : rc;
 }
 
+static int finds_deleted(const struct follower *f, const struct changelogs *logs, struct error *e)
+{
+    int rc = 0;
+    for (uint32_t i = 0; i < logs->count && rc == 0; i++) {
+        rd_kafka_topic_partition_list_t *found = kafka.topic_partition_list_new(SHARD_COUNT);
+        rc = topics_add_partitions(&f->admin, logs->items[i].topic, found, e);
+        rc = rc == 0 ? found->cnt < SHARD_COUNT : rc;
+        kafka.topic_partition_list_destroy(found);
+    }
+    return rc;
+}
+
 /* The store is read first, since epochs go on meanwhile. */
 int follower_finds_cut(const struct follower *f, const struct changelogs *logs, uint32_t shards,
                        struct error *e)
 {
+    int rc = finds_deleted(f, logs, e);
+    if (rc != 0) {
+        return rc;
+    }
     OWNED struct replica *stored = memory_zero((size_t)logs->count * SHARD_COUNT, sizeof *stored);
     uint32_t count = 0;
     for (uint32_t i = 0; i < logs->count; i++) {
@@ -239,7 +255,7 @@ int follower_finds_cut(const struct follower *f, const struct changelogs *logs, 
         }
     }
     struct extents x;
-    int rc = extents_find(&x, f, logs, shards, e);
+    rc = extents_find(&x, f, logs, shards, e);
     for (uint32_t i = 0; i < count && rc == 0; i++) {
         rc = stored[i].lineage != 0 && (x.starts->elems[i].offset > stored[i].first ||
                                         x.ends->elems[i].offset <= stored[i].last);

@@ -47,8 +47,8 @@ int follower_aim(struct follower *f, struct error *e);
 int follower_read(struct follower *f, struct error *e);
 /** How many offsets the replicas are behind their targets. */
 uint64_t follower_behind(const struct follower *f);
-/** Whether a changelog of these shards has lost its beginning or its end, by what the store has of
- * it. They need not be followed. @return also 1 */
+/** Whether a changelog of these shards is gone, or has lost its beginning or its end, by what the
+ * store has of it. They need not be followed. @return also 1 */
 int follower_finds_cut(const struct follower *f, const struct changelogs *logs, uint32_t shards,
                        struct error *e);
 /** "TOPIC-5, offset 12" for the first replica that is behind, or NULL. @owns the caller */

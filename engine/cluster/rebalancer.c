@@ -91,14 +91,16 @@ static void plan_maintenance(struct rebalancer *r)
     r->maintenance_us = clock_elapsed_us() + (int64_t)every_ms * 1000;
 }
 
-/* The next assignment finds out what is wrong. */
-static void watch_changelogs(struct rebalancer *r, struct error *e)
+/* The next assignment finds out what is wrong. @return whether it was asked for */
+static bool watch_changelogs(struct rebalancer *r, struct error *e)
 {
-    if (follower_finds_cut(&r->follower, r->assignment.logs, r->group.shards, e) == 1) {
-        LOCKED(&r->lock);
-        r->must_reassign = r->phase == PHASE_TAKEN;
-        r->wakeup.ring(r->wakeup.context);
+    if (follower_finds_cut(&r->follower, r->assignment.logs, r->group.shards, e) != 1) {
+        return false;
     }
+    LOCKED(&r->lock);
+    r->must_reassign = r->phase == PHASE_TAKEN;
+    r->wakeup.ring(r->wakeup.context);
+    return r->must_reassign;
 }
 
 static int do_maintenance(struct rebalancer *r, struct error *e)
@@ -109,8 +111,8 @@ static int do_maintenance(struct rebalancer *r, struct error *e)
         log_warn_once(r->share->repartition, "%s: %s; the topic grows until that is allowed",
                       r->share->label, e->message);
     }
-    if (rc != MILL_EDOWN) {
-        watch_changelogs(r, e);
+    if (rc != MILL_EDOWN && watch_changelogs(r, e)) {
+        return 0;
     }
     return r->follower.shards != 0 ? follower_aim(&r->follower, e) : 0;
 }
@@ -129,6 +131,9 @@ static int follow_others(struct rebalancer *r, struct error *e)
 {
     bool is_standby = settings_flag(&r->share->settings, "standby");
     r->step = stand_by;
+    if (is_standby && r->has_trouble && watch_changelogs(r, e)) {
+        return 0;
+    }
     return follower_start(&r->follower, r->assignment.logs,
                           is_standby ? SHARDS_ALL & ~r->group.shards : 0, e);
 }

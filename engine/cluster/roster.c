@@ -74,7 +74,7 @@ int roster_put_refilled(const struct changelog *log, struct store *s, uint32_t s
                   slice_is(topic, log->topic) ? log->replicas[shard].lineage : lineage);
     }
     shard_note_put(batch, shard, ROSTER_NOTE, buffer_slice(&after));
-    if (rc == 1) {
+    if (rc == 1 && log->replicas[shard].operator_number != SHARD_NOTES_OPERATOR) {
         add_tip(&tips, &log->replicas[shard]);
         shard_note_put(batch, shard, TIPS_NOTE, buffer_slice(&tips));
     }

@@ -60,7 +60,7 @@ def cluster_refill_takes_each_shard_from_its_last_owner(place):
     job.send(WORDS + REMOVALS).check()
     refill(job, "a").exits(3).says("stop all instances")
     delete(job, "changelog")
-    job.send()
+    job.send(WORDS[:1])  # one instance writes to it, and the other is idle
     for data in "ab":
         is_refused(job, data, "was deleted").says_not("rebuilding")
     refill(job, "a").exits(3).says(r"still lacks shards( \d+){8}: the copy here is not known to be "
@@ -90,7 +90,7 @@ def cluster_refill_of_states_and_notes_may_be_killed(place):
 
 
 @test(each=["changelog", "shards"], slow=True)
-def cluster_refill_mends_the_front_of(place, part):
+def cluster_refill_fixes_the_front_of(place, part):
     job = Counting(place, broker.shared())
     job.run("old")
     job.start("a", TIDEMILL_TEST_CHORES_MS="300")
@@ -104,7 +104,7 @@ def cluster_refill_mends_the_front_of(place, part):
 
 
 @test(each=["changelog", "shards"], slow=True)
-def cluster_refill_mends_the_tail_of(place, part):
+def cluster_refill_fixes_the_tail_of(place, part):
     job = Counting(place, broker.shared())
     job.run("a")
     earlier = job.kafka.read(*job.topics(part))

@@ -109,7 +109,7 @@ static int fill(struct refill *x, uint32_t log, uint32_t shards, struct error *e
     return rc == 0 ? store_write(x->store, batch, true, e) : rc;
 }
 
-static int mend(struct refill *x, uint32_t log, struct error *e)
+static int fix_changelog(struct refill *x, uint32_t log, struct error *e)
 {
     struct changelogs *logs = x->mover->logs;
     struct survey s = {0};
@@ -146,7 +146,7 @@ int refill_changelogs(struct mover *m, struct data_folder *data, bool accepts_st
     rc = rc == 0 ? filler_open(&x.filler, m, e) : rc;
     rc = rc == 0 ? mover_restore(m, m->logs, data->store, e) : rc;
     for (uint32_t i = 0; rc == 0 && i < m->logs->count; i++) {
-        rc = mend(&x, i, e);
+        rc = fix_changelog(&x, i, e);
     }
     filler_close(&x.filler);
     if (rc == 0 && x.has_missing) {
