@@ -69,3 +69,5 @@ target_include_directories(sim PRIVATE sim)
 target_link_libraries(sim PRIVATE testing)
 
 add_subdirectory(fake_kafka)
+
+add_subdirectory(cluster_sim)

@@ -85,7 +85,8 @@ void fake_kafka_set_network(const struct fake_network *network);
 /** The connection of the process's next request of this kind breaks.
  *  @param is_served  the brokers get it now; otherwise at fake_kafka_release */
 void fake_kafka_trap(uint32_t process, enum fake_request_kind kind, bool is_served);
-void fake_kafka_release(void);
+/** Remove the trap. @return whether it has held a request */
+bool fake_kafka_release(void);
 /** Its clients vanish, and call nothing back. Requests on the wire may still arrive. */
 void fake_kafka_kill(uint32_t process);
 /** A frozen process sends nothing, not even heartbeats, and gets its answers when it thaws. */

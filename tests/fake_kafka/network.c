@@ -205,11 +205,14 @@ void fake_kafka_trap(uint32_t process, enum fake_request_kind kind, bool is_serv
     fake.trap = (struct trap){process, kind, is_served, .is_set = true};
 }
 
-void fake_kafka_release(void)
+bool fake_kafka_release(void)
 {
-    check(fake.trap.caught != NULL);
-    reach_broker(fake.trap.caught);
-    fake.trap.caught = NULL;
+    struct request *caught = fake.trap.caught;
+    fake.trap = (struct trap){0};
+    if (caught != NULL) {
+        reach_broker(caught);
+    }
+    return caught != NULL;
 }
 
 static bool springs_trap(const struct request *r)

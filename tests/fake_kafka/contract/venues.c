@@ -2,6 +2,7 @@
 #include <poll.h>
 #include <stdio.h>
 
+#include "base/check.h"
 #include "contract.h"
 
 struct venue venue;
@@ -58,7 +59,8 @@ static void trap_fake(enum fake_request_kind kind, bool is_served)
 static void release_fake(void)
 {
     pause_fake(2000);
-    fake_kafka_release();
+    bool was_held = fake_kafka_release();
+    check(was_held);
 }
 
 void venue_open_fake(uint64_t seed, struct fake_kafka_host hooks)

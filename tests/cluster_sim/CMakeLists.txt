@@ -1,0 +1,17 @@
+# The whole engine, with the functions that WRAP defines in place of the system's (system/wrap.h).
+file(GLOB_RECURSE SOURCES CONFIGURE_DEPENDS *.c)
+add_executable(cluster_sim ${SOURCES} $<TARGET_OBJECTS:embedded>)
+target_include_directories(cluster_sim PRIVATE .)
+target_compile_definitions(cluster_sim PRIVATE JOB_PATH="${CMAKE_CURRENT_SOURCE_DIR}/job.lua")
+target_link_libraries(cluster_sim PRIVATE fake_kafka testing
+   -Wl,--whole-archive engine -Wl,--no-whole-archive)
+set_target_properties(cluster_sim PROPERTIES ENABLE_EXPORTS ON)
+
+foreach(source ${SOURCES})
+   file(STRINGS ${source} lines REGEX "^WRAP\\(")
+   foreach(line ${lines})
+      string(REGEX REPLACE "^WRAP\\([^,]+, ([a-z0-9_]+).*" "\\1" name "${line}")
+      target_link_options(cluster_sim PRIVATE -Wl,--wrap=${name})
+      set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${source})
+   endforeach()
+endforeach()

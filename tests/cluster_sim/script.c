@@ -1,0 +1,66 @@
+#include "script.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/check.h"
+#include "base/disk.h"
+#include "system/fibers.h"
+
+#define SCRIPTS_MAX 64
+#define GIVEN       "local given = {"
+
+static struct script scripts[SCRIPTS_MAX];
+static uint32_t count;
+
+struct script *script_copy(const struct script *s)
+{
+    check(count < SCRIPTS_MAX);
+    struct script *copy = &scripts[count++];
+    *copy = *s;
+    copy->number = count;
+    copy->fails_at = FAILS_NOWHERE;
+    copy->was = 0;
+    return copy;
+}
+
+const struct script *script_create(void)
+{
+    struct script s = {.form = 1, .name = 1};
+    s.batch_ms = 500u << random_below(2);
+    s.workers = one_in(8) ? 2 : 1;
+    s.is_standby = one_in(4);
+    s.has_windows = one_in(2);
+    s.has_files = one_in(4);
+    return script_copy(&s);
+}
+
+const struct script *script_numbered(uint32_t number)
+{
+    return number >= 1 && number <= count ? &scripts[number - 1] : NULL;
+}
+
+const struct script *script_of_text(const char *text)
+{
+    static const char before[] = GIVEN "number = ";
+    return script_numbered((uint32_t)strtoul(strstr(text, before) + strlen(before), NULL, 10));
+}
+
+void script_write(const struct script *s, const char *path)
+{
+    OWNED_BUFFER text = {.max = UINT32_MAX};
+    int rc = disk_read(&disk_real, JOB_PATH, &text, NULL);
+    rc = rc == 0 ? buffer_append(&text, "", 1) : rc;
+    FILE *file = fopen(path, "we");
+    check(rc == 0 && file != NULL);
+    const char *rest = strstr(text.data, GIVEN) + strlen(GIVEN);
+    fprintf(file,
+            "%.*snumber = %u, batch_ms = %u, workers = %u, standby = %d, windows = %d, files = %d, "
+            "form = %u, name = %u, was = %u, fails_at = %d, fails_from = %u%s",
+            (int)(rest - text.data), text.data, s->number, s->batch_ms, s->workers, s->is_standby,
+            s->has_windows, s->has_files, s->form, s->name, s->was, s->fails_at, s->fails_from,
+            rest);
+    rc = fclose(file);
+    check(rc == 0);
+}

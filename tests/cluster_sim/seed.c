@@ -1,0 +1,169 @@
+#include "seed.h"
+
+#include <pthread.h>
+
+#include "base/memory.h"
+#include "base/text.h"
+#include "faults.h"
+#include "model.h"
+#include "script/watchdog.h"
+#include "system/disk.h"
+
+/* A transaction that nobody ends takes 30 s to time out, and a stuck client three sessions. */
+#define RECOVERY_US (90 * SECOND)
+
+static struct instance instances[INSTANCES_MAX];
+static uint32_t count;
+static bool is_fed = true;
+
+static void *feed(void *unused)
+{
+    while (is_fed) {
+        for (uint32_t events = random_below(6); events > 0; events--) {
+            model_feed();
+        }
+        fiber_sleep(random_between(0, 600 * MS));
+        model_read();
+    }
+    return unused;
+}
+
+/* --- after the faults; each find_ function says what is awaited, or NULL --- */
+
+static void wait_for(char *(*find)(void))
+{
+    for (int64_t until_us = now_us() + RECOVERY_US;; fiber_sleep(250 * MS)) {
+        model_read();
+        OWNED char *awaited = find();
+        if (awaited == NULL) {
+            return;
+        }
+        if (now_us() > until_us) {
+            trace_fail("stall: waiting for %s", awaited);
+        }
+    }
+}
+
+static bool has_shards(const struct process *p)
+{
+    struct fake_member m;
+    for (size_t i = 0; fake_kafka_member("tidemill-sim", i, &m); i++) {
+        if (m.process == p->id && m.is_stable && m.partitions != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static char *find_unready(void)
+{
+    for (const struct instance *i = instances; i < instances + count; i++) {
+        const struct script *s = instance_script(i);
+        if (i->process != NULL && !has_shards(i->process)) {
+            return text_format("shards for %s", i->machine.name);
+        }
+        if (i->process != NULL &&
+            (s == NULL || s != instance_script(instances) || s->fails_at != FAILS_NOWHERE)) {
+            return text_format("%s to run a good script, and that of the others", i->machine.name);
+        }
+    }
+    return NULL;
+}
+
+/* A reload is refused while another one is decided. */
+static char *find_no_reload(void)
+{
+    if (!instances->has_reloaded && instance_script(instances) != NULL) {
+        instance_deploy(instances, script_copy(instance_script(instances)));
+        instance_send(instances, COMMAND_RELOAD);
+        fiber_sleep(3 * SECOND);
+    }
+    return instances->has_reloaded ? NULL : memory_text("a reload");
+}
+
+static char *find_running(void)
+{
+    const struct instance *running = NULL;
+    for (struct instance *i = instances; i < instances + count; i++) {
+        if (instance_script(i) != NULL) {
+            instance_send(i, COMMAND_STOP);
+        }
+        running = i->process != NULL ? i : running;
+    }
+    return running == NULL ? NULL : text_format("%s to stop", running->machine.name);
+}
+
+/* --- the seed --- */
+
+static void start_cluster(void)
+{
+    const struct script *script = script_create();
+    model_open(script);
+    count = (uint32_t)random_between(2, INSTANCES_MAX);
+    for (uint32_t i = 0; i < count; i++) {
+        instance_init(&instances[i], i, script);
+        instance_start(&instances[i]);
+        fiber_sleep(one_in(2) ? random_between(0, SECOND) : 0);
+    }
+}
+
+static void *run(void *unused)
+{
+    pthread_t feeder;
+    start_cluster();
+    pthread_create(&feeder, NULL, feed, NULL);
+    faults_run(instances, count);
+    trace("the faults have ended");
+    int64_t ended_us = now_us();
+    wait_for(find_unready);
+    if (one_in(10)) {
+        instances->has_reloaded = false;
+        wait_for(find_no_reload);
+    }
+    fiber_sleep(SECOND);
+    is_fed = false;
+    model_end_input();
+    wait_for(model_find_missing);
+    outcome->recovery_us = now_us() - ended_us;
+    wait_for(find_running);
+    wait_for(model_find_missing); /* nothing has come again */
+    return unused;
+}
+
+static uint32_t process_id(void)
+{
+    return fiber_self()->process->id;
+}
+
+static void trace_request(const char *line)
+{
+    trace("%s", line);
+}
+
+/* Functions take no time here, so its thread never runs. */
+static void start_watchdog(void)
+{
+    static struct process idle = {.state = PROCESS_DEAD};
+    struct process *own = fiber_self()->process;
+    fiber_self()->process = &idle;
+    watchdog_start(NULL, NULL);
+    fiber_self()->process = own;
+}
+
+void seed_run(uint64_t seed, enum trace_level level, enum mutant mutant)
+{
+    const struct fake_kafka_host host = {.now_us = now_us,
+                                         .wait = fiber_wait,
+                                         .wake = fiber_wake,
+                                         .process = process_id,
+                                         .trace = level == TRACE_REQUESTS ? trace_request : NULL,
+                                         .on_step = faults_on_step};
+    fibers_open(seed);
+    trace_open(level);
+    disks_open(faults_on_write);
+    fake_kafka_open(&host, seed);
+    faults_open();
+    mutant_use(mutant);
+    start_watchdog();
+    fibers_run(fiber_start(fiber_self()->process, run, NULL));
+}
