@@ -9,7 +9,7 @@
 
 #include "backup/bucket.h"
 #include "backup/findings.h"
-#include "base/progress.h"
+#include "start/backups/progress.h"
 
 /** @param url  of a backup in the bucket's folder
  *  @param to   a folder without files. A sound backup is then in it, synced and without CONTENTS

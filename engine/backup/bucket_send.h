@@ -11,7 +11,7 @@
 #pragma once
 
 #include "backup/bucket.h"
-#include "base/progress.h"
+#include "start/backups/progress.h"
 
 struct bucket_send {
     const struct bucket *bucket;

@@ -16,7 +16,7 @@
 #pragma once
 
 #include "backup/findings.h"
-#include "base/progress.h"
+#include "start/backups/progress.h"
 
 /** Whether a folder is a data directory or a backup, or what is left of one. */
 bool checkup_finds_data(const char *path);

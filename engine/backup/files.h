@@ -9,7 +9,7 @@
 #pragma once
 
 #include "backup/contents.h"
-#include "base/progress.h"
+#include "start/backups/progress.h"
 
 /** Take root's rights for a path of a backup, where that is safe. Call owner_return afterwards. */
 void files_reach(const char *path);

@@ -12,7 +12,7 @@
 
 #include "backup/bucket.h"
 #include "backup/findings.h"
-#include "base/progress.h"
+#include "start/backups/progress.h"
 
 struct make_options {
     const char *data;

@@ -5,9 +5,9 @@
 #pragma once
 
 #include "backup/findings.h"
-#include "base/progress.h"
 #include "base/text.h"
 #include "past/folder.h"
+#include "start/backups/progress.h"
 #include "start/backups/store_scratch.h"
 
 struct checkup {

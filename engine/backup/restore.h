@@ -8,7 +8,7 @@
 
 #include "backup/bucket.h"
 #include "backup/findings.h"
-#include "base/progress.h"
+#include "start/backups/progress.h"
 
 struct restore_options {
     const char *backup;

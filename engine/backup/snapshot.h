@@ -5,8 +5,8 @@
  */
 #pragma once
 
-#include "base/progress.h"
 #include "start/backups/backup_copy.h"
+#include "start/backups/progress.h"
 
 /** As backup_begin, but it waits some minutes for the command that is at work. */
 int snapshot_begin(struct backup *b, const char *data_path, struct progress *p, struct error *e);

@@ -6,8 +6,8 @@
  */
 #pragma once
 
-#include "base/progress.h"
 #include "run/launch.h"
+#include "start/backups/progress.h"
 
 struct moving {
     struct launch *launch;

@@ -52,7 +52,7 @@ void mover_close(struct mover *m)
     arena_deinit(&m->arena);
 }
 
-int mover_rest(const struct mover *m, struct error *e)
+static int rest(const struct mover *m, struct error *e)
 {
     usleep(REST_US);
     return progress_add(m->progress, 0, e);
@@ -83,7 +83,7 @@ int mover_take(struct mover *m, struct data_folder *data, struct error *e)
     do {
         rc = changelogs_create_topics(m->logs, &m->admin, &m->share, e);
     } while (rc == MILL_EDOWN && !has_passed(since_us, kafka_silence_ms()) &&
-             (rc = mover_rest(m, e)) == 0);
+             (rc = rest(m, e)) == 0);
     return rc;
 }
 

@@ -7,10 +7,10 @@
  */
 #pragma once
 
-#include "base/progress.h"
 #include "cluster/control_topic.h"
 #include "cluster/follower.h"
 #include "cluster/move/cut.h"
+#include "start/backups/progress.h"
 
 struct mover {
     struct arena arena;
@@ -39,8 +39,6 @@ int mover_check_instance(const struct data_folder *data, struct error *e);
  *  `logs`. */
 int mover_take(struct mover *m, struct data_folder *data, struct error *e);
 
-/** Wait a moment. @return 0, MILL_ESTOPPED */
-int mover_rest(const struct mover *m, struct error *e);
 /** Wait for the sessions of dead instances to end. @return also MILL_EREFUSED: one runs */
 int mover_await_no_instances(const struct mover *m, struct error *e);
 
