@@ -34,10 +34,8 @@ DATABASE = """local function store(stream, table_name, key)
    stream:to_postgres { url = "URL", table = table_name, key = key, create = true }
 end
 store(events:map(function(e) return { id = e.id, ad = e.ad } end), "events")
-store(words:map_with_state(function(word, n, total)
-   total:update((total:get() or 0) + n)
-   return { word = word, total = total:get() }
-end, { order = "arrival" }):named("stored"), "totals", "word")
+store(totals:map(function(word, row) return { word = word, total = row[2] } end), "totals", "word")
+write("totals", totals)
 
 return job"""
 
@@ -135,6 +133,7 @@ class Faults(Chaos):
 
     def script(self):
         text = replaced(version(self.version), "return job", DATABASE.replace("URL", self.fleet.url))
+        text = replaced(text, 'write("totals", words', "local totals = (words")
         text = replaced(text, 'batch = "300ms", workers = 2,', 'batch = "2s", workers = 1,')
         text = replaced(text, 'session_timeout = "6s"', 'session_timeout = "10s"')
         return replaced(text, TOTALS, MIGRATED) if self.is_migrated else text
@@ -203,11 +202,12 @@ class Faults(Chaos):
 
     def refused_reload(self, name):
         def is_refused():
-            result = self.fleet.reload(name, replaced(self.script(), '"chain"))', '"another"))'))
+            end = ' }):named("chain")'
+            result = self.fleet.reload(name, replaced(self.script(), end, ", version = 2" + end))
             check(result.code != 0, "the script was taken\n{}", result.describe())
-            return "--drop-state" in result.err
+            return "this is version 2" in result.err
         self.complete_reload(name)
-        self.fleet.wait_until(is_refused, "a script that would lose a state is refused")
+        self.fleet.wait_until(is_refused, "a script without a needed migrate is refused")
         self.fleet.place.write(f"{name}/job.lua", self.script())
 
     def bad_reload(self, name):
