@@ -137,7 +137,7 @@ class Fleet(contextlib.ExitStack):
         for one in self.running.values():
             one.wait_for_handler().signal(signal.SIGTERM)
         while self.running:
-            self.running.popitem()[1].wait().exits(0).says_not(r"\blate\b", "drops")
+            self.running.popitem()[1].wait().exits(0).says_not(r"(?<!failed or )\blate\b", "drops")
         self.step()
         came = self.results.all()
         check(came == wanted, "of {} rows, these are missing: {}\nand these are wrong: {}\n{}",
