@@ -71,8 +71,6 @@ static enum fake_request_kind choose_request(void)
 
 static void strike_at_step(struct target *t, void (*strike)(struct instance *))
 {
-    t->kind = one_in(4) ? DISK_WRITE : choose_request();
-    t->step = random_below(FAKE_ANSWERED + 1);
     t->strike = strike;
     fiber_wait(t, now_us() + 3 * SECOND);
     if (t->strike != NULL) {
@@ -141,13 +139,29 @@ static void cut(struct instance *i)
     fake_kafka_set_cut_off(i->process->id, true);
 }
 
+static void reconnect(struct instance *i)
+{
+    trace("connect %s", i->machine.name);
+    fake_kafka_set_cut_off(i->process->id, false);
+}
+
 static void cut_instance_off(struct target *t)
 {
     outcome->counts[COUNT_cuts]++;
     strike_at_step(t, cut);
     sleep_a_while();
-    trace("connect %s", t->instance->machine.name);
-    fake_kafka_set_cut_off(t->instance->process->id, false);
+    reconnect(t->instance);
+}
+
+/* The brokers have accepted its offsets, and others take over before its commit arrives. */
+static void delay_commit(struct target *t)
+{
+    t->kind = FAKE_COMMIT_TRANSACTION;
+    t->step = FAKE_SENDING;
+    outcome->counts[COUNT_cuts]++;
+    strike_at_step(t, cut);
+    fiber_sleep(random_between(SESSION, 3 * SESSION));
+    reconnect(t->instance);
 }
 
 /* A request loses its connection, and arrives long after its repetition. */
@@ -292,10 +306,11 @@ static const struct fault {
     void (*of_instance)(struct target *t);
     void (*of_cluster)(void);
 } faults[] = {
-    {10, kill_instance, NULL}, {8, freeze_instance, NULL},     {4, cut_instance_off, NULL},
-    {4, stop_instance, NULL},  {1, block_client, NULL},        {2, set_clock, NULL},
-    {4, hold_request, NULL},   {2, restart_with_change, NULL}, {7, NULL, reload},
-    {2, NULL, stop_brokers},   {3, NULL, rebalance},           {4, NULL, compact},
+    {10, kill_instance, NULL}, {8, freeze_instance, NULL}, {4, cut_instance_off, NULL},
+    {4, stop_instance, NULL},  {1, block_client, NULL},    {2, set_clock, NULL},
+    {3, delay_commit, NULL},   {4, hold_request, NULL},    {2, restart_with_change, NULL},
+    {7, NULL, reload},         {2, NULL, stop_brokers},    {3, NULL, rebalance},
+    {4, NULL, compact},
 };
 
 static const struct fault *choose_fault(void)
@@ -319,6 +334,8 @@ static void *cause_fault(void *unused)
         instance_start(t->instance);
     } else if (!t->is_taken) {
         t->is_taken = true;
+        t->kind = one_in(4) ? DISK_WRITE : choose_request();
+        t->step = random_below(FAKE_ANSWERED + 1);
         f->of_instance(t);
         t->is_taken = false;
     }
