@@ -36,7 +36,7 @@ class Traffic:
     def __init__(self, topic: str, keys: int) -> None:
         self.topic, self.keys = topic, keys
         self.settings = {"bootstrap.servers": broker.address()}
-        self.producer = Producer(self.settings)
+        self.producer = Producer({**self.settings, "enable.idempotence": True})
         self.sent = array.array("I", [0]) * keys
         self.seen = array.array("I", [1]) * keys  # a key's first record gives no row
         self.waiting: dict[tuple[int, int], float] = {}
