@@ -13,7 +13,7 @@ import psycopg2
 
 import servers
 from delivering import WORDS, Delivering, Taker
-from harness import check_equal, test
+from harness import SLOW, check_equal, test
 from relay import Relay
 from targets import Postgres, Redis, Sqlite
 
@@ -63,7 +63,7 @@ def mixed(chance):
     return [chance.choice(WORDS) + chance.choice(["", "", " -"]) for _ in range(400)]
 
 
-@test
+@test(slow=True)
 def cluster_to_postgres_is_exact_through_kills_and_a_lost_disk(place):
     db, chance = with_tables(place), random.Random(1)
     job = Delivering(place, to_log(db) + to_totals(db), env={"TIDEMILL_TEST_CHORES_MS": "300"})
@@ -105,6 +105,31 @@ def cluster_to_postgres_fences_an_owner_that_freezes(place, moment):
     job.stop("a")
 
 
+@test(slow=True)
+def cluster_to_postgres_ends_no_session_that_works(place):
+    db = with_tables(place)
+    db.sql("""CREATE TABLE gate (); CREATE SEQUENCE attempts;
+       CREATE FUNCTION slow() RETURNS trigger LANGUAGE plpgsql AS
+          'BEGIN PERFORM nextval(''attempts'');
+          WHILE NOT EXISTS (SELECT FROM gate) LOOP PERFORM pg_sleep(0.1); END LOOP;
+          RETURN NEW; END';
+       CREATE TRIGGER slow BEFORE INSERT ON log FOR EACH ROW EXECUTE FUNCTION slow()""")
+    job = Delivering(place, to_log(db, 'timeout = "10m"'))
+    job.send(["x"]).start("a")
+
+    def sessions(condition):
+        return db.sql("SELECT pid FROM pg_stat_activity JOIN pg_locks USING (pid) "
+                      f"WHERE relation = to_regclass('tidemill_marks') AND {condition}")
+    job.wait_until(lambda: sessions("wait_event = 'PgSleep' AND now() - xact_start > '3s'"),
+                   "the row takes long")
+    backup = place.start("backup", "copy", "--data", "a")
+    job.wait_until(lambda: sessions("wait_event_type = 'Lock'"), "two deliver the row")
+    db.sql("INSERT INTO gate DEFAULT VALUES")
+    backup.wait().exits(0)
+    job.check_log(log_of(db))
+    check_equal(db.sql("SELECT last_value FROM attempts"), [(1,)], "attempts")
+
+
 @test
 def cluster_to_postgres_survives_a_lost_answer(place):
     db = with_tables(place)
@@ -142,7 +167,7 @@ def cluster_rows_wait_for_a_database_that_is_down_also_when_their_output_is_remo
         check_totals(job, db)
 
 
-@test
+@test(slow=True)
 def cluster_instances_create_one_table_and_refuse_only_wrong_rows(place):
     db = Postgres(place)
     job = Delivering(place, to_log(db, 'create = true, key = { "k", "n" }'))
@@ -160,7 +185,7 @@ def cluster_instances_create_one_table_and_refuse_only_wrong_rows(place):
     check_equal(db.sql("SELECT count(*) FROM tidemill_marks"), [(16,)], "marks")
 
 
-@test
+@test(slow=True)
 def cluster_reload_tries_a_database_and_corrects_the_options_of_rows_that_wait(place):
     db = with_tables(place)
     db.sql("ALTER TABLE log DROP more")
@@ -174,7 +199,7 @@ def cluster_reload_tries_a_database_and_corrects_the_options_of_rows_that_wait(p
     check_totals(job, db)
 
 
-@test
+@test(slow=True)
 def cluster_heals_a_restored_database_or_says_that_it_cannot(place):
     db = with_tables(place)
     job = Delivering(place, to_log(db))
@@ -200,7 +225,7 @@ def cluster_heals_a_restored_database_or_says_that_it_cannot(place):
     job.wait_until(lambda: log_of(db)() == [("last", 1)], "what the topic has is sent")
 
 
-@test
+@test(slow=True)
 def cluster_notices_that_the_topic_of_an_output_was_deleted(place):
     db = with_tables(place)
     job = Delivering(place, to_totals(db))
@@ -217,7 +242,7 @@ def cluster_notices_that_the_topic_of_an_output_was_deleted(place):
     check_totals(job, db)
 
 
-@test
+@test(slow=True)
 def cluster_takes_the_table_of_another_only_with_adopt(place):
     db = Postgres(place)
     job = Delivering(place, to_totals(db))
@@ -235,7 +260,7 @@ def cluster_takes_the_table_of_another_only_with_adopt(place):
     job.start("c").wait().exits(3).says("--adopt postgres:totals")
 
 
-@test(each=[Redis, Sqlite])
+@test(each=[Redis] + SLOW * [Sqlite])
 def cluster_to_another_database_fences_an_owner_that_freezes(place, kind):
     db, chance = kind(place), random.Random(2)
     first = to_log(db, "create = true" if kind is Sqlite else "")
@@ -257,7 +282,7 @@ def cluster_to_another_database_fences_an_owner_that_freezes(place, kind):
     job.check_log(rows)
 
 
-@test
+@test(slow=True)
 def cluster_instance_that_has_missed_a_reload_leaves_the_new_rows_alone(place):
     db = with_tables(place)
     columns = 'columns = { k = "string", n = "integer", %s }'
@@ -275,7 +300,7 @@ def cluster_instance_that_has_missed_a_reload_leaves_the_new_rows_alone(place):
     check_equal(db.sql("SELECT sum(more) FROM log"), [(200,)], "the new column")
 
 
-@test
+@test(slow=True)
 def cluster_shard_that_takes_no_row_shows_in_monitoring_and_stops_no_other(place):
     db = with_tables(place)
     db.sql("""CREATE FUNCTION fail() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RAISE ''no''; END';

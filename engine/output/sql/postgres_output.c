@@ -17,14 +17,16 @@ struct postgres_output {
 };
 
 /* An instance that freezes within a statement keeps its locks, and no time-out of the server ends
- * that. Its transaction began with the mark, so the mark's row names it. If this fails, the table
- * does not exist yet, or we wait for the locks. */
+ * that. Its transaction began with the mark, so the mark's row names it. A session that does not
+ * wait for its client is spared, or two writers of a slow table would end each other in turn.
+ * If this fails, the table does not exist yet, or we wait for the locks. */
 static void end_former_owners(struct postgres *client, const struct remote_shared *shared)
 {
     static const char statement[] =
         "SELECT pg_terminate_backend(a.pid) FROM pg_stat_activity a, tidemill_marks m "
         "WHERE m.output = $1 AND a.backend_xid = m.xmax AND a.usename = session_user "
         "AND a.application_name = current_setting('application_name') "
+        "AND a.datname = current_database() AND a.wait_event_type = 'Client' "
         "AND a.xact_start < now() - interval '2 seconds'";
     struct error unused;
     FOR_EACH_SHARD (shard, shared->shards) {
