@@ -73,6 +73,24 @@ int folder_head_write(const struct folder_head *h, struct folder_version v, cons
     return rc;
 }
 
+static int discard_file(void *context, const char *name)
+{
+    const struct folder_head *draft = context;
+    struct folder_version v;
+    if (parse_version(name, &v) && v.number == draft->version.number &&
+        v.token == draft->version.token) {
+        OWNED char *path = text_path(draft->folder, name);
+        (void)disk_remove(draft->disk, path, NULL);
+    }
+    return 0;
+}
+
+void folder_head_discard(const struct folder_head *h, struct folder_version v)
+{
+    struct folder_head draft = {h->disk, h->folder, v};
+    (void)disk_list(h->disk, h->folder, discard_file, &draft, NULL);
+}
+
 /* Creating the first head would also succeed for a writer that comes late. So each one offers a
  * file, and FIRST, which is never replaced, says whose counts. @param path  out: of that file */
 static int elect_first(const struct folder_head *h, struct folder_version ours, char **path,

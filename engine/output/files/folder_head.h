@@ -35,6 +35,8 @@ char *folder_head_path(const struct folder_head *h, struct folder_version v, con
 /** Write such a file, and sync it. */
 int folder_head_write(const struct folder_head *h, struct folder_version v, const char *ending,
                       const char *text, struct error *e);
+/** Try to remove the files of a version that was never given to folder_head_swap. */
+void folder_head_discard(const struct folder_head *h, struct folder_version v);
 
 /** Make a version the present one. After an error it may be, so leave its files where they are.
  *  @return also MILL_ENOENT: another writer was first */

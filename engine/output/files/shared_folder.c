@@ -140,6 +140,13 @@ static int finish(const struct shared_folder *f, struct error *e)
     return rc == 0 ? folder_head_sweep(&f->head, e) : rc;
 }
 
+/* Only a commit sweeps, so without this each attempt would add files to a disk that may be full. */
+static int give_up(const struct shared_folder *f, struct folder_version next, int rc)
+{
+    folder_head_discard(&f->head, next);
+    return rc;
+}
+
 static int commit(struct shared_folder *f, struct folder_version next, const struct mark *mark,
                   const struct buffer *columns, struct error *e)
 {
@@ -147,7 +154,7 @@ static int commit(struct shared_folder *f, struct folder_version next, const str
     OWNED char *text =
         text_format("%s\n%.*s", line, (int)columns->size, columns->size > 0 ? columns->data : "");
     int rc = folder_head_write(&f->head, next, MARK_ENDING, text, e);
-    rc = rc == 0 ? folder_head_swap(&f->head, next, e) : rc;
+    rc = rc == 0 ? folder_head_swap(&f->head, next, e) : give_up(f, next, rc);
     return rc == MILL_ENOENT ? remote_mark_changed(&f->remote, e) : rc;
 }
 
@@ -177,7 +184,7 @@ static int swap_mark(struct remote *r, const struct mark *mark, struct error *e)
 {
     struct folder_version next = folder_head_next(&of(r)->head);
     int rc = become_owner(of(r), next, e);
-    return rc == 0 ? commit(of(r), next, mark, &r->shared->columns, e) : rc;
+    return rc == 0 ? commit(of(r), next, mark, &r->shared->columns, e) : give_up(of(r), next, rc);
 }
 
 static int send_rows(struct remote *r, const struct publication *p, uint64_t skipped,
@@ -190,7 +197,7 @@ static int send_rows(struct remote *r, const struct publication *p, uint64_t ski
     OWNED char *prefix = folder_head_path(&f->head, next, "");
     int rc = staging_write(&(struct staging){&f->names, prefix, NULL}, p, next.number, e);
     rc = rc == 0 ? FAILPOINT_RESULT(file_output_after_sync, e) : rc;
-    rc = rc == 0 ? commit(f, next, &mark, &r->shared->next_columns, e) : rc;
+    rc = rc == 0 ? commit(f, next, &mark, &r->shared->next_columns, e) : give_up(f, next, rc);
     if (rc != 0) {
         return rc;
     }
