@@ -1,5 +1,6 @@
 """A cluster writes each row to a folder or a bucket once."""
 import json
+import os
 import signal
 
 from buckets import Bucket
@@ -32,8 +33,8 @@ def interrupt(job, failpoint, rows):
     job.check_log(rows)
 
 
-@test(each=["file_output_after_sync:stop@1", "file_output_before_rename:stop@2",
-            "file_output_after_rename:kill@3"] + SLOW * ["publish_before:stop@1"])
+@test(each=["file_output_after_sync:stop@1"] + SLOW * [
+    "file_output_before_rename:stop@2", "file_output_after_rename:kill@3", "publish_before:stop@1"])
 def cluster_to_files_gives_each_part_once(place, failpoint):
     job = Delivering(place, f'log():to_files("out", {{ {PARTITIONED} }})')
     interrupt(job, failpoint, Taker(place / "out"))
@@ -51,7 +52,7 @@ def cluster_to_s3_gives_each_object_once(place, failpoint):
         for row in records_of(key, bucket.get(key))])
 
 
-@test
+@test(slow=True)
 def cluster_stop_closes_rolled_files_and_the_next_owner_knows_their_columns(place):
     job = Delivering(place, 'log():to_files("out", { format = "csv", roll = "1h" })\n'
                      'log():to_files("typed", { format = "parquet", roll = "1h" })\n'
@@ -72,7 +73,7 @@ def cluster_stop_closes_rolled_files_and_the_next_owner_knows_their_columns(plac
     check_equal(json.loads(json.loads(kept.read_text())["data"])["more"], "many", "the misfit")
 
 
-@test(each=[PLAIN, 'log():to_sqlite { file = "out/db", table = "t", create = true }'])
+@test(each=[PLAIN] + SLOW * ['log():to_sqlite { file = "out/db", table = "t", create = true }'])
 def cluster_writes_nothing_to_a_path_that_is_not_shared(place, output):
     (place / "out").mkdir()
     job = Delivering(place, output)
@@ -91,7 +92,7 @@ def cluster_writes_nothing_to_a_path_that_is_not_shared(place, output):
     job.wait_until(lambda: job.figure("b", "sent") == 200, "the rows that waited are written")
 
 
-@test
+@test(slow=True)
 def cluster_and_single_job_never_share_a_folder(place):
     job, rows = Delivering(place, PLAIN, is_cluster="nil"), Taker(place / "out")
     job.start("single")
@@ -107,7 +108,7 @@ def cluster_and_single_job_never_share_a_folder(place):
     job.start("single").wait().exits(3)
 
 
-@test
+@test(slow=True)
 def cluster_takes_no_topic_for_deleted_because_a_broker_lags(place):
     job, rows = Delivering(place, PLAIN), Taker(place / "out")
     with Proxy(job.kafka) as proxy:
@@ -126,7 +127,7 @@ def cluster_takes_no_topic_for_deleted_because_a_broker_lags(place):
         job.stop("a").says_not("was deleted")
 
 
-@test
+@test(slow=True)
 def cluster_rolls_a_large_backlog_by_size(place):
     job = Delivering(place, 'log():map(function(r) return { k = r.k, n = r.n, x = ("x"):rep(9000) } '
                      'end):to_files("out", { roll = "20MiB" })\nlog():to_files("now")')
@@ -137,3 +138,28 @@ def cluster_rolls_a_large_backlog_by_size(place):
     sizes = [path.stat().st_size >> 20 for path in sorted(place.folder.glob("out/part-*"))]
     check_equal(sizes[:-1], [20, 20], "MiB of the full files")
     job.check_log(Taker(place / "out"))
+
+
+@test
+def cluster_failed_attempts_leave_no_files(place):
+    job = Delivering(place, PLAIN)
+    running = job.send().start("a", TIDEMILL_FAILPOINT="file_output_after_sync:enospc@1+")
+    running.wait_for_text("its rows wait")
+    job.stop("a")
+    check_equal(list(place.folder.glob("out/.tidemill-*/2-*")), [], "staged files")
+
+
+@test
+def cluster_reports_a_folder_that_hangs(place):
+    owner = place / "out/.tidemill-mark/MARK"
+    owner.parent.mkdir(parents=True)
+    os.mkfifo(owner)  # opening it blocks, as on a mount whose server is gone
+    job = Delivering(place, PLAIN)
+    running = job.start("a", TIDEMILL_TEST_FORWARDER_HANG_MS="1000")
+    running.wait_for_text("has 16 of 16")
+    job.wait_until(lambda: job.send(["x"]) and "have not answered" in running.err(), "it warns")
+    job.wait_until(lambda: job.figure("a", "up") == 0, "stats shows it")
+    with owner.open("w"):
+        owner.unlink()
+    job.check_log(Taker(place / "out"))
+    job.wait_until(lambda: job.figure("a", "up") == 1, "it is up again")

@@ -22,6 +22,7 @@ struct delivery_status {
     struct row_totals totals;
     int64_t down_since_us; /**< 0: it works, or has failed only briefly */
     struct error failure;  /**< ...and why */
+    bool hangs;            /**< it is down because a step does not end; the forwarder sets it */
     bool is_done;          /**< since delivery_finish, the target has got all that the topic had */
 };
 

@@ -1,8 +1,11 @@
 #include "cluster/forward/forwarder.h"
 
 #include "base/clock.h"
+#include "base/failpoint.h"
 #include "base/lock.h"
 #include "base/thread.h"
+
+#define HANG_MS 30000
 
 /* A spec, and what it would borrow. */
 struct order {
@@ -19,6 +22,7 @@ struct forwarder {
     struct order *next; /* NULL: the thread has taken it */
     bool overrides[OVERRIDE_COUNT];
     struct delivery_status status;
+    int64_t busy_since_us; /* 0: the thread waits for work */
     bool has_news;
     bool must_finish;
     bool must_end;
@@ -72,6 +76,7 @@ static bool wait_until(struct forwarder *c, int64_t until_us)
 static bool await_work(struct forwarder *c, struct work *w, int64_t due_us, struct order **next)
 {
     LOCKED(&c->lock);
+    c->busy_since_us = 0;
     c->status = w->status;
     c->status.is_done = w->status.is_done && c->next == NULL;
     pthread_cond_broadcast(&c->changed);
@@ -87,6 +92,7 @@ static bool await_work(struct forwarder *c, struct work *w, int64_t due_us, stru
     w->must_finish = c->must_finish;
     *next = c->next;
     c->next = NULL;
+    c->busy_since_us = clock_elapsed_us();
     c->has_news = false;
     c->is_interrupted = false;
     return true;
@@ -198,8 +204,17 @@ bool forwarder_wait(struct forwarder *c, int64_t until_us)
     return true;
 }
 
+/* A step that sends may rightly take long, and the age of its rows shows that. */
 void forwarder_status(struct forwarder *c, struct delivery_status *status)
 {
     LOCKED(&c->lock);
     *status = c->status;
+    int64_t busy_ms = c->busy_since_us != 0 ? (clock_elapsed_us() - c->busy_since_us) / 1000 : 0;
+    if (status->down_since_us == 0 && status->waiting.messages == 0 &&
+        busy_ms > (int64_t)failpoint_limit("TIDEMILL_TEST_FORWARDER_HANG_MS", HANG_MS)) {
+        status->hangs = true;
+        status->down_since_us = c->busy_since_us;
+        error_set(&status->failure, MILL_EDOWN,
+                  "the target or the brokers have not answered for %d s", (int)(busy_ms / 1000));
+    }
 }

@@ -7,6 +7,7 @@
 #include "cluster/forward/dispatch.h"
 #include "cluster/forward/forwarder.h"
 #include "cluster/forward/predecessor.h"
+#include "cluster/vote.h"
 #include "state/shard_notes.h"
 
 struct entry {
@@ -16,6 +17,7 @@ struct entry {
     uint32_t output;           /* with that: its index in the graph */
     bool may_lack_topic;       /* the user has accepted that it was deleted */
     bool is_left_out;          /* of the notes: it was removed, and has nothing left */
+    bool hangs;                /* the log has said so */
 };
 
 struct forwarders {
@@ -95,18 +97,6 @@ static int read_notes(struct forwarders *all, uint32_t shard, struct error *e)
     return rc < 0 ? rc : route_each_noted(all->share, all->data->store, shard, take_noted, all, e);
 }
 
-/* It is the same on all instances. */
-static uint64_t hash_script(const struct job *job)
-{
-    const struct named_texts *args = &job->options.source->args;
-    uint64_t hash = job->script_hash;
-    for (uint32_t i = 0; i < args->count; i++) {
-        const struct named_text *arg = &args->items[i];
-        hash += hash_bytes_seeded(arg->text, arg->size, hash_bytes(arg->name, strlen(arg->name)));
-    }
-    return hash;
-}
-
 /* An instance without shards has no notes, so it cannot tell whose a mark is. */
 static void assign(struct forwarders *all, struct entry *one, uint64_t script,
                    const bool *overrides)
@@ -124,11 +114,12 @@ static void assign_output(struct forwarders *all, const struct job *job, uint32_
 {
     struct remote *r = (struct remote *)job->outputs[output];
     struct entry *one = put_route(all, route_create(all->share, job->graph->name, r->base.graph));
-    one->dispatch = dispatch_create(one->route, hash_script(job));
+    uint64_t script = vote_hash(job->options.source);
+    one->dispatch = dispatch_create(one->route, script);
     one->output = output;
     one->may_lack_topic = one->may_lack_topic || r->overrides[OVERRIDE_PUBLISH_AGAIN];
     one->route->has_topic = one->route->has_topic && !one->may_lack_topic;
-    assign(all, one, hash_script(job), all->shards != 0 ? r->overrides : NULL);
+    assign(all, one, script, all->shards != 0 ? r->overrides : NULL);
     if (all->shards != 0) {
         memset(r->overrides, 0, sizeof r->overrides);
     }
@@ -192,13 +183,26 @@ static void put_notes(const struct forwarders *all, struct store_batch *batch)
     }
 }
 
+/* Its own thread cannot say it. */
+static void report_hang(struct entry *one)
+{
+    struct delivery_status status;
+    forwarder_status(one->forwarder, &status);
+    if (status.hangs && !one->hangs) {
+        log_warn("%s: %s; its rows wait in the topic %s, and the job goes on",
+                 one->route->output.label, status.failure.message, one->route->topic);
+    }
+    one->hangs = status.hangs;
+}
+
 int forwarders_prepare(struct forwarders *all, struct store_batch *batch, struct error *e)
 {
     bool has_changed = !all->is_prepared && all->count > 0;
     int rc = has_changed ? provide_topics(all, e) : 0;
     for (uint32_t i = 0; i < all->count; i++) {
         struct entry *one = &all->entries[i];
-        if (one->dispatch == NULL && !one->is_left_out && is_done(one)) {
+        report_hang(one);
+        if (one->dispatch == NULL && all->shards != 0 && !one->is_left_out && is_done(one)) {
             one->is_left_out = has_changed = true;
             log_info("%s: the script no longer writes to %s, and no rows wait for it; you can "
                      "delete the topic %s",
