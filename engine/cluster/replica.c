@@ -11,6 +11,8 @@
 #define REFILLS_MAX    1024 /* of a shard's notes, while an instance is away */
 #define HOUR_MS        ((int64_t)3600 * 1000)
 
+#define DEFAULT_DELETES_MS (24 * HOUR_MS) /* Kafka's delete.retention.ms */
+
 static const char is_old[] = "is older than delete.retention.ms";
 static const char is_ahead[] = "is ahead of the changelog";
 static const char is_unconfirmed[] = "ends with a message that the changelog does not have";
@@ -284,12 +286,13 @@ void replica_strand(struct replica *r)
     r->is_behind = false;
 }
 
-/* The margin is wide, since clocks differ and the topic's configuration may have changed. */
-bool replica_may_lack(const struct replica *r, struct replica_tip tip, int64_t deletes_ms)
+/* The margin is wide, since clocks differ, and the topic may have had the default until lately. */
+bool replica_may_lack(struct replica_end end, struct replica_tip tip, int64_t deletes_ms)
 {
-    int64_t age_ms = r->aim.time_ms - tip.removal_ms;
-    bool is_recent = deletes_ms >= 2 * HOUR_MS && age_ms > -HOUR_MS && age_ms < HOUR_MS;
-    return tip.removal_ms != 0 && !is_recent && r->aim.offset > tip.offset;
+    int64_t kept_ms = (deletes_ms < DEFAULT_DELETES_MS ? deletes_ms : DEFAULT_DELETES_MS) / 2;
+    int64_t age_ms = end.time_ms - tip.removal_ms;
+    bool is_recent = kept_ms >= HOUR_MS && age_ms > -HOUR_MS && age_ms < kept_ms;
+    return tip.removal_ms != 0 && !is_recent && end.offset > tip.offset;
 }
 
 void replica_judge_notes(struct replica *r)
@@ -313,8 +316,8 @@ bool replica_judge(struct replica *r, uint32_t lineage, struct replica_tip tip)
         r->flaw = NULL;
         r->whole.time_ms = r->aim.time_ms;
         r->deletes_ms = INT64_MAX;
-    } else if ((r->flaw == is_old && r->aim.offset > tip.offset) ||
-               (r->flaw == is_unconfirmed && replica_may_lack(r, tip, r->deletes_ms))) {
+    } else if (r->flaw == is_old ||
+               (r->flaw == is_unconfirmed && replica_may_lack(r->aim, tip, r->deletes_ms))) {
         search(r, lineage);
     } else {
         replica_strand(r);

@@ -105,8 +105,8 @@ void replica_judge_notes(struct replica *r);
 bool replica_judge(struct replica *r, uint32_t lineage, struct replica_tip tip);
 /** It stays as it is, since nothing in the partition can replace it. */
 void replica_strand(struct replica *r);
-/** Whether a whole partition may lack its newest message, because of compaction. */
-bool replica_may_lack(const struct replica *r, struct replica_tip tip, int64_t deletes_ms);
+/** Whether a whole partition with this end may lack its newest message, because of compaction. */
+bool replica_may_lack(struct replica_end end, struct replica_tip tip, int64_t deletes_ms);
 
 /* Writing. */
 

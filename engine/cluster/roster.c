@@ -168,9 +168,10 @@ const char *roster_find_damage(const struct roster *r, const struct changelogs *
     if (copy->flaw != NULL) {
         return "was deleted or has lost messages";
     }
-    bool has_end = log == 0 ? r->epoch.number >= all->stamps[shard].epoch
-                            : copy->last >= listed->tip.offset ||
-                                  replica_may_lack(copy, listed->tip, all->items[log].deletes_ms);
+    bool has_end = log == 0
+                       ? r->epoch.number >= all->stamps[shard].epoch
+                       : copy->last >= listed->tip.offset ||
+                             replica_may_lack(copy->aim, listed->tip, all->items[log].deletes_ms);
     return has_end ? NULL : "has lost its last messages";
 }
 
@@ -185,7 +186,8 @@ bool roster_is_current(const struct roster *r, const struct changelogs *all, uin
     if (log == 0) {
         return all->stamps[shard].epoch != 0 && r->epoch.number >= all->stamps[shard].epoch;
     }
-    return copy->last >= tip->offset || (tip->removal_ms != 0 && copy->whole.offset > tip->offset);
+    return copy->last >= tip->offset ||
+           replica_may_lack(copy->whole, *tip, all->items[log].deletes_ms);
 }
 
 static int check_changelog(const struct roster *r, const struct changelogs *all, uint32_t log,
@@ -194,11 +196,12 @@ static int check_changelog(const struct roster *r, const struct changelogs *all,
     const char *topic = all->items[log].topic;
     const char *damage = roster_find_damage(r, all, log, shard);
     if (damage != NULL) {
-        return error_set(e, MILL_EREFUSED,
-                         "the topic %s %s (partition %" PRIu32 "). The data directories still have "
-                         "their copies, so keep them: stop all instances, and run `tidemill "
-                         "cluster refill JOB` for each one",
-                         topic, damage, shard);
+        return error_set(
+            e, MILL_EREFUSED,
+            "the topic %s %s (partition %" PRIu32 "). The data directories still have "
+            "their copies, so do not use --fresh: stop all instances, and run `tidemill "
+            "cluster refill JOB` for each one",
+            topic, damage, shard);
     }
     const struct replica *copy = &all->items[log].replicas[shard];
     bool is_back = all->items[log].is_revived && !copy->is_cut &&

@@ -130,6 +130,26 @@ static void an_old_one_that_has_the_tip_goes_on(void **state)
     assert_true(r.flaw == NULL && r.phase == REPLICA_FOLLOWS);
 }
 
+static void an_old_one_is_rebuilt_while_its_owner_writes_on(void **state)
+{
+    (void)state;
+    struct replica r = aimed(20, 9000);
+    assert_true(replica_judge(&r, r.lineage, (struct replica_tip){25, 0}));
+    apply(&r, 0, SLICE("LINE\0"), SLICE(""));
+    assert_int_equal(r.phase, REPLICA_REPLACED);
+}
+
+static void one_whose_last_removal_is_gone_too_early_stays(void **state)
+{
+    (void)state;
+    const int64_t hour_ms = 3600000;
+    struct replica r = aimed(12, 1000);
+    replica_aim(&r, (struct replica_end){20, 8 * hour_ms}, 24 * hour_ms);
+    replica_reach(&r, 20, 8 * hour_ms);
+    assert_true(replica_judge(&r, r.lineage, (struct replica_tip){10, 1000}));
+    assert_int_equal(r.phase, REPLICA_STRANDED);
+}
+
 static void an_offset_that_is_used_again_is_a_flaw(void **state)
 {
     (void)state;
@@ -148,6 +168,8 @@ TEST_SUITE()
         cmocka_unit_test(an_empty_one_takes_nothing_before_the_first_message),
         cmocka_unit_test(it_is_replaced_only_when_the_listed_lineage_is_found),
         cmocka_unit_test(an_old_one_that_has_the_tip_goes_on),
+        cmocka_unit_test(an_old_one_is_rebuilt_while_its_owner_writes_on),
+        cmocka_unit_test(one_whose_last_removal_is_gone_too_early_stays),
         cmocka_unit_test(an_offset_that_is_used_again_is_a_flaw),
         cmocka_unit_test(one_that_is_half_cleared_is_not_trusted),
     };

@@ -65,6 +65,19 @@ static void only_an_old_removal_may_be_gone(void **state)
     assert_int_equal(check_roster(w, 5), MILL_EREFUSED);
 }
 
+static void reading_past_a_lost_removal_makes_no_copy_current(void **state)
+{
+    struct cluster_world *w = *state;
+    struct replica *r = commit(w, 1000);
+    r->last = 5;
+    r->aim = r->whole = (struct replica_end){50, 2000};
+    assert_false(is_current(w, 1));
+    r->aim.time_ms = 100000000;
+    assert_false(is_current(w, 1));
+    r->whole = r->aim;
+    assert_true(is_current(w, 1));
+}
+
 static void notes_are_current_only_by_a_stamp(void **state)
 {
     struct cluster_world *w = *state;
@@ -102,6 +115,7 @@ TEST_SUITE()
         CLUSTER_TEST(a_state_without_a_roster_must_be_empty),
         CLUSTER_TEST(a_state_without_its_tip_is_old_and_shows_a_lost_tail),
         CLUSTER_TEST(only_an_old_removal_may_be_gone),
+        CLUSTER_TEST(reading_past_a_lost_removal_makes_no_copy_current),
         CLUSTER_TEST(notes_are_current_only_by_a_stamp),
         CLUSTER_TEST(a_listed_state_must_have_its_lineage),
         CLUSTER_TEST(a_shard_that_has_begun_must_have_a_roster),
