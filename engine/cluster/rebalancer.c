@@ -12,6 +12,7 @@
 #include "cluster/follower.h"
 #include "cluster/members.h"
 #include "cluster/owners.h"
+#include "cluster/roster.h"
 
 #define REST_MS              1000
 #define RETRY_US             200000
@@ -19,6 +20,7 @@
 #define REPORT_EVERY_MS      30000
 #define MAINTENANCE_EVERY_MS 30000
 #define DOUBT_US             2000000
+#define DAMAGE_US            3000000 /* for which a changelog must seem damaged */
 
 enum phase { PHASE_PREPARING, PHASE_READY, PHASE_TAKEN };
 
@@ -52,6 +54,7 @@ struct rebalancer {
     uint64_t behind;   /* offsets left at the last report on this restore */
     bool has_trouble;  /* a step has failed since start_over */
     bool must_rejoin;
+    int64_t damaged_us; /* since when a changelog seems damaged; or 0 */
     int64_t maintenance_us;
 };
 
@@ -153,10 +156,47 @@ static void offer_assignment(struct rebalancer *r)
     }
 }
 
+/* @param topic  out: a changelog that lacks committed changes of the shards; else it stays */
+static int find_damaged(const struct rebalancer *r, const char **topic, struct error *e)
+{
+    const struct changelogs *logs = r->assignment.logs;
+    int rc = 0;
+    FOR_EACH_SHARD (shard, r->group.shards) {
+        struct roster roster;
+        rc = rc == 0 ? roster_read(logs, r->follower.store, shard, &roster, e) : rc;
+        for (uint32_t i = 0; i < logs->count && rc == 0; i++) {
+            if (roster_find_damage(&roster, logs, i, shard) != NULL) {
+                *topic = logs->items[i].topic;
+            }
+        }
+    }
+    return rc;
+}
+
+/* A broker that wakes from a freeze may still take itself for the leader, and tell an old end.
+ * roster_check would end the instance for that. */
+static int doubt_damage(struct rebalancer *r, struct error *e)
+{
+    const char *topic = NULL;
+    int rc = find_damaged(r, &topic, e);
+    if (rc != 0 || topic == NULL) {
+        r->damaged_us = 0;
+        return rc;
+    }
+    if (r->damaged_us == 0) {
+        log_info("%s: %s seems to lack messages; looking again", r->share->label, topic);
+        r->damaged_us = clock_elapsed_us();
+    }
+    return clock_elapsed_us() - r->damaged_us < DAMAGE_US
+               ? error_set(e, MILL_EDOWN, "%s seems to lack messages", topic)
+               : 0;
+}
+
 /* If the claim succeeds, nobody else has had the shards, so the replicas are consistent. */
 static int claim(struct rebalancer *r, struct error *e)
 {
     int rc = follower_stop(&r->follower, e);
+    rc = rc == 0 ? doubt_damage(r, e) : rc;
     rc = rc == 0 ? owners_claim(&r->group, r->assignment.logs->items, e) : rc;
     if (rc == 0) {
         offer_assignment(r);
