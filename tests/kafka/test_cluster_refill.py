@@ -62,9 +62,14 @@ def cluster_refill_takes_each_shard_from_its_last_owner(place):
     delete(job, "changelog")
     job.send(WORDS[:1])  # one instance writes to it, and the other is idle
     for data in "ab":
-        is_refused(job, data, "was deleted").says_not("rebuilding")
+        is_refused(job, data, "was deleted").says("looking again").says_not("rebuilding")
     refill(job, "a").exits(3).says(r"still lacks shards( \d+){8}: the copy here is not known to be "
                                    "current. The last owner was")
+    backup = ["backup", "--data", "b", "copy"]
+    place.run(*backup, program=DEBUG).exits(3).says("--instance-only")
+    place.run(*backup, "--instance-only", program=DEBUG).exits(0)
+    shutil.rmtree(place / "b")
+    place.run("restore", "copy", "--data", "b", program=DEBUG).exits(0)
     refill(job, "b").exits(0).says("whole again")
     job.run("c").says_not("ignoring")
     job.run("a").says("from before the changelog was filled again")

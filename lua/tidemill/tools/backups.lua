@@ -201,9 +201,20 @@ function M.open_target(options)
    end
 end
 
+--- The backup of a cluster has failed. Its unit, for one, has no network unless it is given one.
+---@param options table
+local function tell_of_needs(options)
+   if options.end_cluster then return end
+   engine.log("info", "the backup of a cluster needs its brokers, the job's secrets and a running "
+      .. "instance; --instance-only copies just this data directory")
+end
+
 function M.make(options)
    local launch, err, code = require("tidemill.tools.moving").load_for_backup(options)
-   if code then return code, err end
+   if code then
+      tell_of_needs(options)
+      return code, err
+   end
    options.is_cluster = launch ~= nil
    local made = engine.backup { data = options.data, folder = options.into or options.folder,
       job = options.into and name_of(options.data), keep = options.keep, verify = options.verify,
@@ -211,6 +222,7 @@ function M.make(options)
       bucket = options.bucket, progress = shows_progress(options) }
    log_findings(made.path or options.data, made)
    if made.path then tell_of_backup(options, made) end
+   if launch and not made.path then tell_of_needs(options) end
    return made.code or 0, made.error
 end
 
@@ -218,6 +230,9 @@ local function contradiction(options)
    if options.keep and not options.into then return "backup: --keep needs --into" end
    if options.end_cluster and not (options.into or options.folder) then
       return "backup: --end-cluster needs a folder for the backup"
+   end
+   if options.end_cluster and options.instance_only then
+      return "backup: give --end-cluster or --instance-only, but not both"
    end
    if options.into and options.folder then
       return "backup: give a new folder, or --into with a folder of backups, but not both"

@@ -108,6 +108,7 @@ end
 ---@param options table
 ---@return userdata? launch, string? err, integer? exit code
 function M.load_for_backup(options)
+   if options.instance_only then return nil end
    if not options.end_cluster and not finding.notes(options.data).cluster then return nil end
    engine.stay_owner() -- no script may get root's rights back
    return load(options)

@@ -171,6 +171,8 @@ local function add_backups(parser)
       .. "or a folder of them, which is only verified.")
    backup:flag("--end-cluster", "Of a cluster: end all instances for good, exactly at the backup, "
       .. "so that a single job or a new cluster can go on from it.")
+   backup:flag("--instance-only", "Of a cluster: copy only this instance's data directory, which "
+      .. "needs no brokers. That does not save the cluster's state.")
    add_s3_options(backup)
    add_log_options(backup)
 
