@@ -196,7 +196,8 @@ int cluster_poll(struct cluster *c, struct driver *d, struct error *e)
 {
     struct assignment **assignment = &c->committer.assignment;
     bool is_over = *assignment != NULL &&
-                   ((*assignment)->is_broken || rebalancer_must_reassign(c->rebalancer));
+                   ((*assignment)->is_broken || rebalancer_must_reassign(c->rebalancer) ||
+                    kafka_exchange_has_gap(d->commit.exchange));
     int rc = is_over || d->assignment == 0 || d->assignment != c->asked
                  ? ask_for_assignment(c, d, e)
                  : 0;

@@ -95,7 +95,7 @@ def cluster_to_postgres_fences_an_owner_that_freezes(place, moment):
     else:
         job.start("a", TIDEMILL_FAILPOINT="publish_before:stop@2")
         job.send().wait_for_freeze("a")
-    job.start("b")
+    job.start("b", TIDEMILL_TEST_CHORES_MS="500")  # it deletes messages that a has not read
     check_totals(job.send(), db)
     if moment == "with_its_locks":
         commit.is_over.set()

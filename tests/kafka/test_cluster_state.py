@@ -176,6 +176,17 @@ def cluster_state_trims_the_repartition_topic(place):
     job.run("b")
 
 
+@test(slow=True)
+def cluster_state_refuses_an_emptied_repartition_topic(place):
+    job = Counting(place, broker.shared())
+    job.run("a")
+    topic, = job.topics("repartition")
+    job.kafka.delete_topic(topic)
+    job.kafka.create_topic(topic, 16)
+    job.start("a")
+    job.ended("a").exits(3).says("has lost messages")
+
+
 @test
 def cluster_state_trims_nothing_for_offsets_that_were_reset(place):
     job = Counting(place, broker.shared())

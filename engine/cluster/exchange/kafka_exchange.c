@@ -29,6 +29,8 @@ struct kafka_exchange {
     char *addresses[LIMIT_STAGES_MAX];
     struct watermark_exchange watermarks;
     uint64_t bytes_max;
+    uint32_t gap_shards; /* the one whose next message the topic lacks, or none */
+    struct error gap;
 
     /* What the running epoch has taken. */
     int64_t offsets[SHARD_COUNT]; /* of the next messages */
@@ -136,6 +138,7 @@ int kafka_exchange_load_note(struct watermark_exchange *w, const struct job *job
     return 0;
 }
 
+/* A gap is a loss, unless another owner has read on in that shard. */
 static int reassign(struct exchange *base, struct error *e)
 {
     struct kafka_exchange *x = (struct kafka_exchange *)base;
@@ -143,13 +146,24 @@ static int reassign(struct exchange *base, struct error *e)
     kafka_inbox_reset(x->inbox);
     renew_watermarks(x, x->share->shards);
     FOR_EACH_SHARD (shard, x->share->shards) {
+        int64_t before = x->offsets[shard];
         int rc = kafka_exchange_load_note(&x->watermarks, x->job, shard, &x->offsets[shard], e);
         if (rc != 0) {
             return rc;
         }
+        if (shards_have(x->gap_shards, shard) && x->offsets[shard] <= before) {
+            *e = x->gap;
+            return e->code;
+        }
         kafka_inbox_start(x->inbox, (int32_t)shard, x->offsets[shard]);
     }
+    x->gap_shards = 0;
     return 0;
+}
+
+bool kafka_exchange_has_gap(const struct exchange *base)
+{
+    return ((const struct kafka_exchange *)base)->gap_shards != 0;
 }
 
 /* Instances may run epochs with the same number, but not with the same first shard. */
@@ -221,9 +235,15 @@ static int take(struct exchange *base, struct error *e)
 {
     struct kafka_exchange *x = (struct kafka_exchange *)base;
     int rc = 1;
-    while (rc == 1 && x->bytes < x->bytes_max) {
+    while (rc == 1 && x->bytes < x->bytes_max && x->gap_shards == 0) {
         const rd_kafka_message_t *m = NULL;
         rc = kafka_inbox_take(x->inbox, &m, e);
+        if (rc == MILL_EREFUSED && m != NULL) {
+            x->gap_shards = 1u << m->partition;
+            x->gap = *e;
+            error_clear(e);
+            return 1;
+        }
         rc = rc == 1 ? take_message(x, m, e) : rc;
     }
     x->has_left_room = x->has_left_room || rc == 0;

@@ -35,6 +35,10 @@ void kafka_exchange_put_note(const struct watermark_exchange *w, uint32_t shard,
 /** Valid until the exchange is closed. Open to tests. */
 struct watermark_exchange *kafka_exchange_watermarks(struct exchange *base);
 
+/** Whether the topic lacks a shard's next message. A later owner may have read and deleted it while
+ *  this instance was frozen. Nothing is taken until a reassignment, which fails if it is lost. */
+bool kafka_exchange_has_gap(const struct exchange *base);
+
 /** Send records and watermarks in the open transaction. Add the positions of all input to
  *  `offsets`. @return 0, MILL_EIO, or as kafka_producer_send */
 int kafka_exchange_send(struct exchange *base, struct kafka_producer *producer,

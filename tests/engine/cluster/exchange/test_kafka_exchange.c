@@ -90,6 +90,31 @@ static void a_message_of_a_newer_version_ends_the_instance(void **state)
     assert_non_null(strstr(w->epochs->error.message, "shuffle-3, offset 0: a newer version"));
 }
 
+static int reassign_at(struct exchange_world *w, int64_t offset)
+{
+    struct driver *d = &w->epochs->driver;
+    OWNED_BATCH *batch = store_batch_create();
+    kafka_exchange_put_note(kafka_exchange_watermarks(d->commit.exchange), 3, offset, batch);
+    assert_int_equal(store_write(d->job->data->store, batch, false, NULL), 0);
+    return driver_reassign(d, &w->epochs->error);
+}
+
+static void a_gap_is_a_loss_only_if_no_other_owner_has_read_on(void **state)
+{
+    struct exchange_world *w = *state;
+    exchange_world_open(w, "messages:to_stdout()");
+    const struct exchange *x = w->epochs->driver.commit.exchange;
+    for (int64_t offset = 1000; offset <= 2000; offset += 1000) {
+        assert_int_equal(reassign_at(w, offset), 0);
+        assert_false(kafka_exchange_has_gap(x));
+        while (!kafka_exchange_has_gap(x)) {
+            exchange_world_step(w);
+        }
+    }
+    assert_int_equal(reassign_at(w, 2000), MILL_EREFUSED);
+    assert_non_null(strstr(w->epochs->error.message, "shuffle-3 has lost messages"));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, exchange_world_begin, exchange_world_end)
 
 TEST_SUITE()
@@ -100,6 +125,7 @@ TEST_SUITE()
         TEST(records_of_a_stage_that_is_gone_reach_no_other),
         TEST(errors_are_judged_by_the_records_that_arrive),
         TEST(messages_of_other_programs_are_passed_over),
+        TEST(a_gap_is_a_loss_only_if_no_other_owner_has_read_on),
         TEST(a_message_of_a_newer_version_ends_the_instance),
     };
     return cmocka_run_group_tests(tests, job_group_begin, job_group_end);
