@@ -167,8 +167,8 @@ int inspect_state_stored(const struct data_folder *d, struct slice request, stru
     struct identity_set members;
     if (meta_find(d->store, store_key_text("cluster"), &cluster, NULL) == 1) {
         return error_set(e, MILL_ENOENT,
-                         "no job runs in %s, and other instances of its cluster have taken its "
-                         "keys; ask one of them",
+                         "no job runs in %s, and its copy of the cluster's state may be old; "
+                         "ask an instance that runs, or start one",
                          d->path);
     }
     int rc = state_subject_identities(d->store, &members, e);

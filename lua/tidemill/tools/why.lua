@@ -90,6 +90,15 @@ local function print_slowest(stats)
    end
 end
 
+--- In a cluster, the operators may be the smallest part of a batch.
+local function print_transaction(stats)
+   printing.line("   that includes their transaction, which waits for the brokers")
+   local loop, share = slowest(stats.loops)
+   if not loop then return end
+   printing.line(("   its operators take %s a batch on average, %.0f %% of that in %s"):format(
+      duration(loop.records * loop.ns / share / stats.batches / 1e6), share * 100, name_loop(loop)))
+end
+
 --- Whether a trouble leaves input unread or rows unsent, however fast the batches are.
 local function is_held_up(troubles)
    for _, t in ipairs(troubles) do
@@ -113,7 +122,7 @@ local function print_batches(answer, stats, who)
       printing.line(("batches take %s, longer than the interval of %s: %s is behind by %s")
          :format(duration(answer.processing_delay), duration(answer.interval), who,
             duration(answer.scheduling_delay)))
-      print_slowest(stats)
+      if answer.instance then print_transaction(stats) else print_slowest(stats) end
    elseif answer.paused == "" then
       printing.line(("%sbatches take %s of %s"):format(
          is_held_up(troubles) and "" or who .. " keeps up: ",

@@ -1,7 +1,7 @@
 -- Goal: the overview names each instance that is silent or in trouble, and claims nothing of shards
 -- that have not answered. Method: overviews as the engine sends them.
 local half = require "half"
-require "fake_engine"
+local engine = require "fake_engine"
 local overview = require "tidemill.tools.overview"
 
 local function instance(name, seen, troubles)
@@ -21,6 +21,16 @@ describe("the overview", function()
       assert.matches("10 records, lag 2\n2 of 16 shards are missing here: d does not answer\n", out)
       assert.matches("\na %(here%) +runs .*\nb +in trouble .*\nd +silent +2 [- ]+9.0 s\n", out)
       assert.matches("\nb: lookup: \\x1Bdown\n", out)
+   end)
+
+   it("lets why name the brokers when an instance is behind", function()
+      engine.answers = { ask = { { instance = "a", paused = "", unpublished = 0, interval = 1000,
+         processing_delay = 3600, scheduling_delay = 0, event_times = {}, batches = 2,
+         loops = { { steps = { "map" }, records = 10, ns = 1e6 } } } } }
+      local ask = stub(overview, "ask", function() return engine.answers.ask[1] end)
+      local _, out = half.capture(require("tidemill.tools.why").main, { data = "d" })
+      ask:revert()
+      assert.matches("waits for the brokers\n   its operators take 5 ms a batch", out)
    end)
 
    it("blames a partition only if all shards have answered", function()
