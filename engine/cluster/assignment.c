@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/text.h"
+#include "cluster/owners.h"
 #include "cluster/roster.h"
 #include "cluster/shard_keys.h"
 
@@ -43,8 +44,7 @@ int assignment_begin(struct assignment *a, uint64_t seed, struct error *e)
     int rc = kafka_producer_begin(a->producer, e);
     for (uint32_t i = 0; i < a->logs->count && rc == 0; i++) {
         struct changelog *log = &a->logs->items[i];
-        struct slice name = {log->topic, strlen(log->topic)};
-        rc = kafka_producer_topic(a->producer, name, &a->topics[i], e);
+        rc = owners_find_changelog(a->producer, log->topic, &a->topics[i], e);
         FOR_EACH_SHARD (shard, a->shards) {
             struct replica *r = &log->replicas[shard];
             if (rc == 0 && r->lineage == 0) {

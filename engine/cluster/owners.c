@@ -8,6 +8,13 @@
 #include "base/text.h"
 #include "cluster/members.h"
 
+int owners_find_changelog(struct kafka_producer *p, const char *name, rd_kafka_topic_t **topic,
+                          struct error *e)
+{
+    int rc = kafka_producer_topic(p, (struct slice){name, strlen(name)}, topic, e);
+    return rc == MILL_EREJECTED ? error_set(e, MILL_EDOWN, "cannot find the topic %s", name) : rc;
+}
+
 int owners_fence(const struct group *g, const char *instance, struct kafka_producer_spec spec,
                  struct kafka_producer **producer, struct error *e)
 {
@@ -20,8 +27,7 @@ int owners_fence(const struct group *g, const char *instance, struct kafka_produ
     rd_kafka_topic_t *unused = NULL;
     int rc = kafka_producer_open(&p, &spec, e);
     /* Without a connection, the fence would first sleep for half a second. */
-    struct slice topic = {g->topic, strlen(g->topic)};
-    rc = rc == 0 ? kafka_producer_topic(p, topic, &unused, e) : rc;
+    rc = rc == 0 ? owners_find_changelog(p, g->topic, &unused, e) : rc;
     rc = rc == 0 ? kafka_producer_fence(p, e) : rc;
     if (rc != 0) {
         kafka_producer_close(p);

@@ -17,6 +17,10 @@
 #include "cluster/changelogs.h"
 #include "cluster/group.h"
 
+/** As kafka_producer_topic, for a changelog. If it was deleted, that is MILL_EDOWN: the next
+ *  assignment creates it, and finds out what is lost. @thread any */
+int owners_find_changelog(struct kafka_producer *p, const char *name, rd_kafka_topic_t **topic,
+                          struct error *e);
 /** Create a producer with an instance's transactional id, which fences earlier ones.
  *  @param spec  the settings that the group does not have, such as `defaults`
  *  @param producer  out: NULL after a failure */

@@ -150,7 +150,9 @@ int topics_create(const struct admin *a, const struct topic_spec *spec, struct e
     }
     if (rc == 0 && count != spec->partitions) {
         return error_set(e, MILL_EREFUSED,
-                         "the topic %s must have %d partitions, not %d; if it is empty, delete it",
+                         "the topic %s must have %d partitions, not %d; if it is empty, or the "
+                         "brokers have created it in place of a deleted one, stop all instances, "
+                         "keep their data directories, and delete it",
                          spec->name, spec->partitions, count);
     }
     return rc;

@@ -217,6 +217,18 @@ def cluster_move_by_name_refuses_waiting_rows_and_stops_no_job_in_vain(place):
     job.run("b")
 
 
+@test(slow=True)
+def cluster_move_warns_of_a_script_that_was_withdrawn(place):
+    job = Counting(place, broker.shared())
+    job.start("a")
+    job.send().check()
+    job.write(padding=1)
+    command(job, "reload", "job.lua", "--data", "a").exits(0)
+    command(job, "undo", "--data", "a").exits(0)
+    command(job, "backup", "--data", "a", "single", "--end-cluster").exits(0).says("was withdrawn")
+    job.ended("a").exits(0)
+
+
 TIMEOUTS = """show("gone", all:map_with_state(function(key, n, state)
    if n == nil then return { key, state:get() } end
    state:update(n)

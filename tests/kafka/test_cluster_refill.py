@@ -124,6 +124,22 @@ def cluster_refill_fixes_the_tail_of(place, part):
 
 
 @test(slow=True)
+def cluster_refill_copes_with_brokers_that_create_topics(place):
+    with broker.Broker({"auto.create.topics.enable": "true"}) as kafka:
+        job = Counting(place, kafka)
+        job.start("a")
+        job.send().check()
+        admin, (topic,) = kafka.admin(), job.topics("changelog")
+        admin.delete_topics([topic])[topic].result()
+        job.send()
+        job.ended("a").exits(3).says("keep their data directories|cluster refill")
+        admin.delete_topics([topic])[topic].result()
+        job.wait_until(lambda: not job.topics("changelog"), "it is deleted")
+        refill(job, "a").exits(0)
+        job.run("b")
+
+
+@test(slow=True)
 def cluster_refill_needs_only_one_standby(place):
     job = Counting(place, broker.shared(), cluster="standby = true")
     job.start("a"), job.start("b", TIDEMILL_TEST_CHORES_MS="300")

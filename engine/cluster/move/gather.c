@@ -17,6 +17,7 @@
 #include "output/files/waiting.h"
 #include "output/published_epoch.h"
 #include "start/backups/backup_copy.h"
+#include "start/withdrawn.h"
 #include "state/shard_notes.h"
 
 #define CLOSE_US   1000000 /* a pass that takes less leaves little to read in the cut */
@@ -182,12 +183,24 @@ static int rename_store(struct data_folder *d, struct error *e)
     return rc == 0 ? data_folder_write_version(d, e) : rc;
 }
 
+/* Without the option `cluster` it is another text, so no start would know it again. */
+static void warn_of_withdrawn(const struct mover *m)
+{
+    struct withdrawn w;
+    if (withdrawn_read(m->job.data->store, &w, NULL) == 0 && w.count > 0) {
+        log_warn("%s has gone back to an earlier script, and the file may still have the one that "
+                 "was withdrawn; see `tidemill history --diff 0` before you run it on the backup",
+                 m->share.label);
+    }
+}
+
 static int become_job(const struct mover *m, bool is_final, struct error *e)
 {
     struct data_folder *d = m->job.data;
     struct epoch_record last;
     OWNED_BATCH *places = store_batch_create();
     OWNED_BATCH *batch = store_batch_create();
+    warn_of_withdrawn(m);
     int rc = places_from_notes(&m->job, m->logs, places, &last, e);
     rc = rc == 0 ? forget_instance(d->store, STORE_META, batch, e) : rc;
     rc = rc == 0 ? forget_instance(d->store, STORE_OUTBOX, batch, e) : rc;
@@ -246,7 +259,8 @@ int gather_cluster(struct mover *m, const char *folder, bool ends, uint64_t *epo
     rc = rc == 0 ? mover_take(m, &d, e) : rc;
     rc = rc == 0 ? take_cut(m, ends, e) : rc;
     if (m->cut.is_final) {
-        log_info("%s has ended. As long as its topics exist, this command can be repeated",
+        log_info("%s has ended. As long as its topics exist, this command can be repeated. Dead "
+                 "letters and late records stay in the instances' data directories",
                  m->share.label);
     }
     *epoch = d.last.number;

@@ -312,7 +312,7 @@ local function tell_of_restore(options, backup, result, is_other)
    if is_received then warn_of_received_input(result, is_other) end
    if result.aside and (is_other or not is_received) then
       engine.log(is_other and "warn" or "info", ("what it had is in %s%s"):format(result.aside,
-         is_other and "; that is another job, or one that was started afresh"
+         is_other and "; that is another job, one that was started afresh, or a cluster's instance"
             or "; remove that when the job runs well"))
    end
    tell_of_next_start(options, is_received)

@@ -19,10 +19,31 @@ static void a_claim_names_the_instance_for_its_shards_only(void **state)
     group_close(&g);
 }
 
+static rd_kafka_resp_err_t know_no_topic(rd_kafka_t *handle, int wants_all, rd_kafka_topic_t *only,
+                                         const struct rd_kafka_metadata **found, int timeout_ms)
+{
+    (void)handle, (void)wants_all, (void)only, (void)found, (void)timeout_ms;
+    return RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART;
+}
+
+static void a_deleted_topic_is_left_to_the_next_attempt(void **state)
+{
+    struct cluster_world *w = *state;
+    struct kafka_producer *p = NULL;
+    const struct group g = {&w->share, w->assignment.logs->items[0].topic,
+                            .admin.is_stopped = w->share.is_stopped};
+    __typeof__(kafka.metadata) real = kafka.metadata;
+    kafka.metadata = know_no_topic;
+    int rc = owners_fence(&g, "me", (struct kafka_producer_spec){0}, &p, &w->error);
+    kafka.metadata = real;
+    assert_int_equal(rc, MILL_EDOWN);
+}
+
 TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         CLUSTER_TEST(a_claim_names_the_instance_for_its_shards_only),
+        CLUSTER_TEST(a_deleted_topic_is_left_to_the_next_attempt),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
