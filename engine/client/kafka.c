@@ -13,6 +13,7 @@
 #include "base/thread.h"
 #include "client/kafka_report.h"
 #include "client/kafka_token.h"
+#include "client/tls/openssl.h"
 
 #define OPTION_PREFIX    "kafka."
 #define SYSLOG_WARNING   4 /* the levels of the library's log */
@@ -295,8 +296,10 @@ static void warn_of_passwords(const struct kafka_client *c)
     }
 }
 
+/* If librdkafka set OpenSSL up, exit() would free it under a consumer that was left behind. */
 int kafka_load(struct error *e)
 {
+    (void)openssl_load(NULL);
     return library_load(&library, e);
 }
 

@@ -1,7 +1,12 @@
 /*
  * A client gets its options in the right order. tests/kafka has the tests that need a broker.
  */
+#include <dlfcn.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
 
 #include "client/kafka.h"
 #include "testing.h"
@@ -49,9 +54,42 @@ static void waiting_cures_only_some_errors(void **state)
     assert_false(kafka_error_is_temporary(RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED));
 }
 
+static void end_well(void)
+{
+    _exit(0);
+}
+
+static void end_badly(void)
+{
+    _exit(1);
+}
+
+/* A consumer that is left behind may still use it. This must open the suite's first client. */
+static void openssl_stays_usable_while_the_program_ends(void **state)
+{
+    (void)state;
+    (void)fflush(NULL);
+    pid_t child = fork();
+    if (child == 0) {
+        struct error e;
+        int (*at_cleanup)(void (*)(void)) = NULL;
+        if (atexit(end_well) != 0 || open_with("kafka.security.protocol", "ssl", NULL, &e) != 0) {
+            _exit(2);
+        }
+        void *found = dlsym(dlopen("libssl.so.3", RTLD_NOW), "OPENSSL_atexit");
+        memcpy(&at_cleanup, &found, sizeof found);
+        at_cleanup(end_badly);
+        exit(2);
+    }
+    int status = 0;
+    assert_int_equal(waitpid(child, &status, 0), child);
+    assert_int_equal(status, 0);
+}
+
 TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(openssl_stays_usable_while_the_program_ends),
         cmocka_unit_test(the_script_overrides_defaults_but_not_what_is_fixed),
         cmocka_unit_test(a_wrong_value_is_named),
         cmocka_unit_test(waiting_cures_only_some_errors),
