@@ -418,10 +418,13 @@ static void try_again(struct rebalancer *r, struct error *e)
     }
 }
 
+/* A rest must not look like a freeze to was_away. */
 static int ms_until_step(const struct rebalancer *r)
 {
-    int64_t ms = r->step == NULL ? REST_MS : (r->step_us - clock_elapsed_us() + 999) / 1000;
-    return ms < 0 ? 0 : ms > REST_MS ? REST_MS : (int)ms;
+    int64_t quarter_ms = (int64_t)settings_count(&r->share->settings, "session_ms") / 4;
+    int rest_ms = quarter_ms < REST_MS ? (int)quarter_ms : REST_MS;
+    int64_t ms = r->step == NULL ? rest_ms : (r->step_us - clock_elapsed_us() + 999) / 1000;
+    return ms < 0 ? 0 : ms > rest_ms ? rest_ms : (int)ms;
 }
 
 static bool was_away(const struct rebalancer *r)
