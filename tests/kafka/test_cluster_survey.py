@@ -4,6 +4,7 @@ import json
 import re
 import signal
 import socket
+import time
 import urllib.error
 import urllib.request
 
@@ -154,3 +155,30 @@ def a_cluster_goes_on_if_acls_forbid_its_survey_topic(place):
         check(b"survey_refused" in job.ask("stats", "--json").out, "it is no trouble")
         change_acl("--remove", "deny", "All")
         job.check_whole()
+
+
+LAX = {"auto.create.topics.enable": "true", "num.partitions": "3",
+       "group.min.session.timeout.ms": "1000"}
+
+
+@test(slow=True)
+def brokers_do_not_create_a_deleted_survey_topic_in_their_own_way(place):
+    with broker.Broker(LAX) as kafka:
+        job = Asked(place, kafka).begin()
+        job.check_whole()
+        topic, = job.topics("survey")
+        admin = kafka.admin()
+        admin.delete_topics([topic], operation_timeout=WAIT_S)[topic].result()
+        job.wait_until(lambda: job.overview() and job.topics("survey"), "the topic is back")
+        check_equal(len(admin.list_topics().topics[topic].partitions), 1, "partitions")
+        job.check_whole()
+
+
+@test(slow=True)
+def an_instance_with_the_shortest_session_answers_for_its_keys(place):
+    with broker.Broker(LAX) as kafka:
+        job = Asked(place, kafka, cluster='session_timeout = "1s",')
+        job.start("a")
+        job.send().check()
+        time.sleep(2)  # until the rebalancer rests
+        job.wait_until(lambda: job.states("w1") == [("w1", 1)], "it answers")

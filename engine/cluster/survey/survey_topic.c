@@ -9,7 +9,8 @@
 #include "client/kafka_producer.h"
 #include "cluster/kafka_inbox.h"
 
-#define OUTGOING_MAX 64
+/* A question of each client, and answers to those of three other instances. */
+#define OUTGOING_MAX (4 * (LIMIT_DASHBOARD_CLIENTS + LIMIT_CONTROL_CLIENTS))
 #define RETRY_S      1
 #define IDLE_S       60
 
@@ -106,7 +107,10 @@ static int set_up(struct survey_topic *t, struct error *e)
 static int deliver(struct survey_topic *t, const struct work *w, struct error *e)
 {
     static const struct kafka_option defaults[] = {
-        {"message.max.bytes", TEXT_OF(LIMIT_CLUSTER_MESSAGE_BYTES)}, {NULL, NULL}};
+        {"allow.auto.create.topics", "false"}, /* it would get the brokers' configuration */
+        {"message.max.bytes", TEXT_OF(LIMIT_CLUSTER_MESSAGE_BYTES)},
+        {NULL, NULL},
+    };
     const struct kafka_producer_spec spec = {t->share->label, &t->share->settings,
                                              .is_stopped = &t->is_stopped, .defaults = defaults};
     struct slice topic = {t->topic, strlen(t->topic)};

@@ -25,6 +25,24 @@ static void it_is_read_from_its_end(void **state)
     survey_topic_close(t);
 }
 
+static void all_clients_can_ask_at_once(void **state)
+{
+    struct cluster_world *w = *state;
+    struct slice message;
+    int accepted = 0;
+    mock.topic_create(w->kafka->cluster, "c-survey", 1, 1);
+    struct survey_topic *t = survey_topic_open(&w->share, (struct source_wakeup){ring, NULL});
+    for (int i = 0; i < LIMIT_DASHBOARD_CLIENTS + LIMIT_CONTROL_CLIENTS; i++) {
+        accepted += !survey_topic_is_full(t);
+        survey_topic_send(t, SLICE("question"));
+    }
+    for (int left = accepted; left > 0; usleep(100)) {
+        left -= survey_topic_take(t, &message);
+    }
+    survey_topic_close(t);
+    assert_int_equal(accepted, LIMIT_DASHBOARD_CLIENTS + LIMIT_CONTROL_CLIENTS);
+}
+
 static void a_topic_that_cannot_be_used_is_explained(void **state)
 {
     struct cluster_world *w = *state;
@@ -44,6 +62,7 @@ TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         CLUSTER_TEST(it_is_read_from_its_end),
+        CLUSTER_TEST(all_clients_can_ask_at_once),
         CLUSTER_TEST(a_topic_that_cannot_be_used_is_explained),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
