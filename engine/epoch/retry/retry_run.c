@@ -47,8 +47,10 @@ int retry_run_check_alone(const struct graph *g, struct error *e)
     }
     return error_set(e, MILL_EREFUSED,
                      "dead letters cannot be retried in a cluster: each instance has its own, at "
-                     "least once, and its transactions cannot take them out. Write their records "
-                     "to the topic again");
+                     "least once, and its transactions cannot take them out. Make it a single job "
+                     "with `tidemill backup --end-cluster`, and retry them there "
+                     "(docs/reference/cluster-moving.md). A record that is written to the topic "
+                     "again counts twice wherever it did not fail");
 }
 
 bool retry_run_is_virtual(const struct data_folder *d)
