@@ -45,6 +45,7 @@ struct findings {
     bool is_running;
     bool is_backup;
     bool has_contents;
+    bool is_of_cluster; /**< the backup of one, on which no job has run */
 };
 
 /** A file is named once, with the first damage that was found. */

@@ -283,6 +283,8 @@ int store_part_read(struct checkup *c, const char *store, struct store_scratch *
         OWNED char *cause = cause_of(&why);
         findings_add(c->findings, FOUND_STORE, file, "%s", cause);
     }
+    c->findings->is_of_cluster =
+        s->data.last.number > 0 && descent_first_epoch(&s->data) == s->data.last.number;
     compare_with_epochs(c, store, &s->data);
     return 0;
 }

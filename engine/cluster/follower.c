@@ -97,8 +97,10 @@ static void stop_fetching(struct follower_topic *t, uint32_t shards)
 static int rebuild(struct follower *f, uint32_t log, struct replica *r, struct error *e)
 {
     const char *topic = f->logs->items[log].topic;
-    log_warn("%s: the local copy of %s-%" PRIu32 " %s; rebuilding it", f->label, topic, r->shard,
-             r->flaw);
+    if (!f->is_quiet) {
+        log_warn("%s: the local copy of %s-%" PRIu32 " %s; rebuilding it", f->label, topic,
+                 r->shard, r->flaw);
+    }
     stop_fetching(&f->topics[log], 1u << r->shard);
     int rc = write_batch(f, e);
     return rc == 0 ? replica_clear(r, f->store, e) : rc;

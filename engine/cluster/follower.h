@@ -15,6 +15,7 @@ struct follower {
     struct admin admin; /**< borrowed; it sees the messages of open transactions */
     struct kafka_client *client;
     rd_kafka_queue_t *queue;
+    bool is_quiet; /**< rebuilding is no news, as in the copy for a backup */
 
     struct changelogs *logs; /**< borrowed while any shard is followed */
     uint32_t shards;         /**< that are followed */

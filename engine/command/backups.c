@@ -83,6 +83,7 @@ static void set_findings(lua_State *L, const struct findings *f)
     set_number(L, "damaged", f->damaged);
     set_flag(L, "is_running", f->is_running);
     set_flag(L, "is_backup", f->is_backup);
+    set_flag(L, "is_of_cluster", f->is_of_cluster);
     set_flag(L, "has_contents", f->has_contents);
     lua_newtable(L);
     for (uint32_t i = 0; i < f->count; i++) {

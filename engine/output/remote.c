@@ -226,7 +226,8 @@ static int replace_mark(struct remote *r, struct error *e)
     enum override_kind override = find_override(r);
     uint64_t epoch = override == OVERRIDE_ASSUME_PUBLISHED ? r->sent : r->published;
     struct mark ours = mark_up_to(r, epoch);
-    bool has_others = verdict_of(r) == MARK_FOREIGN && r->mark.epoch > 0;
+    bool is_foreign = verdict_of(r) == MARK_FOREIGN;
+    bool has_others = is_foreign && r->mark.epoch > 0;
     int rc = has_others ? remote_note_used(r, true, e) : 0;
     rc = rc == 0 ? r->base.ops->remote->put_mark(r, &ours, e) : rc;
     if (rc != 0) {
@@ -236,6 +237,8 @@ static int replace_mark(struct remote *r, struct error *e)
     r->mark = ours;
     if (override != OVERRIDE_COUNT) {
         r->overrides[override] = false;
+    } else if (is_foreign) { /* as on a cluster's backup: it was not given in vain */
+        r->overrides[OVERRIDE_PUBLISH_AGAIN] = false;
     }
     return 0;
 }

@@ -52,3 +52,33 @@ def cluster_marks_are_handed_over_in_both_directions(place):
     job.check_log(rolled)
     rows = objects() + [row for _, file in rolled.files for row in file]
     check_equal({tuple(sorted(row)) for row in rows}, {("k", "more", "n")}, "the columns")
+
+
+@test(slow=True)
+def cluster_marks_yield_to_an_older_backup_with_publish_again(place):
+    db = with_tables(place)
+    job = Delivering(place, to_log(db) + """
+        log():to_files("out")
+        log():to_files("far", { remote = true })
+        log():filter(function(row) return row.k == "y" end):to_files("later")""")
+    readers = [log_of(db), *(Taker(place / folder) for folder in ("out", "far"))]
+
+    def expect(rows):
+        job.wait_until(lambda: all(sorted(k for k, _ in read()) == rows for read in readers),
+                       f"all targets have {rows}")
+        job.wait_until(lambda: len(list((place / "later").glob("part-*"))) == rows.count("y"),
+                       "the folder that was empty has its parts")
+    job.send(["x 1"]).start("a")
+    expect(["x"])
+    job.command("a", "backup", "older").exits(0)
+    job.send(["y 2"])
+    expect(["x", "y"])
+    job.stop("a")
+    job.write(is_cluster="nil")
+    job.command("a", "restore", "older").exits(0).says_not("another job")
+    job.start("a")
+    job.ended("a").exits(3).says("which went on afterwards")
+    job.command("a", "restore", "older", "--publish-again").exits(0).says("and come again")
+    job.start("a")
+    expect(["x", "y", "y"])
+    job.stop("a").says_not("no effect", "--adopt")

@@ -55,8 +55,9 @@ static int deliver_all(const struct share *share, const struct data_folder *data
     return rc;
 }
 
-/* The parts of all who have written there may stay, as after --adopt. */
-static int release_folder(const struct data_folder *data, const char *folder, bool is_final,
+/* The parts of all who have written there may stay, as after --adopt.
+ * @param writer  the cluster, which may write its first part later; 0: the folder is another's */
+static int release_folder(const struct data_folder *data, const char *folder, uint64_t writer,
                           struct store_batch *batch, struct error *e)
 {
     struct target t;
@@ -65,7 +66,13 @@ static int release_folder(const struct data_folder *data, const char *folder, bo
     target_note_into(&t, batch);
     int rc = adoption_load(&adoption, data->store, folder, true, e);
     t.adoption = &adoption;
-    rc = rc == 0 && is_final ? target_find_others(&t, e) : rc;
+    if (rc == 0 && writer != 0) {
+        struct target cluster;
+        target_init(&cluster, &data->disk, folder, writer);
+        (void)adoption_takes(&adoption, cluster.store8);
+        target_deinit(&cluster);
+        rc = target_find_others(&t, e);
+    }
     if (adoption.is_changed) {
         adoption_put(&adoption, folder, batch);
     }
@@ -74,10 +81,17 @@ static int release_folder(const struct data_folder *data, const char *folder, bo
     return rc;
 }
 
+static int add_former(const struct data_folder *data, uint64_t id, struct error *e)
+{
+    return id == 0 || remote_notes_is_former(&data->disk, data->path, id)
+               ? 0
+               : remote_notes_add_former(&data->disk, data->path, id, e);
+}
+
 /* The store may remember the target from before the cluster. That counts only if the mark is still
  * its own. */
 static int release_target(struct destination *d, const struct job *single, uint32_t output,
-                          bool is_final, struct error *e)
+                          struct error *e)
 {
     const struct graph_output *g = &single->graph->outputs[output];
     const struct data_folder *data = single->data;
@@ -86,8 +100,8 @@ static int release_target(struct destination *d, const struct job *single, uint3
     if (rc != 0 || mark->store_id == data->store_id) {
         return rc;
     }
-    bool may_take = is_final && (mark->store_id == d->env.store_id ||
-                                 predecessor_has_mark(d->spec.predecessor, mark));
+    bool may_take = mark->store_id == 0 || mark->store_id == d->env.store_id ||
+                    predecessor_has_mark(d->spec.predecessor, mark);
     OWNED_BATCH *batch = store_batch_create();
     if (d->shared.columns.size > 0) {
         meta_put(batch, columns_key(single, output), buffer_slice(&d->shared.columns));
@@ -95,16 +109,14 @@ static int release_target(struct destination *d, const struct job *single, uint3
     if (output_ops_of(g)->remote != NULL) {
         remote_notes_put(batch, g->target, &(struct remote_notes){0});
     } else {
-        rc = release_folder(data, g->target, may_take, batch, e);
+        rc = release_folder(data, g->target, may_take ? d->env.store_id : 0, batch, e);
     }
-    if (rc == 0 && may_take && !remote_notes_is_former(&data->disk, data->path, mark->store_id)) {
-        rc = remote_notes_add_former(&data->disk, data->path, mark->store_id, e);
-    }
+    rc = rc == 0 && may_take ? add_former(data, mark->store_id, e) : rc;
+    rc = rc == 0 ? add_former(data, d->env.store_id, e) : rc;
     return rc == 0 ? store_write(data->store, batch, true, e) : rc;
 }
 
-int marks_hand_to_job(const struct share *share, const struct job *single, bool is_final,
-                      struct error *e)
+int marks_hand_to_job(const struct share *share, const struct job *single, struct error *e)
 {
     const struct data_folder *data = single->data;
     OWNED_BUFFER predecessor = {.max = SIZE_MAX};
@@ -120,7 +132,7 @@ int marks_hand_to_job(const struct share *share, const struct job *single, bool 
         destination_open(&d, &(struct destination_spec){share, &data->disk, data->path, route,
                                                         buffer_slice(&predecessor), 0,
                                                         share->is_stopped});
-        if (release_target(&d, single, i, is_final, e) != 0) {
+        if (release_target(&d, single, i, e) != 0) {
             rc = error_prefix(e, "%s: ", g->label);
         }
         destination_close(&d);

@@ -13,9 +13,8 @@
 int marks_hand_to_cluster(const struct job *single, struct store_batch *notes, struct error *e);
 
 /** Deliver all rows that the cluster's topics have now, and prepare the job's data directory. It
- *  blocks, and is safe beside running instances.
- *  @param single    its store has the notes of all shards
- *  @param is_final  the cluster commits nothing more, so the job needs no --adopt
+ *  blocks, and is safe beside running instances. The job needs no --adopt; if the cluster goes on,
+ *  move/descent.h keeps it from starting unasked.
+ *  @param single  its store has the notes of all shards
  *  @return 0; MILL_EDOWN: a target does not take its rows; MILL_ESTOPPED; what the store says */
-int marks_hand_to_job(const struct share *share, const struct job *single, bool is_final,
-                      struct error *e);
+int marks_hand_to_job(const struct share *share, const struct job *single, struct error *e);

@@ -211,7 +211,7 @@ static int become_job(const struct mover *m, bool is_final, struct error *e)
     data_folder_committed(d, &last);
     rc = rc == 0 ? rename_store(d, e) : rc;
     rc = rc == 0 ? topic_marks_bequeath(m, d, e) : rc;
-    rc = rc == 0 ? marks_hand_to_job(&m->share, &m->job, is_final, e) : rc;
+    rc = rc == 0 ? marks_hand_to_job(&m->share, &m->job, e) : rc;
     FOR_EACH_SHARD (shard, SHARDS_ALL) {
         rc = rc == 0 ? shard_keys_remove(d->store, SHARD_NOTES_OPERATOR, shard, e) : rc;
     }
@@ -235,6 +235,7 @@ static int take_cut(struct mover *m, bool ends, struct error *e)
 {
     struct follower f;
     int rc = follower_open(&f, &m->share, m->job.data->store, m->admin, e);
+    f.is_quiet = true;
     rc = rc == 0 ? come_close(m, &f, e) : rc;
     rc = rc == 0 ? mover_read_control(m, e) : rc;
     rc = rc == 0 && !m->cut.is_open ? say(m, CUT_BEGIN, e) : rc;

@@ -304,9 +304,23 @@ local function tell_of_next_start(options, is_received)
    end
 end
 
+---@param options table
+---@param result table
+local function tell_of_cluster(options, result)
+   if result.aside then
+      engine.log("info", ("what it had, with any dead letters, is in %s"):format(result.aside))
+   end
+   engine.log("info", "this is the backup of a cluster: stop all instances. Then remove the option "
+      .. "cluster from the script, or give it a new id and run `tidemill cluster adopt`")
+   engine.log("info", options.publish_again
+      and "rows that the cluster wrote after the backup stay, also in folders, and come again"
+      or "if the cluster went on after the backup, restore with --publish-again")
+end
+
 local function tell_of_restore(options, backup, result, is_other)
    engine.log("info", ("%s is restored from %s, up to batch %d"):format(options.data, backup,
       result.batch))
+   if result.is_of_cluster then return tell_of_cluster(options, result) end
    local is_received = has_received_input(options.data)
       or not is_other and has_received_input(result.aside)
    if is_received then warn_of_received_input(result, is_other) end
