@@ -1,6 +1,7 @@
 #include "faults.h"
 
 #include <pthread.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/text.h"
@@ -282,6 +283,7 @@ void faults_open(void)
 {
     forgets_removals = one_in(8);
     skips_fences = one_in(4);
+    setenv("TIDEMILL_TEST_CHORES_MS", one_in(2) ? "2000" : "30000", 1); /* topics are trimmed */
     set_config = kafka.NewTopic_set_config;
     kafka.NewTopic_set_config = forgets_removals ? set_with_retention : set_config;
 }

@@ -147,6 +147,7 @@ static void *run_job(void *context)
     trace("stopped%s%s", rc == 0 ? "" : ": ", rc == 0 ? "" : e.message);
     fake_kafka_kill(r->process.id);
     r->process.state = PROCESS_DEAD;
+    r->instance->result = rc;
     r->instance->process = NULL;
     return NULL;
 }

@@ -14,6 +14,7 @@
 struct instance {
     struct machine machine;
     struct process *process; /**< NULL: it is down */
+    int result;              /**< of the last process that was stopped */
     bool has_reloaded;       /**< the last reload that it was asked for has taken over */
 };
 

@@ -20,6 +20,7 @@
 #include "testing.h"
 
 #define MUTANT_SEEDS 200
+#define ENOUGH_SEEDS 200 /* for all that is counted to happen */
 #define REPEAT_EVERY 25  /* such a seed runs twice, and must do the same */
 #define SEED_CPU_S   120 /* ends a loop that never waits */
 
@@ -88,6 +89,12 @@ static int try_seeds(uint64_t first, uint64_t count, enum mutant mutant)
         printf("%s=%" PRIu64 " ", names[i], all.counts[i]);
     }
     printf("longest_recovery=%" PRId64 "s\n", all.recovery_us / 1000000);
+    for (int i = 0; i < COUNTER_COUNT && count >= ENOUGH_SEEDS && failed == 0; i++) {
+        if (all.counts[i] == 0) {
+            printf("not ok: there were no %s\n", names[i]);
+            failed++;
+        }
+    }
     return report(count, failed);
 }
 
@@ -120,6 +127,7 @@ static enum mutant find_mutant(const char *name)
 int main(int argc, char **argv)
 {
     enum mutant mutant = MUTANT_NONE;
+    setenv("PWD", "/", 1); /* without it, the engine takes another path */
     setvbuf(stdout, NULL, _IOLBF, 0);
     outcome =
         mmap(NULL, sizeof *outcome, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);

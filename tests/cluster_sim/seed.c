@@ -107,6 +107,19 @@ static void start_cluster(void)
     }
 }
 
+static void stop_cluster(void)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        instances[i].result = 0;
+    }
+    wait_for(find_running);
+    for (uint32_t i = 0; i < count; i++) {
+        if (instances[i].result != 0) {
+            trace_fail("ended: %s has failed while it stopped", instances[i].machine.name);
+        }
+    }
+}
+
 static void *run(void *unused)
 {
     pthread_t feeder;
@@ -125,7 +138,7 @@ static void *run(void *unused)
     model_end_input();
     wait_for(model_find_missing);
     outcome->recovery_us = now_us() - ended_us;
-    wait_for(find_running);
+    stop_cluster();
     wait_for(model_find_missing); /* nothing has come again */
     return unused;
 }

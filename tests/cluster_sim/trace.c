@@ -7,7 +7,6 @@
 
 #include "base/hash.h"
 #include "base/log.h"
-#include "base/text.h"
 #include "system/fibers.h"
 
 struct outcome *outcome;
@@ -43,8 +42,8 @@ static void on_log(void *context, enum log_level level, const char *line)
 {
     (void)context;
     trace("%s%s", level == LOG_ERROR ? "error: " : level == LOG_WARN ? "warning: " : "", line);
-    if (text_starts_with(line, "broken invariant")) {
-        snprintf(outcome->failure, sizeof outcome->failure, "%s", line);
+    if (strstr(line, "the script is withdrawn") != NULL && strstr(line, ": bad") == NULL) {
+        trace_fail("wrong: %s", line); /* not for the error in job.lua */
     }
 }
 

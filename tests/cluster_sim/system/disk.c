@@ -81,6 +81,12 @@ WRAP(int, link, const char *from, const char *to)
     return REAL(link)(from, to);
 }
 
+WRAP(int, unlink, const char *path)
+{
+    wait_for_disk();
+    return REAL(unlink)(path);
+}
+
 WRAP(int, rename, const char *from, const char *to)
 {
     wait_for_disk();

@@ -6,8 +6,8 @@
 
 #include "system/fibers.h"
 
-/** @param on_write  called before each write to a store, sync, link and rename. It may freeze or
- *                   kill the process */
+/** @param on_write  called before each write to a store, sync, link, rename and removal. It may
+ * freeze or kill the process */
 void disks_open(void (*on_write)(struct process *p));
 /** The process was killed. */
 void disks_crash(const struct process *p);
