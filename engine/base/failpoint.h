@@ -2,7 +2,7 @@
  * Failpoints: named places where a test build can be killed, fail or wait.
  *
  *     TIDEMILL_FAILPOINT=commit_before_write:kill@3     the third time that it is reached
- *                        name:eio@1 | enospc@1 | delay@1   (delay: 200 ms, at that hit)
+ *                        name:eio@1 | enospc@1 | delay@1 (200 ms) | stop@1 (until SIGCONT)
  *                        name:eio@1+  that hit and all later ones; name:hang@1  for ever
  *
  * Several are joined by commas. In a build without TIDEMILL_FAILPOINTS each is the constant 0.
