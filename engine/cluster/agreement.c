@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "cluster/control_topic.h"
 #include "cluster/exchange/kafka_exchange.h"
+#include "cluster/exchange/watermark_exchange.h"
 #include "cluster/move/cut.h"
 #include "cluster/script/history.h"
 #include "cluster/script/progress.h"
@@ -19,7 +20,8 @@
 /* What this instance has done in one round. */
 struct part {
     uint64_t round;
-    int64_t since_us;
+    int64_t since_us; /* of the round, or of the last step of its drain */
+    uint32_t drain_level;
     uint32_t loaded; /* shards that it has voted for */
     uint32_t drained;
     bool has_refused;
@@ -244,7 +246,9 @@ static bool can_recover(const struct agreement *a, struct error *e)
         can = vote_can_withdraw(v, &why);
     } else if (can && a->part.has_tried && !v->current.catalog->can_halt) {
         can = false;
-        error_set(&why, code, "records are on their way to an operator that only this one has");
+        error_set(&why, code,
+                  "records are on their way to an operator, or a version of windows, that only "
+                  "this one has");
     }
     if (why.code != 0) {
         error_set(e, code,
@@ -285,10 +289,19 @@ bool agreement_withdraw(struct agreement *a, const struct job *job, struct error
     return a->round != a->vote.current.round || can_recover(a, fault);
 }
 
-const char *agreement_withdrawal(const struct agreement *a, uint64_t round)
+const struct vote_script *agreement_withdrawal(const struct agreement *a, uint64_t round)
 {
     uint64_t withdrawn = vote_script_of(&a->vote, round)->withdraws;
-    return withdrawn == 0 ? NULL : vote_script_of(&a->vote, withdrawn)->fault;
+    return withdrawn == 0 ? NULL : vote_script_of(&a->vote, withdrawn);
+}
+
+uint64_t agreement_count_undrained(const struct agreement *a)
+{
+    uint64_t count = 0;
+    for (uint64_t round = 1; a != NULL && round <= a->vote.round; round++) {
+        count += vote_script_of(&a->vote, round)->is_undrained;
+    }
+    return count;
 }
 
 bool agreement_gives_up(const struct agreement *a, bool is_first)
@@ -312,12 +325,13 @@ static void give_verdict(struct agreement *a)
     const struct vote_script *s = vote_script_of(&a->vote, a->verdict.round);
     struct error e;
     if (s->fault != NULL) {
-        error_set(&e, MILL_EFAILED, "the script is withdrawn: %s\nThe previous script runs again",
-                  s->fault);
+        error_set(&e, MILL_EFAILED, "the script is withdrawn: %s\nThe previous script runs again%s",
+                  s->fault, s->is_undrained ? AGREEMENT_UNDRAINED : "");
     } else if (s->round == a->vote.current.round && s->progress.started != SHARDS_ALL) {
-        OWNED char *text = text_format("warning: only %d of %d shards have run the script's first "
-                                       "batches; an instance is paused, or restores its states",
-                                       __builtin_popcount(s->progress.started), SHARD_COUNT);
+        OWNED char *text =
+            text_format("warning: only %d of %d shards have run the script's first "
+                        "batches; an instance is slow or paused, or restores its states",
+                        __builtin_popcount(s->progress.started), SHARD_COUNT);
         a->verdict.says(a->verdict.context, text);
     }
     end_wait(a, s->fault != NULL ? &e : NULL);
@@ -364,9 +378,10 @@ static void take_part(struct agreement *a)
         refuse(a, "another instance has an earlier version of tidemill; update all, then reload");
     } else if (is_overdue(a)) {
         uint32_t ready = vote_is_draining(v) ? v->drained : v->loaded;
-        OWNED char *why = text_format("after %" PRId64 " s, only %d of %d shards are ready for the "
-                                      "script; see `tidemill jobs --cluster`, and try again",
-                                      timeout_ms(a) / 1000, __builtin_popcount(ready), SHARD_COUNT);
+        OWNED char *why =
+            text_format("after %" PRId64 " s without progress, only %d of %d shards are ready for "
+                        "the script; see `tidemill jobs --cluster`, and try again",
+                        timeout_ms(a) / 1000, __builtin_popcount(ready), SHARD_COUNT);
         refuse(a, why);
     }
     if (!a->part.has_refused && obtain(a, &v->proposed)) {
@@ -551,6 +566,16 @@ static int let_run(struct agreement *a, struct driver *d, struct error *e)
     return rc == 0 ? 1 : rc;
 }
 
+/* Batches may take much longer than their interval, so each step has the whole time. */
+static void note_drain_step(struct part *part, const struct watermark_exchange *w)
+{
+    uint32_t level = watermark_exchange_drain_level(w);
+    if (w->shards != 0 && level > part->drain_level) {
+        part->drain_level = level;
+        part->since_us = clock_elapsed_us();
+    }
+}
+
 /* @return whether the shards are drained, and so wait for the end of the round */
 static bool drain(struct agreement *a, struct exchange *x)
 {
@@ -560,6 +585,9 @@ static bool drain(struct agreement *a, struct exchange *x)
     }
     bool is_draining = vote_is_draining(&a->vote);
     kafka_exchange_drain(x, is_draining ? a->vote.round : a->hold_token);
+    if (is_draining) {
+        note_drain_step(&a->part, kafka_exchange_watermarks(x));
+    }
     if (!is_draining || !kafka_exchange_is_drained(x)) {
         return false;
     }
@@ -605,6 +633,11 @@ int agreement_admit(struct agreement *a, struct driver *d, uint64_t assignment, 
     a->is_waiting =
         a->vote.is_halted || !is_its_script || is_outdated(a) || drain(a, d->commit.exchange);
     return a->is_waiting ? 0 : let_run(a, d, e);
+}
+
+bool agreement_was_assigned(const struct agreement *a)
+{
+    return a->assignment != 0;
 }
 
 bool agreement_is_draining(const struct agreement *a)

@@ -11,6 +11,11 @@
 #include "cluster/vote.h"
 #include "epoch/driver.h"
 
+/** Ends a message that the previous script runs again, if the withdrawn one is_undrained. */
+#define AGREEMENT_UNDRAINED                                                                        \
+    ". The previous script also gets the records that the withdrawn one left between operators; "  \
+    "if the two make their keys or values differently, those results are wrong"
+
 struct agreement;
 
 struct agreement_calls {
@@ -76,8 +81,10 @@ void agreement_await(struct agreement *a, struct verdict verdict);
 /** A job can run no more epochs. @param fault  in and out: may get why it cannot be withdrawn
  *  @return whether the instance waits for another script, instead of ending */
 bool agreement_withdraw(struct agreement *a, const struct job *job, struct error *fault);
-/** Why the script that ran before this round's was withdrawn; or NULL: it was not. */
-const char *agreement_withdrawal(const struct agreement *a, uint64_t round);
+/** The withdrawn script that this round's has replaced; or NULL. As vote_script_of. */
+const struct vote_script *agreement_withdrawal(const struct agreement *a, uint64_t round);
+/** How many of the cluster's scripts were withdrawn without a drain. @param a  may be NULL */
+uint64_t agreement_count_undrained(const struct agreement *a);
 /** Whether an epoch fails if a server is down, since the previous script can then come back.
  *  @param is_first  of its script */
 bool agreement_gives_up(const struct agreement *a, bool is_first);
@@ -85,6 +92,8 @@ bool agreement_gives_up(const struct agreement *a, bool is_first);
 /** No epoch runs, and the instance has an assignment.
  *  @return 1: an epoch may begin; 0: wait for the wakeup; or why the script cannot continue */
 int agreement_admit(struct agreement *a, struct driver *d, uint64_t assignment, struct error *e);
+/** Whether the instance has had an assignment, so that a trial finds the states of its shards. */
+bool agreement_was_assigned(const struct agreement *a);
 /** How long instances wait for a round of the vote, or in a cut (cluster/move/cut.h). */
 int64_t agreement_timeout_ms(const struct share *share, const struct graph *g);
 /** Whether a backup has ended the cluster, so that the instance should stop. */

@@ -39,6 +39,13 @@ static bool *find_cut_off(const struct job *job, const struct job *before)
     return is_cut_off;
 }
 
+/* What is sent to windows is a part of their value, but has no version, so nothing migrates it. */
+static bool sends_other_version(const struct graph *g, const struct identity *state,
+                                const struct identity *old)
+{
+    return g->stages[state->index].has_windows && state->version != old->version;
+}
+
 bool script_check_can_halt(const struct job *job, const struct job *before)
 {
     const struct graph *g = job->graph;
@@ -49,7 +56,8 @@ bool script_check_can_halt(const struct job *job, const struct job *before)
         if (!i->is_present || old == NULL || !old->is_present) {
             continue;
         }
-        if ((i->category == IDENTITY_STATE && is_cut_off[i->operator_id]) ||
+        if ((i->category == IDENTITY_STATE &&
+             (is_cut_off[i->operator_id] || sends_other_version(g, i, old))) ||
             (i->category == IDENTITY_OUTPUT && is_cut_off[g->outputs[i->index].operator_id])) {
             return false;
         }

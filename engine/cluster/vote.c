@@ -159,7 +159,7 @@ static void count_vote(struct vote *v, const struct vote_message *m)
         memory_free(v->reason);
         v->reason = memory_copy(m->body.data, m->body.size);
     } else if (m->kind == VOTE_HALT && vote_is_withdrawing(v)) {
-        v->is_halted = true;
+        v->is_halted = v->current.is_undrained = true;
     } else if (m->kind == VOTE_LOADED) {
         v->loaded |= m->shards;
         v->is_mixed = v->is_mixed || m->body.size == 0;

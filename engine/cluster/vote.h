@@ -58,6 +58,7 @@ struct vote_script {
     uint64_t withdraws;      /**< it came back in place of this round's script; or 0 */
     char *fault;             /**< why it was withdrawn; or NULL */
     bool has_run;
+    bool is_undrained; /**< it was halted, so the next script got the records that it had sent */
     struct vote_progress progress;
 };
 

@@ -33,11 +33,11 @@ static void on_foreign_ended(void *context, uint64_t epoch, const struct error *
     if (runner_is_ending(r)) {
         return;
     }
-    const char *fault =
+    const struct vote_script *withdrawn =
         e != NULL ? NULL : agreement_withdrawal(r->agreement, r->now->job.options.basis.round);
     bool only_drains = agreement_current(r->agreement)->fault != NULL;
-    if (fault != NULL && !only_drains) {
-        withdrawal_report_of_cluster(r, fault, epoch);
+    if (withdrawn != NULL && !only_drains) {
+        withdrawal_report_of_cluster(r, withdrawn, epoch);
     } else if (!only_drains) {
         report(r, epoch, e, LOG_INFO);
     }

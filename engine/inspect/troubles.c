@@ -463,6 +463,8 @@ void troubles_pack_stats(const struct troubles *t, struct buffer *into)
     pack_number(into, "retried_failures", (double)notes->retried_failures);
     pack_number(into, "refused_reloads", (double)notes->refused_reloads);
     pack_number(into, "withdrawn_reloads", (double)notes->withdrawn_reloads);
+    pack_number(into, "undrained_withdrawals",
+                (double)agreement_count_undrained(t->runner->agreement));
     pack_number(into, "repairs", (double)notes->repairs);
     pack_number(into, "rejoins", (double)cluster_rejoins(t->runner->cluster));
     pack_number(into, "lost_log_lines", (double)log_queue_lost());

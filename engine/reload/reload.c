@@ -479,6 +479,13 @@ static int check_cluster(struct reload *x)
     return 0;
 }
 
+/* In a cluster, only the trial finds a `migrate` that fails before anything is committed. */
+static bool lacks_states(const struct reload *x)
+{
+    const struct agreement *a = x->runner->agreement;
+    return a != NULL && !x->is_check && !x->given.skips_trial && !agreement_was_assigned(a);
+}
+
 /* Compare the script with what the job has committed, which must be something. The store is closed
  * while the disk is full. */
 static void on_comparable(void *context)
@@ -504,7 +511,8 @@ static void on_comparable(void *context)
         end(x, &x->error);
         return;
     }
-    if ((is_early && !agreement_is_waiting(r->agreement)) || r->data.store == NULL) {
+    if ((is_early && !agreement_is_waiting(r->agreement)) || r->data.store == NULL ||
+        lacks_states(x)) {
         run_in_background(x, wait_a_little, on_comparable);
         return;
     }

@@ -225,6 +225,15 @@ static int judge(const struct trial *t, const struct epoch_record *last, double 
     return rc == 0 ? judge_all(t, max, e) : rc;
 }
 
+static bool migrates(const struct job *job)
+{
+    bool does = false;
+    for (uint32_t k = 0; k < job->identities.count && !does; k++) {
+        does = job->identities.items[k].version_before > 0;
+    }
+    return does;
+}
+
 int trial_run(struct trials *all, const struct job_options *options,
               const struct job_queue *records, const struct data_folder *data,
               struct trial_inspector *inspector, struct error *e)
@@ -235,6 +244,10 @@ int trial_run(struct trials *all, const struct job_options *options,
     struct job_options tried = *options;
     tried.tries_held = inspector->inspect == NULL;
     int rc = open_run(&t, &tried, records, e);
+    /* A cluster cannot take its first epoch back, so `migrate` is tried even without records. */
+    if (rc == 0 && options->share != NULL && migrates(&t.run.job)) {
+        t.run.job.changes.is_decided = true;
+    }
     if (rc == 0) {
         rc = trials_add(all, &t.entry, &t.run.driver.pool) ? run_epoch(&t, e) : 0;
         rc = trials_remove(all, &t.entry) ? rc : error_set(e, MILL_ESTOPPED, "the job is ending");

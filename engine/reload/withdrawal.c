@@ -94,15 +94,17 @@ static bool begin_in_cluster(struct runner *r)
     return goes_on;
 }
 
-void withdrawal_report_of_cluster(struct runner *r, const char *fault, uint64_t epoch)
+void withdrawal_report_of_cluster(struct runner *r, const struct vote_script *withdrawn,
+                                  uint64_t epoch)
 {
     struct trouble_notes *notes = &r->notes;
     error_set(&notes->withdrawal, MILL_EFAILED,
               "the previous script runs again from batch %" PRIu64
-              " on. What the withdrawn one has committed stays",
-              epoch);
+              " on. What the withdrawn one has committed stays%s",
+              epoch, withdrawn->is_undrained ? AGREEMENT_UNDRAINED : "");
     log_warn("%s", notes->withdrawal.message);
-    error_prefix(&notes->withdrawal, "the script is withdrawn: %.*s\n", REASON_BYTES_MAX, fault);
+    error_prefix(&notes->withdrawal, "the script is withdrawn: %.*s\n", REASON_BYTES_MAX,
+                 withdrawn->fault);
     notes->withdrawn_reloads++;
     notes->withdrawn_us = clock_elapsed_us();
 }

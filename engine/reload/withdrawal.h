@@ -12,4 +12,5 @@
 /** For runner_options.withdraw. */
 bool withdrawal_begin(struct runner *r);
 /** A cluster goes back by a vote (cluster/agreement.h). Now this instance has followed it. */
-void withdrawal_report_of_cluster(struct runner *r, const char *fault, uint64_t epoch);
+void withdrawal_report_of_cluster(struct runner *r, const struct vote_script *withdrawn,
+                                  uint64_t epoch);

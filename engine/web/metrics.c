@@ -59,6 +59,8 @@ static const struct metric of_job[] = {
     {"tidemill_repairs_total", "stats.repairs", "Repairs that have taken over.", AS_IS},
     {"tidemill_cluster_rejoins_total", "stats.rejoins",
      "Times that the instance gave up waiting for its group, and joined anew.", AS_IS},
+    {"tidemill_cluster_undrained_withdrawals_total", "stats.undrained_withdrawals",
+     "Times that the previous script got records of a withdrawn one.", AS_IS},
     {"tidemill_lost_log_lines_total", "stats.lost_log_lines",
      "Lines that standard error did not take.", AS_IS},
     {"tidemill_uptime_seconds", "process.uptime", "Time since the job started.", MS},

@@ -100,7 +100,7 @@ def a_cluster_reloads_while_paused_and_takes_one_of_two_scripts(place):
 @test
 def a_cluster_gives_up_a_reload_that_takes_too_long(place):
     with Fleet(place, broker.shared()) as fleet:
-        start_two(fleet, program=DEBUG, env={"TIDEMILL_TEST_VOTE_MS": "1000"})
+        start_two(fleet, program=DEBUG, env={"TIDEMILL_TEST_VOTE_MS": "100"})
         fleet.reload("a", version(2)).exits(3).says("shards are ready for the script")
         fleet.wait_for_results()
         fleet.finish()

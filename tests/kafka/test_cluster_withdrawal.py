@@ -7,7 +7,7 @@ import time
 
 import broker
 from fleet import Fleet, version
-from harness import DEBUG, SLOW, check_equal, test
+from harness import DEBUG, SLOW, check, check_equal, test
 from instances import WORDS, Counting
 
 SCRIPT = """local mill = require "tidemill"
@@ -78,6 +78,9 @@ def a_cluster_goes_back_and_runs_the_failed_batches_again(place, where):
     job.check_seen(2)  # the dropped state is back
     stats = json.loads(place.run("stats", "--json", "--data", "a").exits(0).out)
     check_equal(stats["withdrawn_reloads"], 1, "withdrawn reloads")
+    check_equal(stats["undrained_withdrawals"], int(where == "behind"), "those without a drain")
+    if where == "behind":
+        job.wait_for_all("results are wrong")
     newest = place.run("history", "--json", "--data", "a").exits(0).out
     check_equal(json.loads(newest.splitlines()[0])["option"], {}, "the proposer's options")
     job.stop("b")
@@ -141,6 +144,34 @@ def a_cluster_that_cannot_go_back_says_why_and_loses_nothing(place, case):
     job.write(**parts)
     job.start("empty", "--adopt", "job.lua")
     job.check()
+
+
+@test(slow=True)
+def a_cluster_gives_no_parts_of_windows_to_a_script_of_another_version(place):
+    sums = """words:event_time(function() return 1700000000000 end, { max_delay = "1s" })
+       :map_values(function() return FORM end):tumbling("1h")
+       :reduce(function(a, b) return a + b end, { version = FORM, %s }):named("sums"):print()"""
+    job = Changing(place, broker.shared(), more=sums % "").begin("a")
+    job.reload(options=FAILS, behind=BOOM, form=2, state=FORTH + BACK,
+               more=sums % (FORTH + BACK)).exits(0)
+    job.send(BAD).running["a"].wait_for_text("gets them|cannot go back")
+    check("gets them" not in job.running["a"].err(), "the previous script adds up the new form")
+    job.ended("a").exits(1).says("boom", "a version of windows")
+
+
+@test
+def a_cluster_refuses_a_migrate_that_fails_for_one_key_also_at_a_start(place):
+    bad = 'migrate = function(old, key) assert(key ~= "w7", "boom") return old * 2 end'
+    job = Changing(place, broker.shared()).begin()
+    for name in "ab":  # one of them lacks the key
+        job.reload(at=name, form=2, state=bad).says('"w7" cannot be migrated', "keeps running")
+    job.stop("b")
+    job.send().check()
+    job.stop("a")
+    job.write(form=2, state=bad, more="-- never proposed")
+    job.start("a").wait_for_text("boom")
+    job.stop("a").says("keeps running").says_not("reloaded")
+    job.run("a")
 
 
 @test

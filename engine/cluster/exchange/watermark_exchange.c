@@ -175,9 +175,14 @@ uint32_t watermark_exchange_running(const struct watermark_exchange *x, uint32_t
     return running;
 }
 
+uint32_t watermark_exchange_drain_level(const struct watermark_exchange *x)
+{
+    return level_of(x, &x->sent.now, x->shards);
+}
+
 bool watermark_exchange_is_drained(const struct watermark_exchange *x)
 {
-    return level_of(x, &x->sent.now, x->shards) > x->graph->stage_count;
+    return watermark_exchange_drain_level(x) > x->graph->stage_count;
 }
 
 uint32_t watermark_exchange_drained_shards(const struct watermark_exchange *x)

@@ -88,6 +88,8 @@ uint32_t watermark_exchange_running(const struct watermark_exchange *x, uint32_t
 bool watermark_exchange_has_changes(const struct watermark_exchange *x);
 void watermark_exchange_committed(struct watermark_exchange *x);
 
+/** How far this instance's shards are in the drain. It grows by one for each stage. */
+uint32_t watermark_exchange_drain_level(const struct watermark_exchange *x);
 /** Whether all stages of this instance's shards have had their last record in the drain. */
 bool watermark_exchange_is_drained(const struct watermark_exchange *x);
 /** Those of its shards for which that holds. */
