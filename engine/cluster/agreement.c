@@ -328,10 +328,10 @@ static void give_verdict(struct agreement *a)
         error_set(&e, MILL_EFAILED, "the script is withdrawn: %s\nThe previous script runs again%s",
                   s->fault, s->is_undrained ? AGREEMENT_UNDRAINED : "");
     } else if (s->round == a->vote.current.round && s->progress.started != SHARDS_ALL) {
-        OWNED char *text =
-            text_format("warning: only %d of %d shards have run the script's first "
-                        "batches; an instance is slow or paused, or restores its states",
-                        __builtin_popcount(s->progress.started), SHARD_COUNT);
+        OWNED char *text = text_format(
+            "warning: only %d of %d shards have run the script's first batches, so it may still be "
+            "withdrawn; see `tidemill stats` for an instance that is slow, paused or restoring",
+            __builtin_popcount(s->progress.started), SHARD_COUNT);
         a->verdict.says(a->verdict.context, text);
     }
     end_wait(a, s->fault != NULL ? &e : NULL);
@@ -553,6 +553,17 @@ static void stand_still(struct agreement *a, struct driver *d)
     }
 }
 
+/* Epochs may take much longer than their interval. So the wait goes on while this instance runs its
+ * first ones, and then the others get as long again. */
+static void put_off_verdict(struct agreement *a, const struct driver *d)
+{
+    const struct progress *p = &a->progress;
+    if (progress_is_starting(p, d)) {
+        int64_t now_us = clock_elapsed_us();
+        a->verdict_us = now_us + (now_us - p->since_us) + a->drain_ms * 1000;
+    }
+}
+
 /* A first epoch is judged strictly only if its failure brings the previous script back. */
 static int let_run(struct agreement *a, struct driver *d, struct error *e)
 {
@@ -562,6 +573,7 @@ static int let_run(struct agreement *a, struct driver *d, struct error *e)
     d->job->options.basis = agreement_basis(a, a->round);
     a->part.has_tried = true;
     int rc = a->progress.has_begun ? 0 : history_catch_up(&a->vote, d->job, e);
+    put_off_verdict(a, d);
     progress_report(&a->progress, &a->vote.current, d, a->control_topic);
     return rc == 0 ? 1 : rc;
 }

@@ -145,8 +145,8 @@ static int open_by_vote(struct runner *r, const struct job_options *o, struct er
                  o->share->label, o->source->path);
     } else {
         log_warn(
-            "%s has a newer script than %s, and this instance runs that one; `tidemill reload` "
-            "brings all instances back to the file",
+            "%s has had a reload or an undo since %s, so this instance runs the cluster's script; "
+            "`tidemill reload` brings all instances back to the file",
             o->share->label, o->source->path);
     }
     return open_foreign(r, o, &b->current.text, e);

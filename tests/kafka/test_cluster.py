@@ -38,7 +38,7 @@ def a_cluster_is_exact_while_instances_join_die_freeze_reload_and_leave(place):
         fleet.kill("a")
         frozen = fleet.running["c"].signal(signal.SIGSTOP)
         fleet.reload("b", version(2)).exits(0)
-        fleet.start("a").wait_for_text("has a newer script")
+        fleet.start("a").wait_for_text("runs the cluster's script")
         frozen.signal(signal.SIGCONT).wait_for_text("reloaded")
 
         fleet.stop("b").exits(0)

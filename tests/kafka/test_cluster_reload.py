@@ -62,7 +62,7 @@ def a_cluster_brings_instances_that_missed_reloads_up_to_date(place):
         picky = f"assert(e.id > {old_count}) return e.words"  # c has only older records to try it on
         fleet.reload("a", version(3).replace("return e.words", picky)).exits(0)
         fleet.running["c"].signal(signal.SIGCONT).wait_for_text("reloaded")
-        fleet.start("b").wait_for_text("has a newer script")
+        fleet.start("b").wait_for_text("runs the cluster's script")
         fleet.stop("a").exits(0)
         fleet.wait_for_shares("bc")
         fleet.finish()

@@ -42,6 +42,17 @@ static void report_migrations(struct progress *p, const struct vote_script *curr
     }
 }
 
+/* A record takes an epoch for each stage. */
+static bool has_run_first_epochs(const struct progress *p, const struct driver *d)
+{
+    return p->last_epoch - p->first_epoch >= d->job->graph->stage_count + 2;
+}
+
+bool progress_is_starting(const struct progress *p, const struct driver *d)
+{
+    return p->has_begun && d->epochs_run != p->last_epoch && !has_run_first_epochs(p, d);
+}
+
 /* Only an epoch that has ended well counts, however long another one takes to fail. */
 void progress_report(struct progress *p, const struct vote_script *current, const struct driver *d,
                      struct control_topic *topic)
@@ -51,14 +62,14 @@ void progress_report(struct progress *p, const struct vote_script *current, cons
             (struct progress){true, clock_elapsed_us(), d->epochs_run, .last_epoch = d->epochs_run};
     }
     report_migrations(p, current, d->job, topic);
-    if (d->epochs_run == p->last_epoch || !vote_is_on_probation(current)) {
+    bool has_run = d->epochs_run != p->last_epoch;
+    p->last_epoch = d->epochs_run;
+    if (!has_run || !vote_is_on_probation(current)) {
         return;
     }
-    p->last_epoch = d->epochs_run;
     uint64_t ms = (uint64_t)(clock_elapsed_us() - p->since_us) / 1000;
     uint32_t shards = d->job->options.share->shards;
-    /* A record takes an epoch for each stage. */
-    if (ms >= START_MS && p->last_epoch - p->first_epoch >= d->job->graph->stage_count + 2) {
+    if (ms >= START_MS && has_run_first_epochs(p, d)) {
         say(topic, (struct vote_message){VOTE_STARTED, current->round, .shards = shards},
             &p->said.started);
     }

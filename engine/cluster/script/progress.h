@@ -22,3 +22,5 @@ struct progress {
 /** Call it between epochs, when the store has the shards and `d` may run `current`. */
 void progress_report(struct progress *p, const struct vote_script *current, const struct driver *d,
                      struct control_topic *topic);
+/** Whether one of the epochs that STARTED waits for has ended since the last report. */
+bool progress_is_starting(const struct progress *p, const struct driver *d);
