@@ -113,7 +113,7 @@ def a_cluster_goes_back_after_the_withdrawn_script_has_finished_its_records(plac
 
 
 @test(each=[None, "cluster_before_swap:kill@2"] if SLOW else [None])
-def a_cluster_goes_back_while_input_flows(place, failpoint):
+def a_cluster_goes_back_while_input_flows(place, failpoint=None):
     typo = 'events:to_kafka { brokers = brokers, topic = function() return "typo" end }\n'
     with Fleet(place, broker.shared()) as fleet:
         fleet.start("a", program=DEBUG, env={"TIDEMILL_FAILPOINT": failpoint} if failpoint else {})
