@@ -34,6 +34,16 @@ static void add(struct changelogs *all, char *topic, uint32_t stage, uint16_t nu
     }
 }
 
+/* A new name with --fresh and --adopt gives up what is lost. Unlike --drop-state, it keeps the
+ * records that are on their way to the state. */
+static bool may_be_lost(const struct job *job, const struct identity *state)
+{
+    const struct job_options *o = &job->options;
+    return job->data->last.number == 0 && o->basis.catalog != NULL &&
+           overrides_find_path(o->overrides, OVERRIDE_ADOPT, o->source->path) != NULL &&
+           identity_named(&o->basis.catalog->members, IDENTITY_STATE, state->identity) == NULL;
+}
+
 int changelogs_create(const struct job *job, struct changelogs **result, struct error *e)
 {
     const char *prefix = job->options.share->prefix;
@@ -46,6 +56,7 @@ int changelogs_create(const struct job *job, struct changelogs **result, struct 
             add(all, name_topic(prefix, state), i, state->number);
             const struct catalog_entry *entry = catalog_entry_of(job->options.basis.catalog, state);
             all->items[all->count - 1].is_revived = entry != NULL && entry->is_revived;
+            all->items[all->count - 1].may_be_lost = may_be_lost(job, state);
         }
     }
     (void)e;

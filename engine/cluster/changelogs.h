@@ -15,7 +15,8 @@
 struct changelog {
     char *topic;
     uint32_t stage;
-    bool is_revived; /**< a withdrawn script had dropped its state, so rosters need not list it */
+    bool is_revived;  /**< a withdrawn script had dropped its state, so rosters need not list it */
+    bool may_be_lost; /**< a person has accepted that: shards without a copy begin empty */
     int64_t deletes_ms; /**< the topic's delete.retention.ms */
     struct replica replicas[SHARD_COUNT];
 };

@@ -218,6 +218,20 @@ static int check_changelog(const struct roster *r, const struct changelogs *all,
     return 0;
 }
 
+static void accept_loss(struct roster *r, struct changelogs *all, uint32_t log, uint32_t shard)
+{
+    const char *topic = all->items[log].topic;
+    struct replica *copy = &all->items[log].replicas[shard];
+    const char *damage = roster_find_damage(r, all, log, shard);
+    if (damage != NULL && copy->lineage == 0) {
+        log_warn_once(topic,
+                      "the topic %s %s, so the renamed state begins empty in the shards concerned",
+                      topic, damage);
+        r->entries[log] = (struct roster_entry){0};
+        *copy = (struct replica){.operator_number = copy->operator_number, .shard = shard};
+    }
+}
+
 static void warn_of_dropped(const struct changelogs *all, struct store *s, uint32_t shard)
 {
     OWNED_BUFFER roster = {.max = UINT32_MAX};
@@ -258,6 +272,9 @@ int roster_check(struct changelogs *all, struct store *s, uint32_t shard, struct
     }
     for (uint32_t i = 0; i < all->count && rc == 0; i++) {
         struct replica *copy = &all->items[i].replicas[shard];
+        if (all->items[i].may_be_lost) {
+            accept_loss(&r, all, i, shard);
+        }
         rc = check_changelog(&r, all, i, shard, e);
         is_outdated = is_outdated || r.entries[i].lineage == 0 || !r.has_tips;
         copy->tip = r.has_tips && r.entries[i].lineage != 0

@@ -42,6 +42,20 @@ def cluster_state_is_restored_rolled_forward_and_missed(place):
 
 
 @test
+def cluster_state_without_any_copy_begins_empty_under_a_new_name(place):
+    job = Counting(place, broker.shared())
+    job.run("a")
+    job.kafka.delete_topic(*job.topics("changelog"))
+    job.start("a", "--fresh").wait().exits(3).says("cluster refill")
+    job.write(state_name="others")
+    job.counts.clear()
+    job.start("a", "--fresh", "--adopt", "job.lua")
+    job.send().check()
+    job.stop("a").says("begins empty")
+    job.run("b")
+
+
+@test
 def cluster_state_behind_an_open_transaction_is_waited_for_with_a_warning(place):
     job = Counting(place, broker.shared())
     job.run("a")
