@@ -260,6 +260,30 @@ uint16_t identity_forget(struct identity_set *set, enum identity_category catego
 
 /* --- storing -------------------------------------------------------------------------------- */
 
+static int encode_member(const struct identity *i, bool has_origins, struct buffer *into)
+{
+    int rc = bytes_add_u8(into, (uint8_t)i->category);
+    rc = rc == 0 ? bytes_add_u16(into, i->number) : rc;
+    uint8_t flags = (uint8_t)(i->is_named | i->is_present << 1 | (int)i->migrates_back << 2);
+    rc = rc == 0 ? bytes_add_u8(into, flags) : rc;
+    const char *const texts[] = {i->identity, i->kind, i->target, i->detail,
+                                 i->place,    i->line, i->content};
+    for (size_t t = 0; t < sizeof texts / sizeof *texts && rc == 0; t++) {
+        rc = bytes_add_string(into, texts[t], strlen(texts[t]));
+    }
+    const uint16_t numbers[] = {i->version, i->version_before, i->operator_id, i->back_operator};
+    for (size_t n = 0; n < sizeof numbers / sizeof *numbers && rc == 0; n++) {
+        rc = bytes_add_u16(into, numbers[n]);
+    }
+    const char *aggregates = i->aggregates == NULL ? "" : i->aggregates;
+    rc = rc == 0 ? bytes_add_string(into, aggregates, strlen(aggregates)) : rc;
+    rc = rc == 0 ? bytes_add_u64(into, i->times.events) : rc;
+    rc = rc == 0 ? bytes_add_u64(into, (uint64_t)i->times.behind_ms) : rc;
+    rc = rc == 0 ? bytes_add_u8(into, i->times.ignores_clock) : rc;
+    const char *origin = i->origin == NULL ? "" : i->origin;
+    return rc == 0 && has_origins ? bytes_add_string(into, origin, strlen(origin)) : rc;
+}
+
 int identity_set_encode(const struct identity_set *set, struct buffer *into)
 {
     bool has_origins = false;
@@ -270,28 +294,7 @@ int identity_set_encode(const struct identity_set *set, struct buffer *into)
     rc = rc == 0 ? bytes_add_u16(into, set->next_number) : rc;
     rc = rc == 0 ? bytes_add_u32(into, set->count) : rc;
     for (uint32_t k = 0; k < set->count && rc == 0; k++) {
-        const struct identity *i = &set->items[k];
-        rc = bytes_add_u8(into, (uint8_t)i->category);
-        rc = rc == 0 ? bytes_add_u16(into, i->number) : rc;
-        uint8_t flags = (uint8_t)(i->is_named | i->is_present << 1 | (int)i->migrates_back << 2);
-        rc = rc == 0 ? bytes_add_u8(into, flags) : rc;
-        const char *const texts[] = {i->identity, i->kind, i->target, i->detail,
-                                     i->place,    i->line, i->content};
-        for (size_t t = 0; t < sizeof texts / sizeof *texts && rc == 0; t++) {
-            rc = bytes_add_string(into, texts[t], strlen(texts[t]));
-        }
-        const uint16_t numbers[] = {i->version, i->version_before, i->operator_id,
-                                    i->back_operator};
-        for (size_t n = 0; n < sizeof numbers / sizeof *numbers && rc == 0; n++) {
-            rc = bytes_add_u16(into, numbers[n]);
-        }
-        const char *aggregates = i->aggregates == NULL ? "" : i->aggregates;
-        rc = rc == 0 ? bytes_add_string(into, aggregates, strlen(aggregates)) : rc;
-        rc = rc == 0 ? bytes_add_u64(into, i->times.events) : rc;
-        rc = rc == 0 ? bytes_add_u64(into, (uint64_t)i->times.behind_ms) : rc;
-        rc = rc == 0 ? bytes_add_u8(into, i->times.ignores_clock) : rc;
-        const char *origin = i->origin == NULL ? "" : i->origin;
-        rc = rc == 0 && has_origins ? bytes_add_string(into, origin, strlen(origin)) : rc;
+        rc = encode_member(&set->items[k], has_origins, into);
     }
     return rc;
 }
