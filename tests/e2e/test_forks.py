@@ -26,7 +26,7 @@ out(numbers:session("300ms"):count():named("session"), "session")
 out(numbers:running({ttl = "3s"}):sum():named("running"), "running")
 local plain = events:key_by("k"):map_values("n")
 out(plain:running({ttl = "80ms"}):count():named("by_clock"), "ttl")
-out(plain:reduce_by_key_and_window(function(a, b) return a + b end, "100ms", "40ms"), "batches")
+out(plain:reduce_by_key_and_window(function(a, b) return a + b end, "1s", "40ms"), "batches")
 out(plain:update_state_by_key(function(new, n) return (n or 0) + #new end, {emit = "changed"}),
    "update")
 out(plain:map_with_state(function(k, n, state)
