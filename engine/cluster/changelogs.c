@@ -84,14 +84,6 @@ void changelogs_save(struct changelogs *all, uint32_t shards, struct store_batch
 int changelogs_create_topics(struct changelogs *all, const struct admin *a,
                              const struct share *share, struct error *e)
 {
-    static const struct kafka_option trimmed[] = {
-        {"cleanup.policy", "delete"},
-        {"max.message.bytes", TEXT_OF(LIMIT_CLUSTER_MESSAGE_BYTES)},
-        {"retention.bytes", "-1"},
-        {"retention.ms", "-1"},
-        {"segment.bytes", TEXT_OF(LIMIT_CLUSTER_MESSAGE_BYTES)},
-        {NULL, NULL},
-    };
     static const struct kafka_option compacted[] = {
         {"cleanup.policy", "compact"},
         {"max.message.bytes", TEXT_OF(LIMIT_CLUSTER_MESSAGE_BYTES)},
@@ -100,7 +92,8 @@ int changelogs_create_topics(struct changelogs *all, const struct admin *a,
     };
     int replicas = (int)settings_count(&share->settings, "replicas");
     int rc = topics_create(
-        a, &(struct topic_spec){share->repartition, SHARD_COUNT, replicas, trimmed}, e);
+        a, &(struct topic_spec){share->repartition, SHARD_COUNT, replicas, topics_trimmed_config},
+        e);
     for (uint32_t i = 0; i < all->count && rc == 0; i++) {
         struct changelog *log = &all->items[i];
         rc =

@@ -6,6 +6,15 @@
 
 #define REASON_BYTES_MAX 256
 
+const struct kafka_option topics_trimmed_config[] = {
+    {"cleanup.policy", "delete"},
+    {"max.message.bytes", TEXT_OF(LIMIT_CLUSTER_MESSAGE_BYTES)},
+    {"retention.bytes", "-1"},
+    {"retention.ms", "-1"},
+    {"segment.bytes", TEXT_OF(LIMIT_CLUSTER_MESSAGE_BYTES)},
+    {NULL, NULL},
+};
+
 int admin_open(struct admin *a, const struct share *share, struct error *e)
 {
     const struct kafka_option fixed[] = {{"enable.auto.commit", "false"},

@@ -38,6 +38,9 @@ struct topic_spec {
     const struct kafka_option *config;
 };
 
+/** Of a topic whose messages only topics_trim deletes. */
+extern const struct kafka_option topics_trimmed_config[];
+
 /** Create a topic unless it exists. @return also MILL_EREFUSED: it has another number of
  *  partitions, or the brokers refuse to create it */
 int topics_create(const struct admin *a, const struct topic_spec *spec, struct error *e);

@@ -10,15 +10,6 @@
 
 #define NAME_BYTES_MAX 40
 
-static const struct kafka_option topic_config[] = {
-    {"cleanup.policy", "delete"},
-    {"max.message.bytes", TEXT_OF(LIMIT_CLUSTER_MESSAGE_BYTES)},
-    {"retention.bytes", "-1"},
-    {"retention.ms", "-1"},
-    {"segment.bytes", TEXT_OF(LIMIT_CLUSTER_MESSAGE_BYTES)},
-    {NULL, NULL},
-};
-
 static const char *keep_slice(struct arena *arena, struct slice text)
 {
     OWNED char *ended = memory_copy(text.size > 0 ? text.data : "", text.size);
@@ -169,7 +160,7 @@ int route_provide_topic(struct route *r, const struct share *share, const struct
                         struct error *e)
 {
     int replicas = (int)settings_count(&share->settings, "replicas");
-    struct topic_spec spec = {r->topic, SHARD_COUNT, replicas, topic_config};
+    struct topic_spec spec = {r->topic, SHARD_COUNT, replicas, topics_trimmed_config};
     int rc = r->has_topic ? topics_confirm(a, &spec, e) : topics_create(a, &spec, e);
     r->has_topic = r->has_topic || rc == 0;
     if (rc == MILL_ENOENT) {
