@@ -206,3 +206,29 @@ uint32_t bins_merge(struct slice a, struct slice b, enum bins_rule rule, struct 
     put_carry(&w, UINT32_MAX);
     return w.count;
 }
+
+void bins_subtract(struct slice a, struct slice b, enum bins_rule rule, struct buffer *into)
+{
+    struct bin_writer w = {.into = into, .rule = BINS_SUM};
+    struct bin_reader left = bins_read(a);
+    struct bin_reader right = bins_read(b);
+    struct bin x = {0};
+    struct bin y = {0};
+    bool has_x = bins_next(&left, &x);
+    bool has_y = bins_next(&right, &y);
+    uint64_t borrow = 0;
+    for (uint32_t index = 0; has_x; index++) {
+        if (borrow == 0) {
+            index = has_y && y.index < x.index ? y.index : x.index;
+        }
+        uint64_t value = x.index == index ? x.value : 0;
+        uint64_t taken = borrow + (has_y && y.index == index ? y.value : 0);
+        borrow = rule == BINS_DIGITS && taken > value;
+        value += borrow << 32;
+        if (value > taken) {
+            put(&w, index, value - taken);
+        }
+        has_x = x.index == index ? bins_next(&left, &x) : has_x;
+        has_y = has_y && y.index == index ? bins_next(&right, &y) : has_y;
+    }
+}

@@ -70,6 +70,10 @@ void bins_write(struct bins *b, enum bins_rule rule, struct buffer *into);
 /** Merges two lists and appends the result. @return how many bins it has */
 uint32_t bins_merge(struct slice a, struct slice b, enum bins_rule rule, struct buffer *into);
 
+/** Takes list `b` away from list `a`, and appends the rest. What `a` lacks is left out.
+ * @param rule  BINS_SUM or BINS_DIGITS */
+void bins_subtract(struct slice a, struct slice b, enum bins_rule rule, struct buffer *into);
+
 struct bin_reader {
     struct reader in;
     uint64_t next; /**< the least index that may follow */

@@ -1,6 +1,7 @@
 /*
- * The standard deviation, from sums that are exact: so no order of adding or merging changes a
- * bit, and values such as 1e9 + 0.1 lose nothing when the square of the mean is taken away.
+ * Sums that are exact, and the standard deviation from them: so no order of adding or merging
+ * changes a bit, and values such as 1e9 + 0.1 lose nothing when the square of the mean is taken
+ * away.
  *
  * Each double is a whole multiple of 2^-1074. The sum of the positive values, the sum of the
  * negative values and the sum of all squares are three long integers, whose digits of 32 bits are
@@ -12,6 +13,11 @@
 
 /** Fewer than 2^32 values may be added before the bins are written. @param v  finite */
 void deviation_add(struct bins *sums, double v, struct arena *arena);
+
+/** Like deviation_add, without the squares. Infinities and NaN are counted apart. */
+void exact_sum_add(struct bins *sums, double v, struct arena *arena);
+/** Returns the sum of what exact_sum_add has got, rounded once. */
+double exact_sum_of(struct slice bytes);
 
 bool deviation_is_sound(struct slice bytes);
 
