@@ -9,6 +9,7 @@
 #include <stdint.h>
 
 #pragma GCC visibility push(default)
+#include "base/changes_ffi.h"
 #include "base/key_ffi.h"
 #include "base/members_ffi.h"
 #include "base/summary_ffi.h"

@@ -159,6 +159,7 @@
 #define LIMIT_HANDLERS_MAX    64   /* of job:on */
 #define LIMIT_HANDLER_MS      1000 /* per call; then the handler is stopped for good */
 #define LIMIT_STAGES_MAX      128
+#define LIMIT_LEDGER_SLOTS    255   /* of a stage; it cannot read more: two for each other stage */
 #define LIMIT_NUMBERS_MAX     32766 /* given in a store's life; 32767 is the dead letters' */
 #define LIMIT_MEMBERS_KEPT    1000  /* in a store; then outputs that were removed are forgotten */
 

@@ -74,16 +74,16 @@ struct mill_cursor {
 
 /* One key with its values, after a shuffle. */
 struct mill_group {
-    const char *key;  /* encoded, data/key.h */
-    uint32_t key_len; /* bytes */
-    uint32_t first;   /* index of its first value in mill_input.cells */
-    uint32_t count;   /* of its values; map_with_state: 1, or 0 for a timer or timeout */
-    uint32_t changed; /* bits: GROUP_CHANGED and those after it, in base/ffi.h */
-    uint32_t head;    /* map_with_state has a group for each call: the first of its key */
-    uint32_t ordinal; /* of the call among those of its key in the epoch */
-    uint32_t left;    /* of its values: how many came by the stage's first input;
-                         of a window: enum window_result */
-    uint32_t reserved;
+    const char *key;        /* encoded, data/key.h */
+    uint32_t key_len;       /* bytes */
+    uint32_t first;         /* index of its first value in mill_input.cells */
+    uint32_t count;         /* of its values; map_with_state: 1, or 0 for a timer or timeout */
+    uint32_t changed;       /* bits: GROUP_CHANGED and those after it, in base/ffi.h */
+    uint32_t head;          /* map_with_state has a group for each call: the first of its key */
+    uint32_t ordinal;       /* of the call among those of its key in the epoch */
+    uint32_t left;          /* of its values: how many came by the stage's first input;
+                               of a window: enum window_result */
+    uint32_t row;           /* of changing rows: enum mill_row_flag */
     struct mill_cell state; /* in: what is stored (EMPTY: nothing) */
     struct mill_cell after; /* out: what to store */
     double start_ms;        /* of a window */

@@ -17,6 +17,7 @@ local RETIRED = {
 local WITHOUT_GUARD = {
    ["engine/base/members_ffi.h"] = true, ["engine/base/summary_ffi.h"] = true,
    ["engine/base/key_ffi.h"] = true,
+   ["engine/base/changes_ffi.h"] = true,
    ["engine/base/message_ffi.h"] = true, ["engine/base/tidemill_ffi.h"] = true,
 }
 

@@ -4,6 +4,7 @@
 #include "base/log.h"
 #include "pipeline/script/side_tables.h"
 #include "pipeline/script/source_text.h"
+#include "pipeline/stage/changes/ledger_note.h"
 #include "pipeline/stage/held.h"
 #include "pipeline/stage/migration.h"
 #include "pipeline/stage/stage.h"
@@ -31,7 +32,9 @@ static struct stage_task task_of(const struct stages *s, uint32_t stage, int64_t
         t.version_before = state->version_before;
     }
     t.owner_end_ms = WATERMARK_NONE;
+    t.operator_numbers = s->operator_numbers;
     set_times(s, &t);
+    t.may_refresh = t.is_due && !t.is_partial && !job->options.tries_held;
     if (stage_ops_of(&job->graph->stages[stage])->follows_changes) {
         t.script_hash = job->script_hash + s->values_hash;
         t.tables_hash = side_tables_hash(job->sides);
@@ -48,6 +51,9 @@ int stages_open(struct stages *s, struct error *e)
     s->values_hash = source_text_hash_values(s->job->options.source);
     for (uint32_t i = 0; i < g->stage_count && rc == 0; i++) {
         const struct stage_ops *ops = stage_ops_of(&g->stages[i]);
+        if (g->stages[i].has_state) {
+            s->operator_numbers[i] = identity_find(&s->job->identities, IDENTITY_STATE, i)->number;
+        }
         struct stage_server_options options = {
             .label = g->operators[g->stages[i].operator_id].label,
             .once = s->job->options.once,
@@ -330,7 +336,8 @@ bool stages_rest(struct stages *s, int64_t clock_ms)
         const struct graph_stage *g = &s->job->graph->stages[i];
         struct stage_task t = task_of(s, i, clock_ms);
         all_rest = stage_ops_of(g)->is_idle != NULL && shards_rest(s, &t) &&
-                   (stage_migrates_lazily(g) || !has_old_states(s, &t));
+                   (stage_migrates_lazily(g) || !has_old_states(s, &t)) &&
+                   !ledgers_want_refresh(s->job->graph, &t);
     }
     return all_rest;
 }
@@ -355,6 +362,7 @@ bool stages_have_expired(const struct stages *s, int64_t clock_ms)
         const struct graph_stage *g = &s->job->graph->stages[i];
         struct stage_task t = task_of(s, i, clock_ms);
         has_expired = stage_ops_of(g)->has_expired != NULL && stage_ops_of(g)->has_expired(g, &t);
+        has_expired = has_expired || ledgers_want_refresh(s->job->graph, &t);
     }
     return has_expired;
 }

@@ -32,6 +32,7 @@ struct stages {
     struct exchange *exchange;                      /**< borrowed; NULL: the job runs alone */
     const struct job_clock *clock;                  /**< borrowed */
     struct stage_server *servers[LIMIT_STAGES_MAX]; /**< by stage; NULL: the stage asks no server */
+    uint16_t operator_numbers[LIMIT_STAGES_MAX];    /**< in the store, of the stages with state */
     uint64_t values_hash; /**< of the script's plan, and its values from --set */
 };
 
@@ -52,7 +53,7 @@ void stages_post(struct stages *s, struct epoch *epoch);
 
 /** Whether an epoch without records gives no stage anything to do. */
 bool stages_rest(struct stages *s, int64_t clock_ms);
-/** Whether timeouts or timers are due by the clock. */
+/** Whether timeouts or timers are due by the clock, or a refresh of changing rows is. */
 bool stages_have_expired(const struct stages *s, int64_t clock_ms);
 /** How many records wait for a watermark, of all stages. For messages. */
 uint64_t stages_count_held(const struct stages *s);

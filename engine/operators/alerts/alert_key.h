@@ -42,7 +42,8 @@ enum alert_cause {
     CAUSE_BACK = 2,
     CAUSE_FORGOTTEN = 3,
     CAUSE_CHANGED = 4,
-    CAUSE_REPEATED = 5
+    CAUSE_REPEATED = 5,
+    CAUSE_WITHDRAWN = 6
 };
 
 /** 0: the script does not have the option. */

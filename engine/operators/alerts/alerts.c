@@ -135,6 +135,12 @@ static uint64_t judged_by(const struct graph_stage *stage, const struct stage_ta
     return t->script_hash + (settings_flag(&stage->settings, "has_when") ? t->tables_hash : 0);
 }
 
+/* The last changing row of a key has gone. */
+static bool is_withdrawal(const struct record *r)
+{
+    return r->sample.value.size == 0;
+}
+
 /* --- verdicts --- */
 
 static int run_verdicts(struct alerts *a, struct error *e)
@@ -196,7 +202,7 @@ static int ask_all(struct alerts *a, struct error *e)
     for (struct watched *w = a->keys; w < a->keys + a->key_count && rc == 0; w++) {
         rc = a->is_changed && !w->goes_on ? ask_again(a, w, e) : 0;
         for (uint32_t i = w->first; i < w->first + w->count && rc == 0; i++) {
-            rc = ask(a, w, &a->records[i].sample, e);
+            rc = is_withdrawal(&a->records[i]) ? 0 : ask(a, w, &a->records[i].sample, e);
         }
     }
     return rc == 0 ? run_verdicts(a, e) : rc;
@@ -292,11 +298,15 @@ static int take_records(struct alerts *a, struct watched *w, struct error *e)
     const struct record *end = a->records + w->first + w->count;
     int rc = 0;
     for (const struct record *r = a->records + w->first; r < end && rc == 0; r++) {
-        if (r->sample.verdict == VERDICT_FAILED) {
+        if (r->sample.verdict == VERDICT_FAILED && !is_withdrawal(r)) {
             continue;
         }
         rc = a->at.is_by_clock ? 0 : pass_time(a, w, r->time_ms, 0, e);
-        alert_take(&w->state.key, &a->rules, r->time_ms, &r->sample, &rows);
+        if (is_withdrawal(r)) {
+            alert_forget(&w->state.key, CAUSE_WITHDRAWN, r->time_ms, &rows);
+        } else {
+            alert_take(&w->state.key, &a->rules, r->time_ms, &r->sample, &rows);
+        }
         /* More records of that time may follow. */
         a->reached_ms = larger(a->reached_ms, r->time_ms);
         rc = rc == 0 ? give(a, w, &rows, e) : rc;
@@ -426,7 +436,8 @@ static int flush(struct alerts *a, bool goes_on, struct error *e)
     return rc;
 }
 
-/* A value comes as the array [value], or as [start, end, is_filled, value] with its window. */
+/* A value comes as the array [value], or as [start, end, is_filled, value] with its window.
+ * An empty array is a withdrawal. */
 static bool read_sample(const struct mill_cell *cell, struct alert_sample *s)
 {
     struct slice all = {cell->ptr, cell->kind == MILL_PACKED ? cell->len : 0};
@@ -439,7 +450,7 @@ static bool read_sample(const struct mill_cell *cell, struct alert_sample *s)
         s->is_filled = cell_of_scalar(msgpack_next(all, &at)).len != 0;
     }
     s->value = (struct slice){all.data + at, all.size - at};
-    return at > 0 && at < all.size && (count == 1 || count == 4);
+    return at > 0 && (count == 0 ? at == all.size : at < all.size && (count == 1 || count == 4));
 }
 
 static int add_record(struct alerts *a, const struct shuffle_entry *entry, bool is_sorted,

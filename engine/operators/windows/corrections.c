@@ -127,6 +127,7 @@ void corrections_note_result(struct corrections *k, struct stage_chunk *c, struc
         return;
     }
     g->left = result;
+    g->row = result == RESULT_WITHDRAWN ? MILL_ROW_GONE : 0;
     k->next.given_ms = later(k->next.given_ms, end_ms);
     bool is_update = k->updates && end_ms > k->task.before_ms;
     c->h->counts.heads[c->task->stage].corrections += result != RESULT_FIRST && !is_update;

@@ -151,6 +151,12 @@ struct graph_stage {
     enum graph_migrates migrates;      /**< from an earlier version to this one */
     enum graph_migrates migrates_back; /**< to an earlier version, or from a later one */
 
+    /* Changing rows. */
+    bool reads_changes; /**< it gets entries with signs (flow/change.h) */
+    /** The same operator in the meaning of 0.3.0, which takes each version of a row for a record;
+     * NULL if that release had no such operator. A state that was built so goes on in it. */
+    const struct graph_stage *former;
+
     /* Time. */
     int64_t every_ms;       /**< interval between results (flow/batch_window.h); 0: every epoch */
     int64_t input_every_ms; /**< the same interval for the stage's input */
@@ -198,6 +204,21 @@ struct graph_event {
     uint32_t source_count;
 };
 
+/** The way from a producer of changing rows to a stage that reads them: stage/changes/ledger.h. */
+struct graph_ledger {
+    uint32_t producer; /**< a stage, like the next */
+    uint32_t reader;
+    uint8_t slot;         /**< among the reader's ledgers, from 0 */
+    bool is_last;         /**< of these */
+    uint64_t hash;        /**< of all that decides what a row becomes; never 0 */
+    bool has_windows;     /**< the producer's rows have windows, which are a part of their ids */
+    bool wants_repeats;   /**< the reader gets CHANGE_REPEATED */
+    bool wants_settled;   /**< ...CHANGE_SETTLED */
+    bool keeps_forgotten; /**< the row of a key that running() forgets is settled, not withdrawn */
+};
+
+#define GRAPH_NO_LEDGER UINT32_MAX
+
 struct graph_segment {
     enum graph_input input;
     uint32_t from;           /**< source, stage or tee */
@@ -206,6 +227,7 @@ struct graph_segment {
     enum graph_terminal terminal;
     uint32_t to;         /**< stage, output or tee */
     uint16_t to_input;   /**< of the stage, from 0; a stage with several has no table */
+    uint32_t ledger;     /**< that gets its rows in place of the stage; or GRAPH_NO_LEDGER */
     uint32_t depth;      /**< how many lists are around the segment's end */
     uint32_t *operators; /**< operators in it, in order... */
     uint32_t *depths;    /**< ...and how many lists are around each */
@@ -270,6 +292,8 @@ struct graph {
     uint32_t stage_count;
     struct graph_segment *segments;
     uint32_t segment_count;
+    struct graph_ledger *ledgers;
+    uint32_t ledger_count;
     struct graph_output *outputs; /**< the script's, then the engine's own */
     uint32_t output_count;
     uint32_t dead_letters; /**< index of the output for dead letters */
@@ -284,6 +308,13 @@ struct graph {
     uint32_t splitter_count;
     uint32_t tee_count;
 };
+
+/** Whether a ledger is in use, and has this producer. */
+static inline bool graph_ledger_is_of(const struct graph *g, uint32_t ledger, uint32_t stage)
+{
+    const struct graph_ledger *l = &g->ledgers[ledger];
+    return l->producer == stage && g->stages[l->reader].reads_changes;
+}
 
 /* The position of a stage's shard in the order of all records: after the blocks of the sources. */
 #define STAGE_ORDER(stage, shard)                                                                  \

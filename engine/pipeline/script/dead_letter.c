@@ -378,6 +378,24 @@ int dead_letter_of_late(struct host *h, uint32_t segment, struct error *e)
     return end(rows, b, e);
 }
 
+int dead_letter_of_late_key(struct host *h, uint32_t stage, struct slice key, const char *why,
+                            struct error *e)
+{
+    uint32_t operator_id = h->graph->stages[stage].operator_id;
+    h->counts.operators[operator_id].late++;
+    record_location_count(h, REASON_LATE, operator_id, why, &(struct record_location){.key = key});
+    if (h->graph->options.late == LATE_DROP) {
+        return 0;
+    }
+    struct mill_rows *rows = &h->rows[h->graph->late_records];
+    struct buffer *b = begin(h, rows, operator_id, NULL, why);
+    add_name(b, "key");
+    if (json_add_key(b, key.data, key.size) != 0) {
+        json_add_text(b, "null");
+    }
+    return end(rows, b, e);
+}
+
 /* Whether a letter is being fed and has failed before its own operator. Such a failure writes no
  * letter for the earlier operator, because a retry of that letter would reach branches that have
  * had the record. Operator numbers ascend along a stream. */
@@ -429,6 +447,7 @@ int dead_letter_of_segment(struct host *h, uint32_t segment, const char *message
         return 0;
     }
     count_unread(h, s, &at);
+    given_rows_fail(h, segment, root);
     if (host_observer != NULL) {
         host_observer->element_lost(h, segment, &at, "failed", without_segment(message));
     }

@@ -33,6 +33,10 @@ int dead_letter_of_segment(struct host *h, uint32_t segment, const char *message
 /** The element at h->control came too late for a stage's windows. */
 int dead_letter_of_late(struct host *h, uint32_t segment, struct error *e);
 
+/** A change of a key came too late for a stage. @param key  encoded */
+int dead_letter_of_late_key(struct host *h, uint32_t stage, struct slice key, const char *why,
+                            struct error *e);
+
 /** A record failed outside of Lua: at an operator that runs in C, or before any operator saw it
  * (operator_id 0). */
 int dead_letter_of_record(struct host *h, uint32_t operator_id, uint64_t offset,

@@ -156,6 +156,7 @@ void host_free(struct host *h)
         memory_free(h->feeding.routes);
     }
     buffer_deinit(&h->feeding.header);
+    given_rows_deinit(&h->given);
     batch_deinit(&h->batch);
     side_reader_deinit(&h->sides);
     source_readers_destroy(h->readers);

@@ -34,6 +34,7 @@
 #include "pipeline/flow/top.h"
 #include "pipeline/format/records.h"
 #include "pipeline/script/batch_reader.h"
+#include "pipeline/script/given_rows.h"
 #include "pipeline/script/letters/feeding.h"
 #include "pipeline/script/lua_state.h"
 #include "pipeline/script/recent_records.h"
@@ -250,6 +251,7 @@ struct host {
     struct host_counts counts;
     struct host_failure failure;
     struct feeding feeding;
+    struct given_rows given;
     struct time_context time_context; /**< see host_context_begin */
     struct {
         int rc;

@@ -105,6 +105,12 @@ static void set_stages(lua_State *L, const struct host *h)
         lua_rawseti(L, -2, (int)i + 1);
     }
     lua_setfield(L, -2, "calendars");
+    lua_createtable(L, (int)g->stage_count, 0);
+    for (uint32_t i = 0; i < g->stage_count; i++) {
+        lua_pushstring(L, g->stages[i].kind);
+        lua_rawseti(L, -2, (int)i + 1);
+    }
+    lua_setfield(L, -2, "stage_kinds");
 }
 
 /* Fill the list on top of the stack: for each stage whose stored states have another format, {f=,

@@ -330,9 +330,6 @@ static void read_window(lua_State *L, struct arena *arena, struct graph_stage *s
             window_shape(kind, (int64_t)get_number(L, "size"), (int64_t)get_number(L, "slide"));
         s->is_by_batch = values_flag(L, -1, "is_by_batch");
         s->is_endless = values_flag(L, -1, "is_endless");
-        lua_getfield(L, -1, "correct_for");
-        s->correct_ms = (int64_t)lua_tonumber(L, -1);
-        lua_pop(L, 1);
         s->zone = get_text(L, "zone", arena);
         if (s->zone != NULL) {
             s->unit = (enum calendar_unit)get_enum(L, "unit", unit_words);
@@ -341,6 +338,7 @@ static void read_window(lua_State *L, struct arena *arena, struct graph_stage *s
     lua_pop(L, 1);
     s->events = read_indexes(L, "events", arena, &s->event_count);
     s->behind_ms = (int64_t)get_number(L, "behind");
+    s->correct_ms = (int64_t)get_number(L, "correct_for");
     s->ends_with_input = values_flag(L, -1, "ends_with_input");
 }
 
@@ -396,6 +394,30 @@ static void read_stage(lua_State *L, struct arena *arena, void *element)
     s->migrates_back = (enum graph_migrates)get_enum(L, "migrates_back", migrates_words);
     s->settings = plan_read_settings(L, arena);
     read_window(L, arena, s);
+    s->reads_changes = values_flag(L, -1, "reads_changes");
+    lua_getfield(L, -1, "former");
+    if (lua_istable(L, -1)) {
+        struct graph_stage *former = memset(arena_alloc(arena, sizeof *former), 0, sizeof *former);
+        read_stage(L, arena, former);
+        s->former = former;
+    }
+    lua_pop(L, 1);
+}
+
+static void read_ledger(lua_State *L, struct arena *arena, void *element)
+{
+    struct graph_ledger *l = element;
+    (void)arena;
+    l->producer = get_u32(L, "producer") - 1;
+    l->reader = get_u32(L, "reader") - 1;
+    check(get_u32(L, "slot") < LIMIT_LEDGER_SLOTS);
+    l->slot = (uint8_t)get_u32(L, "slot");
+    l->is_last = values_flag(L, -1, "is_last");
+    l->hash = (uint64_t)get_number(L, "hash") + 1;
+    l->has_windows = values_flag(L, -1, "has_windows");
+    l->wants_repeats = values_flag(L, -1, "wants_repeats");
+    l->wants_settled = values_flag(L, -1, "wants_settled");
+    l->keeps_forgotten = values_flag(L, -1, "keeps_forgotten");
 }
 
 static void read_segment(lua_State *L, struct arena *arena, void *element)
@@ -411,6 +433,7 @@ static void read_segment(lua_State *L, struct arena *arena, void *element)
     s->terminal = (enum graph_terminal)get_enum(L, "terminal", terminal_words);
     s->to = get_u32(L, "to") - 1;
     s->to_input = (uint16_t)get_u32(L, "to_input");
+    s->ledger = get_u32(L, "ledger") - 1;
     s->depth = get_u32(L, "depth");
     s->is_native = values_flag(L, -1, "native");
 }
@@ -498,6 +521,7 @@ int plan_read(lua_State *L, struct arena *arena, struct graph *graph, struct err
         {read_handler, "handlers", LIMIT_HANDLERS_MAX, sizeof(struct graph_handler), 0},
         {read_event, "events", LIMIT_EVENT_TIMES_MAX, sizeof(struct graph_event), 0},
         {read_side, "sides", LIMIT_SIDE_TABLES_MAX, sizeof(struct graph_side), 0},
+        {read_ledger, "ledgers", LIMIT_OPERATORS_MAX, sizeof(struct graph_ledger), 0},
     };
     int rc = 0;
     graph->operators = read_list(L, arena, &lists[0], &graph->operator_count, &rc, e);
@@ -508,6 +532,7 @@ int plan_read(lua_State *L, struct arena *arena, struct graph *graph, struct err
     graph->handlers = read_list(L, arena, &lists[5], &graph->handler_count, &rc, e);
     graph->events = read_list(L, arena, &lists[6], &graph->event_count, &rc, e);
     graph->sides = read_list(L, arena, &lists[7], &graph->side_count, &rc, e);
+    graph->ledgers = read_list(L, arena, &lists[8], &graph->ledger_count, &rc, e);
     lua_pop(L, 1);
     if (rc == 0) {
         reject_outputs_add(graph, arena);

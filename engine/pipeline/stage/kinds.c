@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/profile/activity.h"
 #include "pipeline/script/host.h"
+#include "pipeline/stage/changes/ledger.h"
 #include "pipeline/stage/stage.h"
 #include "pipeline/stage/stage_chunk.h"
 
@@ -43,6 +44,13 @@ bool stage_migrates_lazily(const struct graph_stage *stage)
     return ops->migrates_lazily != NULL && ops->migrates_lazily(stage);
 }
 
+static int run_kind(struct stage_chunk *c, struct error *e)
+{
+    int rc = ledgers_open(c, e);
+    rc = rc == 0 ? stage_ops_of(c->stage)->run(c, e) : rc;
+    return ledgers_close(c, rc, e);
+}
+
 /* The results of an incomplete window come again later. So run the stage, but discard its changes
  * of state, except for the initial states of a new operator. */
 static int run_partial(struct stage_chunk *c, struct error *e)
@@ -55,7 +63,7 @@ static int run_partial(struct stage_chunk *c, struct error *e)
     forgotten.forgets = true;
     own.delta = &forgotten;
     c->task = &own;
-    int rc = ops->run(c, e);
+    int rc = run_kind(c, e);
     delta_deinit(&forgotten);
     if (rc == 0 && task->initial_count > 0) {
         own = *task;
@@ -80,7 +88,7 @@ int stage_run(struct host *h, const struct stage_task *task, struct error *e)
     arena_reset(&h->arena);
     host_give_back_cells(h);
     bool keeps_states = !task->is_partial || !c.stage->has_state;
-    int rc = keeps_states ? stage_ops_of(c.stage)->run(&c, e) : run_partial(&c, e);
+    int rc = keeps_states ? run_kind(&c, e) : run_partial(&c, e);
     summary_space_deinit(&c.space);
     return rc;
 }

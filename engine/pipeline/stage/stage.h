@@ -65,8 +65,10 @@ struct stage_task {
     struct stage_server *server; /**< what stage_ops.open has made; or NULL */
 
     /* Of stages with state. */
-    uint16_t operator_number; /**< in the store */
-    uint16_t version_before;  /**< an older version that some states may still have; or 0 */
+    uint16_t operator_number;         /**< in the store */
+    const uint16_t *operator_numbers; /**< of all stages with state, by their indexes */
+    bool may_refresh;        /**< stale ledgers may have it give all its rows: changes/ledger.h */
+    uint16_t version_before; /**< an older version that some states may still have; or 0 */
     struct stage_migration migration;
     struct store *store;
     struct delta *delta;
@@ -151,6 +153,9 @@ struct stage_ops {
     /** Whether states of an old version stay until they are read, so that no epoch is run to
      * migrate them. NULL counts as false. */
     bool (*migrates_lazily)(const struct graph_stage *stage);
+
+    /** Whether a producer of changing rows follows stage_chunk.gives_all. NULL counts as false. */
+    bool (*can_give_all)(const struct graph_stage *stage);
 
     /**
      * Run a shard through the segments that begin at the stage. @thread the host's worker;

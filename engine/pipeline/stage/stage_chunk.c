@@ -9,6 +9,7 @@
 #include "pipeline/script/host_lua.h"
 #include "pipeline/script/record_location.h"
 #include "pipeline/script/segment.h"
+#include "pipeline/stage/changes/ledger.h"
 #include "pipeline/state/keys.h"
 #include "pipeline/state/value_version.h"
 
@@ -230,7 +231,8 @@ int stage_chunk_run(struct stage_chunk *c, struct error *e)
         lost += stage_chunk_is_lost(c, &c->h->chunk.groups[i]) ? 1 : 0;
     }
     c->h->counts.heads[c->task->stage].out += c->group_count - lost;
-    return run_segments(c, false, e);
+    int rc = run_segments(c, false, e);
+    return rc == 0 && c->ledgers != NULL ? ledgers_take_chunk(c, e) : rc;
 }
 
 int stage_chunk_run_growing(struct stage_chunk *c, stage_chunk_grow_fn grow, void *context,

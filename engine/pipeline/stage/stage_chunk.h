@@ -20,6 +20,8 @@
 /** Groups of one call at most. */
 #define STAGE_CHUNK_GROUPS_MAX 1024
 
+struct ledgers;
+
 struct stage_chunk {
     struct host *h;
     const struct stage_task *task;
@@ -29,6 +31,8 @@ struct stage_chunk {
     bool has_lost;       /**< some groups have a cell that is MILL_BAD */
     uint64_t groups_run; /**< in this shard, before this chunk */
     struct summary_space space;
+    struct ledgers *ledgers; /**< NULL: no stage reads its changing rows (changes/ledger.h) */
+    bool gives_all; /**< it must give each current row; one that is unchanged as MILL_ROW_AGAIN */
 };
 
 static inline struct slice stage_group_key(const struct mill_group *g)

@@ -57,6 +57,10 @@
  *             (windows/element_counts.h)
  *         operator u16, shard u16 + 0x7800, time u64, encoded key: a key of an alert that fires or
  *             is silent; and without time and key, how many do (alerts/alert_store.h)
+ *         operator u16, shard u16 + 0x7a00, slot u8: the note of a ledger; and with an id after it,
+ *             what that row has given the operator (stage/changes/ledger.h)
+ *         operator u16, shard u16 + 0x7b00: the note of a producer (stage/changes/ledger_note.h)
+ *         operator u16, shard u16 + 0x7c00: the note of groups of rows (changes/group_note.h)
  *         operator u16 + 0x8000, shard u16, time u64, 0x1000 u16, epoch u64, u32: keys at which a
  *             join looks at that time (joins/join_times.h)
  *         operator u16 + 0x8000, shard u16, time u64, key group u16, encoded key: map_with_state
@@ -64,7 +68,8 @@
  *             and the key's part of it
  *         the same with key group + 0x8000, key as in a list (data/key.h), element: of windows
  *             that keep elements one by one (operators/windows/elements.c), and of large sets of
- *             summarize{}, as parts or members (operators/windows/set_parts.h, set_members.h)
+ *             summarize{}, as parts or members (operators/windows/set_parts.h, set_members.h).
+ *             Groups of changing rows likewise (operators/changes/groups.h)
  * OUTBOX  epoch u64, output u16
  * REDO    epoch u64, fragment u32
  * PARTS   operator u16, number u64, key group u16, encoded key: records of a join
@@ -141,6 +146,11 @@ void store_idle_header(char header[IDLE_KEY_HEADER_BYTES], uint16_t operator_id,
 #define STORE_GROWING_GROUP 0x7000u /**< plus the shard */
 
 #define STORE_ALERT_GROUP 0x7800u /**< plus the shard */
+
+/* Of changing rows; each plus the shard. */
+#define STORE_LEDGER_GROUP   0x7a00u
+#define STORE_PRODUCER_GROUP 0x7b00u
+#define STORE_CHANGES_GROUP  0x7c00u
 
 #define PART_KEY_HEADER_BYTES 12
 /** Write the header of a part's key; the encoded key follows. */

@@ -1,0 +1,41 @@
+/*
+ * What C and Lua share for changing rows, whose bytes flow/change.h describes. It belongs to
+ * tidemill_ffi.h, and follows its rules.
+ */
+
+struct buffer;
+struct mill_control;
+
+/* Bits of mill_group.row. */
+enum mill_row_flag {
+    MILL_ROW_AGAIN = 1, /* it has not changed, and is given only for a refresh */
+    MILL_ROW_GONE = 2,  /* it is withdrawn */
+    MILL_ROW_HAS_ID = 4 /* `after` has the part of its id that follows the key and the window */
+};
+
+/* What follows the suffix of an item: the id of its row, in one of three orders. */
+enum mill_item_id {
+    MILL_ITEM_NO_ID = 0,
+    MILL_ITEM_ID = 1,
+    MILL_ITEM_ID_DESCENDING = 2,
+    MILL_ITEM_ID_HASHED = 3 /* after a u16 of its hash */
+};
+
+/* Empty a buffer, and begin a row in it. It is in `count` windows, each step_ms after the one
+ * before. @param end_ms  0: it has no window */
+void mill_change_begin(struct buffer *row, const struct buffer *key, double start_ms, double end_ms,
+                       uint32_t count, double step_ms);
+/* Append an item to a row. @param id  enum mill_item_id */
+void mill_change_item(struct buffer *row, const struct buffer *suffix, uint32_t id,
+                      const struct buffer *value);
+/* Append an encoded key to a suffix, so that items sort by it. */
+void mill_change_order(struct buffer *suffix, const struct buffer *key, bool is_descending);
+/* Append a tag and the eight bytes of a number. */
+void mill_change_number(struct buffer *value, const char *tag, size_t size, double v);
+/* Empty a buffer, and begin a version in it. Msgpack follows. @param key  NULL: it has none */
+void mill_change_version(struct buffer *value, double time_ms, double start_ms, double end_ms,
+                         bool is_filled, const struct buffer *key);
+/* Give a row to the stage at which the running loop ends.
+ * @param origin  the index of the chunk's record from which it came
+ * @return false: it is too large */
+bool mill_change_give(const struct mill_control *c, uint32_t origin, const struct buffer *row);

@@ -1,0 +1,66 @@
+/*
+ * The times of a shard of groups (groups.h): which windows close and expire in an epoch, and which
+ * groups must run without a change.
+ *
+ *     ── gone ──┤── kept: a change gives the result again ──┤── open ──►   ends of windows
+ *            expired                                     closed
+ *
+ * A group without a window may have a deadline. It then has an entry by time, at or before that:
+ *
+ *     operator + 0x8000, shard, time u64, key group, key -> nothing
+ *     operator, shard + 0x7c00                           -> struct group_note, as four u64
+ *
+ * The stage's settings say which of these it has: `closes`, `expires`, `has_deadlines`. All times
+ * are real ones, not those of window_scaled.
+ *
+ * @thread any, but for group_times_mark
+ */
+#pragma once
+
+#include "pipeline/stage/stage_chunk.h"
+
+/** Added to a deadline that goes by group_times.expired_ms, and not by `now_ms`. */
+#define GROUP_EXPIRY ((uint64_t)1 << 56)
+
+/** Bits of the first byte of a group's value. */
+enum { GROUP_IS_GIVEN = 1, GROUP_HAS_DEADLINE = 2 };
+
+struct group_note {
+    int64_t gone_ms;  /**< windows up to here have left the store */
+    int64_t bound_ms; /**< the kind's own */
+    uint64_t shape;   /**< the setting of that name, by which the groups have their deadlines */
+    uint64_t fan_out; /**< the most rows that one change has given */
+};
+
+struct group_times {
+    struct group_note note; /**< as the epoch leaves it */
+    struct group_note stored;
+    int64_t closed_before_ms;
+    int64_t closed_ms;  /**< WATERMARK_END: the input has ended */
+    int64_t late_ms;    /**< windows up to here take no changes */
+    int64_t expired_ms; /**< windows up to here leave the store */
+    int64_t now_ms;     /**< deadlines up to here are due: by event time, or else by the clock */
+    bool closes;
+    bool expires;
+    bool has_deadlines;
+};
+
+/** @return 0, MILL_ECORRUPT, MILL_EIO */
+int group_times_read(struct group_times *times, const struct graph_stage *stage,
+                     const struct stage_task *t, struct error *e);
+/** Add the note to the shard's changes, if it has changed. */
+void group_times_write(const struct group_times *times, const struct stage_task *t);
+/** Add a mark to a shuffle for each group that must run, and remove what has expired. */
+int group_times_mark(struct group_times *times, struct stage_chunk *c, struct mill_shuffle *marks,
+                     struct error *e);
+/** Whether the time of an entry by time has come. */
+bool group_times_is_due(const struct group_times *times, uint64_t deadline_ms);
+
+/* As in struct stage_ops. */
+bool groups_are_idle(const struct graph_stage *stage, const struct stage_task *t);
+bool groups_have_expired(const struct graph_stage *stage, const struct stage_task *t);
+int64_t groups_gone_until(const struct graph_stage *stage, const struct stage_task *t);
+uint64_t groups_count_open(const struct graph_stage *stage, const struct stage_task *t);
+bool groups_can_give_all(const struct graph_stage *stage);
+void groups_pack_figures(struct store *store, uint16_t operator_number, uint32_t shards,
+                         struct buffer *into);

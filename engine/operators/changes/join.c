@@ -1,0 +1,370 @@
+/*
+ * Joins of changing rows. A group keeps the rows of both sides in sets (row_set.h):
+ *
+ *     the right set as a string, the left set
+ *
+ * The changes of the right side come first, and stay in memory while those of the left side pass.
+ * A side is read only if the other one has changed. So a key may have any number of left rows, and
+ * its right rows must fit into memory.
+ *
+ * A pair's id is made of the ids of its rows, each with its size as a u16; a missing row has the
+ * size 0. Its cells are the left and the right value.
+ *
+ * Events that are joined with current rows come as a third side, and are not kept. The current rows
+ * are then the right side, whatever the script calls them.
+ */
+#include "operators/changes/changes_form.h"
+#include "operators/changes/groups.h"
+#include "pipeline/data/cell.h"
+#include "pipeline/data/key.h"
+
+static const struct slice RIGHT = {"\1", 1};
+static const struct slice LEFT = {"\2", 1};
+static const struct slice EVENTS = {"\3", 1};
+
+/* A row of one side, before and after the epoch. */
+struct side_row {
+    struct slice id;
+    struct change_version was; /* value empty: it was not there */
+    struct change_version is;
+    bool is_changed;
+};
+
+struct side_rows {
+    struct side_row *items;
+    uint32_t count;
+    uint32_t capacity;
+};
+
+struct join {
+    struct group *g;
+    bool keeps_left;
+    bool keeps_right;
+    struct row_writer writer;
+    struct buffer id;
+    struct buffer right;
+
+    /* Of the group. */
+    struct arena arena;
+    struct slice old_right;
+    struct side_rows changed; /* right rows */
+    struct side_rows all;     /* ...with the unchanged ones, once is_loaded */
+    bool is_loaded;
+};
+
+static const struct side_row NO_ROW = {.id = {"", 0}};
+
+static bool read_version(struct slice bytes, struct change_version *v)
+{
+    *v = (struct change_version){.value = {"", 0}};
+    return bytes.data == NULL || change_read_version(bytes, v);
+}
+
+static int read_change(const struct row_change *c, struct side_row *row, struct error *e)
+{
+    *row = (struct side_row){.id = row_change_name(c, 1), .is_changed = true};
+    return read_version(c->old, &row->was) && read_version(c->new, &row->is) ? 0
+                                                                             : row_set_damaged(e);
+}
+
+static int read_stored(struct row stored, struct side_row *row, struct error *e)
+{
+    *row = (struct side_row){.id = stored.name};
+    bool is_sound = change_read_version(stored.value, &row->is);
+    row->was = row->is;
+    return is_sound ? 0 : row_set_damaged(e);
+}
+
+static struct row_place place_of(const struct join *j, struct slice tag)
+{
+    struct row_place place = j->g->place;
+    place.tag = tag;
+    return place;
+}
+
+/* --- pairs --- */
+
+static struct slice id_of(struct join *j, const struct side_row *left, const struct side_row *right)
+{
+    buffer_clear(&j->id);
+    (void)!bytes_add_u16(&j->id, (uint16_t)left->id.size);
+    (void)!buffer_append(&j->id, left->id.data, left->id.size);
+    (void)!bytes_add_u16(&j->id, (uint16_t)right->id.size);
+    (void)!buffer_append(&j->id, right->id.data, right->id.size);
+    return buffer_slice(&j->id);
+}
+
+/* If only one side has windows, its rows bring their own. */
+static struct change_window window_of(const struct join *j, const struct change_version *left,
+                                      const struct change_version *right)
+{
+    return j->g->window.end_ms != 0   ? j->g->window
+           : left->window.end_ms != 0 ? left->window
+                                      : right->window;
+}
+
+static struct mill_cell cell_of(const struct change_version *v)
+{
+    return v->value.size == 0 ? (struct mill_cell){.kind = MILL_EMPTY} : cell_of_msgpack(v->value);
+}
+
+static int give(struct join *j, const struct side_row *left, const struct side_row *right,
+                bool is_again, struct error *e)
+{
+    const struct mill_cell cells[] = {cell_of(&left->is), cell_of(&right->is)};
+    struct group_row row = {
+        .id = id_of(j, left, right),
+        .window = window_of(j, &left->is, &right->is),
+        .time_ms = left->is.time_ms > right->is.time_ms ? left->is.time_ms : right->is.time_ms,
+        .cells = cells,
+        .cell_count = 2,
+        .is_again = is_again,
+    };
+    return group_give(j->g, &row, e);
+}
+
+/* Give or withdraw a pair. @param was, is  whether it exists before and after the epoch */
+static int follow(struct join *j, const struct side_row *left, const struct side_row *right,
+                  bool was, bool is, struct error *e)
+{
+    struct change_window old = window_of(j, &left->was, &right->was);
+    struct change_window new = window_of(j, &left->is, &right->is);
+    bool has_moved = old.end_ms != new.end_ms || old.start_ms != new.start_ms;
+    bool is_new = !was || left->is_changed || right->is_changed;
+    int rc = was && (!is || has_moved) ? group_withdraw(j->g, old, id_of(j, left, right), e) : 0;
+    return rc == 0 && is && (is_new || j->g->c->gives_all) ? give(j, left, right, !is_new, e) : rc;
+}
+
+static bool was_there(const struct side_row *row)
+{
+    return row->was.value.size > 0;
+}
+
+static bool is_there(const struct side_row *row)
+{
+    return row->is.value.size > 0;
+}
+
+/* --- the right side --- */
+
+static struct slice keep(struct join *j, struct slice bytes)
+{
+    return bytes.size == 0
+               ? bytes
+               : (struct slice){arena_copy(&j->arena, bytes.data, bytes.size), bytes.size};
+}
+
+static void add_row(struct side_rows *rows, const struct side_row *row)
+{
+    rows->items = memory_room(rows->items, rows->count, &rows->capacity, sizeof *row);
+    rows->items[rows->count++] = *row;
+}
+
+static int take_right(struct join *j, struct error *e)
+{
+    struct group *g = j->g;
+    struct row_place place = place_of(j, RIGHT);
+    buffer_clear(&j->right);
+    if (!change_reader_is_at(&g->changes, RIGHT)) {
+        return buffer_append(&j->right, j->old_right.data, j->old_right.size);
+    }
+    int rc = row_writer_open(&j->writer, &place, j->old_right, (struct row_wants){.count = 1}, e);
+    for (; rc == 0 && change_reader_is_at(&g->changes, RIGHT);
+         rc = rc == 0 ? group_step(g, e) : rc) {
+        struct row_change c = *g->changes.at;
+        struct side_row row;
+        c.suffix = keep(j, c.suffix);
+        c.old = keep(j, c.old);
+        c.new = keep(j, c.new);
+        rc = read_change(&c, &row, e);
+        rc = rc == 0 ? row_writer_change(&j->writer, row.id, c.delta, c.new, e) : rc;
+        add_row(&j->changed, &row);
+    }
+    return row_writer_close(&j->writer, rc, &j->right, e);
+}
+
+static int compare_ids(struct slice a, struct slice b)
+{
+    return key_compare(a.data, a.size, b.data, b.size);
+}
+
+static int load_right(struct join *j, struct error *e)
+{
+    if (j->is_loaded) {
+        return 0;
+    }
+    struct row_place place = place_of(j, RIGHT);
+    struct row_cursor cursor;
+    const struct side_row *changed = j->changed.items;
+    uint32_t at = 0;
+    int rc = row_cursor_open(&cursor, &place, j->old_right, (struct slice){"", 0}, e);
+    while (rc == 0 && (rc = row_cursor_next(&cursor, e)) == 1) {
+        struct row stored = cursor.row;
+        struct side_row row;
+        int order = 1;
+        while (at < j->changed.count && (order = compare_ids(changed[at].id, stored.name)) < 0) {
+            add_row(&j->all, &changed[at++]);
+        }
+        if (cursor.is_entry) {
+            stored = (struct row){keep(j, stored.name), keep(j, stored.value)};
+        }
+        rc = read_stored(stored, &row, e);
+        if (order != 0) {
+            add_row(&j->all, &row);
+        }
+    }
+    for (; at < j->changed.count; at++) {
+        add_row(&j->all, &changed[at]);
+    }
+    row_cursor_close(&cursor);
+    j->is_loaded = true;
+    return rc;
+}
+
+/* --- the left side --- */
+
+static int meet(struct join *j, const struct side_row *left, struct error *e)
+{
+    bool needs_all = left->is_changed || j->g->c->gives_all;
+    int rc = needs_all ? load_right(j, e) : 0;
+    const struct side_rows *rights = needs_all ? &j->all : &j->changed;
+    for (uint32_t i = 0; i < rights->count && rc == 0; i++) {
+        const struct side_row *right = &rights->items[i];
+        rc = follow(j, left, right, was_there(left) && was_there(right),
+                    is_there(left) && is_there(right), e);
+    }
+    if (rc != 0 || !j->keeps_left) {
+        return rc;
+    }
+    return follow(j, left, &NO_ROW, was_there(left) && j->old_right.size == 0,
+                  is_there(left) && j->right.size == 0, e);
+}
+
+/* Let the stored rows before an id meet the right side, and pass the row with that id.
+ * @param until  NULL: all  @param has_row  in and out: as row_cursor_next returns it */
+static int meet_stored(struct join *j, struct row_cursor *cursor, const struct slice *until,
+                       int *has_row, struct error *e)
+{
+    int rc = 0;
+    while (rc == 0 && *has_row == 1) {
+        int order = until == NULL ? -1 : compare_ids(cursor->row.name, *until);
+        struct side_row row;
+        if (order > 0) {
+            break;
+        }
+        rc = read_stored(cursor->row, &row, e);
+        rc = rc == 0 && order < 0 ? meet(j, &row, e) : rc;
+        *has_row = rc == 0 ? row_cursor_next(cursor, e) : 0;
+    }
+    return *has_row < 0 ? *has_row : rc;
+}
+
+static int take_left(struct join *j, struct slice old, struct error *e)
+{
+    struct group *g = j->g;
+    struct row_place place = place_of(j, LEFT);
+    struct row_cursor cursor;
+    bool reads_all = j->changed.count > 0 || g->c->gives_all;
+    int rc = row_cursor_open(&cursor, &place, old, (struct slice){"", 0}, e);
+    int has_row = rc == 0 && reads_all ? row_cursor_next(&cursor, e) : 0;
+    int opened = row_writer_open(&j->writer, &place, old, (struct row_wants){.count = 1}, e);
+    rc = rc == 0 ? opened : rc;
+    for (; rc == 0 && change_reader_is_at(&g->changes, LEFT);
+         rc = rc == 0 ? group_step(g, e) : rc) {
+        const struct row_change *c = g->changes.at;
+        struct side_row row;
+        rc = read_change(c, &row, e);
+        rc = rc == 0 ? meet_stored(j, &cursor, &row.id, &has_row, e) : rc;
+        rc = rc == 0 ? meet(j, &row, e) : rc;
+        rc = rc == 0 ? row_writer_change(&j->writer, row.id, c->delta, c->new, e) : rc;
+        group_note_fan_out(g, j->all.count);
+    }
+    rc = rc == 0 ? meet_stored(j, &cursor, NULL, &has_row, e) : rc;
+    row_cursor_close(&cursor);
+    return row_writer_close(&j->writer, rc, &g->next, e);
+}
+
+static int follow_lone_rights(struct join *j, bool had_left, bool has_left, struct error *e)
+{
+    bool needs_all = had_left != has_left || j->g->c->gives_all;
+    int rc = needs_all ? load_right(j, e) : 0;
+    const struct side_rows *rights = needs_all ? &j->all : &j->changed;
+    for (uint32_t i = 0; i < rights->count && rc == 0; i++) {
+        const struct side_row *right = &rights->items[i];
+        rc = follow(j, &NO_ROW, right, was_there(right) && !had_left, is_there(right) && !has_left,
+                    e);
+    }
+    return rc;
+}
+
+static int take_event(struct join *j, const struct row_change *c, struct error *e)
+{
+    struct side_row event;
+    int rc = read_change(c, &event, e);
+    rc = rc == 0 ? load_right(j, e) : rc;
+    for (uint32_t i = 0; i < j->all.count && rc == 0; i++) {
+        struct side_row right = j->all.items[i];
+        right.is.time_ms = 0; /* the pair has the event's time, and its window */
+        right.is.window = (struct change_window){0, 0};
+        rc = is_there(&right) ? give(j, &event, &right, false, e) : 0;
+    }
+    group_note_fan_out(j->g, j->all.count);
+    return rc == 0 && j->keeps_left && j->right.size == 0 ? give(j, &event, &NO_ROW, false, e) : rc;
+}
+
+static int run_group(void *context, struct group *g, struct error *e)
+{
+    struct join *j = context;
+    struct reader in;
+    reader_init(&in, g->stored.data, g->stored.size);
+    j->g = g;
+    j->old_right = g->stored.size > 0 ? reader_string(&in) : g->stored;
+    j->changed.count = j->all.count = 0;
+    j->is_loaded = false;
+    arena_reset(&j->arena);
+    struct slice old_left = reader_bytes(&in, reader_left(&in));
+    int rc = in.failed ? row_set_damaged(e) : take_right(j, e);
+    (void)!bytes_add_string(&g->next, j->right.data, j->right.size);
+    size_t left_at = g->next.size;
+    rc = rc == 0 ? take_left(j, old_left, e) : rc;
+    struct slice left = {g->next.data + left_at, g->next.size - left_at};
+    if (j->changed.count > 0) {
+        group_note_fan_out(g, row_set_size(left));
+    }
+    rc =
+        rc == 0 && j->keeps_right ? follow_lone_rights(j, old_left.size > 0, left.size > 0, e) : rc;
+    for (; rc == 0 && change_reader_is_at(&g->changes, EVENTS);
+         rc = rc == 0 ? group_step(g, e) : rc) {
+        rc = take_event(j, g->changes.at, e);
+    }
+    g->next.size = j->right.size + left.size > 0 ? g->next.size : 0;
+    return rc == 0 && g->changes.at != NULL ? row_set_damaged(e) : rc;
+}
+
+static int run(struct stage_chunk *c, struct error *e)
+{
+    struct join j = {
+        .keeps_left = settings_flag(&c->stage->settings, "keeps_left"),
+        .keeps_right = settings_flag(&c->stage->settings, "keeps_right"),
+        .id.max = SIZE_MAX / 2,
+        .right.max = SIZE_MAX / 2,
+    };
+    int rc = groups_run(c, run_group, &j, e);
+    row_writer_deinit(&j.writer);
+    buffer_deinit(&j.id);
+    buffer_deinit(&j.right);
+    arena_deinit(&j.arena);
+    memory_free(j.changed.items);
+    memory_free(j.all.items);
+    return rc;
+}
+
+const struct stage_ops stage_changing_join = {
+    .name = "changing_join",
+    .form_of = changes_form_of,
+    .run = run,
+    .can_give_all = groups_can_give_all,
+    .is_idle = groups_are_idle,
+    .gone_until = groups_gone_until,
+    .pack_figures = groups_pack_figures,
+};

@@ -1,0 +1,146 @@
+/*
+ * latest() of events: the last value of each key, as a changing row. A null withdraws the row.
+ *
+ * A group keeps when its key was last seen, a u64, and its version (pipeline/flow/change.h).
+ *
+ * In event time a record applies at once, unless the key has a later one. A null therefore stays
+ * until the watermark has passed it. The shard's note has the latest null that was then removed:
+ * an earlier record of an unknown key might be one that it had withdrawn, and is late.
+ */
+#include "operators/changes/changes_form.h"
+#include "operators/changes/groups.h"
+#include "pipeline/data/cell.h"
+#include "pipeline/data/msgpack_short.h"
+
+#define SEEN_BYTES sizeof(uint64_t)
+
+struct latest {
+    uint64_t ttl_ms; /* 0: none */
+    bool is_by_time;
+    bool skips_repeats;
+};
+
+static struct slice version_in(struct slice kept)
+{
+    return (struct slice){kept.data + SEEN_BYTES, kept.size - SEEN_BYTES};
+}
+
+static bool read_kept(struct slice kept, struct change_version *v)
+{
+    return kept.size > SEEN_BYTES && change_read_version(version_in(kept), v);
+}
+
+static bool is_null(const struct change_version *v)
+{
+    return slice_equal(v->value, MSGPACK_NIL_VALUE);
+}
+
+static void keep(struct group *g, uint64_t seen_ms, struct slice version)
+{
+    buffer_clear(&g->next);
+    (void)!bytes_add_u64(&g->next, seen_ms);
+    (void)!buffer_append(&g->next, version.data, version.size);
+}
+
+/* Leave the newest record in g->next. @param time_ms  of the version that the key has */
+static int take_records(const struct latest *l, struct group *g, uint64_t time_ms, struct error *e)
+{
+    bool is_known = g->stored.size > 0;
+    int64_t bound_ms = g->times.stored.bound_ms;
+    bound_ms = g->times.closed_before_ms < bound_ms ? g->times.closed_before_ms : bound_ms;
+    int rc = 0;
+    for (; rc == 0 && g->changes.at != NULL; rc = rc == 0 ? group_step(g, e) : rc) {
+        struct change_version v;
+        if (g->changes.at->new.data == NULL || !change_read_version(g->changes.at->new, &v)) {
+            return row_set_damaged(e);
+        }
+        if (l->is_by_time && !is_known && (int64_t)v.time_ms < bound_ms && !is_null(&v)) {
+            rc = group_refuse_late(g, 1, "late: the watermark had passed its time", e);
+        } else if (!l->is_by_time || v.time_ms >= time_ms) {
+            uint64_t seen_ms = l->is_by_time ? v.time_ms : (uint64_t)g->c->task->clock_ms;
+            keep(g, l->ttl_ms > 0 ? seen_ms : 0, g->changes.at->new);
+            time_ms = v.time_ms;
+        } else {
+            g->c->h->counts.operators[g->c->stage->operator_id].out_of_order++;
+        }
+    }
+    return rc;
+}
+
+/* Set the deadline of what g->next has. @return false: it has passed */
+static bool stays(const struct latest *l, struct group *g, const struct change_version *v)
+{
+    if (is_null(v)) {
+        g->deadline_ms = GROUP_EXPIRY + v->time_ms + 1;
+        if (l->is_by_time && !group_times_is_due(&g->times, g->deadline_ms)) {
+            return true;
+        }
+        if (l->is_by_time && (int64_t)v->time_ms > g->times.note.bound_ms) {
+            g->times.note.bound_ms = (int64_t)v->time_ms;
+        }
+        return false;
+    }
+    if (l->ttl_ms == 0) {
+        return true;
+    }
+    if (bytes_get_u64(g->next.data) == 0) { /* the script has got its ttl since */
+        bytes_put_u64(g->next.data, l->is_by_time ? v->time_ms : (uint64_t)g->c->task->clock_ms);
+    }
+    g->deadline_ms = bytes_get_u64(g->next.data) + l->ttl_ms + 1;
+    bool is_due = group_times_is_due(&g->times, g->deadline_ms);
+    if (is_due && l->is_by_time) {
+        group_reach(g, g->deadline_ms);
+    }
+    return !is_due;
+}
+
+static int run_group(void *context, struct group *g, struct error *e)
+{
+    const struct latest *l = context;
+    struct change_version old = {.value = MSGPACK_NIL_VALUE};
+    struct change_version v;
+    if (g->stored.size > 0 && !read_kept(g->stored, &old)) {
+        return row_set_damaged(e);
+    }
+    int rc = take_records(l, g, old.time_ms, e);
+    bool has_record = g->next.size > 0;
+    if (!has_record) {
+        (void)!buffer_append(&g->next, g->stored.data, g->stored.size);
+    }
+    if (rc != 0 || !read_kept(buffer_slice(&g->next), &v)) {
+        return rc;
+    }
+    bool is_kept = stays(l, g, &v);
+    if (!is_kept || is_null(&v)) {
+        g->next.size = is_kept ? g->next.size : 0;
+        return is_null(&old) ? 0 : group_withdraw(g, g->window, (struct slice){"", 0}, e);
+    }
+    bool is_new = has_record && !(l->skips_repeats && old.time_ms == v.time_ms &&
+                                  slice_equal(old.value, v.value));
+    struct mill_cell cell = cell_of_msgpack(v.value);
+    struct group_row row = {.window = g->window,
+                            .time_ms = v.time_ms,
+                            .cells = &cell,
+                            .cell_count = 1,
+                            .is_again = !is_new,
+                            .is_filled = v.is_filled};
+    return is_new || g->c->gives_all ? group_give(g, &row, e) : 0;
+}
+
+static int run(struct stage_chunk *c, struct error *e)
+{
+    const struct settings *s = &c->stage->settings;
+    struct latest l = {settings_count_or_zero(s, "ttl_ms"), settings_flag(s, "is_by_time"),
+                       settings_flag(s, "skips_repeats")};
+    return groups_run(c, run_group, &l, e);
+}
+
+const struct stage_ops stage_latest = {
+    .name = "latest",
+    .form_of = changes_form_of,
+    .run = run,
+    .can_give_all = groups_can_give_all,
+    .is_idle = groups_are_idle,
+    .has_expired = groups_have_expired,
+    .gone_until = groups_gone_until,
+};

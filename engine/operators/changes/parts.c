@@ -1,0 +1,428 @@
+#include "operators/changes/parts.h"
+
+#include <math.h>
+#include <stdlib.h>
+
+#include "base/check.h"
+#include "pipeline/data/aggregate/deviation.h"
+#include "pipeline/data/aggregate/percentile.h"
+#include "pipeline/data/cell.h"
+#include "pipeline/data/key.h"
+#include "pipeline/script/dead_letter.h"
+
+#define BOUNDS_MAX 100 /* of a histogram */
+
+static const struct slice NO_STATE = {"", 0};
+
+void parts_init(struct parts *p, struct stage_chunk *c)
+{
+    const struct settings *s = &c->stage->settings;
+    const char *wanted = settings_text(s, "parts");
+    uint64_t top_count = settings_count_or_zero(s, "top_count");
+    *p = (struct parts){
+        .c = c,
+        .wanted = {wanted, strlen(wanted)},
+        .top = {.count = top_count > 0 ? (uint32_t)top_count : 1,
+                .tie_size = settings_flag(s, "has_ties") ? KEY_NUMBER_BYTES : 0},
+        .fold = {.c = c, .hash = settings_count_or_zero(s, "fold_hash")},
+    };
+}
+
+void parts_deinit(struct parts *p)
+{
+    memory_free(p->items);
+    memory_free(p->cells);
+    arena_deinit(&p->arena);
+    for (size_t i = 0; i < sizeof p->bytes / sizeof *p->bytes; i++) {
+        buffer_deinit(&p->bytes[i]);
+    }
+    row_writer_deinit(&p->writer);
+    fold_deinit(&p->fold);
+}
+
+static struct slice keep(struct parts *p, struct slice bytes)
+{
+    return bytes.size == 0
+               ? NO_STATE
+               : (struct slice){arena_copy(&p->arena, bytes.data, bytes.size), bytes.size};
+}
+
+/* @return one of the scratch buffers, empty */
+static struct buffer *scratch(struct parts *p, uint32_t i)
+{
+    p->bytes[i].max = SIZE_MAX / 2;
+    buffer_clear(&p->bytes[i]);
+    return &p->bytes[i];
+}
+
+/* --- finding parts --- */
+
+static struct slice read_tag(struct reader *in)
+{
+    const uint8_t *end = reader_left(in) == 0 ? NULL : memchr(in->at, '\n', reader_left(in));
+    in->failed = in->failed || end == NULL || end == in->at;
+    return reader_bytes(in, end == NULL ? 0 : (size_t)(end - in->at) + 1);
+}
+
+static enum part_kind kind_of(struct slice tag)
+{
+    return (enum part_kind)tag.data[0];
+}
+
+static bool subtracts(struct slice tag)
+{
+    static const char kinds[] = {PART_COUNT,  PART_SUM,       PART_AVG,
+                                 PART_STDDEV, PART_HISTOGRAM, PART_PERCENTILE};
+    return memchr(kinds, tag.data[0], sizeof kinds) != NULL;
+}
+
+static struct part *find(const struct parts *p, struct slice tag)
+{
+    for (uint32_t i = 0; i < p->count; i++) {
+        if (slice_equal(p->items[i].tag, tag)) {
+            return &p->items[i];
+        }
+    }
+    return NULL;
+}
+
+static struct part *add_part(struct parts *p, struct slice tag, struct slice state)
+{
+    p->items = memory_room(p->items, p->count, &p->capacity, sizeof *p->items);
+    p->items[p->count] = (struct part){.tag = tag, .state = state};
+    return &p->items[p->count++];
+}
+
+static struct part *find_or_add(struct parts *p, struct slice tag)
+{
+    struct part *part = find(p, tag);
+    return part != NULL ? part : add_part(p, keep(p, tag), NO_STATE);
+}
+
+bool parts_read(struct parts *p, struct slice kept)
+{
+    struct reader in;
+    reader_init(&in, kept.data, kept.size);
+    arena_reset(&p->arena);
+    p->count = 0;
+    p->rows = kept.size > 0 ? reader_u64(&in) : 0;
+    while (!in.failed && reader_left(&in) > 0) {
+        struct slice tag = read_tag(&in);
+        struct slice state = reader_string(&in);
+        in.failed = in.failed || (subtracts(tag) && state.size < sizeof(uint64_t));
+        add_part(p, tag, state);
+    }
+    return !in.failed;
+}
+
+/* --- parts that subtract: a count u64, and bins --- */
+
+static uint64_t count_of(struct slice state)
+{
+    return state.size == 0 ? 0 : bytes_get_u64(state.data);
+}
+
+static struct slice bins_of(struct slice state)
+{
+    return state.size == 0
+               ? state
+               : (struct slice){state.data + sizeof(uint64_t), state.size - sizeof(uint64_t)};
+}
+
+/* @return false: the number does not suit the part */
+static bool add_number(struct parts *p, struct part *part, double v, int64_t delta)
+{
+    struct bins *bins = &part->bins[delta < 0];
+    enum part_kind kind = kind_of(part->tag);
+    part->delta += delta;
+    part->has_run = true;
+    if (kind == PART_SUM || kind == PART_AVG) {
+        exact_sum_add(bins, v, &p->arena);
+    } else if (kind == PART_STDDEV && isfinite(v)) {
+        deviation_add(bins, v, &p->arena);
+    } else if (kind == PART_PERCENTILE && !isnan(v)) {
+        bins_add(bins, percentile_bucket_of(v), 1, &p->arena);
+    } else if (kind == PART_HISTOGRAM && v >= 0 && v <= BOUNDS_MAX) {
+        bins_add(bins, (uint32_t)v, 1, &p->arena);
+    } else {
+        return kind == PART_COUNT;
+    }
+    return true;
+}
+
+static int take_row(struct parts *p, const struct row_change *c, struct error *e)
+{
+    struct slice value = c->delta < 0 ? c->old : c->new;
+    struct reader in;
+    if (c->delta < 0 && p->rows == 0) {
+        return 0; /* its window had expired, and --reset-time has opened it again */
+    }
+    p->rows += (uint64_t)c->delta;
+    reader_init(&in, value.data, value.size);
+    while (!in.failed && reader_left(&in) > 0) {
+        struct slice tag = read_tag(&in);
+        uint64_t bits = reader_u64(&in);
+        double v = 0;
+        memcpy(&v, &bits, sizeof v);
+        in.failed =
+            in.failed || !subtracts(tag) || !add_number(p, find_or_add(p, tag), v, c->delta);
+    }
+    return in.failed ? row_set_damaged(e) : 0;
+}
+
+static void settle_numbers(struct parts *p, struct part *part)
+{
+    enum part_kind kind = kind_of(part->tag);
+    enum bins_rule rule =
+        kind == PART_HISTOGRAM || kind == PART_PERCENTILE ? BINS_SUM : BINS_DIGITS;
+    int64_t count = (int64_t)count_of(part->state) + part->delta;
+    if (count <= 0) {
+        part->state = NO_STATE;
+        return;
+    }
+    struct buffer *changed = scratch(p, 0);
+    struct buffer *sum = scratch(p, 1);
+    struct buffer *state = scratch(p, 2);
+    bins_write(&part->bins[0], rule, changed);
+    bins_merge(bins_of(part->state), buffer_slice(changed), rule, sum);
+    buffer_clear(changed);
+    bins_write(&part->bins[1], rule, changed);
+    (void)!bytes_add_u64(state, (uint64_t)count);
+    bins_subtract(buffer_slice(sum), buffer_slice(changed), rule, state);
+    part->state = keep(p, buffer_slice(state));
+}
+
+/* --- parts that keep rows --- */
+
+static struct row_wants wants_of(const struct parts *p, enum part_kind kind)
+{
+    return kind == PART_TOP ? p->top
+                            : (struct row_wants){.count = kind == PART_LIST ? UINT32_MAX : 1,
+                                                 .is_counted = kind == PART_DISTINCT};
+}
+
+static int run_set(struct parts *p, struct part *part, const struct row_place *group,
+                   struct slice key, struct change_reader *changes, struct error *e)
+{
+    struct row_place place = *group;
+    struct buffer *state = scratch(p, 0);
+    place.tag = part->tag;
+    part->has_run = true;
+    int rc = 0;
+    if (kind_of(part->tag) == PART_FOLD) {
+        struct fold_group g = {&place, key, part->state, p->rows};
+        rc = fold_change(&p->fold, &g, changes, state, e);
+    } else {
+        rc = row_writer_open(&p->writer, &place, part->state, wants_of(p, kind_of(part->tag)), e);
+        for (; rc == 0 && change_reader_is_at(changes, part->tag);
+             rc = rc == 0 ? changes->step(changes, e) : rc) {
+            const struct row_change *c = changes->at;
+            rc = row_writer_change(&p->writer, row_change_name(c, part->tag.size), c->delta, c->new,
+                                   e);
+        }
+        rc = row_writer_close(&p->writer, rc, state, e);
+    }
+    part->state = keep(p, buffer_slice(state));
+    return rc;
+}
+
+static int compare_parts(const void *left, const void *right)
+{
+    const struct part *a = left;
+    const struct part *b = right;
+    return key_compare(a->tag.data, a->tag.size, b->tag.data, b->tag.size);
+}
+
+/* @param stored_count  the parts before this index are sorted */
+static void write_parts(struct parts *p, uint32_t stored_count, struct buffer *kept)
+{
+    if (p->count > stored_count) {
+        qsort(p->items, p->count, sizeof *p->items, compare_parts);
+    }
+    if (p->rows > 0) {
+        (void)!bytes_add_u64(kept, p->rows);
+    }
+    for (uint32_t i = 0; i < p->count && p->rows > 0; i++) {
+        const struct part *part = &p->items[i];
+        if (part->state.size > 0) {
+            (void)!buffer_append(kept, part->tag.data, part->tag.size);
+            (void)!bytes_add_string(kept, part->state.data, part->state.size);
+        }
+    }
+}
+
+int parts_change(struct parts *p, const struct row_place *place, struct slice key,
+                 struct change_reader *changes, struct buffer *kept, struct error *e)
+{
+    uint32_t stored_count = p->count;
+    int rc = 0;
+    for (; rc == 0 && changes->at != NULL && changes->at->suffix.size == 0;
+         rc = rc == 0 ? changes->step(changes, e) : rc) {
+        rc = take_row(p, changes->at, e);
+    }
+    while (rc == 0 && changes->at != NULL) {
+        struct reader in;
+        reader_init(&in, changes->at->suffix.data, changes->at->suffix.size);
+        struct slice tag = read_tag(&in);
+        rc = in.failed || subtracts(tag) ? row_set_damaged(e)
+                                         : run_set(p, find_or_add(p, tag), place, key, changes, e);
+    }
+    for (struct part *part = p->items; rc == 0 && part != NULL && part < p->items + p->count;
+         part++) {
+        enum part_kind kind = kind_of(part->tag);
+        if (subtracts(part->tag) && part->has_run) {
+            settle_numbers(p, part);
+        } else if ((kind == PART_TOP || kind == PART_FOLD) && !part->has_run) {
+            rc = run_set(p, part, place, key, changes, e); /* the script may want other rows now */
+        }
+    }
+    write_parts(p, stored_count, kept);
+    return rc;
+}
+
+/* --- results --- */
+
+static bool read_first(struct slice set, struct mill_cell *cell)
+{
+    struct row_head head;
+    struct row row;
+    *cell = (struct mill_cell){.kind = MILL_EMPTY};
+    if (row_head_read(set, &head) && row_head_next(&head, &row)) {
+        *cell = cell_of_msgpack(row.value);
+    }
+    return !head.rows.failed;
+}
+
+/* A list has its first rows in the head, and as ties those with the score of the last. */
+static bool read_list(struct parts *p, struct slice set, struct row_wants wants,
+                      struct mill_cell *cell)
+{
+    struct buffer *values = scratch(p, 0);
+    struct buffer *list = scratch(p, 1);
+    struct row_head head;
+    struct row row;
+    struct row last = {NO_STATE, NO_STATE};
+    uint32_t count = 0;
+    bool is_whole = false;
+    for (bool is_sound = row_head_read(set, &head); is_sound && row_head_next(&head, &row);
+         count++) {
+        bool is_tied = wants.tie_size > 0 && last.name.size >= wants.tie_size &&
+                       row.name.size >= wants.tie_size &&
+                       memcmp(last.name.data, row.name.data, wants.tie_size) == 0;
+        is_whole = count >= wants.count && !is_tied;
+        if (is_whole) {
+            break;
+        }
+        (void)!buffer_append(values, row.value.data, row.value.size);
+        last = row;
+    }
+    is_whole = is_whole || head.others == 0 || (count == wants.count && wants.tie_size == 0);
+    mill_pack_array(list, count);
+    (void)!buffer_append(list, values->data, values->size);
+    *cell = is_whole ? cell_bytes(MILL_PACKED, keep(p, buffer_slice(list)))
+                     : cell_bad("the list is larger than 16 MiB");
+    return !head.rows.failed;
+}
+
+static bool add_extreme(struct parts *p, struct slice tag, enum part_kind kind, struct buffer *into)
+{
+    char *own = arena_copy(&p->arena, tag.data, tag.size);
+    struct mill_cell cell;
+    own[0] = (char)kind;
+    const struct part *part = find(p, (struct slice){own, tag.size});
+    if (part == NULL || !read_first(part->state, &cell) || cell.kind != MILL_NUMBER) {
+        return false;
+    }
+    mill_change_number(into, "", 0, cell.num + 0.0); /* -0 becomes 0 */
+    return true;
+}
+
+static bool read_percentile(struct parts *p, const struct part *part, struct mill_cell *cell)
+{
+    struct buffer *sketch = scratch(p, 0);
+    struct slice bins = bins_of(part->state);
+    bool is_sound = add_extreme(p, part->tag, PART_SMALLEST, sketch) &&
+                    add_extreme(p, part->tag, PART_LARGEST, sketch);
+    (void)!buffer_append(sketch, bins.data, bins.size);
+    if (is_sound && percentile_is_sound(buffer_slice(sketch), (double)count_of(part->state))) {
+        *cell = cell_bytes(MILL_STRING, keep(p, buffer_slice(sketch)));
+    }
+    return true; /* without a result if rows were taken back that an expired window had */
+}
+
+bool parts_find_result(struct parts *p, struct slice tag, struct mill_cell *cell)
+{
+    const struct part *part = find(p, tag);
+    struct slice state = part == NULL ? NO_STATE : part->state;
+    enum part_kind kind = kind_of(tag);
+    *cell = (struct mill_cell){.kind = MILL_EMPTY};
+    if (kind == PART_COUNT || kind == PART_DISTINCT) {
+        *cell = cell_number((double)(kind == PART_COUNT ? count_of(state) : row_set_size(state)));
+    } else if (kind == PART_TOP || kind == PART_LIST) {
+        return read_list(p, state, wants_of(p, kind), cell);
+    } else if (!subtracts(tag)) {
+        return read_first(state, cell);
+    } else if (state.size == 0) {
+        return true;
+    } else if (kind == PART_PERCENTILE) {
+        return read_percentile(p, part, cell);
+    } else if (kind == PART_HISTOGRAM) {
+        *cell = cell_bytes(MILL_STRING, bins_of(state));
+    } else if (kind == PART_STDDEV) {
+        *cell = cell_number(deviation_of(bins_of(state), (double)count_of(state)));
+    } else {
+        double sum = exact_sum_of(bins_of(state));
+        *cell = cell_number(kind == PART_AVG ? sum / (double)count_of(state) : sum);
+    }
+    return true;
+}
+
+static struct mill_cell *add_cell(struct parts *p)
+{
+    p->cells = memory_room(p->cells, p->cell_count, &p->cell_capacity, sizeof *p->cells);
+    return &p->cells[p->cell_count++];
+}
+
+static int add_folded(struct parts *p, struct slice tag, struct error *e)
+{
+    const struct part *part = find(p, tag);
+    struct fold_reader r;
+    struct slice value;
+    if (!fold_reader_open(&r, part == NULL ? NO_STATE : part->state)) {
+        return row_set_damaged(e);
+    }
+    while (fold_reader_next(&r, &value)) {
+        *add_cell(p) = cell_of_msgpack(value);
+    }
+    return r.values.failed ? row_set_damaged(e) : !r.has_failed && p->cell_count > 0;
+}
+
+int parts_make_result(struct parts *p, struct slice key, struct error *e)
+{
+    struct reader in;
+    reader_init(&in, p->wanted.data, p->wanted.size);
+    p->cell_count = 0;
+    while (reader_left(&in) > 0) {
+        struct slice tag = read_tag(&in);
+        check(!in.failed);
+        if (kind_of(tag) == PART_FOLD) {
+            return add_folded(p, tag, e);
+        }
+        struct mill_cell *cell = add_cell(p);
+        if (!parts_find_result(p, tag, cell)) {
+            return row_set_damaged(e);
+        }
+        if (cell->kind == MILL_BAD) {
+            return dead_letter_of_key(p->c->h, p->c->task->stage, key, cell->ptr, e);
+        }
+    }
+    return 1;
+}
+
+uint64_t parts_time(struct parts *p)
+{
+    static const char tag[] = {PART_TIME, '\n'};
+    struct mill_cell cell;
+    bool is_sound = parts_find_result(p, (struct slice){tag, sizeof tag}, &cell);
+    return is_sound && cell.kind == MILL_NUMBER && cell.num > 0 ? (uint64_t)cell.num : 0;
+}

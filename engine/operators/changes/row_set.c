@@ -1,0 +1,281 @@
+#include "operators/changes/row_set.h"
+
+#include "base/check.h"
+#include "pipeline/data/key.h"
+#include "pipeline/stage/shard.h"
+
+#define HEAD_BYTES_WANTED 256 /* a head takes more rows than are wanted while it is smaller */
+
+static int compare_names(struct slice a, struct slice b)
+{
+    return key_compare(a.data, a.size, b.data, b.size);
+}
+
+int row_set_damaged(struct error *e)
+{
+    return error_set(e, MILL_ECORRUPT, "a group of changing rows in the data directory is damaged");
+}
+
+/* --- reading --- */
+
+bool row_head_next(struct row_head *head, struct row *row)
+{
+    if (head->count == 0) {
+        return false;
+    }
+    head->count--;
+    row->name = reader_string(&head->rows);
+    row->value = reader_string(&head->rows);
+    return !head->rows.failed;
+}
+
+bool row_head_read(struct slice set, struct row_head *head)
+{
+    *head = (struct row_head){.count = 0};
+    reader_init(&head->rows, set.size == 0 ? "" : set.data, set.size);
+    if (set.size > 0) {
+        head->count = reader_u32(&head->rows);
+        head->others = reader_u64(&head->rows);
+    }
+    return !head->rows.failed;
+}
+
+uint64_t row_set_size(struct slice set)
+{
+    struct row_head head;
+    return row_head_read(set, &head) ? head.count + head.others : 0;
+}
+
+int row_cursor_open(struct row_cursor *c, const struct row_place *place, struct slice set,
+                    struct slice from, struct error *e)
+{
+    *c = (struct row_cursor){.place = *place, .from = from, .last = {"", 0}};
+    return row_head_read(set, &c->head) ? 0 : row_set_damaged(e);
+}
+
+void row_cursor_close(struct row_cursor *c)
+{
+    if (c->others != NULL) {
+        store_iterate_end(c->others);
+        c->others = NULL;
+    }
+}
+
+static struct slice entry_key(const struct row_place *p, struct slice name, struct buffer *key)
+{
+    key->max = SIZE_MAX / 2;
+    buffer_clear(key);
+    (void)!buffer_append(key, p->group.data, p->group.size);
+    (void)!buffer_append(key, p->tag.data, p->tag.size);
+    (void)!buffer_append(key, name.data, name.size);
+    return buffer_slice(key);
+}
+
+static void open_others(struct row_cursor *c)
+{
+    OWNED_BUFFER from = {0};
+    OWNED_BUFFER to = {0};
+    check(c->place.tag.size > 0 && (uint8_t)c->place.tag.data[c->place.tag.size - 1] < UINT8_MAX);
+    (void)entry_key(&c->place, (struct slice){"", 0}, &to);
+    to.data[to.size - 1]++;
+    struct slice first = compare_names(c->from, c->last) > 0 ? c->from : c->last;
+    c->others = store_iterate(c->place.task->store, STORE_STATE, entry_key(&c->place, first, &from),
+                              buffer_slice(&to));
+}
+
+int row_cursor_next(struct row_cursor *c, struct error *e)
+{
+    while (row_head_next(&c->head, &c->row)) {
+        c->last = c->row.name;
+        if (compare_names(c->row.name, c->from) >= 0) {
+            return 1;
+        }
+    }
+    if (c->head.rows.failed) {
+        return row_set_damaged(e);
+    }
+    if (c->head.others == 0) {
+        return 0;
+    }
+    if (c->others == NULL) {
+        open_others(c);
+    }
+    struct slice key;
+    size_t skipped = c->place.group.size + c->place.tag.size;
+    int rc = store_next(c->others, &key, &c->row.value, e);
+    c->head.others = rc == 1 ? c->head.others - 1 : 0;
+    c->is_entry = true;
+    if (rc == 1) {
+        c->row.name = (struct slice){key.data + skipped, key.size - skipped};
+    }
+    return rc;
+}
+
+/* --- writing --- */
+
+/* @param value  data NULL: remove the entry */
+static int write_entry(struct row_writer *w, struct slice name, struct slice value, struct error *e)
+{
+    const struct row_place *p = &w->old.place;
+    if (p->checked == NULL) {
+        return 0;
+    }
+    struct slice key = entry_key(p, name, &w->key);
+    if (value.data == NULL) {
+        store_batch_remove(shard_changes(p->task), STORE_STATE, key);
+    } else {
+        store_batch_put(shard_changes(p->task), STORE_STATE, key, value);
+    }
+    return shard_check_after(p->task, p->checked, MIB, e);
+}
+
+static int remove_entry(struct row_writer *w, struct slice name, struct error *e)
+{
+    w->others -= w->others > 0 ? 1 : 0;
+    return write_entry(w, name, (struct slice){NULL, 0}, e);
+}
+
+static bool lacks_rows(const struct row_writer *w)
+{
+    return w->fills && (w->count < w->wants.count || w->is_tied) &&
+           w->head.size < LIMIT_STATE_VALUE_BYTES_MAX;
+}
+
+static bool has_room(const struct row_writer *w)
+{
+    return lacks_rows(w) || (w->fills && w->head.size < HEAD_BYTES_WANTED);
+}
+
+/* Put a row that is no entry into the head, or make it an entry. */
+static int place(struct row_writer *w, struct row row, struct error *e)
+{
+    if (!has_room(w)) {
+        w->fills = false;
+        w->others++;
+        return write_entry(w, row.name, row.value, e);
+    }
+    size_t tie_size = w->wants.tie_size;
+    if (row.name.size < tie_size) {
+        return row_set_damaged(e);
+    }
+    w->count++;
+    w->tie_at = w->count == w->wants.count ? w->head.size + sizeof(uint32_t) : w->tie_at;
+    (void)!bytes_add_string(&w->head, row.name.data, row.name.size);
+    (void)!bytes_add_string(&w->head, row.value.data, row.value.size);
+    w->is_tied = tie_size > 0 && w->count >= w->wants.count &&
+                 memcmp(w->head.data + w->tie_at, row.name.data, tie_size) == 0;
+    return 0;
+}
+
+/* Read the next old row if it is in the head, or if the head is to get it.
+ * @return 1, 0, or an error */
+static int read_old(struct row_writer *w, struct error *e)
+{
+    bool is_wanted = w->old.head.count > 0 || lacks_rows(w) || (w->old.is_entry && has_room(w));
+    int rc = w->has_old ? 1 : is_wanted ? row_cursor_next(&w->old, e) : 0;
+    w->has_old = rc == 1;
+    return rc;
+}
+
+/* Place the old rows before a name, as far as they are read. @param until  NULL: all */
+static int pass_old(struct row_writer *w, const struct slice *until, struct error *e)
+{
+    int rc = 0;
+    while (rc == 0 && (rc = read_old(w, e)) == 1) {
+        if (until != NULL && compare_names(w->old.row.name, *until) >= 0) {
+            return 0;
+        }
+        w->has_old = false;
+        if (w->old.is_entry && !has_room(w)) {
+            w->fills = false;
+            return 0;
+        }
+        rc = w->old.is_entry ? remove_entry(w, w->old.row.name, e) : 0;
+        rc = rc == 0 ? place(w, w->old.row, e) : rc;
+    }
+    return rc;
+}
+
+int row_writer_open(struct row_writer *w, const struct row_place *place, struct slice set,
+                    struct row_wants wants, struct error *e)
+{
+    check(wants.count > 0);
+    *w = (struct row_writer){
+        .wants = wants, .fills = true, .head = w->head, .key = w->key, .found = w->found};
+    w->head.max = w->found.max = SIZE_MAX / 2;
+    buffer_clear(&w->head);
+    int rc = row_cursor_open(&w->old, place, set, (struct slice){"", 0}, e);
+    w->others = w->old.head.others;
+    return rc;
+}
+
+/* The value of a counted row after a change; data NULL: none is left. */
+static struct slice counted(struct slice old, int64_t delta, char bytes[sizeof(uint64_t)])
+{
+    int64_t count = delta + (old.size == sizeof(uint64_t) ? (int64_t)bytes_get_u64(old.data) : 0);
+    bytes_put_u64(bytes, (uint64_t)count);
+    return (struct slice){count > 0 ? bytes : NULL, sizeof(uint64_t)};
+}
+
+/* Change a row that is an entry if it exists. */
+static int change_unread(struct row_writer *w, struct slice name, int64_t delta, struct slice value,
+                         struct error *e)
+{
+    char bytes[sizeof(uint64_t)];
+    bool was_there = delta <= 0;
+    w->fills = false;
+    if (w->wants.is_counted) {
+        buffer_clear(&w->found);
+        int rc = store_get(w->old.place.task->store, STORE_STATE,
+                           entry_key(&w->old.place, name, &w->key), &w->found, e);
+        if (rc != 0 && rc != MILL_ENOENT) {
+            return rc;
+        }
+        was_there = rc == 0;
+        value = counted(buffer_slice(&w->found), delta, bytes);
+    }
+    if (value.data == NULL) {
+        return was_there ? remove_entry(w, name, e) : 0;
+    }
+    w->others += was_there ? 0 : 1;
+    return write_entry(w, name, value, e);
+}
+
+int row_writer_change(struct row_writer *w, struct slice name, int64_t delta, struct slice value,
+                      struct error *e)
+{
+    int rc = pass_old(w, &name, e);
+    if (rc != 0) {
+        return rc;
+    }
+    if (!w->has_old && w->old.head.others > 0) {
+        return change_unread(w, name, delta, value, e);
+    }
+    char bytes[sizeof(uint64_t)];
+    bool was_there = w->has_old && slice_equal(w->old.row.name, name);
+    if (w->wants.is_counted) {
+        value = counted(was_there ? w->old.row.value : (struct slice){"", 0}, delta, bytes);
+    }
+    w->has_old = w->has_old && !was_there;
+    rc = was_there && w->old.is_entry ? remove_entry(w, name, e) : 0;
+    return rc == 0 && value.data != NULL ? place(w, (struct row){name, value}, e) : rc;
+}
+
+int row_writer_close(struct row_writer *w, int rc, struct buffer *into, struct error *e)
+{
+    rc = rc == 0 ? pass_old(w, NULL, e) : rc;
+    row_cursor_close(&w->old);
+    if (rc == 0 && w->count > 0) {
+        (void)!bytes_add_u32(into, w->count);
+        (void)!bytes_add_u64(into, w->others);
+        (void)!buffer_append(into, w->head.data, w->head.size);
+    }
+    return rc;
+}
+
+void row_writer_deinit(struct row_writer *w)
+{
+    buffer_deinit(&w->head);
+    buffer_deinit(&w->key);
+    buffer_deinit(&w->found);
+}

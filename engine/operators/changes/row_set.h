@@ -1,0 +1,97 @@
+/*
+ * A sorted set of rows that belongs to a group (groups.h). Its first rows, the *head*, are in the
+ * group's value, and each other row is an entry of the store:
+ *
+ *     in the group's value   rows in the head u32, other rows u64, then name and value of each row
+ *                            of the head as strings; nothing if the set is empty
+ *     an entry               the group's key, the set's tag, the row's name -> its value
+ *
+ * So a small set costs no lookup, and a change behind the head is written without one. The store is
+ * walked only when the head has too few rows, and from where the head ended.
+ *
+ * @thread the host's worker
+ */
+#pragma once
+
+#include "operators/changes/row_change.h"
+#include "pipeline/stage/stage.h"
+
+/** Where a set's entries are. All fields are borrowed. */
+struct row_place {
+    const struct stage_task *task;
+    size_t *checked;    /**< for shard_check_after; NULL: no entry is written */
+    struct slice group; /**< its key in the store */
+    struct slice tag;
+};
+
+struct row {
+    struct slice name;
+    struct slice value;
+};
+
+/** A set as it is in its group's value. */
+struct row_head {
+    uint32_t count;
+    uint64_t others;
+    struct reader rows;
+};
+
+/** @return false: the bytes are damaged */
+bool row_head_read(struct slice set, struct row_head *head);
+/** Take the next row off a head that was read. @return false at its end */
+bool row_head_next(struct row_head *head, struct row *row);
+/** Returns how many rows a set has; 0 if it is damaged. */
+uint64_t row_set_size(struct slice set);
+/** @return MILL_ECORRUPT */
+int row_set_damaged(struct error *e);
+
+/** Reads the rows that a set had before the epoch. */
+struct row_cursor {
+    struct row_place place;
+    struct row_head head;
+    struct slice from;
+    struct slice last; /**< the name of the last row of the head that was read */
+    struct store_iterator *others;
+    struct row row; /**< borrowed until the next step */
+    bool is_entry;  /**< it is not of the head */
+};
+
+/** @param from  rows with smaller names are left out; borrowed. @return 0, MILL_ECORRUPT */
+int row_cursor_open(struct row_cursor *c, const struct row_place *place, struct slice set,
+                    struct slice from, struct error *e);
+/** @return 1, 0 at the end, MILL_ECORRUPT, MILL_EIO */
+int row_cursor_next(struct row_cursor *c, struct error *e);
+void row_cursor_close(struct row_cursor *c);
+
+/** What the head of a set must have. */
+struct row_wants {
+    uint32_t count; /**< at least 1 */
+    size_t
+        tie_size; /**< also those whose names begin with as many bytes of the last, and one more */
+    bool is_counted; /**< a name may be added many times. Its value is the count, a u64 */
+};
+
+/** Makes the next version of a set in one pass. All zero: ready to be opened. */
+struct row_writer {
+    struct row_cursor old;
+    struct row_wants wants;
+    bool has_old; /**< old.row was read, and is in no place yet */
+    bool fills;   /**< all rows so far are in the head */
+    bool is_tied;
+    size_t tie_at; /**< where the name of the last wanted row is in `head` */
+    uint32_t count;
+    uint64_t others;
+    struct buffer head;
+    struct buffer key;
+    struct buffer found;
+};
+
+/** row_writer_close must follow, also after a failure. */
+int row_writer_open(struct row_writer *w, const struct row_place *place, struct slice set,
+                    struct row_wants wants, struct error *e);
+/** Names must ascend. @param delta, value  as in struct row_change */
+int row_writer_change(struct row_writer *w, struct slice name, int64_t delta, struct slice value,
+                      struct error *e);
+/** Append the set, unless `rc` is an error. @return rc, or another error */
+int row_writer_close(struct row_writer *w, int rc, struct buffer *into, struct error *e);
+void row_writer_deinit(struct row_writer *w);

@@ -1,0 +1,266 @@
+/*
+ * Shows one row for each key of a target, which several changing rows may claim: the newest one,
+ * and after it another that is left. When the last one goes, the key is deleted. Such a stage
+ * stands before outputs and alerts, and is latest() of changing rows.
+ *
+ * A row's name is its time, counted down from 2^53 as a double, and its id. So the first row of the
+ * set is the latest. A group keeps:
+ *
+ *     the hash of what is shown u64, the name of its row as a string, the set (row_set.h)
+ */
+#include "base/hash.h"
+#include "base/log.h"
+#include "base/text.h"
+#include "operators/changes/changes_form.h"
+#include "operators/changes/groups.h"
+#include "pipeline/data/cell.h"
+#include "pipeline/data/json/json.h"
+#include "pipeline/script/dead_letter.h"
+
+#define TIME_BYTES sizeof(uint64_t)
+#define KEY_SHOWN  100 /* bytes of a key in a message */
+#define IS_GONE    1   /* mill_group.left of a deletion, which has the last row */
+
+static const struct slice TAG = {"\1", 1};
+
+struct added {
+    struct row row;
+    bool is_repeated;
+};
+
+struct shown {
+    bool is_producer; /* it gives one changing row for each key, and not each new row */
+    bool tells_time;  /* rows get the time of their change */
+    bool warns;       /* if a key has several rows */
+    struct row_writer writer;
+    struct buffer set;
+    struct arena arena;
+    struct added *added; /* latest first */
+    uint32_t count;
+    uint32_t capacity;
+
+    /* Of the group. */
+    uint64_t hash;
+    struct slice name; /* of the row that is shown; empty: none */
+    struct slice lost; /* the version of that row if it is withdrawn; else data NULL */
+    uint64_t time_ms;  /* of the last row that it has given */
+};
+
+static struct slice keep(struct shown *s, struct slice bytes)
+{
+    return (struct slice){arena_copy(&s->arena, bytes.data, bytes.size), bytes.size};
+}
+
+static bool is_earlier(struct slice name, struct slice than)
+{
+    return than.size > 0 && memcmp(name.data, than.data, TIME_BYTES) > 0;
+}
+
+static int take_change(struct shown *s, const struct row_change *c, struct error *e)
+{
+    if (c->suffix.size < TIME_BYTES) {
+        return row_set_damaged(e);
+    }
+    if (c->new.data != NULL && !(s->is_producer && s->count > 0)) {
+        s->added = memory_room(s->added, s->count, &s->capacity, sizeof *s->added);
+        s->added[s->count++] =
+            (struct added){{keep(s, c->suffix), keep(s, c->new)}, c->is_repeated || c->is_settled};
+    } else if (c->delta < 0 && slice_equal(c->suffix, s->name)) {
+        s->lost = keep(s, c->old);
+    }
+    if (!c->is_settled) {
+        return row_writer_change(&s->writer, c->suffix, c->delta, c->new, e);
+    }
+    return c->delta > 0 ? 0
+                        : row_writer_change(&s->writer, c->suffix, -1, (struct slice){NULL, 0}, e);
+}
+
+static int take_changes(struct shown *s, struct group *g, struct slice set, struct error *e)
+{
+    struct row_place place = g->place;
+    place.tag = TAG;
+    buffer_clear(&s->set);
+    int rc = row_writer_open(&s->writer, &place, set, (struct row_wants){.count = 2}, e);
+    for (; rc == 0 && g->changes.at != NULL; rc = rc == 0 ? group_step(g, e) : rc) {
+        rc = take_change(s, g->changes.at, e);
+    }
+    return row_writer_close(&s->writer, rc, &s->set, e);
+}
+
+static uint64_t hash_of(const struct shown *s, const struct change_version *v)
+{
+    uint64_t time_ms = s->is_producer ? v->time_ms : 0;
+    uint64_t seed = v->window.end_ms * 31 + v->window.start_ms * 7 + time_ms * 3 + v->is_filled;
+    seed = hash_bytes_seeded(v->key.data, v->key.size, seed);
+    return hash_bytes_seeded(v->value.data, v->value.size, seed);
+}
+
+static int give(struct shown *s, struct group *g, const struct change_version *v, uint32_t left,
+                bool is_again, struct error *e)
+{
+    struct mill_cell cell = cell_of_msgpack(v->value);
+    uint64_t time_ms = v->time_ms;
+    if (s->tells_time) {
+        time_ms = group_time_of_change(g, left == IS_GONE ? 0 : time_ms);
+        time_ms = s->time_ms = time_ms > s->time_ms ? time_ms : s->time_ms;
+    }
+    struct group_row row = {.key = v->key,
+                            .window = v->window,
+                            .time_ms = time_ms,
+                            .cells = &cell,
+                            .cell_count = 1,
+                            .left = left,
+                            .is_again = is_again,
+                            .is_filled = v->is_filled};
+    return group_give(g, &row, e);
+}
+
+static int show(struct shown *s, struct group *g, struct added a, struct error *e)
+{
+    struct change_version v;
+    if (a.row.name.size < TIME_BYTES || !change_read_version(a.row.value, &v)) {
+        return row_set_damaged(e);
+    }
+    uint64_t hash = hash_of(s, &v);
+    bool is_same = s->name.size > 0 && hash == s->hash && !a.is_repeated;
+    s->hash = hash;
+    s->name = a.row.name;
+    s->lost.data = NULL;
+    return is_same ? 0 : give(s, g, &v, 0, false, e);
+}
+
+static int delete_key(struct shown *s, struct group *g, struct error *e)
+{
+    struct change_version v;
+    if (!change_read_version(s->lost, &v)) {
+        return row_set_damaged(e);
+    }
+    return s->is_producer ? group_withdraw(g, g->window, (struct slice){"", 0}, e)
+                          : give(s, g, &v, IS_GONE, false, e);
+}
+
+/* Give the new rows that are not earlier than what is shown. If the row that was shown is gone,
+ * and no new row is as late as the first of the set, that one takes its place. */
+static int show_rows(struct shown *s, struct group *g, struct row_head head, struct error *e)
+{
+    struct row first = {{"", 0}, {"", 0}};
+    bool has_first = row_head_next(&head, &first);
+    bool is_lost = s->lost.data != NULL;
+    if (has_first && first.name.size < TIME_BYTES) {
+        return row_set_damaged(e);
+    }
+    struct slice floor = s->name;
+    if (is_lost && (!has_first || is_earlier(first.name, floor))) {
+        floor = first.name;
+    }
+    bool takes_first =
+        is_lost && has_first && (s->count == 0 || is_earlier(s->added[0].row.name, first.name));
+    int rc = 0;
+    for (uint32_t i = s->is_producer && takes_first ? 0 : s->count; i > 0 && rc == 0; i--) {
+        rc = is_earlier(s->added[i - 1].row.name, floor) ? 0 : show(s, g, s->added[i - 1], e);
+    }
+    rc = rc == 0 && takes_first ? show(s, g, (struct added){first, false}, e) : rc;
+    return rc == 0 && s->lost.data != NULL ? delete_key(s, g, e) : rc;
+}
+
+/* For a refresh. The row has not changed, so the store has it. */
+static int give_again(struct shown *s, struct group *g, struct slice set, struct error *e)
+{
+    struct row_place place = g->place;
+    struct row_cursor cursor;
+    struct change_version v;
+    place.tag = TAG;
+    int rc = row_cursor_open(&cursor, &place, set, s->name, e);
+    rc = rc == 0 ? row_cursor_next(&cursor, e) : rc;
+    if (rc == 1) {
+        rc = change_read_version(cursor.row.value, &v) ? give(s, g, &v, 0, true, e)
+                                                       : row_set_damaged(e);
+    }
+    row_cursor_close(&cursor);
+    return rc;
+}
+
+/* Windows are meant to replace each other under one key. @return whether it has warned */
+static bool warn_of_rivals(const struct group *g, struct row_head head)
+{
+    struct row rows[2];
+    struct change_version v[2];
+    if (!row_head_next(&head, &rows[0]) || !row_head_next(&head, &rows[1]) ||
+        !change_read_version(rows[0].value, &v[0]) || !change_read_version(rows[1].value, &v[1]) ||
+        v[0].window.end_ms != v[1].window.end_ms) {
+        return false;
+    }
+    const char *label = dead_letter_label(g->c->h, g->c->stage->operator_id);
+    OWNED char *topic = text_format("rows with one key in %s", label);
+    OWNED_BUFFER key = {.max = SIZE_MAX / 2};
+    (void)json_add_key(&key, g->key.data, g->key.size);
+    log_warn_once(topic,
+                  "%s: several current rows have the key %.*s, and the target shows only the "
+                  "newest; give each row a key of its own, or combine them with running()",
+                  label, key.size < KEY_SHOWN ? (int)key.size : KEY_SHOWN, key.data);
+    return true;
+}
+
+static int run_group(void *context, struct group *g, struct error *e)
+{
+    struct shown *s = context;
+    struct reader in;
+    reader_init(&in, g->stored.data, g->stored.size);
+    s->hash = g->stored.size > 0 ? reader_u64(&in) : 0;
+    s->name = g->stored.size > 0 ? reader_string(&in) : (struct slice){"", 0};
+    struct slice set = reader_bytes(&in, reader_left(&in));
+    if (in.failed || (g->stored.size > 0 && s->name.size < TIME_BYTES)) {
+        return row_set_damaged(e);
+    }
+    s->lost = (struct slice){NULL, 0};
+    s->count = 0;
+    s->time_ms = 0;
+    arena_reset(&s->arena);
+    struct row_head head;
+    int rc = take_changes(s, g, set, e);
+    (void)row_head_read(buffer_slice(&s->set), &head);
+    rc = rc == 0 ? show_rows(s, g, head, e) : rc;
+    if (rc != 0 || s->set.size == 0) {
+        return rc;
+    }
+    if (s->warns && head.count > 1) {
+        s->warns = !warn_of_rivals(g, head);
+    }
+    (void)!bytes_add_u64(&g->next, s->hash);
+    (void)!bytes_add_string(&g->next, s->name.data, s->name.size);
+    (void)!buffer_append(&g->next, s->set.data, s->set.size);
+    if (!g->c->gives_all || g->row_count > 0) {
+        return 0;
+    }
+    bool is_added = s->count > 0 && s->name.data == s->added[0].row.name.data;
+    struct change_version v;
+    return is_added && change_read_version(s->added[0].row.value, &v) ? give(s, g, &v, 0, true, e)
+                                                                      : give_again(s, g, set, e);
+}
+
+static int run(struct stage_chunk *c, struct error *e)
+{
+    const struct settings *settings = &c->stage->settings;
+    struct shown s = {
+        .is_producer = settings_flag(settings, "is_producer"),
+        .tells_time = settings_flag(settings, "tells_time"),
+        .warns = settings_flag(settings, "warns"),
+        .set.max = SIZE_MAX / 2,
+    };
+    int rc = groups_run(c, run_group, &s, e);
+    row_writer_deinit(&s.writer);
+    buffer_deinit(&s.set);
+    arena_deinit(&s.arena);
+    memory_free(s.added);
+    return rc;
+}
+
+const struct stage_ops stage_shown = {
+    .name = "shown",
+    .form_of = changes_form_of,
+    .run = run,
+    .can_give_all = groups_can_give_all,
+    .is_idle = groups_are_idle,
+    .gone_until = groups_gone_until,
+    .pack_figures = groups_pack_figures,
+};

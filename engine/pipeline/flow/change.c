@@ -1,0 +1,242 @@
+#include "pipeline/flow/change.h"
+
+#include "base/check.h"
+#include "base/hash.h"
+#include "pipeline/data/key.h"
+#include "pipeline/state/keys.h"
+
+enum { HAS_TIME = 1, HAS_WINDOW = 2, IS_FILLED = 4, HAS_KEY = 8 }; /* flags of a version */
+
+static void invert(struct buffer *b, size_t from)
+{
+    for (size_t i = from; i < b->size; i++) {
+        b->data[i] = (char)~b->data[i];
+    }
+}
+
+/* --- addresses --- */
+
+void change_add_address(struct buffer *into, struct slice key, struct change_window window)
+{
+    char head[CHANGE_ADDRESS_HEAD_BYTES];
+    uint16_t group = key_group_of(hash_key(key.data, key.size));
+    bytes_put_u64(head, window.end_ms);
+    bytes_put_u16(head + sizeof(uint64_t), (uint16_t)(group | STORE_ELEMENT_GROUP));
+    (void)!buffer_append(into, head, sizeof head);
+    key_add_as_element(into, key);
+    if (window.end_ms != 0) {
+        (void)!bytes_add_u64(into, window.start_ms);
+    }
+}
+
+static size_t start_size(struct slice address)
+{
+    return bytes_get_u64(address.data) == 0 ? 0 : sizeof(uint64_t);
+}
+
+size_t change_address_size(struct slice bytes)
+{
+    if (bytes.size <= CHANGE_ADDRESS_HEAD_BYTES) {
+        return 0;
+    }
+    size_t key_size = key_element_size((struct slice){bytes.data + CHANGE_ADDRESS_HEAD_BYTES,
+                                                      bytes.size - CHANGE_ADDRESS_HEAD_BYTES});
+    size_t size = CHANGE_ADDRESS_HEAD_BYTES + key_size + start_size(bytes);
+    return key_size > 0 && size <= bytes.size ? size : 0;
+}
+
+struct change_window change_address_window(struct slice address)
+{
+    struct change_window w = {.end_ms = bytes_get_u64(address.data)};
+    w.start_ms = w.end_ms == 0 ? 0 : bytes_get_u64(address.data + address.size - sizeof(uint64_t));
+    return w;
+}
+
+int change_address_key(struct slice address, struct buffer *into)
+{
+    size_t size = address.size - CHANGE_ADDRESS_HEAD_BYTES - start_size(address);
+    return key_of_element((struct slice){address.data + CHANGE_ADDRESS_HEAD_BYTES, size}, into);
+}
+
+/* --- writing rows --- */
+
+/* A sliding window may begin before 1970. Its start is then kept in two's complement. */
+static uint64_t time_of(double ms)
+{
+    return (uint64_t)(int64_t)ms;
+}
+
+void mill_change_begin(struct buffer *row, const struct buffer *key, double start_ms, double end_ms,
+                       uint32_t count, double step_ms)
+{
+    check(count > 0 && count <= UINT16_MAX);
+    buffer_clear(row);
+    (void)!bytes_add_u32(row, 0);
+    change_add_address(row, buffer_slice(key),
+                       (struct change_window){time_of(start_ms), time_of(end_ms)});
+    bytes_put_u32(row->data, (uint32_t)(row->size - sizeof(uint32_t)));
+    (void)!bytes_add_u16(row, (uint16_t)count);
+    if (count > 1) {
+        (void)!bytes_add_u64(row, time_of(step_ms));
+    }
+}
+
+void mill_change_item(struct buffer *row, const struct buffer *suffix, uint32_t id,
+                      const struct buffer *value)
+{
+    char head[1 + sizeof(uint16_t)] = {(char)id};
+    bytes_put_u16(head + 1, (uint16_t)suffix->size);
+    (void)!buffer_append(row, head, sizeof head);
+    (void)!buffer_append(row, suffix->data, suffix->size);
+    (void)!bytes_add_string(row, value->data, value->size);
+    row->failed =
+        row->failed || suffix->failed || value->failed || suffix->size > CHANGE_NAME_BYTES_MAX;
+}
+
+void mill_change_order(struct buffer *suffix, const struct buffer *key, bool is_descending)
+{
+    size_t from = suffix->size;
+    key_add_as_element(suffix, buffer_slice(key));
+    if (is_descending) {
+        invert(suffix, from);
+    }
+}
+
+void mill_change_number(struct buffer *value, const char *tag, size_t size, double v)
+{
+    uint64_t bits = 0;
+    memcpy(&bits, &v, sizeof bits);
+    (void)!buffer_append(value, tag, size);
+    (void)!bytes_add_u64(value, bits);
+}
+
+void mill_change_version(struct buffer *value, double time_ms, double start_ms, double end_ms,
+                         bool is_filled, const struct buffer *key)
+{
+    unsigned flags = (time_ms != 0 ? HAS_TIME : 0u) | (end_ms != 0 ? HAS_WINDOW : 0u) |
+                     (is_filled ? IS_FILLED : 0u) | (key != NULL ? HAS_KEY : 0u);
+    buffer_clear(value);
+    (void)!buffer_append_byte(value, (uint8_t)flags);
+    if (time_ms != 0) {
+        (void)!bytes_add_u64(value, time_of(time_ms));
+    }
+    if (end_ms != 0) {
+        (void)!bytes_add_u64(value, time_of(start_ms));
+        (void)!bytes_add_u64(value, time_of(end_ms));
+    }
+    if (key != NULL) {
+        (void)!bytes_add_string(value, key->data, key->size);
+    }
+}
+
+/* --- reading and sending rows --- */
+
+bool change_read_version(struct slice bytes, struct change_version *v)
+{
+    struct reader in;
+    reader_init(&in, bytes.data, bytes.size);
+    uint8_t flags = reader_u8(&in);
+    *v = (struct change_version){.is_filled = (flags & IS_FILLED) != 0};
+    v->time_ms = (flags & HAS_TIME) != 0 ? reader_u64(&in) : 0;
+    if ((flags & HAS_WINDOW) != 0) {
+        v->window.start_ms = reader_u64(&in);
+        v->window.end_ms = reader_u64(&in);
+    }
+    v->key = (flags & HAS_KEY) != 0 ? reader_string(&in) : (struct slice){"", 0};
+    v->value = reader_bytes(&in, reader_left(&in));
+    return v->value.size > 0;
+}
+
+bool change_next_item(struct reader *in, struct change_item *item)
+{
+    if (reader_left(in) == 0) {
+        return false;
+    }
+    item->id = (enum mill_item_id)reader_u8(in);
+    item->suffix = reader_bytes(in, reader_u16(in));
+    item->value = reader_string(in);
+    in->failed = in->failed || item->id > MILL_ITEM_ID_HASHED;
+    return !in->failed;
+}
+
+void change_add_suffix(struct buffer *into, const struct change_item *item, struct slice id)
+{
+    (void)!buffer_append(into, item->suffix.data, item->suffix.size);
+    if (item->id == MILL_ITEM_ID_HASHED) {
+        (void)!bytes_add_u16(into, (uint16_t)hash_bytes(id.data, id.size));
+    }
+    size_t from = into->size;
+    if (item->id != MILL_ITEM_NO_ID) {
+        (void)!buffer_append(into, id.data, id.size);
+    }
+    if (item->id == MILL_ITEM_ID_DESCENDING) {
+        invert(into, from);
+    }
+}
+
+/* The scratch buffer begins with the address. Only events have a position: the changes of an id
+ * have one sender, and must stay in the order in which it made them. */
+static int send_item(struct mill_shuffle *to, const struct change_item *item,
+                     const struct change *change, unsigned sign, struct buffer *scratch)
+{
+    size_t address_size = scratch->size;
+    change_add_suffix(scratch, item, change->id);
+    size_t key_size = scratch->size;
+    (void)!buffer_append_byte(scratch, (uint8_t)sign);
+    (void)!buffer_append(scratch, item->value.data, item->value.size);
+    check(!scratch->failed);
+    uint32_t group = bytes_get_u16(scratch->data + sizeof(uint64_t)) & ~STORE_ELEMENT_GROUP;
+    struct shuffle_entry entry = {
+        .key = scratch->data,
+        .key_size = (uint32_t)key_size,
+        .key_group = first_group_of_shard(shard_of_group(group)),
+        .order = change->sign == CHANGE_EVENT ? to->order : 0,
+        .origin = change->origin,
+        .cell = {.kind = MILL_PACKED, .len = (uint32_t)(scratch->size - key_size)},
+    };
+    entry.cell.ptr = scratch->data + key_size;
+    scratch->size = address_size;
+    return shuffle_add_entry(to, &entry);
+}
+
+static void move_window(struct buffer *address, uint64_t step_ms)
+{
+    char *start = address->data + address->size - sizeof(uint64_t);
+    bytes_put_u64(address->data, bytes_get_u64(address->data) + step_ms);
+    bytes_put_u64(start, bytes_get_u64(start) + step_ms);
+}
+
+int change_send(struct mill_shuffle *to, struct slice row, const struct change *change,
+                struct buffer *scratch, struct error *e)
+{
+    struct reader in;
+    reader_init(&in, row.data, row.size);
+    struct slice address = reader_string(&in);
+    uint16_t count = reader_u16(&in);
+    uint64_t step_ms = count > 1 ? reader_u64(&in) : 0;
+    bool is_sound =
+        !in.failed && address.size > CHANGE_ADDRESS_HEAD_BYTES &&
+        bytes_get_u16(address.data + sizeof(uint64_t)) - STORE_ELEMENT_GROUP < KEY_GROUP_COUNT;
+    int rc = 0;
+    buffer_clear(scratch);
+    (void)!buffer_append(scratch, address.data, address.size);
+    for (uint16_t left = count; left > 0 && is_sound && rc == 0; left--) {
+        struct reader items = in;
+        struct change_item item;
+        unsigned sign = change->sign | (left > 1 ? CHANGE_HAS_LATER : 0);
+        while (rc == 0 && change_next_item(&items, &item)) {
+            rc = send_item(to, &item, change, sign, scratch);
+        }
+        is_sound = !items.failed && rc != MILL_ELIMIT;
+        if (left > 1) {
+            move_window(scratch, step_ms);
+        }
+    }
+    if (!is_sound) {
+        return error_set(e, MILL_ECORRUPT, "a changing row in the data directory is damaged");
+    }
+    if (rc != 0) {
+        *e = to->error;
+    }
+    return rc;
+}

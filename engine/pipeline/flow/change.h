@@ -1,0 +1,88 @@
+/*
+ * Changing rows as bytes: what a loop gives a stage that reads them, and what that stage gets.
+ *
+ * A *row* has an address and some *items*. Each item becomes an entry of the stage's shuffle, in
+ * each window of the row. A ledger (stage/changes/ledger.h) keeps rows without knowing what their
+ * items mean, and sends the same entries with another sign to take a row back.
+ *
+ *     address   end u64, key group u16, key as in a list, start u64 unless the end is 0
+ *     row       address as a string, windows u16, [step u64 if there are several], items
+ *     item      enum mill_item_id u8, suffix size u16, suffix, value as a string
+ *     entry     key: address, suffix, id     value: sign u8, the item's value
+ *     version   flags u8, [time u64], [start u64, end u64], [key as a string], msgpack
+ *
+ * Addresses sort as the store's keys by time do, and none begins with another.
+ *
+ * Stored in data directories and sent within clusters. Pure. @thread any
+ */
+#pragma once
+
+#include "base/bytes.h"
+#include "pipeline/flow/shuffle.h"
+
+/** The end and the key group, which begin an address. */
+#define CHANGE_ADDRESS_HEAD_BYTES 10
+/** Of a suffix, and of an id. */
+#define CHANGE_NAME_BYTES_MAX 32000
+
+enum change_sign {
+    CHANGE_ADDED,
+    CHANGE_WITHDRAWN,
+    CHANGE_REPEATED, /**< the row was given again, and is the same */
+    CHANGE_SETTLED,  /**< the row stays, and will never change again */
+    CHANGE_EVENT,    /**< added and settled at once */
+    CHANGE_SIGNS
+};
+
+/** Added to a sign: the row is in a later window too. */
+#define CHANGE_HAS_LATER 0x80u
+
+struct change_window {
+    uint64_t start_ms;
+    uint64_t end_ms; /**< 0: there is no window */
+};
+
+void change_add_address(struct buffer *into, struct slice key, struct change_window window);
+/** Returns the size of the address at the start of `bytes`; 0 if there is none. */
+size_t change_address_size(struct slice bytes);
+struct change_window change_address_window(struct slice address);
+/** Append the encoded key of an address. @return 0, MILL_ECORRUPT */
+int change_address_key(struct slice address, struct buffer *into);
+
+struct change_item {
+    enum mill_item_id id;
+    struct slice suffix;
+    struct slice value;
+};
+
+/** @return false at the end, and where the bytes are damaged (in->failed) */
+bool change_next_item(struct reader *in, struct change_item *item);
+/** Append an item's suffix, and the id of its row if it wants one. */
+void change_add_suffix(struct buffer *into, const struct change_item *item, struct slice id);
+
+/** A value with its time and window. All fields are borrowed. */
+struct change_version {
+    uint64_t time_ms;
+    struct change_window window;
+    bool is_filled;
+    struct slice key; /**< empty: it has none of its own */
+    struct slice value;
+};
+
+/** @return false: the bytes are damaged */
+bool change_read_version(struct slice bytes, struct change_version *v);
+
+/** What is sent with a row. */
+struct change {
+    enum change_sign sign;
+    struct slice id;
+    uint64_t origin; /**< of CHANGE_EVENT: its place in the running block */
+};
+
+/**
+ * Add the entries of a row to a shuffle.
+ * @param scratch  without a maximum
+ * @return 0, MILL_ECORRUPT, as shuffle_add_entry
+ */
+int change_send(struct mill_shuffle *to, struct slice row, const struct change *change,
+                struct buffer *scratch, struct error *e);

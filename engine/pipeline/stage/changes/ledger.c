@@ -1,0 +1,643 @@
+#include "pipeline/stage/changes/ledger.h"
+
+#include <stdlib.h>
+
+#include "base/check.h"
+#include "base/hash.h"
+#include "pipeline/data/key.h"
+#include "pipeline/script/dead_letter.h"
+#include "pipeline/stage/changes/ledger_note.h"
+#include "pipeline/stage/shard.h"
+#include "pipeline/stage/state_lookup.h"
+
+#define IDS_MAX        STAGE_CHUNK_GROUPS_MAX
+#define SEEN_BYTES_MAX ((size_t)(8 * MIB)) /* in memory; then runs on disk */
+#define NO_GROUP       UINT32_MAX
+
+enum { SEEN_GIVEN, SEEN_FORGOTTEN }; /* inputs of `seen` */
+
+struct ledger {
+    const struct graph_ledger *plan;
+    uint32_t index; /* in the graph */
+    char prefix[LEDGER_PREFIX_BYTES];
+    struct ledger_note stored;
+    struct ledger_note note;
+    bool is_refreshed;     /* what the producer does not give in this epoch is withdrawn */
+    uint64_t first_put_ms; /* the earliest end of the entries that this epoch has written */
+    size_t checked;        /* bytes of the reader's changes when they were last checked */
+};
+
+/* An id, as in the keys of a ledger. */
+struct row_id {
+    struct slice bytes;
+    uint32_t group; /* in the chunk, or NO_GROUP */
+    uint32_t flags; /* enum mill_row_flag */
+};
+
+struct id_list {
+    struct row_id items[IDS_MAX];
+    uint32_t count;
+    struct arena arena;
+};
+
+struct ledgers {
+    struct stage_chunk *c;
+    struct ledger *items;
+    uint32_t count;
+    struct id_list chunk;
+    struct id_list gone;
+    bool notes_seen; /* `seen` gets all ids: some rows will be withdrawn unless they are there */
+    struct mill_shuffle seen;
+    struct state_lookup lookup;
+    struct arena keys; /* of a lookup */
+    struct buffer bytes;
+    struct buffer id;
+    struct buffer scratch;
+};
+
+static int damaged(struct error *e)
+{
+    return error_set(e, MILL_ECORRUPT, "a changing row in the data directory is damaged");
+}
+
+static struct store_batch *changes_of(const struct ledgers *all, const struct ledger *l)
+{
+    return delta_batch(all->c->task->delta, l->plan->reader, all->c->task->shard);
+}
+
+static int check_changes(const struct ledgers *all, struct ledger *l, size_t more, struct error *e)
+{
+    const struct stage_task *t = all->c->task;
+    if (store_batch_bytes(changes_of(all, l)) < l->checked + more) {
+        return 0;
+    }
+    int rc = delta_check(t->delta, l->plan->reader, t->shard, l->checked, e);
+    l->checked = store_batch_bytes(changes_of(all, l));
+    return rc;
+}
+
+/* Several ledgers may write to one batch, so each notes its size before it begins to write. */
+static void begin_changes(const struct ledgers *all, struct ledger *l)
+{
+    l->checked = store_batch_bytes(changes_of(all, l));
+}
+
+/* --- sending --- */
+
+/* The reader's id of a row: the slot, the producer's id without its key group, and the number of
+ * the row among those that the id has become. */
+static int send(struct ledgers *all, const struct ledger *l, struct slice key, uint32_t number,
+                struct slice row, enum change_sign sign, struct error *e)
+{
+    const char *address = key.data + LEDGER_PREFIX_BYTES;
+    struct buffer *id = &all->id;
+    buffer_clear(id);
+    (void)!buffer_append_byte(id, (uint8_t)key.data[STATE_KEY_HEADER_BYTES]);
+    (void)!buffer_append(id, address + CHANGE_ADDRESS_HEAD_BYTES,
+                         key.size - LEDGER_PREFIX_BYTES - CHANGE_ADDRESS_HEAD_BYTES);
+    if (bytes_get_u64(address) != 0) {
+        (void)!buffer_append(id, address, sizeof(uint64_t));
+    }
+    (void)!buffer_append_byte(id, number < UINT8_MAX ? (uint8_t)number : UINT8_MAX);
+    if (number >= UINT8_MAX) {
+        (void)!bytes_add_u32(id, number);
+    }
+    struct change change = {.sign = sign, .id = buffer_slice(id)};
+    return change_send(&all->c->h->stages[l->plan->reader].shuffle, row, &change, &all->scratch, e);
+}
+
+static struct slice next_row(struct reader *in)
+{
+    return reader_left(in) > 0 ? reader_string(in) : (struct slice){"", 0};
+}
+
+static int send_difference(struct ledgers *all, const struct ledger *l, struct slice key,
+                           const struct slice entries[2], bool repeats, struct error *e)
+{
+    struct reader old;
+    struct reader new;
+    int rc = 0;
+    reader_init(&old, entries[0].data, entries[0].size);
+    reader_init(&new, entries[1].data, entries[1].size);
+    for (uint32_t n = 0; rc == 0 && reader_left(&old) + reader_left(&new) > 0; n++) {
+        struct slice was = next_row(&old);
+        struct slice is = next_row(&new);
+        if (old.failed) {
+            return damaged(e);
+        }
+        if (slice_equal(was, is)) {
+            rc = repeats ? send(all, l, key, n, is, CHANGE_REPEATED, e) : 0;
+            continue;
+        }
+        rc = was.size > 0 ? send(all, l, key, n, was, CHANGE_WITHDRAWN, e) : 0;
+        rc = rc == 0 && is.size > 0 ? send(all, l, key, n, is, CHANGE_ADDED, e) : rc;
+    }
+    return rc;
+}
+
+static void write_entry(struct ledgers *all, struct ledger *l, struct slice key, struct slice old,
+                        struct slice new)
+{
+    if (old.size > 0 && l->note.entries > 0) {
+        l->note.entries--;
+        l->note.bytes -= key.size + old.size;
+    }
+    if (new.size == 0) {
+        store_batch_remove(changes_of(all, l), STORE_STATE, key);
+        return;
+    }
+    uint64_t end_ms = bytes_get_u64(key.data + LEDGER_PREFIX_BYTES);
+    l->first_put_ms = end_ms < l->first_put_ms ? end_ms : l->first_put_ms;
+    l->note.entries++;
+    l->note.bytes += key.size + new.size;
+    store_batch_put(changes_of(all, l), STORE_STATE, key, new);
+}
+
+static int replace(struct ledgers *all, struct ledger *l, struct slice key, struct slice old,
+                   struct slice new, bool repeats, struct error *e)
+{
+    if (!slice_equal(old, new)) {
+        write_entry(all, l, key, old, new);
+    }
+    return send_difference(all, l, key, (const struct slice[]){old, new}, repeats, e);
+}
+
+/* Remove an entry whose rows stay with the reader. */
+static int settle(struct ledgers *all, struct ledger *l, struct slice key, struct slice entry,
+                  struct error *e)
+{
+    struct reader in;
+    int rc = 0;
+    write_entry(all, l, key, entry, (struct slice){"", 0});
+    reader_init(&in, entry.data, entry.size);
+    for (uint32_t n = 0; l->plan->wants_settled && rc == 0 && reader_left(&in) > 0; n++) {
+        struct slice row = reader_string(&in);
+        rc = in.failed ? damaged(e) : send(all, l, key, n, row, CHANGE_SETTLED, e);
+    }
+    return rc;
+}
+
+/* --- the rows of a chunk --- */
+
+static int compare_given(const void *left, const void *right)
+{
+    const struct given_row *a = left;
+    const struct given_row *b = right;
+    if (a->ledger != b->ledger) {
+        return a->ledger < b->ledger ? -1 : 1;
+    }
+    if (a->origin != b->origin) {
+        return a->origin < b->origin ? -1 : 1;
+    }
+    return (a->number > b->number) - (a->number < b->number);
+}
+
+static int compare_ids(const void *left, const void *right)
+{
+    const struct row_id *a = left;
+    const struct row_id *b = right;
+    return key_compare(a->bytes.data, a->bytes.size, b->bytes.data, b->bytes.size);
+}
+
+/* Most lists are in order already. */
+static void sort(void *items, uint32_t count, size_t size,
+                 int (*compare)(const void *, const void *))
+{
+    for (uint32_t i = 1; i < count; i++) {
+        if (compare((char *)items + (i - 1) * size, (char *)items + i * size) > 0) {
+            qsort(items, count, size, compare);
+            return;
+        }
+    }
+}
+
+/* Put the rows that a group has given to a ledger into all->bytes.
+ * @return false: it gave none, because a function failed */
+static bool collect(struct ledgers *all, struct ledger *l, uint32_t group)
+{
+    const struct given_rows *given = &all->c->h->given;
+    const struct given_row wanted = {.ledger = l->index, .origin = group};
+    uint32_t low = 0;
+    for (uint32_t high = given->count; low < high;) {
+        uint32_t middle = low + (high - low) / 2;
+        if (compare_given(&given->items[middle], &wanted) < 0) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    bool has_failed = false;
+    for (; low < given->count && given->items[low].ledger == l->index &&
+           given->items[low].origin == group;
+         low++) {
+        struct slice row = given->items[low].row;
+        has_failed = has_failed || row.size == 0;
+        if (row.size > 0) {
+            (void)!bytes_add_string(&all->bytes, row.data, row.size);
+        }
+    }
+    l->note.has_failures = l->note.has_failures || has_failed;
+    return !has_failed || all->bytes.size > 0;
+}
+
+static int take_row(struct ledgers *all, struct ledger *l, const struct row_id *id, uint32_t found,
+                    struct error *e)
+{
+    struct stage_chunk *c = all->c;
+    struct slice old = all->lookup.found[found];
+    buffer_clear(&all->bytes);
+    if ((id->flags & MILL_ROW_GONE) == 0 &&
+        (stage_chunk_is_lost(c, &c->h->chunk.groups[id->group]) || !collect(all, l, id->group))) {
+        return 0; /* the earlier version stands */
+    }
+    if (all->bytes.size > LIMIT_STATE_VALUE_BYTES_MAX) {
+        return dead_letter_of_key(c->h, c->task->stage,
+                                  stage_group_key(&c->h->chunk.groups[id->group]),
+                                  "a changing row has become more than 16 MiB of rows", e);
+    }
+    struct slice new = {all->bytes.size == 0 ? "" : all->bytes.data, all->bytes.size};
+    bool repeats = l->plan->wants_repeats && (id->flags & MILL_ROW_AGAIN) == 0;
+    return replace(all, l, all->lookup.keys[found], old.data == NULL ? (struct slice){"", 0} : old,
+                   new, repeats, e);
+}
+
+static struct slice key_of(struct ledgers *all, const struct ledger *l, struct slice id)
+{
+    char *key = arena_alloc(&all->keys, LEDGER_PREFIX_BYTES + id.size);
+    memcpy(key, l->prefix, LEDGER_PREFIX_BYTES);
+    memcpy(key + LEDGER_PREFIX_BYTES, id.data, id.size);
+    return (struct slice){key, LEDGER_PREFIX_BYTES + id.size};
+}
+
+static int take_ids(struct ledgers *all, struct ledger *l, const struct id_list *list,
+                    struct error *e)
+{
+    int rc = 0;
+    begin_changes(all, l);
+    for (uint32_t at = 0; at < list->count && rc == 0;) {
+        const struct row_id *taken[IDS_MAX];
+        uint32_t count = 0;
+        for (; at < list->count && count < all->lookup.wanted; at++) {
+            if (l->is_refreshed || (list->items[at].flags & MILL_ROW_AGAIN) == 0) {
+                taken[count] = &list->items[at];
+                all->lookup.keys[count++] = key_of(all, l, list->items[at].bytes);
+            }
+        }
+        rc = state_lookup_run(&all->lookup, all->c->task->store, count, e);
+        for (uint32_t i = 0; i < count && rc == 0; i++) {
+            rc = take_row(all, l, taken[i], i, e);
+        }
+        arena_reset(&all->keys);
+    }
+    return rc == 0 ? check_changes(all, l, 0, e) : rc;
+}
+
+static int note_seen(struct ledgers *all, struct slice id, uint16_t input, struct error *e)
+{
+    struct shuffle_entry entry = {
+        .key = id.data,
+        .key_size = (uint32_t)id.size,
+        .key_group = first_group_of_shard(all->c->task->shard),
+        .input = input,
+        .cell = {.kind = MILL_NUMBER},
+    };
+    int rc = id.size <= ELEMENT_KEY_BYTES_MAX ? shuffle_add_entry(&all->seen, &entry) : 0;
+    if (rc != 0) {
+        *e = all->seen.error;
+    }
+    return rc;
+}
+
+static int take_list(struct ledgers *all, struct id_list *list, struct error *e)
+{
+    int rc = 0;
+    sort(list->items, list->count, sizeof *list->items, compare_ids);
+    for (uint32_t i = 0; i < list->count && all->notes_seen && rc == 0; i++) {
+        rc = note_seen(all, list->items[i].bytes, SEEN_GIVEN, e);
+    }
+    for (uint32_t i = 0; i < all->count && rc == 0; i++) {
+        rc = take_ids(all, &all->items[i], list, e);
+    }
+    list->count = 0;
+    arena_reset(&list->arena);
+    return rc;
+}
+
+/* @return borrowed until all->id is used again */
+static struct slice id_of(struct ledgers *all, struct slice key, struct change_window window,
+                          struct slice rest)
+{
+    buffer_clear(&all->id);
+    change_add_address(&all->id, key,
+                       all->items[0].plan->has_windows ? window : (struct change_window){0, 0});
+    (void)!buffer_append(&all->id, rest.data, rest.size);
+    return buffer_slice(&all->id);
+}
+
+static void add_id(struct id_list *list, struct slice id, uint32_t group, uint32_t flags)
+{
+    check(list->count < IDS_MAX);
+    id.data = arena_copy(&list->arena, id.data, id.size);
+    list->items[list->count++] = (struct row_id){id, group, flags};
+}
+
+int ledgers_take_chunk(struct stage_chunk *c, struct error *e)
+{
+    struct ledgers *all = c->ledgers;
+    struct given_rows *given = &c->h->given;
+    sort(given->items, given->count, sizeof *given->items, compare_given);
+    for (uint32_t i = 0; i < c->group_count; i++) {
+        const struct mill_group *g = &c->h->chunk.groups[i];
+        struct change_window window = {(uint64_t)(int64_t)g->start_ms, (uint64_t)g->end_ms};
+        struct slice rest = {"", 0};
+        if ((g->row & MILL_ROW_HAS_ID) != 0) {
+            rest = (struct slice){g->after.ptr, g->after.len};
+        }
+        add_id(&all->chunk, id_of(all, stage_group_key(g), window, rest), i, g->row);
+    }
+    int rc = take_list(all, &all->chunk, e);
+    given_rows_clear(given);
+    return rc;
+}
+
+int ledgers_withdraw(struct stage_chunk *c, struct slice key, struct change_window window,
+                     struct slice rest, struct error *e)
+{
+    struct ledgers *all = c->ledgers;
+    if (all == NULL) {
+        return 0;
+    }
+    add_id(&all->gone, id_of(all, key, window, rest), NO_GROUP, MILL_ROW_GONE);
+    bool is_full = all->gone.count == IDS_MAX || all->gone.arena.bytes >= MIB;
+    return is_full ? take_list(all, &all->gone, e) : 0;
+}
+
+int ledgers_forget(struct stage_chunk *c, struct slice key, struct error *e)
+{
+    struct ledgers *all = c->ledgers;
+    if (all == NULL) {
+        return 0;
+    }
+    check(c->groups_run == 0);
+    all->notes_seen = true;
+    struct slice id = id_of(all, key, (struct change_window){0, 0}, (struct slice){"", 0});
+    return note_seen(all, id, SEEN_FORGOTTEN, e);
+}
+
+/* --- rows that were not given --- */
+
+/* Rows of windows that end by this time will never change again. */
+static uint64_t settled_until(const struct stage_chunk *c)
+{
+    const struct graph *g = c->h->graph;
+    const struct graph_stage *owner = &g->stages[stage_state_owner(g, c->task->stage)];
+    int64_t gone_ms = stage_ops_of(owner)->gone_until(owner, c->task);
+    int64_t gap_ms = owner->window.kind == WINDOW_SESSION ? owner->window.size_ms : 0;
+    return gone_ms > gap_ms ? (uint64_t)(gone_ms - gap_ms) : 0;
+}
+
+/* Walk over the entries of a slot whose windows end in [from_ms, to_ms). */
+static struct store_iterator *iterate(const struct ledgers *all, const char *prefix,
+                                      uint64_t from_ms, uint64_t to_ms)
+{
+    char bounds[2][LEDGER_PREFIX_BYTES + sizeof(uint64_t)];
+    memcpy(bounds[0], prefix, LEDGER_PREFIX_BYTES);
+    memcpy(bounds[1], prefix, LEDGER_PREFIX_BYTES);
+    bytes_put_u64(bounds[0] + LEDGER_PREFIX_BYTES, from_ms);
+    bytes_put_u64(bounds[1] + LEDGER_PREFIX_BYTES, to_ms);
+    return store_iterate(all->c->task->store, STORE_STATE,
+                         (struct slice){bounds[0], sizeof bounds[0]},
+                         (struct slice){bounds[1], sizeof bounds[1]});
+}
+
+static int next_entry(struct store_iterator *i, struct slice *key, struct slice *entry,
+                      struct error *e)
+{
+    int rc = store_next(i, key, entry, e);
+    return rc == 1 && key->size <= LEDGER_PREFIX_BYTES + CHANGE_ADDRESS_HEAD_BYTES ? damaged(e)
+                                                                                   : rc;
+}
+
+/* The note spares the walk the entries that earlier epochs have removed. */
+static int settle_old(struct ledgers *all, struct ledger *l, uint64_t until_ms, struct error *e)
+{
+    uint64_t from_ms = l->note.settled_ms + 1;
+    if (until_ms < from_ms || l->stored.entries == 0) {
+        return 0;
+    }
+    l->note.settled_ms = until_ms;
+    OWNED_ITERATOR *i = iterate(all, l->prefix, from_ms, until_ms + 1);
+    struct slice key;
+    struct slice entry;
+    int rc = 0;
+    while (rc == 0 && (rc = next_entry(i, &key, &entry, e)) == 1) {
+        rc = settle(all, l, key, entry, e);
+        rc = rc == 0 ? check_changes(all, l, MIB, e) : rc;
+    }
+    return rc;
+}
+
+struct sweep {
+    struct ledgers *all;
+    struct ledger *l;
+    const char *prefix;
+    uint64_t settled_ms;
+};
+
+/* Withdraw the entries of a slot whose ids are not among those that were given. */
+static int sweep(void *context, struct merge *m, struct error *e)
+{
+    const struct sweep *s = context;
+    OWNED_ITERATOR *i = iterate(s->all, s->prefix, 0, UINT64_MAX);
+    const struct shuffle_entry *seen = NULL;
+    struct slice key;
+    struct slice entry;
+    int has_seen = m == NULL ? 0 : merge_next(m, &seen, e);
+    int rc = 0;
+    while (rc == 0 && has_seen >= 0 && (rc = next_entry(i, &key, &entry, e)) == 1) {
+        struct slice id = {key.data + LEDGER_PREFIX_BYTES, key.size - LEDGER_PREFIX_BYTES};
+        int order = 1;
+        while (has_seen == 1 &&
+               (order = key_compare(seen->key, seen->key_size, id.data, id.size)) < 0) {
+            has_seen = merge_next(m, &seen, e);
+        }
+        uint64_t end_ms = bytes_get_u64(id.data);
+        bool stays = (has_seen == 1 && order == 0 && seen->input == SEEN_GIVEN) ||
+                     (end_ms != 0 && end_ms <= s->settled_ms);
+        rc = stays ? 0 : replace(s->all, s->l, key, entry, (struct slice){"", 0}, false, e);
+        rc = rc == 0 ? check_changes(s->all, s->l, MIB, e) : rc;
+    }
+    return has_seen < 0 ? has_seen : rc;
+}
+
+/* Withdraw the keys that were forgotten, and have not begun again. */
+static int take_forgotten(void *context, struct merge *m, struct error *e)
+{
+    const struct sweep *s = context;
+    struct ledgers *all = s->all;
+    OWNED_BUFFER last = {.max = SIZE_MAX / 2};
+    const struct shuffle_entry *seen = NULL;
+    int rc = 0;
+    while (rc == 0 && (rc = merge_next(m, &seen, e)) == 1) {
+        struct slice id = {seen->key, seen->key_size};
+        bool is_gone = seen->input == SEEN_FORGOTTEN && !slice_equal(id, buffer_slice(&last));
+        buffer_clear(&last);
+        (void)!buffer_append(&last, id.data, id.size);
+        all->lookup.keys[0] = key_of(all, s->l, id);
+        rc = is_gone ? state_lookup_run(&all->lookup, all->c->task->store, 1, e) : 0;
+        if (rc == 0 && is_gone && all->lookup.found[0].data != NULL) {
+            struct slice key = all->lookup.keys[0];
+            struct slice entry = all->lookup.found[0];
+            rc = s->l->plan->keeps_forgotten
+                     ? settle(all, s->l, key, entry, e)
+                     : replace(all, s->l, key, entry, (struct slice){"", 0}, false, e);
+        }
+        arena_reset(&all->keys);
+        rc = rc == 0 ? check_changes(all, s->l, MIB, e) : rc;
+    }
+    return rc;
+}
+
+static int read_seen(struct sweep *s, shard_read_fn fn, struct error *e)
+{
+    struct mill_shuffle *seen = &s->all->seen;
+    struct merge m;
+    int rc = merge_open(&m, &seen, 1, s->all->c->task->shard, e);
+    rc = rc == 0 ? fn(s, &m, e) : rc;
+    merge_close(&m);
+    return rc;
+}
+
+/* The reader's last ledger withdraws what came from producers that the script has no more. */
+static int sweep_later_slots(struct ledgers *all, const struct ledger *last, struct error *e)
+{
+    struct ledger l = *last;
+    int rc = 0;
+    for (uint32_t slot = last->plan->slot + 1u; slot < LIMIT_LEDGER_SLOTS && rc == 0; slot++) {
+        l.prefix[STATE_KEY_HEADER_BYTES] = (char)slot;
+        rc = ledger_note_read(all->c->task->store, l.prefix, &l.note, e);
+        if (rc != 0 || l.note.hash == 0) {
+            break;
+        }
+        begin_changes(all, &l);
+        rc = sweep(&(struct sweep){all, &l, l.prefix, 0}, NULL, e);
+        store_batch_remove(changes_of(all, &l), STORE_STATE,
+                           (struct slice){l.prefix, sizeof l.prefix});
+        rc = rc == 0 ? check_changes(all, &l, 0, e) : rc;
+    }
+    return rc;
+}
+
+static int finish(struct ledgers *all, struct ledger *l, struct error *e)
+{
+    struct sweep s = {all, l, l->prefix, l->plan->has_windows ? settled_until(all->c) : 0};
+    bool is_changed = l->note.hash != l->stored.hash;
+    int rc = is_changed && l->plan->is_last ? sweep_later_slots(all, l, e) : 0;
+    begin_changes(all, l);
+    if (rc == 0 && all->notes_seen && l->stored.entries > 0) {
+        rc = read_seen(&s, l->is_refreshed ? sweep : take_forgotten, e);
+    }
+    rc = rc == 0 && s.settled_ms > 0 ? settle_old(all, l, s.settled_ms, e) : rc;
+    if (l->first_put_ms > 0 && l->first_put_ms <= l->note.settled_ms) {
+        l->note.settled_ms = l->first_put_ms - 1;
+    }
+    if (rc == 0 && !ledger_note_equals(&l->note, &l->stored)) {
+        ledger_note_put(changes_of(all, l), l->prefix, &l->note);
+    }
+    return rc == 0 ? check_changes(all, l, 0, e) : rc;
+}
+
+/* --- opening and closing --- */
+
+static int open_ledger(struct ledgers *all, uint32_t index, const struct producer_note *of,
+                       struct error *e)
+{
+    struct stage_chunk *c = all->c;
+    const struct stage_task *t = c->task;
+    struct ledger *l = &all->items[all->count++];
+    *l = (struct ledger){
+        .plan = &c->h->graph->ledgers[index], .index = index, .first_put_ms = UINT64_MAX};
+    ledger_prefix(l->prefix, t->operator_numbers[l->plan->reader], t->shard, l->plan->slot);
+    int rc = ledger_note_read(t->store, l->prefix, &l->stored, e);
+    l->note = l->stored;
+    bool is_stale = ledger_is_stale(l->plan, &l->stored, of) ||
+                    (c->h->epoch.is_retry && l->stored.has_failures);
+    if (rc != 0 || !is_stale || !t->may_refresh) {
+        return rc;
+    }
+    /* A producer that cannot give its rows again leaves them as they are, unless it is new. */
+    const struct stage_ops *ops = stage_ops_of(c->stage);
+    bool gives_all = ops->can_give_all != NULL && ops->can_give_all(c->stage);
+    l->is_refreshed = gives_all || l->stored.producer.birth != of->birth;
+    l->note.hash = l->plan->hash;
+    l->note.producer = *of;
+    l->note.has_failures = false;
+    all->notes_seen = all->notes_seen || (l->is_refreshed && l->stored.entries > 0);
+    c->gives_all = c->gives_all || gives_all;
+    return 0;
+}
+
+static int find_producer(const struct stage_chunk *c, struct producer_note *n, struct error *e)
+{
+    const struct stage_task *t = c->task;
+    int rc = producer_note_read(t->store, t->operator_number, t->shard, n, e);
+    if (rc != 0 || n->birth != 0) {
+        return rc;
+    }
+    size_t before = store_batch_bytes(shard_changes(t));
+    n->birth = (c->h->epoch.number + 1) * LIMIT_STAGES_MAX + t->stage;
+    producer_note_put(shard_changes(t), t->operator_number, t->shard, n);
+    return shard_check_changes(t, before, e);
+}
+
+int ledgers_open(struct stage_chunk *c, struct error *e)
+{
+    const struct graph *g = c->h->graph;
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < g->ledger_count; i++) {
+        count += graph_ledger_is_of(g, i, c->task->stage);
+    }
+    if (count == 0) {
+        return 0;
+    }
+    struct ledgers *all = c->ledgers = memory_zero(1, sizeof *all);
+    all->c = c;
+    all->items = memory_zero(count, sizeof *all->items);
+    all->bytes.max = all->id.max = all->scratch.max = SIZE_MAX / 2;
+    shuffle_init(&all->seen, c->h->options.spill_folder, SEEN_BYTES_MAX);
+    state_lookup_init(&all->lookup, IDS_MAX);
+    given_rows_clear(&c->h->given);
+    c->h->given.is_open = true;
+    struct producer_note of;
+    int rc = find_producer(c, &of, e);
+    for (uint32_t i = 0; i < g->ledger_count && rc == 0; i++) {
+        rc = graph_ledger_is_of(g, i, c->task->stage) ? open_ledger(all, i, &of, e) : 0;
+    }
+    return rc;
+}
+
+int ledgers_close(struct stage_chunk *c, int rc, struct error *e)
+{
+    struct ledgers *all = c->ledgers;
+    if (all == NULL) {
+        return rc;
+    }
+    rc = rc == 0 ? take_list(all, &all->gone, e) : rc;
+    shuffle_seal(&all->seen);
+    for (uint32_t i = 0; i < all->count && rc == 0; i++) {
+        rc = finish(all, &all->items[i], e);
+    }
+    shuffle_deinit(&all->seen);
+    state_lookup_deinit(&all->lookup);
+    arena_deinit(&all->chunk.arena);
+    arena_deinit(&all->gone.arena);
+    arena_deinit(&all->keys);
+    buffer_deinit(&all->bytes);
+    buffer_deinit(&all->id);
+    buffer_deinit(&all->scratch);
+    memory_free(all->items);
+    memory_free(all);
+    c->ledgers = NULL;
+    c->gives_all = c->h->given.is_open = false;
+    return rc;
+}

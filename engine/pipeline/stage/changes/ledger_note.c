@@ -1,0 +1,155 @@
+#include "pipeline/stage/changes/ledger_note.h"
+
+#define PRODUCER_NOTE_BYTES 16
+#define LEDGER_NOTE_BYTES   49
+
+/* Read a note of a known size. `bytes` stay as they are if there is none. */
+static int read_note(struct store *s, struct slice key, char *bytes, size_t size, struct error *e)
+{
+    OWNED_BUFFER value = {.max = LIMIT_STATE_VALUE_BYTES_MAX};
+    int rc = store_get(s, STORE_STATE, key, &value, e);
+    if (rc != 0) {
+        return rc == MILL_ENOENT ? 0 : rc;
+    }
+    if (value.size != size) {
+        return error_set(e, MILL_ECORRUPT, "a note of changing rows is damaged");
+    }
+    memcpy(bytes, value.data, size);
+    return 0;
+}
+
+int producer_note_read(struct store *s, uint16_t producer, uint32_t shard, struct producer_note *n,
+                       struct error *e)
+{
+    char key[STATE_KEY_HEADER_BYTES];
+    char bytes[PRODUCER_NOTE_BYTES] = {0};
+    store_state_header(key, producer, (uint16_t)(STORE_PRODUCER_GROUP + shard));
+    int rc = read_note(s, (struct slice){key, sizeof key}, bytes, sizeof bytes, e);
+    *n = (struct producer_note){bytes_get_u64(bytes), bytes_get_u64(bytes + 8)};
+    return rc;
+}
+
+void producer_note_put(struct store_batch *b, uint16_t producer, uint32_t shard,
+                       const struct producer_note *n)
+{
+    char key[STATE_KEY_HEADER_BYTES];
+    char bytes[PRODUCER_NOTE_BYTES];
+    store_state_header(key, producer, (uint16_t)(STORE_PRODUCER_GROUP + shard));
+    bytes_put_u64(bytes, n->birth);
+    bytes_put_u64(bytes + 8, n->edits);
+    store_batch_put(b, STORE_STATE, (struct slice){key, sizeof key},
+                    (struct slice){bytes, sizeof bytes});
+}
+
+void ledger_prefix(char prefix[LEDGER_PREFIX_BYTES], uint16_t reader, uint32_t shard, uint8_t slot)
+{
+    store_state_header(prefix, reader, (uint16_t)(STORE_LEDGER_GROUP + shard));
+    prefix[STATE_KEY_HEADER_BYTES] = (char)slot;
+}
+
+int ledger_note_read(struct store *s, const char prefix[LEDGER_PREFIX_BYTES], struct ledger_note *n,
+                     struct error *e)
+{
+    char bytes[LEDGER_NOTE_BYTES] = {0};
+    int rc = read_note(s, (struct slice){prefix, LEDGER_PREFIX_BYTES}, bytes, sizeof bytes, e);
+    *n = (struct ledger_note){
+        .hash = bytes_get_u64(bytes),
+        .producer = {bytes_get_u64(bytes + 8), bytes_get_u64(bytes + 16)},
+        .entries = bytes_get_u64(bytes + 24),
+        .bytes = bytes_get_u64(bytes + 32),
+        .settled_ms = bytes_get_u64(bytes + 40),
+        .has_failures = bytes[48] != 0,
+    };
+    return rc;
+}
+
+static void write_note(const struct ledger_note *n, char bytes[LEDGER_NOTE_BYTES])
+{
+    bytes_put_u64(bytes, n->hash);
+    bytes_put_u64(bytes + 8, n->producer.birth);
+    bytes_put_u64(bytes + 16, n->producer.edits);
+    bytes_put_u64(bytes + 24, n->entries);
+    bytes_put_u64(bytes + 32, n->bytes);
+    bytes_put_u64(bytes + 40, n->settled_ms);
+    bytes[48] = n->has_failures ? 1 : 0;
+}
+
+bool ledger_note_equals(const struct ledger_note *a, const struct ledger_note *b)
+{
+    char bytes[2][LEDGER_NOTE_BYTES];
+    write_note(a, bytes[0]);
+    write_note(b, bytes[1]);
+    return memcmp(bytes[0], bytes[1], LEDGER_NOTE_BYTES) == 0;
+}
+
+void ledger_note_put(struct store_batch *b, const char prefix[LEDGER_PREFIX_BYTES],
+                     const struct ledger_note *n)
+{
+    char bytes[LEDGER_NOTE_BYTES];
+    write_note(n, bytes);
+    store_batch_put(b, STORE_STATE, (struct slice){prefix, LEDGER_PREFIX_BYTES},
+                    (struct slice){bytes, sizeof bytes});
+}
+
+bool ledger_is_stale(const struct graph_ledger *l, const struct ledger_note *n,
+                     const struct producer_note *of)
+{
+    return n->hash != l->hash || n->producer.birth != of->birth || n->producer.edits != of->edits;
+}
+
+/* A producer that has never run has nothing to give, unless it ran before it had a ledger. */
+static bool has_rows(const struct stage_task *t, uint32_t shard)
+{
+    char from[STATE_KEY_HEADER_BYTES];
+    char to[STATE_KEY_HEADER_BYTES];
+    uint16_t number = (uint16_t)(t->operator_number | STORE_DEADLINE_OPERATOR);
+    store_state_header(from, number, (uint16_t)shard);
+    store_state_header(to, number, (uint16_t)(shard + 1));
+    return store_has_any(t->store, STORE_STATE, (struct slice){from, sizeof from},
+                         (struct slice){to, sizeof to}, NULL) != 0;
+}
+
+static bool shard_wants_refresh(const struct graph_ledger *l, const struct stage_task *t,
+                                uint32_t shard)
+{
+    char prefix[LEDGER_PREFIX_BYTES];
+    struct producer_note of;
+    struct ledger_note n;
+    ledger_prefix(prefix, t->operator_numbers[l->reader], shard, l->slot);
+    if (producer_note_read(t->store, t->operator_number, shard, &of, NULL) != 0 ||
+        ledger_note_read(t->store, prefix, &n, NULL) != 0) {
+        return true; /* the stage meets the error again, and reports it */
+    }
+    return ledger_is_stale(l, &n, &of) && (n.hash != 0 || has_rows(t, shard));
+}
+
+bool ledgers_want_refresh(const struct graph *g, const struct stage_task *t)
+{
+    for (uint32_t i = 0; i < g->ledger_count && t->may_refresh; i++) {
+        if (!graph_ledger_is_of(g, i, t->stage)) {
+            continue;
+        }
+        FOR_EACH_SHARD (shard, ~t->ignored_shards) {
+            if (shard_wants_refresh(&g->ledgers[i], t, shard)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+struct ledger_note ledgers_measure(struct store *s, uint16_t reader, uint32_t shards)
+{
+    struct ledger_note sum = {0};
+    FOR_EACH_SHARD (shard, shards) {
+        struct ledger_note n = {.hash = 1};
+        for (uint8_t slot = 0; slot < LIMIT_LEDGER_SLOTS && n.hash != 0; slot++) {
+            char prefix[LEDGER_PREFIX_BYTES];
+            ledger_prefix(prefix, reader, shard, slot);
+            (void)ledger_note_read(s, prefix, &n, NULL); /* the stage reports damage */
+            sum.entries += n.entries;
+            sum.bytes += n.bytes;
+        }
+    }
+    return sum;
+}

@@ -1,0 +1,55 @@
+/*
+ * The notes of ledgers (ledger.h), by which a producer knows that it must give all its rows again.
+ *
+ *     producer, shard + 0x7b00           -> birth u64, edits u64
+ *     reader, shard + 0x7a00, slot u8    -> struct ledger_note, as six u64 and a u8
+ *
+ * A ledger is stale if it is new, if the functions before it have changed, or if its producer's
+ * state is another one or was edited. A retry of dead letters makes those stale that had failures.
+ *
+ * @thread any
+ */
+#pragma once
+
+#include "pipeline/stage/stage.h"
+#include "pipeline/state/keys.h"
+
+#define LEDGER_PREFIX_BYTES (STATE_KEY_HEADER_BYTES + 1)
+
+struct producer_note {
+    uint64_t birth; /**< tells its state from any that was in its place; 0: there is no note */
+    uint64_t edits;
+};
+
+struct ledger_note {
+    uint64_t hash; /**< graph_ledger.hash */
+    struct producer_note producer;
+    uint64_t entries;
+    uint64_t bytes;
+    uint64_t settled_ms; /**< no entry has a window that ends by this time */
+    bool has_failures;   /**< since the last refresh */
+};
+
+/** Write the key of a ledger's note, with which the keys of its entries begin. */
+void ledger_prefix(char prefix[LEDGER_PREFIX_BYTES], uint16_t reader, uint32_t shard, uint8_t slot);
+
+/* A note that is missing is read as all zero. @return 0, MILL_ECORRUPT, MILL_EIO */
+int producer_note_read(struct store *s, uint16_t producer, uint32_t shard, struct producer_note *n,
+                       struct error *e);
+int ledger_note_read(struct store *s, const char prefix[LEDGER_PREFIX_BYTES], struct ledger_note *n,
+                     struct error *e);
+
+void producer_note_put(struct store_batch *b, uint16_t producer, uint32_t shard,
+                       const struct producer_note *n);
+void ledger_note_put(struct store_batch *b, const char prefix[LEDGER_PREFIX_BYTES],
+                     const struct ledger_note *n);
+
+bool ledger_note_equals(const struct ledger_note *a, const struct ledger_note *b);
+bool ledger_is_stale(const struct graph_ledger *l, const struct ledger_note *n,
+                     const struct producer_note *of);
+/** Whether a ledger of the task's stage is stale in a shard that is not ignored, or cannot be read.
+ */
+bool ledgers_want_refresh(const struct graph *g, const struct stage_task *t);
+
+/** Add up the `entries` and `bytes` of an operator's ledgers. @param shards  a bit for each */
+struct ledger_note ledgers_measure(struct store *s, uint16_t reader, uint32_t shards);
