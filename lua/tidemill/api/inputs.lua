@@ -27,6 +27,7 @@ end
 ---@param node table whose records have no time
 ---@return string what to add to the message
 function M.way_to_time(node)
+   if node.row_time then return ". Put updates() before it, whose events have a time" end
    local stage = node.stage and node or node.last_stage
    if not stage then return "" end
    return (". Put event_time before %s at %s; if that works on whole batches, use a window in its "
@@ -57,12 +58,21 @@ function M.unite_events(nodes)
    return events
 end
 
---- Have the operators that get whole batches before a node pass the time of each row on. Each
+--- Like M.keep_times, for an operator that also uses the `row_time` of a node (api/timing.lua).
+---@param node table
+function M.keep_row_times(node)
+   if node.carries_time or not (node.event or node.row_time) then return end
+   node.carries_time = true
+   local keeps_rows = node.stage and (node.changes or node.reads_changes)
+   if keeps_rows or node.gets_batches and not node.windowed then node.keeps_time = true end
+   if node.keep_time then node.keep_time(node) end
+   for _, input in ipairs(node.inputs or { node.input }) do M.keep_row_times(input) end
+end
+
+--- Have the stages before a node pass the time of each row on, where that costs something. Each
 --- operator that uses time calls this.
 function M.keep_times(node)
-   if not node or not node.event then return end
-   if node.gets_batches and not node.windowed then node.keeps_time = true end
-   for _, input in ipairs(node.inputs or { node.input }) do M.keep_times(input) end
+   if node and node.event then M.keep_row_times(node) end
 end
 
 return M

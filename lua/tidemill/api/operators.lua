@@ -5,6 +5,8 @@
 ---     role        "flat": gives a list for each record; "union": reads several streams;
 ---                 without a role: gives one record for each, or none
 ---     keeps       whether the record that it gives is the one that it got
+---     moves       whether it changes the key of a pair, though it gives the "same"
+---     gives_events  whether it turns changing rows into events
 ---     gives_time  whether it gives records their event time
 ---     method      function(stream, ...): checks the arguments and returns the new node's fields,
 ---                 and the stream that it reads, if that is another one; or nil and the stream to
@@ -19,7 +21,13 @@ local rooms = require "tidemill.api.rooms"
 
 local M = {}
 
-M.BY_NAME = rooms.methods_that_are "operator"
+--- M.BY_NAME is loaded at first use, because operators of rooms require this module.
+setmetatable(M, {
+   __index = function(_, name)
+      if name == "BY_NAME" then M.BY_NAME = rooms.methods_that_are "operator" end
+      return rawget(M, name)
+   end,
+})
 
 --- The operator of a node; nil when the node is something else.
 function M.of(node)

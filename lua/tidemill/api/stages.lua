@@ -3,7 +3,7 @@
 ---
 ---     methods    the stream's methods that make such a stage, by name. function(stream, ...)
 ---                checks the arguments and returns the new node's fields, and the stream that it
----                reads, if that is another one
+---                reads, if that is another one. The fields may name another kind, in `stage`
 ---     describe   function(node, plan): what the engine must know of the stage: fields of struct
 ---                graph_stage (engine/pipeline/flow/graph.h), and `settings` that only its C half
 ---                reads
@@ -47,7 +47,13 @@ local rooms = require "tidemill.api.rooms"
 
 local M = {}
 
-M.KINDS = rooms.stages()
+--- M.KINDS has the kinds by name. They are loaded at first use, because they require this module.
+setmetatable(M, {
+   __index = function(_, name)
+      if name == "KINDS" then M.KINDS = rooms.stages() end
+      return rawget(M, name)
+   end,
+})
 
 --- The kind of a node's stage.
 function M.of(node)
@@ -60,7 +66,7 @@ end
 ---@param name string of the operator
 function M.add(stream, kind, name, method, ...)
    local node, before = method(stream, ...)
-   node.kind, node.stage = name, kind
+   node.kind, node.stage = name, node.stage or kind
    local after = M.add_node(before or stream, node)
    if not node.emits then return after end
    return M.add_node(after, {

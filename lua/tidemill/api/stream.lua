@@ -1,6 +1,5 @@
 --- Streams, as scripts use them. Each method adds a node to the job's graph and returns the stream
 --- after it. Nothing is computed here.
-local corrections = require "tidemill.api.corrections"
 local counterparts = require "tidemill.api.counterparts"
 local inputs = require "tidemill.api.inputs"
 local needless = require "tidemill.api.needless"
@@ -35,7 +34,6 @@ local function add(self, node)
    for _, room in ipairs(EXTENSIONS) do
       if room.inherit then room.inherit(node) end
    end
-   corrections.inherit(node, operators.of(node))
    return M.new(self.job:add(node))
 end
 

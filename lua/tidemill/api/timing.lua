@@ -1,6 +1,8 @@
 --- Passes on to each new node what is known of the time of its records:
 ---
 ---     event          the event_time() nodes that gave the records their time; nil without a time
+---     row_time       in its place after running(), whose rows had no time in 0.3.0. Operators that
+---                    work without a time go on so; loops have it only if `carries_time` is set
 ---     windowed       whether the records are results of windows, and still have their window
 ---     may_be_filled  whether the option fill may have made some of the records
 ---     last_stage     the nearest stage before the node
@@ -33,6 +35,31 @@ function M.inherit(node, operator)
       node.windowed, node.may_be_filled = input.windowed, input.may_be_filled
    end
    node.last_stage = input.stage and input or input.last_stage
+end
+
+--- What two windows with the same bounds have in common. Those that group the results of sliding
+--- windows are tumbling ones with a `shown_size`.
+---@param window table
+---@return string
+local function shape_of(window)
+   return ("%s %d %s %s"):format(window.kind == "session", window.shown_size or window.size,
+      window.zone, window.unit)
+end
+
+--- The windows of a node's results; nil if they are not known, or differ.
+---@param node table
+---@return table? window
+function M.window_of(node)
+   if node.window or node.gets_batches then return node.window end
+   local found
+   for _, input in ipairs(node.inputs or { node.input }) do
+      local own = input.windowed and M.window_of(input)
+      if input.windowed and (not own or found and shape_of(found) ~= shape_of(own)) then
+         return nil
+      end
+      found = own or found
+   end
+   return found
 end
 
 return M

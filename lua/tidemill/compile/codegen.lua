@@ -150,6 +150,7 @@ local terminal = {}
 
 function terminal.stage(w, plan, ending)
    local node = plan.stages[ending.to].node
+   if ending.node.nulls_from then w:skip_if(node, w.value .. " == nil") end
    w:arrive(node)
    local gather = stages.of(node).gather or shuffle
    gather(w, node, ending.to, ending.input)
@@ -164,6 +165,11 @@ function terminal.output(w, plan, ending)
       { kind = "output", output = index, keyed = w.keyed or false, windowed = w.window ~= nil,
          has_slices = w.has_slices })
    local window = w.window and (", %s, %s"):format(w.window.first, w.window.last) or ""
+   if w.is_deleted then
+      w:add("if %s then %s(%s%s) %s end", w.is_deleted, w:upvalue(("delete%d"):format(index),
+         { kind = "output", output = index, keyed = w.keyed or false, windowed = w.window ~= nil,
+            deletes = true }), w:arguments(), window, w:next_element())
+   end
    if w.window and w.may_fill then window = window .. ", " .. w:is_filled() end
    w:add("%s(%s%s)", put, w:arguments(), window)
 end
@@ -203,9 +209,20 @@ end
 local function write_operator(w, segment, i)
    local operator = segment.operators[i]
    local write = operators.of(operator.node).write
+   if operator.node.input.nulls_from and not operator.node.nulls_from then
+      w:skip_if(operator.node, w.value .. " == nil") -- a withdrawn result
+   end
    local is_written = objects.write_operator(w, segment, i)
       or i == #segment.operators and bytes.write_operator(w, operator.node, write)
    if not is_written then write(w, operator.node, operator) end
+end
+
+--- Rows that are given again only for a refresh go no further than where ledgers are.
+local function skip_refresh(w, segment)
+   local first = segment.operators[1] or w.after
+   if not segment.skips_refresh or not first.node or segment.input.kind == "letter" then return end
+   w:skip_if(first.node, ("%s.groups[%s].row %% 2 == 1"):format(
+      w:upvalue("inp", { kind = "input" }), w.origin))
 end
 
 --- Write the operators of a segment, one after the other.
@@ -218,6 +235,7 @@ local function write_operators(w, segment)
    input[segment.input.kind](w, segment)
    local key_format = segment.input.messages and segment.input.messages.key
    if key_format then add_message_key(w, key_format) end
+   skip_refresh(w, segment)
    mark_for_story(w)
    for i, operator in ipairs(segment.operators) do
       w:follow(operator.node.input)

@@ -9,6 +9,7 @@
 local abi = require "tidemill.abi"
 local bytecode = require "tidemill.compile.bytecode"
 local field_names = require "tidemill.api.field_names"
+local fingerprint = require "tidemill.compile.fingerprint"
 local jutil = require "jit.util"
 
 local M = {}
@@ -49,6 +50,37 @@ local function hash_of(f)
    end
    local text = table.concat(texts, " ")
    return ("%.0f"):format(abi.C.mill_hash(text, #text))
+end
+
+---@param texts string[]
+---@param value any
+local function add_value(texts, value)
+   if type(value) == "table" then
+      for i = 1, table.maxn(value) do add_value(texts, value[i]) end
+   elseif type(value) ~= "function" then
+      texts[#texts + 1] = text_of(value)
+   elseif field_names.of(value)[1] then
+      texts[#texts + 1] = table.concat(field_names.of(value), "\0")
+   else
+      texts[#texts + 1] = hash_of(value)
+      for _, reached in ipairs(bytecode.reach(value)) do
+         for i = 1, debug.getinfo(reached, "u").nups do
+            local _, captured = debug.getupvalue(reached, i)
+            if type(captured) == "table" then texts[#texts + 1] = fingerprint.of_value(captured) end
+         end
+      end
+   end
+end
+
+--- Hash a list of plain values, functions and such lists. The tables that a function has captured
+--- count too.
+---@param list table
+---@return number
+function M.hash(list)
+   local texts = {}
+   add_value(texts, list)
+   local text = table.concat(texts, " ")
+   return abi.C.mill_hash(text, #text)
 end
 
 local function quoted(name)

@@ -5,6 +5,7 @@ local fields = require "tidemill.compile.fields"
 local format_kinds = require "tidemill.api.format_kinds"
 local formats = require "tidemill.api.formats"
 local graph = require "tidemill.compile.graph"
+local ledgers = require "tidemill.compile.ledgers"
 local migration = require "tidemill.api.migration"
 local operators = require "tidemill.api.operators"
 local stages = require "tidemill.api.stages"
@@ -27,9 +28,10 @@ local function describe_operators(plan)
       local inputs = {}
       for k, input in ipairs(graph.inputs_of(node)) do inputs[k] = input.id end
       list[i] = {
-         kind = operator.kind, label = operator.label, name = node.name, was = node.was,
-         place = graph.place_of(node), role = operator.needed and role_of(node) or "unused",
-         inputs = inputs, aggregates = computed.of(node),
+         kind = operator.kind, label = operator.label, name = node.name or node.derived_name,
+         was = node.was, place = graph.place_of(node),
+         role = operator.needed and role_of(node) or "unused", inputs = inputs,
+         aggregates = computed.of(node),
       }
    end
    return list
@@ -53,7 +55,7 @@ local function events_of(plan, node)
    local list = {}
    local uses = node.window or node.has_timers or node.keeps_time or node.is_by_time
       or stages.of(node).has_calls
-   local used = node.ages_by or uses and node.event
+   local used = node.ages_by or uses and (node.event or node.keeps_time and node.row_time)
    for i, event in ipairs(used or {}) do list[i] = plan.event_of[event] end
    return list
 end
@@ -63,7 +65,7 @@ end
 --- that ends there.
 local function behind_of(node)
    local most = 0
-   for _, input in ipairs(node.event and graph.inputs_of(node) or {}) do
+   for _, input in ipairs((node.event or node.carries_time) and graph.inputs_of(node) or {}) do
       most = math.max(most, (input.holds or 0) + behind_of(input))
    end
    return most + (node.merges_windows and 1 or 0)
@@ -97,27 +99,44 @@ local function describe_letters(described, node)
    described.settings = settings
 end
 
+--- The versions of a state's format. Changing rows are refreshed instead.
+local function describe_versions(described, node)
+   local of = node.reads_changes and {} or node
+   described.version = of.version or 1
+   described.migrates = migration.reach_of(of.migrate)
+   described.migrates_back = migration.reach_of(of.migrate_back)
+end
+
+local function describe_times(described, plan, node)
+   described.every, described.input_every = every_of(node), every_of(graph.inputs_of(node)[1])
+   described.correct_for = (node.window or node).correct_for or 0
+   described.events, described.behind = events_of(plan, node), behind_of(node)
+   described.behind = described.behind + (node.waits_for_corrections or 0)
+   described.ends_with_input = node.ends_with_input or false
+   described.ignores_clock = only_frees(node)
+end
+
+local function describe_stage(plan, node)
+   local described = stages.of(node).describe(node, plan)
+   described.kind, described.operator = node.stage, node.id
+   described.keyed, described.window = node.keyed, node.window
+   described.global = described.global or node.global
+   described.spread = described.spread or "keys"
+   described.reads_changes = node.reads_changes
+   describe_values(described, node.reads_changes and {} or node)
+   describe_letters(described, node)
+   describe_times(described, plan, node)
+   describe_versions(described, node)
+   if node.reads_changes and node.former_stage then
+      described.former = describe_stage(plan,
+         setmetatable({ stage = node.former_stage, reads_changes = false }, { __index = node }))
+   end
+   return described
+end
+
 local function describe_stages(plan)
    local list = {}
-   for i, stage in ipairs(plan.stages) do
-      local node = stage.node
-      local described = stages.of(node).describe(node, plan)
-      described.kind, described.operator = node.stage, node.id
-      described.keyed, described.window = node.keyed, node.window
-      described.global = described.global or node.global
-      described.every, described.input_every = every_of(node), every_of(graph.inputs_of(node)[1])
-      describe_values(described, node)
-      describe_letters(described, node)
-      described.spread = described.spread or "keys"
-      described.events, described.behind = events_of(plan, node), behind_of(node)
-      described.behind = described.behind + (node.waits_for_corrections or 0)
-      described.ends_with_input = node.ends_with_input or false
-      described.ignores_clock = only_frees(node)
-      described.version = node.version or 1
-      described.migrates = migration.reach_of(node.migrate)
-      described.migrates_back = migration.reach_of(node.migrate_back)
-      list[i] = described
-   end
+   for i, stage in ipairs(plan.stages) do list[i] = describe_stage(plan, stage.node) end
    return list
 end
 
@@ -142,7 +161,7 @@ local function describe_segments(plan)
          input_operator = input_operator(segment),
          terminal = segment.terminal.kind, to = segment.terminal.to,
          to_input = segment.terminal.input or 0, depth = segment.depth,
-         native = segment.native,
+         native = segment.native, ledger = segment.ledger or 0,
       }
    end
    return list
@@ -199,7 +218,7 @@ function M.of(plan)
       sides = tables.describe(plan.tables or {}, spelled),
       sources = describe_sources(plan, spelled), stages = describe_stages(plan),
       segments = describe_segments(plan), outputs = describe_outputs(plan), splitters = splitters,
-      tees = plan.tee_count, events = describe_events(plan),
+      tees = plan.tee_count, events = describe_events(plan), ledgers = ledgers.describe(plan),
    }
 end
 

@@ -99,14 +99,19 @@ function Walk:value(v, depth)
    return known
 end
 
+---@param value any
+---@return string hash
+function M.of_value(value)
+   return setmetatable({ known = {}, left = MEMBERS_MAX }, Walk):value(value, 1)
+end
+
 local function of_node(node)
-   local walk = setmetatable({ known = {}, left = MEMBERS_MAX }, Walk)
    local own, inputs = {}, {}
    for name, value in next, node do
       if not LINKS[name] then own[name] = value end
    end
    for i, input in ipairs(node.inputs or { node.input }) do inputs[i] = input.id or 0 end
-   return hash(walk:value(own, 1), unpack(inputs))
+   return hash(M.of_value(own), unpack(inputs))
 end
 
 --- @return string the hashes of all operators of a plan, one a line

@@ -16,6 +16,7 @@ local cluster_check = require "tidemill.compile.cluster_check"
 local format_kinds = require "tidemill.api.format_kinds"
 local graph = require "tidemill.compile.graph"
 local joining = require "tidemill.api.joining"
+local ledgers = require "tidemill.compile.ledgers"
 local operators = require "tidemill.api.operators"
 local options = require "tidemill.api.options"
 local stages = require "tidemill.api.stages"
@@ -121,8 +122,8 @@ function Planner:end_in_tee(segment, node, readers)
    self.plan.tee_count = tee
    segment.terminal = { kind = "tee", to = tee, node = node, views_of = views_of }
    self:segments_from({
-      kind = "tee", from = tee, keyed = node.keyed or false, timed = node.event ~= nil,
-      windowed = node.windowed, views_of = views_of,
+      kind = "tee", from = tee, keyed = node.keyed or false, windowed = node.windowed,
+      timed = node.event ~= nil or node.carries_time == true, views_of = views_of,
    }, node, readers)
 end
 
@@ -279,6 +280,7 @@ function M.make(job)
    end
    for _, stage in ipairs(plan.stages) do planner:stage_segments(stage.node) end
    mark_native(plan)
+   ledgers.plan(plan)
    check_targets(plan)
    if plan.cluster then cluster_check.check(plan) end
    return plan

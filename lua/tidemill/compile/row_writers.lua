@@ -85,8 +85,9 @@ M.pack_pair = writers.rows_pair
 
 --- Tests and the prompt have one format for all outputs.
 local function find_writer(linker, node, what, rows)
-   if node.make_writer and not linker.host.format then
-      return node.make_writer {
+   local make = what.deletes and node.make_deleter or node.make_writer
+   if make and not linker.host.format then
+      return make {
          keyed = what.keyed, windowed = what.windowed, rows = rows, scratch = linker.value,
          text = text, json = writers.json, json_pair = writers.json_pair,
          text_pair = writers.text_pair, has_slices = what.has_slices,

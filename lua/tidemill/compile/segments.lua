@@ -268,6 +268,14 @@ local function set_migrations(linker)
    end
 end
 
+--- A stage whose state was built in its former meaning goes on in it (struct graph_stage).
+local function set_meanings(plan, host)
+   for i, kind in ipairs(host.stage_kinds or {}) do
+      local node = plan.stages[i].node
+      if kind ~= node.stage then node.stage, node.reads_changes = kind, nil end
+   end
+end
+
 local function needs_loop(plan, segment) return plan.story or not segment.native end
 
 --- Link a plan to a worker.
@@ -282,6 +290,7 @@ local function needs_loop(plan, segment) return plan.story or not segment.native
 function M.link(plan, host)
    if plan.is_tested then rules.watch(plan) end
    spelling.set_nulls(plan.options.nulls)
+   set_meanings(plan, host)
    local linker = new_linker(plan, host)
    set_migrations(linker)
    tables.bind(host.sides, host.side_count)
@@ -292,7 +301,7 @@ function M.link(plan, host)
    for i, stage in ipairs(plan.stages) do
       local make_call = stages.of(stage.node).make_call
       linked.seals[i] = stage.node.combine == "lua" and not stage.node.ranked
-         and table_link.make_seal(linker, i) or false
+         and not stage.node.reads_changes and table_link.make_seal(linker, i) or false
       linked.calls[i] = make_call and make_call(linker, stage.node) or false
    end
    function linked.checked(id) return linker:compile(plan.segments[id], true) end

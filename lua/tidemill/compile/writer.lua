@@ -8,6 +8,7 @@
 ---     key_of_two   the variable of the key, if a constructor `{a, b}` has just made it
 ---     window       {first=, last=}: the variables with its window's bounds, or nil
 ---     may_fill     whether the option fill may have made the row
+---     is_deleted   an expression: whether the row is the last one of a key that is deleted; or nil
 ---     time         the variable with its event time, or nil
 ---     origin       an expression: the number of the input record from which it came
 ---     word         while the record is a word: the variable with the word's number
@@ -165,6 +166,15 @@ function Writer:next_element()
    return ("goto next%d"):format(self.depth)
 end
 
+--- Keep the element in hand from an operator, stage or output if a condition holds.
+---@param node table
+---@param condition string
+function Writer:skip_if(node, condition)
+   local counter = ("cnt[%d].%s"):format(node.id,
+      (node.stage or node.output) and "elements" or "filtered")
+   self:add("if %s then %s = %s + 1 %s end", condition, counter, counter, self:next_element())
+end
+
 --- The record in hand is now the value of a variable.
 function Writer:set_record(value)
    self.keyed, self.key, self.value, self.window = false, nil, value, nil
@@ -178,7 +188,7 @@ end
 --- Forget what the records of a node do not have: a union loses the time, or the window, unless all
 --- its streams have one.
 function Writer:follow(node)
-   if not node.event then self.time = nil end
+   if not (node.event or node.carries_time) then self.time = nil end
    if not node.windowed then self.window = nil end
    self.may_fill = node.may_be_filled
 end

@@ -191,6 +191,18 @@ end)]],
             can = { packs_values = true },
             is = "operator", code = "operators.map:map_to_pair",
          },
+         map_keys = {
+            summary = "Gives each pair the key that `f` returns. The value and the window stay.",
+            parameters = {
+               { "f", "string|string[]|fun(key: tidemill.Value, value: tidemill.Value, "
+                  .. "window: tidemill.Window): tidemill.Value",
+                  "returns the new key; or the name of a field of the value, or a list of names" },
+            },
+            result = STREAM,
+            example = 'amounts:map_keys(function() return "all" end)',
+            page = "operators.md#pairs",
+            is = "operator", code = "operators.map:map_keys",
+         },
          map_values = {
             summary = "Replaces the value of each pair with what `f` returns. The key and the "
                .. "window stay.",

@@ -2,9 +2,9 @@
 local field_names = require "tidemill.api.field_names"
 local unseen_fields = require "tidemill.api.unseen_fields"
 
---- After windows with correct_for (api/corrections.lua): a null passes. A result that fails the
---- filter becomes a null if it replaces an earlier result, which the window's group says (enum
---- window_result).
+--- After windows with correct_for (operators/changes/inference.lua): a null passes. A result that
+--- fails the filter becomes a null if it replaces an earlier result, which the window's group says
+--- (enum window_result).
 local function write_correcting(w, node)
    local v = w:fresh("v")
    w:upvalue("inp", { kind = "input" })
@@ -26,7 +26,7 @@ return {
    write = function(w, node)
       w:enter(node)
       unseen_fields.write(w, node, node.fn, w.value, "f", "so none passes")
-      if node.corrected_by then return write_correcting(w, node) end
+      if node.nulls_from then return write_correcting(w, node) end
       w:add("if not %s(%s) then cnt[%d].filtered = cnt[%d].filtered + 1 %s end",
          w:function_of(node), w:arguments(node.fn), node.id, node.id, w:next_element())
    end,

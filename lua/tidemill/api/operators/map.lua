@@ -1,4 +1,4 @@
---- map, map_to_pair, key_by and map_values: a function turns each record into one other.
+--- map, map_to_pair, key_by, map_keys and map_values: a function turns each record into one other.
 local field_names = require "tidemill.api.field_names"
 local results = require "tidemill.api.results"
 
@@ -24,11 +24,30 @@ M.map_values = {
          w.value = w:call(node, w:value_arguments(node.fn), "v")
          return
       end
-      local v = w:fresh("v") -- a null withdraws a result, and stays null: api/corrections.lua
+      local v = w:fresh("v") -- a null withdraws a result, and stays null
       w:enter(node)
       w:add("local %s if %s ~= nil then", v, w.value)
       w:add("%s = %s end", v, w:call(node, w:value_arguments(node.fn), "v"))
       w.value = v
+   end,
+}
+
+--- A pair gets another key, and keeps its value and its window.
+M.map_keys = {
+   takes = "pairs",
+   gives = "same",
+   moves = true,
+   method = function(_, f)
+      return { fn = field_names.check("map_keys", f, { of_pairs = true, is_key = true }) }
+   end,
+   write = function(w, node)
+      local k, extra = w:fresh("k"), w:fresh("x")
+      w:enter(node)
+      w:add("local %s, %s = %s(%s)", k, extra, w:function_of(node), w:arguments(node.fn))
+      w:constant("bad_key", results.bad_key)
+      w:add("if %s == nil or %s ~= nil then bad_key(%s) end", k, extra, k)
+      w:unmark(k)
+      w.key = k
    end,
 }
 

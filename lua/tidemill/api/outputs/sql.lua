@@ -1,7 +1,6 @@
 --- Checks the options of the group `sql`, which the outputs to SQL tables share. They become the
 --- settings of engine/pipeline/output/sql.
 local backlog = require "tidemill.api.outputs.backlog"
-local corrections = require "tidemill.api.corrections"
 local databases = require "tidemill.api.databases"
 local options = require "tidemill.api.options"
 
@@ -99,6 +98,27 @@ local function zone_of(what, node)
    return zone
 end
 
+--- Check the key of a table that gets corrected results straight from their windows.
+---@param names table? its columns; nil: rows are appended
+local function check_corrections(what, input, names)
+   local changes = input.changes
+   if not (changes and changes.is_corrected) then return end
+   if not names then
+      table.insert(input.job.notes, ("%s%s: %s has correct_for, and a table without a key gets a "
+         .. "further row for each correction; to replace rows, give it a key with the window in it")
+         :format(options.where(), what, changes.from))
+      return
+   end
+   for _, name in ipairs(names) do
+      if name == "window_start" or name == "window_end" then return end
+   end
+   -- A field of the value may tell the window, but a null has no fields.
+   if changes.is_plain and input.windowed and (input.nulls_from or #names == 1) then
+      options.fail("%s: %s has correct_for, so a correction would change the row of another "
+         .. 'window; write key = { "%s", "window_start" }', what, changes.from, names[1])
+   end
+end
+
 --- Add the settings that engine/pipeline/output/sql/columns.h describes.
 local function describe(what, checked, settings)
    settings.columns = checked.columns and column_lines(what, COLUMNS, checked.columns)
@@ -112,7 +132,7 @@ local function describe(what, checked, settings)
    function node.follow(input)
       local key = checked.key
       settings.zone = zone_of(what, input)
-      corrections.check_table(what, input, type(key) == "string" and { key } or key)
+      check_corrections(what, input, type(key) == "string" and { key } or key)
    end
    return node
 end

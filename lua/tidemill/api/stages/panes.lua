@@ -106,12 +106,14 @@ local function make_period(linker, node)
 end
 
 --- Write the beginning of the day, week or month of the record into p.
-local function find_period(w, node, t)
+---@return string period the variable with its struct mill_period
+function M.find_period(w, node, t)
    local last = w:made("period" .. t, node, make_period, "last")
    local find = w:made(last .. "_find", node, make_period, "find")
    w:add("local p = %s.place_ms", last)
    w:add("if %s < %s.from_ms or %s >= %s.to_ms then p = %s(%s) end", w.time, last, w.time, last,
       find, w.time)
+   return last
 end
 
 --- Give the record in hand the time of its batch, and a key if it has none. That time is on
@@ -131,7 +133,7 @@ local function find_pane(w, node, t)
    elseif not node.window.zone then
       w:add("local p = %s - %s %% %d", w.time, w.time, node.window.pane)
    else
-      find_period(w, node, t)
+      M.find_period(w, node, t)
    end
 end
 
@@ -231,6 +233,10 @@ end
 
 --- Read the window of a group. Results of running() and of windows over batches do not show it.
 function M.begin_window(w, node)
+   if node.window.is_endless and node.keeps_time then
+      w:add("local tm = g.state.num")
+      w.time = "tm"
+   end
    if node.window.is_endless or node.window.is_by_batch then return end
    w:add("local ws, we = g.start_ms, g.end_ms local tm = we - 1")
    if node.window.shown_size then w:add("ws = we - %d", node.window.shown_size) end

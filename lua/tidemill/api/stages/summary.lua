@@ -27,6 +27,7 @@ local M = {}
 ---     result  an expression, in which R is its result as a cell
 ---     needs   where it stands alone: refuses an X that is nil or false, as avg() does
 local KINDS = {}
+M.KINDS = KINDS
 
 local NUMBER = "if X and type(X) ~= 'number' then X = to_number(X) end"
 local FOUND = "R.kind ~= 0 and R.num or nil"
@@ -255,7 +256,7 @@ local function make_asked(aggregate)
       ffi.new("double[?]", #numbers + 1))
 end
 
---- Make the function that gives the row of a cell.
+--- Make the function that gives the row of a cell. Changing rows have a cell for each aggregate.
 local function make_result(_, node)
    local row, asked = {}, {}
    for i, aggregate in ipairs(node.parts) do
@@ -267,9 +268,10 @@ local function make_result(_, node)
    local text = ([[
       local C, r, value_of, asked = ...
       return function(cell)
-         C.mill_summary_read(cell.ptr, cell.len, r)
+         %s
          return %s
-      end]]):format(node.is_single and row[1] or "{" .. table.concat(row, ", ") .. "}")
+      end]]):format(node.reads_changes and "local r = cell"
+         or "C.mill_summary_read(cell.ptr, cell.len, r)", node.is_single and row[1] or "{" .. table.concat(row, ", ") .. "}")
    local cells = ffi.new("struct mill_cell[?]", #node.parts)
    return { row = assert(loadstring(text, "=summarize"))(C, cells, value_of, asked) }
 end
@@ -278,8 +280,9 @@ end
 function M.finish(w, node)
    w:enter(node)
    w:constant("bad_reduce", groups.bad_result)
-   w:add("local v = %s(cells[g.first]) if v == nil then bad_reduce() end",
-      w:made(("row%d"):format(node.id), node, make_result, "row"))
+   w:add("local v = %s(%s) if v == nil then bad_reduce() end",
+      w:made(("row%d"):format(node.id), node, make_result, "row"),
+      node.reads_changes and "cells + g.first" or "cells[g.first]")
    w:unmark("v")
 end
 

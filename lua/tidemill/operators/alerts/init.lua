@@ -3,7 +3,7 @@ local CONDITION = "string|fun(value: tidemill.Value, key: tidemill.Value, window
 
 return {
    summary = "Finds keys whose values are bad for some time, or that fall silent.",
-   needs = { "operators/state" },
+   needs = { "operators/changes", "operators/state" },
    stages = { alerts = "stage" },
    kinds = { question = { "alerts" }, metrics = { "alerts" } },
    code = { inspecting = "firing" },

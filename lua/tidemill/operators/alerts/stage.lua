@@ -4,11 +4,14 @@
 local abi = require "tidemill.abi"
 local field_names = require "tidemill.api.field_names"
 local groups = require "tidemill.api.stages.groups"
+local inference = require "tidemill.operators.changes.inference"
 local inputs = require "tidemill.api.inputs"
 local options = require "tidemill.api.options"
 local panes = require "tidemill.api.stages.panes"
 local rooms = require "tidemill.api.rooms"
+local shown_rows = require "tidemill.operators.changes.shown"
 local time_order = require "tidemill.operators.state.time_order"
+local timing = require "tidemill.api.timing"
 local units = require "tidemill.api.units"
 local unseen_fields = require "tidemill.api.unseen_fields"
 local values = require "tidemill.values.values"
@@ -23,7 +26,7 @@ local IDLE_NEVER = 2 ^ 53 -- WATERMARK_NEVER
 --- The enums of alert_key.h.
 local GOOD, BETWEEN, BAD = 1, 2, 3
 local STATUSES = { "resolved", nil, "firing", "silent" }
-local REASONS = { "cleared", "back", "forgotten", "changed" }
+local REASONS = { "cleared", "back", "forgotten", "changed", nil, "withdrawn" }
 local REPEATED = 5
 
 local function check_options(given)
@@ -78,14 +81,31 @@ local function note_silence(before, silent_after)
    end
 end
 
+--- Changing rows come with the time of their change, and tell when a key has none left. That is
+--- not needed straight after running(), whose rows never go.
+local function follow_changes(stream)
+   local before = stream.node
+   if before.versions_from then
+      note(before.job, "%s gives a window again after each batch, and each version is judged when "
+         .. 'the window has closed. Leave emit = "update" out, or in_time_order',
+         before.versions_from)
+   end
+   if not before.changes or before.changes.is_plain and not before.event then return stream end
+   local window = timing.window_of(before)
+   return shown_rows.add(stream, "alert", "rows of alert", {
+      tells_time = true, wants_repeats = true,
+      has_open_windows = window and window.emit == "update" and not window.is_endless,
+   })
+end
+
 local function alert(stream, given)
    local before = stream.node
    inputs.check_pairs("alert", before)
    local checked = check_options(given)
-   time_order.refuse_updates("alert", before)
    if checked.silent_after then note_silence(before, checked.silent_after) end
    local node = { alert = checked, fn = checked.when, other_fns = { checked.clear }, version = 1 }
-   return time_order.add_order("alert", node, before, before.event and "time")
+   local rows = follow_changes(stream)
+   return time_order.add_order("alert", node, rows.node, before.event and "time"), rows
 end
 
 --- Makes the function that gives a record to the stage: with its time, and with its window if it
@@ -108,11 +128,21 @@ local function make_put(linker, node)
          error("the record is larger than 16 MiB", 0)
       end
    end
+   function made.withdraw(k, origin, time)
+      write_key(key_buffer, k)
+      C.mill_timed_begin(value, time, 0)
+      C.mill_pack_array(value, 0)
+      C.mill_shuffle_packed(s, key_buffer, value, origin)
+   end
    return made
 end
 
 local function gather(w, node, stage)
-   if node.event then
+   if w.is_deleted then
+      w:add("if %s then %s(%s, %s, %s) %s end", w.is_deleted,
+         w:made("withdraw" .. node.id, node, make_put, "withdraw"), w.key, w.origin,
+         node.event and w.time or "0", w:next_element())
+   elseif node.event then
       panes.refuse_late(w, node, ("%s < %s.needed_ms"):format(w.time, w:table(stage, "pointer")))
    end
    local window = w.window and (", %s, %s, %s"):format(w.window.first, w.window.last,

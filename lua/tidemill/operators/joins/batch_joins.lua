@@ -1,5 +1,8 @@
 --- Joins of a batch: each pair of a left and a right value of a key. cogroup has collected the
 --- values; the loop goes through their pairs, without a list of them.
+local changing_join = require "tidemill.operators.changes.join"
+local inference = require "tidemill.operators.changes.inference"
+local inputs = require "tidemill.api.inputs"
 local lists = require "tidemill.operators.aggregates.lists"
 local stage = require "tidemill.operators.joins.stage"
 local stages = require "tidemill.api.stages"
@@ -33,6 +36,27 @@ local function write(w, node)
    w.value = v
 end
 
+--- Warn where a join of each batch is probably meant to be one of all data.
+---@param name string
+---@param left table
+---@param right table
+local function note_batches(name, left, right)
+   local changes = left.changes or right.changes
+   local text = "%s: only values of the same batch meet"
+   if changes then
+      inference.note(left.job, text .. ", and %s gives only the rows that have changed in it; to "
+         .. "join the current rows, write :latest() before %s, or else updates()", name,
+         changes.from, name)
+   elseif left.event and right.event and not left.windowed then
+      inference.note(left.job, text .. '; to join by event time, add { within = "10m" }, or write '
+         .. ":latest() after both streams to join their current rows", name)
+   elseif left.windowed and #inputs.unite_events { left, right } > math.min(#left.event,
+      #right.event) then
+      inference.note(left.job, text .. ", and these windows close by different event times; write "
+         .. ":latest() after both streams", name)
+   end
+end
+
 --- @param keeps_left boolean  whether a left value without a right one is given
 local function join(name, keeps_left, keeps_right)
    return {
@@ -42,8 +66,15 @@ local function join(name, keeps_left, keeps_right)
             return nil, stages.add(stream, "joins", name, stage.join_in_time,
                other, given, name, keeps_left, keeps_right)
          end
-         return { keeps_left = keeps_left, keeps_right = keeps_right },
-            stages.add(stream, "lists", "cogroup", lists.cogroup, other, name)
+         local left, right = stream.node, inputs.node_of(name, stream, other)
+         if not (inference.passes_for_events(left) and inference.passes_for_events(right)) then
+            return nil, stages.add(stream, "changing_join", name, function()
+               return changing_join.node(name, left, right, { keeps_left, keeps_right })
+            end)
+         end
+         local sides = stages.add(stream, "lists", "cogroup", lists.cogroup, other, name)
+         note_batches(name, left, right)
+         return { keeps_left = keeps_left, keeps_right = keeps_right }, sides
       end,
    }
 end

@@ -39,7 +39,7 @@ local stream = {
 
 return {
    summary = "Joins two streams by key, in a batch or in event time.",
-   needs = { "operators/aggregates", "operators/state" },
+   needs = { "operators/aggregates", "operators/changes", "operators/state" },
    stages = { joins = "stage" },
    groups = {
       join_in_time = {

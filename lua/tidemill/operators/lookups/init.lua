@@ -2,7 +2,8 @@ local DROPS_CACHE = "the cached answers are removed"
 
 return {
    summary = "Asks a server for the key of each record.",
-   needs = { "connectors/http" }, -- its C half asks the web server of web_server.lua
+   -- Its C half asks the web server of web_server.lua.
+   needs = { "connectors/http", "operators/changes" },
    stages = { lookups = "stage" },
    code = { lookup = "web_server" },
    groups = {

@@ -6,6 +6,7 @@ local field_names = require "tidemill.api.field_names"
 local given_answers = require "tidemill.operators.lookups.given_answers"
 local groups = require "tidemill.api.stages.groups"
 local options = require "tidemill.api.options"
+local passing = require "tidemill.operators.changes.passing"
 local servers = require "tidemill.operators.lookups.servers"
 local unseen_fields = require "tidemill.api.unseen_fields"
 local values = require "tidemill.values.values"
@@ -21,6 +22,30 @@ local M = {}
 
 local function pack_buffer(into, b)
    C.mill_pack_string(into, C.mill_buffer_data(b), C.mill_buffer_size(b))
+end
+
+--- Makes the function that gives the key to look up for a changing row, or false.
+---@param node table
+---@return function
+local function make_wanted(node)
+   local f, key_fields = node.fn, node.key_fields or 0
+   return function(...)
+      local wanted = f(...)
+      for i = 1, key_fields do
+         if type(wanted[i]) == "nil" then return false end
+      end
+      return type(wanted) ~= "nil" and not rawequal(wanted, null) and wanted
+   end
+end
+
+--- A later stage needs the withdrawals of changing rows (operators/changes/passing.lua).
+---@param node table
+local function pass_withdrawals(node)
+   local wanted = make_wanted(node)
+   local key_of = node.keyed
+      and function(k, v, window) return { type(v) ~= "nil" and wanted(k, v, window), k } end
+      or function(v) return { wanted(v), false } end
+   passing.wrap(node, key_of).is_wrapped = true
 end
 
 M.methods = {}
@@ -41,6 +66,7 @@ function M.methods.lookup(stream, field_or_f, given)
       field = type(field_or_f) == "string" and field_or_f,
       key_fields = type(field_or_f) == "table" and #field_or_f,
       keyed = before.keyed, event = before.event, windowed = before.windowed,
+      pass_withdrawals = before.changes and pass_withdrawals,
    }
 end
 
@@ -79,12 +105,13 @@ local function make_put(linker, node)
       return text
    end
 
-   function made.put(wanted, k, v, first, last, origin)
+   --- A withdrawal asks for nothing, but takes the way of its row.
+   function made.put(wanted, k, v, first, last, origin, is_withdrawal)
       local has_key = type(wanted) ~= "nil" and not rawequal(wanted, "")
          and not rawequal(wanted, null) and not rawequal(wanted, false)
       C.mill_buffer_clear(value)
-      if has_key then
-         write_key(key_buffer, wanted)
+      if has_key then write_key(key_buffer, wanted) end
+      if has_key and not is_withdrawal then
          pack_buffer(value, key_buffer)
       else
          C.mill_pack_string(value, "", 0)
@@ -106,7 +133,11 @@ local function make_put(linker, node)
    return made
 end
 
-function M.gather(w, node)
+---@param w table
+---@param node table
+---@return string wanted the variable with the key to look up
+local function write_wanted(w, node)
+   if node.is_wrapped then return w.key .. "[1]" end
    local wanted = w:fresh("x")
    unseen_fields.write(w, node, node.fn, w.value, "key", "so nothing is looked up")
    w:add("local %s", wanted)
@@ -122,9 +153,15 @@ function M.gather(w, node)
       w:add("if %s then %s = nil end", table.concat(lacks, " or "), wanted)
    end
    w:add("end")
+   return wanted
+end
+
+function M.gather(w, node)
+   local wanted = write_wanted(w, node)
    local window = node.windowed and w.window or { first = w.time or 0, last = 0 }
-   w:add("%s(%s, %s, %s, %s, %s, %s)", w:made("lookup" .. node.id, node, make_put, "put"), wanted,
-      w.keyed and w.key or "nil", w.value, window.first, window.last, w.origin)
+   w:add("%s(%s, %s, %s, %s, %s, %s%s)", w:made("lookup" .. node.id, node, make_put, "put"), wanted,
+      w.keyed and w.key or "nil", w.value, window.first, window.last, w.origin,
+      node.is_wrapped and (", %s[4]"):format(w.key) or "")
 end
 
 local function fail_record(g)
@@ -143,7 +180,7 @@ local HEAD = {
       if node.windowed then
          w:add("local ws, we = g.start_ms, g.end_ms local tm = we - 1")
          w.window, w.time = { first = "ws", last = "we" }, "tm"
-      elseif node.event then
+      elseif node.event or node.carries_time then
          w:add("local tm = g.start_ms")
          w.time = "tm"
       end

@@ -1,6 +1,7 @@
 --- The head of the loops after join_latest. A group has the two sides of a pair as its cells
 --- (engine/operators/state/latest.h), as the groups of other joins in event time do.
 local abi = require "tidemill.abi"
+local stages = require "tidemill.api.stages"
 local values = require "tidemill.values.values"
 local views = require "tidemill.values.views"
 
@@ -40,8 +41,7 @@ local PLAIN_PAIRS = {
 --- function needs one. A program without such a stage always makes tables.
 ---@return table head
 local function find_pairs_head()
-   -- api/stages.lua loads this module, so it cannot be required at the top.
-   for _, kind in pairs(require("tidemill.api.stages").KINDS) do
+   for _, kind in pairs(stages.KINDS) do
       if kind.join_in_time then return kind.head() end
    end
    return PLAIN_PAIRS

@@ -44,11 +44,12 @@ end
 
 --- Refuse an operator whose rows would depend on how often a window is given.
 function M.refuse_updates(name, before)
-   for _, stage in ipairs(before.event and M.stages_before(before, {}) or {}) do
-      if stage.window and stage.window.emit == "update" then
+   for _, stage in ipairs(before.changes and M.stages_before(before, {}) or {}) do
+      if stage.window and stage.window.emit == "update" and not stage.window.is_endless then
          options.fail('%s: %s at %s has emit = "update", so it gives a window again after each '
             .. "batch, and %s would take each for one more record. Leave emit out; for earlier "
-            .. "results, take sliding windows", name, stage.kind, stage.line, name)
+            .. "results, take sliding windows. Put updates() before it if each version is to count",
+            name, stage.kind, stage.line, name)
       end
    end
 end

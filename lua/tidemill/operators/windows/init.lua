@@ -78,8 +78,16 @@ local stream = {
       example = 'amounts:running { ttl = "1h" }:sum()',
       page = PAGE .. "#running-results",
    },
+   by_window = {
+      summary = "Groups the results of tumbling or sliding windows by their key and the window "
+         .. "that they have. An aggregate, such as `:sum()`, must follow.",
+      parameters = {}, result = WINDOWS,
+      example = 'windows:sum():map_keys(function() return "all" end):by_window():sum()',
+      page = PAGE .. "#grouping-results-again",
+   },
    top_keys = {
-      summary = "Keeps the `n` largest results of each tumbling or sliding window, largest first.",
+      summary = "Keeps the `n` largest results of each tumbling or sliding window, largest first; "
+         .. "or the `n` largest of all changing rows.",
       parameters = {
          { "n", "integer", "How many keys, up to 1,000,000." },
          { "f?", "{ as_list: boolean? }|" .. READER, "The name of a field, or a function that "
@@ -239,6 +247,7 @@ windows:aggregate {
 
 return {
    summary = "Groups records into windows of event time.",
+   needs = { "operators/changes" },
    stages = { elements = "elements", fill = "fill", sessions = "sessions", windows = "windows" },
    code = { streams = "methods", window_kinds = "methods:KINDS" },
    groups = {

@@ -2,15 +2,17 @@
 --- return a Windows object, whose aggregates return a stream of (key, value, window).
 local abi = require "tidemill.abi"
 local aggregates = require "tidemill.api.aggregates"
-local corrections = require "tidemill.api.corrections"
+local changing = require "tidemill.operators.changes.aggregates"
 local declared = require "tidemill.operators.windows"
 local field_names = require "tidemill.api.field_names"
 local fill = require "tidemill.operators.windows.fill"
+local inference = require "tidemill.operators.changes.inference"
 local inputs = require "tidemill.api.inputs"
 local migration = require "tidemill.api.migration"
 local options = require "tidemill.api.options"
 local rooms = require "tidemill.api.rooms"
 local sketches = require "tidemill.api.sketches"
+local timing = require "tidemill.api.timing"
 local units = require "tidemill.api.units"
 local values = require "tidemill.values.values"
 
@@ -46,9 +48,8 @@ end
 ---@param checked table the options
 local function windows_of(self, window, checked)
    local name = window.kind
-   corrections.refuse_keeping(name, self.node)
    inputs.check_pairs(name, self.node)
-   if not self.node.event then
+   if not inference.time_of(self.node) then
       fail(name, "the records have no time: call event_time() first; a shuffle without a window, "
          .. "or a union with a stream without a time, loses the time%s",
          inputs.way_to_time(self.node))
@@ -156,7 +157,6 @@ end
 --- Results over all input so far: one window that never ends, and gives the changed keys after each
 --- batch. With a `ttl`, it forgets the keys that had no record for that long.
 local function running(self, given)
-   corrections.refuse_keeping("running", self.node)
    inputs.check_pairs("running", self.node)
    local ttl = options.check("running", rooms.options("Stream", "running"), given).ttl
    if ttl then inputs.keep_times(self.node) end
@@ -166,39 +166,94 @@ local function running(self, given)
    } }, Windows)
 end
 
+--- Group the results of windows again, each in its own window. The groups are tumbling windows as
+--- long as a pane, whose ends are theirs.
+local function by_window(self)
+   local of = self.node.windowed and timing.window_of(self.node)
+   if not of or of.kind == "session" then
+      fail("by_window", "needs the results of tumbling() or sliding() with their windows, all of "
+         .. "one size, and %s at %s gives others; use a window in its place", self.node.kind,
+         self.node.line)
+   end
+   return windows_of(self, {
+      kind = "tumbling", size = of.pane, slide = of.pane, pane = of.pane, zone = of.zone,
+      unit = of.unit, is_local = of.is_local, emit = self.node.changes and "update" or "final",
+      shown_size = of.shown_size or of.kind == "sliding" and of.size or nil, is_new = true,
+   }, {})
+end
+
 --- Give streams the methods.
 ---@param add function adds a node after a stream, and returns the node's stream
 function M.install(Stream, add)
    M.add = add
    Stream.tumbling, Stream.sliding, Stream.session = tumbling, sliding, session
-   Stream.running = running
+   Stream.running, Stream.by_window = running, by_window
 end
 
 --- The stream of an aggregate's results, with the rows of the option fill.
 local function add_fill(self, stream)
    local filling = rawget(self, "fill")
    if not filling then return stream end
+   if stream.node.reads_changes and stream.node.changes then
+      fail(self.window.kind, "fill cannot follow results that are withdrawn, and %s gives rows "
+         .. "that change. Put updates() before the window, or leave fill out",
+         self.stream.node.changes.from)
+   end
    stream.node.is_filled = true
    return M.add(stream, fill.node_after(stream.node, filling))
 end
 
+--- Let late records reach a window with correct_for. drop_duplicates in the order of
+--- arrival can wait as long as the window; other operators before it get a warning.
+local function open_way(window, node, seen)
+   if seen[node] or not node.event or node.changes then return end
+   seen[node] = true
+   if node.chooses and not node.is_by_time then
+      node.waits_for_corrections =
+         math.max(node.waits_for_corrections or 0, window.window.correct_for)
+   elseif node.refuses_late or node.window then
+      table.insert(node.job.notes, ("%s at %s has correct_for, but records behind the watermark "
+         .. "are late for %s at %s before it, so they correct nothing; raise max_delay to wait "
+         .. "for them"):format(window.kind, window.line, node.kind, node.line))
+      return
+   end
+   for _, input in ipairs(node.inputs or { node.input }) do open_way(window, input, seen) end
+end
+
+--- running() knows the time of a key's latest record as it does with a ttl.
+local function keep_time(node)
+   node.ages_by, node.ttl = node.row_time, node.ttl or SIZE_MAX
+end
+
+--- Say how the results of events change (operators/changes/inference.lua).
+local function describe_changes(node, input)
+   local window = node.window
+   if window.emit ~= "update" and not window.correct_for then return end
+   node.changes = {
+      for_ms = window.is_endless and math.huge or window.correct_for or 0, is_released = true,
+      is_plain = true, is_corrected = window.correct_for ~= nil,
+   }
+   node.nulls_from = node.merges_windows and node or nil
+   if window.is_endless then node.row_time, node.keep_time = input.event, keep_time end
+end
+
 local function aggregate(self, name, node)
-   local event = self.stream.node.event
+   local input = self.stream.node
    node.kind = (self.window.is_endless and "running" or self.window.kind) .. "_" .. name
    node.merges_windows = self.window.kind == "session"
    node.stage = node.merges_windows and "sessions" or node.elements and "elements" or "windows"
    node.window, node.keyed = self.window, true
    node.ttl = self.window.ttl
-   node.ages_by = node.ttl and self.stream.node.event
-   local stream = M.add(self.stream, node)
-   if not self.window.is_endless then stream.node.event, stream.node.windowed = event, true end
-   stream = add_fill(self, stream)
-   if self.window.correct_for then
-      stream.node.corrected_by = node
-      node.corrected_by, node.nulls_from = node, self.window.kind == "session" and node or nil
-      corrections.open_way(node, self.stream.node, {})
+   node.ages_by = node.ttl and input.event
+   if input.changes then
+      changing.adapt(node, input, self.window.is_new)
+   else
+      describe_changes(node, input)
    end
-   return stream
+   local stream = M.add(self.stream, node)
+   if not self.window.is_endless then node.event, node.windowed = inference.time_of(input), true end
+   if self.window.correct_for then open_way(node, input, {}) end
+   return add_fill(self, stream)
 end
 
 --- An aggregate whose stored values the script defines, and may migrate.

@@ -1,12 +1,17 @@
 --- top_keys: the largest keys of each window. The operator is a window itself, with the same ends
 --- as the windows that it ranks, and one key for all their results. So it closes in the same batch,
---- and in a cluster it waits for the results of all instances.
+--- and in a cluster it waits for the results of all instances. Changing rows are ranked by the
+--- room operators/changes.
 local abi = require "tidemill.abi"
 local accumulators = require "tidemill.api.stages.accumulators"
+local changing = require "tidemill.operators.changes.aggregates"
 local entries = require "tidemill.api.stages.entries"
 local field_names = require "tidemill.api.field_names"
+local inputs = require "tidemill.api.inputs"
 local options = require "tidemill.api.options"
 local rooms = require "tidemill.api.rooms"
+local rows = require "tidemill.operators.changes.rows"
+local timing = require "tidemill.api.timing"
 local values = require "tidemill.values.values"
 local views = require "tidemill.values.views"
 
@@ -84,41 +89,47 @@ local function make_acc(linker, node)
    end
    function acc.result(list)
       prune(list)
-      local rows = entries.values_of(list)
-      for i = 1, #rows do
+      local best = entries.values_of(list)
+      for i = 1, #best do
          local k = list[i][KEY]
-         rows[i] = node.as_list and element_of(k, rows[i]) or { k, rows[i] }
+         best[i] = node.as_list and element_of(k, best[i]) or { k, best[i] }
       end
-      return rows
+      return best
    end
    return acc
 end
 
-local function refuse_other(node)
-   if node.window and node.window.is_endless then
-      fail("running() has no window that closes, and gives only the keys that changed. Use "
-         .. "tumbling() or sliding(); a bar chart shows the largest keys by itself")
-   end
-   fail("needs the results of tumbling() or sliding() with their windows, as in "
-      .. ':tumbling("1h"):count():top_keys(10), but %s at %s gives none; the largest records of '
-      .. "a batch are top(n, f)", node.kind, node.line)
+--- Turn a list of {key, value} into that of as_list.
+local function finish_list(list)
+   for i = 1, #list do list[i] = element_of(list[i][1], list[i][2]) end
+   return list
 end
 
---- The windows of a node's results.
-local function windows_of(node)
-   if not node.windowed or node.gets_batches then refuse_other(node) end
-   if node.window then return node.window end
-   local found
-   for _, input in ipairs(node.inputs or { node.input }) do
-      local own = windows_of(input)
-      for _, name in ipairs { "kind", "size", "shown_size", "slide", "zone", "unit", "emit" } do
-         if found and found[name] ~= own[name] then
-            fail("%s at %s has different windows; rank each stream by itself", node.kind, node.line)
-         end
-      end
-      found = own
+--- The window in which the rows of a node are ranked.
+local function window_for(input, n)
+   if input.changes and not input.windowed then
+      local ms = rows.FOREVER_MS
+      inputs.check_pairs("top_keys", input)
+      return { kind = "tumbling", size = ms, slide = ms, pane = ms, emit = "update",
+         is_endless = true }
    end
-   return found
+   local of = input.windowed and timing.window_of(input)
+   if not of and (not input.windowed or not input.inputs and not input.last_stage.window) then
+      fail("needs the results of tumbling() or sliding() with their windows, as in "
+         .. ':tumbling("1h"):count():top_keys(10), or of running(), but %s at %s gives none; the '
+         .. "largest records of a batch are top(n, f)", input.kind, input.line)
+   elseif not of then
+      fail("%s at %s has different windows; rank each stream by itself", input.kind, input.line)
+   elseif of.kind == "session" then
+      fail("each key has sessions of its own, so there is no window to compare keys in. Put the "
+         .. 'sessions into one first: :tumbling("1h"):sum():top_keys(%d)', n)
+   end
+   return {
+      kind = "tumbling", size = of.pane, slide = of.pane, pane = of.pane,
+      emit = input.changes and "update" or "final", zone = of.zone, unit = of.unit,
+      is_local = of.is_local,
+      shown_size = of.shown_size or of.kind == "sliding" and of.size or nil,
+   }
 end
 
 local OPTIONS = rooms.options("Stream", "top_keys")
@@ -128,27 +139,20 @@ function M.method(stream, n, f, given)
    if type(f) == "table" and given == nil then f, given = nil, f end
    options.check_count("top_keys", "how many", n)
    local input, as_list = stream.node, options.check("top_keys", OPTIONS, given).as_list
-   local of, aggregate = windows_of(input), input.stands_for or input
-   if of.kind == "session" then
-      fail("each key has sessions of its own, so there is no window to compare keys in. Put the "
-         .. 'sessions into one first: :tumbling("1h"):sum():top_keys(%d)', n)
-   elseif of.emit == "update" then
-      fail('with emit = "update", a batch has only the keys that changed; remove that option')
-   elseif f == nil and aggregate.parts and not aggregate.is_single then
+   local window, aggregate = window_for(input, n), input.stands_for or input
+   if f == nil and aggregate.parts and not aggregate.is_single then
       fail("summarize gives rows; name the field to sort by: top_keys(%d, %q)", n,
          aggregate.parts[1].name)
    end
-   return {
-      window = {
-         kind = "tumbling", size = of.pane, slide = of.pane, pane = of.pane, emit = "final",
-         zone = of.zone, unit = of.unit, is_local = of.is_local,
-         shown_size = of.shown_size or of.kind == "sliding" and of.size or nil,
-      },
-      keyed = true, windowed = true, event = input.event, is_ordered = true, shared_key = '"all"',
+   local node = {
+      window = window, keyed = true, windowed = input.windowed, event = input.event,
+      is_ordered = true, shared_key = '"all"',
       combine = "lua", gathers = true, built_in = "top_keys", make_acc = make_acc, n = n,
       fn = field_names.check_optional("top_keys", f), as_list = as_list,
-      emits = not as_list, gives_pairs = true,
+      emits = not as_list, gives_pairs = true, finish_list = as_list and finish_list or nil,
    }
+   if input.changes then changing.adapt(node, input, true) end
+   return node
 end
 
 return M

@@ -1,0 +1,136 @@
+--- Plans the ledgers of changing rows (engine/pipeline/stage/changes/ledger.h): one for each
+--- producer, and each input of a stage that reads its changes.
+---
+--- A node has `changes` if its rows change, and a stage has `reads_changes` if it takes rows back.
+--- `computes` lists the values and functions, beside `fn`, on which a node's rows depend.
+local computed = require "tidemill.compile.computed"
+
+local M = {}
+
+--- The segments from a producer on, up to a given one.
+---@param plan table
+---@param segment table
+---@return table[]? path nil: it begins at no producer
+local function path_to(plan, segment)
+   local path = { segment }
+   while path[1].input.kind == "tee" do
+      for _, other in ipairs(plan.segments) do
+         local ending = other.terminal
+         if ending.kind == "tee" and ending.to == path[1].input.from then
+            table.insert(path, 1, other)
+            break
+         end
+      end
+   end
+   local first = path[1].input
+   return first.kind == "groups" and first.node.changes and path or nil
+end
+
+--- The nodes along a path; nil if its rows become events on the way.
+---@param path table[]
+---@return table[]?
+local function nodes_along(path)
+   local nodes = { path[1].input.node }
+   for _, segment in ipairs(path) do
+      for _, operator in ipairs(segment.operators) do
+         if not operator.node.changes then return nil end
+         nodes[#nodes + 1] = operator.node
+      end
+   end
+   return nodes
+end
+
+---@param plan table
+---@param producer integer
+---@param ending table of a segment
+---@return table ledger
+local function find_ledger(plan, producer, ending)
+   local slot = 0
+   for _, ledger in ipairs(plan.ledgers) do
+      if ledger.reader == ending.to then
+         if ledger.producer == producer and ledger.input == ending.input then return ledger end
+         slot, ledger.is_last = slot + 1, false
+      end
+   end
+   local ledger = {
+      id = #plan.ledgers + 1, producer = producer, reader = ending.to, input = ending.input,
+      slot = slot, is_last = true, nodes = { plan.stages[ending.to].node },
+   }
+   plan.ledgers[ledger.id] = ledger
+   return ledger
+end
+
+--- The segments that end at a stage that reads changes, by the stage's inputs, so that the slots
+--- of its ledgers stay when other parts of the script move.
+---@param plan table
+---@return table[] segments
+local function reading_segments(plan)
+   local found = {}
+   for _, segment in ipairs(plan.segments) do
+      local ending = segment.terminal
+      if ending.kind == "stage" and plan.stages[ending.to].node.reads_changes then
+         found[#found + 1] = segment
+      end
+   end
+   table.sort(found, function(a, b)
+      if a.terminal.input ~= b.terminal.input then return a.terminal.input < b.terminal.input end
+      return a.id < b.id
+   end)
+   return found
+end
+
+--- Add `ledgers` to a plan. A segment gets `ledger` if it ends at one, and `skips_refresh` if its
+--- producer may give unchanged rows again, and it leads to no ledger.
+---@param plan table
+function M.plan(plan)
+   local leads, has_ledgers = {}, {}
+   plan.ledgers = {}
+   for _, segment in ipairs(reading_segments(plan)) do
+      local path = path_to(plan, segment)
+      local nodes = path and nodes_along(path)
+      if path and nodes then
+         local ledger = find_ledger(plan, path[1].input.from, segment.terminal)
+         segment.ledger, has_ledgers[ledger.producer] = ledger.id, true
+         for _, node in ipairs(nodes) do table.insert(ledger.nodes, node) end
+         for _, passed in ipairs(path) do leads[passed] = true end
+      end
+   end
+   for _, segment in ipairs(plan.ledgers[1] and plan.segments or {}) do
+      local path = not leads[segment] and segment.terminal.kind ~= "state" and path_to(plan, segment)
+      segment.skips_refresh = path and has_ledgers[path[1].input.from] or nil
+   end
+end
+
+---@param ledger table
+---@return number
+local function hash_of(ledger)
+   local all = { ledger.input, ledger.is_last }
+   for _, node in ipairs(ledger.nodes) do
+      all[#all + 1] = {
+         node.kind, node.fn or false, node.computes or computed.of(node) or false,
+         node.keeps_time or false, node.splitter and node.splitter.separator or false,
+         node.acc and node.acc.result or false,
+      }
+   end
+   return computed.hash(all)
+end
+
+--- Describe the ledgers for C: struct graph_ledger.
+---@param plan table
+---@return table[]
+function M.describe(plan)
+   local list = {}
+   for i, ledger in ipairs(plan.ledgers) do
+      local reader = plan.stages[ledger.reader].node
+      list[i] = {
+         producer = ledger.producer, reader = ledger.reader, slot = ledger.slot,
+         is_last = ledger.is_last, hash = hash_of(ledger),
+         has_windows = plan.stages[ledger.producer].node.windowed,
+         wants_repeats = reader.wants_repeats, wants_settled = reader.wants_settled,
+         keeps_forgotten = reader.keeps_forgotten,
+      }
+   end
+   return list
+end
+
+return M

@@ -1,0 +1,180 @@
+--- running(), windows and top_keys of changing rows (engine/operators/changes/aggregates.c and
+--- sessions.c). The room operators/windows has the methods, and makes the nodes.
+---
+--- Where 0.3.0 had such an operator, its node keeps that kind of stage in `former_stage`. If the
+--- store's state was built by it, the node loses `reads_changes` when its loops are made.
+local accumulators = require "tidemill.api.stages.accumulators"
+local computed = require "tidemill.compile.computed"
+local groups = require "tidemill.api.stages.groups"
+local inference = require "tidemill.operators.changes.inference"
+local inputs = require "tidemill.api.inputs"
+local options = require "tidemill.api.options"
+local panes = require "tidemill.api.stages.panes"
+local parts = require "tidemill.operators.changes.parts"
+local rows = require "tidemill.operators.changes.rows"
+local stages = require "tidemill.api.stages"
+local summary = require "tidemill.api.stages.summary"
+local values = require "tidemill.values.values"
+
+local M = {}
+
+---@param node table
+---@return boolean
+local function folds(node) return parts.of(node)[1].kind == "fold" end
+
+--- What decides the items of a row, and the result of a group.
+---@param node table
+---@return table
+local function computes_of(node)
+   local list = { parts.tags(node), node.n or 0, node.ties or false, node.as_list or false }
+   for _, part in ipairs(parts.of(node)) do
+      list[#list + 1] = { part.fn or false, part.asked and part.asked.numbers }
+   end
+   local acc = node.acc or {}
+   list[#list + 1] = { acc.init or false, acc.add or false, acc.merge or false, acc.result }
+   return list
+end
+
+--- A group's rows are taken back one by one, so it cannot be forgotten.
+---@param input table
+---@param is_released boolean
+local function refuse_ttl(input, is_released)
+   local text = "running: %s gives rows that change, and a key stays for as long as it has rows, so "
+      .. "ttl has no effect. Remove it, or put updates() before running"
+   if not is_released then options.fail(text, input.changes.from) end
+   inference.note(input.job, text, input.changes.from)
+end
+
+--- Describe the results of a window, which corrects them for as long as its rows can change.
+---@param node table
+---@param input table
+---@param is_released boolean
+local function adapt_window(node, input, is_released)
+   local for_ms = node.window.correct_for or input.changes.for_ms
+   node.window = values.copy(node.window)
+   node.window.correct_for = for_ms > 0 and math.min(for_ms, rows.FOREVER_MS) or nil
+   if for_ms > 0 or node.window.emit == "update" then
+      node.changes = { for_ms = for_ms, is_released = is_released and for_ms == 0 }
+   end
+   node.nulls_from = is_released and node.merges_windows and for_ms > 0 and node or nil
+end
+
+--- Turn the node of an aggregate into one that reads the changing rows of another node.
+---@param node table with its kind of stage for events
+---@param input table
+---@param is_new boolean? whether 0.3.0 refused it after any changing rows
+function M.adapt(node, input, is_new)
+   local is_endless = node.window.is_endless
+   local is_released = not is_new and inference.passes_for_events(input)
+      and (is_endless or input.event ~= nil)
+   inference.need_withdrawals(input)
+   node.former_stage = is_released and node.stage or nil
+   node.stage = node.merges_windows and "changing_sessions" or "changing_aggregates"
+   node.reads_changes, node.computes = true, computes_of(node)
+   if not is_endless or parts.use_time(node) then inputs.keep_row_times(input) end
+   if not is_endless then return adapt_window(node, input, is_released) end
+   if node.ttl then refuse_ttl(input, is_released) end
+   node.changes = { for_ms = math.huge, is_released = is_released }
+   node[is_released and "row_time" or "event"] = inference.time_of(input)
+end
+
+---@param node table
+---@return table
+function M.describe(node)
+   local window, acc = node.window, node.acc or {}
+   local has_windows = not window.is_endless and not node.merges_windows
+   local waits = has_windows and window.emit ~= "update"
+   return {
+      has_state = true,
+      settings = {
+         parts = parts.tags(node), top_count = node.n, has_ties = node.ties,
+         fold_hash = folds(node) and computed.hash { node.fn or acc.add, acc.init } or nil,
+         expires = has_windows, waits = waits, has_deadlines = node.merges_windows,
+         closes = waits or has_windows and not window.correct_for,
+      },
+   }
+end
+
+M.gives_changes = true
+
+--- Write the first window of the row in hand into p and e, and how many it is in into n.
+---@param w table
+---@param node table
+---@param stage integer
+local function find_windows(w, node, stage)
+   local window = node.window
+   if window.is_endless or node.merges_windows then
+      w:add("local p, e, n = 0, 0, 1")
+   elseif window.zone then
+      local period = panes.find_period(w, node, stage)
+      w:add("local p, e, n = %s.from_ms, %s.to_ms, 1", period, period)
+   else
+      w:add("local n = math_floor((%s - %d) / %d) + 1", w.time, window.size, window.slide)
+      w:add("local p = n * %d local e = p + %d", window.slide, window.size)
+      w:add("n = math_floor(%s / %d) - n + 1", w.time, window.slide)
+      w:constant("math_floor", math.floor)
+   end
+end
+
+---@param w table
+---@param node table
+---@param stage integer
+function M.gather(w, node, stage)
+   local needs_time = node.keeps_time or not node.window.is_endless or parts.use_time(node)
+   find_windows(w, node, stage)
+   w:add("if %s(%s, %s, %s, p, e, n, %s) then cnt[%d].lacking = cnt[%d].lacking + 1 end",
+      w:made("add" .. node.id, node, parts.make, "add"), w.key, w.value, needs_time and w.time or 0,
+      w.origin, node.id, node.id)
+end
+
+---@param w table
+---@param node table
+local function write_result(w, node)
+   if node.window.is_endless then rows.read_time(w, node) else panes.begin_window(w, node) end
+   w:enter(node)
+   if node.parts then return summary.finish(w, node) end
+   groups.read_value(w, node)
+   if node.finish_list then
+      w:add("v = %s(v)", w:constant("finish" .. node.id, node.finish_list))
+   elseif node.acc then
+      accumulators.merge(w, node)
+      accumulators.finish(w, node)
+   elseif folds(node) then
+      groups.fold_by_function(w, node)
+   end
+end
+
+--- Fold the rows of a bucket (engine/operators/changes/fold.h).
+---@param w table
+---@param node table
+local function write_bucket(w, node)
+   if not folds(node) then return end
+   w:enter(node)
+   if node.acc then
+      w:add("local v = %s(k)", w:constant("init" .. node.id, node.acc.init))
+      w:add("for p = g.first, g.first + g.count - 1 do")
+      w:add("local b = %s(v, value_of(cells[p]), k)", w:constant("fold" .. node.id, node.acc.add))
+      w:add("if b ~= nil then v = b end end")
+   else
+      groups.read_value(w)
+      groups.fold_by_function(w, node)
+   end
+   w:add("if v == nil then v = %s end %s(g, v)", w:upvalue("null", { kind = "runtime" }),
+      w:upvalue("keep_part", { kind = "runtime" }))
+end
+
+---@param node table
+---@return table
+function M.head(node)
+   local former = node.former_stage and stages.KINDS[node.former_stage].head(node) or {}
+   local function either(own, other)
+      return { calls = true, write = function(w) (node.reads_changes and own or other)(w, node) end }
+   end
+   local head = either(write_result, former.write)
+   if folds(node) or former.keep then
+      head.keep = either(write_bucket, former.keep and former.keep.write)
+   end
+   return head
+end
+
+return M

@@ -1,0 +1,105 @@
+--- changes: an event for each changing row that comes, changes or goes
+--- (engine/operators/changes/changes.c).
+local abi = require "tidemill.abi"
+local inference = require "tidemill.operators.changes.inference"
+local options = require "tidemill.api.options"
+local rows = require "tidemill.operators.changes.rows"
+local timing = require "tidemill.api.timing"
+local values = require "tidemill.values.values"
+
+local ffi = abi.ffi
+
+local M = {}
+
+---@param stream table
+---@param given nil
+---@return table node
+local function changes(stream, given)
+   local input = stream.node
+   options.check("changes", {}, given)
+   if not input.changes then
+      options.fail("changes: %s at %s gives events, which do not change; latest() makes changing "
+         .. "rows of pairs", input.kind, input.line)
+   end
+   inference.need_withdrawals(input)
+   local window = timing.window_of(input)
+   return {
+      reads_changes = true, event = inference.time_of(input), only_frees = true,
+      has_open_windows = window and window.emit == "update",
+   }
+end
+
+M.methods = { changes = changes }
+M.gives_changes = true
+
+---@param node table
+---@return table
+function M.describe(node)
+   return {
+      has_state = true,
+      settings = { tells_time = not node.key_of, has_open_windows = node.has_open_windows },
+   }
+end
+
+--- A node with `key_of` leads rows through another stage (passing.lua).
+---@param w table
+---@param node table
+function M.gather(w, node)
+   local key = w.key or "true"
+   if node.key_of then
+      key = w:fresh("k")
+      w:add("local %s = %s(%s)", key, w:constant("key_of" .. node.id, node.key_of),
+         w:arguments(node.key_of))
+   end
+   rows.write(w, node, { key = key, id = rows.ID, in_window = true, time = rows.time_of(w, node) })
+end
+
+---@param linker table
+---@return table made
+local function make_readers(linker)
+   local value_of, null = linker.runtime.value_of, values.null
+   local made = {}
+   function made.side(c)
+      if c.kind == abi.EMPTY then return nil end
+      local v = value_of(c)
+      if v == nil then return null end
+      return v
+   end
+   function made.id(g) return ffi.string(g.after.ptr, g.after.len) end
+   return made
+end
+
+--- The code that reads a value of group g: nil if it is missing, and mill.null for a null.
+---@param w table
+---@param node table
+---@param index integer of its cell, from 0
+---@return string
+function M.read_side(w, node, index)
+   return ("%s(cells[g.first + %d])"):format(w:made("side" .. node.id, node, make_readers, "side"),
+      index)
+end
+
+local RECORDS = {
+   needs_key = true,
+   write = function(w, node)
+      rows.read_time(w, node)
+      w:add("local v = {key = %s, old = %s, new = %s}", node.input.keyed and "k" or "nil",
+         M.read_side(w, node, 0), M.read_side(w, node, 1))
+      if node.input.windowed then w:add("v.window = {start_ms = g.start_ms, end_ms = g.end_ms}") end
+   end,
+}
+
+local WRAPPED = {
+   write = function(w, node)
+      rows.read_time(w, node)
+      w:add("local v = %s", M.read_side(w, node, 1))
+      w:add("k = {k[1], k[2], %s(g), v == nil}", w:made("id" .. node.id, node, make_readers, "id"))
+      w:unmark("v")
+   end,
+}
+
+---@param node table
+---@return table
+function M.head(node) return node.key_of and WRAPPED or RECORDS end
+
+return M

@@ -1,0 +1,164 @@
+--- Finds out which streams have changing rows. Their nodes have the field `changes`:
+---
+---     from          the producer, for messages
+---     for_ms        how long behind the watermark a row can change; math.huge: for ever
+---     is_released   0.3.0 accepted the chain, and took each version of a row for a record
+---     is_corrected  ...but no stage after it, because the producer has correct_for
+---     is_plain      each row of such a producer comes here under its own key and window, or a
+---                   null in its place. So a target needs no ledger to stay right
+---
+--- Two more fields of nodes belong to this:
+---
+---     reads_changes  of a stage: it takes rows back
+---     nulls_from     the session or filter before it whose nulls withdraw corrected results
+local inputs = require "tidemill.api.inputs"
+local operators = require "tidemill.api.operators"
+local options = require "tidemill.api.options"
+
+local M = {}
+
+---@param node table
+---@return table[]
+local function inputs_of(node) return node.inputs or { node.input } end
+
+--- The event times of a node's rows, also if 0.3.0 gave them none (api/timing.lua).
+---@param node table
+---@return table[]?
+function M.time_of(node) return node.event or node.row_time end
+
+--- Whether a stream has events, or rows that 0.3.0 gave to any stage as events.
+---@param node table
+---@return boolean
+function M.passes_for_events(node)
+   local changes = node.changes
+   return not changes or changes.is_released == true and not changes.is_corrected
+end
+
+--- Add a warning for the start and for `lint`.
+---@param job table
+---@param format string
+function M.note(job, format, ...)
+   table.insert(job.notes, options.where() .. format:format(...))
+end
+
+--- Before a stage reads the changes of a node, the stages before it must pass withdrawals on.
+---@param node table
+function M.need_withdrawals(node)
+   if not node.changes then return end
+   if node.pass_withdrawals then return node.pass_withdrawals(node) end
+   if node.stage then return end
+   for _, input in ipairs(inputs_of(node)) do M.need_withdrawals(input) end
+end
+
+--- What the rows of several streams have in common. Events do not count.
+---@param nodes table[]
+---@return table? changes
+function M.unite(nodes)
+   local all
+   for _, node in ipairs(nodes) do
+      local own = node.changes
+      if own then
+         all = all or { from = own.from, for_ms = 0, is_released = true, is_plain = true }
+         all.for_ms = math.max(all.for_ms, own.for_ms)
+         all.is_released = all.is_released and own.is_released
+         all.is_plain = all.is_plain and own.is_plain
+         all.is_corrected = all.is_corrected or own.is_corrected
+      end
+   end
+   return all
+end
+
+---@param node table
+---@return table? node
+local function nulls_before(node)
+   for _, input in ipairs(inputs_of(node)) do
+      if input.nulls_from then return input.nulls_from end
+   end
+end
+
+--- A filter of corrected results gives a null for one that it drops (api/operators/filter.lua).
+---@param node table
+---@param changes table
+local function follow_filter(node, changes)
+   if changes.is_plain and changes.is_corrected and node.windowed then
+      node.nulls_from = nulls_before(node) or node
+      return
+   end
+   changes.is_plain = false
+   changes.is_released = changes.is_released and not changes.is_corrected
+end
+
+---@param node table
+---@param operator table of api/operators.lua
+---@param changes table of the streams that it reads; becomes its own
+local function follow_operator(node, operator, changes)
+   node.changes = changes
+   if operator.keeps then return follow_filter(node, changes) end
+   local nulls = nulls_before(node)
+   local keeps_rows = operator.gives == "same" and operator.role ~= "flat" and not operator.moves
+   local is_refused_before = changes.is_corrected and operator.role == "flat"
+      or nulls and not (keeps_rows and node.windowed)
+   node.nulls_from = keeps_rows and nulls or nil
+   changes.is_released = changes.is_released and not is_refused_before
+   changes.is_plain = changes.is_plain and keeps_rows and changes.is_released
+end
+
+---@param node table
+---@return string
+local function other_way(node)
+   if node.ranks_batch then return ". The largest of all current rows are :top_keys(n)" end
+   if node.combines_batch then return ". For all current rows, write :running() and an aggregate" end
+   return ""
+end
+
+--- A stage that cannot take back what it has made of a row.
+---@param node table
+---@param changes table
+local function follow_other_stage(node, changes)
+   local name, before = node.part_of or node.kind, inputs_of(node)[1]
+   if not changes.is_released or changes.is_corrected then
+      options.fail("%s: %s gives rows that change, and %s cannot take an earlier version back. Put "
+         .. "updates() before it for each new version, or changes() for the old and the new%s",
+         name, changes.from, name, other_way(node))
+   elseif node.ranks_batch then
+      M.note(before.job, "%s: %s gives only the rows that have changed in a batch, so only these "
+         .. "are ranked; for all current rows write :top_keys(%d), or put updates() before %s",
+         name, changes.from, node.n, name)
+   end
+   node.versions_from = node.is_by_time and node.keyed and not node.fn and changes.from or nil
+end
+
+--- Rows that 0.3.0 gave no time have one only for the operators that need it.
+---@param node table
+local function pass_row_time(node)
+   if node.event then return end
+   local timed = {}
+   for i, input in ipairs(inputs_of(node)) do timed[i] = { event = M.time_of(input) } end
+   node.row_time = inputs.unite_events(timed)
+end
+
+--- Describe the records of a new node that is no output, or refuse it.
+---@param node table
+function M.inherit(node)
+   if node.changes then
+      node.changes.from = ("%s at %s"):format(node.part_of or node.kind,
+         (options.where():gsub(": $", "")))
+      return
+   end
+   local operator, changes = operators.of(node), M.unite(inputs_of(node))
+   if operator and not node.inputs then node.versions_from = node.input.versions_from end
+   if not changes or node.reads_changes or operator and operator.gives_events then return end
+   if operator then
+      follow_operator(node, operator, changes)
+      pass_row_time(node)
+   elseif node.pass_withdrawals or node.stands_for then
+      node.changes = changes
+      changes.is_released = changes.is_released and (node.stands_for or not changes.is_corrected)
+      changes.is_plain = changes.is_plain and changes.is_released
+      pass_row_time(node)
+   else
+      follow_other_stage(node, changes)
+   end
+end
+
+return M

@@ -1,0 +1,116 @@
+--- Joins of the current rows of two streams, and of events with current rows
+--- (engine/operators/changes/join.c). The room operators/joins has the methods.
+local changes = require "tidemill.operators.changes.changes"
+local inference = require "tidemill.operators.changes.inference"
+local inputs = require "tidemill.api.inputs"
+local options = require "tidemill.api.options"
+local rows = require "tidemill.operators.changes.rows"
+local timing = require "tidemill.api.timing"
+
+local M = {}
+
+local RIGHT, LEFT, EVENTS = "\1", "\2", "\3"
+
+---@param name string
+---@param left table
+---@param right table
+---@param keeps boolean[] whether the left and the right rows come without a partner
+local function check_sides(name, left, right, keeps)
+   local sides = { left, right }
+   for i, side in ipairs(sides) do
+      local other = sides[3 - i]
+      if keeps[i] and not other.changes then
+         options.fail("%s: %s at %s gives events, and no one can tell that a row will never meet "
+            .. "one. Make rows of them with latest(), or use join", name, other.kind, other.line)
+      elseif keeps[i] and other.windowed and not side.windowed and side.changes then
+         options.fail("%s: a row of %s at %s without a partner would have no window; drop the "
+            .. "windows with map_to_pair, or use join", name, side.kind, side.line)
+      end
+   end
+   if left.windowed and right.windowed and not timing.window_of { inputs = sides } then
+      options.fail("%s: the streams have different windows, so no rows would meet. Give them the "
+         .. "same, or put the window into the key with map_to_pair", name)
+   end
+end
+
+---@param sides table[]
+---@return table[]? events of those sides that have a time
+local function times_of(sides)
+   local timed = {}
+   for _, side in ipairs(sides) do
+      local event = inference.time_of(side)
+      if event then timed[#timed + 1] = { event = event } end
+   end
+   return timed[1] and inputs.unite_events(timed)
+end
+
+--- The fields of the node of such a join.
+---@param name string
+---@param left table
+---@param right table
+---@param keeps boolean[]
+---@return table node
+function M.node(name, left, right, keeps)
+   inputs.check_pairs(name, left)
+   inputs.check_pairs(name, right)
+   check_sides(name, left, right, keeps)
+   local sides = { left, right }
+   local events = not left.changes and 1 or not right.changes and 2 or nil
+   local node = {
+      stage = "changing_join", reads_changes = true, inputs = sides, keyed = true, keeps = keeps,
+      events_side = events, by_window = left.windowed and right.windowed, only_frees = true,
+      event = times_of(sides), windowed = left.windowed or right.windowed,
+   }
+   local for_ms = node.by_window and inference.unite(sides).for_ms or math.huge
+   if not events then
+      node.changes = { for_ms = for_ms }
+   elseif not node.by_window then
+      node.event, node.windowed = sides[events].event, sides[events].windowed
+   end
+   if node.by_window then rows.expire_windows(node, for_ms, left) end
+   inference.need_withdrawals(left)
+   inference.need_withdrawals(right)
+   return node
+end
+
+---@param node table
+---@return table
+function M.describe(node)
+   local events = node.events_side
+   return {
+      has_state = true, detail = events and "events with current rows" or "current rows",
+      settings = {
+         keeps_left = node.keeps[events or 1], keeps_right = not events and node.keeps[2],
+         expires = node.expires,
+      },
+   }
+end
+
+---@param w table
+---@param node table
+---@param input integer from 0
+function M.gather(w, node, _, input)
+   local events = node.events_side
+   local is_event = events == input + 1
+   rows.write(w, node, {
+      key = w.key, id = rows.ID, in_window = node.by_window, has_window = not node.by_window,
+      tag = is_event and EVENTS or (events or input == 1) and RIGHT or LEFT,
+      time = (is_event or not events) and rows.time_of(w, node) or nil,
+   })
+end
+
+M.gives_changes = true
+
+local HEAD = {
+   write = function(w, node)
+      local left = node.events_side == 2 and 1 or 0
+      rows.read_time(w, node)
+      w:add("local v = {left = %s, right = %s}", changes.read_side(w, node, left),
+         changes.read_side(w, node, 1 - left))
+   end,
+}
+
+---@return table
+function M.head() return HEAD end
+
+return M

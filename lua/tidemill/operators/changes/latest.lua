@@ -1,0 +1,85 @@
+--- latest: the last value of each key, as a changing row (engine/operators/changes/latest.c).
+local groups = require "tidemill.api.stages.groups"
+local inputs = require "tidemill.api.inputs"
+local options = require "tidemill.api.options"
+local rooms = require "tidemill.api.rooms"
+local rows = require "tidemill.operators.changes.rows"
+local shown = require "tidemill.operators.changes.shown"
+
+local M = {}
+
+local OPTIONS = rooms.options("Stream", "latest")
+
+--- The fields of a node that keeps the latest values of a stream of events.
+---@param input table
+---@param ttl number? ms
+---@return table node
+function M.node(input, ttl)
+   local node = {
+      keyed = true, event = input.event, windowed = input.windowed, ttl = ttl,
+      may_be_filled = input.may_be_filled, keeps_time = input.event ~= nil,
+      orders_by_time = input.event ~= nil and not input.windowed, only_frees = not ttl,
+      changes = { for_ms = input.windowed and 0 or math.huge },
+   }
+   if input.windowed then rows.expire_windows(node, 0, input) end
+   inputs.keep_times(input)
+   return node
+end
+
+---@param stream table
+---@param given table?
+---@return table node
+local function latest(stream, given)
+   local input = stream.node
+   inputs.check_pairs("latest", input)
+   local ttl = options.check("latest", OPTIONS, given).ttl
+   if ttl and input.windowed then
+      options.fail("latest: the results of windows are kept for as long as they can change, so they "
+         .. "take no ttl; for the last result of each key, drop the windows with map_to_pair")
+   elseif ttl and input.changes then
+      options.fail("latest: ttl is for events, and %s gives rows that change. Put updates() before "
+         .. "it", input.changes.from)
+   end
+   return input.changes and shown.latest_of(input) or M.node(input, ttl)
+end
+
+M.methods = { latest = latest }
+M.gives_changes = true
+
+---@param node table
+---@return table
+function M.describe(node)
+   return {
+      has_state = true,
+      settings = {
+         ttl_ms = node.ttl, shape = node.ttl, is_by_time = node.orders_by_time,
+         skips_repeats = node.skips_repeats, expires = node.expires,
+         has_deadlines = not node.windowed,
+      },
+   }
+end
+
+--- A node with `unwraps` gets the rows that have gone through another stage (passing.lua).
+---@param w table
+---@param node table
+function M.gather(w, node)
+   local row = { key = w.key, id = rows.NO_ID, in_window = true, time = rows.time_of(w, node) }
+   if node.unwraps then
+      row.key, row.value = ("{%s[1], %s[2], %s[3]}"):format(w.key, w.key, w.key), w:fresh("v")
+      w:add("local %s if not %s[4] then %s = %s end", row.value, w.key, row.value, w.value)
+   end
+   rows.write(w, node, row)
+end
+
+local HEAD = {
+   write = function(w, node)
+      rows.read_time(w, node)
+      groups.read_value(w)
+      if node.unwraps and node.keyed then w:add("k = k[2]") end
+   end,
+}
+
+---@return table
+function M.head() return HEAD end
+
+return M

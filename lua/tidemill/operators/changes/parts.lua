@@ -1,0 +1,249 @@
+--- Writes the function that turns a row into the items of its aggregates
+--- (engine/operators/changes/parts.h). All functions of the script run before the row is given.
+local abi = require "tidemill.abi"
+local accumulators = require "tidemill.api.stages.accumulators"
+local results = require "tidemill.api.results"
+local rows = require "tidemill.operators.changes.rows"
+local summary = require "tidemill.api.stages.summary"
+local values = require "tidemill.values.values"
+
+local C = abi.C
+
+local M = {}
+
+--- For each kind of aggregate: the letter of its tag, and code in which X is what it takes of the
+--- row, and TAG its tag.
+---
+---     read    changes X, or raises an error; by default as in summarize
+---     needs   where it stands alone: refuses an X that is nil or false
+---     number  what it subtracts
+---     items   adds the rows of its sets
+local KINDS = {
+   count = { letter = "c", read = "", number = "0" },
+   sum = { letter = "s", number = "X", needs = "to_number(X)" },
+   avg = { letter = "a", number = "X", needs = "to_number(X)" },
+   stddev = { letter = "d", number = "X" },
+   histogram = { letter = "h", number = "BUCKET" },
+   percentile = {
+      letter = "p", number = "X",
+      items = "if X then begin(SMALLEST) by(X, false) put(1, X) "
+         .. "begin(LARGEST) by(X, true) put(1, X) end",
+   },
+   first = { letter = "f", items = "if X ~= nil then begin(TAG) by(time, false) put(1, X) end" },
+   last = { letter = "l", items = "if X ~= nil then begin(TAG) by(time, true) put(2, X) end" },
+   list = { letter = "L", items = "begin(TAG) by(time, false) put(1, X)" },
+   distinct = {
+      letter = "u", needs = "write_key(order, X)",
+      items = "if X ~= nil then begin(TAG) by(X, false) put_nothing() end",
+   },
+   top = {
+      letter = "t", read = "X = to_score(X)",
+      items = "begin(TAG) by(X, true) by(time, false) put(1, v)",
+   },
+   top_keys = {
+      letter = "t", read = "X = to_rank(X)",
+      items = "begin(TAG) by(X, true) by(k, false) put_pair(k, v)",
+   },
+   fold = { letter = "r", items = "begin(TAG) put(3, v)" },
+}
+for name, how in pairs { min = { "m", false }, max = { "M", true } } do
+   KINDS[name] = {
+      letter = how[1], needs = "to_extreme(X)",
+      read = "if X ~= X then to_measure(X) elseif X and type(X) ~= 'number' then "
+         .. "X = to_extreme(X) end",
+      items = ("if X then begin(TAG) by(X, %s) put(1, X) end"):format(how[2]),
+   }
+end
+KINDS.approx_distinct = KINDS.distinct -- an estimate could not take a value back
+
+--- The aggregates of a node of windows, as the `parts` of summarize.
+---@param node table
+---@return table[]
+function M.of(node)
+   if node.parts then return node.parts end
+   local kind = node.elements or node.built_in or node.combine == "lua" and "fold" or node.combine
+   return { { stored_name = "value", kind = kind, fn = kind ~= "fold" and node.fn or nil } }
+end
+
+--- Whether the results of a node depend on the times of rows.
+---@param node table
+---@return boolean
+function M.use_time(node)
+   for _, part in ipairs(M.of(node)) do
+      if (KINDS[part.kind].items or ""):find("by%(time") then return true end
+   end
+   return false
+end
+
+---@param letter string
+---@param part table
+---@return string
+local function tag_of(letter, part)
+   local name = part.stored_name:gsub("[%c\\]", function(c) return ("\\%03d"):format(c:byte()) end)
+   return letter .. name .. "\n"
+end
+
+--- The tags of a node's aggregates, one after the other.
+---@param node table
+---@return string
+function M.tags(node)
+   local tags = {}
+   for i, part in ipairs(M.of(node)) do tags[i] = tag_of(KINDS[part.kind].letter, part) end
+   return table.concat(tags)
+end
+
+---@param text string
+---@return string code
+local function quoted(text) return (("%q"):format(text):gsub("\\\n", "\\n")) end
+
+--- The number of the first bound that X does not exceed.
+---@param part table
+---@param x string
+---@return string? code
+local function bucket_of(part, x)
+   if part.kind ~= "histogram" then return nil end
+   local choices = {}
+   for i, bound in ipairs(part.asked.numbers) do
+      choices[i] = ("%s <= %.17g and %d or "):format(x, bound, i - 1)
+   end
+   return table.concat(choices) .. #choices
+end
+
+--- The code that checks what an aggregate has taken of the row.
+---@param node table
+---@param part table
+---@return string
+local function read_of(node, part)
+   local kind, like = KINDS[part.kind], summary.KINDS[part.kind] or {}
+   local read = kind.read or kind.number and like.read or ""
+   local needs = kind.needs or kind.number and like.needs
+   if needs and (node.is_single or not node.parts) then
+      return ("if not X then %s else %s end"):format(needs, read)
+   end
+   return part.field and "if X == nil then lacks = true end " .. read or read
+end
+
+---@param node table
+---@return string reads, string numbers, string items
+local function write_parts(node)
+   local reads, numbers, items = {}, {}, {}
+   for i, part in ipairs(M.of(node)) do
+      local kind, x = KINDS[part.kind], "x" .. i
+      local names = {
+         X = x, TAG = quoted(tag_of(kind.letter, part)), BUCKET = bucket_of(part, x),
+         SMALLEST = quoted(tag_of("<", part)), LARGEST = quoted(tag_of(">", part)),
+      }
+      local function fill(code) return (code:gsub("%f[%w]%u+%f[%W]", names)) end
+      local counts_all = part.kind == "count" and not part.fn
+      reads[i] = ("local %s = %s %s"):format(x, part.fn and ("f[%d](v, k)"):format(i) or "v",
+         fill(read_of(node, part)))
+      numbers[i] = kind.number and fill(("if %s then number(TAG, %s) end")
+         :format(counts_all and "true" or "X", kind.number)) or ""
+      items[i] = fill(kind.items or "")
+   end
+   if node.keeps_time and node.window.is_endless then
+      items[#items + 1] = 'begin("T\\n") by(time, true) put(1, time)'
+   end
+   return table.concat(reads, " "), table.concat(numbers, " "), table.concat(items, " ")
+end
+
+local ADD = [[
+   return function(k, v, time, start_ms, end_ms, count, origin)
+      local lacks = false
+      %s
+      open(%s, start_ms, end_ms, count)
+      %s
+      put_numbers()
+      %s
+      close(time, origin)
+      return lacks
+   end]]
+
+--- Makes the functions that write items into a buffer.
+---@param linker table
+---@param items ffi.cdata*
+---@return table<string, any> tools
+local function make_item_tools(linker, items)
+   local value, suffix, order = linker.value, rows.new_buffer(), linker.key
+   local write_key, pack = values.key, values.pack
+   local tools = { write_key = write_key, order = order }
+   function tools.number(tag, n) C.mill_change_number(value, tag, #tag, n) end
+   function tools.put_numbers()
+      C.mill_buffer_clear(suffix)
+      C.mill_change_item(items, suffix, rows.NO_ID, value)
+   end
+   function tools.begin(tag)
+      C.mill_buffer_clear(suffix)
+      C.mill_buffer_clear(value)
+      C.mill_json_raw(suffix, tag, #tag)
+   end
+   function tools.by(x, is_descending)
+      write_key(order, x)
+      C.mill_change_order(suffix, order, is_descending)
+   end
+   function tools.put(id, x)
+      pack(value, x)
+      C.mill_change_item(items, suffix, id, value)
+   end
+   function tools.put_pair(k, v)
+      C.mill_pack_array(value, 2)
+      pack(value, k)
+      tools.put(rows.ID, v)
+   end
+   function tools.put_nothing() C.mill_change_item(items, suffix, rows.NO_ID, value) end
+   return tools
+end
+
+--- A session's row has one item, which holds the others.
+---@param linker table
+---@param node table
+---@return table<string, any> tools
+local function make_tools(linker, node)
+   local key, value, give = linker.key, linker.value, rows.giver(linker)
+   local row, step, write_key = rows.new_buffer(), node.window.slide, values.key
+   local items = node.merges_windows and rows.new_buffer() or row
+   local tools = make_item_tools(linker, items)
+   function tools.open(k, start_ms, end_ms, count)
+      write_key(key, k)
+      C.mill_buffer_clear(items)
+      C.mill_buffer_clear(value)
+      C.mill_change_begin(row, key, start_ms, end_ms, count, step)
+   end
+   function tools.close(time, origin)
+      if node.merges_windows then
+         C.mill_buffer_clear(value)
+         C.mill_change_number(value, "", 0, time)
+         C.mill_change_item(row, value, rows.ID, items)
+      end
+      give(row, origin)
+   end
+   function tools.to_rank(score)
+      if not node.fn and type(score) == "table" then
+         error(('needs a number to sort by, not a row; name its field: top_keys(%d, "n")')
+            :format(node.n), 0)
+      end
+      return accumulators.to_score(score)
+   end
+   tools.type, tools.to_score, tools.f = type, accumulators.to_score, {}
+   tools.to_number, tools.to_extreme = results.to_number, results.to_extreme
+   tools.to_measure = results.to_measure
+   for i, part in ipairs(M.of(node)) do tools.f[i] = part.fn end
+   return tools
+end
+
+--- Makes `add`, which gives a row to the stage. It returns whether the row lacks a named field.
+---@param linker table
+---@param node table
+---@return table made
+function M.make(linker, node)
+   local names, tools = {}, {}
+   for name, tool in pairs(make_tools(linker, node)) do
+      names[#names + 1], tools[#tools + 1] = name, tool
+   end
+   local reads, numbers, items = write_parts(node)
+   local text = ("local %s = ... %s"):format(table.concat(names, ", "),
+      ADD:format(reads, node.shared_key or "k", numbers, items):gsub("\n", " "))
+   return { add = assert(loadstring(text, "=summarize"))(unpack(tools)) }
+end
+
+return M

@@ -1,0 +1,58 @@
+--- Leads changing rows through a stage that knows only events, such as lookup:
+---
+---     changing rows ─► changes ─► the stage ─► latest ─► changing rows
+---
+--- Between them the key of a row is the list {the stage's key, its own key, its id, whether it is
+--- withdrawn}. A key that is missing is false.
+local inference = require "tidemill.operators.changes.inference"
+local latest = require "tidemill.operators.changes.latest"
+local rows = require "tidemill.operators.changes.rows"
+local shown = require "tidemill.operators.changes.shown"
+
+local M = {}
+
+local SHARED = { "job", "line", "every", "windowed" }
+
+---@param node table
+---@param like table the stage
+---@param base string
+---@return table node
+local function complete(node, like, base)
+   for _, name in ipairs(SHARED) do node[name] = like[name] end
+   node.kind, node.part_of, node.keeps_place = "current_rows", like.kind, true
+   node.derived_from, node.derived_name = base, shown.derived_name(like.job, base)
+   node.event, node.only_frees = inference.time_of(like), true
+   node.keeps_time = node.event ~= nil
+   return node
+end
+
+--- Put the two stages around one that the job has. Its readers hold its table, so that table
+--- becomes the last of the three, and the stage moves to a new one.
+---@param node table the stage
+---@param key_of function makes the first two elements of the key, as `key_of` of a target does
+---@return table stage
+function M.wrap(node, key_of)
+   local stage, changes = {}, node.changes
+   for name, value in pairs(node) do stage[name], node[name] = value, nil end
+   inference.need_withdrawals(stage.input)
+   local before = complete({
+      stage = "changes", reads_changes = true, input = stage.input, keyed = true, key_of = key_of,
+      computes = { stage.fn },
+   }, stage, "rows before " .. stage.kind)
+   for name, value in pairs(latest.node(before)) do node[name] = value end
+   complete(node, stage, "rows after " .. stage.kind)
+   node.stage, node.input, node.id, node.stands_for = "latest", stage, stage.id, stage
+   node.keyed, node.event, node.row_time = stage.keyed, stage.event, stage.row_time
+   node.unwraps, node.orders_by_time, node.changes, node.expires = true, false, changes, nil
+   changes.is_plain = false
+   if node.windowed then rows.expire_windows(node, changes.for_ms, before) end
+   stage.input, stage.keyed, stage.event = before, true, before.event
+   stage.changes, stage.row_time, stage.pass_withdrawals = nil, nil, nil
+   local nodes = node.job.nodes
+   table.insert(nodes, node.id, stage)
+   table.insert(nodes, node.id, before)
+   for id, moved in ipairs(nodes) do moved.id = id end
+   return stage
+end
+
+return M

@@ -1,0 +1,126 @@
+--- The stage that shows one of the changing rows of each key (engine/operators/changes/shown.c).
+--- It is latest() of changing rows, and is put before the outputs and alerts that need withdrawals.
+---
+--- An output that replaces rows has a function `target_of(input)`, which returns nil if it appends
+--- these rows after all, or else a table:
+---
+---     key_of      makes the target's key, of (value) or (key, value, window); else the pair's key
+---     computes    what key_of depends on, if it is no function of the script (compile/ledgers.lua)
+---     by_window   whether each window has a row of its own
+---     needs_row   whether a deletion needs the last row, because a null would not tell the key.
+---                 The output's `make_deleter` then writes it (compile/row_writers.lua)
+---     appends_versions  whether chains of 0.3.0 go on giving it each version, and no withdrawal
+local groups = require "tidemill.api.stages.groups"
+local inference = require "tidemill.operators.changes.inference"
+local rows = require "tidemill.operators.changes.rows"
+local stages = require "tidemill.api.stages"
+
+local M = {}
+
+local GONE = 1 -- in a group's `left`
+
+--- The fields of such a stage after a node.
+---@param input table
+---@param target table
+---@return table node
+local function node_after(input, target)
+   inference.need_withdrawals(input)
+   return {
+      stage = "shown", reads_changes = true, target_rows = target, keyed = input.keyed,
+      windowed = input.windowed, may_be_filled = input.may_be_filled, event = input.event,
+      only_frees = true, computes = { target.key_of or false, target.by_window or false,
+         target.computes },
+   }
+end
+
+--- latest() of changing rows.
+---@param input table
+---@return table node
+function M.latest_of(input)
+   local node = node_after(input, { by_window = true })
+   node.event, node.is_producer = inference.time_of(input), true
+   node.changes = { for_ms = input.windowed and input.changes.for_ms or math.huge }
+   if input.windowed then rows.expire_windows(node, input.changes.for_ms, input) end
+   return node
+end
+
+--- A name for the state of a stage that the script does not see, which stays while the script
+--- changes in other places.
+---@param job table
+---@param base string
+---@return string
+function M.derived_name(job, base)
+   local count = 1
+   for _, node in ipairs(job.nodes) do
+      if node.derived_from == base then count = count + 1 end
+   end
+   return count == 1 and base or base .. "#" .. count
+end
+
+--- Put such a stage between a stream and its reader.
+---@param stream table
+---@param reader string its kind
+---@param base string what tells it from other readers
+---@param target table
+---@return table stream
+function M.add(stream, reader, base, target)
+   local node = node_after(stream.node, target)
+   node.kind, node.part_of, node.keeps_place, node.derived_from = "current_rows", reader, true, base
+   node.derived_name = M.derived_name(stream.job, base)
+   node.wants_settled, node.tells_time = true, target.tells_time
+   node.wants_repeats = target.wants_repeats or stream.node.changes.is_released
+   node.keeps_forgotten = stream.node.changes.is_released and not target.tells_time
+   return stages.add_node(stream, node)
+end
+
+---@param node table
+---@return table
+function M.describe(node)
+   local target = node.target_rows
+   return {
+      has_state = true,
+      settings = {
+         is_producer = node.is_producer, expires = node.expires, tells_time = node.tells_time,
+         has_open_windows = target.has_open_windows,
+         warns = not node.is_producer and not node.tells_time,
+      },
+   }
+end
+
+---@param w table
+---@param node table
+function M.gather(w, node)
+   local target = node.target_rows
+   local time = (node.keeps_time or w.window or node.event) and w.time or "0"
+   local row = {
+      key = w.key, order = "2 ^ 53 - " .. time, id = rows.ID, in_window = target.by_window,
+      has_window = true, time = (node.tells_time or node.keeps_time) and time or nil,
+   }
+   if target.key_of then
+      row.key, row.own_key = w:fresh("k"), w.key
+      w:add("local %s = %s(%s)", row.key, w:constant("key_of" .. node.id, target.key_of),
+         w:arguments(target.key_of))
+   end
+   rows.write(w, node, row)
+end
+
+M.gives_changes = true
+
+local HEAD = {
+   write = function(w, node)
+      rows.read_time(w, node)
+      if node.tells_time then w:add("tm = g.state.num") end
+      groups.read_value(w)
+      w:unmark("v")
+      if node.target_rows.needs_row or node.tells_time then
+         w.is_deleted = ("g.left == %d"):format(GONE)
+      elseif not node.is_producer then
+         w:add("if g.left == %d then v = nil end", GONE)
+      end
+   end,
+}
+
+---@return table
+function M.head() return HEAD end
+
+return M

@@ -1,0 +1,10 @@
+--- updates: each new version of a changing row, as an event. Loops get only new versions, so it
+--- writes no code; the planner keeps refreshed rows and nulls from it (compile/ledgers.lua).
+local inference = require "tidemill.operators.changes.inference"
+
+return {
+   gives = "same",
+   gives_events = true,
+   method = function(stream) return { event = inference.time_of(stream.node) } end,
+   write = function() end,
+}
