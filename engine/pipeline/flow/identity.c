@@ -180,6 +180,7 @@ int identity_set_of_graph(const struct graph *g, struct identity_set *set, struc
             struct identity *state = &set->items[set->count - 1];
             state->version = g->stages[i].version;
             state->any_order = settings_flag(&g->stages[i].settings, "is_cache");
+            state->reads_changes = g->stages[i].reads_changes;
             state->migrates = g->stages[i].migrates;
             state->migrates_back = g->stages[i].migrates_back;
             state->operator_id = (uint16_t)g->stages[i].operator_id;
@@ -264,7 +265,8 @@ static int encode_member(const struct identity *i, bool has_origins, struct buff
 {
     int rc = bytes_add_u8(into, (uint8_t)i->category);
     rc = rc == 0 ? bytes_add_u16(into, i->number) : rc;
-    uint8_t flags = (uint8_t)(i->is_named | i->is_present << 1 | (int)i->migrates_back << 2);
+    uint8_t flags = (uint8_t)(i->is_named | i->is_present << 1 | (int)i->migrates_back << 2 |
+                              i->reads_changes << 4);
     rc = rc == 0 ? bytes_add_u8(into, flags) : rc;
     const char *const texts[] = {i->identity, i->kind, i->target, i->detail,
                                  i->place,    i->line, i->content};
@@ -325,6 +327,7 @@ static void read_identity(struct reader *in, uint8_t version, struct identity *i
     i->is_named = (flags & 1) != 0;
     i->is_present = (flags & 2) != 0;
     i->migrates_back = (enum graph_migrates)(flags >> 2 & 3);
+    i->reads_changes = (flags & 16) != 0;
     i->identity = read_text(in);
     i->kind = read_text(in);
     i->target = version > 1 ? read_text(in) : NULL;

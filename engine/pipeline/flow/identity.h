@@ -41,6 +41,7 @@ struct identity {
     bool is_present;              /**< in the running script; a removed member keeps its number */
     bool is_new;                  /**< not in the store yet */
     bool any_order;               /**< unnamed members of this kind may change places; not stored */
+    bool reads_changes;           /**< a state that was built from rows that are taken back */
     uint16_t version;             /**< of a state's format; 1 if the script does not say */
     uint16_t version_before;      /**< an older version that some values may still have; or 0 */
     uint8_t changed_percent;      /**< rough progress of the migration; not stored */
