@@ -15,6 +15,16 @@
 ---     needs_pairs  the option that does not work with records, for the message
 ---     follow     is called with the node whose rows the output gets, and the job's nodes
 ---     takes_slices  the function of make_writer can take the bytes of a source instead of strings
+---
+--- For changing rows:
+---
+---     target_of  function(input, key_parts): what the target's key is, so that the output gets
+---                upserts and deletions; operators/changes/shown.lua has the fields. `key_parts` is
+---                the length of the pairs' keys, if that is known. Without it, the target appends
+---     make_deleter  makes the function that writes a deletion of a key's last row. Without it,
+---                make_writer does that, and gets `tools.deletes`
+---     way_to_key  what to do so that the target can delete a record, for the warning
+---     shows_versions  the target is a history: it gets each new version, and no withdrawal
 local options = require "tidemill.api.options"
 local rooms = require "tidemill.api.rooms"
 

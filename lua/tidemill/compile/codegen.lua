@@ -161,17 +161,19 @@ function terminal.output(w, plan, ending)
    local node = plan.outputs[index].node
    w:arrive(node)
    if w.object then return objects.write_output(w, index) end
-   local put = w:upvalue(("out%d"):format(index),
-      { kind = "output", output = index, keyed = w.keyed or false, windowed = w.window ~= nil,
-         has_slices = w.has_slices })
-   local window = w.window and (", %s, %s"):format(w.window.first, w.window.last) or ""
-   if w.is_deleted then
-      w:add("if %s then %s(%s%s) %s end", w.is_deleted, w:upvalue(("delete%d"):format(index),
+   local function writer_of(name, deletes)
+      return w:upvalue(name .. index,
          { kind = "output", output = index, keyed = w.keyed or false, windowed = w.window ~= nil,
-            deletes = true }), w:arguments(), window, w:next_element())
+            has_slices = w.has_slices, has_target_key = w.target_key and true, deletes = deletes })
    end
-   if w.window and w.may_fill then window = window .. ", " .. w:is_filled() end
-   w:add("%s(%s%s)", put, w:arguments(), window)
+   local put, row = writer_of "out", (w.target_key and w.target_key .. ", " or "") .. w:arguments()
+   if w.window then row = ("%s, %s, %s"):format(row, w.window.first, w.window.last) end
+   if w.is_deleted then
+      w:add("if %s then %s(%s) %s end", w.is_deleted, writer_of("delete", true), row,
+         w:next_element())
+   end
+   if w.window and w.may_fill then row = row .. ", " .. w:is_filled() end
+   w:add("%s(%s)", put, row)
 end
 
 function terminal.state() end -- the head has kept the result

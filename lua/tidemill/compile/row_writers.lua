@@ -83,14 +83,29 @@ end
 
 M.pack_pair = writers.rows_pair
 
+--- Tests and the prompt show a deletion as a null under the target's key.
+---@param write function a writer of pairs
+---@param target table see operators/changes/shown.lua
+---@return function
+local function shown_deleter(write, target)
+   return function(b, _, k, first, last, _, target_key)
+      if target_key ~= nil then k = target_key end
+      write(b, nil, k, target.by_window and first or nil, last)
+   end
+end
+
 --- Tests and the prompt have one format for all outputs.
 local function find_writer(linker, node, what, rows)
+   if what.deletes and linker.host.format then
+      return shown_deleter(writers[linker.host.format .. "_pair"], node.target_rows)
+   end
    local make = what.deletes and node.make_deleter or node.make_writer
    if make and not linker.host.format then
       return make {
          keyed = what.keyed, windowed = what.windowed, rows = rows, scratch = linker.value,
          text = text, json = writers.json, json_pair = writers.json_pair,
-         text_pair = writers.text_pair, has_slices = what.has_slices,
+         text_pair = writers.text_pair, has_slices = what.has_slices, deletes = what.deletes,
+         pack = writers[what.keyed and "rows_pair" or "rows"],
       }
    end
    local format = linker.host.format or node.format
@@ -103,20 +118,25 @@ end
 
 --- The function that writes one row of an output.
 ---@param linker table of segments.lua
----@param what table {output=, keyed=, windowed=}
+---@param what table {output=, keyed=, windowed=}. With `deletes`, it gets the last row of a key,
+---   and writes its deletion. With `has_target_key`, its first argument is the target's key
 function M.make(linker, what)
    local node = linker.plan.outputs[what.output].node
    local rows = ffi.cast("struct mill_rows *", linker.host.rows[what.output])
    local write = find_writer(linker, node, what, rows)
    local key_buffer, write_key = linker.key, values.key
    local sorted = node.sorted
-   local function put(v, k, first, last, filled)
+   local function put(v, k, first, last, filled, target_key)
       if sorted then write_key(key_buffer, k) else C.mill_buffer_clear(key_buffer) end
       local b = C.mill_row_begin(rows)
-      write(b, v, k, first, last, filled)
+      write(b, v, k, first, last, filled, target_key)
       if C.mill_row_end(rows, key_buffer) ~= 0 then error("the row is larger than 16 MiB", 0) end
    end
-   if what.windowed then
+   if what.has_target_key and what.keyed then
+      return function(key, k, v, first, last, filled) put(v, k, first, last, filled, key) end
+   elseif what.has_target_key then
+      return function(key, v) put(v, nil, nil, nil, nil, key) end
+   elseif what.windowed then
       return function(k, v, first, last, filled) put(v, plain(k), first, last, filled) end
    end
    if what.keyed then return function(k, v) put(v, plain(k)) end end

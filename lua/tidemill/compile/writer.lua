@@ -9,6 +9,7 @@
 ---     window       {first=, last=}: the variables with its window's bounds, or nil
 ---     may_fill     whether the option fill may have made the row
 ---     is_deleted   an expression: whether the row is the last one of a key that is deleted; or nil
+---     target_key   the variable with the key that the row has in an output's target; or nil
 ---     time         the variable with its event time, or nil
 ---     origin       an expression: the number of the input record from which it came
 ---     word         while the record is a word: the variable with the word's number

@@ -3,6 +3,8 @@
 local backlog = require "tidemill.api.outputs.backlog"
 local databases = require "tidemill.api.databases"
 local options = require "tidemill.api.options"
+local sql_keys = require "tidemill.api.outputs.sql_keys"
+local target_keys = require "tidemill.api.outputs.target_keys"
 
 local M = {}
 
@@ -129,11 +131,15 @@ local function describe(what, checked, settings)
    settings.value = checked.value and check_name(what, "value", checked.value)
    settings.create = checked.create
    local node = databases.output(what, checked.table, checked.id, settings)
+   local names = type(checked.key) == "string" and { checked.key } or checked.key
    function node.follow(input)
-      local key = checked.key
       settings.zone = zone_of(what, input)
-      check_corrections(what, input, type(key) == "string" and { key } or key)
+      check_corrections(what, input, names)
    end
+   function node.target_of(input, key_parts)
+      return names and sql_keys.target(names, checked.value, input, key_parts)
+   end
+   node.make_deleter, node.way_to_key = target_keys.make_deleter, "give the table a key"
    return node
 end
 

@@ -1,15 +1,24 @@
 --- The stage that shows one of the changing rows of each key (engine/operators/changes/shown.c).
 --- It is latest() of changing rows, and is put before the outputs and alerts that need withdrawals.
 ---
---- An output that replaces rows has a function `target_of(input)`, which returns nil if it appends
---- these rows after all, or else a table:
+--- An output that replaces rows has a function `target_of` (api/outputs.lua), which returns nil if
+--- it appends these rows after all, or else a new table:
 ---
 ---     key_of      makes the target's key, of (value) or (key, value, window); else the pair's key
 ---     computes    what key_of depends on, if it is no function of the script (compile/ledgers.lua)
----     by_window   whether each window has a row of its own
+---     reads_value  whether the target's key may change with the value
+---     compares_texts  whether 1 and "1" are one key
+---     name        of the key. With another name, the stage begins empty and deletes no old row
+---     by_window   whether each window has a row of its own; "start_ms" or "end_ms" if the target
+---                 knows it by that bound alone. targets.lua leaves true or false here
 ---     needs_row   whether a deletion needs the last row, because a null would not tell the key.
 ---                 The output's `make_deleter` then writes it (compile/row_writers.lua)
 ---     appends_versions  whether chains of 0.3.0 go on giving it each version, and no withdrawal
+---
+--- Tests and the prompt write all rows as JSON. There a deletion with `needs_row` is the pair
+--- [the target's key, null], with the window if `by_window`. Any other row is as the script made
+--- it, and its target's key is key_of of it. The output's node has this table as `target_rows`.
+local claims = require "tidemill.operators.changes.claims"
 local groups = require "tidemill.api.stages.groups"
 local inference = require "tidemill.operators.changes.inference"
 local rows = require "tidemill.operators.changes.rows"
@@ -96,11 +105,7 @@ function M.gather(w, node)
       key = w.key, order = "2 ^ 53 - " .. time, id = rows.ID, in_window = target.by_window,
       has_window = true, time = (node.tells_time or node.keeps_time) and time or nil,
    }
-   if target.key_of then
-      row.key, row.own_key = w:fresh("k"), w.key
-      w:add("local %s = %s(%s)", row.key, w:constant("key_of" .. node.id, target.key_of),
-         w:arguments(target.key_of))
-   end
+   if target.key_of then row.key, row.own_key = claims.write(w, node) end
    rows.write(w, node, row)
 end
 
@@ -112,6 +117,7 @@ local HEAD = {
       if node.tells_time then w:add("tm = g.state.num") end
       groups.read_value(w)
       w:unmark("v")
+      if node.target_rows.key_of then claims.read(w) end
       if node.target_rows.needs_row or node.tells_time then
          w.is_deleted = ("g.left == %d"):format(GONE)
       elseif not node.is_producer then
@@ -120,7 +126,10 @@ local HEAD = {
    end,
 }
 
+local HEAD_OF_CLAIMS = { write = HEAD.write, needs_key = true }
+
+---@param node table
 ---@return table
-function M.head() return HEAD end
+function M.head(node) return node.target_rows.key_of and HEAD_OF_CLAIMS or HEAD end
 
 return M

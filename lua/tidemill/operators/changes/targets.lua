@@ -1,27 +1,90 @@
 --- Decides how an output gets changing rows. shown.lua says what an output tells of its target.
+local constructors = require "tidemill.compile.constructors"
+local field_names = require "tidemill.api.field_names"
 local inference = require "tidemill.operators.changes.inference"
+local operators = require "tidemill.api.operators"
 local shown = require "tidemill.operators.changes.shown"
+local target_keys = require "tidemill.api.outputs.target_keys"
+local timing = require "tidemill.api.timing"
 
 local M = {}
 
---- An output that appends shows a withdrawal as a null under the key and the window.
-local APPENDING = { by_window = true, appends_versions = true }
+--- The node that has made the keys of a stream's pairs, as far as that is sure.
+---@param node table
+---@return table maker, boolean is_checked whether these keys have passed a stage
+local function find_key_maker(node)
+   local is_checked = false
+   while node.input and node.input.keyed do
+      local operator = operators.of(node)
+      local keeps_keys = operator and operator.gives == "same" and not operator.moves
+      if not keeps_keys and not (node.stage and node.changes) then break end
+      node, is_checked = node.input, is_checked or node.stage ~= nil
+   end
+   return node, is_checked or node.stage ~= nil
+end
+
+--- How many parts each key has that a node makes; nil if that is not known.
+---@param node table
+---@return integer?
+local function count_parts(node)
+   if node.kind ~= "key_by" and node.kind ~= "map_to_pair" then return nil end
+   local names = field_names.of(node.fn)
+   if #names > 1 then return #names end
+   return not names[1] and constructors.returns_list_of_two(node.fn) and 2 or nil
+end
+
+---@param k any
+---@return any
+local function own_key(k) return k end
+
+--- Sessions with one start can differ in their ends. If a target knows a window by only one bound,
+--- they must claim one key, or the deletion of the first could follow the upsert of the second.
+---@param target table
+---@param input table
+local function settle_window(target, input)
+   local bound, window = target.by_window, timing.window_of(input)
+   target.by_window = input.windowed and bound and true or false
+   if type(bound) ~= "string" or not input.windowed or window and window.kind ~= "session" then
+      return
+   end
+   local key_of = target.key_of or own_key
+   target.key_of = function(k, v, bounds) return { key_of(k, v, bounds), bounds[bound] } end
+   target.by_window, target.computes = false, { bound, target.computes }
+end
+
+--- What an output tells of its target, completed for its stream.
+---@param node table an output
+---@param input table the node whose rows it gets
+---@return table target
+local function find_target(node, input)
+   local maker, is_checked = find_key_maker(input)
+   local target = node.target_of and node.target_of(input, input.keyed and count_parts(maker))
+      or target_keys.appending()
+   settle_window(target, input)
+   if input.keyed and not is_checked then target.key_of = target.key_of or own_key end
+   return target
+end
 
 --- Let an output of changing rows read a stage that gives upserts and deletions, if it needs one.
+--- The output keeps its `target_rows`, by which a test can fold its rows into a table.
 ---@param node table a new output
 function M.inherit(node)
    local input = node.input
    local changes = input.changes
-   if not changes or changes.is_plain or node.shows_versions then return end
-   local target = node.target_of and node.target_of(input) or APPENDING
+   if not changes or node.shows_versions then return end
+   local target = find_target(node, input)
+   node.target_rows = target
+   if changes.is_plain and not target.reads_value then return end
    if target.appends_versions and changes.is_released then return end
    if not input.keyed and not target.key_of then
       inference.note(input.job, "%s: %s gives rows that change, and a record without a key cannot "
-         .. "show that it is withdrawn, so each new version is one more row; keep the pairs, or "
-         .. "write updates() or changes() before it", node.kind, changes.from)
+         .. "show that it is withdrawn, so each new version is one more row; %s, or write "
+         .. "updates() or changes() before it", node.kind, changes.from,
+         node.way_to_key or "keep the pairs")
       return
    end
-   local base = ("rows of %s%s%s"):format(node.kind, node.target == "" and "" or ":", node.target)
+   local base = ("rows of %s%s%s%s"):format(node.kind, node.target == "" and "" or ":", node.target,
+      target.name and " by " .. target.name or "")
    node.input = shown.add({ node = input, job = input.job }, node.kind, base, target).node
 end
 
