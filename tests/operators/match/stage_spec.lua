@@ -15,7 +15,7 @@ it("it says what it needs", function()
       ["a:match(TWO, {within = '1s', overlap = true, one_at_a_time = true})"] = "leave out one",
       ["a:match(TWO, {within = '1s', max_open = 0})"] = "from 1 to 100000",
       ["a:tumbling('1s', {correct_for = '1m'}):count():match(TWO, {within = '1s'})"] =
-         "has correct_for",
+         "gives rows that change",
    } do
       local message = half.plan_refusal(TIMED .. text:gsub("TWO", TWO:format("")))
       assert.truthy(message:find(wrong, 1, true), message)

@@ -20,8 +20,7 @@ it("what cannot be filled is refused with the reason", function()
       ["tumbling('1m', { fill = { n = f } })"] = "cannot have a function",
       ["tumbling('1s', { fill = 0, fill_for = '2d' })"] = "fill_for must be at most",
       ["tumbling('1s', { fill = 'linear' }):avg()"] = "would be that text in each filled row",
-      ["tumbling('1s', { fill = 0, correct_for = '1h' }):avg():tumbling('1h')"] =
-         "tumbling_avg at .* has correct_for",
+      ["latest():tumbling('1s', { fill = 0 }):avg()"] = "fill",
    } do
       local ran, message = pcall(last_node, text)
       assert.is_false(ran, text)

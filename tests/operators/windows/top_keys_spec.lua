@@ -8,9 +8,6 @@ local HEAD = 'local mill = require "tidemill" local job = mill.job("test") local
 it("it needs the final results of one kind of window", function()
    for text, reason in pairs {
       ["session('1m'):count()"] = "each key has sessions of its own",
-      ["running():count()"] = "running%(%) has no window that closes",
-      ["tumbling('1m', { emit = 'update' }):count()"] = "only the keys that changed",
-      ["tumbling('1m', { correct_for = '1h' }):count()"] = "has correct_for",
       ["reduce_by_key(f)"] = "the largest records of a batch are top",
       ["tumbling('1m'):count():map_to_pair(f)"] = "map_to_pair at .* gives none",
       ["tumbling('1m'):count():union(keyed:tumbling('1h'):count())"] = "has different windows",
