@@ -1,0 +1,216 @@
+"""Runs many graphs of graphs.py as one job, and compares its outputs with SQLite after each batch.
+
+Between batches the job is stopped, killed, or gets the next version of its script.
+"""
+import collections
+import contextlib
+import ctypes
+import ctypes.util
+import itertools
+import json
+import os
+import random
+import sqlite3
+
+import graph_input
+import graphs
+import harness
+import oracle
+import stepping
+from harness import check
+
+STAGES_MAX = 128
+BATCHES = 12
+FAILPOINTS = ["commit_before_write", "commit_after_write", "publish_before", "publish_after"]
+NOTE_KEY_BYTES = 5  # operator, shard, and the slot of a ledger: pipeline/state/keys.h
+WITHOUT = ("refresh",)
+
+
+class Table:
+    """What the rows of an output add up to."""
+
+    def __init__(self, folder, kind):
+        self.folder, self.take = folder, getattr(self, "take_" + kind)
+        self.names, self.counts, self.values = set(), collections.Counter(), {}
+
+    def take_changes(self, row):
+        window = row.get("window", {})
+        for side, sign in ("old", -1), ("new", 1):
+            if side in row:
+                self.counts[row["key"], row[side], *bounds_of(window)] += sign
+
+    def take_latest(self, row):
+        self.values[row[0], *bounds_of(row[2] if row[2:] else {})] = row[1]
+
+    def take_alert(self, row):
+        self.values[row["key"], 0, 0] = 1 if row["status"] == "firing" else None
+
+    def read(self):
+        """@return how often each (key, value, start_ms, end_ms) is there"""
+        names = set(os.listdir(self.folder)) if self.folder.exists() else set()
+        for name in sorted(filter(oracle.PART_NAME.match, names - self.names)):
+            for line in (self.folder / name).read_bytes().splitlines():
+                self.take(json.loads(line))
+        self.names = names
+        return {row: n for row, n in self.counts.items() if n} | \
+            {(at[0], value, *at[1:]): 1 for at, value in self.values.items() if value is not None}
+
+
+class SqliteTable:
+    def __init__(self, path):
+        self.path = path.with_suffix(".db")
+
+    def read(self):
+        with contextlib.closing(sqlite3.connect(self.path)) as db:
+            db.row_factory = sqlite3.Row
+            is_made = db.execute("SELECT 1 FROM sqlite_master WHERE type = 'table' AND name = ?", [self.path.stem]).fetchall()
+            rows = map(dict, db.execute(f"SELECT * FROM {self.path.stem}") if is_made else [])
+            return {(row["k"], row["x"], row.get("window_start", 0), row.get("window_end", 0)): 1
+                    for row in rows}
+
+
+def bounds_of(window):
+    return window.get("start_ms", 0), window.get("end_ms", 0)
+
+
+def state_keys(folder):
+    """@return the keys of all state in a store that is closed"""
+    db, error, size = ctypes.CDLL(ctypes.util.find_library("rocksdb")), ctypes.c_char_p(), \
+        ctypes.c_size_t()
+
+    def call(name, *arguments):
+        function = getattr(db, "rocksdb_" + name)
+        function.restype = ctypes.c_uint8 if name == "iter_valid" else ctypes.c_void_p
+        result = function(*arguments)
+        return result if name == "iter_valid" else ctypes.c_void_p(result)
+    options, families = call("options_create"), (ctypes.c_void_p * 2)()
+    store = call("open_for_read_only_column_families", options, bytes(folder), 2,
+                 (ctypes.c_char_p * 2)(b"default", b"state"),
+                 (ctypes.c_void_p * 2)(options, options), families, 0, ctypes.byref(error))
+    check(not error.value, "cannot open the store: {}", error.value)
+    cursor = call("create_iterator_cf", store, call("readoptions_create"),
+                  ctypes.c_void_p(families[1]))
+    keys = []
+    call("iter_seek_to_first", cursor)
+    while call("iter_valid", cursor):
+        keys.append(ctypes.string_at(call("iter_key", cursor, ctypes.byref(size)), size.value))
+        call("iter_next", cursor)
+    call("iter_destroy", cursor)
+    for family in families:
+        call("column_family_handle_destroy", ctypes.c_void_p(family))
+    call("close", store)
+    return keys
+
+
+class Job:
+    """The job of a seed. With an odd one, no state may be left in the end.
+    @param only: the number of the one graph to run"""
+
+    def __init__(self, place, seed, only=None):
+        self.place, self.seed, self.can_empty = place, seed, seed % 2 == 1
+        self.random = random.Random(f"job {seed}")
+        self.input = graph_input.Input(seed, 200 if seed % 3 == 0 else 20)
+        self.numbers = self.fitting() if only is None else [only]
+        self.version, self.graphs, self.tables = -1, {}, {}
+        self.job, self.story = None, []
+        self.failures = {}  # number of a graph -> text
+
+    def graph(self, number, version):
+        return graphs.Graph(f"g{number}", f"{self.seed}.{number}", version, self.can_empty, WITHOUT)
+
+    def fitting(self):
+        stages = itertools.accumulate(self.graph(n, 0).stages for n in itertools.count())
+        return range(next(n for n, total in enumerate(stages) if total > STAGES_MAX))
+
+    def write_next_version(self):
+        self.version += 1
+        self.graphs = {number: self.graph(number, self.version) for number in self.numbers}
+        self.place.write("job.lua", graphs.script(self.graphs.values(), 'on_error = "fail"'))
+
+    def start(self, **options):
+        workers = self.random.choice([1, 2, 3])
+        self.job = stepping.start(self.place, "--data", "data", "--option", f"workers={workers}",
+                                  "job.lua", **options)
+
+    # --- what may happen before a batch
+
+    def nothing(self):
+        pass
+
+    def kill(self):
+        self.job.kill()
+        self.start()
+
+    def kill_in_batch(self):
+        self.job.kill()
+        if self.random.random() < 0.5:
+            self.write_next_version()
+        failpoint = f"{self.random.choice(FAILPOINTS)}:kill@1"
+        with contextlib.suppress(EOFError, OSError, harness.Wrong):  # it may die at its start
+            self.start(program=harness.DEBUG, env={"TIDEMILL_FAILPOINT": failpoint})
+            self.job.advance()
+        self.place.started[-1].kill()
+        self.start()
+
+    def start_changed(self):
+        self.job.stop()
+        self.write_next_version()
+        self.start()
+
+    def reload(self):
+        self.write_next_version()
+        self.place.run("reload", "--data", "data").exits(0)
+
+    # --- batches
+
+    def compare(self, number, view, is_last):
+        if view.name not in self.tables:
+            path = self.place / view.name
+            self.tables[view.name] = SqliteTable(path) if view.kind == "sqlite" else \
+                Table(path, view.kind)
+        if number in self.failures or view.waits and not is_last:
+            return
+        came, wanted = self.tables[view.name].read(), dict(self.input.answer(view.sql))
+        if came != wanted:
+            wrong, missing = (sorted(a.items() - b.items(), key=str)[:6]
+                              for a, b in ((came, wanted), (wanted, came)))
+            self.failures[number] = "\n".join([
+                f"{view.name} after: {', '.join(self.story)}", *self.graphs[number].lines,
+                f"wrong ((key, value, start, end), times): {wrong}", f"missing: {missing}"])
+
+    def batch(self, lines, event, is_last=False):
+        self.story.append(event.__name__)
+        self.place.append("in/feed.json", lines)
+        event()
+        answer = self.job.advance()
+        check(not answer["late"] and not answer["failed"] and not answer["unread"], "{}\n{}",
+              answer, self.job.err()[-3000:])
+        for number, graph in self.graphs.items():
+            for view in graph.views:
+                self.compare(number, view, is_last)
+
+    def check_no_state(self):
+        left = [key for key in state_keys(self.place / "data" / "store")
+                if len(key) > NOTE_KEY_BYTES and key[:2] != b"\0\0"]
+        check(not left, "{} entries are left without input: {}", len(left), left[:5])
+
+    def run(self):
+        """Fills `failures`. Raises Wrong for what is not the fault of one graph."""
+        with contextlib.closing(sqlite3.connect(self.place / "looked_up.db")) as db:
+            graph_input.write_looked_up(db)
+        self.place.write("in/feed.json", "")
+        self.write_next_version()
+        self.start()
+        events = [self.kill, self.kill_in_batch, self.start_changed, self.reload, self.reload]
+        events += [self.nothing] * (BATCHES - 1 - len(events))
+        self.random.shuffle(events)
+        for event in [self.nothing, *events]:
+            self.batch(self.input.batch(), event)
+        if not self.can_empty:
+            self.batch(self.input.pause(), self.nothing)
+            self.batch(self.input.pause(), self.nothing, is_last=True)
+        self.batch(self.input.withdraw_all(), self.nothing)
+        self.batch(self.input.pause(), self.nothing, is_last=True)
+        self.job.stop()
+        if self.can_empty:
+            self.check_no_state()
