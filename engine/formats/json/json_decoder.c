@@ -274,6 +274,13 @@ static enum decoder_result read_row(struct decoder *d, struct slice row,
                         : read_line(d, row, columns, at, arena);
 }
 
+static bool is_null(struct slice row)
+{
+    const char *end = row.data + row.size;
+    const char *at = skip_blanks(row.data, end);
+    return end - at >= 4 && memcmp(at, "null", 4) == 0 && skip_blanks(at + 4, end) == end;
+}
+
 static const char *end_of(struct mill_slice row)
 {
     return row.ptr + row.len;
@@ -350,6 +357,7 @@ struct decoder *json_decoder_create(bool is_strict)
                                            .want = want,
                                            .read = read_row,
                                            .read_usual = read_usual,
+                                           .is_null = is_null,
                                            .destroy = destroy};
     struct json_decoder *j = memory_zero(1, sizeof *j);
     j->base.ops = &ops;

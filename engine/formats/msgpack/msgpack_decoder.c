@@ -200,6 +200,11 @@ static enum decoder_result read_row(struct decoder *d, struct slice row,
     return DECODER_RECORD;
 }
 
+static bool is_null(struct slice row)
+{
+    return row.size == 1 && (uint8_t)row.data[0] == 0xc0;
+}
+
 static void to_json(struct decoder *d, struct slice row, struct buffer *into)
 {
     (void)d;
@@ -218,6 +223,7 @@ struct decoder *msgpack_decoder_create(void)
                                            .cut = cut,
                                            .want = want,
                                            .read = read_row,
+                                           .is_null = is_null,
                                            .to_json = to_json,
                                            .destroy = destroy};
     struct msgpack_decoder *m = memory_zero(1, sizeof *m);

@@ -88,6 +88,7 @@ struct graph_source {
     bool gives_values;    /**< msgpack values; else text: lines, or records of a format */
     bool has_messages;    /**< its records are messages (data/messages.h), not lines... */
     bool gives_pairs;     /**< ...and each comes with its key */
+    bool skips_nulls;     /**< tombstones, and records that are null, are filtered out */
     uint64_t bytes_max;   /**< the most that an epoch reads from the source; 0: no limit */
     uint64_t records_max; /**< the same limit in lines or values */
     const struct format_ops *format; /**< never NULL */

@@ -100,6 +100,9 @@ struct decoder_ops {
      * cells. The first other row goes to read(). NULL: all rows go to read(). */
     void (*read_usual)(struct decoder *d, struct decoder_rows *rows);
 
+    /** Whether a bad row is the format's null. NULL: the format has none. */
+    bool (*is_null)(struct slice row);
+
     /** Writes a good record as the text of a JSON object. NULL: rows are JSON already. */
     void (*to_json)(struct decoder *d, struct slice row, struct buffer *into);
 

@@ -19,6 +19,7 @@
 #include "pipeline/script/segment.h"
 
 #define HEADER_BYTES_MIN ((size_t)4 * KIB)
+#define NULL_ADVICE      "if it is a tombstone of Debezium, debezium() after the source skips it"
 
 /* --- chunks --- */
 
@@ -111,13 +112,29 @@ static int run_rows(struct host *h, struct slice text, uint32_t count, struct er
     return run_readers(h, count, e);
 }
 
+static int refuse_fault(struct host *h, const struct decoder *d, const struct record_fault *fault,
+                        struct error *e)
+{
+    const struct graph_source *source = &h->graph->sources[h->position.source];
+    struct slice row = fault->row;
+    bool is_null = d->ops->is_null != NULL && d->ops->is_null(row);
+    if (source->skips_nulls && (is_null || row.size == 0)) { /* MQTT's tombstone is empty */
+        h->counts.operators[source->operator_id].filtered++;
+        return 0;
+    }
+    char advised[256];
+    if (is_null) {
+        snprintf(advised, sizeof advised, "%s; " NULL_ADVICE, fault->reason);
+    }
+    uint64_t offset = h->position.text_offset + (uint64_t)(row.data - h->position.text);
+    return dead_letter_of_record(h, 0, offset, row, is_null ? advised : fault->reason, e);
+}
+
 static int refuse_faults(struct host *h, const struct mill_records *r, struct error *e)
 {
     int rc = 0;
     for (uint32_t i = 0; i < r->fault_count && rc == 0; i++) {
-        struct slice row = r->faults[i].row;
-        uint64_t offset = h->position.text_offset + (uint64_t)(row.data - h->position.text);
-        rc = dead_letter_of_record(h, 0, offset, row, r->faults[i].reason, e);
+        rc = refuse_fault(h, r->decoder, &r->faults[i], e);
     }
     h->counts.records += r->fault_count;
     return rc;
@@ -354,6 +371,9 @@ static int list_messages(struct host *h, const struct messages *m, struct error 
             struct message bad = messages_get(m, i);
             uint64_t at = h->position.text_offset + entry->at;
             rc = dead_letter_of_fault(h, at, bad.value, bad.fault, e);
+            h->counts.records++;
+        } else if (!entry->has_value && source->skips_nulls) {
+            h->counts.operators[source->operator_id].filtered++;
             h->counts.records++;
         } else if (entry->has_value || source->gives_pairs) {
             h->chunk.lines[count++] = (struct mill_slice){m->text.data + entry->at, entry->size,

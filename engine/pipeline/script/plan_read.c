@@ -293,6 +293,7 @@ static void read_source(lua_State *L, struct arena *arena, void *element)
     s->gives_values = values_flag(L, -1, "values");
     s->has_messages = values_flag(L, -1, "messages");
     s->gives_pairs = values_flag(L, -1, "keyed");
+    s->skips_nulls = values_flag(L, -1, "skips_nulls");
     s->bytes_max = (uint64_t)get_number(L, "bytes_max");
     s->records_max = (uint64_t)get_number(L, "records_max");
     s->settings = plan_read_settings(L, arena);

@@ -10,6 +10,7 @@ local migration = require "tidemill.api.migration"
 local operators = require "tidemill.api.operators"
 local stages = require "tidemill.api.stages"
 local tables = require "tidemill.api.tables"
+local tombstones = require "tidemill.compile.tombstones"
 
 local M = {}
 
@@ -196,6 +197,7 @@ local function describe_sources(plan, spelled)
          kind = node.source, operator = node.id, target = node.target, detail = node.detail or "",
          received = node.is_received or false, values = node.gives_values or false,
          messages = node.messages and true, keyed = node.keyed,
+         skips_nulls = tombstones.are_skipped(plan.job, node),
          bytes_max = node.options.max_bytes_per_batch or 0,
          records_max = node.options.max_records_per_batch or 0, settings = node.settings or {},
       }, names_of(plan, node, spelled))

@@ -7,11 +7,15 @@ local stages = require "tidemill.api.stages"
 local values = require "tidemill.values.values"
 local views = require "tidemill.values.views"
 
-local type, error, null = type, error, values.null
+local type, error, rawequal, null = type, error, rawequal, values.null
 
 local M = {}
 
 local OPTIONS = rooms.options("Stream", "debezium")
+
+local OF_TRANSACTION = {
+   status = true, id = true, ts_ms = true, event_count = true, data_collections = true,
+}
 
 ---@param key any
 ---@return string[] names
@@ -30,18 +34,24 @@ end
 ---@return boolean
 local function has_fields(v) return views.is_view(v) or type(v) == "table" and v ~= null end
 
---- Makes the function that reads a row's key. It returns nil if a column is missing.
+---@param v any
+---@return boolean
+local function is_there(v) return type(v) ~= "nil" and not rawequal(v, null) end
+
+--- Makes the function that reads a row's key. It returns nil if the row or a column is missing.
 ---@param names string[]
----@return fun(row: table): any
+---@return fun(row: any): any
 local function key_reader(names)
    local first = names[1]
    if #names == 1 then
       return function(row)
+         if not has_fields(row) then return nil end
          local key = row[first]
          if key ~= null then return key end
       end
    end
    return function(row)
+      if not has_fields(row) then return nil end
       local key = {}
       for i = 1, #names do
          key[i] = row[names[i]]
@@ -51,70 +61,106 @@ local function key_reader(names)
    end
 end
 
---- Says why an event has no row to take.
----@param op any
----@param names string[]
-local function refuse(op, names)
-   if op == "t" then
-      error("the table was truncated, which debezium cannot follow; delete its rows instead, or "
-         .. "start over with a new snapshot", 0)
+--- Whether two results of key_reader are equal.
+---@param a any
+---@param b any
+---@param count integer of the key's columns
+---@return boolean
+local function is_same_key(a, b, count)
+   if count == 1 then return a == b end
+   for i = 1, count do
+      if a[i] ~= b[i] then return false end
    end
-   error(("this is no change event of Debezium with the key %s in `after` or `before`")
-      :format(table.concat(names, ", ")), 0)
+   return true
 end
 
---- The event in an envelope with a schema. A tombstone has no payload, and no other field.
----@param envelope table
----@param names string[]
----@return any
-local function payload_of(envelope, names)
-   local payload = envelope.payload
-   if has_fields(payload) then return payload end
-   for _, name in ipairs(records.fields(envelope)) do
-      if name ~= "schema" and name ~= "payload" then refuse(nil, names) end
+--- Whether a message is about no row: a tombstone with a schema, a heartbeat, the bounds of a
+--- transaction, or a change of the schema.
+---@param message table
+---@return boolean
+local function is_notice(message)
+   local status = message.status
+   if status == "BEGIN" or status == "END" then
+      for _, name in ipairs(records.fields(message)) do
+         if not OF_TRANSACTION[name] then return false end
+      end
+      return true
    end
+   if has_fields(message.source) and is_there(message.tableChanges) then return true end
+   for _, name in ipairs(records.fields(message)) do
+      if name ~= "ts_ms" and name ~= "schema" and is_there(message[name]) then return false end
+   end
+   return true
+end
+
+--- Says why a value is not a change event.
+---@param value any
+local function refuse_value(value)
+   if type(value) == "string" then
+      error('a string is not a change event of Debezium; give the source format = "json"', 0)
+   end
+   error("this is not a change event of Debezium: it has no `op`, `before` or `after`. For plain "
+      .. "rows, such as those of ExtractNewRecordState, write key_by(...):latest()", 0)
+end
+
+--- Says why an event has no key.
+---@param event table
+---@param names string[]
+local function refuse_event(event, names)
+   local key = table.concat(names, ", ")
+   if event.op == "t" then
+      error("the table was truncated, which debezium cannot follow, so its rows stay; delete rows "
+         .. "instead, or start over with a new snapshot", 0)
+   elseif type(event.after) == "string" then
+      error("`after` is a string, as MongoDB's connector writes it; decode it with map, and write "
+         .. "key_by(...):latest()", 0)
+   elseif has_fields(event.after) then
+      error(("`after` lacks the key %s; name the primary key, and choose one of several tables "
+         .. "with the option table"):format(key), 0)
+   end
+   error(("`before` lacks the key %s, so the row to delete is unknown; name the primary key, or "
+      .. "give the table REPLICA IDENTITY FULL"):format(key), 0)
+end
+
+--- The change event in a message, which may be an envelope with a schema; nil if it has none.
+---@param message any
+---@return table? event
+local function event_of(message)
+   if not has_fields(message) then
+      if is_there(message) then refuse_value(message) end
+      return nil
+   end
+   if message.op ~= nil then return message end
+   local event = message.payload
+   if not has_fields(event) then event = message end
+   if event.op ~= nil or has_fields(event.after) or has_fields(event.before) then return event end
+   if not is_notice(event) then refuse_value(event) end
+end
+
+---@param event table
+---@return any name
+local function table_of(event)
+   local source = event.source
+   local name = has_fields(source) and source.table
+   if not name then error("the event has no `source.table`; leave the option table out", 0) end
+   return name
 end
 
 --- Makes the function that emits the pairs of a change event.
 ---@param names string[]
 ---@param only string? the table
----@return fun(event: any, emit: function)
+---@return fun(message: any, emit: function)
 local function make_reader(names, only)
-   local key_of = key_reader(names)
-   local function emit_rows(event, emit)
-      local before, after = event.before, event.after
-      local old, new = has_fields(before) and key_of(before), has_fields(after) and key_of(after)
-      if has_fields(after) and new == nil then refuse(nil, names) end
-      -- The events of one key keep their order, so a key that stays is withdrawn and given again.
-      if old ~= nil and (has_fields(before) and (#names > 1 or old ~= new)) then emit(old, null) end
-      if has_fields(after) then
-         emit(new, after)
-      elseif not has_fields(before) or old == nil then
-         refuse(event.op, names)
-      end
+   local key_of, count = key_reader(names), #names
+   return function(message, emit)
+      local event = event_of(message)
+      if not event or event.op == "m" or only and table_of(event) ~= only then return end
+      local after = event.after
+      local old, new = key_of(event.before), key_of(after)
+      if new == nil and (old == nil or is_there(after)) then refuse_event(event, names) end
+      if old ~= nil and (new == nil or not is_same_key(old, new, count)) then emit(old, null) end
+      if new ~= nil then emit(new, after) end
    end
-   return function(event, emit)
-      if not has_fields(event) then
-         if event ~= nil then refuse(nil, names) end
-         return
-      end
-      if event.op == nil and event.after == nil and event.before == nil then
-         event = payload_of(event, names)
-      end
-      if not has_fields(event) or event.op == "m" then return end
-      if only and not (has_fields(event.source) and event.source.table == only) then return end
-      emit_rows(event, emit)
-   end
-end
-
---- Tombstones that are written as lines of `null` are no records. The sources skip them.
----@param node table
-local function skip_nulls(node)
-   if node.source then node.skips_nulls = true end
-   for _, input in ipairs(not node.stage and (node.inputs or { node.input }) or {}) do
-      skip_nulls(input)
-   end
-   if node.chooses then skip_nulls(node.input) end
 end
 
 --- The method of streams.
@@ -128,9 +174,8 @@ function M.method(stream, given)
       options.fail("debezium: needs change events, and %s gives rows that change. Put updates() "
          .. "before it", stream.node.changes.from)
    end
-   skip_nulls(stream.node)
    local pairs_of = (stream.node.keyed and stream:values() or stream):flat_map_to_pair(read)
-   pairs_of.node.part_of = "debezium"
+   pairs_of.node.part_of, pairs_of.node.ignores_nulls = "debezium", true
    return stages.add(pairs_of, "latest", "debezium", function()
       local node = latest.node(pairs_of.node)
       node.skips_repeats = true
