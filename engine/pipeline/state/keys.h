@@ -87,8 +87,9 @@
  * 1   0.1.0. Lists and sets of windows are one value for each pane and key
  *     (windows/element_old.h), and entries of top may lack a field (data/aggregate/ranked.h)
  * 5   0.2.0. A store that began in format 1 may still have such values
- * 6   0.3.0. It adds held records, named timers, and windows that stay for corrections */
-#define STORE_FORMAT_VERSION 6
+ * 6   0.3.0. It adds held records, named timers, and windows that stay for corrections
+ * 7   0.4.0. It adds ledgers, and states of changing rows under the kinds of states of events */
+#define STORE_FORMAT_VERSION 7
 
 /** Room for any key of META, OUTBOX or REDO but "t". */
 #define STORE_KEY_BYTES 32
