@@ -94,6 +94,9 @@ local function add_capabilities(lines)
    local header = assert(read(root .. "engine/base/kinds.h"))
    lines[#lines + 1] = "\nconst struct kind_capability kind_capabilities[] = {"
    for _, room in sorted(declarations) do
+      for _, kind in ipairs(room.derived or {}) do
+         lines[#lines + 1] = ('    {"%s", CAPABILITY_IS_DERIVED},'):format(kind)
+      end
       for _, methods in sorted(room.methods) do
          for name, method in sorted(methods) do
             for capability, value in sorted(method.can) do

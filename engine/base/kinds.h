@@ -7,6 +7,7 @@
  *
  * The core asks for a capability where it would otherwise compare names. A method declares one with
  * `can = { one_writer = true }`; lua/tidemill/api/rooms.lua lists those that only Lua asks for.
+ * Operators that are no methods are in a declaration's `derived`.
  *
  * Pure.  @thread any
  */
@@ -17,6 +18,7 @@
 enum capability {
     CAPABILITY_HAS_STEPS,       /**< an operator that follows a pattern of steps */
     CAPABILITY_IS_CACHE,        /**< an operator whose state can be asked for again */
+    CAPABILITY_IS_DERIVED,      /**< an operator that the planner adds, with a state of its own */
     CAPABILITY_MAKES_OWN_INPUT, /**< a source that needs no input from a test or a trial */
     CAPABILITY_ONE_WRITER,      /**< an output whose target only one instance may write */
     CAPABILITY_READS_COMMAND,   /**< a source whose target is a command: arguments may be secret */

@@ -65,7 +65,8 @@ static void note_dropped_states(struct forked_out *out, const struct job *job)
     for (uint32_t i = 0; i < job->changes.dropped_count; i++) {
         const struct identity *o =
             identity_numbered(&job->changes.before, IDENTITY_STATE, job->changes.dropped[i]);
-        if (identity_named(&job->identities, IDENTITY_STATE, o->identity) == NULL) {
+        if (identity_named(&job->identities, IDENTITY_STATE, o->identity) == NULL &&
+            !identity_is_derived(o)) {
             forked_note(out, text_format("the new script has no operator for the state of \"%s\" "
                                          "(%s), and drops it",
                                          o->identity, o->line));
@@ -79,7 +80,8 @@ static uint32_t find_empties(const struct job *job, struct fork_empty *empties)
     uint32_t count = 0;
     for (uint32_t k = 0; k < job->identities.count; k++) {
         const struct identity *i = &job->identities.items[k];
-        if (i->category == IDENTITY_STATE && i->is_present && i->is_new) {
+        if (i->category == IDENTITY_STATE && i->is_present && i->is_new &&
+            !identity_is_derived(i)) {
             const struct graph_stage *s = &g->stages[i->index];
             bool has_windows = s->has_windows && !s->is_endless;
             bool has_size = has_windows && s->window.kind != WINDOW_SESSION;

@@ -84,6 +84,16 @@ static char *describe(const struct aggregate *before, const struct aggregate *no
     return NULL;
 }
 
+/* As describe, for an operator that takes rows back. A refresh rebuilds its aggregates. */
+static char *describe_rebuilt(const struct aggregate *before, const struct aggregate *now)
+{
+    bool is_same = before != NULL && slice_equal(before->kind, now->kind) &&
+                   slice_equal(before->reads, now->reads);
+    return is_same ? NULL
+                   : text_format("%s: it is computed from the rows that can still change",
+                                 before == NULL ? "is new" : "has changed");
+}
+
 void aggregate_changes_describe(const struct identity *before, const struct identity *now,
                                 const char *prefix, struct buffer *into)
 {
@@ -96,8 +106,10 @@ void aggregate_changes_describe(const struct identity *before, const struct iden
     while (take_aggregate(&text, &a)) {
         struct aggregate old;
         bool is_known = find_aggregate(before->aggregates, a.name, &old);
+        const struct aggregate *was = is_known ? &old : NULL;
         OWNED char *change =
-            describe(is_known ? &old : NULL, &a, is_running ? "running results" : "open windows");
+            now->reads_changes ? describe_rebuilt(was, &a)
+                               : describe(was, &a, is_running ? "running results" : "open windows");
         if (change != NULL) { /* a very long list is cut */
             (void)!buffer_printf(into, "%s%s: %.*s%s%s\n", prefix, now->identity, SHOWN(a.name),
                                  a.name.size > 0 ? " " : "", change);

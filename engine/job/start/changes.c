@@ -5,8 +5,10 @@
 
 #include "base/log.h"
 #include "job/start/aggregate_changes.h"
+#include "job/start/meanings.h"
 #include "job/start/script_link.h"
 #include "job/start/versions.h"
+#include "pipeline/stage/changes/ledger_note.h"
 
 #define WARNINGS_BYTES_MAX (256 * KIB)
 
@@ -25,7 +27,9 @@ static void describe_member(const struct job *job, const struct identity *i, str
     };
     const struct identity *b =
         i->is_new ? NULL : identity_numbered(&job->changes.before, i->category, i->number);
-    if (b == NULL || !b->is_present) {
+    if (b == NULL && i->reads_changes) {
+        ADD_LINE(into, "+ %s: begins with the rows that can still change", i->identity);
+    } else if (b == NULL || !b->is_present) {
         ADD_LINE(into, b == NULL ? "+ %s: %s" : "+ %s: is back, and continues where it ended",
                  i->identity, begins[i->category]);
     } else if (strcmp(b->identity, i->identity) != 0) {
@@ -47,7 +51,7 @@ static void describe_member(const struct job *job, const struct identity *i, str
 static bool is_removed(const struct job *job, const struct identity *b)
 {
     const struct identity *i = identity_numbered(&job->identities, b->category, b->number);
-    return b->is_present && (i == NULL || !i->is_present);
+    return b->category != IDENTITY_STATE && b->is_present && (i == NULL || !i->is_present);
 }
 
 static void describe_removed(const struct identity *b, struct buffer *into)
@@ -69,8 +73,87 @@ static void describe_dropped(const struct overrides *list, struct buffer *into)
 
 static bool is_shown(const struct identity *i)
 {
-    return i->category == IDENTITY_SOURCE || i->category == IDENTITY_STATE ||
-           i->category == IDENTITY_OUTPUT;
+    return i->category != IDENTITY_EVENT && !identity_is_derived(i);
+}
+
+/* --- changing rows --- */
+
+/* Return the derived state that tells an output what to delete; or NULL. */
+static const struct identity *find_derived(const struct identity_set *set,
+                                           const struct identity *output)
+{
+    for (const struct identity *i = set->items; i < set->items + set->count; i++) {
+        if (i->is_present && identity_is_derived(i) && identity_owner(set, i) == output) {
+            return i;
+        }
+    }
+    return NULL;
+}
+
+/* Only its derived state knows which rows a target has. Say what it means if that comes or goes. */
+static void describe_target(const struct job *job, const struct identity *i, const char *prefix,
+                            struct buffer *into)
+{
+    const struct identity_set *before = &job->changes.before;
+    const struct identity *b = identity_numbered(before, IDENTITY_OUTPUT, i->number);
+    if (b == NULL || !i->is_present || strcmp(b->target, i->target) != 0) {
+        return;
+    }
+    const struct identity *was = find_derived(before, b);
+    const struct identity *is = find_derived(&job->identities, i);
+    if (is != NULL && is->is_new) {
+        ADD_LINE(into,
+                 "%s%s: gets all current rows, and from then on their withdrawals. Other rows that "
+                 "it got before are not withdrawn; a new, empty target gets only the current ones",
+                 prefix, i->identity);
+    } else if (is == NULL && was != NULL) {
+        ADD_LINE(into, "%s%s: keeps the rows that it has, and gets others only when they change",
+                 prefix, i->identity);
+    }
+}
+
+static void describe_targets(const struct job *job, const char *prefix, struct buffer *into)
+{
+    for (uint32_t k = 0; k < job->identities.count; k++) {
+        describe_target(job, &job->identities.items[k], prefix, into);
+    }
+}
+
+/* Return how many entries a ledger has in the shards in which it is stale. A note that cannot be
+ * read counts for nothing: the stage reports it. */
+static uint64_t count_stale(const struct job *job, const struct graph_ledger *l)
+{
+    uint16_t producer = identity_find(&job->identities, IDENTITY_STATE, l->producer)->number;
+    uint16_t reader = identity_find(&job->identities, IDENTITY_STATE, l->reader)->number;
+    uint64_t count = 0;
+    FOR_EACH_SHARD (shard, job->options.share != NULL ? job->options.share->shards : SHARDS_ALL) {
+        char prefix[LEDGER_PREFIX_BYTES];
+        struct producer_note of;
+        struct ledger_note note;
+        ledger_prefix(prefix, reader, shard, l->slot);
+        if (producer_note_read(job->data->store, producer, shard, &of, NULL) == 0 &&
+            ledger_note_read(job->data->store, prefix, &note, NULL) == 0 &&
+            ledger_is_stale(l, &note, &of)) {
+            count += note.entries;
+        }
+    }
+    return count;
+}
+
+static void describe_refreshes(const struct job *job, struct buffer *into)
+{
+    const struct graph *g = job->graph;
+    for (const struct graph_ledger *l = g->ledgers; l < g->ledgers + g->ledger_count; l++) {
+        bool has_notes = g->stages[l->reader].reads_changes && g->stages[l->producer].has_state;
+        uint64_t count = has_notes ? count_stale(job, l) : 0;
+        if (count == 0) {
+            continue;
+        }
+        const struct identity *i = identity_find(&job->identities, IDENTITY_STATE, l->reader);
+        ADD_LINE(into, "! %s: the first batch computes its input again, about %" PRIu64 " row%s%s",
+                 identity_is_derived(i) ? i->target : i->identity, count, count == 1 ? "" : "s",
+                 job->options.share != NULL ? " on this instance" : "");
+    }
 }
 
 /* --- options --- */
@@ -174,6 +257,8 @@ void changes_warn(const struct job *job)
             aggregate_changes_describe(b, i, "", &lines);
         }
     }
+    meanings_describe(job, "", &lines);
+    describe_targets(job, "", &lines);
     for (size_t at = 0, end = 0; end < lines.size; end++) {
         if (lines.data[end] == '\n') {
             log_warn("%.*s", (int)(end - at), lines.data + at);
@@ -197,5 +282,8 @@ void changes_describe(const struct job *job, const struct graph *before, struct 
         }
     }
     describe_dropped(job->options.overrides, into);
+    meanings_describe(job, "! ", into);
+    describe_targets(job, "! ", into);
+    describe_refreshes(job, into);
     describe_options(&before->options, &job->graph->options, into);
 }

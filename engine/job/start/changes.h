@@ -13,7 +13,8 @@
 void changes_describe(const struct job *job, const struct graph *before, struct buffer *into);
 
 /**
- * At a start, where changes_describe is not shown: warn of aggregates that have changed, and of
- * values that a reload had given and the start takes away.
+ * At a start, where changes_describe is not shown: warn of aggregates that have changed, of former
+ * meanings, of rows that stay in targets, and of values that a reload had given and the start takes
+ * away.
  */
 void changes_warn(const struct job *job);

@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "job/start/catalog/catalog_store.h"
+#include "job/start/meanings.h"
 #include "job/start/recorded_match.h"
 #include "job/start/removed.h"
 #include "job/start/script_link.h"
@@ -141,7 +142,7 @@ static int check_state(const struct job *job, const struct override *c, struct e
         catalog != NULL && identity_named(&catalog->members, IDENTITY_STATE, c->name) != NULL;
     for (uint32_t k = 0; k < before->count; k++) {
         const struct identity *i = &before->items[k];
-        if (i->category == IDENTITY_STATE && i->is_present) {
+        if (i->category == IDENTITY_STATE && i->is_present && !identity_is_derived(i)) {
             is_known = is_known || strcmp(i->identity, c->name) == 0;
             override_add_name(&names, i->identity);
         }
@@ -205,6 +206,9 @@ static int rename_member(struct identity_set *set, struct override *c, struct er
     OWNED_BUFFER names = {.max = OVERRIDE_NAMES_BYTES_MAX};
     for (uint32_t i = 0; i < set->count; i++) {
         struct identity *x = &set->items[i];
+        if (identity_is_derived(x)) {
+            continue;
+        }
         override_add_name(&names, x->identity);
         if (old != NULL && slice_is((struct slice){c->name, size}, x->identity)) {
             memory_free(x->was);
@@ -234,11 +238,13 @@ static int match(struct job *job, struct error *e)
 {
     identity_set_deinit(&job->identities);
     const struct identity_set *before = &job->changes.before;
-    int rc = identity_set_of_graph(job->graph, &job->identities, e);
+    int rc = identity_set_of_graph(job->options.graph, &job->identities, e);
     rc = rc == 0 ? rename_members(job, e) : rc;
-    if (rc == 0) {
-        rc = job->options.recorded != NULL ? recorded_match(job, e)
-                                           : identity_match(before, &job->identities, e);
+    if (rc == 0 && job->options.recorded != NULL) {
+        rc = recorded_match(job, e);
+    } else if (rc == 0) {
+        rc = identity_match(before, &job->identities, e);
+        rc = rc == 0 ? meanings_renew(job, e) : rc;
     }
     rc = rc == 0 ? state_versions_match(before, &job->identities, e) : rc;
     return rc == 0 ? match_initials(job, e) : rc;
@@ -284,11 +290,26 @@ static void drop_agreed_states(struct job *job)
     for (uint32_t i = changes->before.count; i > 0; i--) {
         const struct identity *stored = &changes->before.items[i - 1];
         if (stored->category == IDENTITY_STATE && changes->dropped_count < LIMIT_STAGES_MAX &&
+            !identity_is_derived(stored) &&
             (job->options.is_agreed || kind_can(stored->kind, CAPABILITY_IS_CACHE)) &&
             !identity_is_used(&job->identities, IDENTITY_STATE, stored->identity)) {
             changes->dropped[changes->dropped_count++] = stored->number;
             changes->is_decided = true;
             identity_set_remove(&changes->before, i - 1);
+        }
+    }
+}
+
+/* Drop the states that the match has left out: derived ones, and those that begin again. */
+static void drop_unmatched_states(struct job *job)
+{
+    struct job_changes *changes = &job->changes;
+    for (uint32_t i = 0; i < changes->before.count; i++) {
+        const struct identity *stored = &changes->before.items[i];
+        if (stored->category == IDENTITY_STATE && changes->dropped_count < LIMIT_STAGES_MAX &&
+            identity_numbered(&job->identities, IDENTITY_STATE, stored->number) == NULL) {
+            changes->dropped[changes->dropped_count++] = stored->number;
+            changes->is_decided = true;
         }
     }
 }
@@ -312,6 +333,9 @@ static int match_or_drop(struct job *job, struct error *e)
         drop_states(job);
         drop_agreed_states(job);
         rc = job->changes.dropped_count > 0 ? match(job, e) : rc;
+    }
+    if (rc == 0) {
+        drop_unmatched_states(job);
     }
     /* A cluster that has agreed on a script without a catalog knows its members by their names. */
     if (rc == 0 &&
@@ -337,7 +361,7 @@ static int match_with_catalog(struct job *job, struct error *e)
     for (uint32_t k = 0; k < changes->dropped_count; k++) {
         const struct identity *i =
             identity_numbered(&changes->before, IDENTITY_STATE, changes->dropped[k]);
-        if (i != NULL) {
+        if (i != NULL && !identity_is_derived(i)) {
             identity_set_remove(&changes->before, (uint32_t)(i - changes->before.items));
         }
     }
@@ -426,7 +450,7 @@ static int find_resets(struct job *job, struct error *e)
     return rc;
 }
 
-int compare_with_store(struct job *job, struct error *e)
+static int compare(struct job *job, struct error *e)
 {
     job->script_hash = source_text_hash(job->options.source);
     bool is_fork = job->options.recorded != NULL;
@@ -438,13 +462,25 @@ int compare_with_store(struct job *job, struct error *e)
     return rc == 0 ? find_resets(job, e) : rc;
 }
 
+int compare_with_store(struct job *job, struct error *e)
+{
+    int rc = compare(job, e);
+    if (rc == 0) {
+        (void)meanings_apply(job);
+    }
+    return rc;
+}
+
 int compare_again(struct job *job, struct error *e)
 {
     struct identity_set before = job->changes.before;
-    bool was_compared = job->identities.count > 0 && job->options.basis.catalog == NULL;
-    job->changes = (struct job_changes){.has_graph = false};
-    int rc = compare_with_store(job, e);
-    if (rc == 0 && was_compared && !same_graph(&before, &job->changes.before)) {
+    bool is_first = job->identities.count == 0;
+    bool was_compared = !is_first && job->options.basis.catalog == NULL;
+    job->changes = (struct job_changes){.is_start = is_first && !job->options.capture};
+    int rc = compare(job, e);
+    bool has_other_stages = rc == 0 && meanings_apply(job) && !is_first;
+    if (has_other_stages ||
+        (rc == 0 && was_compared && !same_graph(&before, &job->changes.before))) {
         rc = error_set(e, MILL_EREFUSED,
                        "the job has committed other operators since the script was compared with "
                        "them; try again");

@@ -7,7 +7,8 @@
  * command line (base/overrides.h):
  *
  *     --adopt SCRIPT       the data directory goes over to this script
- *     --drop-state NAME    drops the state of an operator that was removed from the script
+ *     --drop-state NAME    drops the state of an operator that was removed from the script, or
+ *                          whose state has another meaning (meanings.h)
  *     --was NAME=OLD       a source, operator or output continues the member that had the name OLD
  *
  * Nothing is opened, written or removed, so a script can be compared while another one runs. The

@@ -110,11 +110,12 @@ static inline bool job_has_own_time(const struct job_options *o)
 
 /** What a start brings into the store with the first epoch that is committed. */
 struct job_changes {
-    struct identity_set before; /**< the members that the store has, without dropped states */
+    struct identity_set before; /**< the store's members, without states that the user removed */
     bool has_graph;             /**< the members are not the same as before */
     bool has_script;            /**< the text or path is not the store's newest */
     bool is_new_text;           /**< the text differs from an earlier text, so it is on probation */
     bool has_values;            /**< --set, --option or --allow are not the store's newest */
+    bool is_start;              /**< no other script runs, so the store does not change meanwhile */
     bool is_reloaded;           /**< the script takes over from a running script */
     bool is_adopted;            /**< the data directory belonged to another script */
     bool is_withdrawn;          /**< the script is refused, because of shuns_withdrawn */
@@ -128,7 +129,8 @@ struct job_changes {
 
 struct job {
     struct job_options options;
-    const struct graph *graph;
+    const struct graph *graph; /**< that of the options, or own_graph */
+    struct graph *own_graph; /**< with the stages in their former meanings (meanings.h); or NULL */
     struct data_folder *data;
     uint64_t script_hash;
     struct identity_set identities;

@@ -54,6 +54,29 @@ void recorded_match_collect(struct identity_set *known, struct identity_set *old
 
 /* --- a script that ran --- */
 
+static bool has_number(const struct identity_set *set, uint16_t number)
+{
+    bool has = false;
+    for (uint32_t k = 0; k < set->count; k++) {
+        has = has || set->items[k].number == number;
+    }
+    return has;
+}
+
+/* The release that ran the script may not have had this state. Later scripts have the numbers that
+ * follow the recorded ones, so it gets one from the other end. */
+static void number_derived(struct job *job, struct identity *derived)
+{
+    const struct identity_set *before = &job->changes.before;
+    const struct identity *o = identity_match_derived(before, &job->identities, derived);
+    uint16_t number = LIMIT_NUMBERS_MAX;
+    while (has_number(before, number) || has_number(&job->identities, number)) {
+        number--;
+    }
+    derived->number = o != NULL ? o->number : number;
+    derived->is_new = o == NULL;
+}
+
 static int match_as_recorded(struct job *job, struct error *e)
 {
     struct identity_set *set = &job->identities;
@@ -69,10 +92,15 @@ static int match_as_recorded(struct job *job, struct error *e)
             struct identity *x = &set->items[i - set->items];
             x->number = r->number;
             x->is_new = identity_numbered(&job->changes.before, r->category, r->number) == NULL;
+            if (!r->reads_changes && x->former != NULL) {
+                identity_take_former(x);
+            }
         }
     }
     for (uint32_t k = 0; k < count && rc == 0; k++) {
-        if (set->items[k].number == 0) {
+        if (set->items[k].number == 0 && identity_is_derived(&set->items[k])) {
+            number_derived(job, &set->items[k]);
+        } else if (set->items[k].number == 0) {
             rc = error_set(e, MILL_EREFUSED,
                            "the past is not repeatable: when %s is loaded again, it has \"%s\", "
                            "which it did not have when it ran",
@@ -185,7 +213,7 @@ struct pairing {
 static bool may_pair(const struct pairing *p, const struct identity *o, const struct identity *x)
 {
     return o->category == IDENTITY_STATE && x->category == IDENTITY_STATE && o->is_present &&
-           x->number == 0 && is_like(o, x, p->how) && fits(p->job, o, x);
+           !identity_is_derived(o) && x->number == 0 && is_like(o, x, p->how) && fits(p->job, o, x);
 }
 
 static bool has_rival(const struct pairing *p, const struct identity *o, const struct identity *x)
@@ -214,6 +242,21 @@ static void pair_states(struct pairing *p)
     }
 }
 
+/* Give a state a name that no script has. Its derived states follow. */
+static void hide_name(struct identity_set *old, struct identity *state)
+{
+    char *name = text_format("\n%u", state->number);
+    for (struct identity *o = old->items; o < old->items + old->count; o++) {
+        if (identity_is_derived(o) && same(o->target, state->identity)) {
+            memory_free(o->target);
+            o->target = memory_text(name);
+        }
+    }
+    memory_free(state->identity);
+    state->identity = name;
+    state->is_named = state->is_present = true;
+}
+
 /* Leave in `old` only the states that go on, and tell identity_match which is which. */
 static void refit_states(struct job *job, struct identity_set *old)
 {
@@ -223,12 +266,13 @@ static void refit_states(struct job *job, struct identity_set *old)
     }
     for (uint32_t n = old->count; n > 0; n--) {
         struct identity *o = &old->items[n - 1];
-        if (o->category == IDENTITY_STATE && o->is_present) {
+        if (o->category != IDENTITY_STATE || identity_is_derived(o)) {
+            continue;
+        }
+        if (o->is_present) {
             identity_set_remove(old, n - 1);
-        } else if (o->category == IDENTITY_STATE) {
-            memory_free(o->identity);
-            o->identity = text_format("\n%u", o->number); /* no script has such a name */
-            o->is_named = o->is_present = true;
+        } else {
+            hide_name(old, o);
         }
     }
     for (uint32_t k = 0; k < p.set->count; k++) {

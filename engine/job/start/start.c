@@ -179,6 +179,7 @@ void job_close(struct job *job)
     outputs_close(job);
     side_tables_close(job->sides);
     reasons_deinit(&job->unread);
+    memory_free(job->own_graph);
     rollback_script_deinit(&job->rollback_script);
     identity_set_deinit(&job->identities);
     identity_set_deinit(&job->changes.before);

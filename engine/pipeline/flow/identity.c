@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/hash.h"
+#include "base/kinds.h"
 #include "base/limits.h"
 #include "base/memory.h"
 #include "base/text.h"
@@ -29,6 +30,7 @@ struct identity *identity_set_add_copy(struct identity_set *set, const struct id
 {
     struct identity *i = identity_set_add(set);
     *i = *of;
+    i->former = NULL; /* the copy may outlive the graph */
     char **texts[] = {&i->identity, &i->origin, &i->was,     &i->kind, &i->target,
                       &i->detail,   &i->place,  &i->content, &i->line, &i->aggregates};
     for (size_t t = 0; t < sizeof texts / sizeof *texts; t++) {
@@ -89,6 +91,11 @@ static char *unnamed(const struct identity_set *set, enum identity_category cate
     return before == 0 ? memory_text(base) : text_format("%s#%u", base, before + 1);
 }
 
+static char *hash_text(const char *text)
+{
+    return text_format("%016" PRIx64, hash_bytes(text, strlen(text)));
+}
+
 static void add(struct identity_set *set, const struct graph_operator *o,
                 enum identity_category category, uint32_t index, const char *target,
                 const char *detail)
@@ -102,9 +109,7 @@ static void add(struct identity_set *set, const struct graph_operator *o,
     i->target = memory_text(target);
     i->detail = memory_text(detail);
     i->place = memory_text(o->place);
-    i->content = o->content == NULL
-                     ? memory_text("")
-                     : text_format("%016" PRIx64, hash_bytes(o->content, strlen(o->content)));
+    i->content = o->content == NULL ? memory_text("") : hash_text(o->content);
     i->line = memory_text(o->label);
     i->aggregates = memory_text(o->aggregates);
     i->was = memory_text(o->was);
@@ -164,6 +169,67 @@ static struct identity_times times_of(const struct graph_stage *s)
     return times;
 }
 
+static void take_stage(struct identity *state, const struct graph_stage *s)
+{
+    state->version = s->version;
+    state->any_order = settings_flag(&s->settings, "is_cache");
+    state->reads_changes = s->reads_changes;
+    state->has_windows = s->detail == NULL;
+    state->migrates = s->migrates;
+    state->migrates_back = s->migrates_back;
+    state->operator_id = (uint16_t)s->operator_id;
+    state->times = times_of(s);
+    state->former = s->former;
+}
+
+void identity_take_former(struct identity *state)
+{
+    check(state->former != NULL && state->former->has_state);
+    take_stage(state, state->former);
+}
+
+bool identity_is_derived(const struct identity *i)
+{
+    return i->category == IDENTITY_STATE && kind_can(i->kind, CAPABILITY_IS_DERIVED);
+}
+
+const struct identity *identity_owner(const struct identity_set *set,
+                                      const struct identity *derived)
+{
+    const struct identity *output = identity_named(set, IDENTITY_OUTPUT, derived->target);
+    const struct identity *owner = output != NULL && output->is_present
+                                       ? output
+                                       : identity_named(set, IDENTITY_STATE, derived->target);
+    return owner != NULL && owner->is_present ? owner : NULL;
+}
+
+/* A derived stage that takes rows back stands before its owner, and any other after it. */
+static bool is_owner(const struct graph *g, const struct identity *i,
+                     const struct identity *derived)
+{
+    if (i->category != IDENTITY_STATE && i->category != IDENTITY_OUTPUT) {
+        return false;
+    }
+    uint32_t id = i->category == IDENTITY_STATE ? i->operator_id : g->outputs[i->index].operator_id;
+    const struct graph_operator *later =
+        &g->operators[derived->reads_changes ? id : derived->operator_id];
+    return later->input_count == 1 &&
+           later->inputs[0] == (derived->reads_changes ? derived->operator_id : id);
+}
+
+static void find_owner(const struct graph *g, const struct identity_set *set,
+                       struct identity *derived)
+{
+    for (const struct identity *i = set->items; i < set->items + set->count; i++) {
+        if (is_owner(g, i, derived)) {
+            memory_free(derived->target);
+            memory_free(derived->content);
+            derived->target = memory_text(i->identity);
+            derived->content = hash_text(i->target);
+        }
+    }
+}
+
 int identity_set_of_graph(const struct graph *g, struct identity_set *set, struct error *e)
 {
     *set = (struct identity_set){.next_number = 1};
@@ -177,14 +243,7 @@ int identity_set_of_graph(const struct graph *g, struct identity_set *set, struc
         if (g->stages[i].has_state) {
             OWNED char *detail = state_detail(&g->stages[i]);
             add(set, &g->operators[g->stages[i].operator_id], IDENTITY_STATE, i, "", detail);
-            struct identity *state = &set->items[set->count - 1];
-            state->version = g->stages[i].version;
-            state->any_order = settings_flag(&g->stages[i].settings, "is_cache");
-            state->reads_changes = g->stages[i].reads_changes;
-            state->migrates = g->stages[i].migrates;
-            state->migrates_back = g->stages[i].migrates_back;
-            state->operator_id = (uint16_t)g->stages[i].operator_id;
-            state->times = times_of(&g->stages[i]);
+            take_stage(&set->items[set->count - 1], &g->stages[i]);
         }
     }
     for (uint32_t i = 0; i < g->event_count; i++) {
@@ -195,6 +254,11 @@ int identity_set_of_graph(const struct graph *g, struct identity_set *set, struc
         if (o->number == 0) { /* else it is the engine's own */
             add(set, &g->operators[o->operator_id], IDENTITY_OUTPUT, i, o->target, o->detail);
             set->items[set->count - 1].any_order = o->any_order;
+        }
+    }
+    for (uint32_t k = 0; k < set->count; k++) {
+        if (identity_is_derived(&set->items[k])) {
+            find_owner(g, set, &set->items[k]);
         }
     }
     return check_unique(set, e);

@@ -5,6 +5,9 @@
  * and outputs: kind and target), with "#2" and so on for further members of that kind. A member
  * keeps its number in the store's keys for ever.
  *
+ * A *derived* state is that of a stage which the planner has added for another member, its owner.
+ * Its `target` is the owner's identity, and its `content` the hash of the owner's target.
+ *
  * flow/identity_match.h does the matching when a job starts on an existing store. Pure. Owner:
  * whoever made the lists.
  */
@@ -42,6 +45,7 @@ struct identity {
     bool is_new;                  /**< not in the store yet */
     bool any_order;               /**< unnamed members of this kind may change places; not stored */
     bool reads_changes;           /**< a state that was built from rows that are taken back */
+    bool has_windows;             /**< `detail` describes windows; not stored */
     uint16_t version;             /**< of a state's format; 1 if the script does not say */
     uint16_t version_before;      /**< an older version that some values may still have; or 0 */
     uint8_t changed_percent;      /**< rough progress of the migration; not stored */
@@ -51,6 +55,7 @@ struct identity {
     uint16_t operator_id;   /**< of a state, in the script */
     uint16_t back_operator; /**< operator of another script whose migrate_back is used; or 0 */
     struct identity_times times;
+    const struct graph_stage *former; /**< as in the graph, until it is matched; not stored */
     char *identity;
     char *origin; /**< see identity_origin; NULL: the same as `identity` */
     char *was;    /**< identity that it had before, given by the script; or NULL */
@@ -75,6 +80,14 @@ static inline const char *identity_origin(const struct identity *i)
 {
     return i->origin != NULL ? i->origin : i->identity;
 }
+
+bool identity_is_derived(const struct identity *i);
+/** Returns the present member for which a derived state was added; or NULL. */
+const struct identity *identity_owner(const struct identity_set *set,
+                                      const struct identity *derived);
+
+/** Makes a state of a script that of its stage in the former meaning, which it must have. */
+void identity_take_former(struct identity *state);
 
 /**
  * Lists the identities of a graph, without numbers.

@@ -13,13 +13,14 @@ static bool same(const char *a, const char *b)
     return strcmp(a, b) == 0;
 }
 
-/* The k-th present member of a category; NULL beyond the last. */
+/* The k-th present member of a category that is not derived; NULL beyond the last. */
 static const struct identity *present(const struct identity_set *set,
                                       enum identity_category category, uint32_t k)
 {
     for (uint32_t i = 0; i < set->count; i++) {
-        if (set->items[i].category == category && set->items[i].is_present && k-- == 0) {
-            return &set->items[i];
+        const struct identity *m = &set->items[i];
+        if (m->category == category && m->is_present && !identity_is_derived(m) && k-- == 0) {
+            return m;
         }
     }
     return NULL;
@@ -115,9 +116,11 @@ static void match_by_place(const struct identity_set *old, struct identity_set *
     uint32_t seen[IDENTITY_CATEGORIES] = {0};
     for (uint32_t k = 0; k < set->count; k++) {
         struct identity *i = &set->items[k];
-        const struct identity *o = present(old, i->category, seen[i->category]++);
-        check(o != NULL);
-        take(i, o);
+        if (!identity_is_derived(i)) {
+            const struct identity *o = present(old, i->category, seen[i->category]++);
+            check(o != NULL);
+            take(i, o);
+        }
     }
 }
 
@@ -218,11 +221,49 @@ static const struct identity *find_old(const struct identity_set *old,
     return is_alone ? unnamed_at(old, i, is_present, 0) : NULL;
 }
 
+/* Refuses a stored state of another kind, or with other options. */
+static int check_form(const struct identity *o, const struct identity *i, struct error *e)
+{
+    if (!same(o->kind, i->kind)) {
+        return error_set(e, MILL_EREFUSED,
+                         "%s: \"%s\" is a %s in the data directory; its state is not that of a "
+                         "%s. Give it another name",
+                         i->line, i->identity, o->kind, i->kind);
+    }
+    /* flow/state_versions.h refuses a change between events and changing rows. */
+    bool is_other_meaning = o->reads_changes != i->reads_changes && i->former == NULL;
+    if (same(o->detail, i->detail) || is_other_meaning) {
+        return 0;
+    }
+    if (kind_can(i->kind, CAPABILITY_HAS_STEPS)) {
+        return error_set(e, MILL_EREFUSED,
+                         "%s: the open matches of \"%s\" do not fit its new steps or options. "
+                         "Give the new match another name with :named(\"NAME\"), and drop the "
+                         "old one's state with --drop-state %s\n   now: %s\n   was: %s",
+                         i->line, o->identity, o->identity, i->detail, o->detail);
+    }
+    if (i->reads_changes && !i->has_windows) {
+        return error_set(e, MILL_EREFUSED,
+                         "%s: \"%s\" is a %s of %s now, and was one of %s in the data directory. "
+                         "Give it another name, and drop the old state with --drop-state %s",
+                         i->line, o->identity, i->kind, i->detail, o->detail, o->identity);
+    }
+    return error_set(e, MILL_EREFUSED,
+                     "%s: the windows of \"%s\" are %s now, and were %s in the data "
+                     "directory; their contents cannot be used. Give the new ones another "
+                     "name, and drop the old ones' state with --drop-state %s\nOr fill them "
+                     "from the job's past, if it keeps one: tidemill reload JOB --since WHEN",
+                     i->line, o->identity, i->detail, o->detail, o->identity);
+}
+
 static int match_by_identity(const struct identity_set *old, struct identity_set *set,
                              struct error *e)
 {
     for (uint32_t k = 0; k < set->count; k++) {
         struct identity *i = &set->items[k];
+        if (identity_is_derived(i)) {
+            continue;
+        }
         const struct identity *o = i->was != NULL ? identity_named(old, i->category, i->was) : NULL;
         if (o == NULL) { /* no `was`, or an earlier start has applied it */
             o = find_old(old, set, i);
@@ -232,34 +273,45 @@ static int match_by_identity(const struct identity_set *old, struct identity_set
                              "%s: the data directory has no \"%s\" to continue from", i->line,
                              i->was);
         }
-        if (o != NULL && i->category == IDENTITY_STATE && !same(o->kind, i->kind)) {
-            return error_set(e, MILL_EREFUSED,
-                             "%s: \"%s\" is a %s in the data directory; its state is not that of a "
-                             "%s. Give it another name",
-                             i->line, i->identity, o->kind, i->kind);
-        }
-        bool differs = o != NULL && i->category == IDENTITY_STATE && !same(o->detail, i->detail);
-        if (differs && kind_can(i->kind, CAPABILITY_HAS_STEPS)) {
-            return error_set(e, MILL_EREFUSED,
-                             "%s: the open matches of \"%s\" do not fit its new steps or options. "
-                             "Give the new match another name with :named(\"NAME\"), and drop the "
-                             "old one's state with --drop-state %s\n   now: %s\n   was: %s",
-                             i->line, o->identity, o->identity, i->detail, o->detail);
-        }
-        if (differs) {
-            return error_set(
-                e, MILL_EREFUSED,
-                "%s: the windows of \"%s\" are %s now, and were %s in the data "
-                "directory; their contents cannot be used. Give the new ones another "
-                "name, and drop the old ones' state with --drop-state %s\nOr fill them "
-                "from the job's past, if it keeps one: tidemill reload JOB --since WHEN",
-                i->line, o->identity, i->detail, o->detail, o->identity);
+        int rc = o != NULL && i->category == IDENTITY_STATE ? check_form(o, i, e) : 0;
+        if (rc != 0) {
+            return rc;
         }
         if (o != NULL) {
             take(i, o);
         }
     }
     return 0;
+}
+
+const struct identity *identity_match_derived(const struct identity_set *old,
+                                              const struct identity_set *set,
+                                              const struct identity *derived)
+{
+    const struct identity *owner = identity_owner(set, derived);
+    for (const struct identity *o = old->items; o < old->items + old->count; o++) {
+        if (!o->is_present || !identity_is_derived(o) || !same(o->content, derived->content) ||
+            !same(o->detail, derived->detail) || o->reads_changes != derived->reads_changes) {
+            continue;
+        }
+        const struct identity *old_owner = identity_owner(old, o);
+        if (owner != NULL && old_owner != NULL && old_owner->number == owner->number) {
+            return o;
+        }
+    }
+    return NULL;
+}
+
+static void match_derived(const struct identity_set *old, struct identity_set *set)
+{
+    for (uint32_t k = 0; k < set->count; k++) {
+        struct identity *i = &set->items[k];
+        const struct identity *o =
+            identity_is_derived(i) ? identity_match_derived(old, set, i) : NULL;
+        if (o != NULL) {
+            take(i, o);
+        }
+    }
 }
 
 /* Refuses two equal `was`, or a `was` that names an operator which is still in the script. */
@@ -387,7 +439,7 @@ static int keep_removed(const struct identity_set *old, struct identity_set *set
     int rc = 0;
     for (uint32_t k = 0; k < old->count && rc == 0; k++) {
         const struct identity *o = &old->items[k];
-        if (taken[o->number]) {
+        if (taken[o->number] || identity_is_derived(o)) {
             continue;
         }
         if (o->category == IDENTITY_STATE && o->is_present) {
@@ -404,8 +456,10 @@ static int keep_removed(const struct identity_set *old, struct identity_set *set
  */
 static uint16_t free_number(struct identity_set *set, const bool *taken)
 {
-    if (set->next_number <= LIMIT_NUMBERS_MAX) {
-        return set->next_number++;
+    while (set->next_number <= LIMIT_NUMBERS_MAX) {
+        if (!taken[set->next_number++]) {
+            return set->next_number - 1;
+        }
     }
     uint16_t number = 1;
     while (number <= LIMIT_NUMBERS_MAX && taken[number]) {
@@ -414,9 +468,13 @@ static uint16_t free_number(struct identity_set *set, const bool *taken)
     return number <= LIMIT_NUMBERS_MAX ? number : 0;
 }
 
-static int give_numbers(struct identity_set *set, struct error *e)
+/* An old state that is left out has its entries until the first commit, so its number is taken. */
+static int give_numbers(const struct identity_set *old, struct identity_set *set, struct error *e)
 {
     OWNED bool *taken = taken_numbers(set);
+    for (uint32_t k = 0; k < old->count; k++) {
+        taken[old->items[k].number] = true;
+    }
     int rc = 0;
     for (uint32_t k = 0; k < set->count && rc == 0; k++) {
         struct identity *i = &set->items[k];
@@ -431,6 +489,14 @@ static int give_numbers(struct identity_set *set, struct error *e)
         }
     }
     return rc;
+}
+
+int identity_renew(const struct identity_set *old, struct identity_set *set, struct identity *i,
+                   struct error *e)
+{
+    i->number = 0;
+    i->is_new = true;
+    return give_numbers(old, set, e);
 }
 
 bool identity_inverse_differs(const struct identity *old, const struct identity *now)
@@ -473,7 +539,8 @@ int identity_match(const struct identity_set *old, struct identity_set *set, str
         rc = rc == 0 ? check_taken_once(set, e) : rc;
         rc = rc == 0 ? check_renamed(old, set, e) : rc;
     }
+    match_derived(old, set);
     rc = rc == 0 ? check_inverses(old, set, e) : rc;
     rc = rc == 0 ? keep_removed(old, set, e) : rc;
-    return rc == 0 ? give_numbers(set, e) : rc;
+    return rc == 0 ? give_numbers(old, set, e) : rc;
 }

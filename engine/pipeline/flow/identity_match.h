@@ -15,6 +15,9 @@
  * vice versa. A script that differs by names alone is accepted, and the names are taken over by
  * place.
  *
+ * Derived states take no part in all this. One continues if its owner does, with the same target,
+ * and its own options are the same. Else it begins empty, and the old one is left out of the set.
+ *
  * Pure: compares two lists.
  */
 #pragma once
@@ -29,6 +32,15 @@
  * @return 0, or MILL_EREFUSED with advice for changing the script
  */
 int identity_match(const struct identity_set *old, struct identity_set *set, struct error *e);
+
+/** Returns the old state that a derived state continues, or NULL. Its owner must be matched. */
+const struct identity *identity_match_derived(const struct identity_set *old,
+                                              const struct identity_set *set,
+                                              const struct identity *derived);
+
+/** Makes a member of a matched set a new one, with a fresh number. @return 0, MILL_EREFUSED */
+int identity_renew(const struct identity_set *old, struct identity_set *set, struct identity *i,
+                   struct error *e);
 
 /** Whether a window over batches has got or lost its inverse function. A store may not know. */
 bool identity_inverse_differs(const struct identity *old, const struct identity *now);

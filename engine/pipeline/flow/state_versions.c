@@ -2,6 +2,9 @@
 
 #include <stdio.h>
 
+#include "base/memory.h"
+#include "base/text.h"
+
 static int refuse_third(const struct identity *o, const struct identity *i, struct error *e)
 {
     const char *wait =
@@ -68,8 +71,26 @@ static uint16_t find_back(const struct identity *o, const struct identity *i)
                                                                    : 0;
 }
 
+static int refuse_meaning(const struct identity *o, const struct identity *i, struct error *e)
+{
+    static const char *const inputs[] = {"events", "changing rows"};
+    OWNED char *word = text_shell_word(o->identity);
+    return error_set(e, MILL_EREFUSED,
+                     "%s: \"%s\" reads %s now, but its state in the data directory was built from "
+                     "%s, and cannot be used. Let it begin again with --drop-state %s\nOr fill it "
+                     "from the job's past, if it keeps one: tidemill reload JOB --since WHEN",
+                     i->line, o->identity, inputs[i->reads_changes], inputs[o->reads_changes],
+                     word);
+}
+
 int state_version_match(const struct identity *old, struct identity *state, struct error *e)
 {
+    if (!old->reads_changes && state->former != NULL) {
+        identity_take_former(state);
+    }
+    if (old->reads_changes != state->reads_changes) {
+        return refuse_meaning(old, state, e);
+    }
     bool is_same = state->version == old->version;
     bool has_two = old->version_before > 0 && (old->changed_percent < 100 || old->has_failed);
     if (!is_same && has_two && old->version_before != state->version) {

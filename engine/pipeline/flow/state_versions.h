@@ -13,6 +13,9 @@
  * (identity.version_before), and a third version is refused. Going back to the previous version is
  * possible at any time.
  *
+ * A state of events and a state of changing rows have different formats too. An operator that has a
+ * former meaning (struct graph_stage) takes that for a state of events. Any other is refused.
+ *
  * Pure: compares two lists.
  */
 #pragma once

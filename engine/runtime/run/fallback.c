@@ -27,7 +27,7 @@ static uint32_t add_choices(struct buffer *b, const struct identity_set *now,
     uint32_t count = 0;
     for (uint32_t k = 0; k < next->count; k++) {
         const struct identity *i = &next->items[k];
-        if (i->category != IDENTITY_STATE || !i->is_present) {
+        if (i->category != IDENTITY_STATE || !i->is_present || identity_is_derived(i)) {
             continue;
         }
         const struct identity *old = identity_numbered(now, IDENTITY_STATE, i->number);

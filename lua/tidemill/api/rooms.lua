@@ -8,6 +8,7 @@
 ---     kinds     its structs in C, by their table (engine/base/kinds.h): { output = { "to_x" } }.
 ---               Data directories store these names, so they never change
 ---     stages    its kinds of stages, each with its code (api/stages.lua): { alerts = "stage" }
+---     derived   the kinds of operators with a state that its planning adds (flow/identity.h)
 ---     code      further code that the core asks for, by its purpose: { streams = "methods" }
 ---     groups    options that several methods take, by the group's name: { summary =, page =,
 ---               options =, groups =, choices = those that it adds to options of its methods }

@@ -79,26 +79,38 @@ local function reading_segments(plan)
    return found
 end
 
---- Add `ledgers` to a plan. A segment gets `ledger` if it ends at one, and `skips_refresh` if its
---- producer may give unchanged rows again, and it leads to no ledger.
+--- Set `skips_refresh` of the segments whose producer may give unchanged rows again, and that lead
+--- to no ledger. The ledgers of a reader in its former meaning do not count.
+---@param plan table
+function M.mark_skips(plan)
+   local leads, has_ledgers = {}, {}
+   for _, segment in ipairs(reading_segments(plan)) do
+      if segment.ledger then
+         has_ledgers[plan.ledgers[segment.ledger].producer] = true
+         for _, passed in ipairs(path_to(plan, segment) or {}) do leads[passed] = true end
+      end
+   end
+   for _, segment in ipairs(plan.ledgers[1] and plan.segments or {}) do
+      local may_skip = not leads[segment] and segment.terminal.kind ~= "state"
+      local path = may_skip and path_to(plan, segment)
+      segment.skips_refresh = path and has_ledgers[path[1].input.from] or nil
+   end
+end
+
+--- Add `ledgers` to a plan. A segment gets `ledger` if it ends at one.
 ---@param plan table
 function M.plan(plan)
-   local leads, has_ledgers = {}, {}
    plan.ledgers = {}
    for _, segment in ipairs(reading_segments(plan)) do
       local path = path_to(plan, segment)
       local nodes = path and nodes_along(path)
       if path and nodes then
          local ledger = find_ledger(plan, path[1].input.from, segment.terminal)
-         segment.ledger, has_ledgers[ledger.producer] = ledger.id, true
+         segment.ledger = ledger.id
          for _, node in ipairs(nodes) do table.insert(ledger.nodes, node) end
-         for _, passed in ipairs(path) do leads[passed] = true end
       end
    end
-   for _, segment in ipairs(plan.ledgers[1] and plan.segments or {}) do
-      local path = not leads[segment] and segment.terminal.kind ~= "state" and path_to(plan, segment)
-      segment.skips_refresh = path and has_ledgers[path[1].input.from] or nil
-   end
+   M.mark_skips(plan)
 end
 
 ---@param ledger table

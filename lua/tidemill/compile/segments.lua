@@ -5,6 +5,7 @@
 local abi = require "tidemill.abi"
 local values = require "tidemill.values.values"
 local codegen = require "tidemill.compile.codegen"
+local ledgers = require "tidemill.compile.ledgers"
 local letters = require "tidemill.compile.letters"
 local objects = require "tidemill.compile.objects"
 local readers = require "tidemill.compile.readers"
@@ -272,7 +273,10 @@ end
 local function set_meanings(plan, host)
    for i, kind in ipairs(host.stage_kinds or {}) do
       local node = plan.stages[i].node
-      if kind ~= node.stage then node.stage, node.reads_changes = kind, nil end
+      if kind ~= node.stage then
+         node.stage, node.reads_changes = kind, nil
+         ledgers.mark_skips(plan)
+      end
    end
 end
 

@@ -51,6 +51,7 @@ return {
       changes = "changes", changing_aggregates = "aggregates", changing_join = "join",
       changing_sessions = "aggregates", latest = "latest", shown = "shown",
    },
+   derived = { "current_rows" },
    code = { streams = "streams" },
    methods = { Stream = stream },
 }

@@ -19,6 +19,7 @@
 --- [the target's key, null], with the window if `by_window`. Any other row is as the script made
 --- it, and its target's key is key_of of it. The output's node has this table as `target_rows`.
 local claims = require "tidemill.operators.changes.claims"
+local computed = require "tidemill.compile.computed"
 local groups = require "tidemill.api.stages.groups"
 local inference = require "tidemill.operators.changes.inference"
 local rows = require "tidemill.operators.changes.rows"
@@ -53,8 +54,8 @@ function M.latest_of(input)
    return node
 end
 
---- A name for the state of a stage that the script does not see, which stays while the script
---- changes in other places.
+--- A name for the state of a stage that the script does not see. It is only shown: the state
+--- follows the member for which it was added (engine/pipeline/flow/identity_match.h).
 ---@param job table
 ---@param base string
 ---@return string
@@ -69,7 +70,7 @@ end
 --- Put such a stage between a stream and its reader.
 ---@param stream table
 ---@param reader string its kind
----@param base string what tells it from other readers
+---@param base string of its name
 ---@param target table
 ---@return table stream
 function M.add(stream, reader, base, target)
@@ -82,12 +83,21 @@ function M.add(stream, reader, base, target)
    return stages.add_node(stream, node)
 end
 
+--- What the target's key is made of. The deletion of an old key would be written with the new
+--- function, and could hit a current row. So with another one, the stage begins empty.
+---@param target table
+---@return string?
+local function detail_of(target)
+   return target.name or target.needs_row and ("%.0f"):format(computed.hash { target.computes })
+      or nil
+end
+
 ---@param node table
 ---@return table
 function M.describe(node)
    local target = node.target_rows
    return {
-      has_state = true,
+      has_state = true, detail = detail_of(target),
       settings = {
          is_producer = node.is_producer, expires = node.expires, tells_time = node.tells_time,
          has_open_windows = target.has_open_windows,

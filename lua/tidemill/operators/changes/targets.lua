@@ -83,8 +83,7 @@ function M.inherit(node)
          node.way_to_key or "keep the pairs")
       return
    end
-   local base = ("rows of %s%s%s%s"):format(node.kind, node.target == "" and "" or ":", node.target,
-      target.name and " by " .. target.name or "")
+   local base = "rows of " .. node.kind
    node.input = shown.add({ node = input, job = input.job }, node.kind, base, target).node
 end
 

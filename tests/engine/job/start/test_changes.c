@@ -52,10 +52,47 @@ static void changes_are_lines(void **state)
     data_folder_close(&data);
 }
 
+#define ROWS "values:map_to_pair(function(v) return v, 1 end):latest()"
+
+static bool has_entries(struct run *x, uint16_t number)
+{
+    struct data_folder data;
+    char from[2];
+    char to[2];
+    bytes_put_u16(from, number);
+    bytes_put_u16(to, (uint16_t)(number + 1));
+    assert_int_equal(data_folder_open(&data, x->data, NULL, false, &x->error), 0);
+    int rc = store_has_any(data.store, STORE_STATE, (struct slice){from, 2}, (struct slice){to, 2},
+                           &x->error);
+    data_folder_close(&data);
+    return rc == 1;
+}
+
+static void run_script(struct run *x, const char *script)
+{
+    run_plan(x, "", script);
+    run_queue(x, "[1, 2]");
+    if (run_once(x) != 0) {
+        fail_msg("%s", x->error.message);
+    }
+}
+
+static void a_derived_state_is_deleted(void **state)
+{
+    struct run *x = *state;
+    const uint16_t derived = 3; /* after the source and latest() */
+    run_script(x, ROWS ":to_stdout()");
+    assert_true(has_entries(x, derived));
+    run_script(x, ROWS ":updates():to_stdout()");
+    assert_false(has_entries(x, derived));
+    assert_true(has_entries(x, derived - 1));
+}
+
 TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(changes_are_lines, run_begin_test, run_end_test),
+        cmocka_unit_test_setup_teardown(a_derived_state_is_deleted, run_begin_test, run_end_test),
     };
     return cmocka_run_group_tests(tests, job_group_begin, job_group_end);
 }

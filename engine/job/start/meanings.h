@@ -1,0 +1,31 @@
+/*
+ * Operators that have two meanings. 0.3.0 gave each version of a changing row to an aggregate as
+ * one more record; now the aggregate takes the earlier version back. The two keep different states,
+ * so the store decides which stage runs (graph_stage.former):
+ *
+ *     the stored state is     the script's stage reads     the job
+ *     of events               changes, and has a former    goes on in that, with a warning
+ *     of events               changes                      is refused (flow/state_versions.h)
+ *     of changing rows        events                       is refused
+ *
+ * In all three cases the operator begins again instead if --drop-state names it, or if a start
+ * finds its state empty. It gets a new number then, so a number never changes its meaning.
+ *
+ * @thread the coordinator
+ */
+#pragma once
+
+#include "job/start/job.h"
+
+/** Give new numbers to the matched states that begin again. @return 0, MILL_EREFUSED, MILL_EIO */
+int meanings_renew(struct job *job, struct error *e);
+
+/**
+ * Set job.graph to a graph whose stages have the meanings of the job's identities. A graph that has
+ * them already stays untouched, since workers may use it.
+ * @return whether a stage has changed
+ */
+bool meanings_apply(struct job *job);
+
+/** Append a line for each operator that goes on in its former meaning. */
+void meanings_describe(const struct job *job, const char *prefix, struct buffer *into);
