@@ -52,6 +52,35 @@ local function hash_of(f)
    return ("%.0f"):format(abi.C.mill_hash(text, #text))
 end
 
+---@param values table
+---@param f function|userdata a function, or the prototype of one
+local function collect_constants(values, f)
+   local info = jutil.funcinfo(f)
+   for i = -info.gcconsts, info.nconsts - 1 do
+      local constant = jutil.funck(f, i)
+      values[#values + 1] = constant
+      if type(constant) == "proto" then collect_constants(values, constant) end
+   end
+end
+
+--- More than hash_of tells apart, whose results stores have: also jumps, the contents of table
+--- constructors, and globals.
+---@param f function
+---@return string text, table values
+local function read_code(f)
+   local texts, values, globals = {}, {}, getfenv(f)
+   bytecode.each_function(f, function(list)
+      for _, ins in ipairs(list) do
+         local is_jump = ins.op == "JMP" or ins.op == "ISNEXT"
+         texts[#texts + 1] = is_jump and ins.d or is_of_loop(ins.op) and "-"
+            or ins.op .. ins.a .. "," .. ins.d
+         if ins.op == "GGET" then values[ins.constant] = rawget(globals, ins.constant) end
+      end
+   end)
+   collect_constants(values, f)
+   return table.concat(texts, " "), values
+end
+
 ---@param texts string[]
 ---@param value any
 local function add_value(texts, value)
@@ -62,18 +91,12 @@ local function add_value(texts, value)
    elseif field_names.of(value)[1] then
       texts[#texts + 1] = table.concat(field_names.of(value), "\0")
    else
-      texts[#texts + 1] = hash_of(value)
-      for _, reached in ipairs(bytecode.reach(value)) do
-         for i = 1, debug.getinfo(reached, "u").nups do
-            local _, captured = debug.getupvalue(reached, i)
-            if type(captured) == "table" then texts[#texts + 1] = fingerprint.of_value(captured) end
-         end
-      end
+      texts[#texts + 1] = fingerprint.of_value(value, read_code)
    end
 end
 
---- Hash a list of plain values, functions and such lists. The tables that a function has captured
---- count too.
+--- Hash a list of plain values, functions and such lists. All that a function can reach counts too,
+--- such as the functions of a module.
 ---@param list table
 ---@return number
 function M.hash(list)

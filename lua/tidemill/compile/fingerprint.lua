@@ -56,6 +56,10 @@ function Walk:func(f, depth)
       return hash("C function", tostring(f):match "builtin.*" or "")
    end
    if is_library(f) then return hash("library", info.source, info.linedefined) end
+   if self.read_code then
+      local text, values = self.read_code(f)
+      return hash(text, self:members(values, depth), self:upvalues(f, depth))
+   end
    return hash("function", info.source, info.linedefined, info.lastlinedefined,
       self:upvalues(f, depth))
 end
@@ -100,24 +104,37 @@ function Walk:value(v, depth)
 end
 
 ---@param value any
+---@param read_code (fun(f: function): string, table)? returns a function's code and the values that
+---   it names. They then count in place of where it is written
 ---@return string hash
-function M.of_value(value)
-   return setmetatable({ known = {}, left = MEMBERS_MAX }, Walk):value(value, 1)
+function M.of_value(value, read_code)
+   return setmetatable({ known = {}, left = MEMBERS_MAX, read_code = read_code }, Walk)
+      :value(value, 1)
 end
 
-local function of_node(node)
+--- Each node has a hash of its own, so one that another names counts only by its number.
+---@param plan table
+---@return table metatable for Walk.known
+local function known_nodes(plan)
+   local known = {}
+   for i, operator in ipairs(plan.operators) do known[operator.node] = hash("node", i) end
+   return { __index = known }
+end
+
+local function of_node(node, nodes)
    local own, inputs = {}, {}
    for name, value in next, node do
       if not LINKS[name] then own[name] = value end
    end
    for i, input in ipairs(node.inputs or { node.input }) do inputs[i] = input.id or 0 end
-   return hash(M.of_value(own), unpack(inputs))
+   local walk = setmetatable({ known = setmetatable({}, nodes), left = MEMBERS_MAX }, Walk)
+   return hash(walk:value(own, 1), unpack(inputs))
 end
 
 --- @return string the hashes of all operators of a plan, one a line
 function M.of(plan)
-   local lines = {}
-   for i, operator in ipairs(plan.operators) do lines[i] = of_node(operator.node) end
+   local lines, nodes = {}, known_nodes(plan)
+   for i, operator in ipairs(plan.operators) do lines[i] = of_node(operator.node, nodes) end
    return table.concat(lines, "\n")
 end
 
@@ -125,9 +142,11 @@ end
 ---@param wanted string the result of M.of in the first state
 function M.check(plan, wanted, path)
    if M.of(plan) == wanted then return end
-   local numbers, i = {}, 0
+   local numbers, nodes, i = {}, known_nodes(plan), 0
    for number in wanted:gmatch "%d+" do numbers[#numbers + 1] = number end
-   repeat i = i + 1 until not plan.operators[i] or of_node(plan.operators[i].node) ~= numbers[i]
+   repeat
+      i = i + 1
+   until not plan.operators[i] or of_node(plan.operators[i].node, nodes) ~= numbers[i]
    local operator = plan.operators[i]
    error(("%s: the script builds a different job each time it runs: %s differs. Every worker runs "
       .. "it, so what it builds must not depend on addresses (tostring of a table, tables as keys) "

@@ -48,3 +48,30 @@ it("a function differs by its code, its constants and what it captured", functio
       seen[of_function(text)] = true
    end
 end)
+
+describe("the hash for ledgers", function()
+   local function hash(text)
+      local chunk = assert(loadstring(text, "@job.lua"))
+      return computed.hash { setfenv(chunk, setmetatable({}, { __index = _G }))() }
+   end
+
+   for name, text in pairs {
+      ["a function of a module"] = "local m = {} function m.ok(x) return x > ? end "
+         .. "return function(x) return m.ok(x) end",
+      ["a table constructor"] = "return function(k) return ({ tea = ? })[k] end",
+      ["a global"] = "LIMIT = ? return function(x) return x > LIMIT end",
+      ["a global function"] = "function ok(x) return x > ? end return function(x) return ok(x) end",
+      ["an integer of 64 bits"] = "return function(x) return x > ?LL end",
+   } do
+      it("changes with " .. name .. ", but not with its line", function()
+         local first = text:gsub("%?", "3")
+         assert.not_equal(hash(first), hash((text:gsub("%?", "4"))))
+         assert.equal(hash(first), hash("\n\n" .. first))
+      end)
+   end
+
+   it("changes with the end of a branch", function()
+      assert.not_equal(hash "return function(x, y) if y then x = x + 1 end x = x * 2 return x end",
+         hash "return function(x, y) if y then x = x + 1 x = x * 2 end return x end")
+   end)
+end)
