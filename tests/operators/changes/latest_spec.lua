@@ -17,3 +17,9 @@ it("ttl is for events without windows", function()
 end)
 
 it("it needs pairs", function() changing.is_refused("values:latest()", "works on pairs") end)
+
+it("it refuses a union of events and changing rows, whose events a refresh would lose", function()
+   local events = "values:key_by('k')"
+   changing.is_refused("totals():union(" .. events .. "):map_values(tostring):latest()",
+      "put latest%(%) after the events too")
+end)

@@ -4,6 +4,7 @@
 ---     for_ms        how long behind the watermark a row can change; math.huge: for ever
 ---     is_released   0.3.0 accepted the chain, and took each version of a row for a record
 ---     is_corrected  ...but no stage after it, because the producer has correct_for
+---     has_events    a union has added events to the rows
 ---     is_plain      each row of such a producer comes here under its own key and window, or a
 ---                   null in its place. So a target needs no ledger to stay right
 ---
@@ -50,13 +51,14 @@ function M.need_withdrawals(node)
    for _, input in ipairs(inputs_of(node)) do M.need_withdrawals(input) end
 end
 
---- What the rows of several streams have in common. Events do not count.
+--- What the changing rows of several streams have in common.
 ---@param nodes table[]
 ---@return table? changes
 function M.unite(nodes)
-   local all
+   local all, has_events
    for _, node in ipairs(nodes) do
       local own = node.changes
+      has_events = has_events or not own or own.has_events
       if own then
          all = all or { from = own.from, for_ms = 0, is_released = true, is_plain = true }
          all.for_ms = math.max(all.for_ms, own.for_ms)
@@ -65,6 +67,7 @@ function M.unite(nodes)
          all.is_corrected = all.is_corrected or own.is_corrected
       end
    end
+   if all then all.has_events = has_events end
    return all
 end
 

@@ -39,6 +39,9 @@ local function latest(stream, given)
    elseif ttl and input.changes then
       options.fail("latest: ttl is for events, and %s gives rows that change. Put updates() before "
          .. "it", input.changes.from)
+   elseif input.changes and input.changes.has_events then
+      options.fail("latest: a union has both events and the changing rows of %s. Before the union, "
+         .. "put latest() after the events too, or updates() after the rows", input.changes.from)
    end
    return input.changes and shown.latest_of(input) or M.node(input, ttl)
 end
