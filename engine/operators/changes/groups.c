@@ -24,7 +24,7 @@ struct queued {
 struct group_queue {
     struct merge *merge;
     const struct shuffle_entry *entry; /* the next one; NULL at the end */
-    struct queued items[QUEUED_MAX];
+    struct queued *items;              /* QUEUED_MAX; most epochs touch few of them */
     uint32_t count;
     uint32_t at;
     uint32_t group_count;
@@ -317,6 +317,7 @@ int groups_run(struct stage_chunk *c, group_fn fn, void *context, struct error *
     for (size_t i = 0; i < sizeof buffers / sizeof(struct buffer *); i++) {
         buffer_init(buffers[i], SIZE_MAX / 2);
     }
+    q->items = memory_alloc(QUEUED_MAX * sizeof *q->items);
     q->fn = fn;
     q->context = context;
     state_lookup_init(&q->lookup, STAGE_CHUNK_GROUPS_MAX);
@@ -337,6 +338,7 @@ int groups_run(struct stage_chunk *c, group_fn fn, void *context, struct error *
     shuffle_deinit(&marks);
     state_lookup_deinit(&q->lookup);
     arena_deinit(&q->arena);
+    memory_free(q->items);
     memory_free(q);
     return rc;
 }

@@ -35,7 +35,7 @@ struct row_id {
 };
 
 struct id_list {
-    struct row_id items[IDS_MAX];
+    struct row_id *items; /* IDS_MAX */
     uint32_t count;
     struct arena arena;
 };
@@ -603,6 +603,8 @@ int ledgers_open(struct stage_chunk *c, struct error *e)
     struct ledgers *all = c->ledgers = memory_zero(1, sizeof *all);
     all->c = c;
     all->items = memory_zero(count, sizeof *all->items);
+    all->chunk.items = memory_alloc(2 * IDS_MAX * sizeof(struct row_id));
+    all->gone.items = all->chunk.items + IDS_MAX;
     all->bytes.max = all->id.max = all->scratch.max = SIZE_MAX / 2;
     shuffle_init(&all->seen, c->h->options.spill_folder, SEEN_BYTES_MAX);
     state_lookup_init(&all->lookup, IDS_MAX);
@@ -635,6 +637,7 @@ int ledgers_close(struct stage_chunk *c, int rc, struct error *e)
     buffer_deinit(&all->bytes);
     buffer_deinit(&all->id);
     buffer_deinit(&all->scratch);
+    memory_free(all->chunk.items);
     memory_free(all->items);
     memory_free(all);
     c->ledgers = NULL;
