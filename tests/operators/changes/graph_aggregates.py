@@ -75,7 +75,7 @@ def others(is_ordered, n, is_exact):
         found["fractions"] = Aggregate(
             "sum(function(x) return x % 9 == 0 and 1e9 + 0.2 or x % 200 / 10 end)",
             "CAST(exact_sum(iif(x % 9 = 0, 1e9 + 0.2, x % 200 / 10.0)) * 1048576 AS int) % 9973",
-            "math.floor(v * 1048576) % 9973")
+            "math.fmod(math.floor(v * 1048576), 9973)")
     return found
 
 

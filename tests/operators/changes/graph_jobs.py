@@ -63,7 +63,7 @@ class SqliteTable:
     def read(self):
         with contextlib.closing(sqlite3.connect(self.path)) as db:
             db.row_factory = sqlite3.Row
-            is_made = db.execute("SELECT 1 FROM sqlite_master WHERE type = 'table' AND name = ?", [self.path.stem]).fetchall()
+            is_made = db.execute(f"PRAGMA table_info({self.path.stem})").fetchall()
             rows = map(dict, db.execute(f"SELECT * FROM {self.path.stem}") if is_made else [])
             return {(row["k"], row["x"], row.get("window_start", 0), row.get("window_end", 0)): 1
                     for row in rows}

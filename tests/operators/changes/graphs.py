@@ -66,6 +66,7 @@ class Graph:
         self.name, self.version, self.can_empty, self.without = name, version, can_empty, without
         self.random = random.Random(f"graph {seed}")
         self.lines, self.queries, self.views, self.used = [], [], [], set()
+        self.tables = []  # their lines. All versions have them, as they cannot read input again
         self.stages = 0  # at most
         stream = self.producer()
         count = self.random.randint(1, OPERATORS_MAX)
@@ -78,7 +79,10 @@ class Graph:
             stream = self.operator(stream)
         self.output(stream)
         if kept and version < first_version and stream.can_refresh:
-            del self.lines[kept:], self.views[1:]
+            self.lines[kept:] = [line for line in self.lines[kept:] if line in self.tables]
+            self.lines += [f'{line.split()[0]}:filter(function() return false end):updates()'
+                           ':to_stdout()' for line in self.lines[kept:]]
+            del self.views[1:]
 
     def knob(self, stream, *values):
         """One of the values. Later versions may have another, if the stream can be refreshed."""
@@ -124,10 +128,12 @@ class Graph:
             lua = (f'only({source}, "d"):map(function(r) return r.event end)'
                    ':debezium { key = "id" }NAMED:map_values(function(row) return row.x end)')
         alive = f"AND t + {ttl_ms} >= :watermark" if ttl_ms else ""
-        return self.add(Stream(is_timed=is_timed), lua, f"""
+        stream = self.add(Stream(is_timed=is_timed), lua, f"""
             SELECT k, x, {time}, 0, 0, {KEY_ORDER} FROM (
                 SELECT *, row_number() OVER (PARTITION BY k ORDER BY {time} + 0 DESC, n DESC) AS r
                 FROM input WHERE s = '{name}') WHERE r = 1 AND x NOT NULL {alive}""", 1)
+        self.tables.append(self.lines[-1])
+        return stream
 
     def events(self, name, is_timed=True):
         like = Stream(changes=False, is_timed=is_timed, is_unique=False, is_released=True,
