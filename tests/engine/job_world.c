@@ -254,6 +254,10 @@ static int run_shards(struct job_world *j, uint32_t stage)
     }
     const struct graph_stage *s = &j->graph.stages[stage];
     uint32_t owner = stage_state_owner(&j->graph, stage);
+    uint16_t numbers[LIMIT_STAGES_MAX];
+    for (uint32_t i = 0; i < j->graph.stage_count; i++) {
+        numbers[i] = (uint16_t)(i + 1);
+    }
     int rc = 0;
     for (uint32_t shard = 0; shard < SHARD_COUNT && rc == 0; shard++) {
         struct stage_task task = {
@@ -264,6 +268,8 @@ static int run_shards(struct job_world *j, uint32_t stage)
             .worker_count = j->host_count,
             .clock_ms = j->epoch.time_ms,
             .operator_number = (uint16_t)((owner == STAGE_NONE ? stage : owner) + 1),
+            .operator_numbers = numbers,
+            .may_refresh = true,
             .version_before = j->version_before,
             .migration = j->migration,
             .store = j->store,
