@@ -39,8 +39,8 @@ end
 ---@param input table
 ---@param is_released boolean
 local function refuse_ttl(input, is_released)
-   local text = "running: %s gives rows that change, and a key stays for as long as it has rows, so "
-      .. "ttl has no effect. Remove it, or put updates() before running"
+   local text = "running: %s gives rows that change, and a key stays for as long as it has rows, "
+      .. "so ttl has no effect. Remove it, or put updates() before running"
    if not is_released then options.fail(text, input.changes.from) end
    inference.note(input.job, text, input.changes.from)
 end
@@ -168,7 +168,8 @@ end
 function M.head(node)
    local former = node.former_stage and stages.KINDS[node.former_stage].head(node) or {}
    local function either(own, other)
-      return { calls = true, write = function(w) (node.reads_changes and own or other)(w, node) end }
+      local function write(w) (node.reads_changes and own or other)(w, node) end
+      return { calls = true, write = write }
    end
    local head = either(write_result, former.write)
    if folds(node) or former.keep then

@@ -91,14 +91,20 @@ local function follow_filter(node, changes)
    changes.is_released = changes.is_released and not changes.is_corrected
 end
 
+--- Whether each row stays one row, with its key.
+---@param operator table
+---@return boolean
+local function is_one_to_one(operator)
+   return operator.gives == "same" and operator.role ~= "flat" and not operator.moves
+end
+
 ---@param node table
 ---@param operator table of api/operators.lua
 ---@param changes table of the streams that it reads; becomes its own
 local function follow_operator(node, operator, changes)
    node.changes = changes
    if operator.keeps then return follow_filter(node, changes) end
-   local nulls = nulls_before(node)
-   local keeps_rows = operator.gives == "same" and operator.role ~= "flat" and not operator.moves
+   local nulls, keeps_rows = nulls_before(node), is_one_to_one(operator)
    local is_refused_before = changes.is_corrected and operator.role == "flat"
       or nulls and not (keeps_rows and node.windowed)
    node.nulls_from = keeps_rows and nulls or nil
@@ -110,8 +116,7 @@ end
 ---@return string
 local function other_way(node)
    if node.ranks_batch then return ". The largest of all current rows are :top_keys(n)" end
-   if node.combines_batch then return ". For all current rows, write :running() and an aggregate" end
-   return ""
+   return node.combines_batch and ". For all current rows, write :running() and an aggregate" or ""
 end
 
 --- A stage that cannot take back what it has made of a row.
@@ -140,6 +145,16 @@ local function pass_row_time(node)
    node.row_time = inputs.unite_events(timed)
 end
 
+--- A stage that gives one row for each that it gets, such as lookup.
+---@param node table
+---@param changes table
+local function follow_passing_stage(node, changes)
+   node.changes = changes
+   changes.is_released = changes.is_released and (node.stands_for or not changes.is_corrected)
+   changes.is_plain = changes.is_plain and changes.is_released
+   pass_row_time(node)
+end
+
 --- Describe the records of a new node that is no output, or refuse it.
 ---@param node table
 function M.inherit(node)
@@ -155,10 +170,7 @@ function M.inherit(node)
       follow_operator(node, operator, changes)
       pass_row_time(node)
    elseif node.pass_withdrawals or node.stands_for then
-      node.changes = changes
-      changes.is_released = changes.is_released and (node.stands_for or not changes.is_corrected)
-      changes.is_plain = changes.is_plain and changes.is_released
-      pass_row_time(node)
+      follow_passing_stage(node, changes)
    else
       follow_other_stage(node, changes)
    end

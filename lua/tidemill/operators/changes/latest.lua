@@ -34,8 +34,8 @@ local function latest(stream, given)
    inputs.check_pairs("latest", input)
    local ttl = options.check("latest", OPTIONS, given).ttl
    if ttl and input.windowed then
-      options.fail("latest: the results of windows are kept for as long as they can change, so they "
-         .. "take no ttl; for the last result of each key, drop the windows with map_to_pair")
+      options.fail("latest: the results of windows are kept for as long as they can change, so "
+         .. "they take no ttl; for the last result of each key, drop the windows with map_to_pair")
    elseif ttl and input.changes then
       options.fail("latest: ttl is for events, and %s gives rows that change. Put updates() before "
          .. "it", input.changes.from)
