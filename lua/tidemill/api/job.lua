@@ -34,7 +34,9 @@ function M.new(name, given, overrides)
    local merged = {}
    for key, value in pairs(given or {}) do merged[key] = value end
    for key, value in pairs(overrides or {}) do merged[key] = value end
-   local job = setmetatable({ name = name, nodes = {}, tests = {}, handlers = {}, notes = {} }, Job)
+   local job = setmetatable({
+      name = name, nodes = {}, tests = {}, handlers = {}, notes = {}, doubts = {},
+   }, Job)
    job.options = read_only(options.check("--option", JOB_OPTIONS, merged))
    job.cluster = job.options.cluster and cluster.settings(name, job.options.cluster)
    return job

@@ -86,9 +86,9 @@ end
 local function follow_changes(stream)
    local before = stream.node
    if before.versions_from then
-      note(before.job, "%s gives a window again after each batch, and each version is judged when "
-         .. 'the window has closed. Leave emit = "update" out, or in_time_order',
-         before.versions_from)
+      inference.note(before.job, "alert: %s gives a window again after each batch, and each "
+         .. 'version is judged when the window has closed. Leave emit = "update" out, or '
+         .. "in_time_order", before.versions_from)
    end
    if not before.changes or before.changes.is_plain and not before.event then return stream end
    local window = timing.window_of(before)

@@ -39,7 +39,9 @@ end
 ---@param job table
 ---@param format string
 function M.note(job, format, ...)
-   table.insert(job.notes, options.where() .. format:format(...))
+   local where, text = options.where(), format:format(...)
+   table.insert(job.notes, where .. text)
+   table.insert(job.doubts, { line = where:sub(1, -3), text = text })
 end
 
 --- Before a stage reads the changes of a node, the stages before it must pass withdrawals on.
