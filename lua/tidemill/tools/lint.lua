@@ -1,5 +1,6 @@
 --- `tidemill lint job.lua` tells what a script does that will surprise its author. The script is
 --- loaded, but its job does not run. docs/reference/lint.md has a paragraph for each code.
+local changes = require "tidemill.tools.lint.changes"
 local engine = require "tidemill.engine"
 local fields = require "tidemill.compile.fields"
 local functions = require "tidemill.tools.lint.functions"
@@ -15,12 +16,14 @@ local M = {}
 local RULES = {
    functions.globals, functions.captured, functions.patterns, functions.orders,
    operators.fields, operators.unnamed, operators.reductions, operators.arrivals,
-   operators.plain_tokens,
+   operators.plain_tokens, changes.doubts,
    views.kept, views.in_states, literals.long_numbers, luacheck.findings,
 }
 
 -- Each start and reload warns of these rules' findings anyway.
-local WARNED = { [functions.captured] = true, [literals.long_numbers] = true }
+local WARNED = {
+   [functions.captured] = true, [literals.long_numbers] = true, [changes.doubts] = true,
+}
 
 --- The name of a file as messages have it: the beginning of a long one is left out.
 local function shorten(path)
