@@ -78,7 +78,10 @@ local function run_batch(launch, came, letters)
    for output, text in pairs(rows) do
       if output == letters and came.skips_errors then output = "skipped" end
       came[output] = came[output] or {}
-      for line in text:gmatch("([^\n]*)\n") do table.insert(came[output], line) end
+      for line in text:gmatch("([^\n]*)\n") do
+         table.insert(came[output], line)
+         if came.tables[output] then came.tables[output]:add(line) end
+      end
    end
 end
 
@@ -90,7 +93,8 @@ local function run_step(launch, step, came, output_count)
       for output = 1, output_count do rows[output], came[output] = came[output], nil end
       return step.take(rows)
    end
-   local check = step.expect and checks.rows or step.letters and checks.letters or checks.state
+   local check = step.expect == "expect_table" and checks.table or step.expect and checks.rows
+      or step.letters and checks.letters or checks.state
    return check(launch, step, came, output_count)
 end
 
@@ -100,7 +104,8 @@ local function run_steps(launch, plan, steps, run_options, skips_errors)
    add_batches(launch, plan, steps)
    local ok, why = pcall(launch.open, launch, run_options)
    if not ok then return tostring(why) end
-   local came, err = { skips_errors = skips_errors }, nil
+   local came = { skips_errors = skips_errors, tables = checks.new_tables(launch, plan, steps) }
+   local err
    for _, step in ipairs(steps) do
       ok, err = pcall(run_step, launch, step, came, #plan.outputs)
       if not ok then err = step.line and ("%s: %s"):format(step.line, err) or tostring(err) end

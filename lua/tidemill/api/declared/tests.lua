@@ -97,6 +97,14 @@ local TEST = {
       options = OF_ROWS,
       example = test('t:input("a", "b")', "t:advance()", 't:expect_in_order { "a", "b" }'),
    },
+   expect_table = {
+      summary = "Expects the current rows of an output, in any order: a row replaces the one with "
+         .. "its key, and a withdrawal removes it.",
+      parameters = { ROWS, OUTPUT },
+      options = OF_ROWS,
+      example = test('t:input("tide tide")', "t:advance()", 't:expect_table { { "tide", 2 } }'),
+      page = "testing.md#current-rows",
+   },
    expect_state = {
       summary = "Expects the state that an operator has for a key now.",
       parameters = {

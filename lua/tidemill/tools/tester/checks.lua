@@ -2,10 +2,12 @@
 ---
 --- `came` has the rows since the last step that looked at them, by output. The two outputs after
 --- the script's outputs are the dead letters and the late records. `came.skipped` has the failed
---- records of a job that keeps no dead letters.
+--- records of a job that keeps no dead letters. `came.tables` has the current rows of the outputs
+--- whose table a step expects.
 local abi = require "tidemill.abi"
 local literal = require "tidemill.tools.literal"
 local marks = require "tidemill.values.marks"
+local output_table = require "tidemill.tools.tester.output_table"
 local records = require "tidemill.values.records"
 local rows_module = require "tidemill.tools.tester.rows"
 local spelling = require "tidemill.values.spelling"
@@ -96,6 +98,41 @@ function M.rows(launch, step, came, output_count)
       step.tolerance)
    return diff and ("%s: rows differ (- expected, + actual):\n%s%s"):format(step.line, diff,
       step.is_json and "" or explain(step, wanted, rows, came, output_count))
+end
+
+--- Make `came.tables` for the steps of a test.
+---@param launch userdata
+---@param plan table
+---@param steps table[]
+---@return table tables by output
+function M.new_tables(launch, plan, steps)
+   local tables = {}
+   local function encode(value) return to_json(launch, value) end
+   for _, step in ipairs(steps) do
+      if step.expect == "expect_table" then
+         tables[step.output] = output_table.new(plan.outputs[step.output].node, encode)
+      end
+   end
+   return tables
+end
+
+--- Compare with the current rows of an output.
+---@param launch userdata
+---@param step table
+---@param came table
+---@param output_count integer
+---@return string? how they differ
+function M.table(launch, step, came, output_count)
+   local wanted, current = {}, came.tables[step.output]
+   for i, row in ipairs(step.rows) do wanted[i] = to_json(launch, row) end
+   local diff = current:difference(wanted, step.tolerance)
+   if not diff then return nil end
+   if current:misses_withdrawals() then
+      diff = diff .. "\n  this output is not told when a row goes, so each key keeps its last "
+         .. "row; put latest() before it"
+   end
+   return ("%s: the table differs:\n%s%s"):format(step.line, diff,
+      explain(step, wanted, current:rows(), came, output_count))
 end
 
 --- @return table? {key =, value =}, string? err

@@ -116,17 +116,22 @@ local function is_same_order(wanted, came, tolerance)
    return true
 end
 
+--- The rows of each list that have no partner in the other.
+---@param wanted string[]
+---@param came string[]
+---@param tolerance number? how far apart two numbers may be
+---@return string[] missing, string[] unwanted
+function M.unmatched(wanted, came, tolerance)
+   if tolerance then return find_missing_near(wanted, came, tolerance) end
+   return find_missing(wanted, came), find_missing(came, wanted)
+end
+
 --- What differs, as "- wanted" and "+ came"; nil if nothing does.
 ---@param in_order boolean
 ---@param tolerance number? how far apart two numbers may be
 function M.difference(wanted, came, in_order, tolerance)
    if in_order and is_same_order(wanted, came, tolerance) then return nil end
-   local missing, unwanted
-   if tolerance then
-      missing, unwanted = find_missing_near(wanted, came, tolerance)
-   else
-      missing, unwanted = find_missing(wanted, came), find_missing(came, wanted)
-   end
+   local missing, unwanted = M.unmatched(wanted, came, tolerance)
    local out = {}
    for _, row in ipairs(missing) do out[#out + 1] = "  - " .. row end
    for _, row in ipairs(unwanted) do out[#out + 1] = "  + " .. row end

@@ -3,7 +3,8 @@
 ---     {batch = records by source}                  one batch
 ---     {restart = true}                             the job stops, and starts on its store
 ---     {take = function(came)}                      gets the rows so far, by output
----     {expect = "expect", rows, output, ...}       rows of an output; or "expect_in_order"
+---     {expect = "expect", rows, output, ...}       rows of an output; or "expect_in_order", or
+---                                                  "expect_table" for its current rows
 ---     {state = operator, key, value, ...}          the state of a key
 ---     {letters = "dead" or "late", list, ...}      records that were left out
 ---
@@ -11,6 +12,7 @@
 local format_kinds = require "tidemill.api.format_kinds"
 local migration = require "tidemill.api.migration"
 local options = require "tidemill.api.options"
+local output_table = require "tidemill.tools.tester.output_table"
 local plans = require "tidemill.compile.plan"
 local records = require "tidemill.values.records"
 local rooms = require "tidemill.api.rooms"
@@ -212,6 +214,13 @@ local function refuse_state(plan, name)
          options.fail("t:state: open matches cannot be given; give their records with t:input")
       end
    end
+   for _, stage in ipairs(plan.stages) do
+      local node = stage.node
+      if node.changes and (name == nil or node.name == name or node.kind == name) then
+         options.fail("t:state: the state of changing rows cannot be given; give the records that "
+            .. "make them with t:input")
+      end
+   end
    options.fail("t:state: no operator %s has states", options.show(name))
 end
 
@@ -342,8 +351,10 @@ local function expect_rows(self, kind, rows, given)
       wanted[name] = name == "output" and tostring(value) or value
    end
    wanted = options.check("t:" .. kind, rooms.options("Test", kind), wanted)
-   expect(self, { expect = kind, rows = rows, tolerance = wanted.tolerance,
-      output = find_output(self.plan, kind, wanted.output or "1") })
+   local output = find_output(self.plan, kind, wanted.output or "1")
+   local refusal = kind == "expect_table" and output_table.refusal(self.plan.outputs[output].node)
+   if refusal then options.fail("t:expect_table: %s", refusal) end
+   expect(self, { expect = kind, rows = rows, tolerance = wanted.tolerance, output = output })
 end
 
 --- The rows that an output gave since the last expect, in any order. A pair is {key, value}.
@@ -356,6 +367,13 @@ end
 --- Like expect, but the rows must come in this order.
 function Test:expect_in_order(rows, given)
    expect_rows(self, "expect_in_order", rows, given)
+end
+
+--- The current rows of an output, after all batches so far.
+---@param rows table list of rows
+---@param given integer|string|table|nil as for expect
+function Test:expect_table(rows, given)
+   expect_rows(self, "expect_table", rows, given)
 end
 
 --- The state that an operator has for a key now.
