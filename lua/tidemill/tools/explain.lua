@@ -2,6 +2,7 @@
 --- the job ran on a sample of its input.
 local codegen = require "tidemill.compile.codegen"
 local command_script = require "tidemill.tools.command_script"
+local graph = require "tidemill.compile.graph"
 local launch_module = require "tidemill.tools.launch"
 local printing = require "tidemill.tools.printing"
 local units = require "tidemill.api.units"
@@ -52,8 +53,41 @@ local function print_graph(plan)
    for _, segment in ipairs(plan.segments) do
       local chain = { start_text(plan, segment) }
       for _, operator in ipairs(segment.operators) do chain[#chain + 1] = operator.node.kind end
+      if segment.ledger then chain[#chain + 1] = ("ledger %d"):format(segment.ledger) end
       chain[#chain + 1] = end_text(plan, segment)
       print_line("segment %d: %s", segment.id, table.concat(chain, " > "))
+   end
+end
+
+--- What a stream has, and for how long behind the watermark a row can change.
+---@param node table
+---@return string
+local function kind_text(node)
+   local changes = node.changes
+   if not changes then return "events" end
+   if changes.for_ms == math.huge then return "changing rows, for ever" end
+   if changes.for_ms == 0 then return "changing rows, until their window closes" end
+   return ("changing rows, until %s after their window closes")
+      :format(units.format_duration(changes.for_ms))
+end
+
+--- If some rows change, print the kind of each stream, and the ledgers.
+---@param plan table
+local function print_changes(plan)
+   local lines, has_changes, needed = {}, false, graph.find_needed(plan.job)
+   for _, node in ipairs(plan.job.nodes) do
+      if needed[node] and not node.output then
+         lines[#lines + 1] = ("%s gives %s"):format(graph.label(node), kind_text(node))
+         has_changes = has_changes or node.changes ~= nil
+      end
+   end
+   if not has_changes then return end
+   print_line("\n%s", table.concat(lines, "\n"))
+   if plan.ledgers[1] then print_line("") end
+   for _, ledger in ipairs(plan.ledgers) do
+      print_line("ledger %d: what the rows of stage %d (%s) gave to stage %d (%s)", ledger.id,
+         ledger.producer, plan.stages[ledger.producer].node.kind, ledger.reader,
+         plan.stages[ledger.reader].node.kind)
    end
 end
 
@@ -111,6 +145,7 @@ function M.show(spec, jit_off)
       return 2
    end
    print_graph(plan)
+   print_changes(plan)
    print_segments(plan)
    print_compiled(launch, spec.overrides.batch_bytes, jit_off)
    return 0

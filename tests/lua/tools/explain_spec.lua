@@ -30,6 +30,25 @@ end
 
 before_each(function() engine.answers = {} end)
 
+it("changing rows are told from events, and have their ledgers", function()
+   local _, out = run('local p = values:event_time("t"):key_by("k") '
+      .. 'p:latest():running():count():updates():print() '
+      .. 'p:tumbling("1m", { correct_for = "1h" }):count():print() '
+      .. 'p:tumbling("1m", { emit = "update" }):count():print()')
+   out = out:gsub(" at %S+", "")
+   assert.matches("stage 1 > ledger 1 > stage 2", out, 1, true)
+   assert.matches([[
+key_by gives events
+latest gives changing rows, for ever
+running_count gives changing rows, for ever
+updates gives events
+tumbling_count gives changing rows, until 1h after their window closes
+tumbling_count gives changing rows, until their window closes
+
+ledger 1: what the rows of stage 1 (latest) gave to stage 2 (running_count)
+]], out, 1, true)
+end)
+
 it("the graph has a line for each segment", function()
    local code, out, err = run("local s = lines:flat_map(mill.words):map(print) "
       .. "s:count_by_value():top(3, print):print() s:to_stdout() "
