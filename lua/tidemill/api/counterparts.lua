@@ -5,27 +5,45 @@ local M = {}
 local ROWS = "nothing at the prompt, which shows the first rows by itself; in a job, print()"
 local SORT = "top(10, function(r) return r.number end), or for all of a batch "
    .. "transform(function(rows) return rows:sort_by(function(r) return r.number end) end)"
+local LATEST = "latest(), which keeps the last value of each key as a changing row"
+local RANK = "top_keys(10) for the largest of all current rows, or top(10, f) for those of a batch"
+local CHANGES = "changes(), which gives { key =, old =, new = } for each change of a row"
 
 local COUNTERPARTS = {
    agg = "an aggregate of windows, such as count(), avg(f) or aggregate{...}",
    avg = "reduce_by_key(mill.avg) on pairs",
    collect = "for_each_batch(function(rows) ... end)",
+   deduplicate = "drop_duplicates() for the first record of each key, or latest() for the last",
+   dense_rank = RANK,
    distinct = "drop_duplicates(), or count_by_value() with how often each occurs",
    foreach = "for_each_batch(function(rows) ... end)",
    foreach_batch = "for_each_batch(function(rows) ... end)",
    foreach_rdd = "for_each_batch(function(rows) ... end)",
    group_by = "key_by(function(r) return r.name end), then group_by_key, a window or another "
       .. "operator by key",
+   ktable = LATEST,
+   left_join = "left_outer_join(other)",
    limit = ROWS,
    order_by = SORT,
    pattern = 'match({ { "name", f }, ... }, { within = "10m" }), on pairs with event_time',
+   rank = RANK,
    receiver_stream = 'program{"./receiver.py"}, which reads what a program prints',
+   retract = "latest() of pairs, in which a null withdraws the row of its key",
+   row_number = RANK,
    select = "map(function(r) return { name = r.name } end)",
+   select_key = "map_keys(function(key, value) return value.name end) on pairs, or key_by(f)",
    show = ROWS,
    sort = SORT,
    sort_by = SORT,
    sort_by_key = SORT,
+   suppress = 'a window without emit = "update", which gives each result once',
    take = ROWS,
+   to_changelog_stream = CHANGES,
+   to_retract_stream = CHANGES,
+   to_stream = "updates(), which gives each new version of a row, or changes()",
+   to_table = LATEST,
+   top_n = RANK,
+   upsert = LATEST .. ", or an output with the option key",
    where = "filter(function(r) return r.number > 0 end)",
    windowed_by = 'tumbling("10m"), sliding or session, on pairs with event_time',
    with_column = "map(function(r) return { name = r.name, new = r.number * 2 } end)",
