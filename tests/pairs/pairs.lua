@@ -4,16 +4,16 @@
 --- A pair is planned. If it is refused, the test follows the advice of the message, and plans it
 --- again. Then it runs, as a job's test does: two batches, a restart, and a third. One example's
 --- rows need not suit the next one's function, so records may fail, but the job must not.
---- changing_rows lists the pairs that are refused because rows replace earlier ones; the list may
---- only shrink. tests/model checks the rows of such chains. A pair that needs a server is only
---- planned.
+--- tests/model checks the rows of such chains. A pair that needs a server is only planned.
+---
+--- Starting a job costs more than running it, so pairs of two operators share jobs. The pairs of a
+--- job that fails are run again, each alone.
 require "fake_engine"
 local declared = require "tidemill.tools.declared"
 local half = require "half"
 
 local folder, only = arg[1], arg[2]
 local PROGRAM = os.getenv("TIDEMILL") or "build/tidemill"
-local WAITING = "tests/pairs/changing_rows"
 
 local TIME = ":event_time(function() return 1000 end)"
 local PAIR = ':map_to_pair(function() return "k", 1 end)'
@@ -34,6 +34,8 @@ local function drop_second(pair) pair.second = pair.second:match("^%l+") end
 --- What a message says, and what a user who follows it changes. The first that fits is followed,
 --- unless it gives false.
 local ADVICE = {
+   { "[Pp]ut updates%(%) before", add(":updates()") },
+   { "latest%(%) makes changing rows", add(":latest()") },
    { "with map_to_pair", add(PAIR) },
    { "values%(%) first", add(":values()") },
    { "Put event_time before", put_time_first },
@@ -49,8 +51,9 @@ local ADVICE = {
       change("second", '"customer"', '{ "customer", "window_start" }') },
 }
 local ADVICE_MAX = 5
+local SHARING_MAX = 8 -- pairs in one job
 
---- No example has rows that replace earlier ones.
+--- Producers of changing rows that no example has.
 local CHANGING = {
    correct_for = 'amounts:tumbling("1m", { correct_for = "1h" }):sum()',
    update = 'amounts:tumbling("1m", { emit = "update" }):sum()',
@@ -128,14 +131,24 @@ local function streams_for(text, given)
 end
 
 ---@param pair table the texts of the two steps
-local function script_of(first, second, pair)
+---@return table part of a script: {name=, body=, feeding=}
+local function part_of(first, second, pair)
    local body = ("%s\nlocal %s = %s\n%s\nlocal _ = %s%s"):format(streams_for(pair.first),
       second.receiver, pair.first, streams_for(pair.second, second.receiver), pair.second,
       second.is == "output" and "" or ":to_stdout()")
    local is_fed = first.is == "source" and not first.can.makes_own_input
    local source = pair.second:match(':named%("(.-)"') or "given"
    local feeding = is_fed and ("t:input_to(%q, mill.json.encode(e))"):format(source) or ""
-   return SCRIPT:format(body, first.name .. " " .. second.name, feeding)
+   return { name = first.name .. " " .. second.name, body = body, feeding = feeding }
+end
+
+local function script_of(parts)
+   local bodies, names = {}, {}
+   for i, part in ipairs(parts) do
+      local body = i == 1 and part.body or part.body:gsub(':named%("', "%0p" .. i .. "_")
+      bodies[i], names[i] = ("do\n%s\nend"):format(body), part.name
+   end
+   return SCRIPT:format(table.concat(bodies, "\n"), table.concat(names, ", "), parts[1].feeding)
 end
 
 --- @return string? why the script is refused
@@ -154,27 +167,23 @@ local function follow(message, pair)
    return false
 end
 
---- @return string? script, string? the last refusal
+--- @return table? part, string? the last refusal
 local function join(first, second)
    -- Two operators must not have one name.
    local pair = { first = first.text, second = second.text:gsub(':named%("', "%0second_") }
    if second.gets_batches then pair.first = pair.first .. SUITED[second.receiver] end
    local message
    for _ = 0, ADVICE_MAX do
-      local text = script_of(first, second, pair)
-      message = refusal_of(text)
-      if not message then return text end
+      local part = part_of(first, second, pair)
+      message = refusal_of(script_of { part })
+      if not message then return part end
       if not follow(message, pair) then break end
    end
    return nil, message
 end
 
-local passed, failed, written = 0, 0, 0
-local is_waiting = {}
-for line in half.read(WAITING):gmatch("[^\n]+") do is_waiting[line] = true end
-
--- Lower this number with the list; never raise it.
-assert(select(2, half.read(WAITING):gsub("\n", "")) <= 63, WAITING .. " may only shrink")
+local passed, failed = 0, 0
+local jobs, shared = {}, {} -- lists of parts; the one that takes further pairs
 
 local function report(name, fault)
    if fault then print(("not ok %s: %s"):format(name, fault)) end
@@ -182,45 +191,62 @@ local function report(name, fault)
 end
 
 local function try(first, second)
-   local name = first.name .. " " .. second.name
-   local text, message = join(first, second)
-   if is_waiting[name] then
-      local is_known = message and (message:find "has correct_for" or message:find "has emit =")
-      local fault = message or "it is accepted now; remove it from " .. WAITING
-      return report(name, not is_known and fault or nil)
-   elseif not text or first.can.needs_server or second.can.needs_server then
-      return report(name, message)
+   local part, message = join(first, second)
+   if not part or first.can.needs_server or second.can.needs_server then
+      return report(first.name .. " " .. second.name, message)
+   elseif first.is == "source" or second.is == "output" then
+      return table.insert(jobs, { part })
    end
-   written = written + 1
-   local file = assert(io.open(("%s/%d.lua"):format(folder, written), "wb"))
-   assert(file:write(text))
-   assert(file:close())
+   if #shared == SHARING_MAX then shared = {} end
+   if #shared == 0 then table.insert(jobs, shared) end
+   table.insert(shared, part)
 end
 
-local function run_written()
-   local before = passed + failed
-   local pipe = assert(io.popen(("find %s -name '*.lua' | xargs -r -n 200 -P $(nproc) "
-      .. "%s test --allow os 2>&1"):format(folder, PROGRAM)))
+--- Run the jobs from a number on, and count their pairs. @return table the numbers that failed
+local function run_jobs(from)
+   for i = from, #jobs do
+      local file = assert(io.open(("%s/%d.lua"):format(folder, i), "wb"))
+      assert(file:write(script_of(jobs[i])))
+      assert(file:close())
+   end
+   local pipe = assert(io.popen(("seq -f '%s/%%.0f.lua' %d %d | xargs -r -n 50 -P $(nproc) "
+      .. "%s test --verbose --allow os 2>&1"):format(folder, from, #jobs, PROGRAM)))
+   local is_good, bad = {}, {}
    for line in pipe:lines() do
-      local good, bad = line:match("^# (%d+) passed, (%d+) failed$")
-      passed, failed = passed + (good or 0), failed + (bad or 0)
-      if not good and not line:find("^tidemill: warning") then print(line) end
+      local good = line:match("^ok: .-/(%d+)%.lua: ")
+      if good then
+         is_good[tonumber(good)] = true
+      elseif not line:find("^tidemill: warning") and not line:find("^# %d+ passed") then
+         print(line)
+      end
    end
    pipe:close()
-   local missing = before + written - passed - failed
-   report("all scripts have run", missing ~= 0 and missing .. " have not" or nil)
+   for i = from, #jobs do
+      if is_good[i] then passed = passed + #jobs[i] else bad[#bad + 1] = i end
+   end
+   return bad
+end
+
+local function run_all()
+   local count, bad = #jobs, run_jobs(1)
+   for _, i in ipairs(bad) do
+      report("job " .. i, "it has failed, or has not run: " .. jobs[i][1].name)
+      for _, part in ipairs(#jobs[i] > 1 and jobs[i] or {}) do table.insert(jobs, { part }) end
+   end
+   for _, i in ipairs(run_jobs(count + 1)) do report(jobs[i][1].name, "it fails alone") end
 end
 
 local function try_all(steps)
    for _, first in ipairs(steps) do
       for _, second in ipairs(first.is == "output" and {} or steps) do
          local is_chosen = only == "" or first.method == only or second.method == only
+            or first.name == only
          if is_chosen and second.is ~= "source" and second.is ~= "first" then try(first, second) end
       end
    end
 end
 
 try_all(find_steps())
-run_written()
+run_all()
 print(("# %d passed, %d failed"):format(passed, failed))
 os.exit(failed == 0 and 0 or 1)
