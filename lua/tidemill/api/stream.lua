@@ -37,6 +37,8 @@ local function add(self, node)
    return M.new(self.job:add(node))
 end
 
+M.add = add
+
 operators.install(Stream, add)
 outputs.install(Stream, add)
 stages.install(Stream, add)

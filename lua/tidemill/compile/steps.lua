@@ -1,6 +1,7 @@
 --- Makes the steps of a job visible, for `tidemill peek`, `trace` and `past`: each stream that is
 --- wanted also gets an output, whose rows are captured.
 local graph = require "tidemill.compile.graph"
+local rooms = require "tidemill.api.rooms"
 local stream = require "tidemill.api.stream"
 
 local M = {}
@@ -12,13 +13,26 @@ M.PREFIX = "step-"
 --- the shape of its rows in place of a number: "records", "pairs" or "windows".
 M.ONE = "one:"
 
+--- Follows the shape if the rows are those of changes(), from which the current rows can be made.
+M.CHANGES = "-changes"
+
+--- The step of the script whose rows a node gives. The planner's own stages are no steps.
+---@param node table
+---@return table
+function M.step_of(node)
+   if not node.derived_name then return node end
+   return node.stands_for or M.step_of(node.input)
+end
+
 local function is_wanted(node, wanted)
    if node.output then return false end
    if wanted == "#" .. node.id then return true end
    return wanted == "" or node.name == wanted or node.kind == wanted or graph.label(node) == wanted
 end
 
-local function shape_of(node)
+---@param node table
+---@return "records"|"pairs"|"windows"
+function M.shape_of(node)
    return node.windowed and "windows" or node.keyed and "pairs" or "records"
 end
 
@@ -26,7 +40,7 @@ end
 local function find_one(nodes, wanted)
    local found, labels = nil, {}
    for _, node in ipairs(nodes) do
-      if node.name == wanted then return node.output and node.input or node end
+      if node.name == wanted then return node.output and M.step_of(node.input) or node end
       if is_wanted(node, wanted) then found, labels[#labels + 1] = node, graph.label(node) end
    end
    if #labels > 1 then
@@ -36,14 +50,32 @@ local function find_one(nodes, wanted)
    return found
 end
 
---- Returns the nodes that lead to an output. Other nodes do not run, and showing them would change
+--- Returns the steps that lead to an output. Other nodes do not run, and showing them would change
 --- the job's sources.
+---@param job table
+---@return table[] nodes
+---@return table givers by step, the planner's stage that gives its rows, if there is one
 local function running_nodes(job)
-   local nodes, needed = {}, graph.find_needed(job)
+   local nodes, givers, needed = {}, {}, graph.find_needed(job)
    for _, node in ipairs(job.nodes) do
-      if needed[node] then nodes[#nodes + 1] = node end
+      if needed[node] and not node.derived_name then nodes[#nodes + 1] = node end
+      if node.derived_name and node.stands_for then givers[node.stands_for] = node end
    end
-   return nodes
+   return nodes, givers
+end
+
+--- Give a node an output. Of changing rows it gets the new versions, so the job needs no stage for
+--- withdrawals. A fork that runs the past of one step may have such a stage.
+---@param node table
+---@param id integer? of the step; nil: it is the only one
+local function show(node, id)
+   local shown, changes, name = stream.new(node), node.changes, id or M.shape_of(node)
+   if changes and not id and not changes.is_released then
+      shown, name = shown:changes(), name .. M.CHANGES
+   end
+   local output = rooms.methods_that_are("output").to_stdout()
+   output.kind, output.output, output.shows_versions, output.is_step = "to_stdout", true, true, true
+   stream.add(shown, output):named(M.PREFIX .. name)
 end
 
 local function refuse(nodes, wanted)
@@ -57,17 +89,14 @@ end
 
 --- @param wanted string a step's name, kind or label, or "#" and its node's number; "" for all
 function M.add(job, wanted)
-   local nodes, count = running_nodes(job), 0
+   local count, nodes, givers = 0, running_nodes(job)
    local only = wanted:match("^" .. M.ONE .. "(.*)$")
    wanted = only or wanted
    for _, node in ipairs(only and { find_one(nodes, only) } or nodes) do
-      if only or is_wanted(node, wanted) then
-         -- Windows without an aggregate give nothing yet.
-         local ok, shown = pcall(function() return stream.new(node):to_stdout() end)
-         if ok then
-            shown:named(M.PREFIX .. (only and shape_of(node) or node.id))
-            count = count + 1
-         end
+      -- Windows without an aggregate give nothing yet, so `show` fails for them.
+      if (only or is_wanted(node, wanted))
+         and pcall(show, givers[node] or node, not only and node.id or nil) then
+         count = count + 1
       end
    end
    if count == 0 then refuse(nodes, wanted) end

@@ -18,7 +18,7 @@ function M.are_skipped(job, source)
       if node.ignores_nulls then
          is_ignored = true
       elseif node.changes or node.output then
-         is_wanted = is_wanted or not node.shows_versions
+         is_wanted = is_wanted or not node.is_step
       else
          for _, reader in ipairs(readers[node]) do visit(reader.node) end
       end

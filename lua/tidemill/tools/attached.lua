@@ -161,7 +161,7 @@ local function step_of(world, data, operator)
       error("past: the job has another script than this prompt; attach again, or write the "
          .. "step's name", 0)
    end
-   return "#" .. (node.output and node.input or node).id
+   return "#" .. steps.step_of(node.output and node.input or node).id
 end
 
 local function warn_about_reloads(data, first_batch)
@@ -189,8 +189,9 @@ local function read_past(world, data, step, since, run_unsafe)
    if err == "stopped" then error(err, 0) end
    if not found then error("past: " .. add_variables(world, err), 0) end
    warn_about_reloads(data, found.batch)
+   local shape, ending = (found.step or ""):sub(#steps.PREFIX + 1):match("^(%l*)(.*)$")
    return { files = found.files, value = { folder = found.folder, is_wrapped = found.wrapped > 0,
-      shape = (found.step or ""):sub(#steps.PREFIX + 1) } }
+      shape = shape, has_changes = ending == steps.CHANGES or nil } }
 end
 
 local function make_past(world, data, run_unsafe)

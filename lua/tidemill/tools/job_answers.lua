@@ -7,10 +7,22 @@ local literal = require "tidemill.tools.literal"
 
 local M = {}
 
---- Lua text that makes a stream of the rows that `past` found, in each Lua state.
+--- Lua text that makes a stream of the rows that `past` found, in each Lua state. Of changes, it
+--- gives the rows that have come more often than they have gone.
 M.PAST_STREAM = [[
 function(job, found)
    local rows = job:file_stream(found.folder, { format = "json" })
+   if found.has_changes then
+      local json, is_pair = require("tidemill").json, found.shape ~= "records"
+      found = { shape = found.shape, is_wrapped = true }
+      rows = rows:flat_map_to_pair(function(c, emit)
+         local function text(v) return json.encode(is_pair and { c.key, v, c.window } or v) end
+         if c.old ~= nil then emit(text(c.old), -1) end
+         if c.new ~= nil then emit(text(c.new), 1) end
+      end):reduce_by_key(require("tidemill").sum):flat_map(function(row, count, emit)
+         for _ = 1, count do emit({ ["tidemill.row"] = json.decode(row) }) end
+      end)
+   end
    if found.shape == "pairs" then
       return rows:map_to_pair(function(e) local r = e["tidemill.row"] return r[1], r[2] end)
    elseif found.shape == "windows" then

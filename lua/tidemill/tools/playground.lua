@@ -69,16 +69,25 @@ do
    end
 end]]
 
--- The shown stream becomes the job's only output. For an output, its input is shown.
+-- The shown stream becomes the job's only output. For an output, its input is shown. Of changing
+-- rows, the output gets each row that comes or goes, with 1 or -1 (`counts_rows_of` in sample.lua).
 local SHOW = [[
 return (function(s)
    print = rawget(require "tidemill", "say") or print
-   if s.node.output then
-      s = setmetatable({ node = s.node.input, job = s.job }, getmetatable(s))
-   end
+   local shown = s.node
+   if shown.output then shown = shown.input end
+   if shown.derived_name and not shown.stands_for then shown = shown.input end
+   s = setmetatable({ node = shown, job = s.job }, getmetatable(s))
    for _, node in ipairs(s.job.nodes) do node.output = nil end
    s.job.handlers = {}
-   s:to_stdout()
+   if not shown.changes then return s:to_stdout().job end
+   local is_pair, null = shown.keyed, require("tidemill").null
+   s:changes():flat_map(function(c, emit)
+      local key = c.key
+      if key == nil then key = null end
+      if c.old ~= nil then emit { -1, is_pair and { key, c.old, c.window } or c.old } end
+      if c.new ~= nil then emit { 1, is_pair and { key, c.new, c.window } or c.new } end
+   end):to_stdout().node.counts_rows_of = shown
    return s.job
 end)(]]
 

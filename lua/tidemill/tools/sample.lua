@@ -4,6 +4,7 @@ local field_summary = require "tidemill.tools.field_summary"
 local grid = require "tidemill.tools.grid"
 local inspect = require "tidemill.tools.inspect"
 local records = require "tidemill.values.records"
+local steps = require "tidemill.compile.steps"
 
 local M = {}
 
@@ -40,6 +41,27 @@ local function split_lines(text, list)
    end
 end
 
+--- Apply the changes of a batch to the rows that are current.
+---@param found table
+---@param text string lines [1,ROW] for a row that comes, and [-1,ROW] for one that goes
+local function count_rows(found, text)
+   local counts, seen = found.counts, found.seen
+   for sign, row in text:gmatch("%[(%-?1),([^\n]*)%]\n") do
+      if not counts[row] then seen[#seen + 1] = row end
+      counts[row] = (counts[row] or 0) + tonumber(sign)
+   end
+end
+
+--- Make `rows` of the counts, in the order in which they came.
+---@param found table
+local function list_current(found)
+   for _, row in ipairs(found.seen) do
+      for _ = 1, math.min(found.counts[row], SORT_MAX + 1 - #found.rows) do
+         found.rows[#found.rows + 1] = row
+      end
+   end
+end
+
 --- Whether results come only when windows close.
 local function has_windows(plan)
    for _, stage in ipairs(plan.stages) do
@@ -59,20 +81,32 @@ local function run_batch(launch, found, batches_max)
    local rows, err, ended = launch:step()
    if not rows or ended == "stopped" then error(rows and "stopped" or err, 0) end
    found.batches, found.has_ended = found.batches + 1, ended ~= nil
-   if found.batches < batches_max then
-      split_lines(rows[1], found.rows)
-      split_lines(rows[2], found.letters)
-      found.shown = found.batches
-      found.is_cut = found.is_cut or #(rows[1] or "") > ROWS_BYTES_MAX
+   if found.batches == batches_max then return true end
+   local text = rows[1] or ""
+   found.is_cut = found.is_cut or #text > ROWS_BYTES_MAX
+   if found.is_cut and found.seen[1] then -- withdrawals of earlier rows may be cut off
+      found.has_ended = false
+      return true
    end
-   return found.has_ended or found.batches == batches_max
+   if found.changes then count_rows(found, text) else split_lines(text, found.rows) end
+   split_lines(rows[2], found.letters)
+   found.shown = found.batches
+   return found.has_ended
+end
+
+---@param plan table
+---@param found table
+---@return boolean
+local function has_results_by_batch(plan, found)
+   return #plan.stages > 0 and not found.changes and not has_windows(plan)
 end
 
 --- Run batches until there are enough rows. Operators such as reduce_by_key give results for each
 --- batch: then the first batch is shown, and the second only tells whether the input had ended.
+--- Changing rows get as many batches as there is time for.
 local function run_batches(launch, plan, found, wanted)
    local until_s = engine.clock() + (wanted > ROWS_MAX and DESCRIBE_S or LOOK_S)
-   local batches_max = #plan.stages > 0 and not has_windows(plan) and 2 or math.huge
+   local batches_max = has_results_by_batch(plan, found) and 2 or math.huge
    while not run_batch(launch, found, batches_max) do
       local is_late = found.batches > 1 and engine.clock() > until_s
       local may_be_all = found.is_whole and batches_max == 2 -- the second batch tells
@@ -114,12 +148,14 @@ function M.take(launch, plan, jit_off, how)
    how = how or {}
    local received = find_received(plan)
    if received then return { rows = {}, letters = {}, received = received } end
-   local node = plan.outputs[1].node.input
+   local output = plan.outputs[1].node
+   local node = output.counts_rows_of or output.input
    local found = {
       rows = {}, letters = {}, batches = 0, shown = 0, is_lazy = #plan.stages == 0,
-      shape = node.windowed and "windows" or node.keyed and "pairs" or "records",
+      shape = steps.shape_of(node),
       batch_bytes = plan.options.batch_bytes, has_files = plan.sources[1].node.has_files,
       is_whole = how.is_whole, has_whole_windows = how.is_whole and has_windows(plan),
+      changes = output.counts_rows_of ~= nil, counts = {}, seen = {},
    }
    -- Called by pcall itself, so that a message does not begin with a line of this file.
    local ok, err = pcall(launch.open, launch, {
@@ -129,6 +165,7 @@ function M.take(launch, plan, jit_off, how)
    if ok then ok, err = pcall(run_batches, launch, plan, found, how.rows or ROWS_MAX) end
    launch:close()
    if not ok then error(err, 0) end
+   list_current(found)
    if has_key_order(node) then sort_by_key(found.rows) end
    return found
 end

@@ -11,8 +11,7 @@ local function are_skipped(source, ...)
       for _, node in ipairs(chain) do
          node.input, input, nodes[#nodes + 1] = input, node, node
       end
-      nodes[#nodes + 1] = { output = not chain.is_unused, input = input,
-         shows_versions = chain.is_peek }
+      nodes[#nodes + 1] = { output = not chain.is_unused, input = input, is_step = chain.is_peek }
    end
    return tombstones.are_skipped({ nodes = nodes }, source)
 end
