@@ -8,6 +8,7 @@
 #include "operators/changes/changes_form.h"
 #include "operators/changes/groups.h"
 #include "operators/changes/parts.h"
+#include "pipeline/stage/changes/ledger.h"
 
 static int give_result(struct parts *p, struct group *g, bool is_again, struct error *e)
 {
@@ -17,7 +18,9 @@ static int give_result(struct parts *p, struct group *g, bool is_again, struct e
                             .cells = p->cells,
                             .cell_count = p->cell_count,
                             .is_again = is_again};
-    return rc == 1 ? group_give(g, &row, e) : rc;
+    return rc == 1   ? group_give(g, &row, e)
+           : rc == 0 ? ledgers_keep(g->c, g->key, row.window, e)
+                     : rc;
 }
 
 static int run_group(void *context, struct group *g, struct error *e)

@@ -16,6 +16,7 @@
 #include "operators/changes/groups.h"
 #include "operators/changes/parts.h"
 #include "pipeline/data/key.h"
+#include "pipeline/stage/changes/ledger.h"
 
 #define TIME_BYTES sizeof(double)
 
@@ -305,7 +306,9 @@ static int give_result(struct sessions *s, const struct session *session, const 
                             .cells = s->parts.cells,
                             .cell_count = s->parts.cell_count,
                             .is_again = is_again};
-    return rc == 1 ? group_give(g, &row, e) : rc;
+    return rc == 1   ? group_give(g, &row, e)
+           : rc == 0 ? ledgers_keep(g->c, g->key, row.window, e)
+                     : rc;
 }
 
 /* --- making sessions --- */

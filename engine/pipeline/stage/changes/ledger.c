@@ -372,6 +372,20 @@ int ledgers_withdraw(struct stage_chunk *c, struct slice key, struct change_wind
     return is_full ? take_list(all, &all->gone, e) : 0;
 }
 
+int ledgers_keep(struct stage_chunk *c, struct slice key, struct change_window window,
+                 struct error *e)
+{
+    struct ledgers *all = c->ledgers;
+    if (all == NULL) {
+        return 0;
+    }
+    for (uint32_t i = 0; i < all->count; i++) {
+        all->items[i].note.has_failures = true;
+    }
+    struct slice id = id_of(all, key, window, (struct slice){"", 0});
+    return all->notes_seen ? note_seen(all, id, SEEN_GIVEN, e) : 0;
+}
+
 int ledgers_forget(struct stage_chunk *c, struct slice key, struct error *e)
 {
     struct ledgers *all = c->ledgers;

@@ -34,11 +34,14 @@ int ledgers_close(struct stage_chunk *c, int rc, struct error *e);
 /** Take the groups of a chunk that has just run, with the rows that its loops have given. */
 int ledgers_take_chunk(struct stage_chunk *c, struct error *e);
 
-/* The next two do nothing if the stage has no ledgers. */
+/* The next three do nothing if the stage has no ledgers. */
 
 /** Withdraw a row that is not given in this epoch. @param rest  of its id; may be empty */
 int ledgers_withdraw(struct stage_chunk *c, struct slice key, struct change_window window,
                      struct slice rest, struct error *e);
+/** A function has failed, so a row is not given. Its earlier version stands, also in a refresh. */
+int ledgers_keep(struct stage_chunk *c, struct slice key, struct change_window window,
+                 struct error *e);
 /** A key without a window was forgotten, and may begin again in this epoch. Call this before any
  * chunk runs. */
 int ledgers_forget(struct stage_chunk *c, struct slice key, struct error *e);
