@@ -295,7 +295,9 @@ const struct identity *identity_match_derived(const struct identity_set *old,
             continue;
         }
         const struct identity *old_owner = identity_owner(old, o);
-        if (owner != NULL && old_owner != NULL && old_owner->number == owner->number) {
+        /* An import brings states without the outputs that own them. */
+        if (owner != NULL && (old_owner != NULL ? old_owner->number == owner->number
+                                                : same(o->target, derived->target))) {
             return o;
         }
     }
