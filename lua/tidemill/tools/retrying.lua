@@ -17,7 +17,7 @@ local LEFT = {
    { "cut", "they have only a part of their record. Give the record to the job as new input" },
    { "incomplete", "they do not have all that their operator got. %s" },
    { "passed", "their operator takes records in the order of time, and the watermark has passed "
-      .. "them. %s" },
+      .. "them; or they are of windows that have expired. %s" },
    { "foreign", "these lines are no dead letters. Remove them" },
 }
 

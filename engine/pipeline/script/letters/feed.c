@@ -9,6 +9,7 @@
 #include "pipeline/data/json/json_read.h"
 #include "pipeline/data/key_value.h"
 #include "pipeline/data/msgpack.h"
+#include "pipeline/flow/watermark.h"
 #include "pipeline/script/block_run.h"
 #include "pipeline/script/dead_letter.h"
 #include "pipeline/script/letters/route_text.h"
@@ -374,6 +375,26 @@ static int keep(struct feeder *f, struct slice text, struct error *e)
                                  : error_set(e, MILL_ELIMIT, "a dead letter is too large");
 }
 
+/* No refresh gives the row of a window that has left the store, so its letter must stay. */
+static enum letter_verdict judge_refresh(const struct feeder *f)
+{
+    const struct graph_stage *stage = &f->h->graph->stages[f->route.root];
+    const int64_t *marks = stage->correct_ms > 0 ? f->h->epoch.earned : f->h->epoch.watermarks;
+    bool expires = graph_stage_has_ends(stage) || settings_flag(&stage->settings, "expires");
+    if (!expires || marks == NULL || marks[f->route.root] == WATERMARK_NONE) {
+        return LETTER_FED;
+    }
+    size_t at = 0;
+    double end_ms = 0;
+    if (has_values(f->letter.input)) {
+        (void)msgpack_next(f->letter.input, &at);
+        end_ms = cell_of_msgpack(msgpack_next(f->letter.input, &at)).num;
+    }
+    return end_ms == 0                                                    ? LETTER_LACKS
+           : end_ms <= (double)(marks[f->route.root] - stage->correct_ms) ? LETTER_PASSED
+                                                                          : LETTER_FED;
+}
+
 static int feed_line(struct feeder *f, struct slice text, struct feed *feed, struct error *e)
 {
     enum letter_verdict verdict = LETTER_FOREIGN;
@@ -381,7 +402,10 @@ static int feed_line(struct feeder *f, struct slice text, struct feed *feed, str
     if (letter_read(text, &f->arena, &f->letter)) {
         verdict = letter_routes_find(route_text_routes(f->h), &f->letter, &f->route);
     }
-    int rc = verdict == LETTER_FED ? feed_letter(f, e) : 0;
+    bool is_refreshed = verdict == LETTER_FED && f->route.kind == ROUTE_BY_REFRESH;
+    verdict = is_refreshed ? judge_refresh(f) : verdict;
+    f->h->counts.records += is_refreshed && verdict == LETTER_FED;
+    int rc = verdict == LETTER_FED && !is_refreshed ? feed_letter(f, e) : 0;
     verdict = rc == 1 ? LETTER_LACKS : verdict;
     feed->verdicts[verdict]++;
     return verdict == LETTER_FED ? rc : keep(f, text, e);

@@ -402,6 +402,48 @@ static enum letter_verdict from_source(const struct letter_routes *r, const stru
     return lacks_place ? LETTER_LACKS : verdict;
 }
 
+/* Whether all results of a stage that pass a segment go to ledgers.
+ * @param above  ROUTE_NO_SEGMENT: all results */
+static bool has_only_ledgers(const struct letter_routes *r, uint32_t stage, uint32_t above)
+{
+    const struct graph *g = r->graph;
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < g->segment_count; i++) {
+        const struct graph_segment *s = &g->segments[i];
+        if (s->terminal == TERMINAL_TEE || s->terminal == TERMINAL_STATE ||
+            root_of(r, i) != g->stages[stage].operator_id || !is_below(r, i, above)) {
+            continue;
+        }
+        if (s->ledger == GRAPH_NO_LEDGER) {
+            return false;
+        }
+        count++;
+    }
+    return count > 0;
+}
+
+/* A stage that reads changes takes no values from a letter, since it could never take them back. If
+ * its own function has failed, a refresh calls it again. */
+static bool is_for_refresh(const struct letter_routes *r, const struct letter *l,
+                           struct letter_route *route)
+{
+    const struct graph *g = r->graph;
+    for (uint32_t i = 0; i < g->stage_count && l->has_route; i++) {
+        uint32_t id = g->stages[i].operator_id;
+        struct letter_route found = {ROUTE_BY_REFRESH, i, id, ROUTE_NO_SEGMENT, ROUTE_NO_SEGMENT};
+        if (!has_id(r, id, l->from)) {
+            continue;
+        }
+        bool is_found = is_same(l->id, l->from) ? g->stages[i].reads_changes
+                                                : find_operator(r, l, id, &found) == LETTER_FED;
+        if (is_found && has_only_ledgers(r, i, found.segment)) {
+            *route = found;
+            return true;
+        }
+    }
+    return false;
+}
+
 static enum letter_verdict from_stage(const struct letter_routes *r, const struct letter *l,
                                       struct letter_route *route)
 {
@@ -500,6 +542,9 @@ enum letter_verdict letter_routes_find(const struct letter_routes *r, const stru
     }
     if (l->source != NULL) {
         return from_source(r, l, route);
+    }
+    if (is_for_refresh(r, l, route)) {
+        return LETTER_FED;
     }
     return l->after != NULL && l->input.data != NULL ? from_stage(r, l, route)
                                                      : into_stage(r, l, route);

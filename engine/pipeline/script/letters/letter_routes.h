@@ -38,7 +38,10 @@ enum route_kind {
     ROUTE_FROM_SOURCE, /**< its record is read again */
     ROUTE_INTO_STAGE,  /**< its values are given to the stage again */
     ROUTE_INTO_OUTPUT, /**< its row is given to the output again */
-    ROUTE_FROM_STAGE   /**< it has a result of a stage, or of operators after that */
+    ROUTE_FROM_STAGE,  /**< it has a result of a stage, or of operators after that */
+    /** It is about a changing row, and only ledgers follow. Nothing is fed: the retry's epoch has
+     * the stage give its current rows again (stage/changes/ledger.h). */
+    ROUTE_BY_REFRESH
 };
 
 struct letter_route {

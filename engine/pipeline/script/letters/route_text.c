@@ -103,7 +103,9 @@ static void pack_group(const struct host *h, const struct mill_group *g, struct 
 {
     const struct settings *settings = &h->graph->stages[h->position.source].settings;
     bool has_calls = settings_flag(settings, "has_calls");
-    if (g->count == 0 || !letter_routes_takes_values(h->graph, h->position.source)) {
+    bool tells_window = h->graph->stages[h->position.source].reads_changes; /* it is not fed */
+    if (g->count == 0 ||
+        !(tells_window || letter_routes_takes_values(h->graph, h->position.source))) {
         return;
     }
     mill_pack_number(into, has_calls ? h->input.call.time_ms : g->start_ms);
