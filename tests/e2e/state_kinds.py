@@ -84,6 +84,22 @@ GROUPS = {
         "outer": 'left:left_outer_join(right, { within = "3s" })',
         "latest": 'left:join_latest(right)',
     },
+    "changes": {
+        "rows": 'keyed:latest { ttl = "40s" }',
+        "debezium": 'events:map(function(e) return e.n % 4 == 0 and { op = "d", before = e } '
+                    'or { op = "u", after = e } end):debezium { key = "k" }',
+        "windows": 'keyed:tumbling("1m", { emit = "update" }):count():latest()',
+        "all": 'rows:running():summarize(ALL)',
+        "reduce": 'rows:map_values("i"):running():reduce(add)',
+        "top": 'rows:sliding("2m", "1m"):top(2, "i")',
+        "best": 'rows:running():count():top_keys(2)',
+        "sessions": 'rows:session("15s"):count()',
+        "settled": 'numbers:tumbling("10s", { correct_for = "10s" }):sum():running():sum()',
+        "join": 'rows:left_outer_join(right:latest())',
+        "events": 'left:join(right:latest())',
+        "events_again": 'numbers:latest():changes()',
+        "alert": 'keyed:latest():filter("left"):alert { when = function(e) return e.n > 30 end }',
+    },
     "batches": {
         "window": 'keyed:map_values("i"):group_by_key_and_window("500ms", "200ms")',
         "count": 'events:count_by_window("500ms")',
@@ -95,8 +111,12 @@ GROUPS = {
 
 
 def write_script(place, group):
-    lines = [f'{code}:named("{name}"):to_files(home .. "/out/{name}")'
-             for name, code in GROUPS[group].items()]
+    # An output with another folder would first get all current rows, so they become events.
+    changing = set(GROUPS[group]) - {"events", "events_again", "alert"} if group == "changes" else ()
+    lines = [f'{code}:named("{name}"){":changes()" * (name in changing)}'
+             f':to_files(home .. "/out/{name}")' for name, code in GROUPS[group].items()]
+    if group == "changes":
+        lines.insert(0, 'local rows = events:key_by("n"):latest():values():key_by("k")')
     place.write("job.lua", HEAD + "\n".join(lines) + "\nreturn job\n")
 
 

@@ -24,7 +24,7 @@ def begin(place, group):
         first.once(piece)
     first.state("--export", "state.jsonl").exits(0)
     names = {name for name, _ in first.shown()}
-    check(names >= set(GROUPS[group]) - {"best"}, "only {} have state", names)
+    check(names >= set(GROUPS[group]) - {"best", "events_again"}, "only {} have state", names)
     return first, [next_piece, last_piece]
 
 
@@ -78,7 +78,7 @@ def what_is_shown_does_not_depend_on_batches_or_workers(place, group):
     check_same(*shown, "the state")
 
 
-@test(each=list(GROUPS), slow=True, sample=0)
+@test(each=[group for group in GROUPS if group != "changes"], slow=True, sample=0)
 def a_job_whose_keys_are_all_deleted_has_nothing_to_give(place, group):
     first, _ = begin(place, group)
     place.write("delete.jsonl", "".join(f'{{"operator": "{name}", "key": {key}, "delete": true}}\n'

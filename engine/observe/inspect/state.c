@@ -121,7 +121,7 @@ static void add_operators(const struct identity_set *members, struct buffer *int
     uint32_t count = 0;
     for (uint32_t k = 0; k < members->count; k++) {
         const struct identity *i = &members->items[k];
-        if (i->is_present && state_form_of(i) != NULL) {
+        if (state_form_is_listed(i)) {
             pack_map(&list, 2);
             pack_text(&list, "operator", i->identity);
             pack_name(&list, "is_default");

@@ -51,7 +51,7 @@ static int run(struct stage_chunk *c, struct error *e)
 
 const struct stage_ops stage_changes = {
     .name = "changes",
-    .form_of = changes_form_of,
+    .form_of = changes_form_of_changes,
     .run = run,
     .is_idle = groups_are_idle,
     .pack_figures = groups_pack_figures,

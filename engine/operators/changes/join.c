@@ -361,7 +361,7 @@ static int run(struct stage_chunk *c, struct error *e)
 
 const struct stage_ops stage_changing_join = {
     .name = "changing_join",
-    .form_of = changes_form_of,
+    .form_of = changes_form_of_join,
     .run = run,
     .can_give_all = groups_can_give_all,
     .is_idle = groups_are_idle,

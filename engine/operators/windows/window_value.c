@@ -1,6 +1,5 @@
 #include "operators/windows/window_value.h"
 
-#include <inttypes.h>
 #include <stdlib.h>
 
 #include "base/hash.h"
@@ -20,7 +19,6 @@
 #define LOST         "\xc1" /* window_part.h */
 #define MEMBER_TAG   '\xff' /* set_members.h */
 #define VALUES_SHOWN 100    /* of a set; a digest stands for all */
-#define BUCKETS_MAX  1024   /* more than a histogram has */
 
 enum window_aggregate window_aggregate_of(const struct state_subject *s)
 {
@@ -84,13 +82,6 @@ static bool gather_packed(const struct window_value *v, bool is_list, struct key
     return true;
 }
 
-static void pack_digest(uint64_t digest, struct buffer *into)
-{
-    OWNED char *text = text_format("%016" PRIx64, digest);
-    msgpack_add_name(into, "digest");
-    mill_pack_string(into, text, strlen(text));
-}
-
 /* --- distinct --- */
 
 static bool pack_set(struct key_items *all, struct buffer *into)
@@ -112,7 +103,7 @@ static bool pack_set(struct key_items *all, struct buffer *into)
     mill_pack_map(into, 2u + (count > VALUES_SHOWN));
     msgpack_add_number(into, "count", count);
     if (count > VALUES_SHOWN) {
-        pack_digest(digest, into);
+        state_form_add_digest(digest, into);
     }
     msgpack_add_name(into, "values");
     state_form_add_list(&first, count < VALUES_SHOWN ? count : VALUES_SHOWN, into);
@@ -316,36 +307,6 @@ static bool show_set(const struct window_value *v, struct slice name, bool has_m
     return is_sound && pack_set(&all, into);
 }
 
-static void show_percentiles(struct slice sketch, double count, struct buffer *into)
-{
-    static const double percents[] = {0, 50, 90, 99, 100};
-    static const char *const names[] = {"p0", "p50", "p90", "p99", "p100"};
-    enum { COUNT = sizeof percents / sizeof *percents };
-    double values[COUNT];
-    percentile_find(sketch, percents, COUNT, values);
-    mill_pack_map(into, 2 + COUNT);
-    msgpack_add_number(into, "count", count);
-    pack_digest(hash_bytes(sketch.data, sketch.size), into);
-    for (size_t i = 0; i < COUNT; i++) {
-        msgpack_add_number(into, names[i], values[i]);
-    }
-}
-
-/* Show how many values are at most each bound, up to the first bound that covers all values. */
-static void show_histogram(struct slice sketch, struct buffer *into)
-{
-    double counts[BUCKETS_MAX + 1];
-    uint32_t count = 1;
-    sketch_read_histogram(sketch, BUCKETS_MAX, counts);
-    while (counts[count - 1] < counts[BUCKETS_MAX]) {
-        count++;
-    }
-    mill_pack_array(into, count);
-    for (uint32_t i = 0; i < count; i++) {
-        mill_pack_number(into, counts[i]);
-    }
-}
-
 static bool show_aggregate(const struct window_value *v, const struct read_summary *r, uint32_t i,
                            const struct mill_cell *result, struct buffer *into)
 {
@@ -357,9 +318,9 @@ static bool show_aggregate(const struct window_value *v, const struct read_summa
     if (result->kind == MILL_EMPTY) {
         mill_pack_nil(into);
     } else if (kind == SUMMARY_PERCENTILE) {
-        show_percentiles(r->value.entries[i].value, column->count, into);
+        state_form_add_percentiles(r->value.entries[i].value, column->count, into);
     } else if (kind == SUMMARY_HISTOGRAM) {
-        show_histogram(r->value.entries[i].value, into);
+        state_form_add_histogram(r->value.entries[i].value, into);
     } else if (summary_has_entry(kind)) {
         return state_form_add_value(r->value.entries[i].value, into);
     } else {

@@ -4,6 +4,7 @@
 
 #include "base/hash.h"
 #include "pipeline/data/key.h"
+#include "pipeline/flow/change.h"
 #include "pipeline/stage/held.h"
 #include "pipeline/state/keys.h"
 
@@ -108,7 +109,7 @@ struct key_item key_state_item(const struct key_state *k, enum key_area area, ui
 
 static bool has_key_as_element(enum key_area area)
 {
-    return area == AREA_ELEMENT || area == AREA_KEPT || area == AREA_GROWING;
+    return area == AREA_ELEMENT || area == AREA_KEPT || area == AREA_GROWING || area == AREA_GROUP;
 }
 
 /* Write the bytes that precede the encoded key in a store key. @return their number */
@@ -121,6 +122,7 @@ static size_t write_head(char head[DEADLINE_KEY_HEADER_BYTES], uint16_t number,
         store_deadline_header(head, number, p->group, p->time_ms);
         return DEADLINE_KEY_HEADER_BYTES;
     case AREA_ELEMENT:
+    case AREA_GROUP:
         store_element_header(head, number, p->group, p->time_ms);
         return DEADLINE_KEY_HEADER_BYTES;
     case AREA_KEPT:
@@ -202,7 +204,8 @@ static int add_entry(struct key_reader *r, enum key_area area, size_t head_size,
     if (entry.size <= head_size) {
         return 0; /* a note of the shard */
     }
-    bool is_by_time = area == AREA_PANE || area == AREA_ELEMENT || area == AREA_EARLIER;
+    bool is_by_time =
+        area == AREA_PANE || area == AREA_ELEMENT || area == AREA_EARLIER || area == AREA_GROUP;
     struct key_item p = {
         .key = {entry.data + head_size, entry.size - head_size},
         .area = (uint8_t)area,
@@ -230,6 +233,39 @@ static void step_over(struct buffer *prefix)
     prefix->data[prefix->size - 1]++;
 }
 
+/* Return the size of the key of the group that an entry of AREA_GROUP belongs to. */
+static size_t group_key_size(struct slice entry)
+{
+    return STATE_KEY_HEADER_BYTES +
+           change_address_size((struct slice){entry.data + STATE_KEY_HEADER_BYTES,
+                                              entry.size - STATE_KEY_HEADER_BYTES});
+}
+
+/* A group may have any number of rows, so the walk leaps over them. */
+static int read_range(struct key_reader *r, enum key_area area, size_t head_size,
+                      struct buffer *from, struct slice to, struct error *e)
+{
+    OWNED_ITERATOR *i = store_iterate(r->store, STORE_STATE, buffer_slice(from), to);
+    struct slice entry;
+    struct slice value;
+    int rc = 0;
+    while (rc == 0 && (rc = store_next(i, &entry, &value, e)) == 1) {
+        size_t size = area == AREA_GROUP ? group_key_size(entry) : entry.size;
+        if (size == entry.size) {
+            rc = add_entry(r, area, head_size, entry, value, e);
+        } else if (size <= head_size) {
+            rc = damaged(e);
+        } else {
+            buffer_clear(from);
+            rc = buffer_append(from, entry.data, size);
+            step_over(from);
+            store_iterate_end(i);
+            i = store_iterate(r->store, STORE_STATE, buffer_slice(from), to);
+        }
+    }
+    return rc;
+}
+
 /* Read the entries of an area at one time; for AREA_EARLIER, at all times. */
 static int read_area(struct key_reader *r, enum key_area area, uint64_t time_ms, struct error *e)
 {
@@ -254,15 +290,7 @@ static int read_area(struct key_reader *r, enum key_area area, uint64_t time_ms,
     } else {
         step_over(&to);
     }
-    OWNED_ITERATOR *i =
-        store_iterate(r->store, STORE_STATE, buffer_slice(&from), buffer_slice(&to));
-    struct slice entry;
-    struct slice value;
-    int rc = 0;
-    while (rc == 0 && (rc = store_next(i, &entry, &value, e)) == 1) {
-        rc = add_entry(r, area, head_size, entry, value, e);
-    }
-    return rc;
+    return read_range(r, area, head_size, &from, buffer_slice(&to), e);
 }
 
 /* Find the shard's first pane at or after *time_ms, and set *time_ms to its time. @return 1; 0: no
@@ -298,6 +326,19 @@ static int read_panes(struct key_reader *r, struct error *e)
     return rc;
 }
 
+/* Groups without a window have the time 0. All later entries are then their deadlines. */
+static int read_changing_groups(struct key_reader *r, struct error *e)
+{
+    int rc = 0;
+    for (uint64_t time_ms = 0; rc == 0 && (rc = find_pane(r, &time_ms, e)) == 1; time_ms++) {
+        rc = read_area(r, AREA_GROUP, time_ms, e);
+        if (time_ms == 0) {
+            break;
+        }
+    }
+    return rc;
+}
+
 static int add_held(void *context, const struct held_record *record, struct error *e)
 {
     char number[sizeof record->number];
@@ -324,9 +365,10 @@ static int read_groups(struct key_reader *r, uint32_t from, uint32_t span, struc
         if ((r->areas & AREA_BIT(area)) == 0 || area == AREA_ELEMENT) {
             continue;
         }
-        rc = area == AREA_PANE   ? read_panes(r, e)
-             : area == AREA_HELD ? held_each(r->store, r->operator_number, shard, add_held, r, e)
-                                 : read_area(r, area, 0, e);
+        rc = area == AREA_PANE    ? read_panes(r, e)
+             : area == AREA_GROUP ? read_changing_groups(r, e)
+             : area == AREA_HELD  ? held_each(r->store, r->operator_number, shard, add_held, r, e)
+                                  : read_area(r, area, 0, e);
     }
     sort(&r->read);
     return rc;

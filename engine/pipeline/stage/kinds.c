@@ -19,15 +19,6 @@ const struct stage_ops *stage_ops_of(const struct graph_stage *stage)
     return *kind;
 }
 
-const struct stage_ops *stage_ops_of_operator(const char *kind)
-{
-    const struct stage_ops *const *ops = stage_kinds;
-    while (*ops != NULL && ((*ops)->form_of == NULL || (*ops)->form_of(kind) == NULL)) {
-        ops++;
-    }
-    return *ops;
-}
-
 uint32_t stage_state_owner(const struct graph *g, uint32_t stage)
 {
     const struct graph_stage *s = &g->stages[stage];

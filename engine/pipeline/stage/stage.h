@@ -214,10 +214,6 @@ extern const struct stage_ops *const stage_kinds[];
 /** Returns the operations of a stage of the plan. Its kind must be in stage_kinds. */
 const struct stage_ops *stage_ops_of(const struct graph_stage *stage);
 
-/** The kind of stage that keeps the state of a stored operator.
- *  @return NULL: no stage_ops.form_of knows the operator's kind */
-const struct stage_ops *stage_ops_of_operator(const char *kind);
-
 #define STAGE_NONE UINT32_MAX
 /** The stage whose state a stage works on: usually itself. @return STAGE_NONE: it uses no state */
 uint32_t stage_state_owner(const struct graph *g, uint32_t stage);

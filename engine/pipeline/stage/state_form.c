@@ -1,7 +1,11 @@
 #include "pipeline/stage/state_form.h"
 
+#include <inttypes.h>
+
+#include "base/hash.h"
 #include "base/overrides.h"
 #include "base/text.h"
+#include "pipeline/data/aggregate/sketch.h"
 #include "pipeline/data/msgpack.h"
 #include "pipeline/data/msgpack_member.h"
 #include "pipeline/flow/watermark.h"
@@ -12,6 +16,7 @@
 
 #define SHOWN_BYTES_MAX ((size_t)1 << 30)
 #define META_BYTES_MAX  ((size_t)1 << 30)
+#define BUCKETS_MAX     1024 /* more than a histogram has */
 
 /* --- which form --- */
 
@@ -20,8 +25,20 @@ const struct state_form *state_form_of(const struct identity *member)
     if (member->category != IDENTITY_STATE) {
         return NULL;
     }
-    const struct stage_ops *ops = stage_ops_of_operator(member->kind);
-    return ops != NULL ? ops->form_of(member->kind) : NULL;
+    for (const struct stage_ops *const *ops = stage_kinds; *ops != NULL; ops++) {
+        const struct state_form *form =
+            (*ops)->form_of != NULL ? (*ops)->form_of(member->kind) : NULL;
+        if (form != NULL && form->reads_changes == member->reads_changes) {
+            return form;
+        }
+    }
+    return NULL;
+}
+
+bool state_form_is_listed(const struct identity *member)
+{
+    const struct state_form *form = member->is_present ? state_form_of(member) : NULL;
+    return form != NULL && !form->is_hidden;
 }
 
 const struct identity *state_form_find(const struct identity_set *set, struct slice name,
@@ -36,7 +53,7 @@ const struct identity *state_form_find(const struct identity_set *set, struct sl
         if (form != NULL && name.size > 0 && slice_is(name, i->identity)) {
             return i;
         }
-        if (form != NULL) {
+        if (form != NULL && !form->is_hidden) {
             int rank = form->has_values ? 2 : form->is_result;
             last[rank] = i;
             counts[rank]++;
@@ -47,7 +64,7 @@ const struct identity *state_form_find(const struct identity_set *set, struct sl
         return last[best];
     }
     for (uint32_t k = 0; k < set->count; k++) {
-        if (set->items[k].is_present && state_form_of(&set->items[k]) != NULL) {
+        if (state_form_is_listed(&set->items[k])) {
             override_add_name(&names, set->items[k].identity);
         }
     }
@@ -248,6 +265,43 @@ void state_form_add_list(const struct buffer *items, uint32_t count, struct buff
     mill_pack_array(into, count);
     (void)!buffer_append(into, items->data, items->size);
     into->failed = into->failed || items->failed;
+}
+
+void state_form_add_digest(uint64_t digest, struct buffer *into)
+{
+    OWNED char *text = text_format("%016" PRIx64, digest);
+    msgpack_add_name(into, "digest");
+    mill_pack_string(into, text, strlen(text));
+}
+
+void state_form_add_percentiles(struct slice sketch, double count, struct buffer *into)
+{
+    static const double percents[] = {0, 50, 90, 99, 100};
+    static const char *const names[] = {"p0", "p50", "p90", "p99", "p100"};
+    enum { COUNT = sizeof percents / sizeof *percents };
+    double values[COUNT];
+    percentile_find(sketch, percents, COUNT, values);
+    mill_pack_map(into, 2 + COUNT);
+    msgpack_add_number(into, "count", count);
+    state_form_add_digest(hash_bytes(sketch.data, sketch.size), into);
+    for (size_t i = 0; i < COUNT; i++) {
+        msgpack_add_number(into, names[i], values[i]);
+    }
+}
+
+/* Show how many values are at most each bound, up to the first bound that covers all values. */
+void state_form_add_histogram(struct slice sketch, struct buffer *into)
+{
+    double counts[BUCKETS_MAX + 1];
+    uint32_t count = 1;
+    sketch_read_histogram(sketch, BUCKETS_MAX, counts);
+    while (counts[count - 1] < counts[BUCKETS_MAX]) {
+        count++;
+    }
+    mill_pack_array(into, count);
+    for (uint32_t i = 0; i < count; i++) {
+        mill_pack_number(into, counts[i]);
+    }
 }
 
 int state_form_show_versioned(const struct state_subject *s, struct slice stored,

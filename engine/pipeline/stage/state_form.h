@@ -55,6 +55,11 @@ struct state_form {
     bool has_values; /**< each key that the script knows has AREA_VALUE */
     bool is_result;  /**< a key shows as one reduced value, so `state` prefers it to windows */
     bool is_cache;
+    bool reads_changes; /**< as in the identity. Operators of one kind may have two forms */
+    /** Its state must match what ledgers say it has got, so it moves only as a whole
+     *  (edit/whole_state.h), and its keys cannot be changed. */
+    bool follows_input;
+    bool is_hidden; /**< the planner has added the operator, and no key of it is shown */
     /** Its items are valid only for the batch time at which they were read. */
     bool needs_same_time;
 
@@ -84,6 +89,9 @@ struct state_form {
 
 /** @return NULL: the member has no state */
 const struct state_form *state_form_of(const struct identity *member);
+
+/** Whether a member is an operator of the running script, and has a state that people see. */
+bool state_form_is_listed(const struct identity *member);
 
 /**
  * Find an operator that has a state.
@@ -125,6 +133,11 @@ struct buffer *state_shown_more(struct state_shown *shown, const char *name);
 bool state_form_add_value(struct slice value, struct buffer *into);
 /** Append a list. @param items  msgpack, one after the other */
 void state_form_add_list(const struct buffer *items, uint32_t count, struct buffer *into);
+/** Append a name and its value: a hash that stands for more than is shown. */
+void state_form_add_digest(uint64_t digest, struct buffer *into);
+/* These two append what is shown of a sketch (pipeline/data/aggregate/sketch.h). */
+void state_form_add_percentiles(struct slice sketch, double count, struct buffer *into);
+void state_form_add_histogram(struct slice sketch, struct buffer *into);
 /** Show a value that may have a version (pipeline/state/value_version.h). */
 int state_form_show_versioned(const struct state_subject *s, struct slice stored,
                               struct state_shown *into, struct error *e);

@@ -28,7 +28,7 @@ int state_view_identities(struct store *store, struct identity_set *set, struct 
 
 bool state_view_has(const struct identity *member)
 {
-    return member->is_present && state_form_of(member) != NULL;
+    return state_form_is_listed(member);
 }
 
 bool state_view_is_cache(const struct identity *member)

@@ -127,7 +127,7 @@ local FOLDS = { sum = true, min = true, max = true, avg = true }
 
 --- The kind of such an operator cannot change, so only the line of top names a kind.
 local function of_single(node)
-   if node.built_in == "top" then
+   if node.built_in == "top" or node.built_in == "top_keys" and node.reads_changes then
       return ("\ttop %d%s\t%s\n"):format(node.n, node.ties and " with ties" or "", reads(node.fn))
    end
    local is_distinct = (node.elements or node.built_in) == "distinct"

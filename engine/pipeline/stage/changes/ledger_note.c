@@ -47,12 +47,9 @@ void ledger_prefix(char prefix[LEDGER_PREFIX_BYTES], uint16_t reader, uint32_t s
     prefix[STATE_KEY_HEADER_BYTES] = (char)slot;
 }
 
-int ledger_note_read(struct store *s, const char prefix[LEDGER_PREFIX_BYTES], struct ledger_note *n,
-                     struct error *e)
+static struct ledger_note decode_note(const char bytes[LEDGER_NOTE_BYTES])
 {
-    char bytes[LEDGER_NOTE_BYTES] = {0};
-    int rc = read_note(s, (struct slice){prefix, LEDGER_PREFIX_BYTES}, bytes, sizeof bytes, e);
-    *n = (struct ledger_note){
+    return (struct ledger_note){
         .hash = bytes_get_u64(bytes),
         .producer = {bytes_get_u64(bytes + 8), bytes_get_u64(bytes + 16)},
         .entries = bytes_get_u64(bytes + 24),
@@ -60,6 +57,14 @@ int ledger_note_read(struct store *s, const char prefix[LEDGER_PREFIX_BYTES], st
         .settled_ms = bytes_get_u64(bytes + 40),
         .has_failures = bytes[48] != 0,
     };
+}
+
+int ledger_note_read(struct store *s, const char prefix[LEDGER_PREFIX_BYTES], struct ledger_note *n,
+                     struct error *e)
+{
+    char bytes[LEDGER_NOTE_BYTES] = {0};
+    int rc = read_note(s, (struct slice){prefix, LEDGER_PREFIX_BYTES}, bytes, sizeof bytes, e);
+    *n = decode_note(bytes);
     return rc;
 }
 
@@ -89,6 +94,18 @@ void ledger_note_put(struct store_batch *b, const char prefix[LEDGER_PREFIX_BYTE
     write_note(n, bytes);
     store_batch_put(b, STORE_STATE, (struct slice){prefix, LEDGER_PREFIX_BYTES},
                     (struct slice){bytes, sizeof bytes});
+}
+
+int ledger_note_put_stale(struct store_batch *b, const char prefix[LEDGER_PREFIX_BYTES],
+                          struct slice stored, struct error *e)
+{
+    if (stored.size != LEDGER_NOTE_BYTES) {
+        return error_set(e, MILL_EINVAL, "a note of changing rows is damaged");
+    }
+    struct ledger_note n = decode_note(stored.data);
+    n.producer.edits = UINT64_MAX;
+    ledger_note_put(b, prefix, &n);
+    return 0;
 }
 
 bool ledger_is_stale(const struct graph_ledger *l, const struct ledger_note *n,

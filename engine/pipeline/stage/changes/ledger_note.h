@@ -43,6 +43,9 @@ void producer_note_put(struct store_batch *b, uint16_t producer, uint32_t shard,
                        const struct producer_note *n);
 void ledger_note_put(struct store_batch *b, const char prefix[LEDGER_PREFIX_BYTES],
                      const struct ledger_note *n);
+/** Put a note as another store had it, but so that its ledger is stale. @return 0, MILL_EINVAL */
+int ledger_note_put_stale(struct store_batch *b, const char prefix[LEDGER_PREFIX_BYTES],
+                          struct slice stored, struct error *e);
 
 bool ledger_note_equals(const struct ledger_note *a, const struct ledger_note *b);
 bool ledger_is_stale(const struct graph_ledger *l, const struct ledger_note *n,

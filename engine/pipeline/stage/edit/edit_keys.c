@@ -6,6 +6,7 @@
 #include "pipeline/data/json/json_exact.h"
 #include "pipeline/data/key.h"
 #include "pipeline/data/msgpack.h"
+#include "pipeline/stage/changes/ledger_note.h"
 #include "pipeline/stage/edit/state_lines.h"
 #include "pipeline/stage/held.h"
 #include "pipeline/state/keys.h"
@@ -22,6 +23,7 @@ struct changing {
     /* Of the shard. */
     struct key_items changed; /* keys whose held records are replaced */
     struct key_items held;
+    struct producer_note producer; /* of the export; all zero: none */
 };
 
 /* --- what a line makes of a key --- */
@@ -194,11 +196,31 @@ static int take_note(struct changing *c, struct slice name, struct slice value, 
     (void)!bytes_add_u16(&key, s->number);
     (void)!buffer_append(&key, name.data, name.size);
     int rc = store_get(s->store, STORE_STATE, buffer_slice(&key), &own, e);
-    bool is_of_windows = bytes_get_u16(name.data) - c->change.shard == STORE_KEPT_GROUP;
-    if (is_of_windows ? c->lines->takes_watermark : rc == MILL_ENOENT) {
+    uint32_t group = bytes_get_u16(name.data) - c->change.shard;
+    bool is_of_windows = group == STORE_KEPT_GROUP || group == STORE_CHANGES_GROUP;
+    if (group == STORE_PRODUCER_GROUP) {
+        c->producer.birth = value.size >= sizeof(uint64_t) ? bytes_get_u64(value.data) : 0;
+    } else if (is_of_windows ? c->lines->takes_watermark : rc == MILL_ENOENT) {
         store_batch_put(c->lines->batch, STORE_STATE, buffer_slice(&key), value);
     }
     return rc == MILL_ENOENT ? 0 : rc;
+}
+
+/* Make the ledgers of a producer of changing rows stale, so that the next batch refreshes what
+ * follows it. None of them has the number of this edit's batch. */
+static int note_edit(struct changing *c, bool has_keys, struct error *e)
+{
+    const struct state_subject *s = &c->of->subject;
+    struct producer_note n;
+    int rc = producer_note_read(s->store, s->number, c->change.shard, &n, e);
+    bool is_changed = n.birth != 0 ? has_keys : c->producer.birth != 0;
+    if (rc == 0 && is_changed) {
+        n.birth = n.birth != 0 ? n.birth : c->producer.birth;
+        n.edits = n.edits < c->change.epoch ? c->change.epoch : n.edits + 1;
+        producer_note_put(c->lines->batch, s->number, c->change.shard, &n);
+    }
+    c->producer.birth = 0;
+    return rc;
 }
 
 static int end_shard(struct changing *c, bool has_keys, struct error *e)
@@ -219,6 +241,7 @@ static int end_shard(struct changing *c, bool has_keys, struct error *e)
         }
     }
     rc = rc == 0 && holds ? change_held(c, wants_note, e) : rc;
+    rc = rc == 0 ? note_edit(c, has_keys, e) : rc;
     key_items_clear(&c->changed);
     key_items_clear(&c->held);
     return rc == 0 && has_keys && form->finish != NULL ? form->finish(&c->change, e) : rc;
@@ -247,6 +270,62 @@ static int change_shard(struct changing *c, uint16_t operator_index, uint32_t *a
     return rc == 0 ? end_shard(c, *at > first, e) : rc;
 }
 
+/* --- operators that follow their input --- */
+
+static int refuse_follower(const struct state_subject *s, struct error *e)
+{
+    return error_set(
+        e, MILL_EINVAL,
+        "\"%s\" follows the changing rows before it, so its state cannot be changed by "
+        "itself. Change the operator that gives these rows, such as latest or "
+        "debezium; the next batch brings \"%s\" up to date",
+        s->name, s->name);
+}
+
+/* The lines of its keys are for people to read, so they must be as an export has written them. */
+static int check_unchanged(struct changing *c, const struct edit_key *k, struct error *e)
+{
+    const struct state_subject *s = &c->of->subject;
+    struct key_state state = {.key = k->key, .group = k->group};
+    struct state_line line;
+    int rc = state_line_read(k->text, &line, e);
+    check(rc == 0);
+    key_items_clear(&c->given);
+    bool is_exported = line.stored.size > 0 && line.set.size + line.deletes.size == 0;
+    rc = is_exported ? state_line_unpack_key(s, &line, &state, &c->given, e) : 1;
+    return rc == 1 ? refuse_follower(s, e) : rc;
+}
+
+static bool has_only_followers(const struct edit_lines *l)
+{
+    for (uint32_t i = 0; i < l->operator_count; i++) {
+        if (!l->operators[i].subject.form->follows_input) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static int change_follower(struct changing *c, uint16_t operator_index, uint32_t at,
+                           struct error *e)
+{
+    struct edit_lines *l = c->lines;
+    uint32_t first = at;
+    uint32_t mistakes = l->mistake_count;
+    int rc = 0;
+    for (; rc == 0 && at < l->key_count && l->keys[at].operator_index == operator_index; at++) {
+        rc = edit_lines_note(l, l->keys[at].line, check_unchanged(c, &l->keys[at], e), e);
+    }
+    if (rc != 0 || l->mistake_count > mistakes) {
+        return rc;
+    }
+    rc = has_only_followers(l)
+             ? refuse_follower(&c->of->subject, e)
+             : whole_state_put(&c->of->whole, &c->of->subject, l->batch, l->remarks, e);
+    c->of->set_count = rc == 1 ? at - first : 0;
+    return edit_lines_note(l, c->of->line, rc == 1 ? 0 : rc, e);
+}
+
 int edit_keys_change(struct edit_lines *l, uint16_t operator_index, int64_t *latest_ms,
                      struct error *e)
 {
@@ -259,7 +338,8 @@ int edit_keys_change(struct edit_lines *l, uint16_t operator_index, int64_t *lat
     }
     key_reader_init(&c.reader, s->store, s->number, s->form->areas);
     state_shown_init(&c.shown);
-    for (uint32_t shard = 0; shard < SHARD_COUNT && rc == 0; shard++) {
+    rc = s->form->follows_input ? change_follower(&c, operator_index, at, e) : 0;
+    for (uint32_t shard = 0; shard < SHARD_COUNT && rc == 0 && !s->form->follows_input; shard++) {
         c.change = (struct state_change){s, l->batch, shard, l->record->number, *latest_ms, {0}};
         rc = change_shard(&c, operator_index, &at, e);
         *latest_ms = c.change.latest_ms;

@@ -260,11 +260,26 @@ static int check_operator(const struct state_subject *s, const struct identity *
                          given->kind, *given->detail == '\0' ? "" : " of ", given->detail, s->kind,
                          *s->detail == '\0' ? "" : " of ", s->detail);
     }
+    if (s->form->reads_changes != given->reads_changes) {
+        return error_set(e, MILL_EINVAL,
+                         "\"%s\" took %s, and the job's takes %s; leave its lines out", s->name,
+                         given->reads_changes ? "changing rows" : "events",
+                         given->reads_changes ? "events" : "changing rows");
+    }
     return state_line_check_version(s, given->version, 0, e);
 }
 
+/* What an output has shown is of no use for another output, or for another target. */
+static bool is_unwanted(const struct edit_lines *l, const struct identity *given, const char *name)
+{
+    const struct identity *own = identity_named(&l->members, IDENTITY_STATE, name);
+    return identity_is_derived(given) &&
+           (own == NULL || !own->is_present || strcmp(own->target, given->target) != 0 ||
+            strcmp(own->content, given->content) != 0);
+}
+
 static int read_operator(struct edit_lines *l, const struct state_line *line, struct slice name,
-                         struct error *e)
+                         uint32_t number, struct error *e)
 {
     OWNED_BUFFER bytes = {.max = BYTES_MAX};
     OWNED char *text = memory_copy(name.size == 0 ? "" : name.data, name.size);
@@ -273,6 +288,11 @@ static int read_operator(struct edit_lines *l, const struct state_line *line, st
     uint16_t index = 0;
     int rc = read_identity(line, IDENTITY_STATE, &bytes, &one, &notes, e);
     rc = rc == 0 && name.size > 0 ? adopt(l, &one, text, e) : rc;
+    if (rc == 0 && one.count > 0 && is_unwanted(l, one.items, text)) {
+        texts_add(&l->unwanted, memory_text(text));
+        identity_set_deinit(&one);
+        return 0;
+    }
     const struct identity *member = rc == 0 ? find_operator(l, name, e) : NULL;
     rc = member != NULL ? open_operator(l, member, &index, e) : MILL_EINVAL;
     if (rc == 0 && one.count > 0) {
@@ -280,9 +300,31 @@ static int read_operator(struct edit_lines *l, const struct state_line *line, st
     }
     if (rc == 0) {
         (void)!buffer_append(&l->operators[index].notes, notes.data, notes.size);
+        l->operators[index].line = number;
     }
     identity_set_deinit(&one);
     return rc;
+}
+
+static int read_part(struct edit_lines *l, const struct state_line *line, struct slice name,
+                     uint32_t number, struct error *e)
+{
+    OWNED_BUFFER bytes = {.max = BYTES_MAX};
+    uint16_t index = 0;
+    for (uint32_t i = 0; i < l->unwanted.count; i++) {
+        if (slice_is(name, l->unwanted.items[i])) {
+            return 0;
+        }
+    }
+    const struct identity *member = find_operator(l, name, e);
+    int rc = member != NULL ? open_operator(l, member, &index, e) : MILL_EINVAL;
+    rc = rc == 0 ? state_line_read_stored(line, &bytes, e) : rc;
+    if (rc != 0) {
+        return rc;
+    }
+    struct edit_operator *o = &l->operators[index];
+    o->line = number;
+    return whole_state_add(&o->whole, &o->subject, buffer_slice(&bytes), e);
 }
 
 /* --- lines with a key --- */
@@ -305,6 +347,7 @@ static int read_key(struct edit_lines *l, const struct state_line *line, struct 
                          "this is not a key; a key is text, a number, true, false or a list, of at "
                          "most 64 KiB");
     }
+    l->operators[k->operator_index].line = k->line;
     k->key = (struct slice){arena_copy(&l->arena, key.data, key.size), key.size};
     k->group = key_state_of(k->key).group;
     l->keys = memory_room(l->keys, l->key_count, &l->key_capacity, sizeof *k);
@@ -327,7 +370,9 @@ static int read_line(struct edit_lines *l, struct slice text, uint32_t number, s
         return rc == LEFT_OUT ? 0 : rc;
     }
     struct edit_key k = {.text = text, .line = number};
-    return line.key.size > 0 ? read_key(l, &line, name, &k, e) : read_operator(l, &line, name, e);
+    return line.key.size > 0    ? read_key(l, &line, name, &k, e)
+           : line.part.size > 0 ? read_part(l, &line, name, number, e)
+                                : read_operator(l, &line, name, number, e);
 }
 
 static int by_key(const void *left, const void *right)
@@ -365,11 +410,13 @@ void edit_lines_deinit(struct edit_lines *l)
     for (uint32_t i = 0; i < l->operator_count; i++) {
         state_subject_deinit(&l->operators[i].subject);
         buffer_deinit(&l->operators[i].notes);
+        whole_state_deinit(&l->operators[i].whole);
     }
     for (uint32_t i = 0; i < EDIT_MISTAKES_SHOWN; i++) {
         memory_free(l->mistakes[i].text);
     }
     identity_set_deinit(&l->members);
+    texts_clear(&l->unwanted);
     memory_free(l->operators);
     memory_free(l->keys);
     arena_deinit(&l->arena);

@@ -4,7 +4,9 @@
  */
 #pragma once
 
+#include "base/text.h"
 #include "pipeline/stage/edit/state_lines.h"
+#include "pipeline/stage/edit/whole_state.h"
 #include "pipeline/state/epoch_record.h"
 
 #define EDIT_MISTAKES_SHOWN 5
@@ -20,7 +22,9 @@ struct edit_key {
 
 struct edit_operator {
     struct state_subject subject;
-    struct buffer notes; /**< of its line, as `stored` has them */
+    struct buffer notes;      /**< of its line, as `stored` has them */
+    struct whole_state whole; /**< of its lines with "part" */
+    uint32_t line;            /**< the last one about it */
     uint64_t set_count;
     uint64_t deleted_count;
 };
@@ -47,7 +51,8 @@ struct edit_lines {
     uint32_t key_count;
     uint32_t key_capacity;
     struct arena arena;
-    uint32_t left_out; /**< lines of other operators than the one that was named */
+    struct texts unwanted; /**< names of derived states that serve no member of this job */
+    uint32_t left_out;     /**< lines of other operators than the one that was named */
 
     struct edit_mistake mistakes[EDIT_MISTAKES_SHOWN]; /**< the first mistakes, by line */
     uint32_t mistake_count;                            /**< all mistakes, shown or not */

@@ -11,6 +11,7 @@
 #include "pipeline/data/msgpack.h"
 #include "pipeline/flow/watermark.h"
 #include "pipeline/stage/edit/state_lines.h"
+#include "pipeline/stage/edit/whole_state.h"
 #include "pipeline/state/epoch_record.h"
 #include "pipeline/state/keys.h"
 
@@ -97,7 +98,7 @@ static int add_event(struct exporting *w, const struct identity *member, struct 
 }
 
 /* Add the shard's notes (pipeline/state/keys.h): of corrections, of fill, of a ttl or held records,
- * and of counted sets. */
+ * of counted sets, and of changing rows. */
 static int add_notes(struct exporting *w, const struct state_subject *s, uint32_t shard,
                      struct error *e)
 {
@@ -107,7 +108,9 @@ static int add_notes(struct exporting *w, const struct state_subject *s, uint32_
     } notes[] = {{STORE_KEPT_GROUP, STATE_KEY_HEADER_BYTES},
                  {STORE_KEPT_GROUP, STATE_KEY_HEADER_BYTES + 1},
                  {STORE_IDLE_GROUP, STATE_KEY_HEADER_BYTES},
-                 {STORE_GROWING_GROUP, STATE_KEY_HEADER_BYTES}};
+                 {STORE_GROWING_GROUP, STATE_KEY_HEADER_BYTES},
+                 {STORE_PRODUCER_GROUP, STATE_KEY_HEADER_BYTES},
+                 {STORE_CHANGES_GROUP, STATE_KEY_HEADER_BYTES}};
     for (size_t i = 0; i < sizeof notes / sizeof *notes; i++) {
         char key[STATE_KEY_HEADER_BYTES + 1] = {[STATE_KEY_HEADER_BYTES] = 1};
         OWNED_BUFFER value = {.max = KIB};
@@ -184,7 +187,9 @@ static int add_key(struct exporting *w, const struct state_subject *s, const str
         return 0;
     }
     struct key_state detached = *k;
-    if (s->form->detach != NULL) {
+    if (s->form->follows_input) {
+        detached.count = 0; /* the parts have its items */
+    } else if (s->form->detach != NULL) {
         key_items_clear(&w->items);
         rc = s->form->detach(s, k, &w->items, e);
         detached = key_items_sort(&w->items, k);
@@ -209,6 +214,21 @@ static int add_keys(struct exporting *w, const struct state_subject *s, struct e
     return rc;
 }
 
+static int add_parts(struct exporting *w, const struct state_subject *s, struct error *e)
+{
+    struct whole_state_reader reader = {.subject = s};
+    int rc = 0;
+    while (rc == 0 && !reader.has_ended) {
+        begin_line(w, "operator", s->name);
+        rc = whole_state_next(&reader, &w->stored, e);
+        (void)!buffer_printf(&w->lines, ",\"part\":%" PRIu32, reader.count);
+        state_line_end_stored(&w->stored, &w->lines);
+        rc = rc == 0 ? write_lines(w, WRITE_BYTES, e) : rc;
+    }
+    whole_state_reader_deinit(&reader);
+    return rc;
+}
+
 static int add_operator(struct exporting *w, const struct identity *member, struct error *e)
 {
     struct state_subject s;
@@ -216,11 +236,13 @@ static int add_operator(struct exporting *w, const struct identity *member, stru
     begin_line(w, "operator", s.name);
     (void)!buffer_printf(&w->lines, ",\"kind\":\"%s\"", s.kind);
     add_identity(w, member);
-    for (uint32_t shard = 0; shard < SHARD_COUNT && rc == 0; shard++) {
+    for (uint32_t shard = 0; shard < SHARD_COUNT && rc == 0 && !s.form->follows_input; shard++) {
         rc = add_notes(w, &s, shard, e);
     }
     state_line_end_stored(&w->stored, &w->lines);
-    rc = rc == 0 ? add_keys(w, &s, e) : rc;
+    rc = rc == 0 && !s.form->is_hidden ? add_keys(w, &s, e) : rc;
+    rc = rc == 0 && s.form->follows_input && w->x->operator_name.size == 0 ? add_parts(w, &s, e)
+                                                                           : rc;
     state_subject_deinit(&s);
     return rc;
 }

@@ -31,6 +31,7 @@ static struct slice *member_named(struct state_line *line, struct slice name)
         {"\"value\"", &line->value},   {"\"stored\"", &line->stored},
         {"\"set\"", &line->set},       {"\"delete\"", &line->deletes},
         {"\"export\"", &line->export}, {"\"event_time\"", &line->event_time},
+        {"\"part\"", &line->part},
     };
     for (size_t i = 0; i < sizeof members / sizeof *members; i++) {
         if (slice_is(name, members[i].name)) {
@@ -113,7 +114,8 @@ int state_line_read_stored(const struct state_line *line, struct buffer *into, s
 
 static uint64_t meaning_of(const struct state_subject *s)
 {
-    return hash_bytes_seeded(s->detail, strlen(s->detail), hash_bytes(s->kind, strlen(s->kind)));
+    uint64_t kind = hash_bytes(s->kind, strlen(s->kind)) + s->form->reads_changes;
+    return hash_bytes_seeded(s->detail, strlen(s->detail), kind);
 }
 
 void state_line_pack_key(const struct state_subject *s, const struct state_line *line,
@@ -156,9 +158,10 @@ int state_line_check_version(const struct state_subject *s, uint16_t version, ui
 
 static bool fits_area(const struct state_subject *s, const struct key_item *p)
 {
-    bool has_rest = p->area == AREA_ELEMENT || p->area == AREA_KEPT || p->area == AREA_GROWING;
+    bool has_rest = p->area == AREA_ELEMENT || p->area == AREA_KEPT || p->area == AREA_GROWING ||
+                    p->area == AREA_GROUP;
     bool has_time = p->area == AREA_PANE || p->area == AREA_ELEMENT || p->area == AREA_EARLIER ||
-                    p->area == AREA_HELD;
+                    p->area == AREA_HELD || p->area == AREA_GROUP;
     return p->area < AREA_COUNT && (s->form->areas & AREA_BIT(p->area)) != 0 &&
            p->rest.size <= (has_rest ? 2 * LIMIT_KEY_BYTES_MAX : 0) &&
            p->time_ms < (has_time ? (uint64_t)1 << 62 : 1);

@@ -5,6 +5,7 @@
  *     {"event_time": NAME, "watermark": ms, "stored": ...}
  *     {"operator": NAME, "kind": ..., "stored": ...}   its identity, and the notes of its shards
  *     {"operator": NAME, "key": ..., "value": ..., "timers": ..., "stored": ...}
+ *     {"operator": NAME, "part": N, "stored": ...}     whole_state.h
  *
  * A value does not tell all that a key has. So `stored` has the key's detached items, in base64 and
  * with a checksum, and digests of the line's other members, which show whether a person has changed
@@ -44,6 +45,7 @@ struct state_line {
     struct slice value;
     struct slice set;
     struct slice deletes;
+    struct slice part;
     struct slice stored;
     struct slice other;    /**< the name of the last member that is not listed above */
     uint64_t other_digest; /**< of all unlisted members, whatever their order and spelling */

@@ -53,7 +53,7 @@ M.gives_changes = true
 ---@return table
 function M.describe(node)
    return {
-      has_state = true,
+      has_state = true, detail = node.windowed and "windows" or nil,
       settings = {
          ttl_ms = node.ttl, shape = node.ttl, is_by_time = node.orders_by_time,
          skips_repeats = node.skips_repeats, expires = node.expires,
