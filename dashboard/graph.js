@@ -68,6 +68,14 @@ function box({ x, y, label }, stats, errors) {
     h("text", { y: 21 }, fit(kind)), h("text.faint", { y: 37 }, fit(name ?? place)));
 }
 
+function changesCard(report) {
+  const readers = report.stats.operators.filter((o) => o.changes);
+  const note = `remembered to take changes back${isInstance(report) ? ", on this instance" : ""}`;
+  return readers.length > 0 && card("wide", "Changing rows", note,
+    table(["operator", "rows", "size", "largest fan-out"], readers.map(({ operator, changes }) =>
+      [operator, changes.ledger_rows, format.bytes(changes.ledger_bytes), changes.fan_out])));
+}
+
 function graphView(report) {
   const { nodes, width, height } = layOut(report.graph);
   const { operators } = report.stats;
@@ -84,5 +92,6 @@ function graphView(report) {
       table(["operator", "in", "out", "failed", "late", "keys", "state"], totals.map((o) =>
         [o.operator, o.in, o.out, o.dead + o.skipped, o.late, o.state?.keys,
           o.state && format.bytes(o.state.bytes)]))),
+    changesCard(report),
   ];
 }

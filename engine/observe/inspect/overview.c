@@ -33,10 +33,9 @@ static void pack_states(struct script_run *s, uint32_t shards, struct buffer *in
         const struct graph_stage *stage = &job->graph->stages[i];
         if (stage->has_state) {
             const struct identity *state = identity_find(&job->identities, IDENTITY_STATE, i);
-            bool has_panes = stage->has_windows && stage->window.kind != WINDOW_SESSION;
             struct state_size size;
-            int rc = state_size_of_shards(job->data->store, state->number, has_panes, shards, &size,
-                                          NULL);
+            int rc = state_size_of_shards(job->data->store, state->number,
+                                          stats_layout_of(job, state), shards, &size, NULL);
             pack_map(&list, 5);
             pack_text(&list, "id", stats_id(&s->stats, job, stage->operator_id));
             pack_number(&list, "keys", floor(size.entries));

@@ -84,6 +84,12 @@ static const struct metric of_operator[] = {
 static const struct metric of_state[] = {
     {"tidemill_state_keys", "state.keys", "Keys with a state; estimated if many.", AS_IS},
     {"tidemill_state_bytes", "state.bytes", "Size of the state before compression.", AS_IS},
+    {"tidemill_state_remembered_rows", "changes.ledger_rows",
+     "Changing rows that are remembered, so that they can be taken back.", AS_IS},
+    {"tidemill_state_remembered_bytes", "changes.ledger_bytes", "Their size before compression.",
+     AS_IS},
+    {"tidemill_operator_largest_fan_out_rows", "changes.fan_out",
+     "The most rows that one changed row has met in a join.", AS_IS},
     {0},
 };
 

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/limits.h"
+#include "pipeline/data/key.h"
 #include "pipeline/state/keys.h"
 
 #define COUNTED_MAX       2048 /* entries */
@@ -22,15 +23,35 @@
 struct sum {
     uint64_t entries;
     uint64_t bytes;
+    uint64_t groups; /* of the entries, if they are of LAYOUT_GROUPS */
 };
 
 struct tally {
+    enum state_layout layout; /* in */
     struct sum all;
     struct sum whole; /* of the key groups that were counted to their end */
     uint16_t group;   /* the first key group that was not counted to its end */
     uint64_t time_ms; /* of a pane */
     bool has_ended;   /* nothing is left to count */
 };
+
+/* The key of a group of changing rows ends with its key, or with the start of its window. */
+static bool is_group(struct slice key)
+{
+    if (key.size <= DEADLINE_KEY_HEADER_BYTES ||
+        (bytes_get_u16(key.data + GROUP_OF_PANE) & STORE_ELEMENT_GROUP) == 0) {
+        return false;
+    }
+    struct slice rest = {key.data + DEADLINE_KEY_HEADER_BYTES,
+                         key.size - DEADLINE_KEY_HEADER_BYTES};
+    bool has_window = bytes_get_u64(key.data + STATE_KEY_HEADER_BYTES) != 0;
+    return key_element_size(rest) + (has_window ? sizeof(uint64_t) : 0) == rest.size;
+}
+
+static uint64_t entries_of(const struct tally *t, const struct sum *sum)
+{
+    return t->layout == LAYOUT_GROUPS ? sum->groups : sum->entries;
+}
 
 /* Count entries from a key on, up to `max` of them, as long as the bytes before the key group stay
  * the same. */
@@ -42,7 +63,7 @@ static int count(struct store *s, const struct slice range[2], size_t group_at, 
     struct slice value;
     struct store_iterator *i = store_iterate(s, STORE_STATE, range[0], range[1]);
     int rc = 1;
-    *t = (struct tally){.group = 0};
+    *t = (struct tally){.layout = t->layout};
     while (t->all.entries < max && t->all.bytes < BYTES_MAX &&
            (rc = store_next(i, &key, &value, e)) == 1) {
         if (key.size == STATE_KEY_HEADER_BYTES) {
@@ -61,6 +82,7 @@ static int count(struct store *s, const struct slice range[2], size_t group_at, 
             t->whole = t->all;
         }
         t->all.entries++;
+        t->all.groups += t->layout == LAYOUT_GROUPS && is_group(key);
         t->all.bytes += key.size + value.size;
     }
     store_iterate_end(i);
@@ -74,7 +96,7 @@ static void add(struct state_size *size, const struct tally *t, uint32_t groups)
     bool is_known = !t->has_ended && t->whole.entries > 0 && t->group > 0;
     const struct sum *sum = is_known ? &t->whole : &t->all;
     double factor = is_known ? (double)groups / t->group : 1;
-    size->entries += (double)sum->entries * factor;
+    size->entries += (double)entries_of(t, sum) * factor;
     size->bytes += (double)sum->bytes * factor;
     if (!t->has_ended) {
         size->kind = !is_known || size->kind == SIZE_AT_LEAST ? SIZE_AT_LEAST : SIZE_ESTIMATED;
@@ -120,7 +142,7 @@ static int add_kept(struct store *s, uint16_t operator_id, struct state_size *si
 {
     char from[STATE_KEY_HEADER_BYTES];
     char to[STATE_KEY_HEADER_BYTES];
-    struct tally t;
+    struct tally t = {.layout = LAYOUT_KEYS};
     store_state_header(from, operator_id, STORE_KEPT_GROUP);
     store_state_header(to, operator_id, STORE_KEPT_GROUP + SHARD_COUNT);
     const struct slice range[] = {{from, sizeof from}, {to, sizeof to}};
@@ -132,12 +154,12 @@ static int add_kept(struct store *s, uint16_t operator_id, struct state_size *si
     return rc;
 }
 
-int state_size_of_keys(struct store *s, uint16_t operator_id, struct state_size *result,
-                       struct error *e)
+static int measure_keys(struct store *s, uint16_t operator_id, struct state_size *result,
+                        struct error *e)
 {
     char from[STATE_KEY_HEADER_BYTES];
     char to[STATE_KEY_HEADER_BYTES];
-    struct tally t;
+    struct tally t = {.layout = LAYOUT_KEYS};
     store_state_header(from, operator_id, 0);
     store_state_header(to, operator_id, STORE_MIGRATION_GROUP);
     const struct slice range[] = {{from, sizeof from}, {to, sizeof to}};
@@ -153,12 +175,12 @@ int state_size_of_keys(struct store *s, uint16_t operator_id, struct state_size 
 }
 
 /* Estimate the panes of one shard. */
-static int estimate_panes(struct store *s, uint16_t operator_id, uint32_t shard,
-                          struct state_size *result, struct error *e)
+static int estimate_panes(struct store *s, uint16_t operator_id, enum state_layout layout,
+                          uint32_t shard, struct state_size *result, struct error *e)
 {
     char from[DEADLINE_KEY_HEADER_BYTES];
     char to[DEADLINE_KEY_HEADER_BYTES];
-    struct tally t = {.time_ms = 0};
+    struct tally t = {.layout = layout};
     uint32_t panes = 0;
     int rc = 0;
     uint16_t first = (uint16_t)(shard * GROUPS_OF_SHARD);
@@ -167,51 +189,62 @@ static int estimate_panes(struct store *s, uint16_t operator_id, uint32_t shard,
     for (uint64_t time_ms = 0; panes < PANES_MAX; panes++) {
         store_deadline_header(from, operator_id, first, time_ms);
         const struct slice range[] = {{from, DEADLINE_TIME_END}, {to, DEADLINE_TIME_END}};
-        rc = count(s, range, GROUP_OF_PANE, PANE_COUNTED_MAX, &t, e);
+        bool is_wide = layout == LAYOUT_GROUPS && panes == 0; /* it may be the only pane */
+        rc = count(s, range, GROUP_OF_PANE, is_wide ? SHARD_COUNTED_MAX : PANE_COUNTED_MAX, &t, e);
         if (rc != 0 || t.all.entries == 0) {
             break;
         }
         t.group %= GROUPS_OF_SHARD;
         add(result, &t, GROUPS_OF_SHARD);
+        if (layout == LAYOUT_GROUPS && t.time_ms == 0) {
+            break; /* it has no windows, and deadlines follow */
+        }
         time_ms = t.time_ms + 1;
     }
     result->kind = panes == PANES_MAX ? SIZE_AT_LEAST : result->kind;
     return rc;
 }
 
-int state_size_of_panes(struct store *s, uint16_t operator_id, struct state_size *result,
-                        struct error *e)
+static int measure_panes(struct store *s, uint16_t operator_id, enum state_layout layout,
+                         struct state_size *result, struct error *e)
 {
     char from[STATE_KEY_HEADER_BYTES];
     char to[STATE_KEY_HEADER_BYTES];
-    struct tally t;
+    struct tally t = {.layout = layout};
     store_state_header(from, operator_id | STORE_DEADLINE_OPERATOR, 0);
     store_state_header(to, operator_id | STORE_DEADLINE_OPERATOR, SHARD_COUNT);
     const struct slice range[] = {{from, sizeof from}, {to, sizeof to}};
     *result = (struct state_size){.kind = SIZE_EXACT};
     int rc = count(s, range, GROUP_OF_KEY, COUNTED_MAX, &t, e);
     if (rc == 0 && !t.has_ended) {
-        rc = estimate_panes(s, operator_id, 0, result, e);
+        rc = estimate_panes(s, operator_id, layout, 0, result, e);
         result->entries *= SHARD_COUNT;
         result->bytes *= SHARD_COUNT;
     }
     /* A few keys may have all entries. */
-    if (rc == 0 && result->entries < (double)t.all.entries) {
-        *result = (struct state_size){(double)t.all.entries, (double)t.all.bytes,
+    if (rc == 0 && result->entries < (double)entries_of(&t, &t.all)) {
+        *result = (struct state_size){(double)entries_of(&t, &t.all), (double)t.all.bytes,
                                       t.has_ended ? SIZE_EXACT : SIZE_AT_LEAST};
     }
     return rc;
 }
 
+int state_size_of(struct store *s, uint16_t operator_id, enum state_layout layout,
+                  struct state_size *result, struct error *e)
+{
+    return layout == LAYOUT_KEYS ? measure_keys(s, operator_id, result, e)
+                                 : measure_panes(s, operator_id, layout, result, e);
+}
+
 /* --- some shards --- */
 
 /* Add the entries of some key groups, or of a shard whose number stands in place of a key group. */
-static int add_groups(struct store *s, uint16_t operator_id, uint32_t first, uint32_t groups,
-                      struct state_size *size, struct error *e)
+static int add_groups(struct store *s, uint16_t operator_id, enum state_layout layout,
+                      uint32_t first, uint32_t groups, struct state_size *size, struct error *e)
 {
     char from[STATE_KEY_HEADER_BYTES];
     char to[STATE_KEY_HEADER_BYTES];
-    struct tally t;
+    struct tally t = {.layout = layout};
     store_state_header(from, operator_id, (uint16_t)first);
     store_state_header(to, operator_id, (uint16_t)(first + groups));
     const struct slice range[] = {{from, sizeof from}, {to, sizeof to}};
@@ -221,32 +254,35 @@ static int add_groups(struct store *s, uint16_t operator_id, uint32_t first, uin
     return rc;
 }
 
-static int measure_shard(struct store *s, uint16_t operator_id, bool has_panes, uint32_t shard,
-                         struct state_size *size, struct error *e)
+static int measure_shard(struct store *s, uint16_t operator_id, enum state_layout layout,
+                         uint32_t shard, struct state_size *size, struct error *e)
 {
     *size = (struct state_size){.kind = SIZE_EXACT};
-    if (!has_panes) {
-        int rc = add_groups(s, operator_id, shard * GROUPS_OF_SHARD, GROUPS_OF_SHARD, size, e);
-        return rc == 0 ? add_groups(s, operator_id, STORE_KEPT_GROUP + shard, 1, size, e) : rc;
+    if (layout == LAYOUT_KEYS) {
+        int rc =
+            add_groups(s, operator_id, layout, shard * GROUPS_OF_SHARD, GROUPS_OF_SHARD, size, e);
+        return rc == 0 ? add_groups(s, operator_id, layout, STORE_KEPT_GROUP + shard, 1, size, e)
+                       : rc;
     }
     struct state_size estimate = {.entries = 0};
-    int rc = add_groups(s, operator_id | STORE_DEADLINE_OPERATOR, shard, 1, size, e);
+    int rc = add_groups(s, operator_id | STORE_DEADLINE_OPERATOR, layout, shard, 1, size, e);
     if (rc == 0 && size->kind != SIZE_EXACT) {
-        rc = estimate_panes(s, operator_id, shard, &estimate, e);
+        rc = estimate_panes(s, operator_id, layout, shard, &estimate, e);
     }
     *size = estimate.entries > size->entries ? estimate : *size;
     return rc;
 }
 
-int state_size_of_shards(struct store *s, uint16_t operator_id, bool has_panes, uint32_t shards,
-                         struct state_size *result, struct error *e)
+int state_size_of_shards(struct store *s, uint16_t operator_id, enum state_layout layout,
+                         uint32_t shards, struct state_size *result, struct error *e)
 {
+    bool has_panes = layout != LAYOUT_KEYS;
     int rc = 0;
     *result = (struct state_size){.kind = SIZE_EXACT};
     for (uint32_t shard = 0; shard < SHARD_COUNT && rc == 0; shard++) {
         struct state_size one;
         if ((shards >> shard & 1) != 0) {
-            rc = measure_shard(s, operator_id, has_panes, shard, &one, e);
+            rc = measure_shard(s, operator_id, layout, shard, &one, e);
             result->entries += one.entries;
             result->bytes += one.bytes;
             result->kind = one.kind > result->kind ? one.kind : result->kind;

@@ -20,12 +20,15 @@ struct state_size {
     enum state_size_kind kind;
 };
 
-/** Measure an operator with one entry for each key. @return 0, MILL_ECORRUPT, MILL_EIO */
-int state_size_of_keys(struct store *s, uint16_t operator_id, struct state_size *result,
-                       struct error *e);
-/** Measure windows, which have one entry for each pane and key. @return likewise */
-int state_size_of_panes(struct store *s, uint16_t operator_id, struct state_size *result,
-                        struct error *e);
-/** Measure either kind, in some shards only. @param shards  a bit for each. @return likewise */
-int state_size_of_shards(struct store *s, uint16_t operator_id, bool has_panes, uint32_t shards,
-                         struct state_size *result, struct error *e);
+enum state_layout {
+    LAYOUT_KEYS,  /**< an entry for each key */
+    LAYOUT_PANES, /**< an entry for each pane and key */
+    LAYOUT_GROUPS /**< of changing rows. Their rows and deadlines add only to the bytes */
+};
+
+/** @return 0, MILL_ECORRUPT, MILL_EIO */
+int state_size_of(struct store *s, uint16_t operator_id, enum state_layout layout,
+                  struct state_size *result, struct error *e);
+/** Measure some shards only. @param shards  a bit for each. @return likewise */
+int state_size_of_shards(struct store *s, uint16_t operator_id, enum state_layout layout,
+                         uint32_t shards, struct state_size *result, struct error *e);

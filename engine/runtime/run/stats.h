@@ -13,6 +13,7 @@
 #include "job/epoch/driver.h"
 #include "pipeline/flow/refusal_ratio.h"
 #include "pipeline/script/host_code.h"
+#include "pipeline/state/state_size.h"
 
 struct stats {
     struct mill_counter *operators; /**< since the script began; NULL: nothing yet */
@@ -39,6 +40,8 @@ void stats_look_at_code(struct stats *s, const struct driver *d);
  * stats.
  */
 const char *stats_id(struct stats *s, const struct job *job, uint32_t operator_id);
+
+enum state_layout stats_layout_of(const struct job *job, const struct identity *state);
 
 /** Append a map: the batch, lists of operators, sources and event times
  *  (docs/reference/inspecting.md shows what people see).

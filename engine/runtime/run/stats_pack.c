@@ -12,7 +12,7 @@
 #include "pipeline/flow/operator_ids.h"
 #include "pipeline/source/source_report.h"
 #include "pipeline/stage/stage.h"
-#include "pipeline/state/state_size.h"
+#include "pipeline/stage/state_form.h"
 #include "runtime/run/stats.h"
 
 #define PARTITIONS_MAX 20 /* of a source, or an event time, that are shown */
@@ -55,16 +55,23 @@ static const struct identity *find_state(const struct job *job, uint32_t id)
     return NULL;
 }
 
+enum state_layout stats_layout_of(const struct job *job, const struct identity *state)
+{
+    const struct graph_stage *stage = &job->graph->stages[state->index];
+    const struct state_form *form = state_form_of(state);
+    if (form != NULL && (form->areas & AREA_BIT(AREA_GROUP)) != 0) {
+        return LAYOUT_GROUPS;
+    }
+    return stage->has_windows && stage->window.kind != WINDOW_SESSION ? LAYOUT_PANES : LAYOUT_KEYS;
+}
+
 static void pack_state(const struct job *job, const struct identity *state, uint64_t held_bytes,
                        struct buffer *b)
 {
     static const char *const kinds[] = {
         [SIZE_EXACT] = "exact", [SIZE_ESTIMATED] = "estimated", [SIZE_AT_LEAST] = "at least"};
-    const struct graph_stage *stage = &job->graph->stages[state->index];
-    bool has_panes = stage->has_windows && stage->window.kind != WINDOW_SESSION;
     struct state_size size = {.kind = SIZE_AT_LEAST};
-    (void)(has_panes ? state_size_of_panes : state_size_of_keys)(job->data->store, state->number,
-                                                                 &size, NULL);
+    (void)state_size_of(job->data->store, state->number, stats_layout_of(job, state), &size, NULL);
     pack_name(b, "state");
     pack_map(b, 3);
     pack_number(b, "keys", floor(size.entries));
@@ -105,17 +112,20 @@ static void pack_operator(struct stats *s, const struct job *job, const struct a
     const struct graph_operator *o = &g->operators[id];
     const struct identity *state = find_state(job, id);
     struct mill_counter lost = accounting_lost(g, c, id);
-    bool corrects = o->role == ROLE_STAGE && g->stages[graph_stage_of(g, id)].correct_ms > 0;
+    const struct graph_stage *stage =
+        o->role == ROLE_STAGE ? &g->stages[graph_stage_of(g, id)] : NULL;
+    bool corrects = stage != NULL && stage->has_windows && stage->correct_ms > 0;
     const struct graph_stage *fill = find_fill(g, id);
     corrects = corrects || (fill != NULL && settings_count(&fill->settings, "correct_ms") > 0);
     const struct stage_ops *ops = state == NULL ? NULL : stage_ops_of(&g->stages[state->index]);
     bool holds = ops != NULL && ops->count_held != NULL;
     struct stage_held held =
         holds ? ops->count_held(job->data->store, state->number) : (struct stage_held){0};
+    bool has_order = holds || lost.out_of_order > 0;
     bool has_steps = kind_can(o->kind, CAPABILITY_HAS_STEPS);
     bool has_figures = ops != NULL && ops->pack_figures != NULL;
-    pack_map(b, 11u + (state != NULL) + (fill != NULL) + corrects + (lost.lacking > 0) +
-                    2u * holds + has_steps + has_figures);
+    pack_map(b, 11u + (state != NULL) + (fill != NULL) + corrects + (lost.lacking > 0) + holds +
+                    has_order + has_steps + has_figures);
     pack_text(b, "operator", o->label);
     pack_text(b, "id", stats_id(s, job, id));
     pack_text(b, "name", o->name == NULL ? "" : o->name);
@@ -136,6 +146,8 @@ static void pack_operator(struct stats *s, const struct job *job, const struct a
     }
     if (holds) {
         pack_number(b, "held", (double)held.records);
+    }
+    if (has_order) {
         pack_number(b, "out_of_order", (double)lost.out_of_order);
     }
     if (has_steps) {

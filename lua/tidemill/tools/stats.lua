@@ -54,8 +54,20 @@ local function print_order(operators)
             records(o.lacking)))
       end
       if (o.out_of_order or 0) > 0 then
-         printing.line(('%s: %s came after a later one of the same key; order = "time" sorts them')
-            :format(o.operator, records(o.out_of_order)))
+         printing.line(("%s: %s came after a later one of the same key; %s"):format(o.operator,
+            records(o.out_of_order), o.held and 'order = "time" sorts them' or "that one stays"))
+      end
+   end
+end
+
+local function print_changes(operators)
+   local function rows(n) return n == 1 and "1 row" or count(n) .. " rows" end
+   for _, o in ipairs(operators) do
+      local c = o.changes
+      if c and c.ledger_rows + c.fan_out > 0 then
+         printing.line(("%s: remembers %s in %s, to take changes back%s"):format(o.operator,
+            rows(c.ledger_rows), size(c.ledger_bytes),
+            c.fan_out > 0 and "; the largest fan-out of a change is " .. rows(c.fan_out) or ""))
       end
    end
 end
@@ -256,6 +268,7 @@ local function print_stats(answer)
    io.stdout:write("\n")
    printing.columns(operator_rows(answer.operators))
    print_order(answer.operators)
+   print_changes(answer.operators)
    for _, room in ipairs(rooms.code "inspecting") do
       room.print_stats(printing, answer.operators)
    end

@@ -14,6 +14,7 @@ local parts = require "tidemill.operators.changes.parts"
 local rows = require "tidemill.operators.changes.rows"
 local stages = require "tidemill.api.stages"
 local summary = require "tidemill.api.stages.summary"
+local unseen_fields = require "tidemill.api.unseen_fields"
 local values = require "tidemill.values.values"
 
 local M = {}
@@ -122,6 +123,9 @@ end
 function M.gather(w, node, stage)
    local needs_time = node.keeps_time or not node.window.is_endless or parts.use_time(node)
    find_windows(w, node, stage)
+   for i, part in ipairs(not node.is_single and node.parts or {}) do
+      unseen_fields.write(w, node, part.fn, w.value, "part" .. i, "so none counts in its aggregate")
+   end
    w:add("if %s(%s, %s, %s, p, e, n, %s) then cnt[%d].lacking = cnt[%d].lacking + 1 end",
       w:made("add" .. node.id, node, parts.make, "add"), w.key, w.value, needs_time and w.time or 0,
       w.origin, node.id, node.id)

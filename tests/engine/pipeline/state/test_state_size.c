@@ -57,7 +57,7 @@ static struct state_size end(struct entries *x, bool has_panes)
     struct state_size size;
     assert_int_equal(store_write(x->store, x->batch, true, NULL), 0);
     assert_int_equal(
-        (has_panes ? state_size_of_panes : state_size_of_keys)(x->store, OPERATOR, &size, NULL), 0);
+        state_size_of(x->store, OPERATOR, has_panes ? LAYOUT_PANES : LAYOUT_KEYS, &size, NULL), 0);
     store_batch_destroy(x->batch);
     store_close(x->store);
     return size;
@@ -175,7 +175,9 @@ static void check_shards(uint32_t keys, bool has_panes)
         has_panes ? put_pane(&x, i % 2, i) : put_key(&x, OPERATOR, i);
     }
     assert_int_equal(store_write(x.store, x.batch, true, NULL), 0);
-    assert_int_equal(state_size_of_shards(x.store, OPERATOR, has_panes, shards, &size, NULL), 0);
+    assert_int_equal(state_size_of_shards(x.store, OPERATOR, has_panes ? LAYOUT_PANES : LAYOUT_KEYS,
+                                          shards, &size, NULL),
+                     0);
     if (keys < 1000) {
         assert_true(size.entries == wanted && size.kind == SIZE_EXACT);
     } else {
