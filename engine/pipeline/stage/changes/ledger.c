@@ -410,6 +410,14 @@ static uint64_t settled_until(const struct stage_chunk *c)
     return gone_ms > gap_ms ? (uint64_t)(gone_ms - gap_ms) : 0;
 }
 
+/* A stage that shares the state of its windows may know fewer of them than their owner does. */
+static uint64_t unknown_until(const struct stage_chunk *c, uint64_t settled_ms)
+{
+    const struct stage_ops *ops = stage_ops_of(c->stage);
+    int64_t own_ms = ops->follows_owner ? ops->gone_until(c->stage, c->task) : WATERMARK_NONE;
+    return own_ms > (int64_t)settled_ms ? (uint64_t)own_ms : settled_ms;
+}
+
 /* Walk over the entries of a slot whose windows end in [from_ms, to_ms). */
 static struct store_iterator *iterate(const struct ledgers *all, const char *prefix,
                                       uint64_t from_ms, uint64_t to_ms)
@@ -455,8 +463,15 @@ struct sweep {
     struct ledgers *all;
     struct ledger *l;
     const char *prefix;
-    uint64_t settled_ms;
+    uint64_t stays_ms; /* the producer cannot give the windows that end by this time */
 };
+
+static int forget(struct ledgers *all, struct ledger *l, struct slice key, struct slice entry,
+                  struct error *e)
+{
+    return l->plan->keeps_forgotten ? settle(all, l, key, entry, e)
+                                    : replace(all, l, key, entry, (struct slice){"", 0}, false, e);
+}
 
 /* Withdraw the entries of a slot whose ids are not among those that were given. */
 static int sweep(void *context, struct merge *m, struct error *e)
@@ -476,9 +491,13 @@ static int sweep(void *context, struct merge *m, struct error *e)
             has_seen = merge_next(m, &seen, e);
         }
         uint64_t end_ms = bytes_get_u64(id.data);
-        bool stays = (has_seen == 1 && order == 0 && seen->input == SEEN_GIVEN) ||
-                     (end_ms != 0 && end_ms <= s->settled_ms);
-        rc = stays ? 0 : replace(s->all, s->l, key, entry, (struct slice){"", 0}, false, e);
+        bool is_seen = has_seen == 1 && order == 0;
+        if (is_seen) {
+            rc = seen->input == SEEN_FORGOTTEN ? forget(s->all, s->l, key, entry, e) : 0;
+        } else {
+            bool stays = end_ms != 0 && end_ms <= s->stays_ms;
+            rc = stays ? 0 : replace(s->all, s->l, key, entry, (struct slice){"", 0}, false, e);
+        }
         rc = rc == 0 ? check_changes(s->all, s->l, MIB, e) : rc;
     }
     return has_seen < 0 ? has_seen : rc;
@@ -500,11 +519,7 @@ static int take_forgotten(void *context, struct merge *m, struct error *e)
         all->lookup.keys[0] = key_of(all, s->l, id);
         rc = is_gone ? state_lookup_run(&all->lookup, all->c->task->store, 1, e) : 0;
         if (rc == 0 && is_gone && all->lookup.found[0].data != NULL) {
-            struct slice key = all->lookup.keys[0];
-            struct slice entry = all->lookup.found[0];
-            rc = s->l->plan->keeps_forgotten
-                     ? settle(all, s->l, key, entry, e)
-                     : replace(all, s->l, key, entry, (struct slice){"", 0}, false, e);
+            rc = forget(all, s->l, all->lookup.keys[0], all->lookup.found[0], e);
         }
         arena_reset(&all->keys);
         rc = rc == 0 ? check_changes(all, s->l, MIB, e) : rc;
@@ -544,14 +559,15 @@ static int sweep_later_slots(struct ledgers *all, const struct ledger *last, str
 
 static int finish(struct ledgers *all, struct ledger *l, struct error *e)
 {
-    struct sweep s = {all, l, l->prefix, l->plan->has_windows ? settled_until(all->c) : 0};
+    uint64_t settled_ms = l->plan->has_windows ? settled_until(all->c) : 0;
+    struct sweep s = {all, l, l->prefix, l->is_refreshed ? unknown_until(all->c, settled_ms) : 0};
     bool is_changed = l->note.hash != l->stored.hash;
     int rc = is_changed && l->plan->is_last ? sweep_later_slots(all, l, e) : 0;
     begin_changes(all, l);
     if (rc == 0 && all->notes_seen && l->stored.entries > 0) {
         rc = read_seen(&s, l->is_refreshed ? sweep : take_forgotten, e);
     }
-    rc = rc == 0 && s.settled_ms > 0 ? settle_old(all, l, s.settled_ms, e) : rc;
+    rc = rc == 0 && settled_ms > 0 ? settle_old(all, l, settled_ms, e) : rc;
     if (l->first_put_ms > 0 && l->first_put_ms <= l->note.settled_ms) {
         l->note.settled_ms = l->first_put_ms - 1;
     }

@@ -114,16 +114,21 @@ bool ledger_is_stale(const struct graph_ledger *l, const struct ledger_note *n,
     return n->hash != l->hash || n->producer.birth != of->birth || n->producer.edits != of->edits;
 }
 
-/* A producer that has never run has nothing to give, unless it ran before it had a ledger. */
-static bool has_rows(const struct stage_task *t, uint32_t shard)
+static bool has_group(const struct stage_task *t, uint32_t number, uint32_t group)
 {
     char from[STATE_KEY_HEADER_BYTES];
     char to[STATE_KEY_HEADER_BYTES];
-    uint16_t number = (uint16_t)(t->operator_number | STORE_DEADLINE_OPERATOR);
-    store_state_header(from, number, (uint16_t)shard);
-    store_state_header(to, number, (uint16_t)(shard + 1));
+    store_state_header(from, (uint16_t)number, (uint16_t)group);
+    store_state_header(to, (uint16_t)number, (uint16_t)(group + 1));
     return store_has_any(t->store, STORE_STATE, (struct slice){from, sizeof from},
                          (struct slice){to, sizeof to}, NULL) != 0;
+}
+
+/* A producer that has never run has nothing to give, unless it ran before it had a ledger. */
+static bool has_rows(const struct stage_task *t, uint32_t shard)
+{
+    return has_group(t, t->operator_number | STORE_DEADLINE_OPERATOR, shard) ||
+           has_group(t, t->operator_number, STORE_KEPT_GROUP + shard);
 }
 
 static bool shard_wants_refresh(const struct graph_ledger *l, const struct stage_task *t,
