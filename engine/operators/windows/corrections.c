@@ -102,6 +102,11 @@ int64_t corrections_gone_until(const struct graph_stage *stage, const struct sta
     return k.gone_ms == WATERMARK_NONE ? k.gone_ms : window_time(&stage->window, k.gone_ms);
 }
 
+bool corrections_can_give_all(const struct graph_stage *stage)
+{
+    return stage->correct_ms > 0 || settings_flag(&stage->settings, "updates");
+}
+
 bool corrections_are_idle(const struct graph_stage *stage, const struct stage_task *t,
                           bool (*is_idle)(const struct corrections *k))
 {

@@ -69,5 +69,7 @@ int corrections_refuse(struct stage_chunk *c, struct slice key, struct error *e)
 /** As stage_ops.is_idle. @param is_idle  checks one shard whose note needs no change */
 bool corrections_are_idle(const struct graph_stage *stage, const struct stage_task *t,
                           bool (*is_idle)(const struct corrections *k));
+/** As stage_ops.can_give_all, for the stages that use unchanged.h. */
+bool corrections_can_give_all(const struct graph_stage *stage);
 /** As stage_ops.gone_until. */
 int64_t corrections_gone_until(const struct graph_stage *stage, const struct stage_task *t);

@@ -21,7 +21,7 @@
  * window closes, and not before. Values that older versions of this program stored are read too
  * (element_old.h).
  *
- * Late records correct windows as in windows.c.
+ * Late records correct windows as in windows.c, and a refresh works as it does there.
  *
  * Rows are in the same order as those of windows.c.
  */
@@ -36,6 +36,7 @@
 #include "operators/windows/late_panes.h"
 #include "operators/windows/new_elements.h"
 #include "operators/windows/panes.h"
+#include "operators/windows/unchanged.h"
 #include "pipeline/data/cell.h"
 #include "pipeline/data/key.h"
 #include "pipeline/flow/merge.h"
@@ -60,7 +61,10 @@ struct element_run {
     bool is_list;            /* else distinct() */
     bool is_single;          /* a list whose values are groups of their own */
     bool updates;            /* a row in each epoch in which a window changed, not when it closes */
+    bool keeps_time;         /* results of running() have the time of their key */
     struct mill_shuffle closing;
+    struct mill_shuffle *windows; /* gets the elements of windows: `closing`, or of `unchanged` */
+    struct unchanged unchanged;
     struct buffer owner; /* of the current elements: time, key group, and the key as an element */
     struct buffer key;   /* for a new entry */
     struct buffer part;  /* of list(), on its way to the store */
@@ -75,11 +79,19 @@ struct element_run {
     struct new_elements new; /* finds the new elements of a counted owner */
 };
 
+/* Inputs of `closing`. A key's time comes before its elements, as the entry's `order`. */
+enum { INPUT_TIME, INPUT_ELEMENT = UNCHANGED_FIRST_INPUT };
+
 static const struct mill_cell one = {.kind = MILL_NUMBER, .len = 1, .num = 1};
 
 static int check_delta(struct element_run *w, size_t more, struct error *e)
 {
     return shard_check_after(w->c->task, &w->delta_bytes, more, e);
+}
+
+static bool gives_unchanged(const struct element_run *w)
+{
+    return w->windows != &w->closing;
 }
 
 static void append(struct buffer *b, const void *bytes, size_t size)
@@ -121,8 +133,9 @@ static void set_owner_of_entry(struct element_run *w, const struct shuffle_entry
 
 /* --- what an element adds to windows that close --- */
 
+/* @param entry  gets its key here */
 static int add_closing(struct element_run *w, int64_t end_ms, struct slice element,
-                       const struct mill_cell *value, struct error *e)
+                       struct shuffle_entry *entry, struct error *e)
 {
     char header[PANE_HEADER_BYTES];
     pane_header_put(header, (uint64_t)end_ms, pane_header_group(w->owner.data));
@@ -130,16 +143,12 @@ static int add_closing(struct element_run *w, int64_t end_ms, struct slice eleme
     append(&w->key, header, sizeof header);
     append(&w->key, owner_key(w).data, owner_key(w).size);
     append(&w->key, element.data, element.size);
-    struct shuffle_entry entry = {
-        .key = w->key.data,
-        .key_size = (uint32_t)w->key.size,
-        .key_group = first_group_of_shard(w->c->task->shard),
-        .origin = w->are_stored,
-        .cell = *value,
-    };
-    int rc = shuffle_add_entry(&w->closing, &entry);
+    entry->key = w->key.data;
+    entry->key_size = (uint32_t)w->key.size;
+    entry->key_group = first_group_of_shard(w->c->task->shard);
+    int rc = shuffle_add_entry(w->windows, entry);
     if (rc != 0) {
-        *e = w->closing.error;
+        *e = w->windows->error;
     }
     return rc;
 }
@@ -153,7 +162,9 @@ static int contribute(struct element_run *w, struct slice element, const struct 
     int rc = 0;
     for (int64_t start = window_first(s, pane_ms); start <= last && rc == 0; start += s->slide_ms) {
         if (window_ends_have(w->ends, s, start)) {
-            rc = add_closing(w, start + s->size_ms, element, value, e);
+            struct shuffle_entry entry = {
+                .input = INPUT_ELEMENT, .origin = w->are_stored, .cell = *value};
+            rc = add_closing(w, start + s->size_ms, element, &entry, e);
         }
     }
     return rc;
@@ -237,8 +248,8 @@ static int contribute_old(void *context, struct slice element, const struct mill
     struct element_run *w = context;
     struct mill_cell cell = *value;
     cell.known = w->is_list && w->c->stage->version != 1 ? 1 : 0;
-    return w->updates && !w->is_list ? add_element(w, element, &cell, e)
-                                     : contribute(w, element, &cell, e);
+    bool is_counted = w->updates && !w->is_list && !gives_unchanged(w);
+    return is_counted ? add_element(w, element, &cell, e) : contribute(w, element, &cell, e);
 }
 
 static int contribute_part(struct element_run *w, struct slice value, struct error *e)
@@ -369,12 +380,20 @@ static int note_late(struct element_run *w, struct error *e)
     return w->updates ? 0 : late_panes_add(&w->late, owner_user_key(w), pane_ms, e);
 }
 
+static int note_time(struct element_run *w, struct error *e)
+{
+    uint64_t last_ms = idle_keys_note_element(&w->idle, owner_key(w), w->last_ms);
+    if (!w->keeps_time) {
+        return 0;
+    }
+    struct shuffle_entry time = {.input = INPUT_TIME, .order = last_ms, .cell = one};
+    return add_closing(w, w->shape->size_ms, (struct slice){"", 0}, &time, e);
+}
+
 static int finish_owner(struct element_run *w, struct error *e)
 {
-    if (w->owner.size > 0) {
-        idle_keys_note_element(&w->idle, owner_key(w), w->last_ms);
-    }
-    int rc = w->is_counted ? new_elements_flush(&w->new, e) : 0;
+    int rc = w->owner.size > 0 ? note_time(w, e) : 0;
+    rc = rc == 0 && w->is_counted ? new_elements_flush(&w->new, e) : rc;
     w->last_ms = 0;
     w->is_counted = false;
     return rc == 0 ? finish_part(w, e) : rc;
@@ -519,6 +538,19 @@ static int keep_count(struct element_run *w, double count, struct error *e)
     return check_delta(w, DELTA_BYTES, e);
 }
 
+static int note_result(struct element_run *w, struct mill_group *g, bool was_stored,
+                       struct error *e)
+{
+    struct corrections *k = &w->corrections;
+    int64_t end_ms = (int64_t)pane_header_time(w->owner.data);
+    corrections_note_result(k, w->c, g, end_ms, panes_result(k, end_ms, was_stored));
+    int rc =
+        w->c->gives_all ? unchanged_leave_out(&w->unchanged, stage_group_key(g), end_ms, e) : 0;
+    return rc == 0 && w->updates && !w->is_list
+               ? keep_count(w, w->c->h->chunk.cells[g->first].num, e)
+               : rc;
+}
+
 static int read_window(void *context, struct merge *m, const struct shuffle_entry **entry,
                        struct error *e)
 {
@@ -533,6 +565,10 @@ static int read_window(void *context, struct merge *m, const struct shuffle_entr
         stage_chunk_add_cell(w->c, &none, false);
     }
     int rc = 1;
+    if ((*entry)->input == INPUT_TIME) {
+        g->state.num = (double)(*entry)->order;
+        rc = merge_next(m, entry, e);
+    }
     while (rc == 1 && is_owner(w, *entry)) {
         was_stored = was_stored || (*entry)->origin == 1;
         if (!w->is_list) {
@@ -546,13 +582,8 @@ static int read_window(void *context, struct merge *m, const struct shuffle_entr
         rc = merge_next(m, entry, e);
     }
     g->count = w->c->cell_count - g->first;
-    int64_t end_ms = (int64_t)pane_header_time(w->owner.data);
-    corrections_note_result(&w->corrections, w->c, g, end_ms,
-                            panes_result(&w->corrections, end_ms, was_stored));
-    int ended = rc >= 0 && !fits ? drop_window(w, g, e) : 0;
-    if (rc >= 0 && w->updates && !w->is_list) {
-        ended = keep_count(w, w->c->h->chunk.cells[g->first].num, e);
-    }
+    int ended = rc >= 0 && !gives_unchanged(w) ? note_result(w, g, was_stored, e) : 0;
+    ended = rc >= 0 && ended == 0 && !fits ? drop_window(w, g, e) : ended;
     return ended != 0 ? ended : rc;
 }
 
@@ -573,6 +604,20 @@ static int read_windows(void *context, struct merge *m, struct error *e)
     return stage_chunk_run_merged(w->c, m, w->is_single ? read_single : read_window, w, e);
 }
 
+static int take_given(void *context, struct slice key, struct slice value, struct error *e)
+{
+    return key.size > DEADLINE_KEY_HEADER_BYTES ? contribute_stored(context, key, value, e)
+                                                : shard_damaged_window(e);
+}
+
+static int give_unchanged(struct element_run *w, struct error *e)
+{
+    w->ends = panes_given_ends(&w->corrections);
+    w->windows = &w->unchanged.parts;
+    int rc = panes_each_given(&w->corrections, take_given, w, e);
+    return rc == 0 ? unchanged_give(&w->unchanged, &w->idle, read_window, w, e) : rc;
+}
+
 static int run(struct stage_chunk *c, struct error *e)
 {
     struct element_run w = {
@@ -581,6 +626,7 @@ static int run(struct stage_chunk *c, struct error *e)
         .is_list = settings_flag(&c->stage->settings, "is_list"),
         .is_single = settings_flag(&c->stage->settings, "is_single"),
         .updates = settings_flag(&c->stage->settings, "updates"),
+        .keeps_time = settings_flag(&c->stage->settings, "keeps_time"),
         .counts = {c->task, -1, -1},
     };
     int rc = corrections_read(&w.corrections, c->stage, c->task, e);
@@ -595,6 +641,8 @@ static int run(struct stage_chunk *c, struct error *e)
     buffer_init(&w.key, KEY_BYTES_MAX);
     buffer_init(&w.part, PART_BYTES + LIMIT_RECORD_BYTES_MAX + KIB);
     shuffle_init(&w.closing, c->h->options.spill_folder, CLOSING_BYTES_MAX);
+    w.windows = &w.closing;
+    unchanged_init(&w.unchanged, c, true);
     new_elements_init(&w.new, c->task->store, add_new, &w);
     struct migration migration;
     rc = migration_begin(&migration, c, check_version, &w, e);
@@ -609,10 +657,12 @@ static int run(struct stage_chunk *c, struct error *e)
     w.delta_bytes = store_batch_bytes(shard_changes(c->task));
     rc = rc == 0 ? shard_read_own(c->task, &w.closing, read_windows, &w, e) : rc;
     rc = rc == 0 ? check_delta(&w, 0, e) : rc;
+    rc = rc == 0 && c->gives_all ? give_unchanged(&w, e) : rc;
     rc = idle_keys_end(&w.idle, rc, e);
     corrections_write(&w.corrections);
     element_counts_end(&w.counts, w.needed_from);
     new_elements_deinit(&w.new);
+    unchanged_deinit(&w.unchanged);
     late_panes_deinit(&w.late);
     shuffle_deinit(&w.closing);
     buffer_deinit(&w.owner);
@@ -635,7 +685,9 @@ const struct stage_ops stage_elements = {
     .name = "elements",
     .migrates_lazily = is_list,
     .run = run,
+    .can_give_all = corrections_can_give_all,
     .is_idle = is_idle,
+    .has_expired = idle_keys_have_expired,
     .open_windows = panes_open_windows,
     .gone_until = corrections_gone_until,
 };

@@ -11,7 +11,7 @@
  * other epochs, only the keys with results are looked up.
  *
  * A late result finds its neighbours among the earlier results. The neighbours show which rows the
- * key has had.
+ * key has had. A refresh (unchanged.h) finds the rows of the kept windows in the same way.
  *
  * A window is named by its end, on the scale of window_scaled. Rows are in this order: shard, key
  * group, key, end.
@@ -21,6 +21,7 @@
 #include "base/check.h"
 #include "operators/windows/corrections.h"
 #include "operators/windows/fill_store.h"
+#include "operators/windows/unchanged.h"
 #include "pipeline/data/cell.h"
 #include "pipeline/data/key.h"
 #include "pipeline/data/msgpack.h"
@@ -29,6 +30,8 @@
 #define NONE        WATERMARK_NONE
 #define NEVER       WATERMARK_END
 #define VALUE_BYTES (LIMIT_RECORD_BYTES_MAX + KIB)
+
+#define SORTED_BYTES_MAX ((size_t)(8 * MIB)) /* of a refresh, in memory; then runs on disk */
 
 struct fill_rule {
     const struct window_shape *shape;
@@ -53,6 +56,8 @@ struct fill_run {
     struct fill_note next;
     int64_t until_ms; /* the last window that is filled in this epoch */
     bool is_reset;    /* the watermark was taken back, so all keys start again */
+    struct unchanged unchanged;
+    int64_t gone_ms; /* of a refresh: the last window that has expired */
 
     /* The current key. */
     struct fill_latest stored; /* its latest result before the epoch */
@@ -130,18 +135,36 @@ static bool is_due(const struct fill_rule *r, const struct fill_note *note,
 
 /* --- rows --- */
 
+static struct mill_cell cell_of(struct fill_result r)
+{
+    return r.value.size > 0 ? cell_of_msgpack(r.value) : cell_number(0);
+}
+
+static struct mill_group *add_row(struct stage_chunk *c, struct slice key, int64_t end_ms,
+                                  const struct mill_cell *cell)
+{
+    struct mill_group *g = stage_chunk_add_group(c, key.data, (uint32_t)key.size);
+    stage_chunk_add_cell(c, cell, true);
+    stage_chunk_set_window(c, g, end_ms);
+    g->count = 1;
+    return g;
+}
+
 static int give(struct fill_run *f, struct fill_result r, enum window_result kind, uint32_t flags,
                 struct error *e)
 {
-    struct mill_cell cell = r.value.size > 0 ? cell_of_msgpack(r.value) : cell_number(0);
-    struct mill_group *g =
-        stage_chunk_add_group(f->c, f->stored.key.data, (uint32_t)f->stored.key.size);
-    stage_chunk_add_cell(f->c, &cell, true);
-    stage_chunk_set_window(f->c, g, r.end_ms);
-    g->count = 1;
+    struct mill_cell cell = cell_of(r);
+    struct mill_group *g = add_row(f->c, f->stored.key, r.end_ms, &cell);
     g->left = kind;
     g->changed = flags;
-    return stage_chunk_is_full(f->c) ? stage_chunk_flush(f->c, e) : 0;
+    int rc = f->c->gives_all ? unchanged_leave_out(&f->unchanged, f->stored.key, r.end_ms, e) : 0;
+    return rc == 0 && stage_chunk_is_full(f->c) ? stage_chunk_flush(f->c, e) : rc;
+}
+
+/* Where clocks change, a window may have no length: pipeline/data/time/calendar.h. */
+static bool has_length(const struct fill_rule *r, int64_t end_ms)
+{
+    return gap_ms(r, end_ms, end_ms) < 0;
 }
 
 /* Whether a window between the neighbours has had a filled row in an earlier epoch. */
@@ -182,8 +205,7 @@ static int fill_after(struct fill_run *f, struct fill_result from, bool is_fresh
            is_filled(r, from.end_ms, next_ms, row.end_ms);
          row.end_ms += slide_ms) {
         bool is_again = was_filled(f, row.end_ms);
-        bool has_length = gap_ms(r, row.end_ms, row.end_ms) < 0; /* pipeline/data/time/calendar.h */
-        if (!has_length || (is_again && !corrects)) {
+        if (!has_length(r, row.end_ms) || (is_again && !corrects)) {
             continue;
         }
         if (is_again) {
@@ -472,6 +494,97 @@ static uint32_t state_owner(const struct graph_stage *stage)
     return (uint32_t)settings_count(&stage->settings, "window_stage") - 1;
 }
 
+/* --- a refresh --- */
+
+static int add_given(struct fill_run *f, struct fill_result r, uint32_t flags, struct error *e)
+{
+    struct mill_cell cell = cell_of(r);
+    return unchanged_add(&f->unchanged, f->stored.key, r.end_ms, flags, &cell, e);
+}
+
+/* Add the left neighbour, and the rows that were filled after it. */
+static int add_stretch(struct fill_run *f, struct error *e)
+{
+    const struct fill_rule *r = &f->rule;
+    struct fill_result row = f->around.left;
+    int rc = row.end_ms > f->gone_ms ? add_given(f, row, 0, e) : 0;
+    row.end_ms = later(row.end_ms, later(f->gone_ms, f->note.began_ms)) + r->shape->slide_ms;
+    row.value = r->is_previous ? row.value : (struct slice){0};
+    for (; rc == 0 && row.end_ms < f->around.right_ms && was_filled(f, row.end_ms);
+         row.end_ms += r->shape->slide_ms) {
+        rc = has_length(r, row.end_ms) ? add_given(f, row, GROUP_FILLED, e) : 0;
+    }
+    return rc;
+}
+
+/* Add the rows that a key had before the epoch. */
+static int add_key(struct fill_run *f, struct results *in, struct error *e)
+{
+    struct slice key = keep(&f->key, (struct slice){in->entry->key, in->entry->key_size});
+    struct neighbours *n = &f->around;
+    f->stored = (struct fill_latest){in->entry->key_group, key, {.end_ms = NONE}};
+    int rc = fill_latest_find(&f->store, &f->stored, &f->stored_value, e);
+    for (n->right_ms = NONE; rc == 0 && n->right_ms != NEVER;) {
+        struct slice value = {in->entry->cell.ptr, in->entry->cell.len};
+        n->left = (struct fill_result){(int64_t)in->entry->order, keep(&f->left_value, value)};
+        do {
+            in->status = merge_next(in->merge, &in->entry, e);
+            bool has_more = in->status == 1 && compare_keys(in->entry, &f->stored) == 0;
+            n->right_ms = has_more ? (int64_t)in->entry->order : NEVER;
+        } while (n->right_ms == n->left.end_ms);
+        rc = in->status < 0 ? in->status : add_stretch(f, e);
+    }
+    return rc;
+}
+
+static int add_keys(void *context, struct merge *m, struct error *e)
+{
+    struct results in = {.merge = m};
+    in.status = merge_next(m, &in.entry, e);
+    int rc = in.status < 0 ? in.status : 0;
+    while (rc == 0 && in.status == 1) {
+        rc = add_key(context, &in, e);
+    }
+    return rc;
+}
+
+static int read_given(void *context, struct merge *m, const struct shuffle_entry **entry,
+                      struct error *e)
+{
+    const struct fill_run *f = context;
+    int64_t end_ms = (int64_t)pane_header_time((*entry)->key);
+    struct mill_group *g = add_row(f->c, unchanged_key_of(*entry), end_ms, &(*entry)->cell);
+    g->changed = (uint32_t)(*entry)->origin;
+    return merge_next(m, entry, e);
+}
+
+static int give_unchanged(struct fill_run *f, struct error *e)
+{
+    const struct graph_stage *owner = &f->c->h->graph->stages[state_owner(f->c->stage)];
+    struct mill_shuffle sorted;
+    f->gone_ms = closed_by(&f->rule, stage_ops_of(owner)->gone_until(owner, f->c->task));
+    shuffle_init(&sorted, f->c->h->options.spill_folder, SORTED_BYTES_MAX);
+    int rc = fill_store_sort(&f->store, &sorted, e);
+    rc = rc == 0 ? shard_read_own(f->c->task, &sorted, add_keys, f, e) : rc;
+    shuffle_deinit(&sorted);
+    return rc == 0 ? unchanged_give(&f->unchanged, NULL, read_given, f, e) : rc;
+}
+
+static bool can_give_all(const struct graph_stage *stage)
+{
+    return rule_of(stage).correct_ms > 0;
+}
+
+/* The windows that closed before the script had fill are not known here. */
+static int64_t gone_until(const struct graph_stage *stage, const struct stage_task *t)
+{
+    struct fill_note note = {.began_ms = window_open_from(&stage->window, t->before_ms)};
+    (void)fill_note_read(t, &note, NULL); /* the stage's run hits the same error */
+    return note.began_ms == NONE ? NONE : window_time(&stage->window, note.began_ms);
+}
+
+/* --- the stage --- */
+
 static int run(struct stage_chunk *c, struct error *e)
 {
     struct fill_run f = {.c = c, .rule = rule_of(c->stage)};
@@ -481,13 +594,16 @@ static int run(struct stage_chunk *c, struct error *e)
         buffer_init(buffers[i], VALUE_BYTES);
     }
     fill_store_init(&f.store, c->task, state_owner(c->stage));
+    unchanged_init(&f.unchanged, c, false);
     int has_note = begin(&f, e);
     int rc = has_note < 0 ? has_note : expire_earlier(&f, e);
     rc = rc == 0 ? shard_read(c->task, NULL, run_keys, &f, e) : rc;
+    rc = rc == 0 && c->gives_all && !f.is_reset ? give_unchanged(&f, e) : rc;
     f.next.closed_ms = later(f.next.closed_ms, f.next.filled_ms);
     if (rc == 0 && (has_note == 0 || f.is_reset || !is_same_note(&f.note, &f.next))) {
         fill_note_write(&f.store, &f.next);
     }
+    unchanged_deinit(&f.unchanged);
     fill_store_deinit(&f.store);
     for (size_t i = 0; i < sizeof buffers / sizeof(struct buffer *); i++) {
         buffer_deinit(buffers[i]);
@@ -520,6 +636,8 @@ const struct stage_ops stage_fill = {
     .follows_owner = true,
     .state_owner = state_owner,
     .run = run,
+    .can_give_all = can_give_all,
     .is_idle = is_idle,
+    .gone_until = gone_until,
     .next_end = next_end,
 };

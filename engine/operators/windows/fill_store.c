@@ -1,6 +1,8 @@
 #include "operators/windows/fill_store.h"
 
 #include "base/check.h"
+#include "base/hash.h"
+#include "pipeline/data/cell.h"
 #include "pipeline/stage/shard.h"
 #include "pipeline/state/keys.h"
 
@@ -215,6 +217,60 @@ static int expire(const struct stage_task *t, int64_t after_ms, int64_t until_ms
 int fill_earlier_expire(struct fill_store *s, int64_t after_ms, int64_t until_ms, struct error *e)
 {
     return after_ms < until_ms ? expire(&s->task, after_ms, until_ms, e) : 0;
+}
+
+/* --- all results --- */
+
+static int add_sorted(struct mill_shuffle *into, struct slice key, struct fill_result r,
+                      bool is_earlier, struct error *e)
+{
+    struct shuffle_entry entry = {
+        .key = key.data,
+        .key_size = (uint32_t)key.size,
+        .key_group = key_group_of(hash_key(key.data, key.size)),
+        .order = (uint64_t)r.end_ms,
+        .origin = is_earlier,
+        .cell = cell_bytes(MILL_PACKED, r.value),
+    };
+    int rc = shuffle_add_entry(into, &entry);
+    if (rc != 0) {
+        *e = into->error;
+    }
+    return rc;
+}
+
+static int sort_earlier(const struct stage_task *t, struct mill_shuffle *into, struct error *e)
+{
+    char from[IDLE_KEY_HEADER_BYTES];
+    char to[IDLE_KEY_HEADER_BYTES];
+    OWNED_ITERATOR *i = store_iterate(t->store, STORE_STATE, earlier_head(t, 0, from),
+                                      earlier_head(t, UINT64_MAX, to));
+    struct slice entry;
+    struct fill_result r;
+    int rc = 0;
+    while (rc == 0 && (rc = store_next(i, &entry, &r.value, e)) == 1) {
+        if (entry.size <= IDLE_KEY_HEADER_BYTES || r.value.size == 0) {
+            return shard_damaged_window(e);
+        }
+        struct slice key = {entry.data + IDLE_KEY_HEADER_BYTES, entry.size - IDLE_KEY_HEADER_BYTES};
+        r.end_ms = (int64_t)bytes_get_u64(entry.data + STATE_KEY_HEADER_BYTES);
+        rc = add_sorted(into, key, r, true, e);
+    }
+    return rc;
+}
+
+int fill_store_sort(struct fill_store *s, struct mill_shuffle *into, struct error *e)
+{
+    struct fill_latest l;
+    int rc = sort_earlier(&s->task, into, e);
+    if (s->scan != NULL) {
+        store_iterate_end(s->scan);
+        s->scan = NULL;
+    }
+    while (rc == 0 && (rc = fill_latest_next(s, &l, e)) == 1) {
+        rc = add_sorted(into, l.key, l.result, false, e);
+    }
+    return rc;
 }
 
 /* --- without fill --- */

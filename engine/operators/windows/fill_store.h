@@ -70,6 +70,10 @@ int fill_earlier_write(struct fill_store *s, struct slice key, struct fill_resul
 /** Remove the earlier results whose end is in (after_ms, until_ms]. */
 int fill_earlier_expire(struct fill_store *s, int64_t after_ms, int64_t until_ms, struct error *e);
 
+/** Add all results of the shard to a shuffle, by key and end. An entry's `order` is the end, and
+ * its `origin` is 0 for a latest result, which comes before an earlier one of the same window. */
+int fill_store_sort(struct fill_store *s, struct mill_shuffle *into, struct error *e);
+
 /**
  * A stage of windows calls this when it runs. If the script has taken fill away, the state of fill
  * is removed, since that state would miss all further results.

@@ -4,7 +4,6 @@
 #include "operators/windows/window_part.h"
 #include "pipeline/data/key.h"
 #include "pipeline/script/dead_letter.h"
-#include "pipeline/stage/shard.h"
 #include "pipeline/state/keys.h"
 
 #define KEY_BYTES_MAX (ELEMENT_KEY_BYTES_MAX + KIB)
@@ -130,6 +129,23 @@ int kept_sessions_each(const struct corrections *k, struct slice key,
             break;
         }
         rc = fn(context, &kept, part, e);
+    }
+    return rc;
+}
+
+int kept_sessions_each_entry(const struct corrections *k, shard_due_fn fn, void *context,
+                             struct error *e)
+{
+    const struct stage_task *t = &k->task;
+    char header[STATE_KEY_HEADER_BYTES];
+    store_state_header(header, t->operator_number, (uint16_t)(STORE_KEPT_GROUP + t->shard));
+    OWNED_ITERATOR *i = shard_iterate_all(t, (struct slice){header, sizeof header});
+    struct slice entry;
+    struct slice value;
+    int rc = 0;
+    while (rc == 0 && (rc = store_next(i, &entry, &value, e)) == 1) {
+        bool is_note = entry.size == sizeof header;
+        rc = is_note ? 0 : fn(context, entry, value, e);
     }
     return rc;
 }

@@ -14,6 +14,7 @@
 #pragma once
 
 #include "operators/windows/corrections.h"
+#include "pipeline/stage/shard.h"
 
 /** Keep a session of a key, unless it would leave in this epoch. @return 0, MILL_ELIMIT */
 int kept_sessions_put(const struct corrections *k, const struct stage_chunk *c, struct slice key,
@@ -29,6 +30,10 @@ typedef int (*kept_session_fn)(void *context, const struct window_span *span, st
 int kept_sessions_each(const struct corrections *k, struct slice key,
                        const struct window_span *span, kept_session_fn fn, void *context,
                        struct error *e);
+
+/** Call `fn` for the entry by key of each kept session. @return as shard_each_due */
+int kept_sessions_each_entry(const struct corrections *k, shard_due_fn fn, void *context,
+                             struct error *e);
 
 /**
  * Remove the expired sessions, or all kept sessions if the stage has lost its correct_for.

@@ -41,6 +41,23 @@ void panes_note_closed(struct corrections *k, const struct stage_chunk *c, struc
     *last = end_ms > *last ? end_ms : *last;
 }
 
+struct window_ends panes_given_ends(const struct corrections *k)
+{
+    /* After --reset-time, windows that are open have given results, too. */
+    int64_t last_ms = k->note.given_ms > k->task.before_ms ? k->note.given_ms : k->task.before_ms;
+    return (struct window_ends){k->gone_ms, k->updates ? WATERMARK_END : last_ms};
+}
+
+int panes_each_given(const struct corrections *k, shard_due_fn fn, void *context, struct error *e)
+{
+    struct window_ends ends = panes_given_ends(k);
+    uint64_t from = needed_from(k, ends.after_ms);
+    int64_t until = window_open_from(&k->stage->window, ends.until_ms);
+    return until <= (int64_t)from
+               ? 0
+               : shard_each_between(&k->task, from, (uint64_t)until, fn, context, e);
+}
+
 /* Call `fn` for each expired pane, including all kept panes if the script has lost correct_for. */
 static int each_expired(const struct corrections *k, shard_due_fn fn, void *context,
                         struct error *e)

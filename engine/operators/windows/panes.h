@@ -7,7 +7,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "operators/windows/corrections.h"
+#include "operators/windows/late_panes.h"
 #include "pipeline/stage/shard.h"
 
 /**
@@ -25,6 +25,10 @@ int panes_each_closing(const struct corrections *k, shard_due_fn fn, void *conte
 /** Windows with emit = "update" give nothing when they close. Tell the coordinator that the window
  * of an entry has closed, as a result does. */
 void panes_note_closed(struct corrections *k, const struct stage_chunk *c, struct slice entry);
+/** The windows that are in the store before the epoch, and have given a result. */
+struct window_ends panes_given_ends(const struct corrections *k);
+/** Call `fn` for each entry of the panes of these windows. @return as shard_each_due */
+int panes_each_given(const struct corrections *k, shard_due_fn fn, void *context, struct error *e);
 /**
  * With correct_for: remove the panes whose windows have all expired.
  * @return 0, MILL_ECORRUPT, MILL_EIO, as shard_check_changes

@@ -10,7 +10,7 @@
  *
  * With correct_for, a closed session stays (kept_sessions.h), and is a stretch again when a late
  * record touches it. If the stretch ends up in a session with other bounds, or in an open session,
- * a null withdraws the old result.
+ * a null withdraws the old result. A refresh gives the other kept sessions again (unchanged.h).
  *
  * Rows are in this order: key group, key, start of the session; nulls before their successor.
  */
@@ -21,6 +21,7 @@
 #include "operators/windows/kept_sessions.h"
 #include "operators/windows/open_sessions.h"
 #include "operators/windows/session_parts.h"
+#include "operators/windows/unchanged.h"
 #include "operators/windows/window_part.h"
 #include "pipeline/data/cell.h"
 #include "pipeline/data/numbers.h"
@@ -88,6 +89,7 @@ struct session_run {
     struct state_lookup lookup;
     struct open_sessions open; /* of the key that is being written */
     struct corrections corrections;
+    struct unchanged unchanged;
     struct arena recalled;     /* values in the chunk that `lookup` does not own */
     struct mill_group *merged; /* the chunk's groups, while it is filled with results */
 };
@@ -290,7 +292,10 @@ static int add_result(struct session_run *w, struct mill_group *g, enum window_r
     g->ordinal |= 1;
     corrections_note_result(&w->corrections, w->c, g, end_ms, result);
     w->c->h->chunk.groups[w->c->group_count++] = *g;
-    return w->c->group_count == LIMIT_CHUNK_RECORDS_MAX ? run_results(w, e) : 0;
+    int rc =
+        w->c->gives_all ? unchanged_leave_out(&w->unchanged, stage_group_key(g), end_ms, e) : 0;
+    uint32_t count_max = w->c->ledgers != NULL ? STAGE_CHUNK_GROUPS_MAX : LIMIT_CHUNK_RECORDS_MAX;
+    return rc == 0 && w->c->group_count == count_max ? run_results(w, e) : rc;
 }
 
 /*
@@ -532,6 +537,45 @@ static int run_entries(void *context, struct merge *m, struct error *e)
     return rc == 0 ? run_keys(w, e) : rc;
 }
 
+/* --- a refresh --- */
+
+static int add_kept(void *context, struct slice entry, struct slice value, struct error *e)
+{
+    struct session_run *w = context;
+    struct buffer *key = &w->c->h->key;
+    struct window_span span;
+    struct slice part;
+    struct mill_cell cell;
+    buffer_clear(key);
+    arena_reset(&w->c->h->arena);
+    int rc = kept_sessions_read(entry, value, key, &span, &part, e);
+    rc = rc == 0 ? window_part_get(w->c, part, &cell, e) : rc;
+    return rc == 0 ? unchanged_add(&w->unchanged, buffer_slice(key), window_end(w->shape, &span),
+                                   (uint64_t)span.first_ms, &cell, e)
+                   : rc;
+}
+
+static int read_kept(void *context, struct merge *m, const struct shuffle_entry **entry,
+                     struct error *e)
+{
+    struct session_run *w = context;
+    struct slice key = unchanged_key_of(*entry);
+    struct mill_group *g = stage_chunk_add_group(w->c, key.data, (uint32_t)key.size);
+    stage_chunk_add_cell(w->c, &(*entry)->cell, true);
+    g->count = 1;
+    g->start_ms = (double)(*entry)->origin;
+    g->end_ms = (double)pane_header_time((*entry)->key);
+    g->ordinal = (uint32_t)((int64_t)g->start_ms / w->shape->pane_ms) << 1 | 1;
+    int rc = window_part_finish(w->c, g, e);
+    return rc == 0 ? merge_next(m, entry, e) : rc;
+}
+
+static int give_unchanged(struct session_run *w, struct error *e)
+{
+    int rc = kept_sessions_each_entry(&w->corrections, add_kept, w, e);
+    return rc == 0 ? unchanged_give(&w->unchanged, NULL, read_kept, w, e) : rc;
+}
+
 static int run(struct stage_chunk *c, struct error *e)
 {
     struct session_run w = {
@@ -547,16 +591,19 @@ static int run(struct stage_chunk *c, struct error *e)
     arena_init(&w.arena);
     state_lookup_init(&w.lookup, KEYS_MAX);
     open_sessions_init(&w.open, c);
+    unchanged_init(&w.unchanged, c, false);
     shuffle_init(&w.due, c->h->options.spill_folder, DUE_BYTES_MAX);
     int rc = migration_begin(&migration, c, add_migrating, &w, e);
     rc = rc == 0 ? corrections_read(&w.corrections, c->stage, c->task, e) : rc;
     rc = rc == 0 ? collect_due(&w, e) : rc;
     rc = rc == 0 ? shard_read(c->task, &w.due, run_entries, &w, e) : rc;
     rc = rc == 0 ? kept_sessions_expire(&w.corrections, e) : rc;
+    rc = rc == 0 && c->gives_all ? give_unchanged(&w, e) : rc;
     if (rc == 0) {
         corrections_write(&w.corrections);
     }
     migration_end(&migration);
+    unchanged_deinit(&w.unchanged);
     shuffle_deinit(&w.due);
     state_lookup_deinit(&w.lookup);
     open_sessions_deinit(&w.open);
@@ -582,6 +629,7 @@ static bool is_idle(const struct graph_stage *stage, const struct stage_task *t)
 const struct stage_ops stage_sessions = {
     .name = "sessions",
     .run = run,
+    .can_give_all = corrections_can_give_all,
     .is_idle = is_idle,
     .open_windows = open_sessions_count,
     .gone_until = corrections_gone_until,

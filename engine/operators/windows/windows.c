@@ -17,6 +17,8 @@
  * records adds to the kept windows, too, and the key's other panes in those windows are looked up
  * (late_panes.h). An entry of `closing` has the origin 1 if the store had something of its pane.
  *
+ * For a refresh, the windows that have given results close once more (unchanged.h).
+ *
  * Rows are in this order: shard, end of the window, key group, key.
  */
 #include <math.h>
@@ -29,6 +31,7 @@
 #include "operators/windows/panes.h"
 #include "operators/windows/set_members.h"
 #include "operators/windows/set_parts.h"
+#include "operators/windows/unchanged.h"
 #include "operators/windows/window_forms.h"
 #include "operators/windows/window_part.h"
 #include "pipeline/data/cell.h"
@@ -60,7 +63,9 @@ struct window_run {
     size_t checked;                /* bytes of the shard's changes, while panes close */
     struct mill_shuffle migrating; /* panes in the store whose parts get another format */
     struct mill_shuffle closing;
-    struct mill_shuffle slid;   /* the windows made of `closing`, if they overlap */
+    struct mill_shuffle slid;     /* the windows made of `closing`, if they overlap */
+    struct mill_shuffle *windows; /* gets the parts of windows: one of these, or of `unchanged` */
+    struct unchanged unchanged;
     struct state_lookup lookup; /* of panes with records */
     struct idle_keys idle;
     struct corrections corrections;
@@ -81,7 +86,7 @@ struct pane_part {
 
 /* Inputs of `closing`. Where windows overlap, a run of windows that are corrected follows the panes
  * of its key; its order and origin are the ends of its first and last window. */
-enum { INPUT_PANE, INPUT_SET, INPUT_RUN };
+enum { INPUT_PANE = UNCHANGED_FIRST_INPUT, INPUT_SET, INPUT_RUN };
 
 static bool emits_if_empty(const struct graph_stage *stage)
 {
@@ -109,8 +114,8 @@ static int add_entry(struct window_run *w, struct mill_shuffle *to,
     return rc;
 }
 
-static int add_part(struct window_run *w, struct mill_shuffle *to, int64_t end_ms,
-                    const struct shuffle_entry *part, struct error *e)
+static int add_part(struct window_run *w, int64_t end_ms, const struct shuffle_entry *part,
+                    struct error *e)
 {
     char header[PANE_HEADER_BYTES];
     pane_header_put(header, (uint64_t)end_ms, part->key_group);
@@ -120,7 +125,7 @@ static int add_part(struct window_run *w, struct mill_shuffle *to, int64_t end_m
     entry.key = full.data;
     entry.key_size = (uint32_t)full.size;
     entry.key_group = first_group_of_shard(w->c->task->shard);
-    return add_entry(w, to, &entry, e);
+    return add_entry(w, w->windows, &entry, e);
 }
 
 /* Add a part to those of its windows that give a result. */
@@ -146,7 +151,7 @@ static int contribute(struct window_run *w, const struct pane_part *p, struct wi
     for (int64_t start = window_first(s, p->pane_ms); start <= last && rc == 0;
          start += s->slide_ms) {
         if (window_ends_have(ends, s, start)) {
-            rc = add_part(w, &w->closing, start + s->size_ms, &part, e);
+            rc = add_part(w, start + s->size_ms, &part, e);
         }
     }
     return rc;
@@ -240,7 +245,7 @@ static int keep(struct window_run *w, uint32_t i, struct error *e)
         return 0; /* the group is a dead letter, and the store stays as it is */
     }
     if (!waits) {
-        idle_keys_note(&w->idle, i, stage_group_key(g), (uint64_t)g->end_ms);
+        g->state.num = (double)idle_keys_note(&w->idle, i, stage_group_key(g), (uint64_t)g->end_ms);
     }
     const struct corrections *k = &w->corrections;
     struct pane_part p = {(int64_t)g->start_ms, stage_group_key(g), g->after, PART_NEW, g->left};
@@ -263,6 +268,17 @@ static int keep(struct window_run *w, uint32_t i, struct error *e)
     return rc == 0 && !w->updates ? contribute(w, &p, ends, e) : rc;
 }
 
+static int note_result(struct window_run *w, struct mill_group *g, int64_t end_ms, bool was_stored,
+                       struct error *e)
+{
+    struct corrections *k = &w->corrections;
+    if (w->windows == &w->unchanged.parts) {
+        return 0;
+    }
+    corrections_note_result(k, w->c, g, end_ms, panes_result(k, end_ms, was_stored));
+    return w->c->gives_all ? unchanged_leave_out(&w->unchanged, stage_group_key(g), end_ms, e) : 0;
+}
+
 /* Put the results in place of the chunk's panes, and run them. */
 static int run_merged(struct window_run *w, struct error *e)
 {
@@ -276,9 +292,9 @@ static int run_merged(struct window_run *w, struct error *e)
         stage_chunk_add_cell(c, &p->after, false);
         g->count = 1;
         stage_chunk_set_window(c, g, end_ms);
-        corrections_note_result(&w->corrections, c, g, end_ms,
-                                panes_result(&w->corrections, end_ms, p->left == 1));
-        rc = window_part_finish(c, g, e);
+        g->state.num = p->state.num; /* the time of a result of running() */
+        rc = note_result(w, g, end_ms, p->left == 1, e);
+        rc = rc == 0 ? window_part_finish(c, g, e) : rc;
     }
     w->has_run = true;
     w->merged_count = 0;
@@ -382,11 +398,17 @@ static int read_touched(void *context, struct merge *m, struct error *e)
 
 /* --- panes in the store that close --- */
 
-static int take_stored(void *context, struct slice key, struct slice value, struct error *e)
+static int damaged_key(struct error *e)
+{
+    return error_set(e, MILL_ECORRUPT, "the key of a window in the data directory is damaged");
+}
+
+/* Add an entry of the store to the windows that close. */
+static int contribute_stored(void *context, struct slice key, struct slice value, struct error *e)
 {
     struct window_run *w = context;
     if (key.size <= DEADLINE_KEY_HEADER_BYTES) {
-        return error_set(e, MILL_ECORRUPT, "the key of a window in the data directory is damaged");
+        return damaged_key(e);
     }
     struct pane_part p = {
         .pane_ms = (int64_t)bytes_get_u64(key.data + 4),
@@ -394,17 +416,28 @@ static int take_stored(void *context, struct slice key, struct slice value, stru
     };
     p.from = set_parts_find_key(w->c, key, &p.key) ? PART_SET : PART_STORED;
     int rc = p.key.size == 0 ? shard_damaged_window(e) : 0;
-    if (w->updates) {
-        panes_note_closed(&w->corrections, w->c, key);
-    } else if (rc == 0 && !set_members_has_entry(key)) {
+    if (rc == 0 && !set_members_has_entry(key)) {
         rc = window_part_get(w->c, value, &p.cell, e);
         rc = rc == 0 ? contribute(w, &p, closing_ends(w), e) : rc;
     }
-    if (p.pane_ms < w->needed_from && !w->corrections.is_on) {
-        store_batch_remove(shard_changes(w->c->task), STORE_STATE, key);
-    }
     if (w->c->h->arena.bytes > MIB) {
         arena_reset(&w->c->h->arena);
+    }
+    return rc;
+}
+
+static int take_stored(void *context, struct slice key, struct slice value, struct error *e)
+{
+    struct window_run *w = context;
+    if (key.size <= DEADLINE_KEY_HEADER_BYTES) {
+        return damaged_key(e);
+    }
+    if (w->updates) {
+        panes_note_closed(&w->corrections, w->c, key);
+    }
+    int rc = w->updates ? 0 : contribute_stored(w, key, value, e);
+    if ((int64_t)bytes_get_u64(key.data + 4) < w->needed_from && !w->corrections.is_on) {
+        store_batch_remove(shard_changes(w->c->task), STORE_STATE, key);
     }
     return rc == 0 ? shard_check_after(w->c->task, &w->checked, MIB, e) : rc;
 }
@@ -512,7 +545,7 @@ static int slide(struct window_run *w, struct sliding *k, int64_t start, int64_t
         }
         k->row.order = (uint64_t)end_ms << 1;
         k->row.origin = k->stored_at < k->stored_count && k->stored[k->stored_at] < end_ms;
-        rc = add_part(w, &w->slid, end_ms, &k->row, e);
+        rc = add_part(w, end_ms, &k->row, e);
     }
     arena_reset(&w->c->h->arena);
     return rc;
@@ -558,8 +591,10 @@ static int slide_key(struct window_run *w, struct merge *m, const struct shuffle
     int rc = buffer_append(kept, (*entry)->key, (*entry)->key_size);
     check(rc == 0);
     struct slice key = {kept->data, kept->size};
-    k->row = (struct shuffle_entry){
-        .key = key.data, .key_size = (uint32_t)key.size, .key_group = (*entry)->key_group};
+    k->row = (struct shuffle_entry){.key = key.data,
+                                    .key_size = (uint32_t)key.size,
+                                    .key_group = (*entry)->key_group,
+                                    .input = INPUT_PANE};
     rc = 1;
     while (rc == 1 && continues(key, *entry)) {
         int slid = 0;
@@ -628,18 +663,14 @@ static int read_window(void *context, struct merge *m, const struct shuffle_entr
     g->count = w->c->cell_count - g->first;
     int64_t end_ms = (int64_t)g->start_ms;
     stage_chunk_set_window(w->c, g, end_ms);
-    corrections_note_result(&w->corrections, w->c, g, end_ms,
-                            panes_result(&w->corrections, end_ms, was_stored));
-    if (rc >= 0 && fits) {
-        int finished = window_part_finish(w->c, g, e);
-        rc = finished != 0 ? finished : rc;
-    }
-    int dropped = 0;
-    if (rc >= 0 && !fits) { /* too large to pass to a function */
-        dropped = stage_chunk_drop_last(
+    int ended = rc >= 0 ? note_result(w, g, end_ms, was_stored, e) : rc;
+    if (ended == 0 && fits) {
+        ended = window_part_finish(w->c, g, e);
+    } else if (ended == 0) { /* too large to pass to a function */
+        ended = stage_chunk_drop_last(
             w->c, "the parts of a window are larger than 64 MiB; it gives no result", e);
     }
-    return dropped != 0 ? dropped : rc;
+    return ended != 0 ? ended : rc;
 }
 
 static int run_windows(void *context, struct merge *m, struct error *e)
@@ -656,6 +687,20 @@ static int run_empty(struct window_run *w, struct error *e)
     }
     stage_chunk_add_zero(w->c);
     return stage_chunk_flush(w->c, e);
+}
+
+static int give_unchanged(struct window_run *w, struct error *e)
+{
+    struct window_ends ends = panes_given_ends(&w->corrections);
+    w->before_ms = ends.after_ms;
+    w->now_ms = ends.until_ms;
+    w->windows = &w->unchanged.parts;
+    shuffle_deinit(&w->closing);
+    shuffle_init(&w->closing, w->c->h->options.spill_folder, CLOSING_BYTES_MAX);
+    int rc = panes_each_given(&w->corrections, contribute_stored, w, e);
+    arena_reset(&w->c->h->arena);
+    rc = rc == 0 && w->slides ? shard_read_own(w->c->task, &w->closing, slide_all, w, e) : rc;
+    return rc == 0 ? unchanged_give(&w->unchanged, &w->idle, read_window, w, e) : rc;
 }
 
 static int run(struct stage_chunk *c, struct error *e)
@@ -681,6 +726,8 @@ static int run(struct stage_chunk *c, struct error *e)
     shuffle_init(&w.closing, c->h->options.spill_folder, CLOSING_BYTES_MAX);
     shuffle_init(&w.slid, c->h->options.spill_folder, CLOSING_BYTES_MAX);
     shuffle_init(&w.migrating, c->h->options.spill_folder, CLOSING_BYTES_MAX);
+    w.windows = w.slides ? &w.slid : &w.closing;
+    unchanged_init(&w.unchanged, c, false);
     struct migration migration;
     rc = migration_begin(&migration, c, add_migrating, &w, e);
     rc = rc == 0 ? idle_keys_begin(&w.idle, c, has_sets(&w), e) : rc;
@@ -689,12 +736,13 @@ static int run(struct stage_chunk *c, struct error *e)
     rc = rc == 0 ? late_panes_each(&w.late, recall_run, &w, e) : rc;
     rc = rc == 0 ? panes_expire(&w.corrections, e) : rc;
     rc = rc == 0 && w.slides ? shard_read_own(c->task, &w.closing, slide_all, &w, e) : rc;
-    struct mill_shuffle *closed = w.slides ? &w.slid : &w.closing;
-    rc = rc == 0 ? shard_read_own(c->task, closed, run_windows, &w, e) : rc;
+    rc = rc == 0 ? shard_read_own(c->task, w.windows, run_windows, &w, e) : rc;
     rc = rc == 0 ? run_empty(&w, e) : rc;
+    rc = rc == 0 && c->gives_all ? give_unchanged(&w, e) : rc;
     rc = idle_keys_end(&w.idle, rc, e);
     migration_end(&migration);
     corrections_write(&w.corrections);
+    unchanged_deinit(&w.unchanged);
     late_panes_deinit(&w.late);
     shuffle_deinit(&w.migrating);
     shuffle_deinit(&w.closing);
@@ -714,7 +762,9 @@ const struct stage_ops stage_windows = {
     .name = "windows",
     .form_of = window_form_of,
     .run = run,
+    .can_give_all = corrections_can_give_all,
     .is_idle = is_idle,
+    .has_expired = idle_keys_have_expired,
     .open_windows = panes_open_windows,
     .gone_until = corrections_gone_until,
 };

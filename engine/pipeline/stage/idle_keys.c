@@ -2,7 +2,10 @@
 
 #include "base/check.h"
 #include "base/hash.h"
+#include "base/log.h"
 #include "pipeline/data/key.h"
+#include "pipeline/script/dead_letter.h"
+#include "pipeline/stage/changes/ledger.h"
 #include "pipeline/stage/shard.h"
 #include "pipeline/state/keys.h"
 
@@ -129,7 +132,8 @@ static int forget(const struct idle_keys *k, struct slice key, struct error *e)
     struct store_batch *changes = shard_changes(k->c->task);
     store_batch_remove(changes, STORE_STATE, stage_chunk_state_key(k->c, key));
     store_batch_remove(changes, STORE_STATE, stage_chunk_due_key(k->c, key, 0));
-    return k->has_elements ? remove_elements(k, key, e) : 0;
+    int rc = k->has_elements ? remove_elements(k, key, e) : 0;
+    return rc == 0 ? ledgers_forget(k->c, key, e) : rc;
 }
 
 static int check_entry(struct idle_keys *k, struct slice entry, struct error *e)
@@ -191,7 +195,25 @@ bool idle_keys_none_due(const struct graph_stage *stage, const struct stage_task
     return true;
 }
 
+bool idle_keys_have_expired(const struct graph_stage *stage, const struct stage_task *t)
+{
+    return stage->event_count == 0 && settings_flag(&stage->settings, "withdraws") &&
+           !idle_keys_none_due(stage, t);
+}
+
 /* --- the operator got its ttl, or lost it --- */
+
+static void warn_of_unknown_times(const struct stage_chunk *c)
+{
+    const char *label = dead_letter_label(c->h, c->stage->operator_id);
+    if (settings_flag(&c->stage->settings, "keeps_time")) {
+        log_warn_once(label,
+                      "%s: its results need an event time now, and the keys were stored without "
+                      "one. Each has the time of the watermark until its next record comes; "
+                      "reload --since computes the true times",
+                      label);
+    }
+}
 
 struct starting {
     struct idle_keys *k;
@@ -207,6 +229,9 @@ static int start_key(void *context, struct slice entry, struct slice value, stru
                          entry.size - DEADLINE_KEY_HEADER_BYTES};
     bool is_element = (bytes_get_u16(entry.data + 12) & STORE_ELEMENT_GROUP) != 0;
     (void)value;
+    if (s->key.size == 0) {
+        warn_of_unknown_times(s->k->c);
+    }
     if (now_ms < 0) {
         return 1; /* there is no watermark yet */
     }
@@ -265,7 +290,7 @@ int idle_keys_begin(struct idle_keys *k, struct stage_chunk *c, bool has_element
 {
     *k = (struct idle_keys){
         .c = c,
-        .is_on = ttl_of(c->stage) > 0,
+        .is_on = ttl_of(c->stage) > 0 || settings_flag(&c->stage->settings, "keeps_time"),
         .has_elements = has_elements,
         .since_ms = since_of(c->stage, c->task),
         .checked = store_batch_bytes(shard_changes(c->task)),
@@ -301,11 +326,23 @@ bool idle_keys_is_expired(const struct idle_keys *k, uint32_t i)
     return k->is_on && read_note(k, i, &n) && n.last_ms < k->since_ms;
 }
 
-void idle_keys_note(struct idle_keys *k, uint32_t i, struct slice key, uint64_t last_ms)
+uint64_t idle_keys_last_ms(const struct idle_keys *k, uint32_t i)
+{
+    const struct stage_task *t = k->c->task;
+    struct note n;
+    if (read_note(k, i, &n)) {
+        return n.last_ms;
+    }
+    /* As start_key notes it. Without a watermark, take the latest time that is known. */
+    int64_t now_ms = t->idle_ms >= 0 ? t->idle_ms : t->largest_ms;
+    return now_ms > 0 ? (uint64_t)now_ms : 0;
+}
+
+uint64_t idle_keys_note(struct idle_keys *k, uint32_t i, struct slice key, uint64_t last_ms)
 {
     struct note old;
     if (!k->is_on) {
-        return;
+        return 0;
     }
     bool is_known = read_note(k, i, &old) && old.last_ms >= k->since_ms;
     struct note new = {.last_ms =
@@ -314,7 +351,7 @@ void idle_keys_note(struct idle_keys *k, uint32_t i, struct slice key, uint64_t 
         new.indexed_ms = new.last_ms;
         put_entry(k, key, new.last_ms);
         put_note(k, key, &new);
-        return;
+        return new.last_ms;
     }
     /* If the time of the key's index entry has come, idle_keys_begin has moved that entry. */
     new.indexed_ms = old.indexed_ms < k->since_ms ? old.last_ms : old.indexed_ms;
@@ -322,6 +359,7 @@ void idle_keys_note(struct idle_keys *k, uint32_t i, struct slice key, uint64_t 
     if (new.last_ms != old.last_ms) {
         put_note(k, key, &new);
     }
+    return new.last_ms;
 }
 
 /* @return borrowed until the next key */
@@ -343,9 +381,7 @@ int idle_keys_lookup_element(struct idle_keys *k, struct slice element, struct e
     return idle_keys_lookup(k, 1, e);
 }
 
-void idle_keys_note_element(struct idle_keys *k, struct slice element, uint64_t last_ms)
+uint64_t idle_keys_note_element(struct idle_keys *k, struct slice element, uint64_t last_ms)
 {
-    if (k->is_on) {
-        idle_keys_note(k, 0, key_of(k, element), last_ms);
-    }
+    return k->is_on ? idle_keys_note(k, 0, key_of(k, element), last_ms) : 0;
 }

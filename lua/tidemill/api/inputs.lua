@@ -65,7 +65,6 @@ function M.keep_row_times(node)
    node.carries_time = true
    local keeps_rows = node.stage and (node.changes or node.reads_changes)
    if keeps_rows or node.gets_batches and not node.windowed then node.keeps_time = true end
-   if node.keep_time then node.keep_time(node) end
    for _, input in ipairs(node.inputs or { node.input }) do M.keep_row_times(input) end
 end
 

@@ -16,13 +16,36 @@ local M = {}
 -- old panes cost more than they save: with 1,000 panes, a record takes 150 ns longer.
 local CACHE_MAX, PANES_MAX = 65536, 64
 
+--- Whether the results of running() have the time of their key's last record.
+---@param node table
+---@return boolean
+local function keeps_time(node) return node.window.is_endless and node.keeps_time or false end
+
+--- Add the settings of engine/pipeline/stage/idle_keys.h to those of a node's stage.
+---@param settings table
+---@param node table
+---@param plan table
+---@return table settings
+function M.describe_keys(settings, node, plan)
+   settings.ttl_ms, settings.keeps_time = node.ttl, keeps_time(node) or nil
+   for _, ledger in ipairs(node.ttl and plan.ledgers or {}) do
+      local is_own = plan.stages[ledger.producer].node.id == node.id
+      if is_own and not plan.stages[ledger.reader].node.keeps_forgotten then
+         settings.withdraws = true
+      end
+   end
+   return settings
+end
+
 --- Make the functions that find slots by pane and key, or by pane, key and value.
 function M.make_slots(linker, node)
    local t, key_buffer = linker:table(linker.plan.stage_of[node]).pointer, linker.key
    local write_key, write_two, element = values.key, values.key_of_two, linker.value
    local has_sets = node.elements == "distinct"
    -- Else values may leave the store while their pane takes records, or go to another instance.
-   local remembers = has_sets and not (node.ttl or node.window.correct_for or linker.plan.cluster)
+   -- A value that comes again also moves the time of its key.
+   local remembers = has_sets
+      and not (node.ttl or keeps_time(node) or node.window.correct_for or linker.plan.cluster)
    local caches, cached, pane_count = {}, 0, 0
    local made = { caches = caches }
 
@@ -206,9 +229,9 @@ function M.add_with_time(w, node, t, add)
 end
 
 --- Add the value in hand to a window's slot. The slot needs its times only where keys grow old by
---- event time.
+--- event time, or results have it.
 function M.add(w, node, t, add)
-   if node.ages_by then M.add_with_time(w, node, t, add) else add(w, node, t) end
+   if node.ages_by or keeps_time(node) then M.add_with_time(w, node, t, add) else add(w, node, t) end
 end
 
 --- Add the value in hand to the set of its key and pane. C also notes its time.
@@ -233,7 +256,7 @@ end
 
 --- Read the window of a group. Results of running() and of windows over batches do not show it.
 function M.begin_window(w, node)
-   if node.window.is_endless and node.keeps_time then
+   if keeps_time(node) then
       w:add("local tm = g.state.num")
       w.time = "tm"
    end

@@ -37,12 +37,14 @@ local LIST = {
 local SINGLE = { write = groups.read_value }
 
 return {
-   describe = function(node)
+   describe = function(node, plan)
       local is_list = node.elements ~= "distinct"
       return {
          has_state = true, has_table = true,
-         settings = { updates = node.window.emit == "update", is_list = is_list,
-            is_single = node.elements == "single", ttl_ms = node.ttl, is_filled = node.is_filled },
+         settings = panes.describe_keys({
+            updates = node.window.emit == "update", is_list = is_list,
+            is_single = node.elements == "single", is_filled = node.is_filled,
+         }, node, plan),
       }
    end,
 

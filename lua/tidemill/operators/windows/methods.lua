@@ -220,11 +220,6 @@ local function open_way(window, node, seen)
    for _, input in ipairs(node.inputs or { node.input }) do open_way(window, input, seen) end
 end
 
---- running() knows the time of a key's latest record as it does with a ttl.
-local function keep_time(node)
-   node.ages_by, node.ttl = node.row_time, node.ttl or SIZE_MAX
-end
-
 --- Say how the results of events change (operators/changes/inference.lua).
 local function describe_changes(node, input)
    local window = node.window
@@ -234,7 +229,7 @@ local function describe_changes(node, input)
       is_plain = true, is_corrected = window.correct_for ~= nil,
    }
    node.nulls_from = node.merges_windows and node or nil
-   if window.is_endless then node.row_time, node.keep_time = input.event, keep_time end
+   if window.is_endless then node.row_time = input.event end
 end
 
 local function aggregate(self, name, node)

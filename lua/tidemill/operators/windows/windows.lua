@@ -73,16 +73,16 @@ function M.add(w, node, t)
    (node.ranked and ranks.add or node.gathers and accumulators.add or folds.write)(w, t, node)
 end
 
-function M.describe(node)
+function M.describe(node, plan)
    return {
       has_state = true, has_table = true, summary = node.parts,
-      settings = {
+      settings = panes.describe_keys({
          updates = node.window.emit == "update", merges_itself = node.built_in ~= nil,
-         emits_if_empty = node.emits_if_empty or false, ttl_ms = node.ttl,
+         emits_if_empty = node.emits_if_empty or false,
          best_count = node.ranked and node.n or nil, is_filled = node.is_filled,
          keeps_list = node.built_in == "list" or nil,
          keeps_set = node.built_in == "distinct" or nil,
-      },
+      }, node, plan),
    }
 end
 
