@@ -37,6 +37,7 @@ local ADVICE = {
    { "[Pp]ut updates%(%) before", add(":updates()") },
    { "latest%(%) makes changing rows", add(":latest()") },
    { "with map_to_pair", add(PAIR) },
+   { "the window, which map_to_pair drops", add(PAIR) },
    { "values%(%) first", add(":values()") },
    { "Put event_time before", put_time_first },
    { "use a window in its place", change("first", ".*", 'amounts:tumbling("10s"):count()') },
