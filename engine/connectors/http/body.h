@@ -18,8 +18,8 @@
 
 #include "base/bytes.h"
 
-/** The value of a row that deletes the document with its id. Only a repair makes one: no value of a
- *  script begins with a blank. */
+/** The value of a row that deletes the document with its id. Repairs and withdrawals make one.
+ *  No value of a script begins with a blank. */
 #define BODY_DELETION " {\"deleted\":true}"
 
 struct body_format;

@@ -168,8 +168,10 @@ bool series_add(struct series *s, const struct series_row *row, const struct ser
                                  .time = row->has_window ? row->end_ms : s->batch,
                                  .seen_ms = now_ms};
     uint32_t n = find(s, labels);
+    /* A session that has lost its last row ends earlier than before. */
+    bool is_shorter = n != 0 && row->count > 0 && given.start_ms == s->entries[n].start_ms;
     if ((rules->keeps_newest && given.time < s->newest) ||
-        (n != 0 && given.time < s->entries[n].time)) {
+        (n != 0 && given.time < s->entries[n].time && !is_shorter)) {
         return true;
     }
     if (row->count == 0) {

@@ -9,6 +9,7 @@
 #include "pipeline/data/json/json_read.h"
 #include "pipeline/data/msgpack.h"
 #include "pipeline/data/utf8.h"
+#include "pipeline/output/row_fields.h"
 
 #define NO_NUMBER "a value is not a number; choose a field with the option value, or map the rows"
 #define TOO_LARGE "a row is larger than 64 KiB, or its labels are larger than 1 KiB"
@@ -224,7 +225,8 @@ static int64_t time_of(struct slice window, const char *name)
     return (int64_t)cell_of_msgpack(cell_find(window, name)).num;
 }
 
-static bool read_value(struct series_row *r, struct slice packed, bool has_label_fields)
+static bool read_value(struct series_row *r, struct slice packed, bool has_label_fields,
+                       bool is_deletion)
 {
     struct mill_cell value = cell_of_scalar(packed);
     bool has_fields = value.kind == MILL_PACKED || value.kind == MILL_RECORD;
@@ -233,6 +235,9 @@ static bool read_value(struct series_row *r, struct slice packed, bool has_label
     }
     if (has_label_fields && !add_label_fields(r)) {
         return false;
+    }
+    if (is_deletion) {
+        return true;
     }
     if (r->value_field != NULL && value.kind != MILL_EMPTY) {
         if (json_member_text(buffer_slice(&r->json), r->value_field).size == 0) {
@@ -248,6 +253,7 @@ static bool read_value(struct series_row *r, struct slice packed, bool has_label
 bool series_row_read(struct series_row *r, struct slice bytes, bool is_keyed)
 {
     uint32_t count = 0;
+    bool is_deletion = row_fields_take_deletion(&bytes);
     size_t at = is_keyed ? msgpack_array_header(bytes.data, bytes.size, &count) : 0;
     struct slice key = is_keyed ? msgpack_next(bytes, &at) : bytes;
     struct slice value = msgpack_next(bytes, &at);
@@ -265,7 +271,7 @@ bool series_row_read(struct series_row *r, struct slice bytes, bool is_keyed)
         r->end_ms = time_of(window, "end_ms");
     }
     if ((is_keyed && !add_key(r, key)) ||
-        !read_value(r, value, !is_keyed && r->label_names != NULL)) {
+        !read_value(r, value, !is_keyed && r->label_names != NULL, is_deletion)) {
         return false;
     }
     return !(r->labels.failed || r->field.failed || r->numbers.failed) || leave_out(r, TOO_LARGE);

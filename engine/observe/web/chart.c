@@ -16,6 +16,7 @@
 #include "pipeline/data/key.h"
 #include "pipeline/data/msgpack.h"
 #include "pipeline/data/msgpack_short.h"
+#include "pipeline/output/row_fields.h"
 
 #define ROW_BYTES_MAX   (LIMIT_CHART_BYTES / 16)
 #define TOO_LARGE       "a row is larger than 16 KiB"
@@ -53,7 +54,7 @@ struct chart {
     const char *time_field;
     uint64_t times_max; /* 0: rows of all times are one list */
     uint64_t rows_max;  /* the most rows that one list shows */
-    bool withdraws;     /* a null removes only the row of its own window */
+    bool withdraws; /* a null removes only the row of its own time, or of the batch that is shown */
 
     struct row *rows;
     uint32_t count;
@@ -364,6 +365,7 @@ static void drop_after(struct chart *c, int64_t batch_ms)
 void chart_add(struct chart *c, struct slice bytes, bool is_keyed, int64_t batch_ms)
 {
     struct row row = {.time_ms = batch_ms, .arrival = c->arrivals++};
+    bool is_deletion = row_fields_take_deletion(&bytes);
     const char *fault = unpack(c, bytes, is_keyed, &row);
     if (fault == NULL && !slice_is(row.value, "null")) {
         fault = pick_fields(c, &row);
@@ -375,6 +377,10 @@ void chart_add(struct chart *c, struct slice bytes, bool is_keyed, int64_t batch
     }
     if (!row.has_own_time && batch_ms < c->newest_ms) {
         drop_after(c, batch_ms);
+    }
+    row.value = is_deletion ? (struct slice){"null", 4} : row.value;
+    if (c->withdraws && !row.has_own_time && slice_is(row.value, "null")) {
+        row.time_ms = c->newest_ms;
     }
     append(c, row);
     if (c->bytes >= 2 * LIMIT_CHART_BYTES) {

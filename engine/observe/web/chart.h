@@ -18,7 +18,8 @@ struct chart;
 struct chart *chart_create(const struct settings *s);
 void chart_destroy(struct chart *c);
 
-/** @param bytes  msgpack: a value, or if it is keyed, [key, value] or [key, value, window] */
+/** @param bytes  msgpack: a value, or if it is keyed, [key, value] or [key, value, window]. A null
+ *                value removes its key, and so does ROW_DELETION before a row */
 void chart_add(struct chart *c, struct slice bytes, bool is_keyed, int64_t batch_ms);
 
 /** Append {"title":, "rows": [[time, key, value], ...], "is_cut":, "fault":} as JSON.

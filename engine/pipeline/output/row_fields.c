@@ -5,6 +5,16 @@
 #include "pipeline/data/json/json.h"
 #include "pipeline/data/msgpack.h"
 
+bool row_fields_take_deletion(struct slice *row)
+{
+    size_t head = sizeof ROW_DELETION - 1;
+    if (row->size <= head || memcmp(row->data, ROW_DELETION, head) != 0) {
+        return false;
+    }
+    *row = (struct slice){row->data + head, row->size - head};
+    return true;
+}
+
 struct row_fields row_fields_read(struct slice row, bool is_keyed)
 {
     struct row_fields fields = {0};

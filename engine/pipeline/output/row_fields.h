@@ -1,6 +1,6 @@
 /*
- * Takes apart a row of the format "rows" (compile/row_writers.lua), for the outputs to databases.
- * Pure. Cells borrow from the row.
+ * Takes apart a row of the format "rows" (compile/row_writers.lua), for databases, charts and
+ * metrics. Pure. Cells borrow from the row.
  */
 #pragma once
 
@@ -10,6 +10,13 @@
 /** Room for a row as text, even if each of its bytes is escaped twice. */
 #define ROW_TEXT_BYTES_MAX (16 * LIMIT_RECORD_BYTES_MAX)
 
+/** Before a row, these bytes make it delete its key, also if its fields have that key. Repairs and
+ * withdrawals (api/outputs/target_keys.lua) make such rows. They read as {"delete": ROW}, in a long
+ * form of msgpack that no value of a script has. */
+#define ROW_DELETION                                                                               \
+    "\xdf\0\0\0\1\xa6"                                                                             \
+    "delete"
+
 /** A member is MILL_EMPTY if the row lacks it, or if it is null. */
 struct row_fields {
     struct mill_cell key;
@@ -17,6 +24,8 @@ struct row_fields {
     struct mill_cell window[2]; /**< the window's start and end, in ms */
 };
 
+/** Remove ROW_DELETION from the start of a row. @return whether the row had it */
+bool row_fields_take_deletion(struct slice *row);
 struct row_fields row_fields_read(struct slice row, bool is_keyed);
 /** @param start_ms  out  @return false: the pair has no window */
 bool row_fields_window(struct slice pair, int64_t *start_ms);

@@ -96,19 +96,17 @@ end
 
 --- Tests and the prompt have one format for all outputs.
 local function find_writer(linker, node, what, rows)
-   if what.deletes and linker.host.format then
-      return shown_deleter(writers[linker.host.format .. "_pair"], node.target_rows)
-   end
    local make = what.deletes and node.make_deleter or node.make_writer
    if make and not linker.host.format then
       return make {
          keyed = what.keyed, windowed = what.windowed, rows = rows, scratch = linker.value,
          text = text, json = writers.json, json_pair = writers.json_pair,
          text_pair = writers.text_pair, has_slices = what.has_slices, deletes = what.deletes,
-         pack = writers[what.keyed and "rows_pair" or "rows"],
+         rows_value = writers.rows, rows_pair = writers.rows_pair,
       }
    end
    local format = linker.host.format or node.format
+   if what.deletes then return shown_deleter(writers[format .. "_pair"], node.target_rows) end
    local write = writers[what.keyed and format .. "_pair" or format]
    if not what.has_slices then return write end
    return function(b, v, k)

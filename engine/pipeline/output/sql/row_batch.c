@@ -424,11 +424,9 @@ static void move_cells(struct row_batch *s, struct row_batch_row *row)
 void row_batch_add(struct row_batch *s, struct slice bytes)
 {
     bytes.data = arena_copy(&s->arena, bytes.data, bytes.size);
-    size_t head = sizeof ROW_BATCH_DELETION - 1;
-    s->wants_only_key = bytes.size > head && memcmp(bytes.data, ROW_BATCH_DELETION, head) == 0;
-    head = s->wants_only_key ? head : 0;
-    struct row_fields fields =
-        row_fields_read((struct slice){bytes.data + head, bytes.size - head}, s->is_keyed);
+    struct slice rest = bytes;
+    s->wants_only_key = row_fields_take_deletion(&rest);
+    struct row_fields fields = row_fields_read(rest, s->is_keyed);
     bool has_key = s->columns->key_count > 0;
     s->rows = memory_room(s->rows, s->count, &s->capacity, sizeof *s->rows);
     struct row_batch_row *row = &s->rows[s->count];

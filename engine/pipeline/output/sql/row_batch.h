@@ -16,13 +16,6 @@
 #include "pipeline/output/row_fields.h"
 #include "pipeline/output/sql/columns.h"
 
-/** Before a row, these bytes make it delete its key, also if its fields have that key. Only a
- * repair makes such rows. They read as {"delete": ROW}, in a long form of msgpack that no worker
- * writes. */
-#define ROW_BATCH_DELETION                                                                         \
-    "\xdf\0\0\0\1\xa6"                                                                             \
-    "delete"
-
 struct row_batch_row {
     struct slice bytes; /**< as the epoch has it */
     const struct mill_cell *cells;

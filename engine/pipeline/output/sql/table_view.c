@@ -14,13 +14,13 @@
 #include "pipeline/output/row_view.h"
 #include "pipeline/output/sql/row_batch.h"
 
-/* A prefix of a row, encoded like ROW_BATCH_DELETION. */
+/* A prefix of a row, encoded like ROW_DELETION. */
 #define ANEW                                                                                       \
     "\xdf\0\0\0\1\xa4"                                                                             \
     "anew"
 
 static const struct slice anew = {ANEW, sizeof ANEW - 1};
-static const struct slice deleting = {ROW_BATCH_DELETION, sizeof ROW_BATCH_DELETION - 1};
+static const struct slice deleting = {ROW_DELETION, sizeof ROW_DELETION - 1};
 static const struct slice nothing = {0};
 
 struct table_view {

@@ -5,6 +5,7 @@ local format_kinds = require "tidemill.api.format_kinds"
 local options = require "tidemill.api.options"
 local partitions = require "tidemill.api.outputs.forms.partitions"
 local table_format = require "tidemill.api.table_format"
+local target_keys = require "tidemill.api.outputs.target_keys"
 
 local ffi, C = abi.ffi, abi.C
 
@@ -53,6 +54,13 @@ local function with_folder(write, write_folder, is_text)
    end
 end
 
+--- A withdrawal goes into the folder of the last row, but is a null.
+---@param write RowWriter
+---@return RowWriter
+local function without_value(write)
+   return function(b, _, k, first, last) write(b, nil, k, first, last) end
+end
+
 ---@param node table
 ---@param by Partitions?
 ---@param tools table see compile/row_writers.lua
@@ -61,6 +69,7 @@ local function make_writer(node, by, tools)
    local write = tools[tools.keyed and node.format .. "_pair" or node.format]
    local check = node.settings.schema and table_format.make_check(node.settings.schema)
    if check then write = with_check(write, check) end
+   if tools.deletes then write = without_value(write) end
    return by and with_folder(write, partitions.writer(by, tools), node.format == "text") or write
 end
 
@@ -110,6 +119,7 @@ function M.apply(what, node, checked, always)
    end
    if by or checked.columns then
       node.make_writer = function(tools) return make_writer(node, by, tools) end
+      node.target_of = function() return target_keys.appending(by) end
    end
    return node
 end

@@ -10,7 +10,7 @@ local type, rawequal = type, rawequal
 
 local M = {}
 
-local DELETION = "\xdf\0\0\0\1\xa6delete" -- ROW_DELETION
+local DELETION = "\xdf\0\0\0\1\xa6delete" -- ROW_DELETION (output/row_fields.h)
 
 ---@alias KeyReader fun(value: any, key: any, window: table?): any
 
@@ -31,6 +31,15 @@ function M.is_nothing(v) return rawequal(v, nil) or rawequal(v, null) end
 function M.has_fields(v)
    if type(v) ~= "table" then return views.is_view(v) or joined.is_one(v) end
    return not rawequal(v, null) and (values.list_length(v) or 0) == 0
+end
+
+--- A field of a value; mill.null if it has no such field.
+---@param v any
+---@param name string
+---@return any
+function M.field(v, name)
+   if not M.has_fields(v) or rawequal(v[name], nil) then return null end
+   return v[name]
 end
 
 --- Make a reader of an option that is a function of the script, or the name of a field.
@@ -60,7 +69,7 @@ end
 ---@param tools table see compile/row_writers.lua
 ---@return RowWriter
 function M.make_deleter(tools)
-   local pack = tools.pack
+   local pack = tools.keyed and tools.rows_pair or tools.rows_value
    return function(b, v, k, first, last)
       abi.C.mill_json_raw(b, DELETION, #DELETION)
       pack(b, v, k, first, last)

@@ -3,6 +3,7 @@ local options = require "tidemill.api.options"
 local records = require "tidemill.values.records"
 local rooms = require "tidemill.api.rooms"
 local shown = require "tidemill.connectors.dashboard.shown"
+local target_keys = require "tidemill.api.outputs.target_keys"
 
 local OPTIONS = rooms.options("Stream", "to_dashboard")
 
@@ -29,6 +30,54 @@ local function check_thresholds(given, kind)
    return list[1] and records.json.encode(list)
 end
 
+--- Whether a stream's rows are results of windows, though they may have lost the window.
+---@param node table
+---@return boolean?
+local function is_of_windows(node)
+   while node.input and not node.stage do node = node.input end
+   return node.windowed or node.inputs ~= nil and not node.stage and is_of_windows(node.inputs[1])
+end
+
+--- A line shows how rows have changed. Only the point of a window can be withdrawn.
+---@param settings table
+---@param input table
+---@return boolean
+local function is_history(settings, input)
+   return settings.kind == "line" and not (input.windowed or settings.time and is_of_windows(input))
+end
+
+--- A row of a chart is known by its key, and by its time if it has one of its own.
+---@param settings table
+---@param input table
+---@return table? target nil: a table lists rows that have no key
+local function target_of(settings, input)
+   local key, time = settings.key, settings.time
+   if input.keyed and not key and not time then return { by_window = "start_ms" } end
+   if not input.keyed and not key and settings.kind == "table" then return nil end
+   local target = target_keys.made_by(input, function(v, k)
+      if key then k = target_keys.field(v, key) end
+      local parts = { k == nil and "" or k }
+      if time then parts[2] = target_keys.field(v, time) end
+      return parts
+   end, {})
+   target.by_window, target.reads_value = not time and "start_ms", (key or time) ~= nil
+   target.compares_texts, target.name = nil, (key or "") .. "," .. (time or "")
+   return target
+end
+
+--- Whether a null removes only the row of its own time. With keep = "each", rows that have the time
+--- of their batch need the opposite.
+---@param settings table
+---@param input table
+---@return true?
+local function withdraws(settings, input)
+   local changes = input.changes
+   local has_nulls = changes and (input.nulls_from or not changes.is_plain or settings.key
+      or settings.time)
+   local minds_time = input.windowed or settings.time or settings.keep == "newest"
+   return has_nulls and minds_time and true or nil
+end
+
 return function(title, given)
    if type(title) ~= "string" or title == "" or #title > TITLE_BYTES_MAX or title:find("%c") then
       options.fail('to_dashboard: needs a title of 1 to %d bytes, such as "views", not %s',
@@ -41,17 +90,16 @@ return function(title, given)
       settings.threshold = check_thresholds(settings.threshold, settings.kind)
    end
    local target = "dashboard:" .. title
-   return {
+   local node = {
       target = target, owns = target, format = "rows", settings = settings,
       if_shared = "draw one chart, %q; give each its own title",
-      follow = function(input)
-         local from = input.nulls_from
-         settings.withdraws = from and true
-         if from and (settings.key or settings.time) then
-            options.fail("to_dashboard: %s at %s withdraws a result by a null, which has no "
-               .. "fields; leave out the options key and time", from.kind, from.line)
-         end
-         settings.keep = settings.keep or shown.keep(input)
-      end,
+      target_of = function(input) return target_of(settings, input) end,
+      make_deleter = target_keys.make_deleter, way_to_key = "name a field in the option key",
    }
+   function node.follow(input)
+      settings.keep = settings.keep or shown.keep(input)
+      node.shows_versions = input.changes and is_history(settings, input)
+      settings.withdraws = not node.shows_versions and withdraws(settings, input) or nil
+   end
+   return node
 end

@@ -2,6 +2,7 @@
 local options = require "tidemill.api.options"
 local rooms = require "tidemill.api.rooms"
 local shown = require "tidemill.connectors.dashboard.shown"
+local target_keys = require "tidemill.api.outputs.target_keys"
 local utf8 = require("tidemill.api.text").utf8
 local values = require "tidemill.values.values"
 
@@ -85,9 +86,27 @@ local function slide_before(node)
       or node.window.slide
 end
 
-local function default_expiry(slide, has_labels)
+local function default_expiry(input, slide, has_labels)
+   if shown.are_current(input) and not slide then return 0 end
    if slide then return math.max(3 * slide, 5 * MINUTE_MS) end
    return has_labels and 60 * MINUTE_MS or 0
+end
+
+--- A series is known by the pair's key, or by the fields of a record that are its labels.
+---@param labels string? their names, with commas between them
+---@param input table
+---@return table target
+local function target_of(labels, input)
+   if input.keyed then return { by_window = "start_ms", compares_texts = true } end
+   local names = {}
+   for name in (labels or ""):gmatch("[^,]+") do names[#names + 1] = name end
+   local target = target_keys.made_by(input, function(record)
+      local parts = {}
+      for i, name in ipairs(names) do parts[i] = target_keys.field(record, name) end
+      return parts
+   end, names)
+   target.reads_value, target.name = labels ~= nil, labels
+   return target
 end
 
 return function(name, given)
@@ -102,11 +121,13 @@ return function(name, given)
    return {
       target = target, owns = target, format = "rows", settings = settings,
       if_shared = "write one metric, %q; give each its own name",
+      target_of = function(input) return target_of(settings.labels, input) end,
+      make_deleter = target_keys.make_deleter,
       follow = function(input)
          local slide = slide_before(input)
          settings.keep = checked.keep or shown.keep(input)
          settings.expire_ms = settings.expire_ms
-            or default_expiry(slide, input.keyed or settings.labels)
+            or default_expiry(input, slide, input.keyed or settings.labels)
          settings.shape = table.concat({ name, settings.labels or "", settings.value or "",
             input.windowed and (slide or "sessions") or input.keyed and "pairs" or "records" }, " ")
       end,

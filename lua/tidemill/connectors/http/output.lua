@@ -5,6 +5,7 @@ local http = require "tidemill.api.http"
 local options = require "tidemill.api.options"
 local rooms = require "tidemill.api.rooms"
 local rows = require "tidemill.connectors.http.rows"
+local target_keys = require "tidemill.api.outputs.target_keys"
 
 local OPTIONS = rooms.options("Stream", "to_http")
 
@@ -58,6 +59,20 @@ local function send_alerts(node, checked)
    return node
 end
 
+--- Only a document with an id can be deleted. Loki's labels and time are those of the last row.
+---@param checked table
+---@param input table
+---@return table target
+local function target_of(checked, input)
+   if not checked.key then
+      return target_keys.appending(type(checked.labels) == "function" or checked.time)
+   end
+   local read = target_keys.reader(input, checked.key)
+   return target_keys.made_by(input, function(v, k, window)
+      return rows.check_id(read(v, k, window))
+   end, { checked.key })
+end
+
 return function(given)
    local checked = check(given)
    if checked.format == "loki" then check_labels(checked.labels) end
@@ -68,6 +83,8 @@ return function(given)
       settings = backlog.settings(make_settings(checked), checked),
       owns = target, if_shared = 'are called %s; give one of them an id, such as id = "alerts"',
       make_writer = function(tools) return rows.writer(checked, tools) end,
+      target_of = function(input) return target_of(checked, input) end,
+      way_to_key = checked.format == "elastic" and "give the documents an id with key" or nil,
    }
    return checked.format == "alertmanager" and send_alerts(node, checked) or node
 end

@@ -9,6 +9,7 @@ local M = {}
 
 local ID_BYTES_MAX = 512 -- of Elasticsearch
 local TIME_MS_MAX = 9e12 -- Loki counts nanoseconds in 63 bits
+local DELETION = '\n\n\n {"deleted":true}' -- no labels, no time, and BODY_DELETION
 
 local function put(b, text) C.mill_json_raw(b, text, #text) end
 
@@ -27,16 +28,22 @@ function M.check_labels(labels)
    return labels
 end
 
-local function put_id(b, id, json)
-   if type(id) == "number" or abi.ffi.istype("int64_t", id) or abi.ffi.istype("uint64_t", id) then
-      put(b, '"')
-      json(b, id)
-      put(b, '"')
-   elseif type(id) == "string" and id ~= "" and #id <= ID_BYTES_MAX then
-      json(b, id)
-   else
-      error("key must return a number, or a string of 1 to 512 bytes", 0)
+--- Raise an error if a value cannot be the id of a document.
+---@param id any
+---@return any id
+function M.check_id(id)
+   if type(id) == "number" or abi.ffi.istype("int64_t", id) or abi.ffi.istype("uint64_t", id)
+      or type(id) == "string" and id ~= "" and #id <= ID_BYTES_MAX then
+      return id
    end
+   error("key must return a number, or a string of 1 to 512 bytes", 0)
+end
+
+local function put_id(b, id, json)
+   if type(id) == "string" then return json(b, id) end
+   put(b, '"')
+   json(b, id)
+   put(b, '"')
 end
 
 local function check_time(ms)
@@ -64,14 +71,21 @@ end
 
 ---@param form table the script's options
 ---@param tools table see compile/row_writers.lua
----@return function write(buffer, value, key, window's start, its end, whether it is filled)
+---@return function write(buffer, value, key, window's start, its end, whether it is filled,
+---   the id of a changing row)
 function M.writer(form, tools)
+   if tools.deletes and form.key then
+      return function(b, _, _, _, _, _, id)
+         put_id(b, id, tools.json)
+         put(b, DELETION)
+      end
+   end
    local json, labels_of = tools.json, caller(form.labels, tools)
    local id_of, time_of = caller(form.key, tools), caller(form.time, tools)
    local needs_object = tools.keyed and form.format == "elastic"
    local put_value = tools.keyed and tools.json_pair or json
-   return function(b, v, k, first, last, filled)
-      if id_of then put_id(b, id_of(v, k, first, last, filled), json) end
+   return function(b, v, k, first, last, filled, id)
+      if id_of then put_id(b, id or M.check_id(id_of(v, k, first, last, filled)), json) end
       put(b, "\n")
       local labels = labels_of and M.check_labels(labels_of(v, k, first, last, filled))
          or form.labels
@@ -79,6 +93,7 @@ function M.writer(form, tools)
       put(b, "\n")
       if time_of then json(b, check_time(time_of(v, k, first, last, filled))) end
       put(b, "\n")
+      if tools.deletes then v = nil end
       if needs_object then return put_pair_as_object(b, json, v, k, first, last, filled) end
       put_value(b, v, k, first, last, filled)
    end

@@ -5,6 +5,7 @@ local abi = require "tidemill.abi"
 local caller = require "tidemill.api.row_function"
 local kafka = require "tidemill.api.kafka"
 local spelling = require "tidemill.values.spelling"
+local target_keys = require "tidemill.api.outputs.target_keys"
 local values = require "tidemill.values.values"
 local views = require "tidemill.values.views"
 
@@ -121,6 +122,52 @@ local function refuse_size(size, form)
       .. "max.message.bytes of the topic"):format(size, form.bytes_max), 0)
 end
 
+--- The option `key`, if it makes the key, and does not just say how to write it.
+---@param form table
+---@return function|string|nil
+local function key_maker(form)
+   return form.key ~= "text" and form.key ~= "json" and form.key or nil
+end
+
+--- Makes the function that returns a row's topic, or nil, and its key.
+---@param form table
+---@param tools table
+---@return function
+local function address_chooser(form, tools)
+   local topic_of, key_of = topic_chooser(form, tools), caller(key_maker(form), tools)
+   return function(v, k, first, last, filled, claim)
+      if claim ~= nil and topic_of then return claim[1], claim[2] end
+      if claim ~= nil and key_of then return nil, claim end
+      local topic = topic_of and topic_of(v, k, first, last, filled)
+      if key_of then k = spelling.plain((key_of(v, k, first, last, filled))) end
+      return topic, k
+   end
+end
+
+--- Where changing rows go (operators/changes/shown.lua). A row claims its message's key, or the
+--- list of its topic and that key if a function chooses the topic.
+---@param form table
+---@param input table the node whose rows the output gets
+---@return table? target
+function M.target(form, input)
+   local key = key_maker(form)
+   if not key and not (input.keyed and form.topic) then
+      return target_keys.appending(type(form.headers) == "function" or form.timestamp)
+   end
+   local key_of = key and target_keys.reader(input, key)
+   local topic_of = form.topic and target_keys.reader(input, form.topic)
+   local target = target_keys.made_by(input, function(v, k, window)
+      local own = k
+      if key_of then own = key_of(v, k, window) end
+      if is_nothing(own) then error("a row that changes needs a key, but key gave none", 0) end
+      if not topic_of then return own end
+      return { kafka.check_topic("topic", topic_of(v, k, window)), own }
+   end, { key or false, form.topic or false })
+   target.by_window, target.appends_versions = true, true
+   target.compares_texts, target.name = form.key ~= "json", topic_of and "topic"
+   return target
+end
+
 --- Whether a message is just the key and the value, with their bytes unchanged.
 function M.is_verbatim(form)
    local has_more = form.topic or form.headers or form.timestamp or form.is_json
@@ -144,12 +191,12 @@ end
 
 ---@param form table {topic=, key=, headers=, timestamp=, is_json=, checkers=, bytes_max=}
 ---@param tools table see compile/row_writers.lua
----@return function write(buffer, value, key, window's start, its end, whether it is filled)
+---@return function write(buffer, value, key, window's start, its end, whether it is filled,
+---   the claim of a changing row)
 function M.writer(form, tools)
    if tools.has_slices then return verbatim_writer(form) end
    local names = {}
-   local topic_of = topic_chooser(form, tools)
-   local key_of = form.key ~= "text" and form.key ~= "json" and caller(form.key, tools) or nil
+   local address_of = address_chooser(form, tools)
    local headers_of, time_of = header_chooser(form, tools, names), time_chooser(form, tools)
    local add_text, checkers = text_adder(tools, false), form.checkers or {}
    local add_key = checked_adder(tools, checkers.key) or text_adder(tools, form.key == "json")
@@ -158,15 +205,15 @@ function M.writer(form, tools)
       add_text(b, name)
       add_text(b, value)
    end
-   return function(b, v, k, first, last, filled)
-      local topic = topic_of and topic_of(v, k, first, last, filled)
+   return function(b, v, k, first, last, filled, claim)
+      local topic, key = address_of(v, k, first, last, filled, claim)
       local headers, count = headers_of(v, k, first, last, filled)
       local ms, time_count = time_of(v, k, first, last, filled)
-      if key_of then k = spelling.plain((key_of(v, k, first, last, filled))) end
+      if tools.deletes then v = nil end
       C.mill_pack_array(b, 3 + 2 * count + (first and 4 or 0) + time_count)
       add_text(b, topic)
       local start = C.mill_buffer_size(b)
-      local overhead = MESSAGE_OVERHEAD + (add_key(b, k) or 0) + (add_value(b, v) or 0)
+      local overhead = MESSAGE_OVERHEAD + (add_key(b, key) or 0) + (add_value(b, v) or 0)
       add_time(b, ms)
       if first then
          add_header(b, "window_start_ms", first)

@@ -6,6 +6,7 @@ local caller = require "tidemill.api.row_function"
 local mqtt = require "tidemill.connectors.mqtt.connection"
 local options = require "tidemill.api.options"
 local rooms = require "tidemill.api.rooms"
+local target_keys = require "tidemill.api.outputs.target_keys"
 local values = require "tidemill.values.values"
 
 local C = abi.C
@@ -42,14 +43,17 @@ end
 --- A message has no key. If the topic cannot show it, the payload is the whole pair.
 ---@param checked table the options
 ---@param tools table
----@return function write(buffer, value, key, window's start, its end, whether it is filled)
+---@return function write(buffer, value, key, window's start, its end, whether it is filled,
+---   the claim of a changing row)
 local function make_writer(checked, tools)
    local topic_of, rows, scratch = topic_chooser(checked.topic, tools), tools.rows, tools.scratch
    local is_whole = tools.keyed and type(checked.topic) == "string"
    local is_json, null_deletes = checked.format == "json", checked.retain and not is_whole
    local write_value = is_json and tools.json or tools.text
-   return function(b, v, k, first, last, filled)
-      local topic = topic_of(v, k, first, last, filled)
+   local is_chosen = type(checked.topic) == "function"
+   return function(b, v, k, first, last, filled, claim)
+      local topic = is_chosen and claim and claim[1] or topic_of(v, k, first, last, filled)
+      if tools.deletes then v = nil end
       C.mill_buffer_clear(scratch)
       if is_whole then
          tools.json_pair(scratch, v, k, first, last, filled)
@@ -60,6 +64,28 @@ local function make_writer(checked, tools)
       C.mill_pack_string(b, topic, #topic)
       C.mill_row_add_text(rows, scratch, is_json)
    end
+end
+
+--- Where changing rows go (operators/changes/shown.lua). A retained message replaces the one of
+--- its topic. Other messages append, and a row that leaves a topic gives a null there.
+---@param checked table
+---@param input table the node whose rows the output gets
+---@return table? target
+local function rows_of(checked, input)
+   local retain = checked.retain
+   if type(checked.topic) == "string" and input.keyed or not (retain or input.keyed) then
+      return nil
+   end
+   local topic_of = type(checked.topic) == "function" and target_keys.reader(input, checked.topic)
+   local target = target_keys.made_by(input, function(v, k, window)
+      local topic = checked.topic
+      if topic_of then topic = topic_of(v, k, window) end
+      local fault = find_fault(topic)
+      if fault then error(fault, 0) end
+      return retain and { topic } or { topic, k }
+   end, { checked.topic, retain or false })
+   target.by_window, target.appends_versions, target.name = not retain, true, "topic"
+   return target
 end
 
 ---@param checked table
@@ -93,6 +119,7 @@ return function(given)
       target = target, format = "message", detail = checked.format, settings = settings,
       owns = target, if_shared = "write to %s; give one of them an id",
       make_writer = function(tools) return make_writer(checked, tools) end,
+      target_of = function(input) return rows_of(checked, input) end,
       refuse_cluster = refuse_cluster,
       follow = function(node, nodes)
          mqtt.check_unique("to_mqtt", checked.client_id, nodes)

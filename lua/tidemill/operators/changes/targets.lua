@@ -65,6 +65,15 @@ local function find_target(node, input)
    return target
 end
 
+--- Whether a target stays right with the rows as they come, or has got them so since 0.3.0.
+---@param target table
+---@param changes table
+---@return boolean?
+local function takes_versions(target, changes)
+   return changes.is_plain and not target.reads_value
+      or target.appends_versions and changes.is_released
+end
+
 --- Let an output of changing rows read a stage that gives upserts and deletions, if it needs one.
 --- The output keeps its `target_rows`, by which a test can fold its rows into a table.
 ---@param node table a new output
@@ -74,8 +83,7 @@ function M.inherit(node)
    if not changes or node.shows_versions then return end
    local target = find_target(node, input)
    node.target_rows = target
-   if changes.is_plain and not target.reads_value then return end
-   if target.appends_versions and changes.is_released then return end
+   if takes_versions(target, changes) then return end
    if not input.keyed and not target.key_of then
       inference.note(input.job, "%s: %s gives rows that change, and a record without a key cannot "
          .. "show that it is withdrawn, so each new version is one more row; %s, or write "
