@@ -55,6 +55,7 @@ struct chart {
     uint64_t times_max; /* 0: rows of all times are one list */
     uint64_t rows_max;  /* the most rows that one list shows */
     bool withdraws; /* a null removes only the row of its own time, or of the batch that is shown */
+    bool by_arrival; /* a row replaces that of its key even if it has an earlier time */
 
     struct row *rows;
     uint32_t count;
@@ -90,6 +91,7 @@ struct chart *chart_create(const struct settings *s)
         .times_max = kind->has_history ? settings_count(s, "points") : keeps_newest,
         .rows_max = settings_count(s, "rows"),
         .withdraws = settings_flag(s, "withdraws"),
+        .by_arrival = settings_flag(s, "by_arrival"),
         .cut_ms = INT64_MIN,
     };
     c->json.max = c->key.max = c->field.max = c->scratch.max = ROW_BYTES_MAX;
@@ -127,8 +129,9 @@ static int by_place(const void *left, const void *right, void *chart)
 {
     const struct row *a = left;
     const struct row *b = right;
-    int order = compare_places(chart, a, b);
-    order = order != 0 ? order : DESCENDING(a->time_ms, b->time_ms);
+    const struct chart *c = chart;
+    int order = compare_places(c, a, b);
+    order = order != 0 || c->by_arrival ? order : DESCENDING(a->time_ms, b->time_ms);
     return order != 0 ? order : DESCENDING(a->arrival, b->arrival);
 }
 

@@ -30,3 +30,14 @@ it("mistakes are refused", function()
       assert.matches(wanted, half.plan_refusal(text))
    end
 end)
+
+it("a line keeps its history, but loses the point of a withdrawn window", function()
+   for steps, has_stage in pairs {
+      [":latest()"] = false, [":running():last()"] = false,
+      [':tumbling("1m", { emit = "update" }):last():values()'] = true,
+   } do
+      local plan = half.plan(('values:event_time("t"):key_by("a")%s'
+         .. ':to_dashboard("a", { kind = "line", time = "t" })'):format(steps))
+      assert.equal(has_stage, plan.outputs[1].node.input.kind == "current_rows", steps)
+   end
+end)

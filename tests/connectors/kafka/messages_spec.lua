@@ -38,3 +38,27 @@ it("what a broker would refuse is an error", function()
    assert.matches("message.max.bytes is 200", half.failure(row, {}, ("v"):rep(150)))
    assert.matches("the name of a topic", half.failure(row, { topic = tostring }, "a b"))
 end)
+
+it("a withdrawal is a tombstone under the topic and the key that the row has claimed", function()
+   local function city(_, v) return v.city end
+   local form = { topic = city, key = "user", bytes_max = 200,
+      headers = function(k, v) return { from = city(k, v) } end }
+   local claim = messages.target(form, { keyed = true }).key_of("k", { city = "a", user = "u" })
+   local b = half.buffer()
+   messages.writer(form, { keyed = true, deletes = true })(b.pointer, { city = "b", user = "v" },
+      "k", nil, nil, nil, claim)
+   assert.equal("\x95\xa1a\xa1u\xc0\xa4from\xa1b", b.text())
+end)
+
+it("a changing row needs a key", function()
+   local key_of = messages.target({ key = function() end }, {}).key_of
+   assert.matches("needs a key", half.failure(key_of, "v"))
+end)
+
+it("after running, a topic gets tombstones only with latest", function()
+   for steps, kind in pairs { [""] = "filter", [":latest()"] = "current_rows" } do
+      local plan = half.plan(('values:key_by("a"):running():last():filter(print)%s'
+         .. ':to_kafka { brokers = "b:1", topic = "t", key = "b" }'):format(steps))
+      assert.equal(kind, plan.outputs[1].node.input.kind)
+   end
+end)

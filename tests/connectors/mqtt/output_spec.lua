@@ -18,3 +18,13 @@ it("a cluster refuses a client id, which its instances would share", function()
    node.settings.client_id = "a"
    assert.matches("remove client_id", node.refuse_cluster(node))
 end)
+
+it("a retained message is known by its topic, and others by the key too", function()
+   for retain, wanted in pairs { [true] = { "in/a" }, [false] = { "in/a", "k" } } do
+      local node = half.plan(([[values:key_by("id"):latest():to_mqtt { url = "mqtt://h",
+         retain = %s, topic = function(_, v) return "in/" .. v.city end }]]):format(retain))
+         .outputs[1].node
+      assert.same(wanted, node.target_rows.key_of("k", { city = "a" }))
+      assert.is_true(node.target_rows.needs_row)
+   end
+end)

@@ -4,7 +4,6 @@ local backlog = require "tidemill.api.outputs.backlog"
 local databases = require "tidemill.api.databases"
 local options = require "tidemill.api.options"
 local sql_keys = require "tidemill.api.outputs.sql_keys"
-local target_keys = require "tidemill.api.outputs.target_keys"
 
 local M = {}
 
@@ -139,7 +138,8 @@ local function describe(what, checked, settings)
    function node.target_of(input, key_parts)
       return names and sql_keys.target(names, checked.value, input, key_parts)
    end
-   node.make_deleter, node.way_to_key = target_keys.make_deleter, "give the table a key"
+   function node.make_deleter(tools) return sql_keys.make_deleter(names, checked.value, tools) end
+   node.way_to_key = "give the table a key"
    return node
 end
 

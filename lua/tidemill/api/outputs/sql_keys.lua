@@ -12,19 +12,26 @@ local M = {}
 
 local BOUNDS = { window_start = "start_ms", window_end = "end_ms" }
 
---- The field of a record for a column. Case does not matter.
+--- The name of the field that a record has for a column. Case does not matter.
+---@param record any
+---@param column string
+---@return any? name
+local function find_field(record, column)
+   if not is_nothing(record[column]) then return column end
+   for _, name in ipairs(records.fields(record)) do
+      if tostring(name):lower() == column:lower() and not is_nothing(record[name]) then
+         return name
+      end
+   end
+end
+
 ---@param record any
 ---@param column string
 ---@return any
 local function field_of(record, column)
    if joined.is_one(record) then record = joined.to_table(record) end
-   local name = column
-   if is_nothing(record[name]) then
-      for _, other in ipairs(records.fields(record)) do
-         if tostring(other):lower() == column:lower() then name = other end
-      end
-   end
-   local v = record[name]
+   local name = find_field(record, column)
+   local v = name and record[name]
    if type(v) == "number" and math.abs(v) >= 2 ^ 53 then -- the column gets all its digits
       return records.json.encode(records.pick(record, name)):match(".*:(.*)}$")
    end
@@ -115,6 +122,37 @@ function M.target(names, whole, input, key_parts)
    end
    target.by_window, target.name = by_window, table.concat(names, ",")
    return target
+end
+
+--- What a deletion needs of the last value: the parts that key columns may get.
+---@param v any
+---@param names string[]
+---@param whole string?
+---@return any
+local function key_parts_of(v, names, whole)
+   local has_own, fields = not whole and has_fields(v), {}
+   for _, name in ipairs(names) do
+      if has_own then
+         fields[#fields + 1] = find_field(v, name)
+      elseif name:lower() == (whole or "value"):lower() then
+         return v
+      end
+   end
+   return fields[1] and records.pick(v, unpack(fields))
+end
+
+--- Makes the writer of deletions. They have only the key, so `diff` finds two of one key equal.
+---@param names string[] the columns of the key
+---@param whole string? the option `value`
+---@param tools table see compile/row_writers.lua
+---@return RowWriter
+function M.make_deleter(names, whole, tools)
+   local delete = target_keys.make_deleter(tools)
+   return function(b, v, k, first, last)
+      v = key_parts_of(v, names, whole)
+      if v == nil and tools.keyed then return tools.rows_pair(b, nil, k, first, last) end
+      delete(b, v, k, first, last)
+   end
 end
 
 return M

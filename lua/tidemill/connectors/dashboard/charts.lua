@@ -46,7 +46,7 @@ local function is_history(settings, input)
    return settings.kind == "line" and not (input.windowed or settings.time and is_of_windows(input))
 end
 
---- A row of a chart is known by its key, and by its time if it has one of its own.
+--- A row of a chart is known by its key, and by its time if the chart has rows of several.
 ---@param settings table
 ---@param input table
 ---@return table? target nil: a table lists rows that have no key
@@ -57,9 +57,9 @@ local function target_of(settings, input)
    local target = target_keys.made_by(input, function(v, k)
       if key then k = target_keys.field(v, key) end
       local parts = { k == nil and "" or k }
-      if time then parts[2] = target_keys.field(v, time) end
+      if time and not settings.by_arrival then parts[2] = target_keys.field(v, time) end
       return parts
-   end, {})
+   end, { settings.by_arrival or false })
    target.by_window, target.reads_value = not time and "start_ms", (key or time) ~= nil
    target.compares_texts, target.name = nil, (key or "") .. "," .. (time or "")
    return target
@@ -99,7 +99,10 @@ return function(title, given)
    function node.follow(input)
       settings.keep = settings.keep or shown.keep(input)
       node.shows_versions = input.changes and is_history(settings, input)
-      settings.withdraws = not node.shows_versions and withdraws(settings, input) or nil
+      if node.shows_versions then return end
+      settings.by_arrival = input.changes and settings.time and settings.kind ~= "line"
+         and settings.keep == "each" or nil
+      settings.withdraws = not settings.by_arrival and withdraws(settings, input) or nil
    end
    return node
 end

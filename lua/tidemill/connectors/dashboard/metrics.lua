@@ -86,8 +86,9 @@ local function slide_before(node)
       or node.window.slide
 end
 
+--- A current row keeps its series. In a cluster, only expiry removes that of a key that has moved.
 local function default_expiry(input, slide, has_labels)
-   if shown.are_current(input) and not slide then return 0 end
+   if shown.are_current(input) and not slide and not rawget(input.job, "cluster") then return 0 end
    if slide then return math.max(3 * slide, 5 * MINUTE_MS) end
    return has_labels and 60 * MINUTE_MS or 0
 end
