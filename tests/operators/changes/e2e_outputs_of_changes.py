@@ -98,6 +98,19 @@ def one_key_as_a_number_and_as_a_text_is_claimed_twice(place):
 
 
 @test(sample=0)
+def a_script_that_makes_other_keys_deletes_the_old_ones(place):
+    job = start(place, 'to(rows, "t", { key = "k" })')
+    job.feed("in/a", lines({"id": i, "n": i} for i in (1, 2, 3)))
+    for steps_before, wanted in ((":map_keys(function(k) return k + 1 end)", [2, 3, 4]),
+                                 ("", [1, 2, 3])):
+        job.stop()
+        write_job(place, f'to(rows{steps_before}, "t", {{ key = "k" }})')
+        job = stepping.start(place, "job.lua", at=None)
+        job.advance()
+        check_equal(select(place, "t", "k, n"), list(zip(wanted, (1, 2, 3))), "rows")
+
+
+@test(sample=0)
 def a_session_that_shrinks_keeps_the_row_of_its_start(place):
     job = start(place, """
         local visits = records:event_time("t", { max_delay = "1ms" })

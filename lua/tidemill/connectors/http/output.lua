@@ -68,9 +68,11 @@ local function target_of(checked, input)
       return target_keys.appending(type(checked.labels) == "function" or checked.time)
    end
    local read = target_keys.reader(input, checked.key)
-   return target_keys.made_by(input, function(v, k, window)
+   local target = target_keys.made_by(input, function(v, k, window)
       return rows.check_id(read(v, k, window))
    end, { checked.key })
+   target.name = "id"
+   return target
 end
 
 return function(given)

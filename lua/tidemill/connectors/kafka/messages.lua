@@ -137,7 +137,7 @@ local function address_chooser(form, tools)
    local topic_of, key_of = topic_chooser(form, tools), caller(key_maker(form), tools)
    return function(v, k, first, last, filled, claim)
       if claim ~= nil and topic_of then return claim[1], claim[2] end
-      if claim ~= nil and key_of then return nil, claim end
+      if claim ~= nil then return nil, claim end
       local topic = topic_of and topic_of(v, k, first, last, filled)
       if key_of then k = spelling.plain((key_of(v, k, first, last, filled))) end
       return topic, k

@@ -8,9 +8,11 @@ local spelling = require "tidemill.values.spelling"
 local values = require "tidemill.values.values"
 local views = require "tidemill.values.views"
 
-local type, rawequal = type, rawequal
+local type, rawequal, tonumber, abs, huge = type, rawequal, tonumber, math.abs, math.huge
 
 local M = {}
+
+local EXACT_MAX = 2 ^ 53
 
 --- An output takes any value as a pair's key, such as an object, but a stage does not. There such
 --- a value is the list of this mark and its JSON.
@@ -41,32 +43,42 @@ local function from_key(k)
    return k
 end
 
---- A column, a name in Redis and an id do not tell 1 from "1".
+--- A column, a name in Redis and an id do not tell 1 from "1". Most keys stay as they are.
 ---@param k any a key
----@return any key
-local function with_texts(k)
-   if type(k) == "string" then return k end
-   if type(k) ~= "table" then return records.json.encode(k) end
-   local texts = {}
-   for i = 1, #k do texts[i] = with_texts(k[i]) end
-   return texts
+---@return any key the same for all keys with its text
+local function by_text(k)
+   local kind = type(k)
+   if kind == "table" then
+      local parts = {}
+      for i = 1, #k do parts[i] = by_text(k[i]) end
+      return parts
+   elseif kind == "string" then
+      local n = tonumber(k)
+      return n and abs(n) < EXACT_MAX and records.json.encode(n) == k and n or k
+   elseif kind == "number" then
+      return abs(k) >= EXACT_MAX and abs(k) < huge and records.json.encode(k) or k
+   end
+   return by_text(records.json.encode(k))
 end
 
---- The key of a row's group, and the key that is kept with the row.
+--- The key of a row's group, and the keys that are kept with the row.
 ---@param target_key any
 ---@param k any the pair's key; nil for a record
 ---@param compares_texts boolean
----@return any claim, table kept
+---@return any claim
+---@return table? kept nil if the claim is no list, and stands for both keys
 function M.pack(target_key, k, compares_texts)
    local key = to_key(target_key)
-   local kept = { key }
-   if k ~= nil and not rawequal(k, target_key) then kept[2] = to_key(k) end
-   return compares_texts and with_texts(key) or key, kept
+   local claim = compares_texts and by_text(key) or key
+   if k ~= nil and not rawequal(k, target_key) then return claim, { key, to_key(k) } end
+   if type(key) == "table" or not rawequal(claim, key) then return claim, { key } end
+   return claim, nil
 end
 
----@param kept table of M.pack
+---@param kept any the keys that M.pack has kept, or else the claim
 ---@return any target_key, any k
 function M.unpack(kept)
+   if type(kept) ~= "table" then return kept, kept end
    local target_key = from_key(kept[1])
    if kept[2] == nil then return target_key, target_key end
    return target_key, from_key(kept[2])

@@ -19,7 +19,6 @@
 --- [the target's key, null], with the window if `by_window`. Any other row is as the script made
 --- it, and its target's key is key_of of it. The output's node has this table as `target_rows`.
 local claims = require "tidemill.operators.changes.claims"
-local computed = require "tidemill.compile.computed"
 local groups = require "tidemill.api.stages.groups"
 local inference = require "tidemill.operators.changes.inference"
 local rows = require "tidemill.operators.changes.rows"
@@ -83,21 +82,12 @@ function M.add(stream, reader, base, target)
    return stages.add_node(stream, node)
 end
 
---- What the target's key is made of. The deletion of an old key would be written with the new
---- function, and could hit a current row. So with another one, the stage begins empty.
----@param target table
----@return string?
-local function detail_of(target)
-   return target.name or target.needs_row and ("%.0f"):format(computed.hash { target.computes })
-      or nil
-end
-
 ---@param node table
 ---@return table
 function M.describe(node)
    local target = node.target_rows
    return {
-      has_state = true, detail = detail_of(target),
+      has_state = true, detail = target.name,
       settings = {
          is_producer = node.is_producer, expires = node.expires, tells_time = node.tells_time,
          has_open_windows = target.has_open_windows,

@@ -11,16 +11,15 @@ local M = {}
 
 --- The node that has made the keys of a stream's pairs, as far as that is sure.
 ---@param node table
----@return table maker, boolean is_checked whether these keys have passed a stage
+---@return table maker
 local function find_key_maker(node)
-   local is_checked = false
    while node.input and node.input.keyed do
       local operator = operators.of(node)
       local keeps_keys = operator and operator.gives == "same" and not operator.moves
       if not keeps_keys and not (node.stage and node.changes) then break end
-      node, is_checked = node.input, is_checked or node.stage ~= nil
+      node = node.input
    end
-   return node, is_checked or node.stage ~= nil
+   return node
 end
 
 --- How many parts each key has that a node makes; nil if that is not known.
@@ -47,9 +46,10 @@ local function settle_window(target, input)
    if type(bound) ~= "string" or not input.windowed or window and window.kind ~= "session" then
       return
    end
-   local key_of = target.key_of or own_key
+   local key_of = target.key_of
    target.key_of = function(k, v, bounds) return { key_of(k, v, bounds), bounds[bound] } end
    target.by_window, target.computes = false, { bound, target.computes }
+   target.name = (target.name or "") .. " of sessions"
 end
 
 --- What an output tells of its target, completed for its stream.
@@ -57,11 +57,10 @@ end
 ---@param input table the node whose rows it gets
 ---@return table target
 local function find_target(node, input)
-   local maker, is_checked = find_key_maker(input)
-   local target = node.target_of and node.target_of(input, input.keyed and count_parts(maker))
-      or target_keys.appending()
+   local key_parts = input.keyed and count_parts(find_key_maker(input)) or nil
+   local target = node.target_of and node.target_of(input, key_parts) or target_keys.appending()
+   if input.keyed then target.key_of = target.key_of or own_key end
    settle_window(target, input)
-   if input.keyed and not is_checked then target.key_of = target.key_of or own_key end
    return target
 end
 
