@@ -53,7 +53,7 @@ end)
 
 it("another key of a table is another state", function()
    local function name(key)
-      return before_output(':key_by("a"):latest()' .. TABLE:format(key)).derived_name
+      return before_output(':key_by("a"):latest()' .. TABLE:format(key)).target_rows.name
    end
    assert.are_not.equal(name '"a"', name '{ "a", "b" }')
 end)
