@@ -77,6 +77,7 @@ static void read_route(struct slice object, struct arena *arena, struct letter *
     l->has_place = place.size > 0;
     l->place = (double)number_of(place, arena);
     l->is_cut = json_member_text(object, "cut").size > 0;
+    l->is_again = json_member_text(object, "again").size > 0;
     l->header = decode(json_member_text(object, "header"), arena);
     l->message = decode(json_member_text(object, "message"), arena);
     l->input = decode(json_member_text(object, "input"), arena);

@@ -54,6 +54,7 @@ struct letter {
     bool has_place;
     double place; /**< of its element in the lists before the last tee */
     bool is_cut;
+    bool is_again;        /**< of an unchanged row in a refresh, which only ledgers get */
     struct slice header;  /**< of its file */
     struct slice message; /**< topic, partition, time, has_value, has_key, key, headers */
     struct slice input;   /**< msgpack: a window's start or the time, its end, the key, values */

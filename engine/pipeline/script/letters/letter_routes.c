@@ -436,7 +436,7 @@ static bool is_for_refresh(const struct letter_routes *r, const struct letter *l
         }
         bool is_found = is_same(l->id, l->from) ? g->stages[i].reads_changes
                                                 : find_operator(r, l, id, &found) == LETTER_FED;
-        if (is_found && has_only_ledgers(r, i, found.segment)) {
+        if (is_found && (l->is_again || has_only_ledgers(r, i, found.segment))) {
             *route = found;
             return true;
         }
@@ -533,6 +533,15 @@ static enum letter_verdict into_output(const struct graph *g, const struct lette
     return has_its_folder && o->is_keyed == l->is_pair ? LETTER_FED : LETTER_CHANGED;
 }
 
+/* The output, alert or lookup after a derived stage takes each row for the current one. A letter's
+ * row may have changed or gone since. */
+static bool may_be_stale(const struct letter_routes *r, const struct letter_route *route)
+{
+    const struct graph_segment *first = first_of(r, route->segment);
+    return first->input == INPUT_GROUPS && r->graph->stages[first->from].reads_changes &&
+           kind_can(r->graph->operators[root_of(r, route->segment)].kind, CAPABILITY_IS_DERIVED);
+}
+
 enum letter_verdict letter_routes_find(const struct letter_routes *r, const struct letter *l,
                                        struct letter_route *route)
 {
@@ -546,6 +555,8 @@ enum letter_verdict letter_routes_find(const struct letter_routes *r, const stru
     if (is_for_refresh(r, l, route)) {
         return LETTER_FED;
     }
-    return l->after != NULL && l->input.data != NULL ? from_stage(r, l, route)
-                                                     : into_stage(r, l, route);
+    enum letter_verdict verdict = l->after != NULL && l->input.data != NULL
+                                      ? from_stage(r, l, route)
+                                      : into_stage(r, l, route);
+    return verdict == LETTER_FED && may_be_stale(r, route) ? LETTER_LACKS : verdict;
 }

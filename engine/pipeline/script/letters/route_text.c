@@ -170,6 +170,9 @@ static void add_input_of_stage(struct host *h, const struct route_failure *at, s
     if (!is_own) {
         add_text(b, "after", f->routes->ids.items[letter_routes_input_of(f->routes, at->segment)]);
     }
+    if (f->letter == NULL && (h->chunk.groups[at->root].row & MILL_ROW_AGAIN) != 0) {
+        json_add_text(b, ",\"again\":true");
+    }
     add_bytes(b, "input", &input);
 }
 
