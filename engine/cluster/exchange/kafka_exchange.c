@@ -3,22 +3,39 @@
 #include <inttypes.h>
 
 #include "base/check.h"
+#include "base/failpoint.h"
 #include "base/log.h"
 #include "base/text.h"
 #include "cluster/exchange/shard_times.h"
 #include "cluster/exchange/stage_address.h"
 #include "cluster/kafka_inbox.h"
+#include "pipeline/flow/change.h"
 #include "pipeline/flow/merge.h"
 #include "pipeline/source/source_cluster.h"
 #include "pipeline/state/shard_notes.h"
 
-#define MESSAGE_MARK    "\xffmill" /* no text begins like this */
-#define MARK_BYTES      (sizeof MESSAGE_MARK - 1)
-#define MESSAGE_VERSION 1
-#define MESSAGE_BYTES   (512 * KIB) /* a message ends with the record that passes this */
-#define MESSAGE_COST    KIB         /* of memory, besides its bytes */
-#define SHARD_TABLES    ""          /* the address of shard tables */
-#define NOTE            "exchange"  /* u64 offset, then watermark_exchange_save */
+#define MESSAGE_MARK  "\xffmill" /* no text begins like this */
+#define MARK_BYTES    (sizeof MESSAGE_MARK - 1)
+#define MESSAGE_BYTES (512 * KIB) /* a message ends with the record that passes this */
+#define MESSAGE_COST  KIB         /* of memory, besides its bytes */
+#define SHARD_TABLES  ""          /* the address of shard tables */
+#define NOTE          "exchange"  /* u64 offset, then watermark_exchange_save */
+
+#define GROUP_MESSAGES                                                                             \
+    16 /* the changes of a group are split if a message is this much too large                     \
+        */
+
+enum { VERSION_EVENTS = 1, VERSION_CHANGES = 2 };
+enum { BEGINS_IN_GROUP = 1, ENDS_IN_GROUP = 2 };
+
+/* Copies of a shard's messages, from one that ends within a group of changes. */
+struct held_messages {
+    struct buffer *items;
+    uint32_t count;
+    uint32_t capacity;
+    uint32_t delivered; /* the running epoch has the messages before this index */
+    uint32_t open;      /* groups whose end has not come */
+};
 
 struct kafka_exchange {
     struct exchange base;
@@ -31,6 +48,7 @@ struct kafka_exchange {
     uint64_t bytes_max;
     uint32_t gap_shards; /* the shard whose next message the topic lacks; or 0 */
     struct error gap;
+    struct held_messages held[SHARD_COUNT];
 
     /* What the running epoch has taken. */
     int64_t offsets[SHARD_COUNT]; /* of the next messages */
@@ -86,10 +104,33 @@ static int open_exchange(struct exchange **result, const struct job *job, const 
     return kafka_inbox_open(&x->inbox, &spec, e);
 }
 
+static void free_first(struct held_messages *h, uint32_t count)
+{
+    for (uint32_t i = 0; i < h->count; i++) {
+        if (i < count) {
+            buffer_deinit(&h->items[i]);
+        } else {
+            h->items[i - count] = h->items[i];
+        }
+    }
+    h->count -= count;
+    h->delivered = 0;
+}
+
+static void forget_held(struct kafka_exchange *x)
+{
+    FOR_EACH_SHARD (shard, SHARDS_ALL) {
+        free_first(&x->held[shard], x->held[shard].count);
+        memory_free(x->held[shard].items);
+        x->held[shard] = (struct held_messages){0};
+    }
+}
+
 static void close_exchange(struct exchange *base)
 {
     struct kafka_exchange *x = (struct kafka_exchange *)base;
     kafka_inbox_close(x->inbox);
+    forget_held(x);
     for (uint32_t i = 0; i < LIMIT_STAGES_MAX && x->arrived[i] != NULL; i++) {
         shuffle_deinit(x->arrived[i]);
         memory_free(x->arrived[i]);
@@ -104,6 +145,9 @@ static void forget_taken(struct kafka_exchange *x)
     for (uint32_t i = 0; i < x->job->graph->stage_count; i++) {
         shuffle_clear(x->arrived[i]);
         x->counts[i] = 0;
+    }
+    FOR_EACH_SHARD (shard, x->moved_shards) {
+        free_first(&x->held[shard], x->held[shard].delivered);
     }
     kafka_inbox_release(x->inbox);
     x->moved_shards = 0;
@@ -143,6 +187,7 @@ static int reassign(struct exchange *base, struct error *e)
 {
     struct kafka_exchange *x = (struct kafka_exchange *)base;
     forget_taken(x);
+    forget_held(x);
     kafka_inbox_reset(x->inbox);
     renew_watermarks(x, x->share->shards);
     FOR_EACH_SHARD (shard, x->share->shards) {
@@ -191,23 +236,58 @@ static void deliver(struct kafka_exchange *x, struct slice address, struct packe
              x->share->label, run.shard, count, (int)address.size, address.data);
 }
 
-/* @return false: the message has a format that this version does not know */
-static bool read_message(struct kafka_exchange *x, uint32_t shard, struct slice bytes)
+struct parsed_message {
+    uint32_t count;
+    struct slice address;
+    uint8_t flags;
+    struct slice body;
+};
+
+/* The next three return false if the message has a format that this version does not know. */
+static bool parse_message(struct slice bytes, struct parsed_message *m)
 {
     struct reader r;
     reader_init(&r, bytes.data, bytes.size);
     uint8_t version = reader_u8(&r);
-    uint32_t count = reader_u32(&r);
-    struct slice address = reader_string(&r);
-    struct slice body = reader_bytes(&r, reader_left(&r));
-    if (r.failed || version != MESSAGE_VERSION) {
+    m->count = reader_u32(&r);
+    m->address = reader_string(&r);
+    m->flags = version == VERSION_CHANGES ? reader_u8(&r) : 0;
+    m->body = reader_bytes(&r, reader_left(&r));
+    return !r.failed && (version == VERSION_EVENTS || version == VERSION_CHANGES);
+}
+
+static bool apply_message(struct kafka_exchange *x, uint32_t shard, const struct parsed_message *m)
+{
+    if (slice_is(m->address, SHARD_TABLES)) {
+        return shard_table_apply(&x->watermarks.received[shard].next, m->body);
+    }
+    deliver(x, m->address, (struct packed_run){shard, m->body}, m->count);
+    return true;
+}
+
+/* A stage must get all entries of a changing row in one epoch. So if a group is split, the shard's
+ * messages wait for the rest, which may come many epochs later. */
+static bool read_message(struct kafka_exchange *x, uint32_t shard, struct slice bytes)
+{
+    struct held_messages *h = &x->held[shard];
+    struct parsed_message m;
+    if (!parse_message(bytes, &m)) {
         return false;
     }
-    if (slice_is(address, SHARD_TABLES)) {
-        return shard_table_apply(&x->watermarks.received[shard].next, body);
+    if (h->open == 0 && (m.flags & ENDS_IN_GROUP) == 0) {
+        return apply_message(x, shard, &m);
     }
-    deliver(x, address, (struct packed_run){shard, body}, count);
-    return true;
+    h->open += (m.flags & ENDS_IN_GROUP) != 0;
+    h->open -= (m.flags & BEGINS_IN_GROUP) != 0;
+    h->items = memory_room(h->items, h->count, &h->capacity, sizeof *h->items);
+    h->items[h->count] = (struct buffer){.max = bytes.size};
+    (void)!buffer_append(&h->items[h->count++], bytes.data, bytes.size);
+    bool is_known = true;
+    for (; h->open == 0 && h->delivered < h->count && is_known; h->delivered++) {
+        is_known =
+            parse_message(buffer_slice(&h->items[h->delivered]), &m) && apply_message(x, shard, &m);
+    }
+    return is_known;
 }
 
 static int take_message(struct kafka_exchange *x, const rd_kafka_message_t *m, struct error *e)
@@ -225,7 +305,7 @@ static int take_message(struct kafka_exchange *x, const rd_kafka_message_t *m, s
                          "this message; update this instance",
                          x->share->label, topic, shard, m->offset);
     }
-    x->offsets[shard] = m->offset + 1;
+    x->offsets[shard] = x->held[shard].open == 0 ? m->offset + 1 : x->offsets[shard];
     x->moved_shards |= 1u << shard;
     x->bytes += m->len + MESSAGE_COST;
     return 1;
@@ -304,15 +384,16 @@ struct sender {
     rd_kafka_topic_t *topic;
     uint32_t shard; /* the receiving shard */
     struct buffer message;
-    uint32_t count; /* of the message's entries */
+    uint32_t count;    /* of the message's entries */
+    size_t full_bytes; /* MESSAGE_BYTES, or less in tests */
 };
 
-static void begin_message(struct sender *s, const char *address)
+static void begin_message(struct sender *s, uint8_t version, const char *address)
 {
     buffer_clear(&s->message);
     s->count = 0;
     (void)!buffer_append(&s->message, MESSAGE_MARK, MARK_BYTES);
-    (void)!bytes_add_u8(&s->message, MESSAGE_VERSION);
+    (void)!bytes_add_u8(&s->message, version);
     (void)!bytes_add_u32(&s->message, 0); /* send_message sets it */
     (void)!bytes_add_string(&s->message, address, strlen(address));
 }
@@ -324,18 +405,56 @@ static int send_message(struct sender *s, struct error *e)
     return kafka_producer_send(s->producer, &m, e);
 }
 
-static int send_merged(struct sender *s, uint32_t stage, struct merge *m, struct error *e)
+static int send_events(struct sender *s, uint32_t stage, struct merge *m, struct error *e)
 {
     bool has_times = s->x->job->graph->stages[stage].has_windows;
     const struct shuffle_entry *entry = NULL;
     int rc = merge_next(m, &entry, e);
     while (rc == 1) {
-        begin_message(s, s->x->addresses[stage]);
+        begin_message(s, VERSION_EVENTS, s->x->addresses[stage]);
         do {
             packed_run_add(&s->message, entry, has_times);
             s->count++;
             rc = merge_next(m, &entry, e);
-        } while (rc == 1 && s->message.size < MESSAGE_BYTES);
+        } while (rc == 1 && s->message.size < s->full_bytes);
+        int sent = rc < 0 ? rc : send_message(s, e);
+        rc = sent != 0 ? sent : rc;
+    }
+    return rc;
+}
+
+/* Add the entries of one group to the message, until that is far too large.
+ * @param is_split  out: the group goes on  @return as merge_next */
+static int add_group(struct sender *s, struct merge *m, const struct shuffle_entry **entry,
+                     bool *is_split, struct error *e)
+{
+    size_t size = change_address_size((struct slice){(*entry)->key, (*entry)->key_size});
+    int rc = 0;
+    do {
+        size_t tail = (*entry)->key_size + (*entry)->cell.len; /* a packed entry ends with these */
+        packed_run_add(&s->message, *entry, false);
+        s->count++;
+        rc = merge_next(m, entry, e);
+        *is_split = rc == 1 && (*entry)->key_size >= size &&
+                    memcmp((*entry)->key, s->message.data + s->message.size - tail, size) == 0;
+    } while (*is_split && s->message.size < GROUP_MESSAGES * s->full_bytes);
+    return rc;
+}
+
+static int send_changes(struct sender *s, uint32_t stage, struct merge *m, struct error *e)
+{
+    const struct shuffle_entry *entry = NULL;
+    bool is_split = false;
+    int rc = merge_next(m, &entry, e);
+    while (rc == 1) {
+        begin_message(s, VERSION_CHANGES, s->x->addresses[stage]);
+        size_t flags_at = s->message.size;
+        unsigned flags = is_split ? BEGINS_IN_GROUP : 0;
+        (void)!bytes_add_u8(&s->message, 0);
+        do {
+            rc = add_group(s, m, &entry, &is_split, e);
+        } while (rc == 1 && s->message.size < s->full_bytes);
+        s->message.data[flags_at] = (char)(flags | (is_split ? ENDS_IN_GROUP : 0));
         int sent = rc < 0 ? rc : send_message(s, e);
         rc = sent != 0 ? sent : rc;
     }
@@ -351,7 +470,10 @@ static int send_records(struct sender *s, uint32_t stage, struct error *e)
     }
     struct merge m;
     int rc = merge_open(&m, shuffles, count, s->shard, e);
-    rc = rc == 0 ? send_merged(s, stage, &m, e) : rc;
+    if (rc == 0) {
+        bool reads_changes = s->x->job->graph->stages[stage].reads_changes;
+        rc = reads_changes ? send_changes(s, stage, &m, e) : send_events(s, stage, &m, e);
+    }
     merge_close(&m);
     return rc;
 }
@@ -367,7 +489,7 @@ static int send_to_shard(struct sender *s, struct error *e)
     if (rc != 0 || !watermark_exchange_has_changes(p)) {
         return rc;
     }
-    begin_message(s, SHARD_TABLES);
+    begin_message(s, VERSION_EVENTS, SHARD_TABLES);
     shard_table_encode(&p->sent.next, p->shards, &s->message);
     return send_message(s, e);
 }
@@ -407,6 +529,7 @@ int kafka_exchange_send(struct exchange *base, struct kafka_producer *producer,
     struct kafka_exchange *x = (struct kafka_exchange *)base;
     check(base->ops == &kafka_exchange_ops);
     struct sender s = {x, producer, .message = {.max = SIZE_MAX}};
+    s.full_bytes = failpoint_limit("TIDEMILL_TEST_MESSAGE_BYTES", MESSAGE_BYTES);
     struct slice topic = {x->share->repartition, strlen(x->share->repartition)};
     int rc = kafka_producer_topic(producer, topic, &s.topic, e);
     for (; s.shard < SHARD_COUNT && rc == 0; s.shard++) {

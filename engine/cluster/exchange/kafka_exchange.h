@@ -10,6 +10,9 @@
  * shard table follows instead (watermark_exchange.h). A message with any other start belongs to
  * another program, and is ignored.
  *
+ * Messages of changing rows (pipeline/flow/change.h) have version 2, and all others version 1. They
+ * have a u8 before the entries: 1 if the message begins within a group, plus 2 if it ends so.
+ *
  * Owner: the coordinator. kafka_exchange_send runs in the background.
  */
 #pragma once

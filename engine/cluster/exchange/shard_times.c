@@ -175,8 +175,14 @@ static int64_t find_end(const struct job *job, uint32_t stage, int64_t from_ms, 
         return has_entries(job, stage, from_ms, to_ms + 1) ? to_ms : WATERMARK_NONE;
     }
     int64_t end_ms = window_open_from(w, window_scaled(w, to_ms));
-    bool closes = end_ms > window_open_from(w, window_scaled(w, from_ms)) &&
-                  has_entries(job, stage, window_needed_from(w, window_scaled(w, from_ms)), end_ms);
+    if (end_ms <= window_open_from(w, window_scaled(w, from_ms))) {
+        return WATERMARK_NONE;
+    }
+    /* Groups of changing rows are stored by their ends, and panes by their scaled starts. */
+    bool closes =
+        s->reads_changes
+            ? has_entries(job, stage, from_ms + 1, window_time(w, end_ms) + 1)
+            : has_entries(job, stage, window_needed_from(w, window_scaled(w, from_ms)), end_ms);
     return closes ? window_time(w, end_ms) : WATERMARK_NONE;
 }
 

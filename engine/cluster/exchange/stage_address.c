@@ -32,7 +32,9 @@ char *stage_address_of(const struct graph *g, const struct identity_set *identit
     OWNED char *form = state != NULL ? text_format("%s %s", state->kind, state->detail)
                                      : text_format("%s %d", s->kind, (int)s->combine);
     uint64_t hash = hash_bytes(form, strlen(form));
-    if (s->summary != NULL) {
+    if (s->reads_changes) { /* it takes the items of any aggregates, and no events of 0.3.0 */
+        hash = hash_bytes_seeded(s->kind, strlen(s->kind), hash);
+    } else if (s->summary != NULL) {
         hash = hash_bytes_seeded(s->summary->bytes.data, s->summary->bytes.size, hash);
     }
     return text_format("%s (%08x)", name, (uint32_t)hash);

@@ -83,7 +83,7 @@ static void a_message_of_a_newer_version_ends_the_instance(void **state)
 {
     struct exchange_world *w = *state;
     exchange_world_open(w, "messages:to_stdout()");
-    kafka_world_send(w->kafka, "shuffle", 3, "\xffmill\2");
+    kafka_world_send(w->kafka, "shuffle", 3, "\xffmill\3");
     while (epochs_step(w->epochs) == EPOCHS_COMMITTED) {
         usleep(5000);
     }

@@ -45,6 +45,18 @@ static void in_silence_the_watermark_steps_to_the_end_of_a_window(void **state)
     exchange_world_expect(w, "1\n");
 }
 
+static void in_silence_a_window_of_changing_rows_closes_at_its_own_end(void **state)
+{
+    struct exchange_world *w = *state;
+    kafka_world_send(w->kafka, "in", 0, "1 2");
+    exchange_world_open(w, "messages:event_time(function(v) return tonumber(v) end,"
+                           " {unit = 'ms', idle = '1ms'})"
+                           ":key_by(function() return 'k' end):latest():tumbling('5s'):count()"
+                           ":updates():values():to_stdout()");
+    exchange_world_expect(w, "1\n");
+    assert_int_equal(times_in_force(&w->epochs->driver.commit.times, 0), 5000);
+}
+
 /* Each shard of another instance reports a partition that has come to this time. */
 static void hear_report(struct exchange *x, int64_t time_ms)
 {
@@ -112,6 +124,7 @@ TEST_SUITE()
     const struct CMUnitTest tests[] = {
         TEST(a_quiet_partition_still_holds_the_watermark_after_it_has_moved),
         TEST(in_silence_the_watermark_steps_to_the_end_of_a_window),
+        TEST(in_silence_a_window_of_changing_rows_closes_at_its_own_end),
         TEST(the_watermark_waits_while_a_backlog_holds_the_sources),
         TEST(a_backlog_holds_no_watermark_without_source_partitions),
     };

@@ -46,6 +46,8 @@ static void with_state_it_goes_by_identity_and_window(void **state)
     assert_false(has_changed());
     window[0] = '2';
     assert_true(has_changed());
+    stages[0].reads_changes = true;
+    assert_true(has_changed());
 }
 
 TEST_SUITE()
