@@ -20,17 +20,46 @@ local function refuse(node, text, ...)
    error(("%s: in a cluster, " .. text):format(graph.label(node), ...), 0)
 end
 
-local function windowed_way(node, input)
+--- A join of current rows. Events stay events, unless the other side's rows come without a partner.
+---@param name string
+---@param left table
+---@param right table
+---@return string
+local function join_way(name, left, right)
+   local keeps_left = name == "left_outer_join" or name == "full_outer_join"
+   local keeps_right = name == "right_outer_join" or name == "full_outer_join"
+   return ("%s:%s(other%s)"):format((left.changes or keeps_right) and ":latest()" or "", name,
+      (right.changes or keeps_left) and ":latest()" or "")
+end
+
+--- What to write for all current rows, if a stage of a whole batch follows changing rows.
+---@param node table
+---@param input table
+---@param way string for events
+---@return string?
+local function changing_way(node, input, way)
+   local other = node.inputs and node.inputs[2] or {}
+   if not input.changes and not other.changes then return nil end
+   if node.part_of then return join_way(node.part_of, input, other) end
+   if node.ranks_batch and input.keyed then return ":top_keys(n, f)" end
+   local running, count = way:gsub('tumbling%("10s"%)', "running()")
+   return count > 0 and not input.windowed and running or nil
+end
+
+local function other_way(node, input)
    local way = node.in_cluster_instead or rooms.can(node.kind).in_cluster_instead
    if not way then return nil end
    way = way:gsub("ALL", input.keyed and ALL_PAIRS or ALL_RECORDS)
    if node.inputs and not node.part_of then way = ":union(other)" .. way end
-   return input.event and way or way .. ", after an event_time"
+   local changing = changing_way(node, input, way)
+   if changing then return changing end
+   way = input.event and way or way .. ", after an event_time"
+   return node.part_of and way .. "; to join current rows, put latest after both streams" or way
 end
 
 local function check_stage(node, notes)
    local input = node.input or node.inputs[1]
-   local way = windowed_way(node, input)
+   local way = other_way(node, input)
    if way then refuse(node, "no instance has the whole batch; write %s", way) end
    local before = input.stage and input or input.last_stage
    if node.combines_batch and before and before.window then

@@ -10,6 +10,7 @@ local function f(a, b) return a end
 local records = job:kafka { brokers = B, topics = "in" }:event_time(f)
 local keyed = records:key_by(f)
 local results = keyed:tumbling("1s"):count()
+local sums = keyed:running():sum()
 local other = %s
 %s
 return job
@@ -35,9 +36,23 @@ describe("a cluster", function()
       it("refuses " .. text .. ", and takes what it advises", function()
          local stream, method = text:match("(%a+):([%w_]+)")
          local said = refusal(text .. ":print()")
-         assert.matches(method .. " at .-:9: in a cluster, no instance has the whole batch", said)
+         assert.matches(method .. " at .-:10: in a cluster, no instance has the whole batch", said)
          local advice = said:match("; write (.*%))")
          plan_of(stream .. advice .. ":print()")
+      end)
+   end
+
+   for text, advice in pairs {
+      ["sums:top(n, f)"] = ":top_keys(n, f)",
+      ["sums:join(other)"] = ":latest():join(other:latest())",
+      ["keyed:left_outer_join(sums)"] = ":left_outer_join(other:latest())",
+      ["keyed:full_outer_join(sums)"] = ":latest():full_outer_join(other:latest())",
+      ["sums:count()"] =
+         ':map_to_pair(function(k, v) return "all", { k, v } end):running():count()',
+   } do
+      it("advises current rows for " .. text, function()
+         assert.equal(advice, refusal(text .. ":print()"):match("; write (.*)"))
+         plan_of(text:match("%a+") .. advice:gsub("other", "sums") .. ":print()")
       end)
    end
 
