@@ -2,7 +2,7 @@
 file(GLOB_RECURSE SOURCES CONFIGURE_DEPENDS *.c)
 add_executable(cluster_sim ${SOURCES} $<TARGET_OBJECTS:embedded>)
 target_include_directories(cluster_sim PRIVATE .)
-target_compile_definitions(cluster_sim PRIVATE JOB_PATH="${CMAKE_CURRENT_SOURCE_DIR}/job.lua")
+target_compile_definitions(cluster_sim PRIVATE SIM_FOLDER="${CMAKE_CURRENT_SOURCE_DIR}")
 target_link_libraries(cluster_sim PRIVATE fake_kafka testing
    -Wl,--whole-archive engine -Wl,--no-whole-archive)
 set_target_properties(cluster_sim PROPERTIES ENABLE_EXPORTS ON)

@@ -1,5 +1,6 @@
-#include "model.h"
-
+/*
+ * The model of job.lua.
+ */
 #include <ftw.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -7,9 +8,11 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "base/disk.h"
 #include "base/memory.h"
 #include "base/text.h"
 #include "fake_kafka.h"
+#include "model.h"
 #include "system/fibers.h"
 #include "trace.h"
 
@@ -48,18 +51,6 @@ static struct {
     } windows[WINDOWS_MAX][LEVELS][KEYS_MAX];
 } m;
 
-void model_open(const struct script *first)
-{
-    m.script = first;
-    m.key_count = 1 + random_below(KEYS_MAX);
-    m.partition_count = 1 + random_below(PARTITIONS_MAX);
-    fake_kafka_create_topic("in", (int32_t)m.partition_count, false);
-    fake_kafka_create_topic("out", 1, false);
-    while (m.event_count < m.partition_count) { /* an empty partition holds no watermark back */
-        model_feed();
-    }
-}
-
 /* --- input --- */
 
 static void append(uint32_t partition, uint32_t id, uint32_t key, int64_t ms)
@@ -80,7 +71,7 @@ static struct window *window_at(int64_t level, int64_t key, int64_t ms)
     return &m.windows[ms / (WINDOW_MS << level)][level][key];
 }
 
-void model_feed(void)
+static void feed(void)
 {
     uint32_t id = ++m.event_count;
     check(id < EVENTS_MAX);
@@ -98,14 +89,30 @@ void model_feed(void)
     }
 }
 
-void model_end_input(void)
+static char *open_model(const struct script *first)
+{
+    m.script = first;
+    m.key_count = 1 + random_below(KEYS_MAX);
+    m.partition_count = 1 + random_below(PARTITIONS_MAX);
+    fake_kafka_create_topic("in", (int32_t)m.partition_count, false);
+    fake_kafka_create_topic("out", 1, false);
+    while (m.event_count < m.partition_count) { /* an empty partition holds no watermark back */
+        feed();
+    }
+    OWNED_BUFFER text = {.max = UINT32_MAX};
+    int rc = disk_read(&disk_real, SIM_FOLDER "/job.lua", &text, NULL);
+    check(rc == 0);
+    return memory_copy(text.data, text.size);
+}
+
+static void end_input(void)
 {
     for (uint32_t partition = 0; partition < m.partition_count; partition++) {
         append(partition, 0, 0, m.event_count * STEP_MS + 20000);
     }
 }
 
-uint32_t model_event_count(void)
+static uint32_t count_events(void)
 {
     return m.event_count;
 }
@@ -163,7 +170,7 @@ static void take_window(const char *row, const int64_t fields[FIELDS])
     w->has_come = true;
 }
 
-void model_read(void)
+static void read_rows(void)
 {
     struct fake_message message;
     while (fake_kafka_read("out", 0, &m.offset, &message)) {
@@ -216,7 +223,7 @@ static char *find_missing_in_files(void)
     return NULL;
 }
 
-char *model_find_missing(void)
+static char *find_missing(const struct script *running)
 {
     for (uint32_t id = 1; id <= m.event_count; id++) {
         if (m.events[id].row == NULL) {
@@ -231,5 +238,9 @@ char *model_find_missing(void)
             }
         }
     }
-    return m.script->has_files ? find_missing_in_files() : NULL;
+    return running->has_files ? find_missing_in_files() : NULL;
 }
+
+const struct model events_model = {
+    open_model, feed, end_input, count_events, read_rows, find_missing, .must_rest = false,
+};

@@ -28,6 +28,7 @@ static struct target targets[INSTANCES_MAX];
 static uint32_t target_count;
 static bool forgets_removals; /* after REMOVALS_MS, and instances stay down for longer */
 static bool skips_fences;
+static int64_t committed_us;
 static __typeof__(kafka.NewTopic_set_config) set_config;
 
 /* Often shorter than a session, and often longer. */
@@ -48,6 +49,7 @@ static void strike_now(struct target *t)
 
 void faults_on_step(uint32_t process, enum fake_request_kind kind, enum fake_step step)
 {
+    committed_us = kind == FAKE_COMMIT_TRANSACTION ? now_us() : committed_us;
     for (struct target *t = targets; t < targets + target_count; t++) {
         if (t->strike != NULL && t->instance->process->id == process && t->kind == kind &&
             (kind == DISK_WRITE ? one_in(3) : t->step == step)) {
@@ -56,6 +58,11 @@ void faults_on_step(uint32_t process, enum fake_request_kind kind, enum fake_ste
             strike_now(t);
         }
     }
+}
+
+int64_t faults_last_commit_us(void)
+{
+    return committed_us;
 }
 
 void faults_on_write(struct process *p)
@@ -199,7 +206,7 @@ static void change(struct script *s)
     }
     if (one_in(3)) {
         s->fails_at = one_in(2) ? FAILS_BEFORE_SHUFFLE : FAILS_IN_STATE;
-        s->fails_from = model_event_count() + random_below(40);
+        s->fails_from = model->count_events() + random_below(40);
     }
 }
 

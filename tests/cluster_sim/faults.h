@@ -16,3 +16,5 @@ void faults_run(struct instance *instances, uint32_t count);
 /** For the brokers and the disks. */
 void faults_on_step(uint32_t process, enum fake_request_kind kind, enum fake_step step);
 void faults_on_write(struct process *p);
+/** When an instance last worked on the commit of a transaction. */
+int64_t faults_last_commit_us(void);

@@ -1,7 +1,7 @@
 /*
  * The simulation of a cluster (docs/internals/cluster-simulation.md).
  *
- *     cluster_sim [-v | -vv] [-m MUTANT] SEED [COUNT]
+ *     cluster_sim [-v | -vv] [-c] [-m MUTANT] SEED [COUNT]       -c: graphs of changing rows
  *     cluster_sim -M       each mutant must be found within 200 seeds
  */
 #include <inttypes.h>
@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "base/check.h"
+#include "model.h"
 #include "pipeline/client/kafka.h"
 #include "seed.h"
 #include "system/lua_stock.h"
@@ -134,15 +135,16 @@ int main(int argc, char **argv)
     check(outcome != MAP_FAILED);
     (void)kafka_load(NULL); /* once for all seeds, which report a failure */
     lua_stock_fill();
-    for (int option = 0; (option = getopt(argc, argv, "vm:M")) != -1;) {
+    for (int option = 0; (option = getopt(argc, argv, "cvm:M")) != -1;) {
         if (option == 'M') {
             return try_mutants();
         }
+        model = option == 'c' ? &changes_model : model;
         level += option == 'v' && level < TRACE_REQUESTS;
         mutant = option == 'm' ? find_mutant(optarg) : option == '?' ? MUTANT_COUNT : mutant;
     }
     if (optind == argc || mutant == MUTANT_COUNT) {
-        fputs("usage: cluster_sim [-v | -vv] [-m MUTANT] SEED [COUNT]; or cluster_sim -M\n",
+        fputs("usage: cluster_sim [-v | -vv] [-c] [-m MUTANT] SEED [COUNT]; or cluster_sim -M\n",
               stderr);
         return 2;
     }

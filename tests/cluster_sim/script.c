@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "base/disk.h"
 #include "system/fibers.h"
 
 #define SCRIPTS_MAX 64
@@ -13,6 +12,12 @@
 
 static struct script scripts[SCRIPTS_MAX];
 static uint32_t count;
+static char *job_text;
+
+void script_use(char *text)
+{
+    job_text = text;
+}
 
 struct script *script_copy(const struct script *s)
 {
@@ -33,6 +38,7 @@ const struct script *script_create(void)
     s.is_standby = one_in(4);
     s.has_windows = one_in(2);
     s.has_files = one_in(4);
+    s.batch_kib = one_in(3) ? 48 : 1024 * 1024;
     return script_copy(&s);
 }
 
@@ -49,18 +55,15 @@ const struct script *script_of_text(const char *text)
 
 void script_write(const struct script *s, const char *path)
 {
-    OWNED_BUFFER text = {.max = UINT32_MAX};
-    int rc = disk_read(&disk_real, JOB_PATH, &text, NULL);
-    rc = rc == 0 ? buffer_append(&text, "", 1) : rc;
     FILE *file = fopen(path, "we");
-    check(rc == 0 && file != NULL);
-    const char *rest = strstr(text.data, GIVEN) + strlen(GIVEN);
+    check(file != NULL);
+    const char *rest = strstr(job_text, GIVEN) + strlen(GIVEN);
     fprintf(file,
             "%.*snumber = %u, batch_ms = %u, workers = %u, standby = %d, windows = %d, files = %d, "
-            "form = %u, name = %u, was = %u, fails_at = %d, fails_from = %u%s",
-            (int)(rest - text.data), text.data, s->number, s->batch_ms, s->workers, s->is_standby,
+            "form = %u, name = %u, was = %u, fails_at = %d, fails_from = %u, batch_kib = %u%s",
+            (int)(rest - job_text), job_text, s->number, s->batch_ms, s->workers, s->is_standby,
             s->has_windows, s->has_files, s->form, s->name, s->was, s->fails_at, s->fails_from,
-            rest);
-    rc = fclose(file);
+            s->batch_kib, rest);
+    int rc = fclose(file);
     check(rc == 0);
 }

@@ -1,5 +1,5 @@
 /*
- * The versions of job.lua that a seed deploys.
+ * The versions of a job that a seed deploys.
  */
 #pragma once
 
@@ -9,6 +9,7 @@
 struct script {
     uint32_t number; /**< from 1, in the order of their making */
     uint32_t batch_ms;
+    uint32_t batch_kib; /**< if it is small, epochs take parts of transactions */
     uint32_t workers;
     bool is_standby;
     bool has_windows;
@@ -20,6 +21,8 @@ struct script {
     uint32_t fails_from; /**< an event's id */
 };
 
+/** Set the text of all versions, and take it over. */
+void script_use(char *text);
 /** The first one, by chance. */
 const struct script *script_create(void);
 /** A new one that does the same as another, and does not fail. */

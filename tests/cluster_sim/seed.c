@@ -11,19 +11,23 @@
 
 /* A transaction that nobody ends takes 30 s to time out, and a stuck client three sessions. */
 #define RECOVERY_US (90 * SECOND)
+#define REST_US     (4 * SECOND) /* four of the longest batches */
+
+const struct model *model = &events_model;
 
 static struct instance instances[INSTANCES_MAX];
 static uint32_t count;
 static bool is_fed = true;
+static const struct script *last_script; /* that the first instance was seen to run */
 
 static void *feed(void *unused)
 {
     while (is_fed) {
         for (uint32_t events = random_below(6); events > 0; events--) {
-            model_feed();
+            model->feed();
         }
         fiber_sleep(random_between(0, 600 * MS));
-        model_read();
+        model->read();
     }
     return unused;
 }
@@ -33,7 +37,7 @@ static void *feed(void *unused)
 static void wait_for(char *(*find)(void))
 {
     for (int64_t until_us = now_us() + RECOVERY_US;; fiber_sleep(250 * MS)) {
-        model_read();
+        model->read();
         OWNED char *awaited = find();
         if (awaited == NULL) {
             return;
@@ -81,6 +85,18 @@ static char *find_no_reload(void)
     return instances->has_reloaded ? NULL : memory_text("a reload");
 }
 
+static char *find_missing(void)
+{
+    last_script = instance_script(instances) != NULL ? instance_script(instances) : last_script;
+    return last_script == NULL ? memory_text("a script") : model->find_missing(last_script);
+}
+
+static char *find_transactions(void)
+{
+    bool rests = now_us() - faults_last_commit_us() > REST_US;
+    return rests ? find_missing() : memory_text("the transactions to end");
+}
+
 static char *find_running(void)
 {
     const struct instance *running = NULL;
@@ -98,7 +114,7 @@ static char *find_running(void)
 static void start_cluster(void)
 {
     const struct script *script = script_create();
-    model_open(script);
+    script_use(model->open(script));
     count = (uint32_t)random_between(2, INSTANCES_MAX);
     for (uint32_t i = 0; i < count; i++) {
         instance_init(&instances[i], i, script);
@@ -135,11 +151,14 @@ static void *run(void *unused)
     }
     fiber_sleep(SECOND);
     is_fed = false;
-    model_end_input();
-    wait_for(model_find_missing);
+    model->end_input();
+    wait_for(find_missing);
     outcome->recovery_us = now_us() - ended_us;
+    if (model->must_rest) {
+        wait_for(find_transactions);
+    }
     stop_cluster();
-    wait_for(model_find_missing); /* nothing has come again */
+    wait_for(find_missing); /* nothing has come again */
     return unused;
 }
 

@@ -1,0 +1,110 @@
+--- The input of a random graph of changing rows, and the table that SQLite says it must give.
+--- changes_model.c calls it with a seed, the number of partitions, and this folder.
+local seed, partition_count, folder = ...
+
+local ffi = require "ffi"
+
+ffi.cdef [[
+int sqlite3_open(const char *name, void **db);
+int sqlite3_prepare_v2(void *db, const char *sql, int size, void **statement, const char **rest);
+int sqlite3_step(void *statement);
+const char *sqlite3_column_text(void *statement, int column);
+int sqlite3_finalize(void *statement);
+const char *sqlite3_errmsg(void *db);
+]]
+
+local SQLITE_ROW, SQLITE_DONE = 100, 101
+local BEGIN_MS, STEP_MS = 1700000000000, 100
+
+local random = math.random
+local sqlite = ffi.load("libsqlite3.so.0")
+
+math.randomseed(seed)
+
+local graph = dofile(folder .. "/graphs.lua").make()
+local key_count = random(30)
+local handle = ffi.new("void *[1]")
+assert(sqlite.sqlite3_open(":memory:", handle) == 0)
+local db = handle[0]
+
+local shown = {} -- the output, folded
+local answers = {} -- by form
+
+---@param sql string
+---@return table<string, table<string, boolean>> values of the second column, by the first
+local function query(sql)
+   local rc = sqlite.sqlite3_prepare_v2(db, sql, -1, handle, nil)
+   assert(rc == 0, ffi.string(sqlite.sqlite3_errmsg(db)))
+   local statement, rows = handle[0], {}
+   rc = sqlite.sqlite3_step(statement)
+   while rc == SQLITE_ROW do
+      local key = ffi.string(sqlite.sqlite3_column_text(statement, 0))
+      rows[key] = rows[key] or {}
+      rows[key][ffi.string(sqlite.sqlite3_column_text(statement, 1))] = true
+      rc = sqlite.sqlite3_step(statement)
+   end
+   assert(rc == SQLITE_DONE, ffi.string(sqlite.sqlite3_errmsg(db)))
+   sqlite.sqlite3_finalize(statement)
+   return rows
+end
+
+query "CREATE TABLE log (name, id, v, t, place)"
+query [[CREATE VIEW current AS SELECT * FROM
+   (SELECT name, id, v, t, max(place) FROM log GROUP BY name, id) WHERE v IS NOT NULL]]
+
+local M = {}
+
+---@return string
+function M.script()
+   local file = assert(io.open(folder .. "/changes_job.lua"))
+   local text = file:read("*a")
+   file:close()
+   return ("%s(%s, function(form, latest, debezium, write)\n%s\nend)\n")
+      :format(text:gsub("\n$", ""), graph.is_timed, graph.lua)
+end
+
+---@return string
+function M.describe() return graph.lua end
+
+--- Make the n-th change. Times differ, and are out of order, but none is late. Without event time,
+--- the changes of a key are in one partition.
+---@param n integer
+---@return string message
+---@return integer partition
+function M.change(n)
+   local name, id, ahead = random(3) == 1 and "b" or "a", random(key_count) - 1, random(0, 18)
+   local v, ms = random(5) > 1 and random(0, 99), BEGIN_MS + (n + ahead) * STEP_MS + ahead
+   query(("INSERT INTO log VALUES ('%s', %d, %s, %d, %d)")
+      :format(name, id, v or "NULL", ms, graph.is_timed and ms or n))
+   local row = v and ('"op":"u","after":{"id":%d,"v":%d,"n":%d}'):format(id, v, n)
+      or ('"op":"d","before":{"id":%d}'):format(id)
+   return ('{"n":%d,"time":%d,"source":{"table":"%s"},%s}'):format(n, ms, name, row),
+      (graph.is_timed and random(partition_count) or id) % partition_count
+end
+
+--- Make a message that only tells the time of the n-th change.
+---@param n integer
+---@return string
+function M.tick(n) return ('{"n":0,"time":%d}'):format(BEGIN_MS + n * STEP_MS) end
+
+---@param key string
+---@param value string? nil: a tombstone
+function M.take(key, value) shown[key] = value end
+
+--- After the last change. If several rows have one key, the output may show any of them.
+---@param form integer of the script that runs
+---@return string? difference
+function M.compare(form)
+   answers[form] = answers[form] or query((graph.sql:gsub(":form", form)))
+   local least -- so that the text does not depend on the order of a table
+   local function differs(key)
+      local values = answers[form][key]
+      if not (values and values[shown[key]]) and (not least or key < least) then least = key end
+   end
+   for key in pairs(shown) do differs(key) end
+   for key in pairs(answers[form]) do differs(key) end
+   return least and ("key %s, which has %s and not %s")
+      :format(least, shown[least] or "no row", next(answers[form][least] or { none = true }))
+end
+
+return M

@@ -1,0 +1,60 @@
+-- The job of changing rows. script.c fills in the next line, and changes.lua a graph at the end.
+local given = {}
+
+local mill = require "tidemill"
+
+local brokers = "127.0.0.1:1" -- nothing connects
+
+local job = mill.job("sim", {
+   batch = given.batch_ms .. "ms", workers = given.workers, on_error = "fail",
+   batch_bytes = given.batch_kib .. "KiB",
+   cluster = {
+      brokers = brokers, session_timeout = "6s", standby = given.standby == 1,
+      options = { ["transaction.timeout.ms"] = 30000 },
+   },
+})
+
+local function fail_at(place, n)
+   if given.fails_at == place and n >= given.fails_from and n % 3 == 0 then error("bad") end
+end
+
+local function build(is_timed, graph)
+   local events = job:kafka { brokers = brokers, topics = "in", format = "json" }:named("in")
+   if is_timed then
+      events = events:event_time("time", { max_delay = "2s", idle = "1d" }):named("time")
+   end
+   events = events:filter(function(e)
+      fail_at(1, e.n)
+      return e.n > 0
+   end)
+
+   local function values_of(rows, name)
+      return rows:named(name .. given.name, { was = given.was > 0 and name .. given.was or nil })
+         :map_values(function(row)
+            fail_at(2, row.n)
+            return row.v
+         end)
+   end
+
+   local function debezium(name)
+      return values_of(events:debezium { key = "id", table = name }, name)
+   end
+
+   local function latest(name)
+      return values_of(events:filter(function(e) return e.source.table == name end)
+         :map_to_pair(function(e)
+            if e.op == "d" then return e.before.id, mill.null end
+            return e.after.id, e.after
+         end):latest(), name)
+   end
+
+   local function write(rows, key_of)
+      rows:map_to_pair(function(k, v) return ("%d"):format(key_of(k, v)), v end)
+         :to_kafka { brokers = brokers, topic = "out" }
+   end
+
+   graph(given.form, latest, debezium, write)
+   return job
+end
+
+return build

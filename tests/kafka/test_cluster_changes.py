@@ -1,0 +1,66 @@
+"""Changing rows in a cluster."""
+import json
+import random
+import sqlite3
+
+import broker
+from harness import test
+from instances import Counting
+
+SCRIPT = """local mill = require "tidemill"
+local job = mill.job("{name}", {{ batch = "100ms", workers = 2,
+   cluster = {{ brokers = "{brokers}", session_timeout = "6s" }} }})
+local events = job:kafka {{ brokers = "{brokers}", topics = "{name}", format = "json" }}
+events:debezium {{ key = "id", table = "orders" }}:values():key_by("customer")
+   :join(events:debezium {{ key = "id", table = "customers" }})
+   :map_to_pair(function(_, v) return v.right.country, v.left.cents end)
+   :running():sum()
+   :to_kafka {{ brokers = "{brokers}", topic = "{output}" }}
+return job
+"""
+TABLES = """CREATE TABLE orders (id PRIMARY KEY, customer, cents);
+CREATE TABLE customers (id PRIMARY KEY, country)"""
+SUMS = """SELECT country, sum(cents) FROM orders JOIN customers ON customer = customers.id
+GROUP BY 1"""
+
+
+def change(db, chance):
+    """Change a row at random. @return its message"""
+    table, key = chance.choice([("orders", chance.randrange(200)),
+                                ("customers", chance.randrange(30))])
+    if chance.randrange(4) == 0:
+        db.execute(f"DELETE FROM {table} WHERE id = ?", [key])
+        event = {"op": "d", "before": {"id": key}}
+    else:
+        row = {"id": key, "country": f"c{chance.randrange(25)}"} if table == "customers" else {
+            "id": key, "customer": chance.randrange(30), "cents": chance.randrange(1000)}
+        db.execute(f"REPLACE INTO {table} VALUES ({', '.join(':' + name for name in row)})", row)
+        event = {"op": "u", "after": row}
+    return {"key": f"{table} {key}", "value": json.dumps({**event, "source": {"table": table}})}
+
+
+@test
+def a_cluster_follows_a_join_of_changing_rows_through_a_kill(place):
+    job, db, chance = Counting(place, broker.shared()), sqlite3.connect(":memory:"), random.Random(1)
+    db.executescript(TABLES)
+    place.write("job.lua", SCRIPT.format(brokers=job.kafka.address, name=job.name,
+                                         output=job.output))
+
+    def send():
+        job.kafka.send(job.name, [change(db, chance) for _ in range(500)])
+
+    def is_right():
+        last = {m.key().decode(): m.value() for m in job.kafka.read(job.output)}
+        shown = {key: int(value) for key, value in last.items() if value is not None}
+        return shown == dict(db.execute(SUMS))
+
+    job.start("a")
+    job.start("b")
+    send()
+    job.wait_for_shares()
+    job.wait_until(is_right, "the sums are SQLite's")
+    send()
+    job.running.pop("a").kill()
+    send()
+    job.wait_until(is_right, "the sums are SQLite's after the kill")
+    job.stop("b")
