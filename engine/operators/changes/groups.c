@@ -70,8 +70,10 @@ static int add_entry(struct group_queue *q, struct row_change *c, bool is_first,
     }
     struct slice value = hold(q, cell->ptr + 1, cell->len - 1);
     c->has_later = (byte & CHANGE_HAS_LATER) != 0;
+    bool renews = c->is_settled && sign == CHANGE_ADDED; /* a cluster may bring several epochs */
     c->is_settled = sign == CHANGE_SETTLED || sign == CHANGE_EVENT;
-    c->is_repeated = c->is_repeated || sign == CHANGE_REPEATED;
+    c->is_repeated =
+        (c->is_repeated && sign != CHANGE_WITHDRAWN) || sign == CHANGE_REPEATED || renews;
     if (is_first && sign != CHANGE_ADDED && sign != CHANGE_EVENT) {
         c->old = value;
     }
@@ -79,7 +81,7 @@ static int add_entry(struct group_queue *q, struct row_change *c, bool is_first,
         c->delta--;
         c->new = (struct slice){NULL, 0};
     } else if (sign != CHANGE_SETTLED) {
-        c->delta += sign == CHANGE_REPEATED ? 0 : 1;
+        c->delta += sign == CHANGE_REPEATED || renews ? 0 : 1;
         c->new = value;
     }
     return next_entry(q, e);
