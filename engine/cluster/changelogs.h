@@ -16,6 +16,7 @@ struct changelog {
     char *topic;
     uint32_t stage;
     bool is_revived;  /**< a withdrawn script had dropped its state, so rosters need not list it */
+    uint32_t back;    /**< shards in which it is revived, and not yet in the roster */
     bool may_be_lost; /**< a person accepted the loss: shards without a copy begin empty */
     int64_t deletes_ms; /**< the topic's delete.retention.ms */
     struct replica replicas[SHARD_COUNT];

@@ -4,6 +4,7 @@
 #include "cluster/exchange/kafka_exchange.h"
 #include "cluster/owners.h"
 #include "pipeline/output/remote.h"
+#include "pipeline/stage/changes/ledger_note.h"
 
 /* --- whether an epoch needs a transaction --- */
 
@@ -70,9 +71,44 @@ static int send_rows(const struct kafka_committer *x, struct commit *c)
     return rc;
 }
 
+static int note_edit(struct commit *c, uint32_t stage, uint32_t shards, struct store_batch *batch)
+{
+    uint16_t number = identity_find(&c->job->identities, IDENTITY_STATE, stage)->number;
+    FOR_EACH_SHARD (shard, shards) {
+        struct producer_note n;
+        int rc = producer_note_read(c->job->data->store, number, shard, &n, &c->error);
+        if (rc != 0) {
+            return rc;
+        }
+        n.edits++;
+        if (n.birth != 0) {
+            producer_note_put(batch, number, shard, &n);
+        }
+    }
+    return 0;
+}
+
+/* The ledgers of a revived state have missed the changes under the withdrawn script. So have their
+ * producers give all rows again, as after an edit. */
+static int refresh_revived(const struct assignment *a, struct commit *c, struct store_batch *batch)
+{
+    const struct graph *g = c->job->graph;
+    int rc = 0;
+    for (uint32_t i = 1; i < a->logs->count; i++) {
+        const struct changelog *log = &a->logs->items[i];
+        uint32_t shards = log->back & a->logs->outdated & a->shards;
+        for (uint32_t k = 0; k < g->ledger_count && shards != 0 && rc == 0; k++) {
+            const struct graph_ledger *l = &g->ledgers[k];
+            rc = l->reader == log->stage ? note_edit(c, l->producer, shards, batch) : 0;
+        }
+    }
+    return rc;
+}
+
 static int send_changes(struct assignment *a, struct commit *c, struct store_batch *batch)
 {
-    int rc = assignment_send(a, batch, &c->error);
+    int rc = refresh_revived(a, c, batch);
+    rc = rc == 0 ? assignment_send(a, batch, &c->error) : rc;
     for (uint32_t fragment = 0; fragment < c->record.redo_fragments && rc == 0; fragment++) {
         OWNED_BATCH *changes = store_batch_create();
         rc = delta_read_fragment(c->job->data->store, c->record.number, fragment, changes,

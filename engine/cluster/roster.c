@@ -277,6 +277,8 @@ int roster_check(struct changelogs *all, struct store *s, uint32_t shard, struct
             accept_loss(&r, all, i, shard);
         }
         rc = check_changelog(&r, all, i, shard, e);
+        uint32_t is_back = all->items[i].is_revived && r.entries[i].lineage == 0;
+        all->items[i].back = (all->items[i].back & ~(1u << shard)) | is_back << shard;
         is_outdated = is_outdated || r.entries[i].lineage == 0 || !r.has_tips;
         copy->tip = r.has_tips && r.entries[i].lineage != 0
                         ? r.entries[i].tip

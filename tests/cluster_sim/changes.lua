@@ -59,7 +59,7 @@ function M.script()
    local file = assert(io.open(folder .. "/changes_job.lua"))
    local text = file:read("*a")
    file:close()
-   return ("%s(%s, function(form, latest, debezium, write)\n%s\nend)\n")
+   return ("%s(%s, function(form, latest, debezium, totals, write)\n%s\nend)\n")
       :format(text:gsub("\n$", ""), graph.is_timed, graph.lua)
 end
 

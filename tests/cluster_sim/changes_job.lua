@@ -48,12 +48,19 @@ local function build(is_timed, graph)
          end):latest(), name)
    end
 
-   local function write(rows, key_of)
-      rows:map_to_pair(function(k, v) return ("%d"):format(key_of(k, v)), v end)
-         :to_kafka { brokers = brokers, topic = "out" }
+   local function totals(name)
+      return events:filter(function(e) return e.source.table == name and e.op == "u" end)
+         :map_to_pair(function(e) return e.after.id, e.after.v end)
+         :running():sum():named("totals"):latest():named("current_totals")
    end
 
-   graph(given.form, latest, debezium, write)
+   -- When a script that fails is withdrawn, the state of the output that it has dropped comes back.
+   local function write(rows, key_of)
+      rows:map_to_pair(function(k, v) return ("%d"):format(key_of(k, v)), v end)
+         :to_kafka { brokers = brokers, topic = given.fails_at == 0 and "out" or "elsewhere" }
+   end
+
+   graph(given.form, latest, debezium, totals, write)
    return job
 end
 

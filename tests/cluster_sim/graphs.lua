@@ -18,7 +18,7 @@ local function pick(list) return list[random(#list)] end
 ---@param is_timed boolean?
 ---@return table stream
 local function add(g, inputs, lua, sql, is_timed)
-   local stream = { name = "s" .. #g.streams + 1, is_timed = is_timed }
+   local stream = { name = "s" .. #g.streams + 1, is_timed = is_timed or false }
    local names = { ["0"] = stream.name }
    for i, input in ipairs(inputs) do names[tostring(i)] = input.name end
    table.insert(g.streams, stream)
@@ -34,7 +34,16 @@ local function source(g, name)
    return g.sources[name]
 end
 
-local function other_stream(g) return random(3) == 1 and pick(g.streams) or source(g, "b") end
+local function totals(g)
+   g.totals = g.totals or add(g, {}, 'totals("b")',
+      "SELECT id, sum(v), 0 FROM log WHERE name = 'b' AND v IS NOT NULL GROUP BY id")
+   return g.totals
+end
+
+local function other_stream(g)
+   local choice = random(4)
+   return choice == 1 and pick(g.streams) or choice == 2 and totals(g) or source(g, "b")
+end
 
 local AGGREGATES = {
    { ":count()", "count(*)" },
@@ -153,7 +162,7 @@ local TARGET_KEYS = { -- in Lua and in SQL
 
 --- Make a graph with math.random.
 ---@return table graph `lua`: statements; `sql`: a query of the keys and values that the output
----   may show, from the table `current`; `is_timed`: whether the sources have event time
+---   may show, from the tables `log` and `current`; `is_timed`: whether the sources have event time
 function M.make()
    local g = { streams = {}, sources = {}, lua = {}, sql = {}, is_timed = random(3) > 1 }
    local last = source(g, "a")
