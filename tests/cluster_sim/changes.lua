@@ -72,7 +72,8 @@ function M.describe() return graph.lua end
 ---@return string message
 ---@return integer partition
 function M.change(n)
-   local name, id, ahead = random(3) == 1 and "b" or "a", random(key_count) - 1, random(0, 18)
+   local name, ahead = random(3) == 1 and "b" or "a", random(0, 18)
+   local id = random(key_count) + math.floor(n / 8) -- old keys rest, so no change mends a fault
    local v, ms = random(5) > 1 and random(0, 99), BEGIN_MS + (n + ahead) * STEP_MS + ahead
    query(("INSERT INTO log VALUES ('%s', %d, %s, %d, %d)")
       :format(name, id, v or "NULL", ms, graph.is_timed and ms or n))
