@@ -30,6 +30,10 @@ it("a table needs no stage if its key is surely that of the producer", function(
       [':key_by { "a", "b" }:running():last()' .. TABLE:format '{ "a", "b" }'] = false,
       [':key_by(function(v) return { v.a, v.b } end):running():last()'
          .. TABLE:format '{ "a", "b" }'] = false,
+      [':map_to_pair(function(v) return { v.a, v.b:lower(), v.c }, 1 end):running():sum()'
+         .. TABLE:format '{ "a", "b", "c" }'] = false,
+      [':key_by(function(v) return v.one or { v.a, v.b } end):running():last()'
+         .. TABLE:format '{ "a", "b" }'] = true,
       [':key_by("a"):running():last()' .. TABLE:format '{ "a", "b" }'] = true,
       [':key_by("a"):running():last():filter(print)' .. TABLE:format '"a"'] = true,
    } do

@@ -1,11 +1,12 @@
 --- Decides how an output gets changing rows. shown.lua says what an output tells of its target.
-local constructors = require "tidemill.compile.constructors"
 local field_names = require "tidemill.api.field_names"
 local inference = require "tidemill.operators.changes.inference"
+local jutil = require "jit.util"
 local operators = require "tidemill.api.operators"
 local shown = require "tidemill.operators.changes.shown"
 local target_keys = require "tidemill.api.outputs.target_keys"
 local timing = require "tidemill.api.timing"
+local vmdef = require "jit.vmdef"
 
 local M = {}
 
@@ -22,14 +23,34 @@ local function find_key_maker(node)
    return node
 end
 
+--- The length of the list `{a, b, ...}` that a function without branches returns first, or nil.
+---@param f function
+---@return integer?
+local function count_returned(f)
+   local lengths = {} -- by register, while it holds a new table
+   for pc = 1, (jutil.funcinfo(f).bytecodes or 0) - 1 do
+      local ins = jutil.funcbc(f, pc)
+      local at = bit.band(ins, 255) * 6
+      local a, b = bit.band(bit.rshift(ins, 8), 255), bit.rshift(ins, 24)
+      local op = vmdef.bcnames:sub(at + 1, at + 6)
+      if op:find "^RET" then return lengths[a] end
+      if op:find "^JMP" or op:find "FOR" or op:find "^CALLM?T" then return nil end
+      if op == "TSETB " then
+         lengths[b] = lengths[b] and lengths[b] + 1
+      else
+         lengths[a] = op == "TNEW  " and 0 or nil
+      end
+   end
+end
+
 --- How many parts each key has that a node makes; nil if that is not known.
 ---@param node table
 ---@return integer?
 local function count_parts(node)
    if node.kind ~= "key_by" and node.kind ~= "map_to_pair" then return nil end
    local names = field_names.of(node.fn)
-   if #names > 1 then return #names end
-   return not names[1] and constructors.returns_list_of_two(node.fn) and 2 or nil
+   local count = names[1] and #names or count_returned(node.fn)
+   return count and count > 1 and count or nil
 end
 
 ---@param k any
