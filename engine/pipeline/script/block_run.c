@@ -118,7 +118,7 @@ static int refuse_fault(struct host *h, const struct decoder *d, const struct re
     const struct graph_source *source = &h->graph->sources[h->position.source];
     struct slice row = fault->row;
     bool is_null = d->ops->is_null != NULL && d->ops->is_null(row);
-    if (source->skips_nulls && (is_null || row.size == 0)) { /* MQTT's tombstone is empty */
+    if (source->skips_nulls && (is_null || row.size == 0)) { /* a tombstone may be empty */
         h->counts.operators[source->operator_id].filtered++;
         return 0;
     }
