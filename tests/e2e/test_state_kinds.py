@@ -73,7 +73,10 @@ def what_is_shown_does_not_depend_on_batches_or_workers(place, group):
     whole.once(records)
     for piece in state_kinds.cut(records, 4):
         cut.once(piece)
-    shown = [{name: state for name, state in home.shown().items() if name[0] != "ttl"}
+    # An alert of changing rows judges the version that each batch leaves. The number of parts of
+    # their fold follows how it has grown.
+    by_batches = ("alert", "reduce") if group == "changes" else ("ttl",)
+    shown = [{name: state for name, state in home.shown().items() if name[0] not in by_batches}
              for home in (cut, whole)]
     check_same(*shown, "the state")
 

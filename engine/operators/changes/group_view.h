@@ -1,6 +1,7 @@
 /*
  * Shows what a group of changing rows (groups.h) keeps. The result does not depend on how batches
- * have divided a set between the group's value and other entries.
+ * have divided a set between the group's value and other entries. Only the buckets of a fold
+ * (fold.h) depend on how the group has grown.
  *
  * @thread any
  */

@@ -109,6 +109,17 @@ def the_default_operator_is_never_one_that_the_planner_added(place):
     check_equal(json.loads(shown), {"key": "a", "value": {"k": "a", "ok": True}}, "the state")
 
 
+@test
+def an_alert_shows_the_withdrawal_that_it_holds(place):
+    job = Job(place, """events:event_time("t", { unit = "ms", max_delay = "5s" }):key_by("k")
+   :latest():filter("on"):alert { when = "on" }:to_files("out")""")
+    job.once([{"k": "a", "on": True, "t": 1000}, {"k": "b", "t": 7000}], "--keep-open")
+    job.once([{"k": "a", "t": 6000}], "--keep-open")
+    shown = json.loads(job.ask("state", "alert", "a", "--json").exits(0).out)
+    check_equal((shown["value"]["status"], [held["value"] for held in shown["held"]]),
+                ("firing", [[]]), "the key")
+
+
 # --- edits
 
 
