@@ -53,9 +53,10 @@ class Input:
                               "CREATE TABLE steps (i); INSERT INTO steps VALUES (0), (1), (2), (3)")
         write_looked_up(self.db)
 
-    def answer(self, sql):
+    def answer(self, sql, has_ended=False):
         """@return how often each row is in the result"""
-        return collections.Counter(self.db.execute(sql, {"watermark": self.tick_ms - DELAY_MS}))
+        watermark = math.inf if has_ended else self.tick_ms - DELAY_MS
+        return collections.Counter(self.db.execute(sql, {"watermark": watermark}))
 
     def note(self, table, key, x, time_ms):
         self.db.execute("INSERT INTO input (s, k, x, t) VALUES (?, ?, ?, ?)",

@@ -21,6 +21,7 @@ from harness import check
 
 STAGES_MAX = 128
 BATCHES = 12
+OPTIONS = 'on_error = "fail", shuffle_memory = "1MiB"'
 FAILPOINTS = ["commit_before_write", "commit_after_write", "publish_before", "publish_after"]
 NOTE_KEY_BYTES = 5  # operator, shard, and the slot of a ledger: pipeline/state/keys.h
 WITHOUT = ("refresh",)
@@ -106,10 +107,10 @@ class Job:
     """The job of a seed. With an odd one, no state may be left in the end.
     @param only: the number of the one graph to run"""
 
-    def __init__(self, place, seed, only=None):
+    def __init__(self, place, seed, only=None, keys=None):
         self.place, self.seed, self.can_empty = place, seed, seed % 2 == 1
         self.random = random.Random(f"job {seed}")
-        self.input = graph_input.Input(seed, 200 if seed % 3 == 0 else 20)
+        self.input = graph_input.Input(seed, keys or (200 if seed % 3 == 0 else 20))
         self.numbers = self.fitting() if only is None else [only]
         self.version, self.graphs, self.tables = -1, {}, {}
         self.job, self.story = None, []
@@ -125,7 +126,7 @@ class Job:
     def write_next_version(self):
         self.version += 1
         self.graphs = {number: self.graph(number, self.version) for number in self.numbers}
-        self.place.write("job.lua", graphs.script(self.graphs.values(), 'on_error = "fail"'))
+        self.place.write("job.lua", graphs.script(self.graphs.values(), OPTIONS))
 
     def start(self, **options):
         workers = self.random.choice([1, 2, 3])
@@ -163,14 +164,15 @@ class Job:
 
     # --- batches
 
-    def compare(self, number, view, is_last):
+    def compare(self, number, view, is_calm, has_ended):
         if view.name not in self.tables:
             path = self.place / view.name
             self.tables[view.name] = SqliteTable(path) if view.kind == "sqlite" else \
                 Table(path, view.kind)
-        if number in self.failures or view.waits and not is_last:
+        if number in self.failures or view.waits and not is_calm:
             return
-        came, wanted = self.tables[view.name].read(), dict(self.input.answer(view.sql))
+        came = self.tables[view.name].read()
+        wanted = dict(self.input.answer(view.sql, has_ended))
         if came != wanted:
             wrong, missing = (sorted(a.items() - b.items(), key=str)[:6]
                               for a, b in ((came, wanted), (wanted, came)))
@@ -178,20 +180,32 @@ class Job:
                 f"{view.name} after: {', '.join(self.story)}", *self.graphs[number].lines,
                 f"wrong ((key, value, start, end), times): {wrong}", f"missing: {missing}"])
 
-    def batch(self, lines, event, is_last=False):
+    def compare_all(self, is_calm, has_ended=False):
+        """@param is_calm: the watermark has passed all input"""
+        for number, graph in self.graphs.items():
+            for view in graph.views:
+                self.compare(number, view, is_calm, has_ended)
+
+    def run_once(self, lines):
+        self.story.append("once")
+        self.job.stop()
+        self.place.append("in/feed.json", lines)
+        self.place.run("run", "--once", "--data", "data", "job.lua").exits(0).says_not(r"\d late")
+        self.compare_all(is_calm=True, has_ended=True)
+
+    def batch(self, lines, event, is_calm=False):
         self.story.append(event.__name__)
         self.place.append("in/feed.json", lines)
         event()
         answer = self.job.advance()
         check(not answer["late"] and not answer["failed"] and not answer["unread"], "{}\n{}",
               answer, self.job.err()[-3000:])
-        for number, graph in self.graphs.items():
-            for view in graph.views:
-                self.compare(number, view, is_last)
+        self.compare_all(is_calm)
 
     def check_no_state(self):
-        left = [key for key in state_keys(self.place / "data" / "store")
-                if len(key) > NOTE_KEY_BYTES and key[:2] != b"\0\0"]
+        keys = state_keys(self.place / "data" / "store")
+        check(keys, "not even the notes of the shards were found")
+        left = [key for key in keys if len(key) > NOTE_KEY_BYTES and key[:2] != b"\0\0"]
         check(not left, "{} entries are left without input: {}", len(left), left[:5])
 
     def run(self):
@@ -206,11 +220,12 @@ class Job:
         self.random.shuffle(events)
         for event in [self.nothing, *events]:
             self.batch(self.input.batch(), event)
-        if not self.can_empty:
-            self.batch(self.input.pause(), self.nothing)
-            self.batch(self.input.pause(), self.nothing, is_last=True)
-        self.batch(self.input.withdraw_all(), self.nothing)
-        self.batch(self.input.pause(), self.nothing, is_last=True)
+        if self.random.random() < 0.5:
+            self.run_once(self.input.batch())
+            self.batch(self.input.pause(), self.start)
+        if self.can_empty:
+            self.batch(self.input.withdraw_all(), self.nothing)
+        self.batch(self.input.pause(), self.nothing, is_calm=True)
         self.job.stop()
         if self.can_empty:
             self.check_no_state()
