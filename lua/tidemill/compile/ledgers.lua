@@ -113,6 +113,17 @@ function M.plan(plan)
    M.mark_skips(plan)
 end
 
+--- The percents of a node's aggregates, which decide its results but not its state.
+---@param node table
+---@return table
+local function asked_of(node)
+   local list = {}
+   for i, part in ipairs(node.parts or {}) do
+      list[i] = part.asked and { part.asked.numbers, part.asked.names or false } or false
+   end
+   return list
+end
+
 ---@param ledger table
 ---@return number
 local function hash_of(ledger)
@@ -121,7 +132,7 @@ local function hash_of(ledger)
       all[#all + 1] = {
          node.kind, node.fn or false, node.computes or computed.of(node) or false,
          node.keeps_time or false, node.splitter and node.splitter.separator or false,
-         node.acc and node.acc.result or false,
+         node.acc and node.acc.result or false, asked_of(node),
       }
    end
    return computed.hash(all)

@@ -40,3 +40,11 @@ it("an output beside a ledger gets no rows that are only given again for it", fu
    end
    assert.equal(1, skipping)
 end)
+
+it("the hash follows the percents that a producer of events gives", function()
+   local function hash_of(call)
+      return ledgers_of("values:key_by('k'):running():" .. call .. ":running():last()")[1].hash
+   end
+   assert.not_equal(hash_of "percentile(50)", hash_of "percentile(99)")
+   assert.not_equal(hash_of "percentile(50)", hash_of "percentiles(nil, { 50 })")
+end)
