@@ -4,8 +4,6 @@ Between batches the job is stopped, killed, or gets the next version of its scri
 """
 import collections
 import contextlib
-import ctypes
-import ctypes.util
 import itertools
 import json
 import os
@@ -17,6 +15,7 @@ import graphs
 import harness
 import oracle
 import stepping
+import store_keys
 from harness import check
 
 STAGES_MAX = 128
@@ -24,7 +23,6 @@ BATCHES = 12
 OPTIONS = 'on_error = "fail", shuffle_memory = "1MiB"'
 FAILPOINTS = ["commit_before_write", "commit_after_write", "publish_before", "publish_after"]
 NOTE_KEY_BYTES = 5  # operator, shard, and the slot of a ledger: pipeline/state/keys.h
-WITHOUT = ("refresh",)
 
 
 class Table:
@@ -74,35 +72,6 @@ def bounds_of(window):
     return window.get("start_ms", 0), window.get("end_ms", 0)
 
 
-def state_keys(folder):
-    """@return the keys of all state in a store that is closed"""
-    db, error, size = ctypes.CDLL(ctypes.util.find_library("rocksdb")), ctypes.c_char_p(), \
-        ctypes.c_size_t()
-
-    def call(name, *arguments):
-        function = getattr(db, "rocksdb_" + name)
-        function.restype = ctypes.c_uint8 if name == "iter_valid" else ctypes.c_void_p
-        result = function(*arguments)
-        return result if name == "iter_valid" else ctypes.c_void_p(result)
-    options, families = call("options_create"), (ctypes.c_void_p * 2)()
-    store = call("open_for_read_only_column_families", options, bytes(folder), 2,
-                 (ctypes.c_char_p * 2)(b"default", b"state"),
-                 (ctypes.c_void_p * 2)(options, options), families, 0, ctypes.byref(error))
-    check(not error.value, "cannot open the store: {}", error.value)
-    cursor = call("create_iterator_cf", store, call("readoptions_create"),
-                  ctypes.c_void_p(families[1]))
-    keys = []
-    call("iter_seek_to_first", cursor)
-    while call("iter_valid", cursor):
-        keys.append(ctypes.string_at(call("iter_key", cursor, ctypes.byref(size)), size.value))
-        call("iter_next", cursor)
-    call("iter_destroy", cursor)
-    for family in families:
-        call("column_family_handle_destroy", ctypes.c_void_p(family))
-    call("close", store)
-    return keys
-
-
 class Job:
     """The job of a seed. With an odd one, no state may be left in the end.
     @param only: the number of the one graph to run"""
@@ -117,7 +86,7 @@ class Job:
         self.failures = {}  # number of a graph -> text
 
     def graph(self, number, version):
-        return graphs.Graph(f"g{number}", f"{self.seed}.{number}", version, self.can_empty, WITHOUT)
+        return graphs.Graph(f"g{number}", f"{self.seed}.{number}", version, self.can_empty)
 
     def fitting(self):
         stages = itertools.accumulate(self.graph(n, 0).stages for n in itertools.count())
@@ -203,7 +172,7 @@ class Job:
         self.compare_all(is_calm)
 
     def check_no_state(self):
-        keys = state_keys(self.place / "data" / "store")
+        keys = store_keys.of_state(self.place / "data" / "store")
         check(keys, "not even the notes of the shards were found")
         left = [key for key in keys if len(key) > NOTE_KEY_BYTES and key[:2] != b"\0\0"]
         check(not left, "{} entries are left without input: {}", len(left), left[:5])

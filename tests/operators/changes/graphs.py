@@ -144,7 +144,7 @@ class Graph:
 
     def running_of_events(self):
         stream = self.running(self.events("e", self.random.random() < 0.7))
-        return dataclasses.replace(stream, can_refresh="refresh" not in self.without)
+        return dataclasses.replace(stream, can_refresh=True)
 
     def updated_windows(self):
         return self.windows(self.events("e"), self.some_window("tumbling"), ['emit = "update"'])
@@ -154,8 +154,7 @@ class Graph:
         options = [f'correct_for = "{"8s" if expires else "1000h"}"']
         options += ['emit = "update"'] * (window[0] == "tumbling" and self.random.random() < 0.3)
         stream = dataclasses.replace(self.events("l"), ends_with_window=False)
-        return dataclasses.replace(self.windows(stream, window, options),
-                                   can_refresh=not expires and "refresh" not in self.without)
+        return dataclasses.replace(self.windows(stream, window, options), can_refresh=not expires)
 
     # --- operators on single rows
 
