@@ -46,6 +46,7 @@ class Stream:
     is_released: bool = False  # 0.3.0 may have accepted it, so a join would be one of batches
     ends_with_window: bool = False  # no row changes behind the watermark
     can_refresh: bool = True  # no row has expired or was an event
+    has_events: bool = False  # from a union; latest() refuses them
     is_large: bool = False  # a join has multiplied its rows
 
 
@@ -72,6 +73,8 @@ class Graph:
         count = self.random.randint(1, OPERATORS_MAX)
         grows_at, first_version = self.random.randrange(3 * count), self.random.randint(1, 2)
         kept = None
+        if stream.is_released and stream.is_timed and not stream.window:
+            grows_at = None  # running() of events stores times only once a reader needs them
         for i in range(count):
             if i == grows_at and stream.can_refresh:
                 self.output(stream)
@@ -164,8 +167,8 @@ class Graph:
             (self.map_values, 1), (self.filter, 3), (self.flat_map, 1), (self.key_by, 2),
             (self.map_keys, 2), (self.union, 2), (self.regrouped, 4), (self.window, 6 * s.is_timed),
             (self.by_window, 4 * has_panes), (self.top_keys, 2 * (has_panes or not s.window)),
-            (self.latest, 1), (self.join, 3), (self.join_of_windows, 3 * has_panes),
-            (self.lookup, 0 if self.can_empty else 1)])(s)
+            (self.latest, 0 if s.has_events else 1), (self.join, 3),
+            (self.join_of_windows, 3 * has_panes), (self.lookup, 0 if self.can_empty else 1)])(s)
 
     def map_values(self, s):
         f = f"(x * {self.knob(s, 1, 3, 7)} + k) % {self.knob(s, 5, 1000)}"
@@ -202,7 +205,7 @@ class Graph:
             self.events("e", s.is_timed)
         return self.add(s, f"IN:union(s.{other.name})",
                         f"SELECT * FROM IN UNION ALL SELECT * FROM {other.name}",
-                        is_unique=False, is_ordered=False,
+                        is_unique=False, is_ordered=False, has_events=s.has_events or kind == 2,
                         is_released=s.is_released and other.is_released,
                         ends_with_window=s.ends_with_window and other.ends_with_window,
                         can_refresh=s.can_refresh and other.can_refresh)
@@ -227,7 +230,7 @@ class Graph:
             s, f"IN:{lua}:{chosen.call}NAMED{finish}",
             f"""SELECT k, {chosen.sql}, {time}, ws, we, {KEY_ORDER}
             FROM (SELECT *, {chosen.rank} AS R FROM ({rows})) GROUP BY k, ws, we HAVING {having}""",
-            1, changes=True, is_unique=True, is_ordered=True, **changed)
+            1, changes=True, is_unique=True, is_ordered=True, has_events=False, **changed)
 
     def running(self, s):
         return self.aggregate(s, "running()", "SELECT k, x, t, 0 AS ws, 0 AS we, o FROM IN",
@@ -334,7 +337,9 @@ class Graph:
     # --- outputs
 
     def output(self, s):
-        kinds = ["changes"] + ["latest", "latest", "sqlite"] * s.is_unique
+        kinds = ["changes"] + ["latest", "latest"] * s.is_unique
+        # A chain of 0.3.0 may reach its table without a ledger, so a reload leaves old rows.
+        kinds += ["sqlite"] * (s.is_unique and not (s.is_released and s.can_refresh))
         kinds += ["alert"] * (s.is_unique and not s.window and not self.can_empty)
         kind = self.random.choice([kind for kind in kinds if kind + " output" not in self.without])
         name = f"{self.name}_out{len(self.views)}"
