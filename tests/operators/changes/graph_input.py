@@ -55,8 +55,9 @@ class Input:
 
     def answer(self, sql, has_ended=False):
         """@return how often each row is in the result"""
-        watermark = math.inf if has_ended else self.tick_ms - DELAY_MS
-        return collections.Counter(self.db.execute(sql, {"watermark": watermark}))
+        reached = self.tick_ms - DELAY_MS  # the end of the input closes windows, but ends no ttl
+        times = {"reached": reached, "watermark": math.inf if has_ended else reached}
+        return collections.Counter(self.db.execute(sql, times))
 
     def note(self, table, key, x, time_ms):
         self.db.execute("INSERT INTO input (s, k, x, t) VALUES (?, ?, ?, ?)",

@@ -130,7 +130,7 @@ class Graph:
         if name == "d":
             lua = (f'only({source}, "d"):map(function(r) return r.event end)'
                    ':debezium { key = "id" }NAMED:map_values(function(row) return row.x end)')
-        alive = f"AND t + {ttl_ms} >= :watermark" if ttl_ms else ""
+        alive = f"AND t + {ttl_ms} >= :reached" if ttl_ms else ""
         stream = self.add(Stream(is_timed=is_timed), lua, f"""
             SELECT k, x, {time}, 0, 0, {KEY_ORDER} FROM (
                 SELECT *, row_number() OVER (PARTITION BY k ORDER BY {time} + 0 DESC, n DESC) AS r
