@@ -128,6 +128,37 @@ def a_new_reader_gets_the_sessions_that_are_kept_and_many_may_be_withdrawn_at_on
         check_equal(counts[:1] + counts[1:][-1:], wanted, "the first and the last count")
 
 
+# The clocks of Copenhagen change on the second day, which has 23 hours.
+EXPIRING = {
+    "days": "tumbling('1d', {zone = 'Europe/Copenhagen', correct_for = '1d'})",
+    "updated days": "tumbling('1d', {zone = 'Europe/Copenhagen', emit = 'update'})",
+    "filled days": "tumbling('1d', {zone = 'Europe/Copenhagen', correct_for = '1d', fill = 0})",
+    "sessions": "session('1h', {correct_for = '1d'})",
+}
+
+
+@test(each=list(EXPIRING), sample=0)
+def the_ledger_forgets_the_windows_that_have_expired_and_the_reader_keeps_them(place, case):
+    """A refresh comes with the fourth day, and reaches the one window that is still stored."""
+    def write(version):
+        jobs.script(place, PARSE.replace("@DELAY@", "0")
+                    + readers(f"keyed:{EXPIRING[case]}:sum()", "sum", version))
+    write(0)
+    job, noon_ms, day_ms = stepping.start(place, "job.lua"), 1_711_796_400_000, 86_400_000
+    for day in range(8):
+        if day == 3:
+            before = len(table_of(place, "sum"))
+            write(1)
+            place.run("reload", "job.lua").exits(0)
+        job.feed("in/a", f"a {noon_ms + day * day_ms} {day}\n", 2)
+    kept = [operator["changes"]["ledger_rows"] for operator in job.ask("stats")["operators"]
+            if "changes" in operator]
+    job.stop()
+    rows = [row for _, row in sorted(table_of(place, "sum").items())]
+    check_equal(rows, [[int(day >= before - 1), day] for day in range(before + 5)], "rows")
+    check_equal(kept, [1], "entries of the ledger")
+
+
 def write_running(place, body):
     jobs.script(place, PARSE.replace("@DELAY@", str(DELAY)) + body)
 

@@ -231,7 +231,8 @@ end
 --- Add the value in hand to a window's slot. The slot needs its times only where keys grow old by
 --- event time, or results have it.
 function M.add(w, node, t, add)
-   if node.ages_by or keeps_time(node) then M.add_with_time(w, node, t, add) else add(w, node, t) end
+   if node.ages_by or keeps_time(node) then return M.add_with_time(w, node, t, add) end
+   add(w, node, t)
 end
 
 --- Add the value in hand to the set of its key and pane. C also notes its time.
