@@ -575,14 +575,6 @@ static bool can_give_all(const struct graph_stage *stage)
     return rule_of(stage).correct_ms > 0;
 }
 
-/* The windows that closed before the script had fill are not known here. */
-static int64_t gone_until(const struct graph_stage *stage, const struct stage_task *t)
-{
-    struct fill_note note = {.began_ms = window_open_from(&stage->window, t->before_ms)};
-    (void)fill_note_read(t, &note, NULL); /* the stage's run hits the same error */
-    return note.began_ms == NONE ? NONE : window_time(&stage->window, note.began_ms);
-}
-
 /* --- the stage --- */
 
 static int run(struct stage_chunk *c, struct error *e)
@@ -638,6 +630,5 @@ const struct stage_ops stage_fill = {
     .run = run,
     .can_give_all = can_give_all,
     .is_idle = is_idle,
-    .gone_until = gone_until,
     .next_end = next_end,
 };

@@ -115,6 +115,18 @@ def windows_that_closed_before_the_script_had_fill_keep_their_rows(place):
 
 
 @test(sample=0)
+def windows_that_closed_before_the_watermark_was_taken_back_keep_their_rows(place):
+    for version, (batch, options) in enumerate([([(b"a", 1000, 1), (b"a", 3000, 2)], ()),
+                                                ([(b"a", 500, 3)], ("--reset-time", "sum"))]):
+        stream = "keyed:tumbling('1s', {emit = 'update'}):sum()"
+        jobs.script(place, PARSE.replace("@DELAY@", "0") + readers(stream, "sum", version))
+        feed(place, batch)
+        jobs.run_once(place, "job.lua", *options).exits(0)
+    check_equal({at[1]: row for at, row in table_of(place, "sum").items()},
+                {0: [1, 3], 1000: [0, 1], 3000: [0, 2]}, "rows")
+
+
+@test(sample=0)
 def a_new_reader_gets_the_sessions_that_are_kept_and_many_may_be_withdrawn_at_once(place):
     sessions = "local s = keyed:session('10ms', {correct_for = '1h'}):sum():named('s')\n"
     counted = "s:map_to_pair(function() return 'all', 1 end):running():sum():to_files('count')"

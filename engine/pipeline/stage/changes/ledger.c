@@ -410,12 +410,17 @@ static uint64_t settled_until(const struct stage_chunk *c)
     return gone_ms > gap_ms ? (uint64_t)(gone_ms - gap_ms) : 0;
 }
 
-/* A stage that shares the state of its windows may know fewer of them than their owner does. */
-static uint64_t unknown_until(const struct stage_chunk *c, uint64_t settled_ms)
+/*
+ * A refresh leaves the rows of windows that end by this time. A window of events may be missing
+ * although it is not settled: it closed before --reset-time, or before the script had fill. Its row
+ * is still right, unless the producer's state is another one or was edited.
+ */
+static uint64_t stays_until(const struct stage_chunk *c, const struct ledger *l,
+                            uint64_t settled_ms)
 {
-    const struct stage_ops *ops = stage_ops_of(c->stage);
-    int64_t own_ms = ops->follows_owner ? ops->gone_until(c->stage, c->task) : WATERMARK_NONE;
-    return own_ms > (int64_t)settled_ms ? (uint64_t)own_ms : settled_ms;
+    bool is_same = l->stored.producer.birth == l->note.producer.birth &&
+                   l->stored.producer.edits == l->note.producer.edits;
+    return is_same && !c->stage->reads_changes ? UINT64_MAX : settled_ms;
 }
 
 /* Walk over the entries of a slot whose windows end in [from_ms, to_ms). */
@@ -463,7 +468,7 @@ struct sweep {
     struct ledgers *all;
     struct ledger *l;
     const char *prefix;
-    uint64_t stays_ms; /* the producer cannot give the windows that end by this time */
+    uint64_t stays_ms; /* see stays_until */
 };
 
 static int forget(struct ledgers *all, struct ledger *l, struct slice key, struct slice entry,
@@ -560,7 +565,7 @@ static int sweep_later_slots(struct ledgers *all, const struct ledger *last, str
 static int finish(struct ledgers *all, struct ledger *l, struct error *e)
 {
     uint64_t settled_ms = l->plan->has_windows ? settled_until(all->c) : 0;
-    struct sweep s = {all, l, l->prefix, l->is_refreshed ? unknown_until(all->c, settled_ms) : 0};
+    struct sweep s = {all, l, l->prefix, stays_until(all->c, l, settled_ms)};
     bool is_changed = l->note.hash != l->stored.hash;
     int rc = is_changed && l->plan->is_last ? sweep_later_slots(all, l, e) : 0;
     begin_changes(all, l);
