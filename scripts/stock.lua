@@ -45,22 +45,24 @@ local function open_an_order(t)
       change("order_lines", 1,
          { id = 1, order_id = 1, product_id = 1, quantity = 3, price_cents = 100 }))
    t:advance()
-   t:expect { { "tea", { revenue = 300, open = 3 } } }
 end
 
 job:test("sales follow their product and their order", function(t)
    open_an_order(t)
+   t:expect { { "tea", { revenue = 300, open = 3 } } }
    t:input(change("products", 2, { id = 1, category = "gifts", stock = 9, threshold = 10 }),
       change("orders", 2, { id = 1, customer = "bob", status = "shipped" }))
    t:advance()
-   t:expect { { "tea", mill.null }, { "gifts", { revenue = 300, open = 0 } } }
+   t:expect_table { { "gifts", { revenue = 300, open = 0 } } }
+   t:expect_table({ { "bob", 300 } }, 2)
 end)
 
-job:test("a cancelled order no longer counts", function(t)
+job:test("a cancelled order leaves both tables", function(t)
    open_an_order(t)
    t:input(change("orders", 2, { id = 1, customer = "ann", status = "cancelled" }))
    t:advance()
-   t:expect { { "tea", mill.null } }
+   t:expect_table {}
+   t:expect_table({}, 2)
 end)
 
 return job
