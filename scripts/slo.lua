@@ -11,7 +11,7 @@ local job, out, ids = mill.job("slo"), mill.arg("output", "out/"), mill.regex("[
 local requests = job:file_stream(mill.arg("input", mill.beside("data/slo/")),
    { files = "access.log*", format = "access_log", extra = { "took" },
       types = { took = "number" } }):event_time("time", { max_delay = "10s" }):filter("path")
-local all = requests:key_by(function() return "all" end)
+local all, min = requests:key_by(function() return "all" end), math.min
 
 local function route(r) return (ids:replace(mill.field(r.path, 1, "?"), ":id")) end
 local took = requests:key_by(route):tumbling("1m"):percentiles("took", { 50, 95, 99 }):named("took")
@@ -25,8 +25,8 @@ local function burn(size) -- by the window's end, since windows of two sizes do 
    return all:sliding(size, "1m"):avg(function(r) return r.status >= 500 and 1000 or 0 end)
       :named(size):map_to_pair(function(_, rate, w) return w.end_ms, rate end)
 end
-burn("5m"):join(burn("1h")):map(function(at, v) return { at = at, short = v.left, long = v.right,
-   page = math.min(v.left, v.right) > 14.4 } end):to_files(out .. "burn")
+burn("5m"):join(burn("1h"), { within = "1s" }):named("both"):map(function(at, v) return { at = at,
+   short = v.left, long = v.right, page = min(v.left, v.right) > 14.4 } end):to_files(out .. "burn")
 
 job:test("percentiles of a route", function(t)
    for i = 1, 100 do
