@@ -1,7 +1,6 @@
 #include "operators/changes/group_times.h"
 
 #include "operators/changes/row_set.h"
-#include "pipeline/data/pack.h"
 #include "pipeline/flow/change.h"
 #include "pipeline/stage/changes/ledger_note.h"
 #include "pipeline/stage/shard.h"
@@ -294,6 +293,12 @@ bool groups_can_give_all(const struct graph_stage *stage)
     return true;
 }
 
+static void pack_figure(struct buffer *into, const char *name, uint64_t count)
+{
+    mill_pack_string(into, name, strlen(name));
+    mill_pack_number(into, (double)count);
+}
+
 void groups_pack_figures(struct store *store, uint16_t operator_number, uint32_t shards,
                          struct buffer *into)
 {
@@ -304,9 +309,9 @@ void groups_pack_figures(struct store *store, uint16_t operator_number, uint32_t
         (void)read_note(store, operator_number, shard, &n, NULL); /* the stage reports damage */
         fan_out = n.fan_out > fan_out ? n.fan_out : fan_out;
     }
-    pack_name(into, "changes");
-    pack_map(into, 3);
-    pack_number(into, "ledger_rows", (double)ledgers.entries);
-    pack_number(into, "ledger_bytes", (double)ledgers.bytes);
-    pack_number(into, "fan_out", (double)fan_out);
+    mill_pack_string(into, "changes", strlen("changes"));
+    mill_pack_map(into, 3);
+    pack_figure(into, "ledger_rows", ledgers.entries);
+    pack_figure(into, "ledger_bytes", ledgers.bytes);
+    pack_figure(into, "fan_out", fan_out);
 }

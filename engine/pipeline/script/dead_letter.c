@@ -7,6 +7,7 @@
 #include "pipeline/data/cell.h"
 #include "pipeline/data/json/json.h"
 #include "pipeline/data/json/json_read.h"
+#include "pipeline/script/giving.h"
 #include "pipeline/script/host_lua.h"
 #include "pipeline/script/letters/route_text.h"
 #include "pipeline/script/record_location.h"
@@ -447,7 +448,7 @@ int dead_letter_of_segment(struct host *h, uint32_t segment, const char *message
         return 0;
     }
     count_unread(h, s, &at);
-    given_rows_fail(h, segment, root);
+    giving_fail(h, segment, root);
     if (host_observer != NULL) {
         host_observer->element_lost(h, segment, &at, "failed", without_segment(message));
     }

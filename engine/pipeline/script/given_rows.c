@@ -1,11 +1,5 @@
 #include "pipeline/script/given_rows.h"
 
-#include "base/check.h"
-#include "pipeline/flow/change.h"
-#include "pipeline/script/host.h"
-
-#define ID_EXTRA_BYTES 64 /* of an id, beside the key and what its producer adds */
-
 void given_rows_deinit(struct given_rows *g)
 {
     memory_free(g->items);
@@ -19,77 +13,10 @@ void given_rows_clear(struct given_rows *g)
     arena_reset(&g->arena);
 }
 
-static void add(struct given_rows *g, uint32_t ledger, uint32_t origin, struct slice row)
+void given_rows_add(struct given_rows *g, uint32_t ledger, uint32_t origin, struct slice row)
 {
     g->items = memory_room(g->items, g->count, &g->capacity, sizeof *g->items);
     row.data = row.size == 0 ? "" : arena_copy(&g->arena, row.data, row.size);
     g->items[g->count] = (struct given_row){ledger, origin, g->count, row};
     g->count++;
-}
-
-void given_rows_fail(struct host *h, uint32_t segment, uint32_t origin)
-{
-    const struct graph *g = h->graph;
-    const struct graph_segment *s = &g->segments[segment];
-    if (!h->given.is_open) {
-        return;
-    }
-    if (s->ledger != GRAPH_NO_LEDGER) {
-        add(&h->given, s->ledger, origin, (struct slice){"", 0});
-    }
-    for (uint32_t i = 0; i < g->segment_count && s->terminal == TERMINAL_TEE; i++) {
-        if (g->segments[i].input == INPUT_TEE && g->segments[i].from == s->to) {
-            given_rows_fail(h, i, origin);
-        }
-    }
-}
-
-/* An event's id is its position, so events sort in the order in which they came. Its first byte is
- * above those of the ids that ledgers make. */
-static void give_event(struct host *h, const struct graph_segment *s, uint32_t origin,
-                       struct slice row)
-{
-    struct given_rows *g = &h->given;
-    struct mill_shuffle *to = &h->stages[s->to].shuffle;
-    double place[3];
-    mill_place(to, origin, place);
-    const uint64_t at[3] = {to->order, (uint64_t)place[2], h->position.segment};
-    g->event_number = memcmp(at, g->last_event, sizeof at) == 0 ? g->event_number + 1 : 0;
-    memcpy(g->last_event, at, sizeof at);
-    char id[31] = {(char)UINT8_MAX};
-    bytes_put_u64(id + 1, to->epoch);
-    bytes_put_u64(id + 9, at[0]);
-    bytes_put_u64(id + 17, at[1]);
-    bytes_put_u16(id + 25, (uint16_t)at[2]);
-    bytes_put_u32(id + 27, g->event_number);
-    struct change change = {CHANGE_EVENT, {id, sizeof id}, at[1]};
-    struct error e = {0};
-    g->scratch.max = SIZE_MAX / 2;
-    int rc = change_send(to, row, &change, &g->scratch, &e); /* the shuffle keeps its error */
-    check(rc != MILL_ECORRUPT);
-}
-
-static bool has_short_id(const struct mill_group *group)
-{
-    size_t own = (group->row & MILL_ROW_HAS_ID) != 0 ? group->after.len : 0;
-    return 2 * (size_t)group->key_len + own + ID_EXTRA_BYTES <= CHANGE_NAME_BYTES_MAX;
-}
-
-bool mill_change_give(const struct mill_control *c, uint32_t origin, const struct buffer *row)
-{
-    struct host *h = c->host;
-    const struct graph_segment *s = &h->graph->segments[h->position.segment];
-    check(s->terminal == TERMINAL_STAGE);
-    if (row->failed) {
-        return false;
-    }
-    if (s->ledger == GRAPH_NO_LEDGER) {
-        give_event(h, s, origin, buffer_slice(row));
-    } else if (h->given.is_open) {
-        if (!has_short_id(&h->chunk.groups[origin])) {
-            return false;
-        }
-        add(&h->given, s->ledger, origin, buffer_slice(row));
-    }
-    return true;
 }

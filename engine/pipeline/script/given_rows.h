@@ -30,9 +30,7 @@ struct given_rows {
     uint32_t event_number;  /**< how many events before it had the same three */
 };
 
-struct host;
-
 void given_rows_deinit(struct given_rows *g);
 void given_rows_clear(struct given_rows *g);
-/** Note for all ledgers after a segment that a function has failed for a group. */
-void given_rows_fail(struct host *h, uint32_t segment, uint32_t origin);
+/** @param row  is copied */
+void given_rows_add(struct given_rows *g, uint32_t ledger, uint32_t origin, struct slice row);

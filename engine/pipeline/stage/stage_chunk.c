@@ -9,7 +9,6 @@
 #include "pipeline/script/host_lua.h"
 #include "pipeline/script/record_location.h"
 #include "pipeline/script/segment.h"
-#include "pipeline/stage/changes/ledger.h"
 #include "pipeline/state/keys.h"
 #include "pipeline/state/value_version.h"
 
@@ -232,7 +231,7 @@ int stage_chunk_run(struct stage_chunk *c, struct error *e)
     }
     c->h->counts.heads[c->task->stage].out += c->group_count - lost;
     int rc = run_segments(c, false, e);
-    return rc == 0 && c->ledgers != NULL ? ledgers_take_chunk(c, e) : rc;
+    return rc == 0 && c->after_run != NULL ? c->after_run(c, e) : rc;
 }
 
 int stage_chunk_run_growing(struct stage_chunk *c, stage_chunk_grow_fn grow, void *context,

@@ -33,6 +33,8 @@ struct stage_chunk {
     struct summary_space space;
     struct ledgers *ledgers; /**< NULL: no stage reads its changing rows (changes/ledger.h) */
     bool gives_all; /**< it must give each current row; one that is unchanged as MILL_ROW_AGAIN */
+    /** Gets each chunk whose loops have run; may be NULL. */
+    int (*after_run)(struct stage_chunk *c, struct error *e);
 };
 
 static inline struct slice stage_group_key(const struct mill_group *g)

@@ -341,7 +341,8 @@ static void add_id(struct id_list *list, struct slice id, uint32_t group, uint32
     list->items[list->count++] = (struct row_id){id, group, flags};
 }
 
-int ledgers_take_chunk(struct stage_chunk *c, struct error *e)
+/* Take the groups of a chunk that has just run, with the rows that its loops have given. */
+static int take_chunk(struct stage_chunk *c, struct error *e)
 {
     struct ledgers *all = c->ledgers;
     struct given_rows *given = &c->h->given;
@@ -637,6 +638,7 @@ int ledgers_open(struct stage_chunk *c, struct error *e)
     }
     struct ledgers *all = c->ledgers = memory_zero(1, sizeof *all);
     all->c = c;
+    c->after_run = take_chunk;
     all->items = memory_zero(count, sizeof *all->items);
     all->chunk.items = memory_alloc(2 * IDS_MAX * sizeof(struct row_id));
     all->gone.items = all->chunk.items + IDS_MAX;
@@ -676,6 +678,7 @@ int ledgers_close(struct stage_chunk *c, int rc, struct error *e)
     memory_free(all->items);
     memory_free(all);
     c->ledgers = NULL;
+    c->after_run = NULL;
     c->gives_all = c->h->given.is_open = false;
     return rc;
 }

@@ -31,9 +31,6 @@ int ledgers_open(struct stage_chunk *c, struct error *e);
 /** @param rc  of the stage so far; an error is returned as it is */
 int ledgers_close(struct stage_chunk *c, int rc, struct error *e);
 
-/** Take the groups of a chunk that has just run, with the rows that its loops have given. */
-int ledgers_take_chunk(struct stage_chunk *c, struct error *e);
-
 /* The next three do nothing if the stage has no ledgers. */
 
 /** Withdraw a row that is not given in this epoch. @param rest  of its id; may be empty */
