@@ -117,8 +117,17 @@ local function describe_times(described, plan, node)
    described.ignores_clock = only_frees(node)
 end
 
+--- A stage's `hashed` names settings that are hashes of the script's functions.
+---@param described table
+local function add_hashes(described)
+   for name, list in pairs(described.hashed or {}) do
+      described.settings[name] = computed.hash(list)
+   end
+end
+
 local function describe_stage(plan, node)
    local described = stages.of(node).describe(node, plan)
+   add_hashes(described)
    described.kind, described.operator = node.stage, node.id
    described.keyed, described.window = node.keyed, node.window
    described.global = described.global or node.global

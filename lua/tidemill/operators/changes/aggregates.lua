@@ -4,7 +4,6 @@
 --- Where 0.3.0 had such an operator, its node keeps that kind of stage in `former_stage`. If the
 --- store's state was built by it, the node loses `reads_changes` when its loops are made.
 local accumulators = require "tidemill.api.stages.accumulators"
-local computed = require "tidemill.compile.computed"
 local groups = require "tidemill.api.stages.groups"
 local inference = require "tidemill.operators.changes.inference"
 local inputs = require "tidemill.api.inputs"
@@ -86,10 +85,9 @@ function M.describe(node)
    local has_windows = not window.is_endless and not node.merges_windows
    local waits = has_windows and window.emit ~= "update"
    return {
-      has_state = true,
+      has_state = true, hashed = folds(node) and { fold_hash = { node.fn or acc.add, acc.init } },
       settings = {
          parts = parts.tags(node), top_count = node.n, has_ties = node.ties,
-         fold_hash = folds(node) and computed.hash { node.fn or acc.add, acc.init } or nil,
          expires = has_windows, waits = waits, has_deadlines = node.merges_windows,
          closes = waits or has_windows and not window.correct_for,
       },
