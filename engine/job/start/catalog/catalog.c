@@ -69,7 +69,19 @@ static struct catalog *create(const struct identity_set *members, const struct s
 
 struct catalog *catalog_create(const struct job *job, const struct catalog *before)
 {
-    struct catalog *c = create(&job->identities, job->options.source, before);
+    /* A catalog of an earlier release lacks derived states, whose origins are used all the same. */
+    struct identity_set members = {0};
+    for (uint32_t k = 0; k < job->identities.count; k++) {
+        identity_set_add_copy(&members, &job->identities.items[k]);
+    }
+    for (uint32_t k = 0; k < job->changes.before.count; k++) {
+        const struct identity *stored = &job->changes.before.items[k];
+        if (identity_is_derived(stored) && catalog_find(&members, stored) == NULL) {
+            identity_set_add_copy(&members, stored)->is_present = false;
+        }
+    }
+    struct catalog *c = create(&members, job->options.source, before);
+    identity_set_deinit(&members);
     for (uint32_t i = 0; i < job->rollback_script.count; i++) {
         const struct host_back *back = &job->rollback_script.items[i];
         const struct identity *state = identity_find(&c->members, IDENTITY_STATE, back->stage);

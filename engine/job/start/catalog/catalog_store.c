@@ -20,10 +20,15 @@ static void set_progress(const struct job *job, struct identity *state, bool is_
 }
 
 /* Keep a member that only the store knows, unless it is a state: an output may still have rows in
- * the store. */
-static void keep_or_drop(struct job_changes *changes, const struct identity *stored)
+ * the store. A derived state is left to the match, because the catalog may be of a release that did
+ * not add it. */
+static void keep_or_drop(struct job *job, const struct identity *stored)
 {
-    if (stored->category != IDENTITY_STATE) {
+    struct job_changes *changes = &job->changes;
+    if (identity_is_derived(stored) &&
+        catalog_entry_of(job->options.basis.catalog, stored) == NULL) {
+        identity_set_add_copy(&changes->before, stored)->is_present = true;
+    } else if (stored->category != IDENTITY_STATE) {
         identity_set_add_copy(&changes->before, stored)->is_present = false;
     } else if (changes->dropped_count < LIMIT_STAGES_MAX) {
         changes->dropped[changes->dropped_count++] = stored->number;
@@ -58,7 +63,7 @@ int catalog_store_number(struct job *job, const struct identity_set *stored, str
     for (uint32_t k = 0; k < stored->count; k++) {
         const struct identity *local = &stored->items[k];
         if (identity_numbered(set, local->category, local->number) == NULL) {
-            keep_or_drop(&job->changes, local);
+            keep_or_drop(job, local);
         }
     }
     return 0;

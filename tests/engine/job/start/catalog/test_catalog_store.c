@@ -45,6 +45,27 @@ static void numbers_and_origins_follow_the_catalog(void **state)
     identity_set_deinit(&c.members);
 }
 
+static void a_derived_state_outlives_a_catalog_that_never_had_it(void **state)
+{
+    (void)state;
+    struct catalog c = {.entries = (struct catalog_entry[1]){{0}}};
+    struct identity_set stored = {0};
+    struct identity *derived = add_state(&stored, "rows of alert", 4);
+    memory_free(derived->kind);
+    derived->kind = memory_text("current_rows");
+    struct source_text script = {0};
+    struct job job = {.options = {.basis.catalog = &c, .source = &script}};
+    assert_int_equal(catalog_store_number(&job, &stored, NULL), 0);
+    assert_int_equal(job.changes.dropped_count, 0);
+    assert_non_null(identity_numbered(&job.changes.before, IDENTITY_STATE, 4));
+
+    struct catalog *next = catalog_create(&job, &c); /* of a script without it */
+    assert_false(catalog_find(&next->members, derived)->is_present);
+    catalog_destroy(next);
+    identity_set_deinit(&job.changes.before);
+    identity_set_deinit(&stored);
+}
+
 static void a_number_is_taken_before_the_first_commit(void **state)
 {
     (void)state;
@@ -67,6 +88,7 @@ TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(numbers_and_origins_follow_the_catalog),
+        cmocka_unit_test(a_derived_state_outlives_a_catalog_that_never_had_it),
         cmocka_unit_test(a_number_is_taken_before_the_first_commit),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
