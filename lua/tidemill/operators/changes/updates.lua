@@ -5,6 +5,9 @@ local inference = require "tidemill.operators.changes.inference"
 return {
    gives = "same",
    gives_events = true,
-   method = function(stream) return { event = inference.time_of(stream.node) } end,
+   method = function(stream)
+      -- With the same place, unnamed operators after it keep their states.
+      return { event = inference.time_of(stream.node), keeps_place = true }
+   end,
    write = function() end,
 }
