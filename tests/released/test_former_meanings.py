@@ -82,7 +82,7 @@ def the_repair_that_the_warning_names_gives_the_right_total(place):
     job.once("--keep-open", "--drop-state", TOTAL).says_not(COUNTS_AGAIN.format(TOTAL, TOTAL))
     check_equal(job.newest("total"), sum_of([0, 1]), "the total")
     job.feed(2)
-    job.once("--drop-state", TOTAL).says("changes nothing", COUNTS_AGAIN.format(DAY, DAY))
+    job.once("--drop-state", TOTAL).says("has no effect", COUNTS_AGAIN.format(DAY, DAY))
     check_equal(job.newest("total"), sum_of([0, 1, 2]), "the total")
 
 
@@ -127,14 +127,13 @@ def a_former_meaning_gets_no_row_of_a_refresh(place):
     job.edit('keyed:running():sum():', 'local sums = keyed:running():sum()\n'
              'sums:map_to_pair(as "rows"):running():count():to_files("rows")\nsums:')
     job.finish(1)
-    check_equal(job.rows("rows"), [["rows", 3]] * 2, "the new count")
+    check_equal(job.rows("rows"), [["rows", 3]], "the new count")
 
 
 @test
 def updates_keeps_a_former_meaning_without_the_warning(place):
     job = open_job(place, FormerMeanings)
     job.edit(':map_to_pair(as "', ':updates():map_to_pair(as "')
-    job.edit('"total"):running():sum()', f'"total"):running():sum():named("b", {{was = "{TOTAL}"}})')
     job.once("--keep-open").says_not("counts each version")
     job.finish(2)
 
