@@ -17,3 +17,8 @@ end)
 it("a lookup that only gives events stays as it is", function()
    assert.equal("latest lookups", changing.stages("rows()" .. LOOKUP .. ":updates()"))
 end)
+
+it("of two lookups in a row, each node still comes after its input", function()
+   local nodes = changing.node("rows()" .. LOOKUP .. LOOKUP .. ":running():count()").job.nodes
+   for _, node in ipairs(nodes) do assert.is_true(not node.input or node.input.id < node.id) end
+end)

@@ -32,9 +32,9 @@ end
 ---@param key_of function makes the first two elements of the key, as `key_of` of a target does
 ---@return table stage
 function M.wrap(node, key_of)
+   inference.need_withdrawals(node.input) -- first, as it may give this node another id
    local stage, changes = {}, node.changes
    for name, value in pairs(node) do stage[name], node[name] = value, nil end
-   inference.need_withdrawals(stage.input)
    local before = complete({
       stage = "changes", reads_changes = true, input = stage.input, keyed = true, key_of = key_of,
       computes = { stage.fn },
