@@ -54,10 +54,9 @@ local function build(is_timed, graph)
          :running():sum():named("totals"):latest():named("current_totals")
    end
 
-   -- When a script that fails is withdrawn, the state of the output that it has dropped comes back.
    local function write(rows, key_of)
       rows:map_to_pair(function(k, v) return ("%d"):format(key_of(k, v)), v end)
-         :to_kafka { brokers = brokers, topic = given.fails_at == 0 and "out" or "elsewhere" }
+         :to_kafka { brokers = brokers, topic = "out" }
    end
 
    graph(given.form, latest, debezium, totals, write)

@@ -62,7 +62,6 @@ static char *open_model(const struct script *first)
     partition_count = 1 + random_below(PARTITIONS_MAX);
     fake_kafka_create_topic("in", (int32_t)partition_count, false);
     fake_kafka_create_topic("out", 1, false);
-    fake_kafka_create_topic("elsewhere", 1, false);
     if (one_in(2)) { /* groups of changes are split */
         setenv("TIDEMILL_TEST_MESSAGE_BYTES", one_in(2) ? "10" : "40", 1);
     }
