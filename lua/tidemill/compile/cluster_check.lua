@@ -26,6 +26,11 @@ end
 ---@param right table
 ---@return string
 local function join_way(name, left, right)
+   for _, side in ipairs { left, right } do
+      if side.changes and not side.changes.is_plain then -- several rows may share a key by now
+         return ":latest() straight after " .. side.changes.from
+      end
+   end
    local keeps_left = name == "left_outer_join" or name == "full_outer_join"
    local keeps_right = name == "right_outer_join" or name == "full_outer_join"
    return ("%s:%s(other%s)"):format((left.changes or keeps_right) and ":latest()" or "", name,

@@ -56,6 +56,11 @@ describe("a cluster", function()
       end)
    end
 
+   it("advises latest() before the key changes, since it keeps one row of each key", function()
+      assert.matches("write :latest%(%) straight after running_sum at job.lua:8$",
+         refusal("sums:map_keys(f):join(other):print()"))
+   end)
+
    for text, why in pairs {
       ['records:save_as_text_files("out")'] = "write to_files",
       ['records:to_sqlite { file = "x", table = "t", when_full = "drop_oldest" }'] = "drops none",

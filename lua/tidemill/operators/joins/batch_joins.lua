@@ -45,8 +45,8 @@ local function note_batches(name, left, right)
    local text = "%s: only values of the same batch meet"
    if changes then
       inference.note(left.job, text .. ", and %s gives only the rows that have changed in it; to "
-         .. "join the current rows, write :latest() before %s, or else updates()", name,
-         changes.from, name)
+         .. "join the current rows, write :latest() straight after it, or else updates()", name,
+         changes.from)
    elseif left.event and right.event and not left.windowed then
       inference.note(left.job, text .. '; to join by event time, add { within = "10m" }, or write '
          .. ":latest() after both streams to join their current rows", name)
