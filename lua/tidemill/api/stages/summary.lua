@@ -265,13 +265,14 @@ local function make_result(_, node)
       row[i] = node.is_single and result or ("[%q] = %s"):format(aggregate.name, result)
       asked[i] = aggregate.asked and make_asked(aggregate) or false
    end
+   local read = node.reads_changes and "local r = cell"
+      or "C.mill_summary_read(cell.ptr, cell.len, r)"
    local text = ([[
       local C, r, value_of, asked = ...
       return function(cell)
          %s
          return %s
-      end]]):format(node.reads_changes and "local r = cell"
-         or "C.mill_summary_read(cell.ptr, cell.len, r)", node.is_single and row[1] or "{" .. table.concat(row, ", ") .. "}")
+      end]]):format(read, node.is_single and row[1] or "{" .. table.concat(row, ", ") .. "}")
    local cells = ffi.new("struct mill_cell[?]", #node.parts)
    return { row = assert(loadstring(text, "=summarize"))(C, cells, value_of, asked) }
 end

@@ -88,6 +88,13 @@ local function new_buffer()
    return ffi.gc(C.mill_buffer_create(KEY_BYTES_MAX), C.mill_buffer_destroy)
 end
 
+---@param wanted any
+---@return boolean
+local function is_key(wanted)
+   return type(wanted) ~= "nil" and not rawequal(wanted, "") and not rawequal(wanted, null)
+      and not rawequal(wanted, false)
+end
+
 --- Makes the function that gives a record to the stage.
 local function make_put(linker, node)
    local s, key_buffer, value = linker:shuffle_of(node), linker.key, linker.value
@@ -107,8 +114,7 @@ local function make_put(linker, node)
 
    --- A withdrawal asks for nothing, but takes the way of its row.
    function made.put(wanted, k, v, first, last, origin, is_withdrawal)
-      local has_key = type(wanted) ~= "nil" and not rawequal(wanted, "")
-         and not rawequal(wanted, null) and not rawequal(wanted, false)
+      local has_key = is_key(wanted)
       C.mill_buffer_clear(value)
       if has_key then write_key(key_buffer, wanted) end
       if has_key and not is_withdrawal then

@@ -105,14 +105,22 @@ local function finish_list(list)
    return list
 end
 
---- The window in which the rows of a node are ranked.
-local function window_for(input, n)
-   if input.changes and not input.windowed then
-      local ms = rows.FOREVER_MS
-      inputs.check_pairs("top_keys", input)
-      return { kind = "tumbling", size = ms, slide = ms, pane = ms, emit = "update",
-         is_endless = true }
-   end
+--- Changing rows without windows are ranked in one window that never ends.
+---@param input table
+---@return table window
+local function endless_window(input)
+   local ms = rows.FOREVER_MS
+   inputs.check_pairs("top_keys", input)
+   return {
+      kind = "tumbling", size = ms, slide = ms, pane = ms, emit = "update", is_endless = true,
+   }
+end
+
+--- The window of a node's results, if keys can be compared in it.
+---@param input table
+---@param n integer
+---@return table window
+local function window_before(input, n)
    local of = input.windowed and timing.window_of(input)
    if not of and (not input.windowed or not input.inputs and not input.last_stage.window) then
       fail("needs the results of tumbling() or sliding() with their windows, as in "
@@ -124,6 +132,13 @@ local function window_for(input, n)
       fail("each key has sessions of its own, so there is no window to compare keys in. Put the "
          .. 'sessions into one first: :tumbling("1h"):sum():top_keys(%d)', n)
    end
+   return of
+end
+
+--- The window in which the rows of a node are ranked.
+local function window_for(input, n)
+   if input.changes and not input.windowed then return endless_window(input) end
+   local of = window_before(input, n)
    return {
       kind = "tumbling", size = of.pane, slide = of.pane, pane = of.pane,
       emit = input.changes and "update" or "final", zone = of.zone, unit = of.unit,
