@@ -34,7 +34,8 @@ static int run_group(void *context, struct group *g, struct error *e)
         struct group_row row = {
             .id = c->suffix,
             .window = g->window,
-            .time_ms = *tells_time ? group_time_of_change(g, v.time_ms) : v.time_ms,
+            .time_ms =
+                *tells_time ? group_time_of_change(g, v.time_ms, g->window.end_ms != 0) : v.time_ms,
             .cells = cells,
             .cell_count = 2,
         };

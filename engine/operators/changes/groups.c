@@ -387,7 +387,7 @@ void group_note_fan_out(struct group *g, uint64_t rows)
     g->times.note.fan_out = rows > g->times.note.fan_out ? rows : g->times.note.fan_out;
 }
 
-uint64_t group_time_of_change(struct group *g, uint64_t time_ms)
+uint64_t group_time_of_change(struct group *g, uint64_t time_ms, bool has_window)
 {
     const struct stage_task *t = g->c->task;
     int64_t ms = (int64_t)time_ms;
@@ -397,6 +397,10 @@ uint64_t group_time_of_change(struct group *g, uint64_t time_ms)
     /* After --reset-time, the bound is beyond all times. */
     int64_t bound_ms = g->times.stored.bound_ms;
     bool is_reset = t->before_ms == WATERMARK_NONE && bound_ms > t->largest_ms;
+    /* A row with an old time was changed by some other record, perhaps by the newest. */
+    if (!has_window && (ms <= bound_ms || ms < t->before_ms) && t->largest_ms > ms) {
+        ms = t->largest_ms;
+    }
     ms = bound_ms > ms && !is_reset ? bound_ms : ms;
     ms = t->before_ms > ms ? t->before_ms : ms;
     ms = ms < 0 ? 0 : ms;

@@ -80,4 +80,4 @@ int group_refuse_late(struct group *g, uint64_t count, const char *why, struct e
  * Return the event time for a row that tells of a change. It is not late, and not before the rows
  * that the shard has given in earlier epochs. @param time_ms  of the row that has changed
  */
-uint64_t group_time_of_change(struct group *g, uint64_t time_ms);
+uint64_t group_time_of_change(struct group *g, uint64_t time_ms, bool has_window);

@@ -6,6 +6,9 @@
  * In event time a record applies at once, unless the key has a later one. A null therefore stays
  * until the watermark has passed it. The shard's note has the latest null that was then removed:
  * an earlier record of an unknown key might be one that it had withdrawn, and is late.
+ *
+ * A version from a database's snapshot is marked as filled. Its time is when it was read, which may
+ * be after that of the next change. So it gives way to any record.
  */
 #include "operators/changes/changes_form.h"
 #include "operators/changes/groups.h"
@@ -42,7 +45,12 @@ static void keep(struct group *g, uint64_t seen_ms, struct slice version)
     (void)!buffer_append(&g->next, version.data, version.size);
 }
 
-/* Leave the newest record in g->next. @param time_ms  of the version that the key has */
+static uint64_t replaced_from(const struct change_version *v)
+{
+    return v->is_filled ? 0 : v->time_ms;
+}
+
+/* Leave the newest record in g->next. @param time_ms  from which one replaces the key's version */
 static int take_records(const struct latest *l, struct group *g, uint64_t time_ms, struct error *e)
 {
     bool is_known = g->stored.size > 0;
@@ -59,7 +67,7 @@ static int take_records(const struct latest *l, struct group *g, uint64_t time_m
         } else if (!l->is_by_time || v.time_ms >= time_ms) {
             uint64_t seen_ms = l->is_by_time ? v.time_ms : (uint64_t)g->c->task->clock_ms;
             keep(g, l->ttl_ms > 0 ? seen_ms : 0, g->changes.at->new);
-            time_ms = v.time_ms;
+            time_ms = replaced_from(&v);
         } else {
             g->c->h->counts.operators[g->c->stage->operator_id].out_of_order++;
         }
@@ -102,7 +110,7 @@ static int run_group(void *context, struct group *g, struct error *e)
     if (g->stored.size > 0 && !read_kept(g->stored, &old)) {
         return row_set_damaged(e);
     }
-    int rc = take_records(l, g, old.time_ms, e);
+    int rc = take_records(l, g, replaced_from(&old), e);
     bool has_record = g->next.size > 0;
     if (!has_record) {
         (void)!buffer_append(&g->next, g->stored.data, g->stored.size);
@@ -123,7 +131,7 @@ static int run_group(void *context, struct group *g, struct error *e)
                             .cells = &cell,
                             .cell_count = 1,
                             .is_again = !is_new,
-                            .is_filled = v.is_filled};
+                            .is_filled = v.is_filled && !l->is_by_time};
     return is_new || g->c->gives_all ? group_give(g, &row, e) : 0;
 }
 

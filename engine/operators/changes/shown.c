@@ -89,7 +89,7 @@ static int take_changes(struct shown *s, struct group *g, struct slice set, stru
 
 static uint64_t hash_of(const struct shown *s, const struct change_version *v)
 {
-    uint64_t time_ms = s->is_producer ? v->time_ms : 0;
+    uint64_t time_ms = s->is_producer || s->tells_time ? v->time_ms : 0;
     uint64_t seed = v->window.end_ms * 31 + v->window.start_ms * 7 + time_ms * 3 + v->is_filled;
     seed = hash_bytes_seeded(v->key.data, v->key.size, seed);
     return hash_bytes_seeded(v->value.data, v->value.size, seed);
@@ -101,7 +101,7 @@ static int give(struct shown *s, struct group *g, const struct change_version *v
     struct mill_cell cell = cell_of_msgpack(v->value);
     uint64_t time_ms = v->time_ms;
     if (s->tells_time) {
-        time_ms = group_time_of_change(g, left == IS_GONE ? 0 : time_ms);
+        time_ms = group_time_of_change(g, left == IS_GONE ? 0 : time_ms, v->window.end_ms != 0);
         time_ms = s->time_ms = time_ms > s->time_ms ? time_ms : s->time_ms;
     }
     struct group_row row = {.key = v->key,

@@ -209,13 +209,15 @@ struct graph_event {
 struct graph_ledger {
     uint32_t producer; /**< a stage, like the next */
     uint32_t reader;
-    uint8_t slot;         /**< among the reader's ledgers, from 0 */
-    bool is_last;         /**< of these */
-    uint64_t hash;        /**< of all that decides what a row becomes; never 0 */
-    bool has_windows;     /**< the producer's rows have windows, which are a part of their ids */
-    bool wants_repeats;   /**< the reader gets CHANGE_REPEATED */
-    bool wants_settled;   /**< ...CHANGE_SETTLED */
-    bool keeps_forgotten; /**< the row of a key that running() forgets is settled, not withdrawn */
+    uint8_t slot;       /**< among the reader's ledgers, from 0 */
+    bool is_last;       /**< of these */
+    uint64_t hash;      /**< of all that decides what a row becomes; never 0 */
+    bool has_windows;   /**< the producer's rows have windows, which are a part of their ids */
+    bool wants_repeats; /**< the reader gets CHANGE_REPEATED */
+    bool wants_settled; /**< ...CHANGE_SETTLED */
+    /** The row of a key that running() forgets is settled, not withdrawn. And a row stands if a
+     * function fails for its next version. */
+    bool keeps_forgotten;
 };
 
 #define GRAPH_NO_LEDGER UINT32_MAX
@@ -229,6 +231,7 @@ struct graph_segment {
     uint32_t to;         /**< stage, output or tee */
     uint16_t to_input;   /**< of the stage, from 0; a stage with several has no table */
     uint32_t ledger;     /**< that gets its rows in place of the stage; or GRAPH_NO_LEDGER */
+    uint8_t branch;      /**< tells it from the other segments of its ledger */
     uint32_t depth;      /**< how many lists are around the segment's end */
     uint32_t *operators; /**< operators in it, in order... */
     uint32_t *depths;    /**< ...and how many lists are around each */

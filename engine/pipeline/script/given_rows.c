@@ -13,10 +13,11 @@ void given_rows_clear(struct given_rows *g)
     arena_reset(&g->arena);
 }
 
-void given_rows_add(struct given_rows *g, uint32_t ledger, uint32_t origin, struct slice row)
+void given_rows_add(struct given_rows *g, struct given_row given)
 {
     g->items = memory_room(g->items, g->count, &g->capacity, sizeof *g->items);
-    row.data = row.size == 0 ? "" : arena_copy(&g->arena, row.data, row.size);
-    g->items[g->count] = (struct given_row){ledger, origin, g->count, row};
-    g->count++;
+    given.row.data =
+        given.row.size == 0 ? "" : arena_copy(&g->arena, given.row.data, given.row.size);
+    given.number = g->count;
+    g->items[g->count++] = given;
 }

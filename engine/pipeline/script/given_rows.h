@@ -13,6 +13,7 @@
 
 struct given_row {
     uint32_t ledger;  /**< its index in the graph */
+    uint8_t branch;   /**< graph_segment.branch */
     uint32_t origin;  /**< the index of the producer's group */
     uint32_t number;  /**< the rows of a chunk ascend by it */
     struct slice row; /**< empty: a function failed on the way to the ledger */
@@ -32,5 +33,5 @@ struct given_rows {
 
 void given_rows_deinit(struct given_rows *g);
 void given_rows_clear(struct given_rows *g);
-/** @param row  is copied */
-void given_rows_add(struct given_rows *g, uint32_t ledger, uint32_t origin, struct slice row);
+/** Its bytes are copied, and it gets its number. */
+void given_rows_add(struct given_rows *g, struct given_row given);

@@ -5,6 +5,12 @@
 
 #define ID_EXTRA_BYTES 64 /* of an id, beside the key and what its producer adds */
 
+static void add_row(struct host *h, const struct graph_segment *s, uint32_t origin,
+                    struct slice row)
+{
+    given_rows_add(&h->given, (struct given_row){s->ledger, s->branch, origin, 0, row});
+}
+
 void giving_fail(struct host *h, uint32_t segment, uint32_t origin)
 {
     const struct graph *g = h->graph;
@@ -13,7 +19,7 @@ void giving_fail(struct host *h, uint32_t segment, uint32_t origin)
         return;
     }
     if (s->ledger != GRAPH_NO_LEDGER) {
-        given_rows_add(&h->given, s->ledger, origin, (struct slice){"", 0});
+        add_row(h, s, origin, (struct slice){"", 0});
     }
     for (uint32_t i = 0; i < g->segment_count && s->terminal == TERMINAL_TEE; i++) {
         if (g->segments[i].input == INPUT_TEE && g->segments[i].from == s->to) {
@@ -67,7 +73,7 @@ bool mill_change_give(const struct mill_control *c, uint32_t origin, const struc
         if (!has_short_id(&h->chunk.groups[origin])) {
             return false;
         }
-        given_rows_add(&h->given, s->ledger, origin, buffer_slice(row));
+        add_row(h, s, origin, buffer_slice(row));
     }
     return true;
 }

@@ -435,6 +435,7 @@ static void read_segment(lua_State *L, struct arena *arena, void *element)
     s->to = get_u32(L, "to") - 1;
     s->to_input = (uint16_t)get_u32(L, "to_input");
     s->ledger = get_u32(L, "ledger") - 1;
+    s->branch = (uint8_t)get_u32(L, "branch");
     s->depth = get_u32(L, "depth");
     s->is_native = values_flag(L, -1, "native");
 }

@@ -171,7 +171,7 @@ local function describe_segments(plan)
          input_operator = input_operator(segment),
          terminal = segment.terminal.kind, to = segment.terminal.to,
          to_input = segment.terminal.input or 0, depth = segment.depth,
-         native = segment.native, ledger = segment.ledger or 0,
+         native = segment.native, ledger = segment.ledger or 0, branch = segment.branch or 0,
       }
    end
    return list

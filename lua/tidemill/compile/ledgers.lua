@@ -7,6 +7,8 @@ local computed = require "tidemill.compile.computed"
 
 local M = {}
 
+local BRANCH_MAX = 255 -- graph_segment.branch; further branches share it
+
 --- The segments from a producer on, up to a given one.
 ---@param plan table
 ---@param segment table
@@ -54,7 +56,7 @@ local function find_ledger(plan, producer, ending)
    end
    local ledger = {
       id = #plan.ledgers + 1, producer = producer, reader = ending.to, input = ending.input,
-      slot = slot, is_last = true, nodes = { plan.stages[ending.to].node },
+      slot = slot, branches = 0, is_last = true, nodes = { plan.stages[ending.to].node },
    }
    plan.ledgers[ledger.id] = ledger
    return ledger
@@ -106,7 +108,8 @@ function M.plan(plan)
       local nodes = path and nodes_along(path)
       if path and nodes then
          local ledger = find_ledger(plan, path[1].input.from, segment.terminal)
-         segment.ledger = ledger.id
+         segment.ledger, segment.branch = ledger.id, math.min(ledger.branches, BRANCH_MAX)
+         ledger.branches = ledger.branches + 1
          for _, node in ipairs(nodes) do table.insert(ledger.nodes, node) end
       end
    end

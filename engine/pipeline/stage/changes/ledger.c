@@ -84,10 +84,57 @@ static void begin_changes(const struct ledgers *all, struct ledger *l)
 
 /* --- sending --- */
 
-/* The reader's id of a row: the slot, the producer's id without its key group, and the number of
- * the row among those that the id has become. */
-static int send(struct ledgers *all, const struct ledger *l, struct slice key, uint32_t number,
-                struct slice row, enum change_sign sign, struct error *e)
+/* Reads the rows of an entry, which ascend by their branch, their address and their number. */
+struct entry_reader {
+    struct reader in;
+    struct slice row; /* empty at the end */
+    uint8_t branch;
+    uint32_t number; /* among the rows with its branch and address */
+};
+
+static struct slice address_in(struct slice row)
+{
+    struct reader in;
+    reader_init(&in, row.data, row.size);
+    return row.size == 0 ? row : reader_string(&in);
+}
+
+static int compare_places(uint8_t branch, struct slice row, uint8_t other, struct slice other_row)
+{
+    if (branch != other) {
+        return branch < other ? -1 : 1;
+    }
+    struct slice a = address_in(row);
+    struct slice b = address_in(other_row);
+    return key_compare(a.data, a.size, b.data, b.size);
+}
+
+static void next_row(struct entry_reader *r)
+{
+    struct entry_reader last = *r;
+    r->row = (struct slice){"", 0};
+    if (reader_left(&r->in) == 0) {
+        return;
+    }
+    r->branch = reader_u8(&r->in);
+    r->row = reader_string(&r->in);
+    bool is_same =
+        last.row.size > 0 && compare_places(last.branch, last.row, r->branch, r->row) == 0;
+    r->number = is_same ? last.number + 1 : 0;
+}
+
+static struct entry_reader first_row(struct slice entry)
+{
+    struct entry_reader r = {.row = {"", 0}};
+    reader_init(&r.in, entry.data, entry.size);
+    next_row(&r);
+    return r;
+}
+
+/* The reader's id of a row: the slot, the producer's id without its key group, the row's branch,
+ * and its number. So it stays while rows of other branches or groups come and go. */
+static int send(struct ledgers *all, const struct ledger *l, struct slice key,
+                const struct entry_reader *r, enum change_sign sign, struct error *e)
 {
     const char *address = key.data + LEDGER_PREFIX_BYTES;
     struct buffer *id = &all->id;
@@ -98,41 +145,47 @@ static int send(struct ledgers *all, const struct ledger *l, struct slice key, u
     if (bytes_get_u64(address) != 0) {
         (void)!buffer_append(id, address, sizeof(uint64_t));
     }
-    (void)!buffer_append_byte(id, number < UINT8_MAX ? (uint8_t)number : UINT8_MAX);
-    if (number >= UINT8_MAX) {
-        (void)!bytes_add_u32(id, number);
+    (void)!buffer_append_byte(id, r->branch);
+    (void)!buffer_append_byte(id, r->number < UINT8_MAX ? (uint8_t)r->number : UINT8_MAX);
+    if (r->number >= UINT8_MAX) {
+        (void)!bytes_add_u32(id, r->number);
     }
     struct change change = {.sign = sign, .id = buffer_slice(id)};
-    return change_send(&all->c->h->stages[l->plan->reader].shuffle, row, &change, &all->scratch, e);
+    return change_send(&all->c->h->stages[l->plan->reader].shuffle, r->row, &change, &all->scratch,
+                       e);
 }
 
-static struct slice next_row(struct reader *in)
+/* Below 0: the old row has no new one in its place. Above 0: the reverse. */
+static int compare_rows(const struct entry_reader *old, const struct entry_reader *new)
 {
-    return reader_left(in) > 0 ? reader_string(in) : (struct slice){"", 0};
+    if (old->row.size == 0 || new->row.size == 0) {
+        return old->row.size == 0 ? 1 : -1;
+    }
+    return compare_places(old->branch, old->row, new->branch, new->row);
 }
 
 static int send_difference(struct ledgers *all, const struct ledger *l, struct slice key,
                            const struct slice entries[2], bool repeats, struct error *e)
 {
-    struct reader old;
-    struct reader new;
+    struct entry_reader old = first_row(entries[0]);
+    struct entry_reader new = first_row(entries[1]);
     int rc = 0;
-    reader_init(&old, entries[0].data, entries[0].size);
-    reader_init(&new, entries[1].data, entries[1].size);
-    for (uint32_t n = 0; rc == 0 && reader_left(&old) + reader_left(&new) > 0; n++) {
-        struct slice was = next_row(&old);
-        struct slice is = next_row(&new);
-        if (old.failed) {
-            return damaged(e);
+    while (rc == 0 && !old.in.failed && old.row.size + new.row.size > 0) {
+        int order = compare_rows(&old, &new);
+        if (order == 0 && slice_equal(old.row, new.row)) {
+            rc = repeats ? send(all, l, key, &new, CHANGE_REPEATED, e) : 0;
+        } else {
+            rc = order <= 0 ? send(all, l, key, &old, CHANGE_WITHDRAWN, e) : 0;
+            rc = rc == 0 && order >= 0 ? send(all, l, key, &new, CHANGE_ADDED, e) : rc;
         }
-        if (slice_equal(was, is)) {
-            rc = repeats ? send(all, l, key, n, is, CHANGE_REPEATED, e) : 0;
-            continue;
+        if (order <= 0) {
+            next_row(&old);
         }
-        rc = was.size > 0 ? send(all, l, key, n, was, CHANGE_WITHDRAWN, e) : 0;
-        rc = rc == 0 && is.size > 0 ? send(all, l, key, n, is, CHANGE_ADDED, e) : rc;
+        if (order >= 0) {
+            next_row(&new);
+        }
     }
-    return rc;
+    return rc == 0 && old.in.failed ? damaged(e) : rc;
 }
 
 static void write_entry(struct ledgers *all, struct ledger *l, struct slice key, struct slice old,
@@ -166,15 +219,13 @@ static int replace(struct ledgers *all, struct ledger *l, struct slice key, stru
 static int settle(struct ledgers *all, struct ledger *l, struct slice key, struct slice entry,
                   struct error *e)
 {
-    struct reader in;
+    struct entry_reader r = first_row(entry);
     int rc = 0;
     write_entry(all, l, key, entry, (struct slice){"", 0});
-    reader_init(&in, entry.data, entry.size);
-    for (uint32_t n = 0; l->plan->wants_settled && rc == 0 && reader_left(&in) > 0; n++) {
-        struct slice row = reader_string(&in);
-        rc = in.failed ? damaged(e) : send(all, l, key, n, row, CHANGE_SETTLED, e);
+    for (; l->plan->wants_settled && rc == 0 && r.row.size > 0; next_row(&r)) {
+        rc = send(all, l, key, &r, CHANGE_SETTLED, e);
     }
-    return rc;
+    return rc == 0 && r.in.failed ? damaged(e) : rc;
 }
 
 /* --- the rows of a chunk --- */
@@ -189,7 +240,8 @@ static int compare_given(const void *left, const void *right)
     if (a->origin != b->origin) {
         return a->origin < b->origin ? -1 : 1;
     }
-    return (a->number > b->number) - (a->number < b->number);
+    int order = compare_places(a->branch, a->row, b->branch, b->row);
+    return order != 0 ? order : (a->number > b->number) - (a->number < b->number);
 }
 
 static int compare_ids(const void *left, const void *right)
@@ -216,7 +268,7 @@ static void sort(void *items, uint32_t count, size_t size,
 static bool collect(struct ledgers *all, struct ledger *l, uint32_t group)
 {
     const struct given_rows *given = &all->c->h->given;
-    const struct given_row wanted = {.ledger = l->index, .origin = group};
+    const struct given_row wanted = {.ledger = l->index, .origin = group, .row = {"", 0}};
     uint32_t low = 0;
     for (uint32_t high = given->count; low < high;) {
         uint32_t middle = low + (high - low) / 2;
@@ -233,6 +285,7 @@ static bool collect(struct ledgers *all, struct ledger *l, uint32_t group)
         struct slice row = given->items[low].row;
         has_failed = has_failed || row.size == 0;
         if (row.size > 0) {
+            (void)!buffer_append_byte(&all->bytes, given->items[low].branch);
             (void)!bytes_add_string(&all->bytes, row.data, row.size);
         }
     }
@@ -246,9 +299,12 @@ static int take_row(struct ledgers *all, struct ledger *l, const struct row_id *
     struct stage_chunk *c = all->c;
     struct slice old = all->lookup.found[found];
     buffer_clear(&all->bytes);
+    /* What a replaced version gave must go, even if a function fails for the new one. */
+    bool may_stand = (id->flags & MILL_ROW_AGAIN) != 0 || l->plan->keeps_forgotten;
     if ((id->flags & MILL_ROW_GONE) == 0 &&
-        (stage_chunk_is_lost(c, &c->h->chunk.groups[id->group]) || !collect(all, l, id->group))) {
-        return 0; /* the earlier version stands */
+        (stage_chunk_is_lost(c, &c->h->chunk.groups[id->group]) ||
+         (!collect(all, l, id->group) && may_stand))) {
+        return 0;
     }
     if (all->bytes.size > LIMIT_STATE_VALUE_BYTES_MAX) {
         return dead_letter_of_key(c->h, c->task->stage,

@@ -13,7 +13,8 @@
  * (struct graph_ledger). It runs in the producer's task and shard, and is a part of the reader's
  * state:
  *
- *     reader, shard + 0x7a00, slot u8, address, the producer's part of the id -> rows as strings
+ *     reader, shard + 0x7a00, slot u8, address, the producer's part of the id
+ *         -> for each row: its branch u8, the row as a string
  *
  * A *refresh* has the producer give all its rows again, and withdraws what it has not given.
  * ledger_note.h says when one is due.

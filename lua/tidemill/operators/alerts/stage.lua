@@ -75,7 +75,8 @@ local function note_silence(before, silent_after)
    end
    local stages = time_order.stages_before(before, {})
    local window = #stages == 1 and before.event and stages[1].window
-   if window and window.kind ~= "session" and window.slide > silent_after then
+   local is_regular = window and window.kind ~= "session" and not window.is_endless
+   if is_regular and window.slide > silent_after then
       note(before.job, "%s at %s gives a result every %s, so each key is silent between any two; "
          .. "raise silent_after", stages[1].kind, stages[1].line, shown(window.slide))
    end

@@ -40,7 +40,7 @@ end
 ---@param is_released boolean
 local function refuse_ttl(input, is_released)
    local text = "running: %s gives rows that change, and a key stays for as long as it has rows, "
-      .. "so ttl has no effect. Remove it, or put updates() before running"
+      .. "so ttl has no effect. Remove it, or give it to the latest() before it"
    if not is_released then options.fail(text, input.changes.from) end
    inference.note(input.job, text, input.changes.from)
 end
@@ -54,7 +54,9 @@ local function adapt_window(node, input, is_released)
    node.window = values.copy(node.window)
    node.window.correct_for = for_ms > 0 and math.min(for_ms, rows.FOREVER_MS) or nil
    if for_ms > 0 or node.window.emit == "update" then
-      node.changes = { for_ms = for_ms, is_released = is_released and for_ms == 0 }
+      node.changes = {
+         for_ms = rows.changes_for(node.window, for_ms), is_released = is_released and for_ms == 0,
+      }
    end
    node.nulls_from = is_released and node.merges_windows and for_ms > 0 and node or nil
 end

@@ -146,7 +146,7 @@ local function table_of(event)
    return name
 end
 
---- Makes the function that emits the pairs of a change event.
+--- Makes the function that emits the keys of a change event: with the event, or with a null.
 ---@param names string[]
 ---@param only string? the table
 ---@return fun(message: any, emit: function)
@@ -159,7 +159,7 @@ local function make_reader(names, only)
       local old, new = key_of(event.before), key_of(after)
       if new == nil and (old == nil or is_there(after)) then refuse_event(event, names) end
       if old ~= nil and (new == nil or not is_same_key(old, new, count)) then emit(old, null) end
-      if new ~= nil then emit(new, after) end
+      if new ~= nil then emit(new, event) end
    end
 end
 
@@ -178,7 +178,7 @@ function M.method(stream, given)
    pairs_of.node.part_of, pairs_of.node.ignores_nulls = "debezium", true
    return stages.add(pairs_of, "latest", "debezium", function()
       local node = latest.node(pairs_of.node)
-      node.skips_repeats = true
+      node.skips_repeats, node.reads_envelopes = true, true
       return node
    end)
 end

@@ -67,7 +67,7 @@ function M.node(name, left, right, keeps)
    elseif not node.by_window then
       node.event, node.windowed = sides[events].event, sides[events].windowed
    end
-   if node.by_window then rows.expire_windows(node, for_ms, left) end
+   if node.by_window then rows.expire_windows(node, for_ms) end
    inference.need_withdrawals(left)
    inference.need_withdrawals(right)
    return node

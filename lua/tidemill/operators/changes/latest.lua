@@ -21,7 +21,7 @@ function M.node(input, ttl)
       orders_by_time = input.event ~= nil and not input.windowed, only_frees = not ttl,
       changes = { for_ms = input.windowed and 0 or math.huge },
    }
-   if input.windowed then rows.expire_windows(node, 0, input) end
+   if input.windowed then rows.expire_windows(node, 0) end
    inputs.keep_times(input)
    return node
 end
@@ -62,7 +62,8 @@ function M.describe(node)
    }
 end
 
---- A node with `unwraps` gets the rows that have gone through another stage (passing.lua).
+--- A node with `unwraps` gets the rows that have gone through another stage (passing.lua). One
+--- with `reads_envelopes` gets Debezium's events.
 ---@param w table
 ---@param node table
 function M.gather(w, node)
@@ -70,6 +71,10 @@ function M.gather(w, node)
    if node.unwraps then
       row.key, row.value = ("{%s[1], %s[2], %s[3]}"):format(w.key, w.key, w.key), w:fresh("v")
       w:add("local %s if not %s[4] then %s = %s end", row.value, w.key, row.value, w.value)
+   elseif node.reads_envelopes then
+      row.value = ("%s and %s.after"):format(w.value, w.value)
+      row.is_filled = node.orders_by_time
+         and ('%s ~= nil and %s.op == "r"'):format(w.value, w.value)
    end
    rows.write(w, node, row)
 end

@@ -6,6 +6,7 @@ local results = require "tidemill.api.results"
 local rows = require "tidemill.operators.changes.rows"
 local summary = require "tidemill.api.stages.summary"
 local values = require "tidemill.values.values"
+local views = require "tidemill.values.views"
 
 local C = abi.C
 
@@ -218,7 +219,7 @@ local function make_tools(linker, node)
       give(row, origin)
    end
    function tools.to_rank(score)
-      if not node.fn and type(score) == "table" then
+      if not node.fn and (type(score) == "table" or views.is_view(score)) then
          error(('needs a number to sort by, not a row; name its field: top_keys(%d, "n")')
             :format(node.n), 0)
       end

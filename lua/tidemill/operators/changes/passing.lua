@@ -45,7 +45,7 @@ function M.wrap(node, key_of)
    node.keyed, node.event, node.row_time = stage.keyed, stage.event, stage.row_time
    node.unwraps, node.orders_by_time, node.changes, node.expires = true, false, changes, nil
    changes.is_plain = false
-   if node.windowed then rows.expire_windows(node, changes.for_ms, before) end
+   if node.windowed then rows.expire_windows(node, changes.for_ms) end
    stage.input, stage.keyed, stage.event = before, true, before.event
    stage.changes, stage.row_time, stage.pass_withdrawals = nil, nil, nil
    local nodes = node.job.nodes

@@ -1,7 +1,6 @@
 --- What the stages of changing rows share: how a loop gives them a row
 --- (engine/pipeline/flow/change.h), and how the loops after them begin.
 local abi = require "tidemill.abi"
-local timing = require "tidemill.api.timing"
 local values = require "tidemill.values.values"
 
 local ffi, C = abi.ffi, abi.C
@@ -70,20 +69,23 @@ function M.window_of(w, is_wanted)
    return is_wanted and w.window and w.window.first .. ", " .. w.window.last or "0, 0"
 end
 
+---@param w table
+---@return string code
+local function is_filled(w) return w.window and w.may_fill and w:is_filled() or "false" end
+
 --- Write the code that gives the row in hand to a stage.
 ---@param w table the writer of a loop
 ---@param node table the stage's
 ---@param row table code: key, that of its group, and perhaps order, a number to sort by; value,
----   time and own_key of its version. Also: tag; id, enum mill_item_id; in_window, whether its
----   group is that of its window; has_window, whether its version has the window
+---   time, is_filled and own_key of its version. Also: tag; id, enum mill_item_id; in_window,
+---   whether its group is that of its window; has_window, whether its version has the window
 function M.write(w, node, row)
    local writer = w:made("rows" .. node.id, node, make_writer, "writer")
    w:add("%s.begin(%s, %s)", writer, row.key, M.window_of(w, row.in_window))
    if row.tag then w:add("%s.tag(%q)", writer, row.tag) end
    if row.order then w:add("%s.number(%s)", writer, row.order) end
    w:add("%s.version(%s, %s, %s, %s, %s)", writer, row.value or w.value, row.time or 0,
-      M.window_of(w, row.has_window), w.window and w.may_fill and w:is_filled() or "false",
-      row.own_key or "nil")
+      M.window_of(w, row.has_window), row.is_filled or is_filled(w), row.own_key or "nil")
    w:add("%s.give(%d, %s)", writer, row.id, w.origin)
 end
 
@@ -111,12 +113,19 @@ end
 --- Let a stage keep the groups of windows only for as long as their rows can change.
 ---@param node table
 ---@param for_ms number
----@param of table a node with these windows
-function M.expire_windows(node, for_ms, of)
+function M.expire_windows(node, for_ms)
    if for_ms == math.huge then return end
-   local window = timing.window_of(of)
-   local gap = for_ms > 0 and window and window.kind == "session" and window.size or 0
-   node.expires, node.correct_for, node.keeps_time = true, for_ms + gap, true
+   node.expires, node.correct_for, node.keeps_time = true, for_ms, true
+end
+
+--- How long behind the watermark the results of a window can change. A late record can extend a
+--- session that ended up to one gap before it.
+---@param window table
+---@param correct_for number? ms
+---@return number ms
+function M.changes_for(window, correct_for)
+   local ms = correct_for or 0
+   return ms > 0 and window.kind == "session" and ms + window.size or ms
 end
 
 return M

@@ -49,7 +49,7 @@ function M.latest_of(input)
    local node = node_after(input, { by_window = true })
    node.event, node.is_producer = inference.time_of(input), true
    node.changes = { for_ms = input.windowed and input.changes.for_ms or math.huge }
-   if input.windowed then rows.expire_windows(node, input.changes.for_ms, input) end
+   if input.windowed then rows.expire_windows(node, input.changes.for_ms) end
    return node
 end
 

@@ -11,6 +11,7 @@ local inputs = require "tidemill.api.inputs"
 local migration = require "tidemill.api.migration"
 local options = require "tidemill.api.options"
 local rooms = require "tidemill.api.rooms"
+local rows = require "tidemill.operators.changes.rows"
 local sketches = require "tidemill.api.sketches"
 local timing = require "tidemill.api.timing"
 local units = require "tidemill.api.units"
@@ -225,15 +226,32 @@ local function describe_changes(node, input)
    local window = node.window
    if window.emit ~= "update" and not window.correct_for then return end
    node.changes = {
-      for_ms = window.is_endless and math.huge or window.correct_for or 0, is_released = true,
-      is_plain = true, is_corrected = window.correct_for ~= nil,
+      for_ms = window.is_endless and math.huge or rows.changes_for(window, window.correct_for),
+      is_released = true, is_plain = true, is_corrected = window.correct_for ~= nil,
    }
    node.nulls_from = node.merges_windows and node or nil
    if window.is_endless then node.row_time = input.event end
 end
 
-local function aggregate(self, name, node)
+--- fill cannot follow results that are withdrawn. 0.3.0 accepted it after updates, so that chain
+--- goes on taking each version for a record.
+---@param self table windows
+---@return table stream
+local function input_of(self)
    local input = self.stream.node
+   if not (input.changes and input.event and inference.passes_for_events(input)
+      and rawget(self, "fill") and self.window.correct_for) then
+      return self.stream
+   end
+   inference.note(input.job, "%s: with fill and correct_for, each version of a row of %s counts as "
+      .. "one more record. Leave one of the two out, or write updates() before the window",
+      self.window.kind, input.changes.from)
+   return self.stream:updates()
+end
+
+local function aggregate(self, name, node)
+   local before = input_of(self)
+   local input = before.node
    node.kind = (self.window.is_endless and "running" or self.window.kind) .. "_" .. name
    node.merges_windows = self.window.kind == "session"
    node.stage = node.merges_windows and "sessions" or node.elements and "elements" or "windows"
@@ -245,7 +263,7 @@ local function aggregate(self, name, node)
    else
       describe_changes(node, input)
    end
-   local stream = M.add(self.stream, node)
+   local stream = M.add(before, node)
    if not self.window.is_endless then node.event, node.windowed = inference.time_of(input), true end
    if self.window.correct_for then open_way(node, input, {}) end
    return add_fill(self, stream)
