@@ -13,6 +13,7 @@ local M = {}
 
 local MEMBERS_MAX = 10000 -- of all tables of an operator
 local DEPTH_MAX = 12
+local LUA_DEPTH_MAX = 500 -- of of_value, so that it does not overflow the stack
 
 local LINKS = { input = true, inputs = true, job = true } -- fields that name other nodes
 
@@ -36,7 +37,7 @@ local function is_ours(t)
    return false
 end
 
-local Walk = {}
+local Walk = { left = MEMBERS_MAX, depth_max = DEPTH_MAX }
 Walk.__index = Walk
 
 function Walk:upvalues(f, depth)
@@ -93,23 +94,26 @@ end
 function Walk:value(v, depth)
    local kind = type(v)
    if kind ~= "table" and kind ~= "function" then return hash_plain(v) end
-   if depth > DEPTH_MAX or kind == "table" and is_ours(v) then return hash(kind) end
+   if depth > self.depth_max or kind == "table" and is_ours(v) then return hash(kind) end
    local known = self.known[v]
    if not known then
       self.known[v] = hash "cycle"
       known = kind == "table" and self:members(v, depth) or self:func(v, depth)
+      local meta = self.read_code and kind == "table" and debug.getmetatable(v)
+      if meta then known = hash(known, self:value(meta, depth + 1)) end
       self.known[v] = known
    end
    return known
 end
 
+--- Hash all that a value can reach, however much that is, and also its metatables.
 ---@param value any
----@param read_code (fun(f: function): string, table)? returns a function's code and the values that
+---@param read_code fun(f: function): string, table returns a function's code and the values that
 ---   it names. They then count in place of where it is written
 ---@return string hash
 function M.of_value(value, read_code)
-   return setmetatable({ known = {}, left = MEMBERS_MAX, read_code = read_code }, Walk)
-      :value(value, 1)
+   local walk = { known = {}, left = math.huge, depth_max = LUA_DEPTH_MAX, read_code = read_code }
+   return setmetatable(walk, Walk):value(value, 1)
 end
 
 --- Each node has a hash of its own, so one that another names counts only by its number.
@@ -127,7 +131,7 @@ local function of_node(node, nodes)
       if not LINKS[name] then own[name] = value end
    end
    for i, input in ipairs(node.inputs or { node.input }) do inputs[i] = input.id or 0 end
-   local walk = setmetatable({ known = setmetatable({}, nodes), left = MEMBERS_MAX }, Walk)
+   local walk = setmetatable({ known = setmetatable({}, nodes) }, Walk)
    return hash(walk:value(own, 1), unpack(inputs))
 end
 

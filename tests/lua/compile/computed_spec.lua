@@ -61,6 +61,10 @@ describe("the hash for ledgers", function()
       ["a table constructor"] = "return function(k) return ({ tea = ? })[k] end",
       ["a global"] = "LIMIT = ? return function(x) return x > LIMIT end",
       ["a global function"] = "function ok(x) return x > ? end return function(x) return ok(x) end",
+      ["a method of an object"] = "local T = {} T.__index = T function T:of(x) return x * ? end "
+         .. "local tax = setmetatable({}, T) return function(x) return tax:of(x) end",
+      ["a member of a large table"] = "local t = {} for i = 1, 10001 do t[i] = i end t[7] = ? "
+         .. "return function(x) return t[x] end",
       ["an integer of 64 bits"] = "return function(x) return x > ?LL end",
    } do
       it("changes with " .. name .. ", but not with its line", function()
