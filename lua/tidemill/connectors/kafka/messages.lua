@@ -152,7 +152,9 @@ end
 function M.target(form, input)
    local key = key_maker(form)
    if not key and not (input.keyed and form.topic) then
-      return target_keys.appending(type(form.headers) == "function" or form.timestamp)
+      local target = target_keys.appending(type(form.headers) == "function" or form.timestamp)
+      target.appends_versions = not input.keyed -- a compacted topic needs its tombstones
+      return target
    end
    local key_of = key and target_keys.reader(input, key)
    local topic_of = form.topic and target_keys.reader(input, form.topic)
