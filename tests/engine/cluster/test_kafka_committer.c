@@ -9,7 +9,8 @@ static void expect(struct cluster_world *w, enum commit_result result)
 {
     struct kafka_committer x;
     struct data_folder data = {.store = w->store};
-    struct job job = {.options.committer = &x.base, .data = &data};
+    struct graph graph = {0};
+    struct job job = {.options.committer = &x.base, .data = &data, .graph = &graph};
     struct commit c = {.job = &job};
     OWNED_BATCH *batch = store_batch_create();
     store_batch_put(batch, STORE_STATE, KEY, SLICE("v"));

@@ -1,4 +1,4 @@
--- Goal: the stage that shows one row of each key has a name that stays. Method: nodes.
+-- Goal: the stage that shows one row of each key has a name of its own. Method: nodes.
 local changing = require "changing"
 
 local function names_of(text)
@@ -7,9 +7,9 @@ local function names_of(text)
    return names
 end
 
-it("its state is named after its reader, not after its place", function()
-   assert.same({ "rows of to_files:a" }, names_of "rows():filter(f):to_files('a')")
-   assert.same({ "rows of to_files:b", "rows of to_files:a" },
+it("its state is named after the kind of its reader", function()
+   assert.same({ "rows of to_files" }, names_of "rows():filter(f):to_files('a')")
+   assert.same({ "rows of to_files", "rows of to_files#2" },
       names_of "rows():to_files('b') rows():to_files('a')")
 end)
 

@@ -43,8 +43,8 @@ it("a wrong call says what to write", function()
       ["t.advance()"] = "t.advance: write a colon, t:advance(...)",
       ["t:expected()"] = 'a test has no "expected"; did you mean t:expect?',
       ["t:run()"] = 'a test has no "run"; there are advance, allow_broken_rules, answers, '
-         .. "expect, expect_dead_letters, expect_in_order, expect_late, expect_state, input, "
-         .. "input_to, live, message, restart, state",
+         .. "expect, expect_dead_letters, expect_in_order, expect_late, expect_state, "
+         .. "expect_table, input, input_to, live, message, restart, state",
       ["t:answers { a = 1 }"] = "t:answers: the job has no lookup",
       ["t:input(nil)"] = "t:input: record 1 is nil",
       ["t:expect { tea = 7 }"] =

@@ -44,12 +44,20 @@ static void a_changed_function_gets_all_rows_again(void **state)
     assert_total(*state, "[[2], [4, 4000]]", "[\"all\",8600]\n", 2);
 }
 
-static void the_earlier_version_stands_if_a_function_fails(void **state)
+static void a_version_for_which_a_function_fails_gives_nothing(void **state)
 {
     make_total(*state, "assert(x > 0) emit(x)");
     assert_total(*state, "[[1, 1], [2, 20]]", "[\"all\",21]\n", 2);
-    assert_total(*state, "[[1, -1], [2, 30]]", "[\"all\",31]\n", 2);
-    assert_total(*state, "[[1]]", "[\"all\",30]\n", 1);
+    assert_total(*state, "[[1, -1], [2, 30]]", "[\"all\",30]\n", 1);
+    assert_total(*state, "[[1, 2]]", "[\"all\",32]\n", 2);
+}
+
+static void an_unchanged_row_stands_if_a_new_function_fails(void **state)
+{
+    make_total(*state, "emit(x)");
+    assert_total(*state, "[[1, 1], [2, 20]]", "[\"all\",21]\n", 2);
+    make_total(*state, "assert(x > 1) emit(2 * x)");
+    assert_total(*state, "[[3, 300]]", "[\"all\",641]\n", 3);
 }
 
 #define LEDGER_TEST(f) cmocka_unit_test_setup_teardown(f, job_begin_test, job_end_test)
@@ -59,7 +67,8 @@ TEST_SUITE()
     const struct CMUnitTest tests[] = {
         LEDGER_TEST(all_that_a_row_gave_is_taken_back),
         LEDGER_TEST(a_changed_function_gets_all_rows_again),
-        LEDGER_TEST(the_earlier_version_stands_if_a_function_fails),
+        LEDGER_TEST(a_version_for_which_a_function_fails_gives_nothing),
+        LEDGER_TEST(an_unchanged_row_stands_if_a_new_function_fails),
     };
     return cmocka_run_group_tests(tests, job_group_begin, job_group_end);
 }
