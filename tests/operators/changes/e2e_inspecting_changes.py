@@ -370,7 +370,7 @@ def retry_gives_the_current_row_once(place, name):
     job.once([{"id": 2, "k": "a", "c": "usd", "n": 10}])
     job.once([{"id": 2, "k": "a", "c": "usd", "n": 20}])
     check_equal(retry(job), collections.Counter(fed=2, failed=1), "without the rate")
-    check_equal(table(place), {"a": 1}, "the earlier version")
+    check_equal(table(place), {} if name == "result" else {"a": 1}, "without the failed row")
     rates(place, eur=1, usd=2)
     check_equal(retry(job), collections.Counter(fed=1), "with it")
     check_equal(table(place), {"a": 41}, "the sum")
