@@ -83,6 +83,18 @@ static void add_value(struct stage_chunk *c, struct slice value)
     stage_chunk_add_cell(c, &cell, true);
 }
 
+static int compare_old(bool has_old, struct slice old, struct slice name)
+{
+    return has_old ? key_compare(old.data, old.size, name.data, name.size) : 1;
+}
+
+static int pass_change(const struct bucket *b, struct slice name, struct error *e)
+{
+    const struct row_change *c = b->changes->at;
+    int rc = row_writer_change(&b->f->writer, name, c->delta, c->new, e);
+    return rc == 0 ? b->changes->step(b->changes, e) : rc;
+}
+
 /* Add the values of the bucket's rows to the chunk, and give its changes to the writer. */
 static int add_rows(const struct bucket *b, struct error *e)
 {
@@ -98,17 +110,13 @@ static int add_rows(const struct bucket *b, struct error *e)
         }
         const struct row_change *c = has_change(b) ? b->changes->at : NULL;
         struct slice name = c == NULL ? old.row.name : row_change_name(c, b->g->place->tag.size);
-        int order = c == NULL ? -1
-                    : !has_old
-                        ? 1
-                        : key_compare(old.row.name.data, old.row.name.size, name.data, name.size);
+        int order = c == NULL ? -1 : compare_old(has_old, old.row.name, name);
         struct slice value = order < 0 ? old.row.value : c->new;
         if (value.data != NULL) {
             add_value(b->f->c, value);
         }
         if (order >= 0) {
-            rc = row_writer_change(&b->f->writer, name, c->delta, c->new, e);
-            rc = rc == 0 ? b->changes->step(b->changes, e) : rc;
+            rc = pass_change(b, name, e);
         }
         has_old = rc == 0 && order <= 0 ? row_cursor_next(&old, e) : has_old;
     }

@@ -15,8 +15,8 @@
 #define ROWS_SHOWN       100 /* of a set; a digest stands for all */
 #define ROWS_SHOWN_BRIEF 10
 
-static const struct slice FIRST_SET = {"\1", 1};
-static const struct slice SECOND_SET = {"\2", 1};
+static const struct slice first_set = {"\1", 1};
+static const struct slice second_set = {"\2", 1};
 
 /* --- sets --- */
 
@@ -106,7 +106,7 @@ int group_view_shown(const struct group_view *g, struct buffer *into, struct err
     if (in.failed) {
         return state_form_damaged(g->subject, e);
     }
-    int rc = walk_open(&w, g, FIRST_SET, reader_bytes(&in, reader_left(&in)), name, e);
+    int rc = walk_open(&w, g, first_set, reader_bytes(&in, reader_left(&in)), name, e);
     rc = rc == 0 ? row_cursor_next(&w.cursor, e) : rc;
     if (rc == 1) {
         rc = add_version(w.cursor.row, into) ? 0 : state_form_damaged(g->subject, e);
@@ -126,13 +126,13 @@ int group_view_join(const struct group_view *g, struct buffer *into, struct erro
         return state_form_damaged(g->subject, e);
     }
     if (text_starts_with(g->subject->detail, "events")) {
-        return add_set(g, FIRST_SET, right, add_version, into, e);
+        return add_set(g, first_set, right, add_version, into, e);
     }
     mill_pack_map(into, 2);
     msgpack_add_name(into, "left");
-    int rc = add_set(g, SECOND_SET, left, add_version, into, e);
+    int rc = add_set(g, second_set, left, add_version, into, e);
     msgpack_add_name(into, "right");
-    return rc == 0 ? add_set(g, FIRST_SET, right, add_version, into, e) : rc;
+    return rc == 0 ? add_set(g, first_set, right, add_version, into, e) : rc;
 }
 
 /* --- aggregates --- */
@@ -274,7 +274,7 @@ int group_view_sessions(const struct group_view *g, struct buffer *into, struct 
         return state_form_damaged(g->subject, e);
     }
     int rc =
-        walk_open(&w, g, FIRST_SET, reader_bytes(&in, reader_left(&in)), (struct slice){"", 0}, e);
+        walk_open(&w, g, first_set, reader_bytes(&in, reader_left(&in)), (struct slice){"", 0}, e);
     rc = rc == 0 ? row_cursor_next(&w.cursor, e) : rc;
     reader_init(&sessions, bytes.data, bytes.size);
     mill_pack_array(into, count);

@@ -18,9 +18,9 @@
 #include "pipeline/data/cell.h"
 #include "pipeline/data/key.h"
 
-static const struct slice RIGHT = {"\1", 1};
-static const struct slice LEFT = {"\2", 1};
-static const struct slice EVENTS = {"\3", 1};
+static const struct slice right_tag = {"\1", 1};
+static const struct slice left_tag = {"\2", 1};
+static const struct slice events_tag = {"\3", 1};
 
 /* A row of one side, before and after the epoch. */
 struct side_row {
@@ -52,7 +52,7 @@ struct join {
     bool is_loaded;
 };
 
-static const struct side_row NO_ROW = {.id = {"", 0}};
+static const struct side_row no_row = {.id = {"", 0}};
 
 static bool read_version(struct slice bytes, struct change_version *v)
 {
@@ -163,13 +163,13 @@ static void add_row(struct side_rows *rows, const struct side_row *row)
 static int take_right(struct join *j, struct error *e)
 {
     struct group *g = j->g;
-    struct row_place place = place_of(j, RIGHT);
+    struct row_place place = place_of(j, right_tag);
     buffer_clear(&j->right);
-    if (!change_reader_is_at(&g->changes, RIGHT)) {
+    if (!change_reader_is_at(&g->changes, right_tag)) {
         return buffer_append(&j->right, j->old_right.data, j->old_right.size);
     }
     int rc = row_writer_open(&j->writer, &place, j->old_right, (struct row_wants){.count = 1}, e);
-    for (; rc == 0 && change_reader_is_at(&g->changes, RIGHT);
+    for (; rc == 0 && change_reader_is_at(&g->changes, right_tag);
          rc = rc == 0 ? group_step(g, e) : rc) {
         struct row_change c = *g->changes.at;
         struct side_row row;
@@ -193,7 +193,7 @@ static int load_right(struct join *j, struct error *e)
     if (j->is_loaded) {
         return 0;
     }
-    struct row_place place = place_of(j, RIGHT);
+    struct row_place place = place_of(j, right_tag);
     struct row_cursor cursor;
     const struct side_row *changed = j->changed.items;
     uint32_t at = 0;
@@ -236,7 +236,7 @@ static int meet(struct join *j, const struct side_row *left, struct error *e)
     if (rc != 0 || !j->keeps_left) {
         return rc;
     }
-    return follow(j, left, &NO_ROW, was_there(left) && j->old_right.size == 0,
+    return follow(j, left, &no_row, was_there(left) && j->old_right.size == 0,
                   is_there(left) && j->right.size == 0, e);
 }
 
@@ -262,14 +262,14 @@ static int meet_stored(struct join *j, struct row_cursor *cursor, const struct s
 static int take_left(struct join *j, struct slice old, struct error *e)
 {
     struct group *g = j->g;
-    struct row_place place = place_of(j, LEFT);
+    struct row_place place = place_of(j, left_tag);
     struct row_cursor cursor;
     bool reads_all = j->changed.count > 0 || g->c->gives_all;
     int rc = row_cursor_open(&cursor, &place, old, (struct slice){"", 0}, e);
     int has_row = rc == 0 && reads_all ? row_cursor_next(&cursor, e) : 0;
     int opened = row_writer_open(&j->writer, &place, old, (struct row_wants){.count = 1}, e);
     rc = rc == 0 ? opened : rc;
-    for (; rc == 0 && change_reader_is_at(&g->changes, LEFT);
+    for (; rc == 0 && change_reader_is_at(&g->changes, left_tag);
          rc = rc == 0 ? group_step(g, e) : rc) {
         const struct row_change *c = g->changes.at;
         struct side_row row;
@@ -291,7 +291,7 @@ static int follow_lone_rights(struct join *j, bool had_left, bool has_left, stru
     const struct side_rows *rights = needs_all ? &j->all : &j->changed;
     for (uint32_t i = 0; i < rights->count && rc == 0; i++) {
         const struct side_row *right = &rights->items[i];
-        rc = follow(j, &NO_ROW, right, was_there(right) && !had_left, is_there(right) && !has_left,
+        rc = follow(j, &no_row, right, was_there(right) && !had_left, is_there(right) && !has_left,
                     e);
     }
     return rc;
@@ -309,7 +309,7 @@ static int take_event(struct join *j, const struct row_change *c, struct error *
         rc = is_there(&right) ? give(j, &event, &right, false, e) : 0;
     }
     group_note_fan_out(j->g, j->all.count);
-    return rc == 0 && j->keeps_left && j->right.size == 0 ? give(j, &event, &NO_ROW, false, e) : rc;
+    return rc == 0 && j->keeps_left && j->right.size == 0 ? give(j, &event, &no_row, false, e) : rc;
 }
 
 static int run_group(void *context, struct group *g, struct error *e)
@@ -333,7 +333,7 @@ static int run_group(void *context, struct group *g, struct error *e)
     }
     rc =
         rc == 0 && j->keeps_right ? follow_lone_rights(j, old_left.size > 0, left.size > 0, e) : rc;
-    for (; rc == 0 && change_reader_is_at(&g->changes, EVENTS);
+    for (; rc == 0 && change_reader_is_at(&g->changes, events_tag);
          rc = rc == 0 ? group_step(g, e) : rc) {
         rc = take_event(j, g->changes.at, e);
     }

@@ -12,7 +12,7 @@
 
 #define BOUNDS_MAX 100 /* of a histogram */
 
-static const struct slice NO_STATE = {"", 0};
+static const struct slice no_state = {"", 0};
 
 void parts_init(struct parts *p, struct stage_chunk *c)
 {
@@ -43,7 +43,7 @@ void parts_deinit(struct parts *p)
 static struct slice keep(struct parts *p, struct slice bytes)
 {
     return bytes.size == 0
-               ? NO_STATE
+               ? no_state
                : (struct slice){arena_copy(&p->arena, bytes.data, bytes.size), bytes.size};
 }
 
@@ -96,7 +96,7 @@ static struct part *add_part(struct parts *p, struct slice tag, struct slice sta
 static struct part *find_or_add(struct parts *p, struct slice tag)
 {
     struct part *part = find(p, tag);
-    return part != NULL ? part : add_part(p, keep(p, tag), NO_STATE);
+    return part != NULL ? part : add_part(p, keep(p, tag), no_state);
 }
 
 bool parts_read(struct parts *p, struct slice kept)
@@ -177,7 +177,7 @@ static void settle_numbers(struct parts *p, struct part *part)
         kind == PART_HISTOGRAM || kind == PART_PERCENTILE ? BINS_SUM : BINS_DIGITS;
     int64_t count = (int64_t)count_of(part->state) + part->delta;
     if (count <= 0) {
-        part->state = NO_STATE;
+        part->state = no_state;
         return;
     }
     struct buffer *changed = scratch(p, 0);
@@ -267,8 +267,8 @@ int parts_change(struct parts *p, const struct row_place *place, struct slice ke
         rc = in.failed || subtracts(tag) ? row_set_damaged(e)
                                          : run_set(p, find_or_add(p, tag), place, key, changes, e);
     }
-    for (struct part *part = p->items; rc == 0 && part != NULL && part < p->items + p->count;
-         part++) {
+    for (uint32_t i = 0; i < p->count && rc == 0; i++) {
+        struct part *part = &p->items[i];
         enum part_kind kind = kind_of(part->tag);
         if (subtracts(part->tag) && part->has_run) {
             settle_numbers(p, part);
@@ -301,7 +301,7 @@ static bool read_list(struct parts *p, struct slice set, struct row_wants wants,
     struct buffer *list = scratch(p, 1);
     struct row_head head;
     struct row row;
-    struct row last = {NO_STATE, NO_STATE};
+    struct row last = {no_state, no_state};
     uint32_t count = 0;
     bool is_whole = false;
     for (bool is_sound = row_head_read(set, &head); is_sound && row_head_next(&head, &row);
@@ -353,7 +353,7 @@ static bool read_percentile(struct parts *p, const struct part *part, struct mil
 bool parts_find_result(struct parts *p, struct slice tag, struct mill_cell *cell)
 {
     const struct part *part = find(p, tag);
-    struct slice state = part == NULL ? NO_STATE : part->state;
+    struct slice state = part == NULL ? no_state : part->state;
     enum part_kind kind = kind_of(tag);
     *cell = (struct mill_cell){.kind = MILL_EMPTY};
     if (kind == PART_COUNT || kind == PART_DISTINCT) {
@@ -388,7 +388,7 @@ static int add_folded(struct parts *p, struct slice tag, struct error *e)
     const struct part *part = find(p, tag);
     struct fold_reader r;
     struct slice value;
-    if (!fold_reader_open(&r, part == NULL ? NO_STATE : part->state)) {
+    if (!fold_reader_open(&r, part == NULL ? no_state : part->state)) {
         return row_set_damaged(e);
     }
     while (fold_reader_next(&r, &value)) {

@@ -20,7 +20,7 @@
 
 #define TIME_BYTES sizeof(double)
 
-static const struct slice TAG = {"\1", 1};
+static const struct slice rows_tag = {"\1", 1};
 
 struct session {
     uint64_t first_ms;
@@ -188,7 +188,7 @@ static int load_session(struct sessions *s, const struct session *session, struc
 {
     struct row_place place = s->g->place;
     struct row_cursor cursor;
-    place.tag = TAG;
+    place.tag = rows_tag;
     buffer_clear(&s->bytes);
     mill_change_number(&s->bytes, "", 0, (double)session->first_ms);
     int rc = row_cursor_open(&cursor, &place, s->set, buffer_slice(&s->bytes), e);
@@ -411,7 +411,7 @@ static void write_sessions(struct sessions *s)
 static int write_rows(struct sessions *s, struct error *e)
 {
     struct row_place place = s->g->place;
-    place.tag = TAG;
+    place.tag = rows_tag;
     int rc = row_writer_open(&s->writer, &place, s->set, (struct row_wants){.count = 1}, e);
     for (uint32_t i = 0; i < s->row_count && rc == 0; i++) {
         const struct timed_row *r = &s->rows[i];

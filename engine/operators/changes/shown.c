@@ -21,7 +21,7 @@
 #define KEY_SHOWN  100 /* bytes of a key in a message */
 #define IS_GONE    1   /* mill_group.left of a deletion, which has the last row */
 
-static const struct slice TAG = {"\1", 1};
+static const struct slice rows_tag = {"\1", 1};
 
 struct added {
     struct row row;
@@ -78,7 +78,7 @@ static int take_change(struct shown *s, const struct row_change *c, struct error
 static int take_changes(struct shown *s, struct group *g, struct slice set, struct error *e)
 {
     struct row_place place = g->place;
-    place.tag = TAG;
+    place.tag = rows_tag;
     buffer_clear(&s->set);
     int rc = row_writer_open(&s->writer, &place, set, (struct row_wants){.count = 2}, e);
     for (; rc == 0 && g->changes.at != NULL; rc = rc == 0 ? group_step(g, e) : rc) {
@@ -169,7 +169,7 @@ static int give_again(struct shown *s, struct group *g, struct slice set, struct
     struct row_place place = g->place;
     struct row_cursor cursor;
     struct change_version v;
-    place.tag = TAG;
+    place.tag = rows_tag;
     int rc = row_cursor_open(&cursor, &place, set, s->name, e);
     rc = rc == 0 ? row_cursor_next(&cursor, e) : rc;
     if (rc == 1) {

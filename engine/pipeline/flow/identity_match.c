@@ -116,11 +116,12 @@ static void match_by_place(const struct identity_set *old, struct identity_set *
     uint32_t seen[IDENTITY_CATEGORIES] = {0};
     for (uint32_t k = 0; k < set->count; k++) {
         struct identity *i = &set->items[k];
-        if (!identity_is_derived(i)) {
-            const struct identity *o = present(old, i->category, seen[i->category]++);
-            check(o != NULL);
-            take(i, o);
+        if (identity_is_derived(i)) {
+            continue;
         }
+        const struct identity *o = present(old, i->category, seen[i->category]++);
+        check(o != NULL);
+        take(i, o);
     }
 }
 

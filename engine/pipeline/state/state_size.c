@@ -238,19 +238,24 @@ int state_size_of(struct store *s, uint16_t operator_id, enum state_layout layou
 
 /* --- some shards --- */
 
-/* Add the entries of some key groups, or of a shard whose number stands in place of a key group. */
+/* Some key groups, or a shard whose number stands in place of a key group. */
+struct group_span {
+    uint32_t first;
+    uint32_t count;
+};
+
 static int add_groups(struct store *s, uint16_t operator_id, enum state_layout layout,
-                      uint32_t first, uint32_t groups, struct state_size *size, struct error *e)
+                      struct group_span span, struct state_size *size, struct error *e)
 {
     char from[STATE_KEY_HEADER_BYTES];
     char to[STATE_KEY_HEADER_BYTES];
     struct tally t = {.layout = layout};
-    store_state_header(from, operator_id, (uint16_t)first);
-    store_state_header(to, operator_id, (uint16_t)(first + groups));
+    store_state_header(from, operator_id, (uint16_t)span.first);
+    store_state_header(to, operator_id, (uint16_t)(span.first + span.count));
     const struct slice range[] = {{from, sizeof from}, {to, sizeof to}};
     int rc = count(s, range, GROUP_OF_KEY, SHARD_COUNTED_MAX, &t, e);
-    t.group = (uint16_t)(t.group % groups);
-    add(size, &t, groups);
+    t.group = (uint16_t)(t.group % span.count);
+    add(size, &t, span.count);
     return rc;
 }
 
@@ -259,13 +264,14 @@ static int measure_shard(struct store *s, uint16_t operator_id, enum state_layou
 {
     *size = (struct state_size){.kind = SIZE_EXACT};
     if (layout == LAYOUT_KEYS) {
-        int rc =
-            add_groups(s, operator_id, layout, shard * GROUPS_OF_SHARD, GROUPS_OF_SHARD, size, e);
-        return rc == 0 ? add_groups(s, operator_id, layout, STORE_KEPT_GROUP + shard, 1, size, e)
-                       : rc;
+        struct group_span keys = {shard * GROUPS_OF_SHARD, GROUPS_OF_SHARD};
+        struct group_span kept = {STORE_KEPT_GROUP + shard, 1};
+        int rc = add_groups(s, operator_id, layout, keys, size, e);
+        return rc == 0 ? add_groups(s, operator_id, layout, kept, size, e) : rc;
     }
     struct state_size estimate = {.entries = 0};
-    int rc = add_groups(s, operator_id | STORE_DEADLINE_OPERATOR, layout, shard, 1, size, e);
+    int rc = add_groups(s, operator_id | STORE_DEADLINE_OPERATOR, layout,
+                        (struct group_span){shard, 1}, size, e);
     if (rc == 0 && size->kind != SIZE_EXACT) {
         rc = estimate_panes(s, operator_id, layout, shard, &estimate, e);
     }

@@ -206,13 +206,12 @@ static void write_entry(struct ledgers *all, struct ledger *l, struct slice key,
     store_batch_put(changes_of(all, l), STORE_STATE, key, new);
 }
 
-static int replace(struct ledgers *all, struct ledger *l, struct slice key, struct slice old,
-                   struct slice new, bool repeats, struct error *e)
+static int withdraw(struct ledgers *all, struct ledger *l, struct slice key, struct slice entry,
+                    struct error *e)
 {
-    if (!slice_equal(old, new)) {
-        write_entry(all, l, key, old, new);
-    }
-    return send_difference(all, l, key, (const struct slice[]){old, new}, repeats, e);
+    const struct slice entries[] = {entry, {"", 0}};
+    write_entry(all, l, key, entry, entries[1]);
+    return send_difference(all, l, key, entries, false, e);
 }
 
 /* Remove an entry whose rows stay with the reader. */
@@ -313,8 +312,11 @@ static int take_row(struct ledgers *all, struct ledger *l, const struct row_id *
     }
     struct slice new = {all->bytes.size == 0 ? "" : all->bytes.data, all->bytes.size};
     bool repeats = l->plan->wants_repeats && (id->flags & MILL_ROW_AGAIN) == 0;
-    return replace(all, l, all->lookup.keys[found], old.data == NULL ? (struct slice){"", 0} : old,
-                   new, repeats, e);
+    const struct slice entries[] = {old.data == NULL ? (struct slice){"", 0} : old, new};
+    if (!slice_equal(entries[0], new)) {
+        write_entry(all, l, all->lookup.keys[found], entries[0], new);
+    }
+    return send_difference(all, l, all->lookup.keys[found], entries, repeats, e);
 }
 
 static struct slice key_of(struct ledgers *all, const struct ledger *l, struct slice id)
@@ -532,7 +534,7 @@ static int forget(struct ledgers *all, struct ledger *l, struct slice key, struc
                   struct error *e)
 {
     return l->plan->keeps_forgotten ? settle(all, l, key, entry, e)
-                                    : replace(all, l, key, entry, (struct slice){"", 0}, false, e);
+                                    : withdraw(all, l, key, entry, e);
 }
 
 /* Withdraw the entries of a slot whose ids are not among those that were given. */
@@ -558,7 +560,7 @@ static int sweep(void *context, struct merge *m, struct error *e)
             rc = seen->input == SEEN_FORGOTTEN ? forget(s->all, s->l, key, entry, e) : 0;
         } else {
             bool stays = end_ms != 0 && end_ms <= s->stays_ms;
-            rc = stays ? 0 : replace(s->all, s->l, key, entry, (struct slice){"", 0}, false, e);
+            rc = stays ? 0 : withdraw(s->all, s->l, key, entry, e);
         }
         rc = rc == 0 ? check_changes(s->all, s->l, MIB, e) : rc;
     }
@@ -696,7 +698,7 @@ int ledgers_open(struct stage_chunk *c, struct error *e)
     all->c = c;
     c->after_run = take_chunk;
     all->items = memory_zero(count, sizeof *all->items);
-    all->chunk.items = memory_alloc(2 * IDS_MAX * sizeof(struct row_id));
+    all->chunk.items = memory_alloc(2 * sizeof(struct row_id) * IDS_MAX);
     all->gone.items = all->chunk.items + IDS_MAX;
     all->bytes.max = all->id.max = all->scratch.max = SIZE_MAX / 2;
     shuffle_init(&all->seen, c->h->options.spill_folder, SEEN_BYTES_MAX);
