@@ -35,6 +35,7 @@ local function drop_second(pair) pair.second = pair.second:match("^%l+") end
 --- unless it gives false.
 local ADVICE = {
    { "[Pp]ut updates%(%) before", add(":updates()") },
+   { "ttl has no effect%. Remove it", change("second", 'ttl = %b""', "") },
    { "latest%(%) makes changing rows", add(":latest()") },
    { "with map_to_pair", add(PAIR) },
    { "the window, which map_to_pair drops", add(PAIR) },

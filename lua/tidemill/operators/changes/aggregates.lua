@@ -40,7 +40,7 @@ end
 ---@param is_released boolean
 local function refuse_ttl(input, is_released)
    local text = "running: %s gives rows that change, and a key stays for as long as it has rows, "
-      .. "so ttl has no effect. Remove it, or give it to the latest() before it"
+      .. "so ttl has no effect. Remove it; to forget old rows, give latest() a ttl"
    if not is_released then options.fail(text, input.changes.from) end
    inference.note(input.job, text, input.changes.from)
 end
