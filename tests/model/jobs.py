@@ -148,6 +148,7 @@ class Stream:
     kind, number, order, timed, every, shuffled, event = "records", False, "all", False, 1000, False, True
     mixed = False  # keys may be of several types, whose order is not known
     batches, size = None, 0  # of a source
+    changes = False  # its operator gives changing rows
 
     def __init__(self, job, inputs, call, make, **traits):
         self.job, self.inputs, self.call, self.make = job, inputs, call, make
@@ -166,6 +167,11 @@ class Stream:
                      for name in ("kind", "number", "order", "timed", "every", "shuffled", "event",
                                   "mixed")}
         return self.job.add([self, *others], call, make, **{**inherited, **traits})
+
+    def as_events(self, call):
+        """The model takes each version of a row for a record. tests/operators/changes has the
+        aggregates that take versions back."""
+        return f"updates():{call}" if any(stream.changes for stream in self.way()) else call
 
     def function(self, body, of_values=False):
         """The text of a function whose `body` is an expression of x and v."""
@@ -692,15 +698,16 @@ def time_window(s, r, kind=None, emit=None):
 
         def make(*i):
             return model.Session(*i, gap=size * 1000, emit="final", aggregate=aggregate)
-    return s.then(f"{call}:{text}", make, kind="windows", number=number, order="key", shuffled=True,
-                  event=False)
+    return s.then(s.as_events(f"{call}:{text}"), make, kind="windows", number=number, order="key",
+                  shuffled=True, event=False, changes=kind == "tumbling" and emit == "update")
 
 
 @rule("pairs", weight=3)
 def running(s, r):
     text, aggregate, number = an_aggregate(s, r)
-    return s.then(f"running():{text}", lambda *i: model.Running(*i, aggregate=aggregate),
-                  order="key", **{**BATCH, "number": number})
+    return s.then(s.as_events(f"running():{text}"),
+                  lambda *i: model.Running(*i, aggregate=aggregate),
+                  changes=True, order="key", **{**BATCH, "number": number})
 
 
 @rule("pairs", weight=2)
@@ -709,9 +716,9 @@ def running_with_ttl(s, r):
         return None
     text, aggregate, number = an_aggregate(s, r)
     ttl = r.choice([1, 5, 20])
-    return s.then(f'running {{ ttl = "{ttl}s" }}:{text}',
+    return s.then(s.as_events(f'running {{ ttl = "{ttl}s" }}:{text}'),
                   lambda *i: model.Running(*i, aggregate=aggregate, ttl=ttl * 1000),
-                  order="key", **{**BATCH, "number": number})
+                  changes=True, order="key", **{**BATCH, "number": number})
 
 
 @rule("pairs", weight=2)
