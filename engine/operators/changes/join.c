@@ -16,7 +16,6 @@
 #include "operators/changes/changes_form.h"
 #include "operators/changes/groups.h"
 #include "pipeline/data/cell.h"
-#include "pipeline/data/key.h"
 
 static const struct slice right_tag = {"\1", 1};
 static const struct slice left_tag = {"\2", 1};
@@ -147,13 +146,6 @@ static bool is_there(const struct side_row *row)
 
 /* --- the right side --- */
 
-static struct slice keep(struct join *j, struct slice bytes)
-{
-    return bytes.size == 0
-               ? bytes
-               : (struct slice){arena_copy(&j->arena, bytes.data, bytes.size), bytes.size};
-}
-
 static void add_row(struct side_rows *rows, const struct side_row *row)
 {
     rows->items = memory_room(rows->items, rows->count, &rows->capacity, sizeof *row);
@@ -173,19 +165,14 @@ static int take_right(struct join *j, struct error *e)
          rc = rc == 0 ? group_step(g, e) : rc) {
         struct row_change c = *g->changes.at;
         struct side_row row;
-        c.suffix = keep(j, c.suffix);
-        c.old = keep(j, c.old);
-        c.new = keep(j, c.new);
+        c.suffix = row_copy(&j->arena, c.suffix);
+        c.old = row_copy(&j->arena, c.old);
+        c.new = row_copy(&j->arena, c.new);
         rc = read_change(&c, &row, e);
         rc = rc == 0 ? row_writer_change(&j->writer, row.id, c.delta, c.new, e) : rc;
         add_row(&j->changed, &row);
     }
     return row_writer_close(&j->writer, rc, &j->right, e);
-}
-
-static int compare_ids(struct slice a, struct slice b)
-{
-    return key_compare(a.data, a.size, b.data, b.size);
 }
 
 static int load_right(struct join *j, struct error *e)
@@ -202,11 +189,13 @@ static int load_right(struct join *j, struct error *e)
         struct row stored = cursor.row;
         struct side_row row;
         int order = 1;
-        while (at < j->changed.count && (order = compare_ids(changed[at].id, stored.name)) < 0) {
+        while (at < j->changed.count &&
+               (order = row_compare_names(changed[at].id, stored.name)) < 0) {
             add_row(&j->all, &changed[at++]);
         }
         if (cursor.is_entry) {
-            stored = (struct row){keep(j, stored.name), keep(j, stored.value)};
+            stored =
+                (struct row){row_copy(&j->arena, stored.name), row_copy(&j->arena, stored.value)};
         }
         rc = read_stored(stored, &row, e);
         if (order != 0) {
@@ -247,7 +236,7 @@ static int meet_stored(struct join *j, struct row_cursor *cursor, const struct s
 {
     int rc = 0;
     while (rc == 0 && *has_row == 1) {
-        int order = until == NULL ? -1 : compare_ids(cursor->row.name, *until);
+        int order = until == NULL ? -1 : row_compare_names(cursor->row.name, *until);
         struct side_row row;
         if (order > 0) {
             break;

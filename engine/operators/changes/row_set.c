@@ -1,15 +1,9 @@
 #include "operators/changes/row_set.h"
 
 #include "base/check.h"
-#include "pipeline/data/key.h"
 #include "pipeline/stage/shard.h"
 
 #define HEAD_BYTES_WANTED 256 /* a head takes more rows than are wanted while it is smaller */
-
-static int compare_names(struct slice a, struct slice b)
-{
-    return key_compare(a.data, a.size, b.data, b.size);
-}
 
 int row_set_damaged(struct error *e)
 {
@@ -78,7 +72,7 @@ static void open_others(struct row_cursor *c)
     check(c->place.tag.size > 0 && (uint8_t)c->place.tag.data[c->place.tag.size - 1] < UINT8_MAX);
     (void)entry_key(&c->place, (struct slice){"", 0}, &to);
     to.data[to.size - 1]++;
-    struct slice first = compare_names(c->from, c->last) > 0 ? c->from : c->last;
+    struct slice first = row_compare_names(c->from, c->last) > 0 ? c->from : c->last;
     c->others = store_iterate(c->place.task->store, STORE_STATE, entry_key(&c->place, first, &from),
                               buffer_slice(&to));
 }
@@ -87,7 +81,7 @@ int row_cursor_next(struct row_cursor *c, struct error *e)
 {
     while (row_head_next(&c->head, &c->row)) {
         c->last = c->row.name;
-        if (compare_names(c->row.name, c->from) >= 0) {
+        if (row_compare_names(c->row.name, c->from) >= 0) {
             return 1;
         }
     }
@@ -182,7 +176,7 @@ static int pass_old(struct row_writer *w, const struct slice *until, struct erro
 {
     int rc = 0;
     while (rc == 0 && (rc = read_old(w, e)) == 1) {
-        if (until != NULL && compare_names(w->old.row.name, *until) >= 0) {
+        if (until != NULL && row_compare_names(w->old.row.name, *until) >= 0) {
             return 0;
         }
         w->has_old = false;

@@ -6,14 +6,15 @@
  *                            of the head as strings; nothing if the set is empty
  *     an entry               the group's key, the set's tag, the row's name -> its value
  *
- * So a small set costs no lookup, and a change behind the head is written without one. The store is
- * walked only when the head has too few rows, and from where the head ended.
+ * So a small set needs no lookup, and a row after the head is written without reading it. The store
+ * is walked only when the head has too few rows, and from where the head ended.
  *
  * @thread the host's worker
  */
 #pragma once
 
 #include "operators/changes/row_change.h"
+#include "pipeline/data/key.h"
 #include "pipeline/stage/stage.h"
 
 /** Where a set's entries are. All fields are borrowed. */
@@ -28,6 +29,18 @@ struct row {
     struct slice name;
     struct slice value;
 };
+
+static inline int row_compare_names(struct slice a, struct slice b)
+{
+    return key_compare(a.data, a.size, b.data, b.size);
+}
+
+/** Copy a name or a value into an arena. An empty one is returned as it is, also with data NULL. */
+static inline struct slice row_copy(struct arena *arena, struct slice bytes)
+{
+    return bytes.size == 0 ? bytes
+                           : (struct slice){arena_copy(arena, bytes.data, bytes.size), bytes.size};
+}
 
 /** A set as it is in its group's value. */
 struct row_head {

@@ -1,6 +1,6 @@
 /*
  * Sessions of changing rows. A row that goes may split its session, so a key keeps its rows, and
- * the sessions that a change touches are made anew from them:
+ * the sessions that a change touches are computed again from them:
  *
  *     sessions u32; for each: first u64, last u64, is_given u8; then the set (row_set.h)
  *
@@ -26,7 +26,7 @@ struct session {
     uint64_t first_ms;
     uint64_t last_ms;
     bool is_given;
-    bool is_loaded; /* its rows are in the list, and it is made anew */
+    bool is_loaded; /* its rows are in the list, and it is computed again */
 };
 
 struct session_list {
@@ -74,12 +74,6 @@ static int compare_slices(struct slice a, struct slice b)
 {
     return a.size == 0 || b.size == 0 ? (a.size > 0) - (b.size > 0)
                                       : key_compare(a.data, a.size, b.data, b.size);
-}
-
-static struct slice keep(struct arena *arena, struct slice bytes)
-{
-    return bytes.size == 0 ? bytes
-                           : (struct slice){arena_copy(arena, bytes.data, bytes.size), bytes.size};
 }
 
 static void add_session(struct session_list *list, struct session session)
@@ -140,7 +134,7 @@ static int add_row(struct sessions *s, struct row row, bool is_stored, struct er
     if (!(time_ms >= 0 && time_ms < (double)GROUP_EXPIRY)) {
         return row_set_damaged(e);
     }
-    row = (struct row){keep(&s->arena, row.name), keep(&s->arena, row.value)};
+    row = (struct row){row_copy(&s->arena, row.name), row_copy(&s->arena, row.value)};
     s->rows = memory_room(s->rows, s->row_count, &s->row_capacity, sizeof *s->rows);
     s->rows[s->row_count++] =
         (struct timed_row){row, (uint64_t)time_ms, is_stored, !is_stored, false};
@@ -262,8 +256,10 @@ static int add_items(struct sessions *s, struct row row, struct error *e)
         buffer_clear(&s->bytes);
         change_add_suffix(&s->bytes, &item, id);
         list->items = memory_room(list->items, list->count, &list->capacity, sizeof *list->items);
-        list->items[list->count++] = (struct row_change){
-            .suffix = keep(&list->arena, buffer_slice(&s->bytes)), .delta = 1, .new = item.value};
+        list->items[list->count++] =
+            (struct row_change){.suffix = row_copy(&list->arena, buffer_slice(&s->bytes)),
+                                .delta = 1,
+                                .new = item.value};
     }
     return in.failed || list->count == 0 ? row_set_damaged(e) : 0;
 }

@@ -46,11 +46,6 @@ struct shown {
     uint64_t time_ms;  /* of the last row that it has given */
 };
 
-static struct slice keep(struct shown *s, struct slice bytes)
-{
-    return (struct slice){arena_copy(&s->arena, bytes.data, bytes.size), bytes.size};
-}
-
 static bool is_earlier(struct slice name, struct slice than)
 {
     return than.size > 0 && memcmp(name.data, than.data, TIME_BYTES) > 0;
@@ -64,9 +59,10 @@ static int take_change(struct shown *s, const struct row_change *c, struct error
     if (c->new.data != NULL && !(s->is_producer && s->count > 0)) {
         s->added = memory_room(s->added, s->count, &s->capacity, sizeof *s->added);
         s->added[s->count++] =
-            (struct added){{keep(s, c->suffix), keep(s, c->new)}, c->is_repeated || c->is_settled};
+            (struct added){{row_copy(&s->arena, c->suffix), row_copy(&s->arena, c->new)},
+                           c->is_repeated || c->is_settled};
     } else if (c->delta < 0 && slice_equal(c->suffix, s->name)) {
-        s->lost = keep(s, c->old);
+        s->lost = row_copy(&s->arena, c->old);
     }
     if (!c->is_settled) {
         return row_writer_change(&s->writer, c->suffix, c->delta, c->new, e);
