@@ -21,9 +21,8 @@
 #define SHARD_TABLES  ""          /* the address of shard tables */
 #define NOTE          "exchange"  /* u64 offset, then watermark_exchange_save */
 
-#define GROUP_MESSAGES                                                                             \
-    16 /* the changes of a group are split if a message is this much too large                     \
-        */
+/* The changes of a group are split if a message has this many times its usual size. */
+#define GROUP_MESSAGES 16
 
 enum { VERSION_EVENTS = 1, VERSION_CHANGES = 2 };
 enum { BEGINS_IN_GROUP = 1, ENDS_IN_GROUP = 2 };

@@ -43,7 +43,7 @@ struct change_window {
 };
 
 void change_add_address(struct buffer *into, struct slice key, struct change_window window);
-/** Returns the size of the address at the start of `bytes`; 0 if there is none. */
+/** Returns the size of the address at the start of `bytes`, or 0 if they are damaged. */
 size_t change_address_size(struct slice bytes);
 struct change_window change_address_window(struct slice address);
 /** Append the encoded key of an address. @return 0, MILL_ECORRUPT */

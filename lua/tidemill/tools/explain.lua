@@ -59,7 +59,7 @@ local function print_graph(plan)
    end
 end
 
---- What a stream has, and for how long behind the watermark a row can change.
+--- What a stream has, and how long a row can change after the watermark has passed it.
 ---@param node table
 ---@return string
 local function kind_text(node)

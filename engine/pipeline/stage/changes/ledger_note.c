@@ -3,7 +3,7 @@
 #define PRODUCER_NOTE_BYTES 16
 #define LEDGER_NOTE_BYTES   49
 
-/* Read a note of a known size. `bytes` stay as they are if there is none. */
+/* Read a note of a known size. If the store lacks it, `bytes` are not changed. */
 static int read_note(struct store *s, struct slice key, char *bytes, size_t size, struct error *e)
 {
     OWNED_BUFFER value = {.max = LIMIT_STATE_VALUE_BYTES_MAX};

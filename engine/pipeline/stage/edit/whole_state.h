@@ -29,7 +29,7 @@ struct whole_state_reader {
 int whole_state_next(struct whole_state_reader *r, struct buffer *part, struct error *e);
 void whole_state_reader_deinit(struct whole_state_reader *r);
 
-/** The parts of an import. All zero: there are none. */
+/** The parts of an import. A zeroed struct has no parts. */
 struct whole_state {
     struct buffer entries;
     uint32_t count;

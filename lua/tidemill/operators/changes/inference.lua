@@ -1,7 +1,7 @@
 --- Finds out which streams have changing rows. Their nodes have the field `changes`:
 ---
 ---     from          the producer, for messages
----     for_ms        how long behind the watermark a row can change; math.huge: for ever
+---     for_ms        how long a row can change after the watermark has passed it, or math.huge
 ---     is_released   0.3.0 accepted the chain, and took each version of a row for a record
 ---     is_corrected  ...but no stage after it, because the producer has correct_for
 ---     has_events    a union has added events to the rows

@@ -118,7 +118,7 @@ function M.expire_windows(node, for_ms)
    node.expires, node.correct_for, node.keeps_time = true, for_ms, true
 end
 
---- How long behind the watermark the results of a window can change. A late record can extend a
+--- How long a window's results can change after it has closed. A late record can extend a
 --- session that ended up to one gap before it.
 ---@param window table
 ---@param correct_for number? ms
