@@ -26,10 +26,15 @@ static void a_quiet_partition_still_holds_the_watermark_after_it_has_moved(void 
     exchange_world_expect(w, "[10,2]\n");
 }
 
+/* The clock gains a batch with each step, while the brokers take real time. With short batches, the
+ * rows have passed the repartition topic long before the clock reaches the next window's end. */
+#define SLOW_CLOCK "batch = '25ms'"
+
 /* With no other end near, the watermark stays at that of the window, however far the clock runs. */
 static void in_silence_the_watermark_steps_to_the_end_of_a_window(void **state)
 {
     struct exchange_world *w = *state;
+    w->options = SLOW_CLOCK;
     kafka_world_send(w->kafka, "in", 0, "1 2");
     exchange_world_open(w, "messages:event_time(function(v) return tonumber(v) end,"
                            " {unit = 'ms', idle = '1ms'})"
@@ -37,7 +42,7 @@ static void in_silence_the_watermark_steps_to_the_end_of_a_window(void **state)
                            ":values():to_stdout()");
     exchange_world_expect(w, "2\n");
     const struct times *t = &w->epochs->driver.commit.times;
-    while (watermark_reach(&t->marks[0]) < 20000) {
+    while (watermark_reach(&t->marks[0]) < 11000) {
         exchange_world_step(w);
     }
     assert_int_equal(times_in_force(t, 0), 5000);
@@ -48,6 +53,7 @@ static void in_silence_the_watermark_steps_to_the_end_of_a_window(void **state)
 static void in_silence_a_window_of_changing_rows_closes_at_its_own_end(void **state)
 {
     struct exchange_world *w = *state;
+    w->options = SLOW_CLOCK;
     kafka_world_send(w->kafka, "in", 0, "1 2");
     exchange_world_open(w, "messages:event_time(function(v) return tonumber(v) end,"
                            " {unit = 'ms', idle = '1ms'})"
