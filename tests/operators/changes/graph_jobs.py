@@ -194,6 +194,7 @@ class Job:
             self.batch(self.input.pause(), self.start)
         if self.can_empty:
             self.batch(self.input.withdraw_all(), self.nothing)
+        self.batch(self.input.pause(), self.nothing)  # an alert dates its changes by this tick
         self.batch(self.input.pause(), self.nothing, is_calm=True)
         self.job.stop()
         if self.can_empty:
