@@ -58,7 +58,7 @@ int error_ratio_check_probation(const struct error_ratio *r, const struct epoch_
     return error_set(e, MILL_EFAILED,
                      "the script is new, and its first batch fails for %" PRIu64 " of %" PRIu64
                      " records, more than the previous script: nothing was committed",
-                     errors, record->records);
+                     errors, record->window_records);
 }
 
 int error_ratio_check(const struct epoch_record *record, uint64_t errors, double max,

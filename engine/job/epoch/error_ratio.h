@@ -33,7 +33,7 @@ struct error_ratio {
 void error_ratio_open(struct error_ratio *r, const struct epoch_record *last, bool is_new);
 
 /** Add an epoch's errors to the window, and store the window in its record.
- *  @param arrived  in a cluster, stages may get more records than this instance has read */
+ *  @param arrived  stages may get more records than were read: in a cluster, or changing rows */
 void error_ratio_add(const struct error_ratio *r, struct epoch_record *record, uint64_t arrived,
                      uint64_t errors);
 /** Whether chance cannot explain so many errors, given the previous script's ratio. The test

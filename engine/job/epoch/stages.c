@@ -34,7 +34,7 @@ static struct stage_task task_of(const struct stages *s, uint32_t stage, int64_t
     t.owner_end_ms = WATERMARK_NONE;
     t.operator_numbers = s->operator_numbers;
     set_times(s, &t);
-    t.may_refresh = t.is_due && !t.is_partial && !job->options.tries_held;
+    t.may_refresh = t.is_due && !t.is_partial;
     if (stage_ops_of(&job->graph->stages[stage])->follows_changes) {
         t.script_hash = job->script_hash + s->values_hash;
         t.tables_hash = side_tables_hash(job->sides);

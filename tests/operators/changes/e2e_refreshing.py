@@ -2,7 +2,7 @@
 import json
 
 import oracle
-from harness import check_equal, test
+from harness import check_equal, test, wait_until
 
 SCRIPT = """local mill = require "tidemill"
 local job = mill.job("job")
@@ -39,3 +39,34 @@ def the_rows_of_removed_producers_are_withdrawn(place):
     check_equal(total_after(place, union, [("a", 1, 1), ("c", 1, 20)]), 21, "the total")
     check_equal(total_after(place, 'rows("a")', [("a", 2, 300)], "--drop-state", "b",
                             "--drop-state", "c"), 301, "the total")
+
+
+@test
+def a_reload_is_tried_on_refreshed_rows(place):
+    """The function after the join needs a new field, which the stored rows lack."""
+    def body(field, factor):
+        side = f":map_values(function(x) return {{ {field} = {factor} * x }} end)"
+        return (f'rows("a"){side}:join(rows("b"){side})'
+                f":map_values(function(v) return v.left.{field} + v.right.{field} end)")
+
+    def wait_for(total):
+        wait_until(lambda: oracle.part_rows(place / "out")[-1][1] == total, f"a total of {total}")
+
+    total_after(place, body("x", 1), [("a", 1, 1), ("b", 1, 20)])
+    place.start("run", "--option", "batch=50ms", "job.lua")
+    place.write("in/later.json", '{"s": "a", "k": 1, "x": 2}\n')
+    wait_for(22)
+    place.write("job.lua", SCRIPT.replace("BODY", body("twice", 2)))
+    place.run("reload", "job").exits(0)
+    wait_for(44)
+
+
+@test
+def rows_that_fail_again_in_a_refresh_are_a_share_of_all_rows(place):
+    """They are far more than the one record of that batch."""
+    def body(factor):
+        return f'rows("a"):map_values(function(x) return assert(x > 0) and x * {factor} end)'
+
+    records = [("a", k, k % 50 and 1) for k in range(10000)]
+    check_equal(total_after(place, body(1), records), 9800, "the total")
+    check_equal(total_after(place, body(2), [("a", -1, 1)]), 19602, "the total")
