@@ -81,5 +81,6 @@ int stage_run(struct host *h, const struct stage_task *task, struct error *e)
     bool keeps_states = !task->is_partial || !c.stage->has_state;
     int rc = keeps_states ? run_kind(&c, e) : run_partial(&c, e);
     summary_space_deinit(&c.space);
-    return rc;
+    bool has_delta = keeps_states && task->delta != NULL;
+    return rc == 0 && has_delta ? delta_end_shard(task->delta, task->stage, task->shard, e) : rc;
 }

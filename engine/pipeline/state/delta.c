@@ -5,14 +5,15 @@
 #include "base/hash.h"
 #include "base/lock.h"
 #include "base/memory.h"
+#include "pipeline/state/fragment.h"
 #include "pipeline/state/keys.h"
 #include "pipeline/state/parts.h"
+#include "pipeline/state/sorted_changes.h"
 
-#define FRAGMENT_BYTES_MAX ((size_t)1 << 31)
-#define FRAGMENT_BYTES     (2 * MIB)  /* of a fragment: it is in memory several times */
-#define APPLIED_BYTES      (16 * MIB) /* of fragments that are written together, as a file */
-#define SHARD_SHARE        4          /* one shard has at most 1 / SHARD_SHARE of the budget */
-#define OF_PARTS           0x10 /* flag of a change in a fragment: its family is STORE_PARTS */
+#define FRAGMENT_BYTES (2 * MIB) /* of a fragment: it is in memory several times */
+#define SHARD_SHARE    4         /* one shard has at most 1 / SHARD_SHARE of the budget */
+#define LATER_SHARE    64 /* ...from the first fragment on: several stages may each hold that much */
+#define KIND_BYTES     3u /* of a key: they tell its operator and kind of entry (keys.h) */
 
 void delta_init(struct delta *d, struct store *store, uint32_t stage_count, size_t bytes_max)
 {
@@ -40,6 +41,7 @@ static void forget_batches(struct delta *d)
 void delta_deinit(struct delta *d)
 {
     forget_batches(d);
+    fragment_list_clear(&d->sorted);
     memory_free(d->batches);
     pthread_mutex_destroy(&d->lock);
     *d = (struct delta){0};
@@ -64,6 +66,7 @@ int delta_begin(struct delta *d, uint64_t epoch, struct error *e)
     d->epoch = epoch;
     d->fragment_count = 0;
     d->checksum = 0;
+    fragment_list_clear(&d->sorted);
     return rc;
 }
 
@@ -76,58 +79,106 @@ struct store_batch *delta_batch(struct delta *d, uint32_t stage, uint32_t shard)
     return *batch;
 }
 
-/* Not synced: the commit that names the fragment is synced, and a sync covers all earlier
- * writes. */
-static int write_fragment(struct delta *d, struct slice fragment, struct error *e)
-{
-    struct store_key key = store_key_redo(d->epoch, d->fragment_count);
-    OWNED_BATCH *batch = store_batch_create();
-    store_batch_put(batch, STORE_REDO, store_key_slice(&key), fragment);
-    int rc = store_write(d->store, batch, false, e);
-    if (rc == 0) {
-        uint64_t sums[2] = {d->checksum, hash_bytes(fragment.data, fragment.size)};
-        d->checksum = hash_bytes(sums, sizeof sums);
-        d->fragment_count++;
-        rc = FAILPOINT_RESULT(redo_after_part, e);
-    }
-    return rc;
-}
-
+/* Cuts the changes of one batch into fragments. */
 struct cutting {
     struct delta *delta;
+    bool is_sorted;
     struct buffer fragment;
+    struct store_batch *unwritten; /* fragments */
     int rc;
     struct error *error;
 };
+
+/* Not synced: the commit that names the fragments is synced, and a sync covers all earlier
+ * writes. */
+static void write_unwritten(struct cutting *c)
+{
+    if (c->rc == 0 && store_batch_bytes(c->unwritten) > 0) {
+        c->rc = store_write(c->delta->store, c->unwritten, false, c->error);
+        c->rc = c->rc == 0 ? FAILPOINT_RESULT(redo_after_part, c->error) : c->rc;
+    }
+    store_batch_clear(c->unwritten);
+}
+
+static void end_fragment(struct cutting *c)
+{
+    struct delta *d = c->delta;
+    struct slice fragment = buffer_slice(&c->fragment);
+    struct store_key key = store_key_redo(d->epoch, d->fragment_count);
+    store_batch_put(c->unwritten, STORE_REDO, store_key_slice(&key), fragment);
+    if (c->is_sorted) {
+        fragment_list_add(&d->sorted, d->fragment_count, fragment);
+    }
+    uint64_t sums[2] = {d->checksum, hash_bytes(fragment.data, fragment.size)};
+    d->checksum = hash_bytes(sums, sizeof sums);
+    d->fragment_count++;
+    buffer_clear(&c->fragment);
+    if (store_batch_bytes(c->unwritten) >= FRAGMENT_BYTES) {
+        write_unwritten(c);
+    }
+}
 
 static void add_change(void *context, enum store_change change, enum store_family f,
                        struct slice key, struct slice value)
 {
     struct cutting *c = context;
-    check((f == STORE_STATE || f == STORE_PARTS) && change != STORE_REMOVE_RANGE);
     if (c->fragment.size >= FRAGMENT_BYTES) {
-        c->rc = c->rc == 0 ? write_fragment(c->delta, buffer_slice(&c->fragment), c->error) : c->rc;
-        buffer_clear(&c->fragment);
+        end_fragment(c);
     }
-    int rc = bytes_add_u8(&c->fragment, (uint8_t)(change | (f == STORE_PARTS ? OF_PARTS : 0)));
-    rc = rc == 0 ? bytes_add_string(&c->fragment, key.data, key.size) : rc;
-    rc = rc == 0 ? bytes_add_string(&c->fragment, value.data, value.size) : rc;
-    check(rc == 0);
+    fragment_add(&c->fragment, &(struct fragment_change){change, f, key, value});
+}
+
+static struct slice kind_of(const struct sorted_change *change)
+{
+    return (struct slice){change->key,
+                          change->key_size < KIND_BYTES ? change->key_size : KIND_BYTES};
+}
+
+/* A fragment with two kinds of entries would span the keys of all other shards. */
+static void add_sorted(struct cutting *c, const struct store_batch *changes)
+{
+    struct sorted_changes sorted;
+    bool has_no_range = sorted_changes_init(&sorted, changes, STORE_STATE);
+    check(has_no_range);
+    for (const struct sorted_change *at = sorted.items; at < sorted.items + sorted.count; at++) {
+        if (at > sorted.items && !slice_equal(kind_of(at - 1), kind_of(at))) {
+            end_fragment(c);
+        }
+        add_change(c, at->is_removal ? STORE_REMOVE : STORE_PUT, STORE_STATE, sorted_change_key(at),
+                   sorted_change_value(at));
+    }
+    sorted_changes_deinit(&sorted);
 }
 
 static int write_fragments(struct delta *d, const struct store_batch *changes, struct error *e)
 {
-    struct cutting c = {d, {.max = FRAGMENT_BYTES_MAX}, 0, e};
-    store_batch_each(changes, add_change, &c);
-    int rc = c.rc == 0 ? write_fragment(d, buffer_slice(&c.fragment), e) : c.rc;
+    OWNED_BATCH *unwritten = store_batch_create();
+    bool is_sorted = store_batch_bytes_of(changes, STORE_STATE) == store_batch_bytes(changes);
+    struct cutting c = {d, is_sorted, {.max = FRAGMENT_BYTES_MAX}, unwritten, 0, e};
+    if (is_sorted) {
+        add_sorted(&c, changes);
+    } else {
+        store_batch_each(changes, add_change, &c);
+    }
+    end_fragment(&c);
+    write_unwritten(&c);
     buffer_deinit(&c.fragment);
-    return rc;
+    return c.rc;
 }
 
 /* Whether the whole change goes to REDO. Holding some of it back then saves nothing. */
 static bool is_in_fragments(const struct delta *d)
 {
     return d->fragment_count > 0 || d->bytes > d->bytes_max;
+}
+
+static int move_to_redo(struct delta *d, uint32_t index, struct error *e)
+{
+    size_t bytes = d->batches[index] == NULL ? 0 : store_batch_bytes(d->batches[index]);
+    int rc = bytes > 0 ? write_fragments(d, d->batches[index], e) : 0;
+    forget_batch(d, index); /* an epoch that fails from here on computes it again */
+    d->bytes -= bytes < d->bytes ? bytes : d->bytes;
+    return rc;
 }
 
 int delta_check(struct delta *d, uint32_t stage, uint32_t shard, size_t before, struct error *e)
@@ -142,12 +193,17 @@ int delta_check(struct delta *d, uint32_t stage, uint32_t shard, size_t before, 
     }
     LOCKED(&d->lock);
     d->bytes += bytes - before;
-    int rc = 0;
     /* A buffer that grows is copied, so a shard with a hot key must not fill the budget alone. */
-    if (bytes > d->bytes_max / (is_in_fragments(d) ? SHARD_COUNT : SHARD_SHARE)) {
-        rc = write_fragments(d, batch, e);
-        forget_batch(d, stage * SHARD_COUNT + shard);
-        d->bytes -= bytes;
+    bool is_full = bytes > d->bytes_max / (is_in_fragments(d) ? LATER_SHARE : SHARD_SHARE);
+    return is_full ? move_to_redo(d, stage * SHARD_COUNT + shard, e) : 0;
+}
+
+int delta_end_shard(struct delta *d, uint32_t stage, uint32_t shard, struct error *e)
+{
+    LOCKED(&d->lock);
+    int rc = 0;
+    for (uint32_t i = 0; i <= stage && rc == 0 && is_in_fragments(d); i++) {
+        rc = move_to_redo(d, i * SHARD_COUNT + shard, e);
     }
     return rc;
 }
@@ -171,59 +227,34 @@ int delta_commit_into(struct delta *d, struct store_batch *batch, struct epoch_r
     bool in_fragments = is_in_fragments(d);
     int rc = 0;
     for (uint32_t i = 0; i < d->stage_count * SHARD_COUNT && rc == 0; i++) {
-        if (d->batches[i] == NULL || store_batch_bytes(d->batches[i]) == 0) {
-            continue;
-        }
         if (in_fragments) {
-            rc = write_fragments(d, d->batches[i], e);
-        } else {
+            rc = move_to_redo(d, i, e);
+        } else if (d->batches[i] != NULL) {
             store_batch_move(batch, d->batches[i]);
+            forget_batch(d, i);
         }
-        forget_batch(d, i); /* an epoch that fails from here on computes it again */
     }
     record->redo_fragments = d->fragment_count;
     record->redo_checksum = d->checksum;
     return rc;
 }
 
-static int decode_fragment(struct slice bytes, struct store_batch *batch, struct error *e)
-{
-    struct reader in;
-    reader_init(&in, bytes.data, bytes.size);
-    while (reader_left(&in) > 0 && !in.failed) {
-        uint8_t kind = reader_u8(&in);
-        uint8_t change = kind & (uint8_t)~OF_PARTS;
-        enum store_family family = (kind & OF_PARTS) != 0 ? STORE_PARTS : STORE_STATE;
-        struct slice key = reader_string(&in);
-        struct slice value = reader_string(&in);
-        if (in.failed || (change != STORE_PUT && change != STORE_REMOVE)) {
-            return error_set(e, MILL_ECORRUPT, "a part of a state change is damaged");
-        }
-        if (change == STORE_PUT) {
-            store_batch_put(batch, family, key, value);
-        } else {
-            store_batch_remove(batch, family, key);
-        }
-    }
-    return 0;
-}
-
-static int read_fragment(struct store *store, uint64_t epoch, uint32_t fragment,
-                         struct buffer *bytes, struct error *e)
-{
-    struct store_key key = store_key_redo(epoch, fragment);
-    int rc = store_get(store, STORE_REDO, store_key_slice(&key), bytes, e);
-    return rc != MILL_ENOENT ? rc
-                             : error_set(e, MILL_ECORRUPT,
-                                         "a part of the state change of the last batch is missing");
-}
-
 int delta_read_fragment(struct store *store, uint64_t epoch, uint32_t fragment,
                         struct store_batch *batch, struct error *e)
 {
     OWNED_BUFFER bytes = {.max = FRAGMENT_BYTES_MAX};
-    int rc = read_fragment(store, epoch, fragment, &bytes, e);
-    return rc == 0 ? decode_fragment(buffer_slice(&bytes), batch, e) : rc;
+    int rc = fragment_read(store, epoch, fragment, &bytes, e);
+    struct reader in;
+    struct fragment_change c;
+    reader_init(&in, bytes.data, bytes.size);
+    while (rc >= 0 && (rc = fragment_next(&in, &c, e)) == 1) {
+        if (c.change == STORE_PUT) {
+            store_batch_put(batch, c.family, c.key, c.value);
+        } else {
+            store_batch_remove(batch, c.family, c.key);
+        }
+    }
+    return rc;
 }
 
 /* Verify the fragments against the commit's checksum. Either all of them are there, or they were
@@ -234,7 +265,7 @@ static int check_fragments(struct store *store, const struct epoch_record *recor
     int rc = 0;
     for (uint32_t fragment = 0; fragment < record->redo_fragments && rc == 0; fragment++) {
         OWNED_BUFFER bytes = {.max = FRAGMENT_BYTES_MAX};
-        rc = read_fragment(store, record->number, fragment, &bytes, e);
+        rc = fragment_read(store, record->number, fragment, &bytes, e);
         uint64_t sums[2] = {checksum, hash_bytes(bytes.data, bytes.size)};
         checksum = hash_bytes(sums, sizeof sums);
     }
@@ -244,18 +275,30 @@ static int check_fragments(struct store *store, const struct epoch_record *recor
     return rc;
 }
 
-static int apply_fragments(struct store *store, const struct epoch_record *record, struct error *e)
+static int apply_in_turn(struct store *store, const struct epoch_record *record, struct error *e)
 {
-    int rc = FAILPOINT_RESULT(redo_before_apply, e);
+    int rc = 0;
     for (uint32_t fragment = 0; fragment < record->redo_fragments && rc == 0;) {
         OWNED_BATCH *batch = store_batch_create();
         while (fragment < record->redo_fragments && rc == 0 &&
-               store_batch_bytes(batch) < APPLIED_BYTES) {
+               store_batch_bytes(batch) < STORE_STEP_BYTES) {
             rc = delta_read_fragment(store, record->number, fragment++, batch, e);
         }
         rc = rc == 0 ? store_write(store, batch, false, e) : rc;
     }
-    return rc == 0 ? FAILPOINT_RESULT(redo_after_apply, e) : rc;
+    return rc;
+}
+
+/* @param sorted  NULL: not known */
+static int apply_fragments(struct store *store, const struct epoch_record *record,
+                           struct fragment_list *sorted, struct error *e)
+{
+    int rc = FAILPOINT_RESULT(redo_before_apply, e);
+    if (rc == 0 && sorted != NULL && sorted->count == record->redo_fragments) {
+        rc = fragment_merge(sorted, store, record->number, e);
+    }
+    rc = rc == 0 ? apply_in_turn(store, record, e) : rc;
+    return rc >= 0 ? FAILPOINT_RESULT(redo_after_apply, e) : rc;
 }
 
 static int finish_fragments(struct store *store, uint64_t epoch, struct error *e)
@@ -269,7 +312,7 @@ int delta_committed(struct delta *d, const struct epoch_record *record, struct e
     int rc = 0;
     d->is_ahead = false;
     if (record->redo_fragments > 0 && d->store->viewed == NULL) {
-        rc = apply_fragments(d->store, record, e);
+        rc = apply_fragments(d->store, record, &d->sorted, e);
         rc = rc == 0 ? finish_fragments(d->store, record->number, e) : rc;
         d->fragment_count = 0;
     }
@@ -292,7 +335,7 @@ int delta_recover(struct store *store, const struct epoch_record *record, struct
                  store_get(store, STORE_REDO, store_key_slice(&first), &bytes, NULL) == 0;
     if (named) {
         rc = check_fragments(store, record, e);
-        rc = rc == 0 ? apply_fragments(store, record, e) : rc;
+        rc = rc == 0 ? apply_fragments(store, record, NULL, e) : rc;
     }
     rc = rc == 0 ? remove_fragments(store, UINT64_MAX, e) : rc;
     return rc == 0 ? FAILPOINT_RESULT(open_after_redo, e) : rc;

@@ -2,8 +2,8 @@
  * The state change of one epoch. Workers add to it shard by shard, in key order; the commit writes
  * it with everything else. Beyond LIMIT_DELTA_BYTES, or a quarter of that in one shard, it goes
  * into the store's REDO family in fragments, and the commit only names their number and checksum.
- * So the commit stays small, synced and atomic. From the first fragment on, a shard holds at most a
- * sixteenth of the limit.
+ * So the commit stays small, synced and atomic. From the first fragment on, a shard of a stage
+ * holds at most a 64th of the limit.
  *
  *     add (worker, per stage and shard) ──► batch ─┬─► into the epoch's batch      (small)
  *                                                  └─► REDO (n, fragment), then applied (large)
@@ -21,6 +21,7 @@
 #include "base/error.h"
 #include "base/limits.h"
 #include "pipeline/state/epoch_record.h"
+#include "pipeline/state/fragment_merge.h"
 #include "pipeline/state/store.h"
 
 struct delta {
@@ -30,13 +31,14 @@ struct delta {
     bool forgets;                 /**< it is never committed, and keeps no large change */
     bool is_logged;               /**< it goes to changelogs, so nothing is written ahead */
     uint32_t stage_count;
-    size_t bytes_max;        /**< LIMIT_DELTA_BYTES; tests make it small */
-    pthread_mutex_t lock;    /**< protects the fields below */
-    size_t bytes;            /**< in all batches */
-    uint32_t fragment_count; /**< written to REDO */
-    uint64_t checksum;       /**< over the fragments' checksums, in order */
-    bool is_ahead;           /**< delta_write_ahead has written something */
-    bool has_failed;         /**< writing ahead failed: reopen the store before delta_begin */
+    size_t bytes_max;            /**< LIMIT_DELTA_BYTES; tests make it small */
+    pthread_mutex_t lock;        /**< protects the fields below */
+    size_t bytes;                /**< in all batches */
+    uint32_t fragment_count;     /**< written to REDO */
+    uint64_t checksum;           /**< over the fragments' checksums, in order */
+    struct fragment_list sorted; /**< the fragments that have only changes of STATE */
+    bool is_ahead;               /**< delta_write_ahead has written something */
+    bool has_failed;             /**< writing ahead failed: reopen the store before delta_begin */
 };
 
 void delta_init(struct delta *d, struct store *store, uint32_t stage_count, size_t bytes_max);
@@ -50,6 +52,9 @@ struct store_batch *delta_batch(struct delta *d, uint32_t stage, uint32_t shard)
 /** Call this after adding changes: it writes fragments if the shard's batch is too large.
  * @param before  bytes of the batch before the changes were added */
 int delta_check(struct delta *d, uint32_t stage, uint32_t shard, size_t before, struct error *e);
+/** Call this when a stage has finished a shard. If the change goes to REDO, so does all that this
+ *  stage and the earlier ones hold for the shard. @thread as delta_batch */
+int delta_end_shard(struct delta *d, uint32_t stage, uint32_t shard, struct error *e);
 
 /** Write new values of STORE_PARTS now, and clear the batch `parts`: state/parts.h. @thread as
  *  delta_batch */

@@ -49,6 +49,16 @@ struct store_lookup {
 struct store;
 struct store_batch;
 struct store_iterator;
+struct sorted_change;
+
+/** Changes of STATE with ascending keys, at least one. They need not fit into memory. */
+struct store_sorted {
+    bool (*next)(void *context, struct sorted_change *next); /**< false at the end */
+    void *context;
+    uint64_t bytes; /**< about as many as they have */
+};
+
+#define STORE_STEP_BYTES ((size_t)16 << 20) /**< of a batch that is a part of a larger change */
 
 /** One store's functions; use the store_ functions below instead. */
 struct store_ops {
@@ -56,6 +66,8 @@ struct store_ops {
                struct error *e);
     int (*get_many)(struct store *s, struct store_lookup *l, struct error *e);
     int (*write)(struct store *s, const struct store_batch *b, bool sync, struct error *e);
+    /* NULL, or it returns 0 without taking a change: they are written in steps. 1: done */
+    int (*write_sorted)(struct store *s, const struct store_sorted *changes, struct error *e);
     struct store_iterator *(*iterate)(struct store *s, enum store_family f, struct slice from,
                                       struct slice to);
     int (*next)(struct store_iterator *i, struct slice *key, struct slice *value, struct error *e);
@@ -129,6 +141,10 @@ int store_get_many(struct store *s, struct store_lookup *l, struct error *e);
  *         at all)
  */
 int store_write(struct store *s, const struct store_batch *b, bool sync, struct error *e);
+
+/** Like store_write without `sync`, but after an error or a crash only some of the changes may have
+ * taken effect. */
+int store_write_sorted(struct store *s, const struct store_sorted *changes, struct error *e);
 
 /** Walk over the keys in [from, to), ascending; `to` empty: to the end. Sees the store as it was
  * at this call. @owns the caller, until store_iterate_end. */

@@ -161,7 +161,7 @@ static void rocksdb_store_close(struct store *base)
 /* One call of store_write. */
 struct writing {
     struct rocksdb_store *store;
-    const struct store_batch *batch;
+    const struct store_batch *batch; /* NULL: the changes are only in a bulk file of STATE */
     struct store_bulk bulk;
     struct sorted_changes recent; /* with bulk.is_state_recent */
 };
@@ -282,8 +282,8 @@ static int write_batch(struct writing *w, struct error *e)
         store_bulk_remove(&w->bulk, s);
         return store_refuse_if_unfinished(s, e);
     }
-    return store_batch_bytes_of(w->batch, STORE_STATE) > 0 ? write_with_state(w, e)
-                                                           : write_all(w, e);
+    bool has_state = w->batch == NULL || store_batch_bytes_of(w->batch, STORE_STATE) > 0;
+    return has_state ? write_with_state(w, e) : write_all(w, e);
 }
 
 static int fail_when_told(struct error *e)
@@ -305,6 +305,23 @@ static int rocksdb_store_write(struct store *base, const struct store_batch *b, 
     rc = rc == 0 ? write_batch(&w, e) : rc;
     sorted_changes_deinit(&w.recent);
     return rc;
+}
+
+/* With levels the disk is nearly full, and RocksDB would compact so large a file in one piece. */
+static int rocksdb_store_write_sorted(struct store *base, const struct store_sorted *changes,
+                                      struct error *e)
+{
+    struct rocksdb_store *s = (struct rocksdb_store *)base;
+    if (!s->has_tiers || !store_bulk_is_worth_a_file(s, STORE_STATE, changes->bytes)) {
+        return 0;
+    }
+    struct writing w = {.store = s};
+    int rc = store_bulk_write_file(&w.bulk, s, STORE_STATE, changes->next, changes->context, e);
+    if (rc != 0) {
+        store_bulk_remove(&w.bulk, s);
+    }
+    rc = rc == 0 ? write_batch(&w, e) : rc;
+    return rc == 0 ? 1 : rc;
 }
 
 static void rocksdb_store_set_cache(struct store *base, size_t bytes)
@@ -372,6 +389,7 @@ static const struct store_ops rocksdb_store_ops = {
     .get = store_read_get,
     .get_many = store_read_get_many,
     .write = rocksdb_store_write,
+    .write_sorted = rocksdb_store_write_sorted,
     .iterate = store_walk_begin,
     .next = store_walk_next,
     .iterate_end = store_walk_end,

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/check.h"
 #include "base/failpoint.h"
 #include "base/lock.h"
 #include "base/memory.h"
@@ -321,6 +322,16 @@ static void note_put(void *context, enum store_change change, enum store_family 
     }
 }
 
+/* The pages are empty, so all that the hints knew can be found in the tables again. */
+static void forget_hints(struct recent *r)
+{
+    check(r->pages->count == 0 && r->older->count == 0);
+    memory_free(r->bounds);
+    group_ends_destroy(r->ends);
+    r->bounds = time_bounds_create();
+    r->ends = group_ends_create();
+}
+
 int recent_prepare(struct rocksdb_store *s, const struct store_batch *b, bool is_taken,
                    struct error *e)
 {
@@ -328,6 +339,13 @@ int recent_prepare(struct rocksdb_store *s, const struct store_batch *b, bool is
     r->write_count++;
     if (is_taken) {
         return catch_up_if_due(s, e);
+    }
+    if (b == NULL) {
+        int rc = catch_up_fully(s, e);
+        if (rc == 0) {
+            forget_hints(r);
+        }
+        return rc;
     }
     time_bounds_forget_ends(r->bounds);
     store_batch_each(b, note_put, r);

@@ -56,6 +56,7 @@ bool recent_takes(struct recent *r, const struct store_batch *b, struct sorted_c
 /* With both locks held: */
 
 /** Before any write to STATE: let the tables catch up if it is time.
+ *  @param b  NULL: the keys are not known
  *  @param is_taken  what recent_takes said. @return as store_write; STATE is as it was */
 int recent_prepare(struct rocksdb_store *s, const struct store_batch *b, bool is_taken,
                    struct error *e);

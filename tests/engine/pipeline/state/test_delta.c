@@ -199,9 +199,12 @@ static void a_hot_shard_has_small_fragments_that_keep_their_order(void **state)
     for (int i = 1; i <= VALUES; i++) {
         struct store_batch *batch = delta_batch(&x->delta, 0, 0);
         size_t before = store_batch_bytes(batch);
-        store_batch_put(batch, STORE_STATE, key_of(key, 0), (struct slice){large, VALUE});
+        store_batch_put(batch, STORE_STATE, key_of(key, i), (struct slice){large, VALUE});
         assert_int_equal(delta_check(&x->delta, 0, 0, before, NULL), 0);
         assert_int_equal(change(x, 0, wanted[0] = i, NULL), 0);
+    }
+    for (int i = 1; i <= VALUES; i++) {
+        assert_int_equal(change(x, i, wanted[i] = i, NULL), 0);
     }
     x->record.number = 1;
     assert_int_equal(delta_commit_into(&x->delta, commit, &x->record, NULL), 0);
@@ -226,6 +229,23 @@ static void once_there_are_fragments_each_shard_holds_little(void **state)
         assert_int_equal(x->delta.fragment_count > 0, i >= 15);
         assert_true(i < 15 || x->delta.bytes <= LIMIT_DELTA_BYTES / SHARD_COUNT);
     }
+}
+
+static void a_finished_shard_holds_nothing_once_there_are_fragments(void **state)
+{
+    struct fixture *x = *state;
+    struct delta *d = &x->delta;
+    assert_int_equal(delta_begin(d, 1, NULL), 0);
+    assert_int_equal(change(x, 0, 1, NULL), 0);
+    assert_int_equal(delta_end_shard(d, 0, 0, NULL), 0);
+    assert_true(d->bytes > 0 && d->fragment_count == 0);
+    for (int key = 1; key < SHARD_COUNT; key++) {
+        assert_int_equal(change(x, key, 1, NULL), 0);
+    }
+    for (uint32_t shard = 0; shard < SHARD_COUNT; shard++) {
+        assert_int_equal(delta_end_shard(d, STAGES - 1, shard, NULL), 0);
+    }
+    assert_true(d->bytes == 0 && d->fragment_count == SHARD_COUNT);
 }
 
 static void nothing_is_seen_before_the_commit(void **state)
@@ -378,6 +398,7 @@ TEST_SUITE()
         LARGE(once_there_are_fragments_each_shard_holds_little),
         SMALL(a_large_one_goes_through_fragments),
         SMALL(a_batch_that_is_small_waits_for_the_end),
+        SMALL(a_finished_shard_holds_nothing_once_there_are_fragments),
         SMALL(nothing_is_seen_before_the_commit),
         SMALL(an_epoch_begun_again_forgets_what_it_had),
         cmocka_unit_test(it_is_whole_whenever_the_process_ends),
