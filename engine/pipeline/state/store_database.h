@@ -31,6 +31,7 @@ struct rocksdb_store {
     atomic_uint iterators;            /**< open ones */
     atomic_ullong bulk_count;         /**< files that were begun since it was opened */
     atomic_uint lookups_without_walk; /**< store_neighbors.h */
+    atomic_uint last_walk_pause;      /**< likewise */
     atomic_bool is_half_written; /**< a batch is in the log, but its files are not ingested yet */
     pthread_mutex_t writing;     /**< protects the fields below */
     struct store_order *order;   /**< numbers the writes */

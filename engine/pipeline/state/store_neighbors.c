@@ -4,14 +4,15 @@
 #include "pipeline/data/key.h"
 
 #define KEYS_MIN        64 /* fewer keys do not repay the walk's first seek, which uses no filter */
-#define LOOKUPS_PAUSED  64 /* lookups without a walk, after a walk that did not pay */
-#define REMOVALS_MAX    64 /* passed in one step */
+#define PAUSE_MAX       64u       /* lookups without a walk, after walks that did not pay */
+#define REMOVALS_MAX    64        /* passed in one step */
 #define VALUE_BYTES_MAX (4 * MIB) /* of all copies */
 
 /* Costs, as the bytes that could be read in the same time. */
 #define STEP_COST   64
-#define SEARCH_COST 512
-#define TRIAL_COST  2048
+#define SEARCH_COST 2048
+#define MISS_COST   256 /* of a search that only asks filters */
+#define TRIAL_COST  8192
 
 /* @return how many keys are answered */
 static uint32_t walk(rocksdb_iterator_t *at, struct store_lookup *l, const struct store_asked *a,
@@ -33,6 +34,7 @@ static uint32_t walk(rocksdb_iterator_t *at, struct store_lookup *l, const struc
             is_used = false;
             rocksdb_iter_next(at);
         } else if (order > 0) {
+            saved += MISS_COST;
             i++;
         } else if (values->bytes + value.size <= VALUE_BYTES_MAX) {
             const char *copy = value.size == 0 ? "" : arena_copy(values, value.data, value.size);
@@ -56,6 +58,17 @@ static bool is_paused(struct rocksdb_store *s)
     return left > 0;
 }
 
+/* The pause doubles with each failure in a row. So a few sparse lookups do not stop the walks of
+ * the dense ones between them. */
+static void note_walk(struct rocksdb_store *s, bool has_paid)
+{
+    unsigned last = atomic_load(&s->last_walk_pause);
+    unsigned pause = has_paid ? 0 : last == 0 ? 1 : 2 * last;
+    pause = pause < PAUSE_MAX ? pause : PAUSE_MAX;
+    atomic_store(&s->last_walk_pause, pause);
+    atomic_store(&s->lookups_without_walk, pause);
+}
+
 uint32_t store_neighbors_find(struct rocksdb_store *s, struct store_lookup *l,
                               const struct store_asked *a, struct arena *values)
 {
@@ -73,8 +86,6 @@ uint32_t store_neighbors_find(struct rocksdb_store *s, struct store_lookup *l,
     for (uint32_t i = 0; i < answered; i++) {
         found += l->found[a->places[i]].data != NULL;
     }
-    if (found < KEYS_MIN / 2) {
-        atomic_store(&s->lookups_without_walk, LOOKUPS_PAUSED);
-    }
+    note_walk(s, found >= KEYS_MIN / 2);
     return answered;
 }

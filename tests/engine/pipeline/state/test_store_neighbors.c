@@ -163,20 +163,32 @@ static void lookups_find_what_they_find_in_memory(void **state)
     }
 }
 
-static void it_walks_over_neighbors_and_pauses_after_others(void **state)
+/* @return how many lookups do not walk, before one does */
+static uint32_t count_paused(struct fixture *x)
 {
-    struct fixture *x = *state;
-    fill(x, KEYS, 10);
-    choose_keys(x, 5, 2);
-    assert_int_equal(count_walked(x), ASKED);
-    choose_keys(x, 5, 200);
-    assert_in_range(count_walked(x), 1, 10);
-    choose_keys(x, 5, 2);
     uint32_t paused = 0;
     while (paused < 1000 && count_walked(x) == 0) {
         paused++;
     }
-    assert_in_range(paused, 10, 100);
+    return paused;
+}
+
+static void it_walks_over_neighbors_and_pauses_after_others(void **state)
+{
+    struct fixture *x = *state;
+    fill(x, KEYS, 10);
+    choose_keys(x, 5, 19);
+    assert_int_equal(count_walked(x), ASKED);
+    choose_keys(x, 5, 400);
+    assert_in_range(count_walked(x), 1, 10);
+    for (uint32_t pause = 1; pause <= 256; pause *= 2) {
+        assert_int_equal(count_paused(x), pause < 64 ? pause : 64);
+    }
+    choose_keys(x, 5, 2);
+    assert_int_equal(count_paused(x), 64);
+    choose_keys(x, 5, 400);
+    assert_int_equal(count_paused(x), 0);
+    assert_int_equal(count_paused(x), 1);
 }
 
 static void large_values_end_the_walk(void **state)
