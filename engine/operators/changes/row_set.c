@@ -137,7 +137,8 @@ static bool lacks_rows(const struct row_writer *w)
 
 static bool has_room(const struct row_writer *w)
 {
-    return lacks_rows(w) || (w->fills && w->head.size < HEAD_BYTES_WANTED);
+    size_t bytes = w->wants.bytes > HEAD_BYTES_WANTED ? w->wants.bytes : HEAD_BYTES_WANTED;
+    return lacks_rows(w) || (w->fills && w->head.size < bytes);
 }
 
 /* Put a row that is no entry into the head, or make it an entry. */

@@ -35,7 +35,7 @@ struct row_id {
 };
 
 struct id_list {
-    struct row_id *items; /* IDS_MAX */
+    struct row_id *items; /* 2 * IDS_MAX: those of a chunk, and as many that are gone */
     uint32_t count;
     struct arena arena;
 };
@@ -44,9 +44,8 @@ struct ledgers {
     struct stage_chunk *c;
     struct ledger *items;
     uint32_t count;
-    struct id_list chunk;
-    struct id_list gone;
-    bool notes_seen; /* `seen` gets all ids: some rows will be withdrawn unless they are there */
+    struct id_list ids; /* those that are gone wait for the next chunk, whose ids are near them */
+    bool notes_seen;    /* `seen` gets all ids: some rows will be withdrawn unless they are there */
     struct mill_shuffle seen;
     struct state_lookup lookup;
     struct arena keys; /* of a lookup */
@@ -394,7 +393,7 @@ static struct slice id_of(struct ledgers *all, struct slice key, struct change_w
 
 static void add_id(struct id_list *list, struct slice id, uint32_t group, uint32_t flags)
 {
-    check(list->count < IDS_MAX);
+    check(list->count < 2 * IDS_MAX);
     id.data = arena_copy(&list->arena, id.data, id.size);
     list->items[list->count++] = (struct row_id){id, group, flags};
 }
@@ -412,9 +411,9 @@ static int take_chunk(struct stage_chunk *c, struct error *e)
         if ((g->row & MILL_ROW_HAS_ID) != 0) {
             rest = (struct slice){g->after.ptr, g->after.len};
         }
-        add_id(&all->chunk, id_of(all, stage_group_key(g), window, rest), i, g->row);
+        add_id(&all->ids, id_of(all, stage_group_key(g), window, rest), i, g->row);
     }
-    int rc = take_list(all, &all->chunk, e);
+    int rc = take_list(all, &all->ids, e);
     given_rows_clear(given);
     return rc;
 }
@@ -426,9 +425,9 @@ int ledgers_withdraw(struct stage_chunk *c, struct slice key, struct change_wind
     if (all == NULL) {
         return 0;
     }
-    add_id(&all->gone, id_of(all, key, window, rest), NO_GROUP, MILL_ROW_GONE);
-    bool is_full = all->gone.count == IDS_MAX || all->gone.arena.bytes >= MIB;
-    return is_full ? take_list(all, &all->gone, e) : 0;
+    add_id(&all->ids, id_of(all, key, window, rest), NO_GROUP, MILL_ROW_GONE);
+    bool is_full = all->ids.count == IDS_MAX || all->ids.arena.bytes >= MIB;
+    return is_full ? take_list(all, &all->ids, e) : 0;
 }
 
 int ledgers_keep(struct stage_chunk *c, struct slice key, struct change_window window,
@@ -698,8 +697,7 @@ int ledgers_open(struct stage_chunk *c, struct error *e)
     all->c = c;
     c->after_run = take_chunk;
     all->items = memory_zero(count, sizeof *all->items);
-    all->chunk.items = memory_alloc(2 * sizeof(struct row_id) * IDS_MAX);
-    all->gone.items = all->chunk.items + IDS_MAX;
+    all->ids.items = memory_alloc(2 * sizeof(struct row_id) * IDS_MAX);
     all->bytes.max = all->id.max = all->scratch.max = SIZE_MAX / 2;
     shuffle_init(&all->seen, c->h->options.spill_folder, SEEN_BYTES_MAX);
     state_lookup_init(&all->lookup, IDS_MAX);
@@ -719,20 +717,19 @@ int ledgers_close(struct stage_chunk *c, int rc, struct error *e)
     if (all == NULL) {
         return rc;
     }
-    rc = rc == 0 ? take_list(all, &all->gone, e) : rc;
+    rc = rc == 0 ? take_list(all, &all->ids, e) : rc;
     shuffle_seal(&all->seen);
     for (uint32_t i = 0; i < all->count && rc == 0; i++) {
         rc = finish(all, &all->items[i], e);
     }
     shuffle_deinit(&all->seen);
     state_lookup_deinit(&all->lookup);
-    arena_deinit(&all->chunk.arena);
-    arena_deinit(&all->gone.arena);
+    arena_deinit(&all->ids.arena);
     arena_deinit(&all->keys);
     buffer_deinit(&all->bytes);
     buffer_deinit(&all->id);
     buffer_deinit(&all->scratch);
-    memory_free(all->chunk.items);
+    memory_free(all->ids.items);
     memory_free(all->items);
     memory_free(all);
     c->ledgers = NULL;
