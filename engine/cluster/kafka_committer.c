@@ -75,14 +75,9 @@ static int note_edit(struct commit *c, uint32_t stage, uint32_t shards, struct s
 {
     uint16_t number = identity_find(&c->job->identities, IDENTITY_STATE, stage)->number;
     FOR_EACH_SHARD (shard, shards) {
-        struct producer_note n;
-        int rc = producer_note_read(c->job->data->store, number, shard, &n, &c->error);
+        int rc = producer_note_add_edit(c->job->data->store, batch, number, shard, &c->error);
         if (rc != 0) {
             return rc;
-        }
-        n.edits++;
-        if (n.birth != 0) {
-            producer_note_put(batch, number, shard, &n);
         }
     }
     return 0;

@@ -87,6 +87,18 @@ bool ledger_note_equals(const struct ledger_note *a, const struct ledger_note *b
     return memcmp(bytes[0], bytes[1], LEDGER_NOTE_BYTES) == 0;
 }
 
+int producer_note_add_edit(struct store *s, struct store_batch *b, uint16_t producer,
+                           uint32_t shard, struct error *e)
+{
+    struct producer_note n;
+    int rc = producer_note_read(s, producer, shard, &n, e);
+    if (rc == 0 && n.birth != 0) {
+        n.edits++;
+        producer_note_put(b, producer, shard, &n);
+    }
+    return rc;
+}
+
 void ledger_note_put(struct store_batch *b, const char prefix[LEDGER_PREFIX_BYTES],
                      const struct ledger_note *n)
 {

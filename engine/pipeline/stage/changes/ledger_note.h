@@ -41,6 +41,9 @@ int ledger_note_read(struct store *s, const char prefix[LEDGER_PREFIX_BYTES], st
 
 void producer_note_put(struct store_batch *b, uint16_t producer, uint32_t shard,
                        const struct producer_note *n);
+/** Put the note with one more edit, if there is a note. @return as producer_note_read */
+int producer_note_add_edit(struct store *s, struct store_batch *b, uint16_t producer,
+                           uint32_t shard, struct error *e);
 void ledger_note_put(struct store_batch *b, const char prefix[LEDGER_PREFIX_BYTES],
                      const struct ledger_note *n);
 /** Put a note as another store had it, but so that its ledger is stale. @return 0, MILL_EINVAL */

@@ -136,13 +136,7 @@ static int put_entry(const struct state_subject *s, const struct entry *entry,
     (void)!bytes_add_u16(&key, number_of(s, entry->is_by_time));
     (void)!buffer_append(&key, entry->key.data, entry->key.size);
     if (group == STORE_PRODUCER_GROUP) {
-        struct producer_note own;
-        int rc = producer_note_read(s->store, s->number, shard, &own, e);
-        own.edits++;
-        if (own.birth != 0) {
-            producer_note_put(batch, s->number, shard, &own);
-        }
-        return rc;
+        return producer_note_add_edit(s->store, batch, s->number, shard, e);
     }
     if (group == STORE_LEDGER_GROUP && key.size == LEDGER_PREFIX_BYTES) {
         return ledger_note_put_stale(batch, key.data, entry->value, e);
