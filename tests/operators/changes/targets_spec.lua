@@ -15,6 +15,25 @@ it("an output that appends goes on getting each version of a running total", fun
    assert.is_nil(changing.stages("totals():filter(f):to_files('out')"):find "shown")
 end)
 
+it("a topic gets tombstones after a filter, or the script is told how", function()
+   local topic = ":to_kafka { brokers = 'b:1', topic = 't'%s }"
+   local plain, keyed = topic:format "", topic:format ", key = 'k'"
+   local retained = ":to_mqtt { url = 'mqtt://b', topic = f, retain = true }"
+   for text, wanted in pairs {
+      [":filter(f)" .. plain] = "deletes",
+      [":latest():filter(f)" .. keyed] = "deletes",
+      [":filter(f)" .. keyed] = "warns",
+      [":flat_map(f):map(f)" .. keyed] = "warns",
+      [":filter(f)" .. retained] = "warns",
+      [":updates():filter(f)" .. keyed] = "",
+      [":values()" .. keyed] = "",
+   } do
+      local deletes = changing.stages("totals()" .. text):find "shown" and "deletes" or ""
+      local warns = changing.notes("totals()" .. text):find "keeps its old message"
+      assert.equal(wanted, deletes .. (warns and "warns" or ""), text)
+   end
+end)
+
 it("a table needs one after a filter", function()
    local text = "totals():filter(f):to_sqlite { file = 'db', table = 't', key = 'k' }"
    assert.truthy(changing.stages(text):find "shown")

@@ -165,7 +165,7 @@ function M.target(form, input)
       if not topic_of then return own end
       return { kafka.check_topic("topic", topic_of(v, k, window)), own }
    end, { key or false, form.topic or false })
-   target.by_window, target.appends_versions = true, true
+   target.by_window, target.appends_versions, target.keeps_last = true, true, true
    target.compares_texts, target.name = form.key ~= "json", topic_of and "topic"
    return target
 end

@@ -85,6 +85,7 @@ local function rows_of(checked, input)
       return retain and { topic } or { topic, k }
    end, { checked.topic, retain or false })
    target.by_window, target.appends_versions, target.name = not retain, true, "topic"
+   target.keeps_last = retain
    return target
 end
 

@@ -14,6 +14,7 @@
 ---     needs_row   whether a deletion needs the last row, because a null would not tell the key.
 ---                 The output's `make_deleter` then writes it (compile/row_writers.lua)
 ---     appends_versions  whether chains of 0.3.0 go on giving it each version, and no withdrawal
+---     keeps_last  with that: whether it keeps a key's last version, which may then be stale
 ---
 --- Tests and the prompt write all rows as JSON. There a deletion with `needs_row` is the pair
 --- [the target's key, null], with the window if `by_window`. Any other row is as the script made

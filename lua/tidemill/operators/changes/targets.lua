@@ -94,6 +94,29 @@ local function takes_versions(target, changes)
       or target.appends_versions and changes.is_released
 end
 
+--- The last operator after the producer that may give nothing for a row.
+---@param node table
+---@return table? node
+local function find_dropper(node)
+   while node.input and not node.stage do
+      local operator = operators.of(node)
+      if operator and (operator.keeps or operator.role == "flat") then
+         return not node.nulls_from and node or nil
+      end
+      node = node.input
+   end
+end
+
+---@param node table an output that gets no withdrawals, though its target keeps rows
+local function warn_of_stale_rows(node)
+   local dropper = find_dropper(node.input)
+   if not dropper then return end
+   inference.note(node.input.job, "%s: when %s drops the new version of a row of %s, nothing is "
+      .. "sent, so the key keeps its old message; write latest() before %s to have it deleted, "
+      .. "or updates() to keep this", node.kind, dropper.kind, node.input.changes.from,
+      dropper.kind)
+end
+
 --- Let an output of changing rows read a stage that gives upserts and deletions, if it needs one.
 --- The output keeps its `target_rows`, by which a test can fold its rows into a table.
 ---@param node table a new output
@@ -103,7 +126,10 @@ function M.inherit(node)
    if not changes or node.shows_versions then return end
    local target = find_target(node, input)
    node.target_rows = target
-   if takes_versions(target, changes) then return end
+   if takes_versions(target, changes) then
+      if target.keeps_last then warn_of_stale_rows(node) end
+      return
+   end
    if not input.keyed and not target.key_of then
       inference.note(input.job, "%s: %s gives rows that change, and a record without a key cannot "
          .. "show that it is withdrawn, so each new version is one more row; %s, or write "
