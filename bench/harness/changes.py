@@ -4,7 +4,8 @@ Every engine writes each version of a country's totals. The last ones are compar
 """
 import json
 import subprocess
-from collections.abc import Iterable
+from collections import Counter
+from collections.abc import Iterable, Iterator
 from pathlib import Path
 
 from . import engines, machine
@@ -12,7 +13,8 @@ from .growth import RATIO_MAX, RSS_MAX_MIB
 from .peer_rows import published_lines
 from .places import BENCH, DATA
 from .programs import Build, run, say, scratch
-from .report import Measure
+from .report import Measure, ratio_notes
+from .warm_flink import WarmFlink
 from .words import replace_whole
 from .workloads import MEMORY, Result, Workload
 from .ysb import CPU, add_rates
@@ -77,6 +79,19 @@ def last_versions(lines: Iterable[str]) -> Totals:
     return {name: [value["orders"], value["cents"]] for name, value in last.items() if value}
 
 
+def weighted_versions(lines: Iterable[str]) -> Totals:
+    """@param lines: "weight,country,orders,cents". A country with two versions gets both."""
+    weights: Counter[tuple[str, ...]] = Counter()
+    for line in lines:
+        weight, *row = line.rstrip().split(",")
+        weights[tuple(row)] += int(weight)
+    totals: Totals = {}
+    for (name, *numbers), times in weights.items():
+        for _ in range(abs(times)):
+            totals.setdefault(name, []).extend(times * int(number) for number in numbers)
+    return totals
+
+
 def run_job(build: Build, data: Input) -> Result:
     folder = scratch("changes")
     machine.warm([data.file])
@@ -112,3 +127,54 @@ class Changes(Workload):
     def notes(self, records: list[Result]) -> list[str]:
         return [f"ten times the input should take at most {RATIO_MAX} times the CPU, and "
                 f"{RSS_MAX_MIB} MiB"]
+
+
+class ChangesPeers(Workload):
+    name = "changes_peers"
+    title = "changes.lua; 2 workers or threads, a commit each second; Flink SQL in a warm JVM"
+    variants = ["tidemill", "flink_sql", "pathway", "dbsp"]
+    base = {name: "tidemill" for name in variants[1:]}
+    measures = [CPU, MEMORY]
+    needs_java = True
+
+    def prepare(self) -> None:
+        self.data = Input(self.build, self.sizes.events // EVENTS_AN_ORDER, "spread")
+        folder, source = scratch(self.name), self.data.file
+        self.flink: WarmFlink | None = None
+        self.flink_folder = scratch("flink-changes")
+        makers = {
+            "flink_sql": lambda: engines.flink_sql("changes", self.flink_folder,
+                                                   [source, self.flink_folder / "data"]),
+            "pathway": lambda: engines.pathway([source, folder / "out"]),
+            "dbsp": lambda: engines.dbsp([source, folder / "out", folder / "data"]),
+        }
+        self.commands = {name: make() for name, make in makers.items() if name in self.variants}
+
+    def groups(self) -> Iterator[list[str]]:
+        try:
+            yield self.variants
+        finally:
+            if self.flink:
+                self.flink.close()
+
+    def _run_flink(self) -> tuple[Result, Path]:
+        if not self.flink:
+            say("starting Flink")
+            self.flink = WarmFlink(self.flink_folder, self.commands["flink_sql"])
+            for _ in range(self.sizes.warming_jobs):
+                self.flink.run()
+        return self.flink.run(), self.flink.output
+
+    def run(self, variant: str) -> Result:
+        if variant == "tidemill":
+            return run_job(self.build, self.data)
+        machine.warm([self.data.file])
+        if variant == "flink_sql":
+            result, out = self._run_flink()
+        else:
+            folder = scratch(self.name)
+            result, out = run(self.build.measure(), folder, self.commands[variant]), folder / "out"
+        return self.data.judged(result, weighted_versions(published_lines(out)))
+
+    def notes(self, records: list[Result]) -> list[str]:
+        return ratio_notes(records, self.base.items())

@@ -71,7 +71,7 @@ def _environment(name: str) -> Path:
     done = folder / requirements.name  # copied last, so an interrupted installation is repeated
     if not done.exists() or done.read_bytes() != requirements.read_bytes():
         require()
-        say(f"installing {requirements.read_text(encoding='ascii').strip()} with pip")
+        say(f"installing {requirements.read_text(encoding='ascii').split()[0]} with pip")
         _fetch(name, [sys.executable, "-m", "venv", "--clear", folder])
         _fetch(name, [folder / "bin" / "pip", "install", "--quiet", "--requirement", requirements])
         shutil.copyfile(requirements, done)
@@ -93,7 +93,7 @@ def flink(job: str, folder: Path, arguments: Command) -> Command:
 
 
 def flink_sql(job: str, folder: Path, arguments: Command) -> Command:
-    main = {"ysb": "YsbSql", "nexmark": "NexmarkSql"}[job]
+    main = {"ysb": "YsbSql", "nexmark": "NexmarkSql", "changes": "ChangesSql"}[job]
     return java("flink", "6g", folder, [main, *arguments])
 
 
@@ -114,3 +114,18 @@ def spark(job: str, folder: Path, arguments: Command) -> Command:
 
 def duckdb(job: str, _folder: Path, arguments: Command) -> Command:
     return [_environment("duckdb") / "python", PEERS / "duckdb" / "duckdb_jobs.py", job, *arguments]
+
+
+def pathway(arguments: Command) -> Command:
+    """Without a licence key, it sends no telemetry."""
+    return ["env", "-u", "PATHWAY_LICENSE_KEY", f"PATHWAY_THREADS={THREADS}",
+            _environment("pathway") / "python", PEERS / "pathway" / "pathway_changes.py", *arguments]
+
+
+def dbsp(arguments: Command) -> Command:
+    if not shutil.which("cargo"):
+        raise Unavailable("not installed: cargo; dbsp needs a recent Rust, such as rustup's")
+    say("building the job for dbsp; the first time takes more than ten minutes")
+    _fetch("dbsp", ["cargo", "build", "--quiet", "--release", "--target-dir", INSTALLED / "dbsp",
+                    "--manifest-path", PEERS / "dbsp" / "Cargo.toml"])
+    return [INSTALLED / "dbsp" / "release" / "changes", *arguments]
