@@ -138,14 +138,12 @@ static int run_epoch(struct trial *t, struct error *e)
 }
 
 /*
- * Return how many records were tried. Held records, which functions in the order of time get, and
- * changing rows may be more than were read.
+ * Return how many records were tried. Functions in the order of time get held records, which may be
+ * more than were read.
  */
 static uint64_t count_records(const struct trial *t)
 {
     uint64_t records = t->run.driver.commit.record.records;
-    uint64_t rows = accounting_changed_rows(&t->graph, t->run.stats.heads);
-    records = rows > records ? rows : records;
     for (uint32_t i = 0; i < t->graph.stage_count; i++) {
         uint64_t calls = is_by_time(&t->graph, i) ? t->run.stats.heads[i].out : 0;
         records = calls > records ? calls : records;

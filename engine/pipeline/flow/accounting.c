@@ -68,18 +68,6 @@ int accounting_check(const struct graph *g, const struct mill_counter *counters,
     return 0;
 }
 
-uint64_t accounting_changed_rows(const struct graph *g, const struct mill_counter *heads)
-{
-    uint64_t most = 0;
-    for (uint32_t i = 0; i < g->ledger_count; i++) {
-        uint32_t producer = g->ledgers[i].producer;
-        if (graph_ledger_is_of(g, i, producer) && heads[producer].out > most) {
-            most = heads[producer].out;
-        }
-    }
-    return most;
-}
-
 void accounting_add(struct mill_counter *sum, const struct mill_counter *added, uint32_t count)
 {
     for (uint32_t i = 0; i < count; i++) {

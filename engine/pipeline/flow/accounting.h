@@ -40,9 +40,5 @@ struct mill_counter accounting_lost(const struct graph *g, const struct accounti
 int accounting_check(const struct graph *g, const struct mill_counter *counters,
                      const struct mill_counter *heads, struct error *e);
 
-/** Returns the most changing rows that one producer has given. With a refresh or a join, they may
- * be many more than the records that were read. */
-uint64_t accounting_changed_rows(const struct graph *g, const struct mill_counter *heads);
-
 /** Add one worker's counters to a sum. */
 void accounting_add(struct mill_counter *sum, const struct mill_counter *added, uint32_t count);

@@ -4,6 +4,7 @@
 ---     for_ms        how long a row can change after the watermark has passed it, or math.huge
 ---     is_released   0.3.0 accepted the chain, and took each version of a row for a record
 ---     is_corrected  ...but no stage after it, because the producer has correct_for
+---     dropped_by    the kind of an operator since the producer that may give nothing for a row
 ---     has_events    a union has added events to the rows
 ---     is_plain      each row of such a producer comes here under its own key and window, or a
 ---                   null in its place. So a target needs no ledger to stay right
@@ -67,6 +68,7 @@ function M.unite(nodes)
          all.is_released = all.is_released and own.is_released
          all.is_plain = all.is_plain and own.is_plain
          all.is_corrected = all.is_corrected or own.is_corrected
+         all.dropped_by = all.dropped_by or own.dropped_by
       end
    end
    if all then all.has_events = has_events end
@@ -89,7 +91,7 @@ local function follow_filter(node, changes)
       node.nulls_from = nulls_before(node) or node
       return
    end
-   changes.is_plain = false
+   changes.is_plain, changes.dropped_by = false, node.kind
    changes.is_released = changes.is_released and not changes.is_corrected
 end
 
@@ -110,6 +112,7 @@ local function follow_operator(node, operator, changes)
    local is_refused_before = changes.is_corrected and operator.role == "flat"
       or nulls and not (keeps_rows and node.windowed)
    node.nulls_from = keeps_rows and nulls or nil
+   if operator.role == "flat" then changes.dropped_by = node.kind end
    changes.is_released = changes.is_released and not is_refused_before
    changes.is_plain = changes.is_plain and keeps_rows and changes.is_released
 end

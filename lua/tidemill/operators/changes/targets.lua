@@ -94,27 +94,12 @@ local function takes_versions(target, changes)
       or target.appends_versions and changes.is_released
 end
 
---- The last operator after the producer that may give nothing for a row.
----@param node table
----@return table? node
-local function find_dropper(node)
-   while node.input and not node.stage do
-      local operator = operators.of(node)
-      if operator and (operator.keeps or operator.role == "flat") then
-         return not node.nulls_from and node or nil
-      end
-      node = node.input
-   end
-end
-
 ---@param node table an output that gets no withdrawals, though its target keeps rows
-local function warn_of_stale_rows(node)
-   local dropper = find_dropper(node.input)
-   if not dropper then return end
-   inference.note(node.input.job, "%s: when %s drops the new version of a row of %s, nothing is "
-      .. "sent, so the key keeps its old message; write latest() before %s to have it deleted, "
-      .. "or updates() to keep this", node.kind, dropper.kind, node.input.changes.from,
-      dropper.kind)
+---@param changes table
+local function warn_of_stale_rows(node, changes)
+   inference.note(node.input.job, "%s: when %s drops the new version of a row, nothing is sent, so "
+      .. "the key keeps its old message; write latest() straight after %s to have it deleted, or "
+      .. "updates() to keep this", node.kind, changes.dropped_by, changes.from)
 end
 
 --- Let an output of changing rows read a stage that gives upserts and deletions, if it needs one.
@@ -127,7 +112,7 @@ function M.inherit(node)
    local target = find_target(node, input)
    node.target_rows = target
    if takes_versions(target, changes) then
-      if target.keeps_last then warn_of_stale_rows(node) end
+      if target.keeps_last and changes.dropped_by then warn_of_stale_rows(node, changes) end
       return
    end
    if not input.keyed and not target.key_of then
