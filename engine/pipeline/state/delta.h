@@ -47,7 +47,8 @@ void delta_deinit(struct delta *d);
 /** Begin an epoch (again): forget all changes, and remove the fragments in REDO. */
 int delta_begin(struct delta *d, uint64_t epoch, struct error *e);
 
-/** Where the changes of a shard are added; keys ascending. Valid until delta_check. */
+/** Where the changes of a shard are added; keys ascending. Valid until delta_check or
+ *  delta_end_shard. */
 struct store_batch *delta_batch(struct delta *d, uint32_t stage, uint32_t shard);
 /** Call this after adding changes: it writes fragments if the shard's batch is too large.
  * @param before  bytes of the batch before the changes were added */
