@@ -151,13 +151,19 @@ static uint64_t count_records(const struct trial *t)
     return records;
 }
 
+static struct error_share count_failed(const struct trial *t)
+{
+    struct error_share all = {t->run.driver.commit.totals.errors, count_records(t)};
+    return accounting_error_share(&t->graph, t->run.stats.operators, t->run.stats.heads, all);
+}
+
 /* Return whether the previous script failed about as often, allowing for chance. */
 static bool fails_as_before(const struct trial *t, const struct epoch_record *last)
 {
-    const struct commit *c = &t->run.driver.commit;
+    struct error_share failed = count_failed(t);
     struct error_ratio before;
     error_ratio_open(&before, last, true);
-    return !error_ratio_is_worse(&before, c->totals.errors, count_records(t));
+    return !error_ratio_is_worse(&before, failed.errors, failed.records);
 }
 
 /* Return how many values an operator got. The functions of a stage may also get stored values. */
@@ -179,8 +185,9 @@ static int judge_all(const struct trial *t, double max, struct error *e)
 {
     const struct commit *c = &t->run.driver.commit;
     struct error_ratio allowed = {.before = max, .before_records = HUGE_VAL};
-    uint64_t records = count_records(t);
-    uint64_t errors = c->totals.errors < records ? c->totals.errors : records;
+    struct error_share failed = count_failed(t);
+    uint64_t records = failed.records;
+    uint64_t errors = failed.errors < records ? failed.errors : records;
     if (!error_ratio_is_worse(&allowed, errors, records)) {
         return 0;
     }

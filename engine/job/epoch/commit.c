@@ -237,9 +237,12 @@ int commit_sum_up(struct commit *c, const struct epoch *epoch, const struct rang
     }
     check_accounting(c);
     uint64_t arrived = c->exchange == NULL ? 0 : c->exchange->ops->count(c->exchange);
-    uint64_t rows = accounting_changed_rows(c->job->graph, c->results.counts.heads);
-    error_ratio_add(&c->ratio, &c->record, rows > arrived ? rows : arrived, c->totals.errors);
-    int rc = error_ratio_check_probation(&c->ratio, &c->record, c->totals.errors, e);
+    struct error_share share = {c->totals.errors,
+                                arrived > c->record.records ? arrived : c->record.records};
+    share = accounting_error_share(c->job->graph, c->results.counts.operators,
+                                   c->results.counts.heads, share);
+    error_ratio_add(&c->ratio, &c->record, share.records, share.errors);
+    int rc = error_ratio_check_probation(&c->ratio, &c->record, share.errors, e);
     if (rc != 0) {
         rejects_add_main(&c->rejects, e);
     }

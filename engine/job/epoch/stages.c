@@ -34,7 +34,7 @@ static struct stage_task task_of(const struct stages *s, uint32_t stage, int64_t
     t.owner_end_ms = WATERMARK_NONE;
     t.operator_numbers = s->operator_numbers;
     set_times(s, &t);
-    t.may_refresh = t.is_due && !t.is_partial;
+    t.may_refresh = t.is_due && !t.is_partial && !job->options.tries_held;
     if (stage_ops_of(&job->graph->stages[stage])->follows_changes) {
         t.script_hash = job->script_hash + s->values_hash;
         t.tables_hash = side_tables_hash(job->sides);
@@ -296,13 +296,40 @@ static uint32_t run_second_pass(struct stages *s, uint32_t stage, int64_t clock_
     return SHARD_COUNT;
 }
 
+/* A trial does not refresh, which would take as long as the state is large. Without the refresh,
+ * the readers of ledgers would give the new functions rows of the old script. */
+static bool lacks_refresh(const struct stages *s, int64_t clock_ms)
+{
+    bool lacks = false;
+    for (uint32_t i = 0; i < stage_count(s) && s->job->options.tries_held && !lacks; i++) {
+        struct stage_task t = task_of(s, i, clock_ms);
+        t.may_refresh = true;
+        lacks = ledgers_want_refresh(s->job->graph, &t);
+    }
+    return lacks;
+}
+
+static bool is_skipped(const struct stages *s, uint32_t stage)
+{
+    const struct graph *g = s->job->graph;
+    bool skipped = false;
+    for (uint32_t i = 0; i < g->ledger_count && s->skips_readers && !skipped; i++) {
+        skipped = g->ledgers[i].reader == stage && g->stages[stage].reads_changes;
+    }
+    return skipped;
+}
+
 void stages_post(struct stages *s, struct epoch *epoch)
 {
     uint32_t stage = epoch->stage / STAGES_STEPS;
     bool is_seal = epoch->stage % 2 == 0;
     uint32_t count = 0;
+    if (epoch->stage == 0) {
+        s->skips_readers = lacks_refresh(s, epoch->clock_ms);
+    }
     if (epoch->stage % STAGES_STEPS < 2) {
-        count = is_seal ? seal(s, stage, false) : run(s, stage, epoch->clock_ms);
+        bool runs = !is_seal && !is_skipped(s, stage);
+        count = is_seal ? seal(s, stage, false) : runs ? run(s, stage, epoch->clock_ms) : 0;
     } else if (second_pass_until(s, stage) != WATERMARK_NONE) {
         count = is_seal ? seal(s, stage, true) : run_second_pass(s, stage, epoch->clock_ms);
     }

@@ -33,6 +33,7 @@ struct stages {
     const struct job_clock *clock;                  /**< borrowed */
     struct stage_server *servers[LIMIT_STAGES_MAX]; /**< by stage; NULL: the stage asks no server */
     uint16_t operator_numbers[LIMIT_STAGES_MAX];    /**< in the store, of the stages with state */
+    bool skips_readers;   /**< of ledgers: a trial has found that these need a refresh */
     uint64_t values_hash; /**< of the script's plan, and its values from --set */
 };
 

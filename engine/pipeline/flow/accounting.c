@@ -68,6 +68,50 @@ int accounting_check(const struct graph *g, const struct mill_counter *counters,
     return 0;
 }
 
+/* @return the errors after producers, and the most rows that one of them has given */
+static struct error_share share_of_rows(const struct graph *g, const struct mill_counter *counters,
+                                        const struct mill_counter *heads)
+{
+    struct error_share rows = {0, 0};
+    bool gives_rows[LIMIT_OPERATORS_MAX + 1] = {false};
+    for (uint32_t i = 0; i < g->ledger_count; i++) {
+        uint32_t producer = g->ledgers[i].producer;
+        if (graph_ledger_is_of(g, i, producer)) {
+            gives_rows[g->stages[producer].operator_id] = true;
+            rows.records = heads[producer].out > rows.records ? heads[producer].out : rows.records;
+        }
+    }
+    for (uint32_t id = 1; id <= g->operator_count && rows.records > 0; id++) {
+        const struct graph_operator *o = &g->operators[id];
+        bool gets_rows = false;
+        for (uint32_t i = 0; i < o->input_count; i++) {
+            gets_rows = gets_rows || gives_rows[o->inputs[i]];
+        }
+        gives_rows[id] = gives_rows[id] || gets_rows;
+        rows.errors += gets_rows ? counters[id].dead + counters[id].skipped : 0;
+        if (gets_rows && o->role == ROLE_STAGE) {
+            const struct mill_counter *head = &heads[graph_stage_of(g, id)];
+            rows.errors += head->dead + head->skipped;
+        }
+    }
+    return rows;
+}
+
+struct error_share accounting_error_share(const struct graph *g,
+                                          const struct mill_counter *counters,
+                                          const struct mill_counter *heads, struct error_share all)
+{
+    struct error_share rows = all.errors == 0 ? all : share_of_rows(g, counters, heads);
+    if (rows.errors == 0 || rows.records <= all.records) {
+        return all;
+    }
+    struct error_share others = {all.errors > rows.errors ? all.errors - rows.errors : 0,
+                                 all.records};
+    bool others_are_worse = others.records > 0 && (double)others.errors * (double)rows.records >
+                                                      (double)rows.errors * (double)others.records;
+    return others_are_worse ? others : (struct error_share){all.errors, rows.records};
+}
+
 void accounting_add(struct mill_counter *sum, const struct mill_counter *added, uint32_t count)
 {
     for (uint32_t i = 0; i < count; i++) {

@@ -40,5 +40,20 @@ struct mill_counter accounting_lost(const struct graph *g, const struct accounti
 int accounting_check(const struct graph *g, const struct mill_counter *counters,
                      const struct mill_counter *heads, struct error *e);
 
+struct error_share {
+    uint64_t errors;
+    uint64_t records;
+};
+
+/**
+ * With a refresh or a join, changing rows may be many more than the records that were read. So
+ * errors after a producer are a share of its rows, and the others a share of the records.
+ * @param all  the epoch's errors, and the records that it has read
+ * @return the larger of the two shares; `all` if no changing row has failed
+ */
+struct error_share accounting_error_share(const struct graph *g,
+                                          const struct mill_counter *counters,
+                                          const struct mill_counter *heads, struct error_share all);
+
 /** Add one worker's counters to a sum. */
 void accounting_add(struct mill_counter *sum, const struct mill_counter *added, uint32_t count);

@@ -42,7 +42,7 @@ def the_rows_of_removed_producers_are_withdrawn(place):
 
 
 @test
-def a_reload_is_tried_on_refreshed_rows(place):
+def a_reload_is_not_refused_for_rows_of_the_old_script(place):
     """The function after the join needs a new field, which the stored rows lack."""
     def body(field, factor):
         side = f":map_values(function(x) return {{ {field} = {factor} * x }} end)"
@@ -70,3 +70,14 @@ def rows_that_fail_again_in_a_refresh_are_a_share_of_all_rows(place):
     records = [("a", k, k % 50 and 1) for k in range(10000)]
     check_equal(total_after(place, body(1), records), 9800, "the total")
     check_equal(total_after(place, body(2), [("a", -1, 1)]), 19602, "the total")
+
+
+@test
+def many_rows_of_a_refresh_do_not_hide_records_that_fail(place):
+    def body(factor):
+        return f'rows("a"):map_values(function(x) return assert(x > 0) and x * {factor} end)'
+
+    total_after(place, body(1), [("a", k, k % 1000 and 1) for k in range(10000)])
+    place.write("job.lua", SCRIPT.replace("BODY", body(2)))
+    place.write("in/later.json", '{"s": "a", "k": -1, "x": 1}\n' * 200 + "{\n" * 200)
+    place.run("run", "--once", "job.lua").exits(1).says("200 of 400 records")
