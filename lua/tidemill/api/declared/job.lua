@@ -21,7 +21,7 @@ local JOB_OPTIONS = {
    max_error_ratio = { type = "number", default = 0.05, min = 0, max = 1,
       help = "The job stops after a batch if a larger share of the last 10,000 records failed, "
          .. "and at least 100 of them; 1 means never. The count starts again when the script "
-         .. "changes." },
+         .. "changes. Changing rows that fail count as a share of the rows that changed." },
    deadline = { type = "duration", default = "5s", min = 10,
       help = "How long functions may compute for one record. Only processor time counts, so a "
          .. 'busy machine does no harm. A function that waits (`allow = {"io"}`) may take 20 '
