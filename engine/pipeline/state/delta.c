@@ -12,8 +12,8 @@
 
 #define FRAGMENT_BYTES (2 * MIB) /* of a fragment: it is in memory several times */
 #define SHARD_SHARE    4         /* one shard has at most 1 / SHARD_SHARE of the budget */
-#define LATER_SHARE    64 /* ...from the first fragment on: several stages may each hold that much */
-#define KIND_BYTES     3u /* of a key: they tell its operator and kind of entry (keys.h) */
+#define LATER_SHARE    64        /* likewise, once there are fragments */
+#define KIND_BYTES     3u        /* of a key: they tell its operator and kind of entry */
 
 void delta_init(struct delta *d, struct store *store, uint32_t stage_count, size_t bytes_max)
 {

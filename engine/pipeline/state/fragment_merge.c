@@ -148,7 +148,7 @@ int fragment_merge(struct fragment_list *l, struct store *store, uint64_t epoch,
     struct merging m = {.list = l, .store = store, .epoch = epoch, .given.max = FRAGMENT_BYTES_MAX};
     struct store_sorted changes = {next_change, &m, l->bytes};
     bool has_any = find_next(&m) != NULL;
-    int rc = has_any ? store_write_sorted(store, &changes, e) : 0;
+    int rc = has_any ? sorted_changes_write(store, &changes, e) : 0;
     while (m.open_count > 0) {
         buffer_deinit(&m.open[--m.open_count].bytes);
     }

@@ -183,3 +183,29 @@ void sorted_changes_deinit(struct sorted_changes *c)
     memory_free(c->items);
     *c = (struct sorted_changes){0};
 }
+
+static int write_in_steps(struct store *s, const struct store_sorted *changes, struct error *e)
+{
+    OWNED_BATCH *batch = store_batch_create();
+    struct sorted_change c;
+    int rc = 0;
+    while (rc == 0 && changes->next(changes->context, &c)) {
+        if (store_batch_bytes(batch) >= STORE_STEP_BYTES) {
+            rc = store_write(s, batch, false, e);
+            store_batch_clear(batch);
+        }
+        if (c.is_removal) {
+            store_batch_remove(batch, STORE_STATE, sorted_change_key(&c));
+        } else {
+            store_batch_put(batch, STORE_STATE, sorted_change_key(&c), sorted_change_value(&c));
+        }
+    }
+    return rc == 0 ? store_write(s, batch, false, e) : rc;
+}
+
+int sorted_changes_write(struct store *s, const struct store_sorted *changes, struct error *e)
+{
+    bool has_own = s->viewed == NULL && s->ops->write_sorted != NULL;
+    int rc = has_own ? s->ops->write_sorted(s, changes, e) : 0;
+    return rc == 0 ? write_in_steps(s, changes, e) : rc == 1 ? 0 : rc;
+}

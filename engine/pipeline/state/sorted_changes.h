@@ -40,3 +40,7 @@ typedef bool (*sorted_change_fn)(void *context, struct sorted_change *next);
 bool sorted_changes_init(struct sorted_changes *c, const struct store_batch *b,
                          enum store_family f);
 void sorted_changes_deinit(struct sorted_changes *c);
+
+/** Like store_write without `sync`, but after an error or a crash only some of the changes may have
+ * taken effect. */
+int sorted_changes_write(struct store *s, const struct store_sorted *changes, struct error *e);

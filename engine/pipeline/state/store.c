@@ -7,7 +7,6 @@
 #include "base/memory.h"
 #include "base/profile/activity.h"
 #include "pipeline/data/key.h"
-#include "pipeline/state/sorted_changes.h"
 
 /* Far above what an epoch writes (LIMIT_DELTA_BYTES and its rows): reaching it is a bug. */
 #define BATCH_BYTES_MAX ((size_t)(1 * GIB))
@@ -225,32 +224,6 @@ int store_get_many(struct store *s, struct store_lookup *l, struct error *e)
 int store_write(struct store *s, const struct store_batch *b, bool sync, struct error *e)
 {
     return s->viewed != NULL ? 0 : s->ops->write(s, b, sync, e);
-}
-
-static int write_in_steps(struct store *s, const struct store_sorted *changes, struct error *e)
-{
-    OWNED_BATCH *batch = store_batch_create();
-    struct sorted_change c;
-    int rc = 0;
-    while (rc == 0 && changes->next(changes->context, &c)) {
-        if (store_batch_bytes(batch) >= STORE_STEP_BYTES) {
-            rc = store_write(s, batch, false, e);
-            store_batch_clear(batch);
-        }
-        if (c.is_removal) {
-            store_batch_remove(batch, STORE_STATE, sorted_change_key(&c));
-        } else {
-            store_batch_put(batch, STORE_STATE, sorted_change_key(&c), sorted_change_value(&c));
-        }
-    }
-    return rc == 0 ? store_write(s, batch, false, e) : rc;
-}
-
-int store_write_sorted(struct store *s, const struct store_sorted *changes, struct error *e)
-{
-    bool has_own = s->viewed == NULL && s->ops->write_sorted != NULL;
-    int rc = has_own ? s->ops->write_sorted(s, changes, e) : 0;
-    return rc == 0 ? write_in_steps(s, changes, e) : rc == 1 ? 0 : rc;
 }
 
 struct store_iterator *store_iterate(struct store *s, enum store_family f, struct slice from,

@@ -142,10 +142,6 @@ int store_get_many(struct store *s, struct store_lookup *l, struct error *e);
  */
 int store_write(struct store *s, const struct store_batch *b, bool sync, struct error *e);
 
-/** Like store_write without `sync`, but after an error or a crash only some of the changes may have
- * taken effect. */
-int store_write_sorted(struct store *s, const struct store_sorted *changes, struct error *e);
-
 /** Walk over the keys in [from, to), ascending; `to` empty: to the end. Sees the store as it was
  * at this call. @owns the caller, until store_iterate_end. */
 struct store_iterator *store_iterate(struct store *s, enum store_family f, struct slice from,
