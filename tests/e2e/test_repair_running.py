@@ -49,7 +49,11 @@ def a_difference_that_grows_during_the_takeover_is_corrected(place):
     job.step()
     job.check()
     listed = {(line["row"]["key"], line["row"]["sum"]) for line in job.listed()}
-    made = [(row[b"key"].decode(), row[b"sum"]) for row in oracle.part_rows(place / "out")]
+    # Just after the takeover, the right script may come to a sum that was listed as wrong.
+    takeover = max(int(path.stem) for path in job.data.glob("repairs/*.jsonl"))
+    made = [(row[b"key"].decode(), row[b"sum"])
+            for batch, path in oracle.parts_of(place / "out") if batch <= takeover
+            for row in oracle.json_rows(path.read_bytes(), path)]
     twice = [row for row in listed & set(job.rows()) if made.count(row) > 1]
     wrong = wrong_rows(job)
     check_equal([row for row in twice if wrong.count(row) < 2], [], "rows that were sent twice")
