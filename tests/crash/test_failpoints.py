@@ -157,7 +157,9 @@ def only_the_last_batches_come_again(place, make):
     """A commit marks what was published before it. So only the fourth batch has no mark."""
     scenario = make(place)
     scenario.prepare()
-    running = scenario.start("--clock", "manual", failpoint="commit_before_write:kill@5")
+    # The restart goes by the machine's clock, which must be later than these batches.
+    running = scenario.start("--clock", "manual", "--clock-start", "2020-01-01T00:00:00Z",
+                             failpoint="commit_before_write:kill@5")
     job = stepping.Stepped(place, running)
     for _ in range(4):
         job.advance()
