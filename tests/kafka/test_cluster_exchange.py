@@ -167,6 +167,22 @@ def cluster_time_follows_the_clock_when_idle_and_then_nothing_is_written(place):
     job.wait_until(is_silent, "no transactions are made")
 
 
+@test(each=("alone.lua", "job.lua"))
+def cluster_time_goes_on_counting_silence_over_kills(place, script):
+    """No run counts for as long as `idle`, or as the window lasts. So does a job that is alone."""
+    job = Timed(place, 'show("count", all:tumbling("2s"):count(), true)'
+                ' job:on("batch_completed", function() print("batch") end)', idle="2s")
+    job.send_events([(0, 0, 0)])
+    row = job.expect(0, 1, 0).wanted[0]
+    for _ in range(10):
+        one = place.start("run", script, "--data", "a", program=DEBUG)
+        job.wait_until(lambda: (one.out().decode() + one.err()).count("batch\n") >= 17, "it runs")
+        one.kill()
+        if row in one.out().decode() or job.rows() == [row]:
+            return
+    check_equal(job.rows(), [row], "rows")
+
+
 @test
 def cluster_time_is_not_moved_by_a_stall_or_by_a_partition_that_is_ahead(place):
     job = Timed(place, COUNTS, idle="1s")

@@ -1,8 +1,9 @@
 #include "cluster/exchange/shard_times.h"
 
 #include "base/text.h"
+#include "job/epoch/silence.h"
 #include "pipeline/source/source_cluster.h"
-#include "pipeline/stage/shard.h"
+#include "pipeline/stage/stage.h"
 #include "pipeline/state/shard_notes.h"
 
 /* @return the partition's source; NULL: no source of this instance has the partition */
@@ -110,61 +111,6 @@ static bool has_own_partitions(const struct watermark *w)
     return false;
 }
 
-static bool waits_for_clock(const struct graph_stage *s)
-{
-    return s->event_count > 0 && (s->has_state || stage_ops_of(s)->follows_owner) &&
-           !s->ignores_clock;
-}
-
-static int stop_at_entry(void *context, struct slice key, struct slice value, struct error *e)
-{
-    (void)context;
-    (void)key;
-    (void)value;
-    (void)e;
-    return 1;
-}
-
-static bool gives_until(const struct stage_ops *ops, const struct stage_task *t, int64_t end_ms)
-{
-    int64_t next_ms = ops->next_end(t);
-    return next_ms != WATERMARK_END && next_ms <= end_ms;
-}
-
-/* Whether the first record that the task's shard holds becomes due between from_ms and end_ms. A
- * record that is due already needs no step of the watermark. */
-static bool holds_between(const struct stage_ops *ops, const struct stage_task *t, int64_t from_ms,
-                          int64_t end_ms)
-{
-    return ops->holds_before != NULL && ops->holds_before(t, (uint64_t)end_ms - 1) &&
-           !ops->holds_before(t, (uint64_t)from_ms);
-}
-
-/* Whether a stage has an entry by time or a held record at or after from_ms, and before end_ms. */
-static bool has_entries(const struct job *job, uint32_t stage, int64_t from_ms, int64_t end_ms)
-{
-    const struct stage_ops *ops = stage_ops_of(&job->graph->stages[stage]);
-    uint32_t owner = stage_state_owner(job->graph, stage);
-    struct stage_task t = {
-        .store = job->data->store,
-        .operator_number = identity_find(&job->identities, IDENTITY_STATE, owner)->number,
-    };
-    from_ms = from_ms < 0 ? 0 : from_ms;
-    FOR_EACH_SHARD (shard, from_ms < end_ms ? job->options.share->shards : 0) {
-        t.shard = shard;
-        t.ignored_shards = ~(1u << shard);
-        if (holds_between(ops, &t, from_ms, end_ms)) {
-            return true;
-        }
-        if (ops->next_end != NULL ? gives_until(ops, &t, end_ms)
-                                  : shard_each_between(&t, (uint64_t)from_ms, (uint64_t)end_ms,
-                                                       stop_at_entry, NULL, NULL) != 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* Return the time between from_ms and to_ms to which a stage needs the watermark to step.
  * @return WATERMARK_NONE: the stage needs no step */
 static int64_t find_end(const struct job *job, uint32_t stage, int64_t from_ms, int64_t to_ms)
@@ -172,17 +118,17 @@ static int64_t find_end(const struct job *job, uint32_t stage, int64_t from_ms, 
     const struct graph_stage *s = &job->graph->stages[stage];
     const struct window_shape *w = &s->window;
     if (!s->has_windows || w->kind == WINDOW_SESSION) {
-        return has_entries(job, stage, from_ms, to_ms + 1) ? to_ms : WATERMARK_NONE;
+        return silence_finds_entries(job, stage, from_ms, to_ms + 1) ? to_ms : WATERMARK_NONE;
     }
     int64_t end_ms = window_open_from(w, window_scaled(w, to_ms));
     if (end_ms <= window_open_from(w, window_scaled(w, from_ms))) {
         return WATERMARK_NONE;
     }
     /* Groups of changing rows are stored by their ends, and panes by their scaled starts. */
-    bool closes =
-        s->reads_changes
-            ? has_entries(job, stage, from_ms + 1, window_time(w, end_ms) + 1)
-            : has_entries(job, stage, window_needed_from(w, window_scaled(w, from_ms)), end_ms);
+    bool closes = s->reads_changes
+                      ? silence_finds_entries(job, stage, from_ms + 1, window_time(w, end_ms) + 1)
+                      : silence_finds_entries(
+                            job, stage, window_needed_from(w, window_scaled(w, from_ms)), end_ms);
     return closes ? window_time(w, end_ms) : WATERMARK_NONE;
 }
 
@@ -195,7 +141,7 @@ static void follow_clock(const struct job *job, const struct watermark_exchange 
     int64_t reach_ms = watermark_reach(w);
     for (uint32_t i = 0; i < job->graph->stage_count && reach_ms > from_ms; i++) {
         const struct graph_stage *s = &job->graph->stages[i];
-        if (waits_for_clock(s) && graph_stage_goes_by(s, event) && reach_ms > s->behind_ms) {
+        if (silence_affects(s) && graph_stage_goes_by(s, event) && reach_ms > s->behind_ms) {
             int64_t end_ms = find_end(job, i, from_ms > s->behind_ms ? from_ms - s->behind_ms : 0,
                                       reach_ms - s->behind_ms);
             watermark_step(w, end_ms + s->behind_ms);
@@ -210,10 +156,9 @@ void shard_times_announce(const struct job *job, struct watermark_exchange *x,
                           struct watermark *marks, bool has_records, bool held_sources)
 {
     const struct graph *g = job->graph;
-    bool waits = false;
-    for (uint32_t i = 0; i < g->stage_count && !waits; i++) {
-        waits =
-            waits_for_clock(&g->stages[i]) && (has_records || has_entries(job, i, 0, INT64_MAX));
+    bool waits = !has_records && silence_is_awaited(job);
+    for (uint32_t i = 0; i < g->stage_count && has_records; i++) {
+        waits = waits || silence_affects(&g->stages[i]);
     }
     for (uint32_t i = 0; i < g->event_count; i++) {
         set_shards(job, &marks[i]);

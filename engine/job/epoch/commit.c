@@ -26,6 +26,7 @@ int commit_open(struct commit *c, struct job *job, struct pool *pool, struct err
     misfits_open(&c->misfits, job->graph, job->data->spill);
     c->recording = (struct recording){.job = job,
                                       .times = &c->times,
+                                      .silence = &c->silence,
                                       .clock = &c->clock,
                                       .skips = &c->skips,
                                       .retry = &c->retry,
@@ -118,6 +119,7 @@ int commit_begin(struct commit *c, const struct epoch *epoch, struct error *e)
         c->exchange->ops->begin(c->exchange, &c->of);
     }
     times_begin(&c->times, epoch, &c->of);
+    silence_begin(&c->silence, &c->times, c->recorded.batch);
     return 0;
 }
 
@@ -307,6 +309,7 @@ static int add_epoch(struct commit *c, struct store_batch *batch, struct error *
 {
     int rc = 0;
     if (!c->is_unstored) {
+        silence_save(&c->silence, &c->times);
         rc = times_commit_into(&c->times, batch);
         rc = rc == 0 ? job_values_into(c->job, batch, e) : rc;
         rc = rc == 0 ? commit_put_record(c->job->data, &c->record, batch, e) : rc;
@@ -330,7 +333,7 @@ static bool may_be_unstored(const struct commit *c, const struct epoch *epoch)
         return !c->recorded.batch->is_stored && epoch->run == EPOCH_FIRST_RUN;
     }
     return !o->once && !o->capture && !o->virtual_clock && !epoch_is_last(epoch) &&
-           epoch->run == EPOCH_FIRST_RUN && !c->times.is_reset &&
+           epoch->run == EPOCH_FIRST_RUN && !c->times.is_reset && !c->silence.must_store &&
            (!o->manual_clock || c->has_sequel);
 }
 
@@ -471,6 +474,7 @@ int commit_done(struct commit *c, struct error *e)
     recording_committed(&c->recording);
     job_committed(c->job, !c->is_unstored);
     times_committed(&c->times, !c->is_unstored);
+    silence_committed(&c->silence, !c->is_unstored);
     stored_clock_committed(&c->stored_clock, &c->clock);
     if (c->exchange != NULL) {
         c->exchange->ops->committed(c->exchange);

@@ -12,7 +12,8 @@
  *
  * An epoch is *unstored* if it read nothing, changed no state, and has rows only for standard
  * output. It takes effect in memory only, so a job without input does not write to the disk. Time
- * advances, and the next epoch has the same number. A crash loses only what it would have printed.
+ * advances, and the next epoch has the same number. A crash loses only what it would have printed,
+ * and some silence (silence.h).
  */
 #pragma once
 
@@ -24,6 +25,7 @@
 #include "job/epoch/results.h"
 #include "job/epoch/retry/misfits.h"
 #include "job/epoch/retry/retry.h"
+#include "job/epoch/silence.h"
 #include "job/epoch/skips.h"
 #include "job/epoch/stored_clock.h"
 #include "job/epoch/times.h"
@@ -72,6 +74,7 @@ struct commit {
     /* What the batch contains besides rows. */
     struct delta delta;
     struct times times;
+    struct silence silence;
     struct job_clock clock;
     struct stored_clock stored_clock;
     struct exchange *exchange; /**< NULL: the job runs alone */

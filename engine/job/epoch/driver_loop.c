@@ -131,6 +131,11 @@ static bool end_input(struct driver *d)
     }
     times_advance(&c->times, &d->pool, &d->input.read, elapsed_ms, closes_all);
     recording_end_input(&c->recording, elapsed_ms, closes_all);
+    if (c->recorded.batch == NULL) {
+        bool is_last = epoch_is_last(&d->epoch) || (o->manual_clock && !c->has_sequel);
+        silence_count(&c->silence, &c->times,
+                      (struct silence_epoch){elapsed_ms, d->input.handed_blocks > 0, is_last});
+    }
     if (d->input.handed_blocks > 0 || d->epoch.stage > 0) {
         return false;
     }

@@ -64,6 +64,7 @@ int driver_take_over(struct driver *d, const struct driver *before, struct error
     d->commit.recording.stages = &d->stages;
     if (before != NULL) {
         times_follow(&d->commit.times, &before->commit.times);
+        d->commit.silence = before->commit.silence;
         d->commit.clock = before->commit.clock;
         d->commit.stored_clock = before->commit.stored_clock;
     }
@@ -109,6 +110,7 @@ int driver_reassign(struct driver *d, struct error *e)
         struct source *s = d->job->sources[i];
         rc = s->ops->cluster->reassign(s, d->job->data->store, e);
     }
+    d->commit.silence.has_resumed = false;
     return rc == 0 ? times_reassign(&d->commit.times, d->commit.exchange, e) : rc;
 }
 

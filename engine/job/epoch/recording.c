@@ -37,7 +37,9 @@ static struct past_batch *batch_of(struct recording *r)
 
 static void save_memory(const void *context, struct buffer *into)
 {
-    const struct times *t = context;
+    const struct recording *r = context;
+    const struct times *t = r->times;
+    r->silence->saves_idle = true; /* as a fork does that begins here: read_mark */
     for (uint32_t i = 0; i < t->count; i++) {
         struct watermark w = {.partitions = NULL};
         watermark_follow(&w, &t->marks[i]); /* without what an abandoned epoch has brought */
@@ -106,7 +108,7 @@ void recording_tend(struct recording *r, const struct epoch *epoch, bool is_firs
         .is_new_script = r->is_first_of_script &&
                          (changes->has_script || changes->has_values || changes->is_decided),
         .save = save_memory,
-        .context = r->times,
+        .context = r,
     };
     r->is_first_of_run = is_first_of_run;
     r->is_on = past_of(r) != NULL && past_tend(past_of(r), &now);
@@ -168,6 +170,9 @@ static void add_sections(struct recording *r, struct past_batch *b)
     }
     batch_inputs_add(r->job, r->stages, b);
     skips_record(r->skips, b);
+    if (r->times->count > 0) {
+        silence_record(r->silence, b);
+    }
     if (r->retry != NULL) {
         retry_record(r->retry, r->job, b);
     }

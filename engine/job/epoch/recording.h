@@ -12,6 +12,7 @@
 #include "job/epoch/job_clock.h"
 #include "job/epoch/results.h"
 #include "job/epoch/retry/retry.h"
+#include "job/epoch/silence.h"
 #include "job/epoch/skips.h"
 #include "job/epoch/times.h"
 #include "job/past/batch_record.h"
@@ -20,6 +21,7 @@ struct recording {
     /* Borrowed: the fields of struct commit. */
     struct job *job;
     struct times *times;
+    struct silence *silence;
     const struct job_clock *clock;
     const struct skips *skips;
     const struct results *results;

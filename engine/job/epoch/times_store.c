@@ -110,6 +110,44 @@ int times_take_stored(struct times *t, struct error *e)
     return rc;
 }
 
+/* --- the clock of a cluster's instance, which no shard has ---
+ *
+ * META "clock_in_silence": for each event time its number u16, its watermark u64, the clock u64. */
+
+#define CLOCKS_KEY       "clock_in_silence"
+#define CLOCKS_BYTES_MAX ((size_t)18 * LIMIT_EVENT_TIMES_MAX)
+
+static void put_clocks(const struct times *t, struct store_batch *batch)
+{
+    OWNED_BUFFER value = {.max = CLOCKS_BYTES_MAX};
+    for (uint32_t i = 0; i < t->count; i++) {
+        (void)!bytes_add_u16(&value, t->numbers[i]);
+        (void)!bytes_add_u64(&value, (uint64_t)t->marks[i].next_ms);
+        (void)!bytes_add_u64(&value, (uint64_t)t->marks[i].next.clock_ms);
+    }
+    meta_put(batch, store_key_text(CLOCKS_KEY), buffer_slice(&value));
+}
+
+/* If the watermark has moved since, other instances may have read records that ended the silence.
+ */
+static int load_clock(struct times *t, uint32_t event, struct error *e)
+{
+    struct watermark *w = &t->marks[event];
+    OWNED_BUFFER value = {.max = CLOCKS_BYTES_MAX};
+    int rc = meta_find(t->job->data->store, store_key_text(CLOCKS_KEY), &value, e);
+    struct reader in;
+    reader_init(&in, rc == 1 ? value.data : "", value.size);
+    while (reader_left(&in) > 0 && !in.failed) {
+        uint16_t number = reader_u16(&in);
+        int64_t watermark_ms = (int64_t)reader_u64(&in);
+        int64_t clock_ms = (int64_t)reader_u64(&in);
+        if (!in.failed && number == t->numbers[event] && watermark_ms == w->now_ms) {
+            w->basis.clock_ms = w->next.clock_ms = clock_ms;
+        }
+    }
+    return rc < 0 ? rc : 0;
+}
+
 int times_reassign(struct times *t, struct exchange *x, struct error *e)
 {
     int rc = 0;
@@ -121,6 +159,7 @@ int times_reassign(struct times *t, struct exchange *x, struct error *e)
         watermark_init(&t->marks[i], &options);
         t->marks[i].basis.clock_ms = clock_ms;
         rc = x->ops->load_times(x, i, &t->marks[i], e);
+        rc = rc == 0 && clock_ms == WATERMARK_NONE ? load_clock(t, i, e) : rc;
     }
     return rc;
 }
@@ -165,6 +204,9 @@ int times_commit_into(struct times *t, struct store_batch *batch)
         } else {
             rc = commit_one(t, i, batch);
         }
+    }
+    if (t->exchange != NULL && t->count > 0) {
+        put_clocks(t, batch);
     }
     return rc;
 }

@@ -32,7 +32,8 @@ enum past_section_kind {
     PAST_MIGRATION = 9, /**< how far a migration of state came */
     PAST_REPAIR = 10,   /**< a fork took over */
     PAST_BLOB = 11,     /**< u64: a blob that other sections name; past.h adds these */
-    PAST_REMARK = 13    /**< text for `history` about sections of the kind in `member` */
+    PAST_REMARK = 13,   /**< text for `history` about sections of the kind in `member` */
+    PAST_SILENCE = 14   /**< u8: what the batch did with idle times (epoch/silence.h) */
 };
 
 struct past_batch {

@@ -157,6 +157,7 @@ struct watermark {
     int64_t newest_punctual_ms;
     int64_t newest_ahead_ms;
     uint64_t ahead_count;
+    bool is_resuming; /**< after a start: unheard partitions keep their idle times */
 };
 
 /** Why a record is late. */
@@ -168,6 +169,12 @@ struct watermark_cause {
     bool is_ahead;                  /**< of the clock, with its whole feed */
     int64_t ahead_ms;               /**< of the record's time, if it is not well ahead; or 0 */
 };
+
+/** Whether a partition has neither brought input nor been at its end in the running epoch. */
+static inline bool watermark_is_unheard(const struct watermark_partition *p)
+{
+    return p->was_found && p->progress != PARTITION_ENDED && !p->was_read;
+}
 
 void watermark_init(struct watermark *w, const struct watermark_options *options);
 void watermark_deinit(struct watermark *w);

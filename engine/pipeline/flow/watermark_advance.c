@@ -60,14 +60,18 @@ static bool counts(const struct watermark *w, const struct watermark_partition *
 static void note_idle(struct watermark *w, struct watermark_partition *p, int64_t elapsed_ms)
 {
     bool is_quiet = p->was_found && p->progress == PARTITION_ENDED && !p->was_read;
-    p->next.idle_ms = is_quiet || is_only_ahead(w, p) ? p->next.idle_ms + elapsed_ms : 0;
+    if (is_quiet || is_only_ahead(w, p)) {
+        p->next.idle_ms += elapsed_ms;
+    } else if (!w->is_resuming || !watermark_is_unheard(p)) {
+        p->next.idle_ms = 0;
+    }
     if (p->is_succeeded && p->progress == PARTITION_ENDED) {
         p->next.idle_ms = WATERMARK_NEVER;
     }
     bool was_idle = p->now.idle_ms >= w->options.idle_ms;
     bool is_idle = p->next.idle_ms >= w->options.idle_ms;
-    p->is_dirty = p->is_dirty || was_idle != is_idle || p->next.seen_ms != p->now.seen_ms ||
-                  p->next.ahead_ms != p->now.ahead_ms;
+    p->is_dirty = p->is_dirty || was_idle != is_idle || p->next.idle_ms < p->now.idle_ms ||
+                  p->next.seen_ms != p->now.seen_ms || p->next.ahead_ms != p->now.ahead_ms;
 }
 
 static struct watermark_record time_of(const struct watermark *w,
